@@ -26,6 +26,7 @@ import {
   WAITING_BYTES_MAX,
 } from './limits.ts';
 import { certificateNameOf } from './listener.ts';
+import type { ReadScheduler } from './read-scheduler.ts';
 import { readRequestHead } from './request-head.ts';
 import { ResponseSender } from './response-sender.ts';
 import { SendQueue } from './send-queue.ts';
@@ -36,6 +37,7 @@ export interface ConnectionContext {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly deadlines: Deadlines;
+  readonly reads: ReadScheduler;
   /** Memory of all connections for requests that cannot be handled yet, and for unsent responses. */
   readonly requestBudget: ByteBudget;
   readonly responseBudget: ByteBudget;
@@ -106,7 +108,7 @@ export class Connection implements CallConnection, FrameHandler {
       () => socket.destroy(),
     );
     this.#cancelTimeout = this.#expectWithin(HEADERS_TIMEOUT_MS);
-    socket.on('data', (chunk: Buffer) => this.#receive(chunk));
+    context.reads.read(socket, (chunk) => this.#receive(chunk));
     socket.on('error', () => undefined);
     socket.on('close', () => this.#closed());
   }

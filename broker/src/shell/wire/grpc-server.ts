@@ -10,6 +10,7 @@ import type { Failure, HandlersOf, ServiceHost } from './calls.ts';
 import { Connection, type ConnectionContext } from './connection.ts';
 import { Deadlines } from './deadlines.ts';
 import { SERVER_WAITING_BYTES_MAX } from './limits.ts';
+import { ReadScheduler } from './read-scheduler.ts';
 
 /** A server that gets its connections from a listener. */
 export interface ConnectionServer extends ServiceHost {
@@ -49,6 +50,7 @@ export class GrpcServer implements ConnectionServer {
       timers,
       log,
       deadlines: new Deadlines(clock, timers),
+      reads: new ReadScheduler(clock),
       requestBudget: new ByteBudget(SERVER_WAITING_BYTES_MAX),
       responseBudget: new ByteBudget(SERVER_WAITING_BYTES_MAX),
     };
