@@ -1,16 +1,25 @@
 /** A binary heap, and the two indexes of a table that are built on it: by due date and by age. */
 import type { Table } from './table.ts';
 
+/** Entries that are looked at when one becomes outdated. With three, at most about half of all are outdated. */
+const CHECKED_PER_OUTDATED = 3;
+/** A heap with so few entries keeps its outdated ones until they come up. */
+export const UNCHECKED_SIZE_MAX = 1024;
+
 /**
  * A binary heap: the least entry by `isBefore` first, push and pop in O(log n). Entries are
- * compared, never identified: drop outdated ones when they come up.
+ * compared, never identified: an entry stays for a while when `isCurrent` has become false for it.
  */
 export class Heap<T> {
   readonly #entries: T[] = [];
   readonly #isBefore: (a: T, b: T) => boolean;
+  readonly #isCurrent: (entry: T) => boolean;
+  /** The place that {@link dropSomeOutdated} has looked at last. */
+  #checked = 0;
 
-  constructor(isBefore: (a: T, b: T) => boolean) {
+  constructor(isBefore: (a: T, b: T) => boolean, isCurrent: (entry: T) => boolean = () => true) {
     this.#isBefore = isBefore;
+    this.#isCurrent = isCurrent;
   }
 
   get size(): number {
@@ -26,16 +35,40 @@ export class Heap<T> {
     return this.#entries[0];
   }
 
-  /** Drops all entries but those for which `isCurrent` is true. */
-  keep(isCurrent: (entry: T) => boolean): void {
-    const kept = this.#entries.filter(isCurrent);
-    this.#entries.length = 0;
-    for (const entry of kept) this.push(entry);
+  /**
+   * Must be called when an entry has become outdated. It looks at a few entries, from the end of the heap to its top,
+   * and drops the outdated ones. So they do not pile up behind a current one, and no call takes long.
+   */
+  dropSomeOutdated(): void {
+    const entries = this.#entries;
+    if (entries.length <= UNCHECKED_SIZE_MAX) return;
+    for (let left = CHECKED_PER_OUTDATED; left > 0; left--) {
+      this.#checked = (this.#checked === 0 ? entries.length : Math.min(this.#checked, entries.length)) - 1;
+      if (!this.#isCurrent(entries[this.#checked] as T)) this.#removeAt(this.#checked);
+    }
   }
 
   push(entry: T): void {
+    this.#moveUp(entry, this.#entries.push(entry) - 1);
+  }
+
+  pop(): T | undefined {
+    const first = this.#entries[0];
+    this.#removeAt(0);
+    return first;
+  }
+
+  #removeAt(index: number): void {
     const entries = this.#entries;
-    let index = entries.push(entry) - 1;
+    const last = entries.pop();
+    if (last === undefined || index === entries.length) return;
+    if (index > 0 && this.#isBefore(last, entries[(index - 1) >> 1] as T)) this.#moveUp(last, index);
+    else this.#moveDown(last, index);
+  }
+
+  /** Puts an entry at this place, or above it. */
+  #moveUp(entry: T, index: number): void {
+    const entries = this.#entries;
     while (index > 0) {
       const parent = (index - 1) >> 1;
       const above = entries[parent] as T;
@@ -46,24 +79,20 @@ export class Heap<T> {
     entries[index] = entry;
   }
 
-  pop(): T | undefined {
+  /** Puts an entry at this place, or below it. */
+  #moveDown(entry: T, index: number): void {
     const entries = this.#entries;
-    const first = entries[0];
-    const last = entries.pop();
-    if (last === undefined || entries.length === 0) return first;
-    let index = 0;
     for (;;) {
       const left = index * 2 + 1;
       if (left >= entries.length) break;
       const right = left + 1;
       const least = right < entries.length && this.#isBefore(entries[right] as T, entries[left] as T) ? right : left;
       const child = entries[least] as T;
-      if (!this.#isBefore(child, last)) break;
+      if (!this.#isBefore(child, entry)) break;
       entries[index] = child;
       index = least;
     }
-    entries[index] = last;
-    return first;
+    entries[index] = entry;
   }
 }
 
@@ -73,22 +102,32 @@ interface Entry {
 }
 
 /**
- * A derived index of due dates: the earliest first, with outdated entries dropped when they come
- * up. It watches its table.
+ * A derived index of due dates: the earliest first. It watches its table. An outdated entry is dropped when it comes
+ * up, or some changes later: one timer that is due in a month must not keep all that are cancelled behind it.
  */
 export class DueIndex<R extends object> {
   readonly #table: Table<number, R>;
   readonly #dueOf: (row: R) => number | undefined;
-  readonly #heap = new Heap<Entry>((a, b) => a.dueAtMs < b.dueAtMs || (a.dueAtMs === b.dueAtMs && a.key < b.key));
+  readonly #heap = new Heap<Entry>(
+    (a, b) => a.dueAtMs < b.dueAtMs || (a.dueAtMs === b.dueAtMs && a.key < b.key),
+    (entry) => this.#isCurrent(entry),
+  );
 
   constructor(table: Table<number, R>, dueOf: (row: R) => number | undefined) {
     this.#table = table;
     this.#dueOf = dueOf;
     table.watch((key, before, after) => {
       const due = after === undefined ? undefined : dueOf(after);
-      if (due === undefined || (before !== undefined && dueOf(before) === due)) return;
-      this.#heap.push({ dueAtMs: due, key });
+      const dueBefore = before === undefined ? undefined : dueOf(before);
+      if (due === dueBefore) return;
+      if (dueBefore !== undefined) this.#heap.dropSomeOutdated();
+      if (due !== undefined) this.#heap.push({ dueAtMs: due, key });
     });
+  }
+
+  /** Number of entries, with the outdated ones. */
+  get size(): number {
+    return this.#heap.size;
   }
 
   /** The earliest due date; undefined when nothing waits. */

@@ -21,8 +21,6 @@ export interface JobRow {
 const JOBS_AHEAD = 500;
 /** Queues without a job that are kept, because most of them soon get the next one. */
 const QUEUES_KEPT = 1_000;
-/** Outdated entries that the heap of a queue may have. */
-const OUTDATED_MAX = 1_000;
 
 /** Jobs: open work, by key, by type, by lease and by backoff. */
 export class Jobs {
@@ -128,7 +126,9 @@ export class JobQueue {
   #add(name: string, entry: WaitingJob): void {
     let queue = this.#queues.get(name);
     if (queue === undefined) {
-      queue = { heap: new Heap((a, b) => compareJobs(a, b) < 0), waiting: new PagedMap() };
+      const waiting = new PagedMap<number, true>();
+      const isCurrent = ({ key }: WaitingJob): boolean => waiting.get(key) === true;
+      queue = { heap: new Heap((a, b) => compareJobs(a, b) < 0, isCurrent), waiting };
       this.#queues.set(name, queue);
     }
     queue.waiting.set(entry.key, true);
@@ -138,8 +138,7 @@ export class JobQueue {
   #remove(name: string, key: number): void {
     const queue = this.#queues.get(name);
     queue?.waiting.delete(key);
-    if (queue !== undefined && queue.heap.size > 2 * queue.waiting.size + OUTDATED_MAX)
-      queue.heap.keep((entry) => queue.waiting.get(entry.key) === true);
+    queue?.heap.dropSomeOutdated();
   }
 }
 
