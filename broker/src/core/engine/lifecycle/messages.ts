@@ -20,16 +20,8 @@ export function offerToSubscriptions(p: Processing, messageKey: number): readonl
   if (message === undefined) return [];
   const { tenantId, name, correlationKey } = message.value;
   const offered: number[] = [];
-  const { messageSubscriptions } = p.state;
-  const first = messageSubscriptions
-    .processesWaiting(tenantId, name, correlationKey)
-    .filter((processId) => !message.processIds.includes(processId))
-    .map((processId) => messageSubscriptions.firstFree(tenantId, name, correlationKey, processId))
-    .filter((key) => key !== undefined);
-  const elementOf = (key: number): bigint => messageSubscriptions.get(key)?.value.elementInstanceKey ?? 0n;
-  for (const key of first.sort((one, other) => (elementOf(one) < elementOf(other) ? -1 : 1))) {
-    if (offer(p, key, messageKey, message)) offered.push(key);
-  }
+  for (const { key, bpmnProcessId } of p.state.messageSubscriptions.firstFreeOfEach(tenantId, name, correlationKey))
+    if (!message.processIds.includes(bpmnProcessId) && offer(p, key, messageKey, message)) offered.push(key);
   return offered;
 }
 

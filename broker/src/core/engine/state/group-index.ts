@@ -126,7 +126,7 @@ export function indexBy<G extends number | string, K extends number | string, R 
  * `compare`; entries that compare as 0 are the same entry.
  */
 export class OrderedGroups<E> {
-  readonly #groups = new Map<string, E[]>();
+  readonly #groups = new PagedMap<string, E[]>();
   readonly #compare: (a: E, b: E) => number;
 
   constructor(compare: (a: E, b: E) => number) {

@@ -6,6 +6,7 @@ import { counterOfKey, partitionOfKey } from '../../protocol/key.ts';
 import { type Value, type ValueTypeName, valueTypes } from '../../protocol/value-types.ts';
 import { groupName, indexBy, OrderedGroups } from './group-index.ts';
 import { DueIndex } from './heap.ts';
+import { PagedMap } from './paged-map.ts';
 import { retryAtMs, type SendAttempts } from './remote-requests.ts';
 import { Table, type Upgrade } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
@@ -29,10 +30,16 @@ export interface MessageSubscriptionRow {
   readonly offer: SendAttempts | undefined;
 }
 
-interface Waiting {
+/** A subscription that no message is offered to. */
+export interface FreeSubscription {
+  readonly bpmnProcessId: string;
   readonly elementInstanceKey: bigint;
   readonly key: number;
 }
+
+/** Keys are signed numbers of 64 bits. */
+const BEHIND_ALL_KEYS = 2n ** 63n;
+const BEFORE_ALL_KEYS = -BEHIND_ALL_KEYS;
 
 /**
  * Elements that wait for a message, on the message's partition: by correlation and process, by
@@ -42,11 +49,9 @@ export class MessageSubscriptions {
   readonly table: Table<number, MessageSubscriptionRow>;
   /** Offers without an answer. */
   readonly offers: DueIndex<MessageSubscriptionRow>;
-  readonly #byName = new Map<string, number>();
-  /** Free subscriptions by correlation and process id; the lowest element instance key first. */
-  readonly #free = new OrderedGroups<Waiting>((a, b) => Number(a.elementInstanceKey - b.elementInstanceKey) || a.key - b.key);
-  /** Process ids with free subscriptions, by correlation: how many. */
-  readonly #processes = new Map<string, Map<string, number>>();
+  readonly #byName = new PagedMap<string, number>();
+  /** By correlation. Those of one process lie together. */
+  readonly #free = new OrderedGroups(byProcessAndElement);
 
   constructor(undoLog: UndoLog) {
     this.table = new Table('message-subscriptions', undoLog, completeValue('MESSAGE_SUBSCRIPTION'));
@@ -54,8 +59,8 @@ export class MessageSubscriptions {
     this.table.watch((key, before, after) => {
       if (before !== undefined) this.#byName.delete(nameOf(before.value));
       if (after !== undefined) this.#byName.set(nameOf(after.value), key);
-      if (before?.state === 'CREATED') this.#leave(key, before.value);
-      if (after?.state === 'CREATED') this.#enter(key, after.value);
+      if (before?.state === 'CREATED') this.#free.remove(correlationOf(before.value), freeSubscription(key, before.value));
+      if (after?.state === 'CREATED') this.#free.add(correlationOf(after.value), freeSubscription(key, after.value));
     });
   }
 
@@ -68,9 +73,17 @@ export class MessageSubscriptions {
     return this.#byName.get(nameOf(of)) ?? this.#byName.get(elementName(of));
   }
 
-  /** Ids of the processes that have a free subscription for this correlation. */
-  processesWaiting(tenantId: string, messageName: string, correlationKey: string): readonly string[] {
-    return [...(this.#processes.get(groupName(tenantId, messageName, correlationKey))?.keys() ?? [])];
+  /** Returns the {@link firstFree} subscription of each process, the lowest element instance key first. */
+  firstFreeOfEach(tenantId: string, messageName: string, correlationKey: string): readonly FreeSubscription[] {
+    const group = groupName(tenantId, messageName, correlationKey);
+    const free = this.#free.of(group);
+    const found: FreeSubscription[] = [];
+    let first = free[0];
+    while (first !== undefined) {
+      found.push(first);
+      first = free[this.#free.placeOf(group, { ...first, elementInstanceKey: BEHIND_ALL_KEYS })];
+    }
+    return found.sort(byElement);
   }
 
   /**
@@ -78,28 +91,27 @@ export class MessageSubscriptions {
    * instance key.
    */
   firstFree(tenantId: string, messageName: string, correlationKey: string, bpmnProcessId: string): number | undefined {
-    return this.#free.of(groupName(tenantId, messageName, correlationKey, bpmnProcessId))[0]?.key;
-  }
-
-  #enter(key: number, value: Value<'MESSAGE_SUBSCRIPTION'>): void {
-    const { tenantId, messageName, correlationKey, bpmnProcessId, elementInstanceKey } = value;
-    this.#free.add(groupName(tenantId, messageName, correlationKey, bpmnProcessId), { elementInstanceKey, key });
     const group = groupName(tenantId, messageName, correlationKey);
-    const counts = this.#processes.get(group) ?? new Map<string, number>();
-    counts.set(bpmnProcessId, (counts.get(bpmnProcessId) ?? 0) + 1);
-    this.#processes.set(group, counts);
+    const first = this.#free.of(group)[this.#free.placeOf(group, { bpmnProcessId, elementInstanceKey: BEFORE_ALL_KEYS, key: 0 })];
+    return first?.bpmnProcessId === bpmnProcessId ? first.key : undefined;
   }
+}
 
-  #leave(key: number, value: Value<'MESSAGE_SUBSCRIPTION'>): void {
-    const { tenantId, messageName, correlationKey, bpmnProcessId, elementInstanceKey } = value;
-    this.#free.remove(groupName(tenantId, messageName, correlationKey, bpmnProcessId), { elementInstanceKey, key });
-    const group = groupName(tenantId, messageName, correlationKey);
-    const counts = this.#processes.get(group);
-    const left = (counts?.get(bpmnProcessId) ?? 1) - 1;
-    if (left > 0) counts?.set(bpmnProcessId, left);
-    else counts?.delete(bpmnProcessId);
-    if (counts?.size === 0) this.#processes.delete(group);
-  }
+function correlationOf({ tenantId, messageName, correlationKey }: Value<'MESSAGE_SUBSCRIPTION'>): string {
+  return groupName(tenantId, messageName, correlationKey);
+}
+
+function freeSubscription(key: number, { bpmnProcessId, elementInstanceKey }: Value<'MESSAGE_SUBSCRIPTION'>): FreeSubscription {
+  return { bpmnProcessId, elementInstanceKey, key };
+}
+
+function byProcessAndElement(a: FreeSubscription, b: FreeSubscription): number {
+  if (a.bpmnProcessId === b.bpmnProcessId) return byElement(a, b);
+  return a.bpmnProcessId < b.bpmnProcessId ? -1 : 1;
+}
+
+function byElement(a: FreeSubscription, b: FreeSubscription): number {
+  return Number(a.elementInstanceKey - b.elementInstanceKey) || a.key - b.key;
 }
 
 type Name = Pick<Value<'MESSAGE_SUBSCRIPTION'>, 'subscriptionKey' | 'elementInstanceKey' | 'messageName'>;

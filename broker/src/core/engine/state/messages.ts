@@ -2,6 +2,7 @@
 import type { Value } from '../../protocol/value-types.ts';
 import { groupName, OrderedGroups } from './group-index.ts';
 import { DueIndex } from './heap.ts';
+import { PagedMap } from './paged-map.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
@@ -23,7 +24,7 @@ export class Messages {
   readonly table: Table<number, MessageRow>;
   readonly deadlines: DueIndex<MessageRow>;
   readonly #byName = new OrderedGroups<number>((a, b) => a - b);
-  readonly #byId = new Map<string, number>();
+  readonly #byId = new PagedMap<string, number>();
   /**
    * By group and process id: every message with a lower key was given to the process. Only of
    * groups in which many were.
@@ -73,7 +74,7 @@ export class Messages {
 
   /** Whether a message with the same id, name and correlation key is buffered. */
   hasId(value: Value<'MESSAGE'>): boolean {
-    return value.messageId !== '' && this.#byId.has(idName(value));
+    return value.messageId !== '' && this.#byId.get(idName(value)) !== undefined;
   }
 
   /** The message was given to a process. */
