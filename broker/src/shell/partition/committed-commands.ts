@@ -11,10 +11,10 @@ import type { RecordBatch } from './record-batch.ts';
 import type { Requests } from './requests.ts';
 
 /**
- * Processing pauses when the new events have more bytes than this, so a thousand large jobs do not
- * become one batch.
+ * Processing pauses when the new events have more bytes than this. A follower applies a batch without a pause, and
+ * needs about 20 ms for so many bytes.
  */
-const EVENTS_BYTES_MAX = 4 * 1024 * 1024;
+const EVENTS_BYTES_MAX = 1024 * 1024;
 
 /** A larger model takes a tenth of a second or more, in bytes. */
 const LARGE_MODEL_BYTES = 100 * 1024;
@@ -100,7 +100,6 @@ export class CommittedCommands {
     const commands = this.#waiting;
     let missing = engine.missingFor(commands);
     let next = 0;
-    pieces.begin();
     while (next < commands.length && batch.bytes < EVENTS_BYTES_MAX) {
       if (pieces.isOver) await pieces.next();
       const problem = missing && (await pages.load(missing));

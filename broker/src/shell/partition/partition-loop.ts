@@ -7,10 +7,11 @@
 import type { Engine } from '../../core/engine/engine.ts';
 import type { Effect } from '../../core/engine/step.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
-import { type AnyCommand, type AnyRecord, RANDOM_BYTES, withCaller } from '../../core/protocol/record.ts';
-import { type Pieces, turn } from '../platform/event-loop.ts';
+import type { AnyCommand, AnyRecord } from '../../core/protocol/record.ts';
+import type { Pieces } from '../platform/event-loop.ts';
 import type { Random } from '../platform/random.ts';
 import type { Timers } from '../platform/timers.ts';
+import { CommandRecords } from './command-records.ts';
 import { CommittedCommands } from './committed-commands.ts';
 import { DISK_FULL_REASON } from './disk-monitor.ts';
 import { DueCommands } from './due-commands.ts';
@@ -105,12 +106,10 @@ export class PartitionLoop {
   #internalCommands: InternalCommand[] = [];
   /** Commands in the batch that is being committed. */
   #appended: AnyRecord[] = [];
+  readonly #records: CommandRecords;
   readonly #committed: CommittedCommands;
   /** The last command whose events are all committed. */
   #settledPosition: number;
-  /** All commands of a batch have the same time stamp and random bytes. */
-  #timestampMs = 0;
-  #randomBytes: Uint8Array | undefined;
   /** See {@link configure}. */
   #configuration: AnyCommand | undefined;
   /** See {@link appendBetween}. */
@@ -127,6 +126,7 @@ export class PartitionLoop {
     this.#parts = parts;
     this.#requests = parts.requests;
     this.#batch = new RecordBatch(lastPosition, Math.min(FRAME_BYTES_MAX, parts.replication.batchBytes));
+    this.#records = new CommandRecords(parts.random);
     this.#due = new DueCommands(parts, () => this.wake());
     this.#eventsWait = new EventsWait(parts.timers, () => this.wake());
     const { engine, pages, requests, pieces } = parts;
@@ -311,12 +311,17 @@ export class PartitionLoop {
 
   async #run(): Promise<void> {
     if (this.#isPaused) return;
+    const { pieces } = this.#parts;
+    pieces.begin();
     this.#collectDue();
     do {
       if (this.#mustAppend() && !(await this.#appendAndCommit())) return;
+      // A commit may end in the same round of the event loop, so the piece before it goes on.
+      if (pieces.isOver) await pieces.next();
+      if (this.#hasStopped) return;
       if (this.#batch.records === 0) {
         this.#settledPosition = this.processedPosition;
-        if (this.#parts.eventsCommitted(this.processedPosition)) await turn();
+        if (this.#parts.eventsCommitted(this.processedPosition)) await pieces.next();
       }
       if (this.#mayProcess()) await this.#processCommands();
       this.#collectDue();
@@ -328,9 +333,9 @@ export class PartitionLoop {
   async #appendAndCommit(): Promise<boolean> {
     this.#eventsWait.end();
     for (const [type, count] of this.#committed.forecast.take()) this.#parts.activateExpected(type, count);
-    this.#timestampMs = this.#parts.clock.nowMs();
-    this.#randomBytes = undefined;
-    const waiting = this.#committed.isEmpty ? this.inbox.take(COMMANDS_BYTES_MAX, this.#timestampMs) : [];
+    const nowMs = this.#parts.clock.nowMs();
+    this.#records.beginBatch(nowMs);
+    const waiting = this.#committed.isEmpty ? this.inbox.take(COMMANDS_BYTES_MAX, nowMs) : [];
     if (this.#configuration !== undefined && this.#internalCommands.length + waiting.length > 0) {
       this.#addInternal({ command: this.#configuration, isDue: false });
       this.#configuration = undefined;
@@ -362,7 +367,7 @@ export class PartitionLoop {
   }
 
   #add(command: AnyCommand, requestId: number): AnyRecord {
-    const record = this.#recordOf(command, requestId);
+    const record = this.#records.of(command, requestId);
     this.#batch.add(record);
     return record;
   }
@@ -417,7 +422,7 @@ export class PartitionLoop {
     if (this.#hasInherited || this.#committed.hasLargeModel) {
       this.#hasInherited = false;
       this.#parts.replication.announceSilence();
-      await turn();
+      await this.#parts.pieces.next();
     }
     const processed = await this.#committed.process();
     if (isProblem(processed)) this.#fail(processed.problem);
@@ -427,28 +432,6 @@ export class PartitionLoop {
   #collectDue(): void {
     if (this.#state !== 'open' || !this.#committed.isEmpty) return;
     for (const command of this.#due.collect()) this.#internalCommands.push({ command, isDue: true });
-  }
-
-  #recordOf(command: AnyCommand, requestId: number): AnyRecord {
-    this.#randomBytes ??= this.#parts.random.bytes(RANDOM_BYTES);
-    // All records have their members in this order, so the engine sees one object shape. Spreading
-    // takes ten times as long.
-    const record = {
-      position: 0,
-      sourcePosition: -1,
-      key: command.key,
-      timestampMs: this.#timestampMs,
-      recordType: 'COMMAND',
-      valueType: command.valueType,
-      intent: command.intent,
-      rejectionType: 'NULL_VAL',
-      rejectionReason: '',
-      operationReference: command.operationReference ?? -1,
-      requestId,
-      randomBytes: this.#randomBytes,
-      value: command.value,
-    } as AnyRecord;
-    return withCaller(record, command);
   }
 
   #unavailable(written: 'no' | 'unknown'): Answer {

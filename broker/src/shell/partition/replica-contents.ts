@@ -34,6 +34,8 @@ export class ReplicaContents {
   #snapshots: SnapshotWriter;
   #queue: Promise<void> = Promise.resolve();
   #hasFailed = false;
+  /** Bytes that were applied since other work had a turn. Calls of {@link apply} may follow each other without one. */
+  #pieceBytes = 0;
 
   constructor(parts: ReplicaContentsParts) {
     const { log, store, machine } = parts.replica.data;
@@ -76,13 +78,12 @@ export class ReplicaContents {
 
   /** Applies committed entries to the state. Call it in turn. `before` gets each of them first. */
   async apply(entries: readonly Entry[], before: (entry: Entry) => void): Promise<void> {
-    let bytes = 0;
     for (const entry of entries) {
       before(entry);
       await this.#machine.apply(entry);
-      bytes += entry.bytes.length;
-      if (bytes < PIECE_BYTES) continue;
-      bytes = 0;
+      this.#pieceBytes += entry.bytes.length;
+      if (this.#pieceBytes < PIECE_BYTES) continue;
+      this.#pieceBytes = 0;
       await turn();
     }
   }

@@ -6,7 +6,7 @@
 import type { Clock } from './clock.ts';
 
 /** Longest piece of a loop that measures its pieces, in milliseconds. One round of it may add to that. */
-const PIECE_MS_MAX = 10;
+const PIECE_MS_MAX = 5;
 
 const waiting: (() => void)[] = [];
 
