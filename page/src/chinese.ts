@@ -279,6 +279,8 @@ export const chinese = {
   'It needs the message {name} with the correlation key {key}.': '需要消息 {name}，关联键 {key}。',
   'Publish it…': '发布…',
   'The job failed and is tried again, {n} tries left: {error}': '作业失败，将重试，剩余 {n} 次：{error}',
+  'The job {type} waits for a worker again.': '作业 {type} 再次等待 Worker。',
+  'Times that a worker took it and did not answer: {n}.': 'Worker 领取后未响应的次数：{n}。',
   'The worker {worker} has the job {type} until {time}.': 'Worker {worker} 持有作业 {type}，直到 {time}。',
   'No worker has taken the job {type} yet.': '还没有 Worker 取走作业 {type}。',
   'It goes on at {time}.': '将在 {time} 继续。',

@@ -129,10 +129,16 @@ function MessageReason({
   );
 }
 
-function jobText({ state, type, deadline, retries, worker, errorMessage }: Item<'jobs'>): string {
+function jobText(job: Item<'jobs'>): string {
+  const { timeoutCount: n } = job;
+  return n === 0 ? jobStateText(job) : `${jobStateText(job)} ${t('Times that a worker took it and did not answer: {n}.', { n })}`;
+}
+
+function jobStateText({ state, type, deadline, retries, worker, errorMessage }: Item<'jobs'>): string {
   if (state === 'FAILED') return t('The job failed and is tried again, {n} tries left: {error}', { n: retries, error: errorMessage ?? '' });
   if (deadline !== null && Date.parse(deadline) > Date.now())
     return t('The worker {worker} has the job {type} until {time}.', { worker, type, time: clock(deadline) });
+  if (state === 'TIMED_OUT') return t('The job {type} waits for a worker again.', { type });
   return t('No worker has taken the job {type} yet.', { type });
 }
 

@@ -156,6 +156,8 @@ export const collections = {
     /** Ours: how many attempts failed, and the workers that had the job then. */
     failureCount: integer,
     failedWorkers: textList,
+    /** Ours: how often the lease ended before the worker had answered. */
+    timeoutCount: integer,
   },
   userTasks: {
     userTaskKey: key,

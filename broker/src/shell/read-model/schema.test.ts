@@ -22,13 +22,14 @@ test('a database of version 4 gets the newer tables and keeps its rows; others a
     'ALTER TABLE incident DROP COLUMN operation',
     'ALTER TABLE job DROP COLUMN failures',
     'ALTER TABLE job DROP COLUMN failed_workers',
+    'ALTER TABLE job DROP COLUMN timeouts',
     dialect.setVersion(4),
     "INSERT INTO incident (key, message) VALUES (7, 'no stock')",
   );
   expect(await database.transaction(prepareSchema(dialect))).toBe(true);
   expect(await rows('SELECT key, message, operation FROM incident')).toEqual([{ key: 7, message: 'no stock', operation: null }]);
   expect(await rows('SELECT * FROM batch_item CROSS JOIN batch_operation')).toEqual([]);
-  for (const version of [3, 10]) {
+  for (const version of [3, 1000]) {
     await run(dialect.setVersion(version));
     expect(await database.transaction(prepareSchema(dialect))).toBe(false);
   }

@@ -120,6 +120,7 @@ ALTER TABLE job ADD COLUMN failed_workers TEXT;
 `,
   // Evaluations without an instance are deleted by their age.
   'CREATE INDEX evaluation_alone ON evaluation (evaluated) WHERE instance IS NULL;',
+  'ALTER TABLE job ADD COLUMN timeouts INTEGER;',
 ];
 
 /** Tables whose rows belong to a process instance and are deleted with it. */

@@ -9,7 +9,10 @@ import { ReadScheduler, UNMEASURED_READS } from './read-scheduler.ts';
 async function openSockets(count: number, readMs: number) {
   let nowMs = 0;
   const scheduler = new ReadScheduler({ nowMs: () => nowMs, monotonicMs: () => nowMs });
-  const sockets = Array.from({ length: count }, () => new Duplex({ allowHalfOpen: false, read: () => {}, write: (_chunk, _encoding, done) => done() }));
+  const sockets = Array.from(
+    { length: count },
+    () => new Duplex({ allowHalfOpen: false, read: () => {}, write: (_chunk, _encoding, done) => done() }),
+  );
   const received = sockets.map(() => '');
   for (const [index, socket] of sockets.entries()) {
     scheduler.read(socket, (chunk) => {

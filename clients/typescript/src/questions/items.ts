@@ -145,12 +145,14 @@ export interface SequenceFlow {
   readonly tenantId: string;
 }
 
-/** The attempts of a job that failed. */
+/** The attempts of a job that failed, or that got no answer. */
 export interface JobFailures {
   readonly jobKey: JobKey;
   readonly failureCount: number;
   /** Names of the workers that had the job then, each once. */
   readonly failedWorkers: readonly string[];
+  /** How often the lease ended before the worker had answered. That takes no retry, so it never becomes an incident. */
+  readonly timeoutCount: number;
   readonly type: string;
   readonly processInstanceKey: ProcessInstanceKey;
   readonly elementInstanceKey: ElementInstanceKey;

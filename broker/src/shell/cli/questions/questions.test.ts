@@ -258,3 +258,15 @@ test('an order is the instance that nobody called, and an error that nobody caug
   expect(JSON.parse((await retried).text)).toMatchObject({ wentOn: 1 });
   await client.close();
 });
+
+// findings/pyzeebe-neither-completes-nor-fails-a-job.sh shows such a worker.
+test('a job that workers take and never answer says so', { timeout: 60_000 }, async () => {
+  const client = createClient({ address: broker.gatewayAddress, env: {} });
+  await client.createInstance({ processId: 'child', businessId: 'H', variables: { order: 'H' } });
+  for (let taken = 0; taken < 2; )
+    for await (const job of client.activateJobs({ type: 'work', lease: '50ms', max: 100 })) if (job.variables['order'] === 'H') taken++;
+  const why = 'waits for a worker that does work; timed out 2 times without an answer';
+  await vi.waitFor(async () => expect((await millrace('show', 'H')).text).toContain(why), 10_000);
+  expect((await millrace('instances', '--process', 'child')).text).toMatch(new RegExp(`running +H +task +[\\d:]+ +${why}\n`));
+  await client.close();
+});

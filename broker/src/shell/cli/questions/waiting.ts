@@ -11,7 +11,7 @@ import type {
   UserTask,
 } from '@millrace/client';
 import { firstPage, ownItems } from './first-page.ts';
-import { clockTime } from './text.ts';
+import { clockTime, count } from './text.ts';
 
 /** Most elements, jobs and tasks that are read for one table. */
 const ITEMS_MAX = 10_000;
@@ -50,10 +50,11 @@ export async function findWaiting(client: Client, instances: readonly ProcessIns
   const keys = instances.filter(({ state }) => state === 'ACTIVE').map(({ processInstanceKey }) => processInstanceKey);
   if (keys.length === 0) return new Map();
   const processInstanceKey = { $in: keys };
-  const [elements, incidents, jobs, userTasks, messages, timers] = await Promise.all([
+  const [elements, incidents, jobs, timedOut, userTasks, messages, timers] = await Promise.all([
     itemsOf(client.elementInstances.search({ filter: { processInstanceKey, state: 'ACTIVE' }, pageSize: ITEMS_MAX })),
     itemsOf(client.incidents.search({ filter: { processInstanceKey, state: 'ACTIVE' }, pageSize: ITEMS_MAX })),
     itemsOf(client.jobs.search({ filter: { processInstanceKey, endTime: { $exists: false } }, pageSize: ITEMS_MAX })),
+    ownItems(firstPage(client.jobFailures.search({ filter: { processInstanceKey, timeoutCount: { $gt: 0 } }, pageSize: ITEMS_MAX }))),
     itemsOf(client.userTasks.search({ filter: { processInstanceKey, completionDate: { $exists: false } }, pageSize: ITEMS_MAX })),
     itemsOf(
       client.messageSubscriptions.search({ filter: { processInstanceKey, messageSubscriptionState: 'CREATED' }, pageSize: ITEMS_MAX }),
@@ -76,7 +77,8 @@ export async function findWaiting(client: Client, instances: readonly ProcessIns
         messages: of(messages, element),
         timers: of(timers, element),
       };
-      return [key, { ...found, why: reason(found) }];
+      const timeouts = timedOut.find(({ jobKey }) => jobKey === found.job?.jobKey)?.timeoutCount ?? 0;
+      return [key, { ...found, why: reason(found, timeouts) }];
     }),
   );
 }
@@ -85,10 +87,11 @@ async function itemsOf<T>(result: SearchResult<T>): Promise<readonly T[]> {
   return (await firstPage(result)).items;
 }
 
-function reason({ element, incident, job, userTask, messages, timers }: Omit<Waiting, 'why'>): string {
+/** `timeouts`: how often the lease of the job has ended. */
+function reason({ element, incident, job, userTask, messages, timers }: Omit<Waiting, 'why'>, timeouts: number): string {
   if (incident !== undefined) return incident.errorMessage;
   if (userTask !== undefined) return `waits for ${userTask.assignee ?? (userTask.candidateGroups.join(', ') || 'a person')}`;
-  if (job !== undefined) return jobReason(job);
+  if (job !== undefined) return jobReason(job) + (timeouts === 0 ? '' : `; timed out ${count(timeouts, 'time')} without an answer`);
   if (element === undefined) return '';
   if (element.type === 'CALL_ACTIVITY') return 'waits for the instance that it called';
   const names = messages.map(({ messageName, correlationKey }) => `message ${messageName} with correlation key '${correlationKey ?? ''}'`);

@@ -77,7 +77,10 @@ export const jobs: Projection<'JOB'> = {
     tables.jobs.change(key, { state, worker, retries, error_message, ...retried, deadline: null, updated: timestampMs });
     tables.add(change(ADD_FAILURE, [key, JSON.stringify(worker)]));
   },
-  TIMED_OUT: jobChanged('TIMED_OUT'),
+  TIMED_OUT(tables, record) {
+    jobChanged('TIMED_OUT')(tables, record);
+    tables.add(change('UPDATE job SET timeouts = coalesce(timeouts, 0) + 1 WHERE key = ?1', [record.key]));
+  },
   RETRIES_UPDATED: jobChanged('RETRIES_UPDATED'),
   YIELDED: jobChanged('CREATED'),
   RECURRED_AFTER_BACKOFF: jobChanged('CREATED'),

@@ -155,6 +155,7 @@ export const sources: { readonly [C in CollectionName]: Source<C> } = {
       tags: 'x.tags',
       failureCount: 'coalesce(x.failures, 0)',
       failedWorkers: 'x.failed_workers',
+      timeoutCount: 'coalesce(x.timeouts, 0)',
     },
   },
   userTasks: {

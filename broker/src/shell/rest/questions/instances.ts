@@ -10,7 +10,7 @@ const OURS = {
   processInstances: ['isEndUnknown'],
   elementInstances: ['elementInstanceScopeKey'],
   incidents: ['resolutionTime'],
-  jobs: ['tags', 'failureCount', 'failedWorkers'],
+  jobs: ['tags', 'failureCount', 'failedWorkers', 'timeoutCount'],
 } as const;
 
 /** Most instances whose incidents are searched together. */
