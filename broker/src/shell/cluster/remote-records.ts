@@ -7,6 +7,7 @@ import { isProblem, type Problem } from '../../core/protocol/problem.ts';
 import type { AnyRecord } from '../../core/protocol/record.ts';
 import { readRecord, writeRecord } from '../../core/protocol/record-codec.ts';
 import type { Partition, PartitionStatus, RecordReader } from '../partition/partition.ts';
+import { SilentLeader } from '../partition/silent-leader.ts';
 import type { ProxyParts } from './command-sender.ts';
 
 /** Longest wait of a request for further records, in milliseconds. */
@@ -15,6 +16,8 @@ const MORE_WAIT_MS = 10_000;
 const ANSWER_TIMEOUT_MS = 5_000;
 /** Pause after a request without an answer, in milliseconds. */
 const FAILED_PAUSE_MS = 200;
+/** A request for records is repeated for so long, in milliseconds. An election takes less. */
+const SILENCE_MS_MAX = 5_000;
 
 /**
  * What is read. `next`: records that are there. `more`: waits for records and returns none. `hash`:
@@ -27,6 +30,11 @@ interface ReadRequest {
   readonly partitionId: number;
   readonly position: number;
   readonly max: number;
+}
+
+interface ReadAnswer {
+  readonly status: PartitionStatus;
+  readonly records: readonly AnyRecord[];
 }
 
 const scratch = new ByteWriter();
@@ -54,7 +62,8 @@ export async function readForMember(partition: Partition, request: ReadRequest, 
     if (request.kind === 'more') await nextRecord(reader, cancelled);
     const records = request.kind === 'next' ? await reader.next(request.max) : [];
     scratch.reset();
-    scratch.text(JSON.stringify(partition.status()));
+    // The caller learns from the first position whether the reader has left deleted records out.
+    scratch.text(JSON.stringify({ ...partition.status(), firstPosition: reader.firstPosition }));
     scratch.varint(records.length);
     for (const record of records) writeRecord(scratch, record);
     return scratch.take();
@@ -95,42 +104,68 @@ export class RemoteRecords {
     return JSON.parse(Buffer.from(answer).toString()) as Awaited<ReturnType<Partition['stateHash']>>;
   }
 
-  /** Reads no records, because each answer has the status. */
+  /** Reads no records, because each answer has the status. Rejects with {@link SilentLeader}. */
   async refreshStatus(): Promise<void> {
-    await this.#request({ kind: 'next', position: Number.MAX_SAFE_INTEGER, max: 0 });
+    await this.#readNext(Number.MAX_SAFE_INTEGER, 0, 0);
   }
 
   read(position: number): RecordReader {
+    const { firstPosition, committedPosition } = this.#status;
     let next = position;
+    let beginsAtOldest = position <= firstPosition;
     let isClosed = false;
     return {
-      firstPosition: this.#status.firstPosition,
+      firstPosition,
       get nextPosition() {
         return next;
       },
       next: async (max) => {
-        const records = isClosed ? [] : await this.#request({ kind: 'next', position: next, max });
+        if (isClosed) return [];
+        const { status, records } = await this.#readNext(next, max, committedPosition);
+        if (!beginsAtOldest && next < status.firstPosition)
+          throw new Error(
+            `position ${next} of partition ${this.#partitionId} is no longer in the log: it begins at ${status.firstPosition}`,
+          );
+        if (records.length > 0) beginsAtOldest = false;
         next = (records.at(-1)?.position ?? next - 1) + 1;
         return records;
       },
-      more: async (signal) => void (await this.#request({ kind: 'more', position: next, max: 0 }, signal)),
+      more: async (signal) => {
+        const answer = await this.#request({ kind: 'more', position: next, max: 0 }, signal);
+        if (isProblem(answer) && !signal.aborted) await this.#pause();
+      },
       close: () => {
         isClosed = true;
       },
     };
   }
 
-  /** Returns no records when the leader does not answer: the caller waits for more, and asks again. */
-  async #request(request: Omit<ReadRequest, 'partitionId'>, signal?: AbortSignal): Promise<readonly AnyRecord[]> {
-    const { timers } = this.#parts.platform;
-    const answer = await this.#ask(request, signal);
-    if (isProblem(answer)) {
-      if (signal?.aborted !== true) await new Promise<void>((resolve) => void timers.schedule(FAILED_PAUSE_MS, resolve));
-      return [];
+  /**
+   * Asks until a leader answers, or rejects with {@link SilentLeader}. An answer without records means that there are no
+   * more. So it counts only from a leader that has reached `committedPosition`: a new one learns that a little later.
+   */
+  async #readNext(position: number, max: number, committedPosition: number): Promise<ReadAnswer> {
+    const { clock } = this.#parts.platform;
+    const endMs = clock.monotonicMs() + SILENCE_MS_MAX;
+    for (;;) {
+      const answer = await this.#request({ kind: 'next', position, max });
+      if (!isProblem(answer) && (answer.records.length > 0 || answer.status.committedPosition >= committedPosition)) return answer;
+      if (clock.monotonicMs() >= endMs)
+        throw new SilentLeader(this.#partitionId, isProblem(answer) ? answer.problem : `it has not reached position ${committedPosition}`);
+      await this.#pause();
     }
+  }
+
+  #pause(): Promise<void> {
+    return new Promise((resolve) => void this.#parts.platform.timers.schedule(FAILED_PAUSE_MS, resolve));
+  }
+
+  async #request(request: Omit<ReadRequest, 'partitionId'>, signal?: AbortSignal): Promise<ReadAnswer | Problem> {
+    const answer = await this.#ask(request, signal);
+    if (isProblem(answer)) return answer;
     const input = new ByteReader(answer);
     this.#status = JSON.parse(input.text()) as PartitionStatus;
-    return Array.from({ length: input.varint() }, () => readRecord(input));
+    return { status: this.#status, records: Array.from({ length: input.varint() }, () => readRecord(input)) };
   }
 
   #ask(request: Omit<ReadRequest, 'partitionId'>, signal?: AbortSignal): Promise<Uint8Array | Problem> {

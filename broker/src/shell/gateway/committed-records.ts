@@ -1,6 +1,7 @@
 /** Reads the committed records of a partition for readers outside the broker. */
 import type { AnyRecord } from '../../core/protocol/record.ts';
 import type { Partition } from '../partition/partition.ts';
+import { ignoreSilence } from '../partition/silent-leader.ts';
 
 /** Selects the records to read. */
 export interface RecordRange {
@@ -18,6 +19,7 @@ export interface RecordRange {
 /**
  * Yields committed records in log order, in batches of at least one. The next batch is read only
  * when the caller asks for it, so a slow reader costs no memory. Ends when the signal aborts.
+ * Throws when records cannot be read. With `follow`, it waits for a leader that is silent.
  */
 export async function* committedRecords(
   partition: Partition,
@@ -29,7 +31,7 @@ export async function* committedRecords(
   let position = from - 1;
   try {
     while (!signal.aborted && (follow || position < end)) {
-      const records = await reader.next(batchMax);
+      const records = follow ? ((await reader.next(batchMax).catch(ignoreSilence)) ?? []) : await reader.next(batchMax);
       position = records.at(-1)?.position ?? position;
       if (records.length > 0) yield records;
       else if (follow) await reader.more(signal);

@@ -1,6 +1,6 @@
 /** The management pages over real HTTP. */
 import { get } from 'node:http';
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, test, vi } from 'vitest';
 import type { AnyCommand, AnyRecord } from '../../core/protocol/record.ts';
 import { job } from '../../core/protocol/values/job.ts';
 import { GatewayMetrics } from '../gateway/gateway-metrics.ts';
@@ -153,6 +153,16 @@ test('records come as lines with all digits, from a position, of one partition o
   expect(one.map((line) => JSON.parse(line).position)).toEqual([4]);
   expect((await fetch(`${url}/records?partition=9`)).status).toBe(404);
   expect((await fetch(`${url}/records?from=x`)).status).toBe(400);
+});
+
+test('records that cannot be read to their end do not look complete', async () => {
+  const { url, partitions } = await start();
+  for (const partition of partitions) {
+    partition.append(record(1));
+    const reader = { ...partition.readRecords(1), next: () => Promise.reject(new Error('the disk failed')) };
+    vi.spyOn(partition, 'readRecords').mockReturnValue(reader);
+  }
+  await expect(fetch(`${url}/records`).then((answer) => answer.text())).rejects.toThrow(TypeError);
 });
 
 test('following stays open until the reader disconnects or the server closes', async () => {

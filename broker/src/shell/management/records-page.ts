@@ -50,9 +50,11 @@ export async function answerRecords({ response, url, view, closing }: PageReques
         ),
       ),
     );
+    // Only a broken connection tells the reader that records are missing. An error breaks it, too.
+    if (follow || !stopped.signal.aborted) response.end();
+    else response.destroy();
   } finally {
     closing.removeEventListener('abort', stop);
-    response.end();
   }
 }
 

@@ -34,7 +34,7 @@ export interface Partition {
   status(): PartitionStatus;
   /**
    * Asks the leader for the status when this member has no replica of the partition. Without it,
-   * {@link status} is that of the last answer.
+   * {@link status} is that of the last answer. Rejects with `SilentLeader` when there is no new one.
    */
   refreshStatus(): Promise<void>;
   /**
@@ -133,7 +133,10 @@ export interface JobDemand {
 
 /** Reads committed records on request. */
 export interface RecordReader {
-  /** Returns up to `max` records. None means that the reader has caught up: await {@link more}. */
+  /**
+   * Returns up to `max` records. None means that the reader has caught up: await {@link more}. Rejects when they cannot
+   * be read. After a `SilentLeader`, the reader can go on.
+   */
   next(max: number): Promise<readonly AnyRecord[]>;
   /** Resolves when there are further records, or when the signal aborts. */
   more(signal: AbortSignal): Promise<void>;

@@ -1,4 +1,5 @@
 /** The REST server: Camunda's REST API below /v2, and the page for people everywhere else. */
+
 import { createServer, type IncomingMessage, type RequestListener, type Server, type ServerResponse } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import { isProblem } from '../../core/protocol/problem.ts';
@@ -6,6 +7,7 @@ import type { Access } from '../access/access.ts';
 import type { Caller } from '../access/caller.ts';
 import { POSITION_HEADER } from '../gateway/command-call.ts';
 import { MESSAGE_BYTES_MAX } from '../gateway/job-messages.ts';
+import { SilentLeader } from '../partition/silent-leader.ts';
 import { listen } from '../platform/listen.ts';
 import type { Logger } from '../platform/logger.ts';
 import type { Freshness } from '../read-model/questions.ts';
@@ -118,7 +120,8 @@ async function answer(request: IncomingMessage, response: ServerResponse, option
     }
     await answerOperation({ request, response, url, caller }, options);
   } catch (error) {
-    sendProblem(response, error, url.pathname, options.log);
+    const thrown = error instanceof SilentLeader ? new RequestError(503, 'UNAVAILABLE', error.message) : error;
+    sendProblem(response, thrown, url.pathname, options.log);
   }
 }
 

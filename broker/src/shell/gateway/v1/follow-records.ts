@@ -7,6 +7,7 @@ import type { AnyRecord } from '../../../core/protocol/record.ts';
 import { type RecordOrigin, recordJson, recordOrigin } from '../../../core/protocol/record-json.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
 import type { Partition } from '../../partition/partition.ts';
+import { ignoreSilence, SilentLeader } from '../../partition/silent-leader.ts';
 import { createSharedAbort } from '../../platform/shared-abort.ts';
 import type { ServerStreamingCall, ServiceHost } from '../../wire/calls.ts';
 import { committedRecords } from '../committed-records.ts';
@@ -40,7 +41,7 @@ async function follow(call: FollowCall, context: GatewayContext): Promise<void> 
   call.on('cancelled', stop);
   context.metrics.open.followers++;
   try {
-    await Promise.all(followed(call.request, context).map((partition) => partition.refreshStatus()));
+    await Promise.all(followed(call.request, context).map((partition) => refreshStatus(call, partition)));
     const refusal = requestRefusal(call.request, context);
     if (refusal !== undefined) return void call.emit('error', grpcError(refusal));
     const failed: unknown[] = [];
@@ -57,17 +58,27 @@ async function follow(call: FollowCall, context: GatewayContext): Promise<void> 
       call.emit('error', grpcError(refuse(status.UNAVAILABLE, 'the gateway is shutting down; read on at another one')));
     else call.end();
   } catch (error) {
-    call.emit('error', grpcError(refuse(status.INTERNAL, String(error))));
+    call.emit(
+      'error',
+      grpcError(error instanceof SilentLeader ? refuse(status.UNAVAILABLE, error.message) : refuse(status.INTERNAL, String(error))),
+    );
   } finally {
+    // After an error of one partition, the others are still being read.
+    stop();
     stopListening();
     context.metrics.open.followers--;
     context.shuttingDown.removeEventListener('abort', stop);
   }
 }
 
+/** Who follows need not know where the log ends, and gets the other partitions while one leader is silent. */
+function refreshStatus({ request }: FollowCall, partition: Partition): Promise<void> {
+  return request.follow ? partition.refreshStatus().catch(ignoreSilence) : partition.refreshStatus();
+}
+
 /** Follows a partition that was added after the call began. */
 async function followAdded(call: FollowCall, partition: Partition, context: GatewayContext, stopped: AbortSignal): Promise<void> {
-  await partition.refreshStatus();
+  await refreshStatus(call, partition);
   await followPartition(call, partition, context, stopped);
 }
 

@@ -3,10 +3,11 @@ import { type Client, credentials, type ServiceError, status } from '@grpc/grpc-
 import { AdminClient, type GetStateHashResponse, type GetTopologyResponse } from '@millrace/proto/v1/admin';
 import { CommandsClient, type CreateProcessInstanceResponse, type CreateProcessInstancesResponse } from '@millrace/proto/v1/commands';
 import { type FollowResponse, RecordsClient } from '@millrace/proto/v1/records';
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, test, vi } from 'vitest';
 import { wireKey } from '../../../core/protocol/key.ts';
 import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';
 import { job } from '../../../core/protocol/values/job.ts';
+import { SilentLeader } from '../../partition/silent-leader.ts';
 import { systemClock } from '../../platform/clock.ts';
 import { createControlledClock } from '../../platform/controlled-clock.ts';
 import { type FakeGateway, openFakeGateway } from '../testing/fake-gateway.ts';
@@ -97,6 +98,17 @@ test('deleted records, partitions and value types that do not exist are refused'
   expect(await follow(client, { after: [{ partitionId: 1, position: 1n }] }).ended).toBe(status.OUT_OF_RANGE);
   expect(await follow(client, { partitionIds: [9] }).ended).toBe(status.INVALID_ARGUMENT);
   expect(await follow(client, { valueTypes: ['NOTHING'] }).ended).toBe(status.INVALID_ARGUMENT);
+});
+
+test('a silent leader ends the reading of records with UNAVAILABLE, unless the reader follows', async () => {
+  const fake = await start();
+  const client = connect(fake, RecordsClient);
+  fake.partition.append(record(1));
+  vi.spyOn(fake.partition, 'refreshStatus').mockRejectedValue(new SilentLeader(1, 'no answer'));
+  expect(await follow(client, {}).ended).toBe(status.UNAVAILABLE);
+  const followed = follow(client, { follow: true });
+  await expect.poll(() => positions(followed), { timeout: 30_000 }).toEqual([1]);
+  followed.cancel();
 });
 
 test('following goes on until the reader disconnects or the gateway shuts down', async () => {

@@ -3,10 +3,11 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createClient } from '@millrace/client';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { type Broker, startBroker } from '../../../broker.ts';
 import { resolveConfig } from '../../../config.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
+import { SilentLeader } from '../../partition/silent-leader.ts';
 
 const INSTANCES = 5;
 const dataDir = mkdtempSync(join(tmpdir(), 'millrace-questions-'));
@@ -137,6 +138,15 @@ test('several questions are answered together, each with its own problem', async
     { problem: { status: 404, detail: "there is no 'toString': use search, statistics" } },
   ]);
   expect((await post('/millrace/v1/questions', { questions: Array(51).fill(questions[0]) })).status).toBe(400);
+});
+
+test('the records of an instance are refused while the leader of its partition is silent', async () => {
+  const spies = broker.partitions.map((partition) =>
+    vi.spyOn(partition, 'refreshStatus').mockRejectedValue(new SilentLeader(1, 'no answer')),
+  );
+  const answer = await fetch(`http://${broker.restAddress}/millrace/v1/process-instances/${created[1]}/records`);
+  for (const spy of spies) spy.mockRestore();
+  expect(await answer.json()).toMatchObject({ status: 503, detail: expect.stringContaining('does not answer') });
 });
 
 test('the records of an instance are those of its log, with all digits of its key', async () => {
