@@ -21,7 +21,7 @@ import type { BrokerView, ReplicaChanges, ReplicaView } from './shell/gateway/ga
 import type { ReplicaOptions } from './shell/partition/open-options.ts';
 import type { PartitionStatus } from './shell/partition/partition.ts';
 import type { PartitionList } from './shell/partition/partition-list.ts';
-import { DISKS_MAX, replicaIdOf } from './shell/partition/replica-id.ts';
+import { DISKS_MAX, nodeIdOf, replicaIdOf } from './shell/partition/replica-id.ts';
 import { zoneRulesVersion } from './shell/platform/clock.ts';
 import type { Logger } from './shell/platform/logger.ts';
 import { type Credentials, parseAddress } from './shell/platform/network.ts';
@@ -250,6 +250,7 @@ export class ClusterMember {
       firstMembers: firstNodes.map((nodeId) => replicaIdOf(nodeId, 0)),
       send: (to, packet) => this.#raft.send(partitionId, to, packet),
       askForSnapshot: (from, request) => this.#raft.askForSnapshot(partitionId, from, request),
+      hasFailed: (id) => this.topology.hasFailed(String(nodeIdOf(id)), partitionId),
       announceSilence: (silentMs) => this.peers.announceSilence(silentMs),
     };
   }

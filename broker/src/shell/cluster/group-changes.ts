@@ -6,9 +6,9 @@
 import type { State } from '../../core/engine/state/state.ts';
 import type { Problem } from '../../core/protocol/problem.ts';
 import type { MemberChange } from '../../core/raft/configuration.ts';
-import type { OtherReplica } from '../partition/consensus.ts';
 import type { Members } from '../partition/raft-file.ts';
 import { nodeIdOf } from '../partition/replica-id.ts';
+import type { OtherReplica } from '../partition/succession.ts';
 import type { AdminTopic } from './admin-topic.ts';
 import { type PartitionPlan, planOf } from './partition-plan.ts';
 

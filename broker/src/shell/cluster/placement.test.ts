@@ -2,9 +2,9 @@
 import { beforeEach, expect, test } from 'vitest';
 import { State } from '../../core/engine/state/state.ts';
 import type { MemberChange } from '../../core/raft/configuration.ts';
-import type { OtherReplica } from '../partition/consensus.ts';
 import type { Members } from '../partition/raft-file.ts';
 import { replicaIdOf } from '../partition/replica-id.ts';
+import type { OtherReplica } from '../partition/succession.ts';
 import type { Logger } from '../platform/logger.ts';
 import { createSeededRandom } from '../platform/random.ts';
 import { createSimNetwork, type SimNetwork } from '../platform/simulated/sim-network.ts';
@@ -39,7 +39,7 @@ let isHistoryCopied: boolean;
 let leading: Placement;
 let placed: Placement;
 
-const other = (id: number, isLearner = false): OtherReplica => ({ id, isLearner, isActive: true, lagRecords: 0 });
+const other = (id: number, isLearner = false): OtherReplica => ({ id, isLearner, isActive: true, hasFailed: false, lagRecords: 0 });
 const voters = (ids: readonly number[]): Members['configuration'] => ({
   voters: ids,
   outgoing: [],
@@ -222,6 +222,14 @@ test.each([[[1]], [[1, 2]]])('a broker whose disk is full hands its partitions t
   await scheduler.runFor(20_000);
   expect(steps).toEqual([]);
   fullDisks = [0, 1];
+  await scheduler.runFor(6_000);
+  expect([...new Set(steps)]).toEqual([`hand over to ${replicaIdOf(2, 0)}`]);
+});
+
+test('a replica that has failed gets no partition to lead', async () => {
+  others = [{ ...other(replicaIdOf(1, 0)), hasFailed: true }, other(replicaIdOf(2, 0))];
+  fullDisks = [0];
+  void leading.run();
   await scheduler.runFor(6_000);
   expect([...new Set(steps)]).toEqual([`hand over to ${replicaIdOf(2, 0)}`]);
 });

@@ -4,9 +4,9 @@
  * of each partition, so there is no other list that could disagree.
  */
 import { isProblem, type Problem } from '../../core/protocol/problem.ts';
-import type { OtherReplica } from '../partition/consensus.ts';
 import type { Members } from '../partition/raft-file.ts';
 import { nodeIdOf } from '../partition/replica-id.ts';
+import { canLead, type OtherReplica } from '../partition/succession.ts';
 import type { Clock } from '../platform/clock.ts';
 import type { Logger } from '../platform/logger.ts';
 import type { Timers } from '../platform/timers.ts';
@@ -262,9 +262,9 @@ export class Placement {
 
   #ableToLead(partitionId: number): readonly OtherReplica[] {
     const others = this.#parts.replica(partitionId)?.others() ?? [];
-    const isCurrent = ({ isLearner, isActive, lagRecords }: OtherReplica): boolean =>
-      isActive && !isLearner && lagRecords <= LEADER_LAG_RECORDS_MAX;
-    return others.filter((other) => isCurrent(other) && !this.#parts.isDiskFull(nodeIdOf(other.id)));
+    return others.filter(
+      (other) => canLead(other) && other.lagRecords <= LEADER_LAG_RECORDS_MAX && !this.#parts.isDiskFull(nodeIdOf(other.id)),
+    );
   }
 
   /**

@@ -1,7 +1,7 @@
 /** Members find each other through one contact point and agree on the leaders of partitions. */
 import { describe, expect, it } from 'vitest';
 import { encodePacket } from '../../core/membership/packet-codec.ts';
-import { encodeProperties, type MemberProperties, type PartitionRole } from '../../core/membership/properties.ts';
+import { encodeProperties, type MemberProperties, type PartitionHealth, type PartitionRole } from '../../core/membership/properties.ts';
 import type { Logger } from '../platform/logger.ts';
 import { createSeededRandom } from '../platform/random.ts';
 import { createSimNetwork, type SimNetwork } from '../platform/simulated/sim-network.ts';
@@ -18,6 +18,7 @@ class TestMember {
   readonly peers: ConnectedPeers;
   readonly topology: Topology;
   role: PartitionRole = 'follower';
+  health: PartitionHealth = 'healthy';
   term = 1;
   lagRecords = 0;
   partitionCount = 1;
@@ -46,7 +47,7 @@ class TestMember {
   }
 
   #describe(): MemberProperties {
-    const partitions = [{ partition: 1, role: this.role, term: this.term, health: 'healthy', lagRecords: this.lagRecords } as const];
+    const partitions = [{ partition: 1, role: this.role, term: this.term, health: this.health, lagRecords: this.lagRecords } as const];
     const { partitionCount, routedCount } = this;
     const software = { kind: 'broker', version: '1.0.0', gatewayAddress: '', protocolMin: 1, protocolMax: 1, disk: 'ok' } as const;
     return { ...software, partitions, partitionCount, routedCount };
@@ -215,4 +216,13 @@ describe('the topology', () => {
     expect(seen.size).toBeGreaterThanOrEqual(3);
     expect(seen.size).toBeLessThanOrEqual(4);
   });
+});
+
+it('members learn which replica has failed', async () => {
+  const { scheduler, member } = await createWorld(3);
+  member(1).health = 'dead';
+  member(2).health = 'unhealthy';
+  await scheduler.runFor(5_000);
+  const { topology } = member(0);
+  expect([topology.hasFailed('1', 1), topology.hasFailed('1', 2), topology.hasFailed('2', 1)]).toEqual([true, false, false]);
 });

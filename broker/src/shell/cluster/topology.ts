@@ -105,6 +105,11 @@ export class Topology {
     return this.#rivals.problemOf(partition);
   }
 
+  /** Whether a member has told that its replica of a partition needs a restart. */
+  hasFailed(member: string, partition: number): boolean {
+    return this.#reachable.get(member)?.partitions.some((own) => own.partition === partition && own.health === 'dead') ?? false;
+  }
+
   /** Returns the ids of the other members that have a replica of a partition, the leader first. */
   othersWith(partition: number): readonly string[] {
     const leader = this.leaderOf(partition);

@@ -19,6 +19,7 @@ import { entryOf } from './raft-entries.ts';
 import { MEMBERS_MAX, type Members, type RaftFile } from './raft-file.ts';
 import { RaftWriter } from './raft-writer.ts';
 import type { Replication, ReplicationProblem } from './replication.ts';
+import { Succession, type SuccessionParts } from './succession.ts';
 
 /** Time between two ticks, in milliseconds. */
 const TICK_MS = 50;
@@ -28,10 +29,6 @@ const HEARTBEAT_TICKS = 2;
 const ELECTION_TICKS = 10;
 /** Replicas that are not the first choice for the leader wait so much longer, for each place. */
 const PRIORITY_PENALTY_TICKS = 3;
-/** After the process of the leader has ended, this replica tries so often to take its place, once a tick. */
-const TAKEOVER_TRIES = 8;
-/** An election that has begun meanwhile gets so many ticks: each vote waits for a disk. */
-const VOTING_TICKS = 6;
 /**
  * How long the others wait for a leader that has long work ahead: 10 s. The largest models take 2 s. Without the
  * limit, a broker that is cut off in this moment would keep its role.
@@ -44,9 +41,7 @@ const FRAME_MARGIN_BYTES = 128;
 const RECENT_BYTES = 8 * 1024 * 1024;
 
 /** What the consensus needs of its replica. */
-export interface ConsensusParts {
-  /** Place in the order in which the replicas should lead. 0 is the first choice. */
-  readonly priority: number;
+export interface ConsensusParts extends SuccessionParts {
   readonly platform: Platform;
   readonly log: Log;
   /** Where the terms of the log begin; see `openLog`. */
@@ -72,17 +67,6 @@ export interface ConsensusParts {
   failed(reason: string): void;
 }
 
-/** Another replica of the group, as the leader knows it. */
-export interface OtherReplica {
-  readonly id: number;
-  /** It gets the log and has no vote. */
-  readonly isLearner: boolean;
-  /** It has answered lately. */
-  readonly isActive: boolean;
-  /** Records that it does not have yet. */
-  readonly lagRecords: number;
-}
-
 /** A caller that waits for the commit of everything up to an index. */
 interface WaitingCommit {
   readonly index: number;
@@ -91,6 +75,7 @@ interface WaitingCommit {
 
 /** The consensus of one replica. It runs until {@link close}. */
 export class Consensus implements Replication {
+  readonly succession: Succession;
   readonly #parts: ConsensusParts;
   readonly #raft: Raft;
   readonly #id: number;
@@ -98,15 +83,12 @@ export class Consensus implements Replication {
   #reader: LogReader | undefined;
   #isPumping = false;
   #unstoredChanges = 0;
-  #hasResigned = false;
   #commits: WaitingCommit[] = [];
   /** Committed and durable here, so it was handed out to be applied. */
   #committedPosition: number;
   /** Listeners of commits, and whether each is in a hurry. */
   readonly #readers = new Map<() => void, boolean>();
   #cancelTick: Cancel | undefined;
-  /** The replica whose process has ended, and the term that it led. */
-  #takeover = { from: 0, term: 0, triesLeft: 0 };
   #state: 'open' | 'failed' | 'closed' = 'open';
   #failure: ReplicationProblem | undefined;
 
@@ -149,6 +131,7 @@ export class Consensus implements Replication {
       },
       { hardState, configuration: members.configuration, applied, compacted, lastIndex: log.lastPosition, terms },
     );
+    this.succession = new Succession(this.#raft, id, parts);
   }
 
   /** Begins to take part. A replica without others leads at once. */
@@ -266,7 +249,7 @@ export class Consensus implements Replication {
 
   /** Proposes a change of the members. Its entry takes the next position. */
   proposeChange(change: ConfigChange): Refusal | null {
-    if (change.members.some(({ kind }) => kind === 'addLearner') && this.others.length + 1 >= MEMBERS_MAX)
+    if (change.members.some(({ kind }) => kind === 'addLearner') && this.succession.others.length + 1 >= MEMBERS_MAX)
       return { kind: 'invalidChange', reason: `the partition has ${MEMBERS_MAX} replicas already, and no more are possible` };
     const refusal = this.#raft.proposeChange(change);
     this.#pump();
@@ -279,27 +262,10 @@ export class Consensus implements Replication {
     this.#pump();
   }
 
-  /** While its state is loaded, a replica votes, and does not stand for election. */
-  setStanding(mayStand: boolean): void {
-    this.#raft.node.mayStand = mayStand && !this.#hasResigned;
-  }
-
-  /** This replica cannot process anything any more. It stores the log and votes, and another one must lead. */
-  resign(): void {
-    this.#hasResigned = true;
-    this.setStanding(false);
-  }
-
-  /** The other replicas that can lead now, the one with the most records first. */
-  get successors(): readonly OtherReplica[] {
-    return this.others.filter(({ isLearner, isActive }) => isActive && !isLearner).sort((a, b) => a.lagRecords - b.lagRecords);
-  }
-
-  /** The process of another replica has ended. If it led, its place is free at once. */
+  /** See {@link Succession.replicaEnded}. */
   replicaEnded(id: number): void {
     if (this.#state !== 'open') return;
-    this.#raft.reportUnreachable(id);
-    if (this.leader === id) this.#takeover = { from: id, term: this.term, triesLeft: TAKEOVER_TRIES };
+    this.succession.replicaEnded(id);
     this.#pump();
   }
 
@@ -337,14 +303,6 @@ export class Consensus implements Replication {
   /** The members of the group, and the index of the change that made them so. */
   get members(): Members {
     return this.#parts.file.record.members;
-  }
-
-  /** The other replicas as the leader knows them. */
-  get others(): readonly OtherReplica[] {
-    const { members, log } = this.#raft.node;
-    return members
-      .filter(({ id }) => id !== this.#id)
-      .map(({ id, match, isLearner, isActive }) => ({ id, isLearner, isActive, lagRecords: Math.max(0, log.lastIndex - match) }));
   }
 
   /** Stops. Resolves when nothing is written any more. */
@@ -387,25 +345,9 @@ export class Consensus implements Replication {
 
   #tick(): void {
     this.#raft.tick();
-    // Again, until one of them has taken over.
-    if (this.#hasResigned && this.#raft.node.transferTarget === 0) this.#raft.transferLeadership(this.successors[0]?.id ?? 0);
-    if (this.#takeover.triesLeft > 0) this.#takeOver();
+    this.succession.tick();
     this.#pump();
     this.#writer.sync();
-  }
-
-  /**
-   * The process of the leader has ended, so nobody need wait for it. The first choice begins: if all
-   * began in the same tick, the votes could be split. For the same reason, nobody disturbs an election.
-   */
-  #takeOver(): void {
-    const { from, term, triesLeft } = this.#takeover;
-    // A packet that the old leader sent before its end may have arrived meanwhile.
-    if (this.leader === from) this.#raft.forgetLeader();
-    const hasNewLeader = this.leader !== 0;
-    if (!hasNewLeader && this.term > term && this.#raft.node.electionElapsed < VOTING_TICKS) return;
-    this.#takeover = { from, term, triesLeft: hasNewLeader ? 0 : triesLeft - 1 };
-    if (!hasNewLeader && TAKEOVER_TRIES - triesLeft >= this.#parts.priority) this.#raft.campaign();
   }
 
   /** Carries out what Raft asks for. */

@@ -6,10 +6,10 @@ import type { MemberChange } from '../../core/raft/configuration.ts';
 import type { Packet } from '../../core/raft/types.ts';
 import type { Logger } from '../platform/logger.ts';
 import type { Platform } from '../platform/platform.ts';
-import type { OtherReplica } from './consensus.ts';
 import type { ExportSource } from './export-source.ts';
 import type { Partition } from './partition.ts';
 import type { Members } from './raft-file.ts';
+import type { OtherReplica } from './succession.ts';
 
 /** How this broker takes part in the replication of a partition. */
 export interface ReplicaOptions {
@@ -30,6 +30,8 @@ export interface ReplicaOptions {
   send(to: number, packet: Packet): void;
   /** Sends a request to `snapshotPiece` of another replica. */
   askForSnapshot(from: number, request: Uint8Array): Promise<Uint8Array | Problem>;
+  /** Whether another replica has told the cluster that it needs a restart. It is not asked to lead. */
+  hasFailed(id: number): boolean;
   /** Tells all members of the cluster that this broker may say nothing for so long. */
   announceSilence?(silentMs: number): void;
 }

@@ -13,6 +13,7 @@ const ALONE: ReplicaOptions = {
   id: 1,
   firstMembers: [1],
   send: () => {},
+  hasFailed: () => false,
   askForSnapshot: () => Promise.resolve({ problem: 'the partition has no other replica' }),
 };
 /** All first replicas begin with this empty state; see core/raft/README.md. */

@@ -11,7 +11,7 @@ import type { Entry, Packet, Refusal } from '../../core/raft/types.ts';
 import type { Log } from '../log/log.ts';
 import { Pieces } from '../platform/event-loop.ts';
 import { until } from '../platform/timers.ts';
-import { Consensus, type OtherReplica } from './consensus.ts';
+import { Consensus } from './consensus.ts';
 import { type ExportSource, LogExportSource } from './export-source.ts';
 import { ForwardedCommands } from './forwarded-commands.ts';
 import { JobDispatch } from './job-dispatch.ts';
@@ -28,6 +28,7 @@ import { Requests } from './requests.ts';
 import { SnapshotReceiver } from './snapshot-receiver.ts';
 import { SnapshotSender } from './snapshot-transfer.ts';
 import { stateDigest } from './state-digest.ts';
+import type { OtherReplica } from './succession.ts';
 
 /** See {@link OpenPartitionOptions.replica}. */
 const KEPT_LOG_BYTES = 64 * 1024 * 1024;
@@ -185,7 +186,7 @@ export class Replica implements Partition, CommittedLog {
 
   /** The other replicas as this one knows them while it leads. */
   get others(): readonly OtherReplica[] {
-    return this.#consensus.others;
+    return this.#consensus.succession.others;
   }
 
   /**
@@ -195,7 +196,7 @@ export class Replica implements Partition, CommittedLog {
    */
   async handOver(to?: number): Promise<void> {
     const loop = this.#loop;
-    const { successors } = this.#consensus;
+    const { successors } = this.#consensus.succession;
     const target = successors.find(({ id }) => id === to) ?? successors[0];
     if (loop === undefined || target === undefined) return;
     await loop.close();
@@ -292,6 +293,7 @@ export class Replica implements Partition, CommittedLog {
         if (packet.snapshot !== null) this.#sender.offered(packet.to, packet.snapshot.index);
         group.send(packet.to, packet);
       },
+      hasFailed: (id) => group.hasFailed(id),
       announceSilence: (silentMs) => group.announceSilence?.(silentMs),
       roleChanged: () => this.#roleChanged(),
       apply: (entries) => this.#apply(entries),
@@ -374,7 +376,7 @@ export class Replica implements Partition, CommittedLog {
   #stopLeading(loop: PartitionLoop): void {
     this.#loop = undefined;
     this.#forwarded.clear();
-    this.#consensus.setStanding(false);
+    this.#consensus.succession.setStanding(false);
     const appliedPosition = this.#consensus.committedPosition;
     const stopped = loop.depose();
     this.#options.log.info({ partition: this.id, term: this.#consensus.term }, 'another broker leads the partition');
@@ -383,7 +385,7 @@ export class Replica implements Partition, CommittedLog {
       if (loop.isStateCommitted) this.#contents.machine.resume(loop.processedPosition);
       else await this.#contents.reload();
       await this.#contents.replay(appliedPosition);
-      this.#consensus.setStanding(true);
+      this.#consensus.succession.setStanding(true);
       this.#lead();
     });
   }
@@ -428,7 +430,7 @@ export class Replica implements Partition, CommittedLog {
 
   #failed(reason: string): void {
     this.#health.failed(reason);
-    this.#consensus.resign();
+    this.#consensus.succession.resign();
     this.#options.roleChanged?.();
     for (const resolve of this.#starting.splice(0)) resolve();
   }

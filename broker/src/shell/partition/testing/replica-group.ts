@@ -92,6 +92,7 @@ export class ReplicaGroup {
           firstMembers: this.#firstMembers.includes(id) && machine.disks === 0 ? this.#firstMembers : [],
           // A process that was killed sends nothing more, although its promises go on.
           send: (to, packet) => (machine.life === life ? this.#send(id, nodeIdOf(to) + 1, packet) : undefined),
+          hasFailed: (other) => this.#machine(nodeIdOf(other) + 1).running?.partition.status().health === 'dead',
           keptLogBytes: SEGMENT_BYTES,
           askForSnapshot: (from, request) => this.#ask(id, nodeIdOf(from) + 1, request),
         },

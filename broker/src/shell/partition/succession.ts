@@ -1,0 +1,114 @@
+/** Decides who leads next when that need not wait for an election time-out: the leader gives up, or its process has ended. */
+import type { Raft } from '../../core/raft/raft.ts';
+
+/** After the process of the leader has ended, this replica tries so often to take its place, once a tick. */
+const TAKEOVER_TRIES = 8;
+/** An election that has begun meanwhile gets so many ticks: each vote waits for a disk. */
+const VOTING_TICKS = 6;
+
+/** Another replica of the group, as the leader knows it. */
+export interface OtherReplica {
+  readonly id: number;
+  /** It gets the log and has no vote. */
+  readonly isLearner: boolean;
+  /** It has answered lately. */
+  readonly isActive: boolean;
+  /** It needs a restart. It may still store the log and vote, so Raft does not know it. */
+  readonly hasFailed: boolean;
+  /** Records that it does not have yet. */
+  readonly lagRecords: number;
+}
+
+/** Whether the lead can be handed to a replica. */
+export function canLead({ isLearner, isActive, hasFailed }: OtherReplica): boolean {
+  return isActive && !isLearner && !hasFailed;
+}
+
+/** What the succession needs of its replica. */
+export interface SuccessionParts {
+  /** Place in the order in which the replicas should lead. 0 is the first choice. */
+  readonly priority: number;
+  /** See {@link ReplicaOptions.hasFailed}. */
+  hasFailed(id: number): boolean;
+}
+
+/** The succession as one replica sees it. Its caller carries out what Raft asks for afterwards. */
+export class Succession {
+  readonly #raft: Raft;
+  readonly #id: number;
+  readonly #parts: SuccessionParts;
+  #hasResigned = false;
+  /** The replica whose process has ended, and the term that it led. */
+  #takeover = { from: 0, term: 0, triesLeft: 0 };
+
+  constructor(raft: Raft, id: number, parts: SuccessionParts) {
+    this.#raft = raft;
+    this.#id = id;
+    this.#parts = parts;
+  }
+
+  /** The other replicas as the leader knows them. */
+  get others(): readonly OtherReplica[] {
+    const { members, log } = this.#raft.node;
+    return members
+      .filter(({ id }) => id !== this.#id)
+      .map(({ id, match, isLearner, isActive }) => ({
+        id,
+        isLearner,
+        isActive,
+        hasFailed: this.#parts.hasFailed(id),
+        lagRecords: Math.max(0, log.lastIndex - match),
+      }));
+  }
+
+  /** The other replicas that can lead now, the one with the most records first. */
+  get successors(): readonly OtherReplica[] {
+    return this.others.filter(canLead).sort((a, b) => a.lagRecords - b.lagRecords);
+  }
+
+  /** While its state is loaded, a replica votes, and does not stand for election. */
+  setStanding(mayStand: boolean): void {
+    this.#raft.node.mayStand = mayStand && !this.#hasResigned;
+  }
+
+  /** This replica cannot process anything any more. It stores the log and votes, and another one must lead. */
+  resign(): void {
+    this.#hasResigned = true;
+    this.setStanding(false);
+  }
+
+  /** The process of another replica has ended. If it led, its place is free at once. */
+  replicaEnded(id: number): void {
+    const { node } = this.#raft;
+    this.#raft.reportUnreachable(id);
+    if (node.leader === id) this.#takeover = { from: id, term: node.term, triesLeft: TAKEOVER_TRIES };
+  }
+
+  /** Must be called after each tick of Raft. */
+  tick(): void {
+    // Again, until one of them has taken over.
+    if (this.#hasResigned && this.#raft.node.transferTarget === 0) this.#giveUp();
+    if (this.#takeover.triesLeft > 0) this.#takeOver();
+  }
+
+  /** A replica whose store has failed can still process commands. That is better than a leader that cannot. */
+  #giveUp(): void {
+    const next = this.successors[0] ?? this.others.find(({ isActive, isLearner }) => isActive && !isLearner);
+    this.#raft.transferLeadership(next?.id ?? 0);
+  }
+
+  /**
+   * The process of the leader has ended, so nobody need wait for it. The first choice begins: if all
+   * began in the same tick, the votes could be split. For the same reason, nobody disturbs an election.
+   */
+  #takeOver(): void {
+    const { node } = this.#raft;
+    const { from, term, triesLeft } = this.#takeover;
+    // A packet that the old leader sent before its end may have arrived meanwhile.
+    if (node.leader === from) this.#raft.forgetLeader();
+    const hasNewLeader = node.leader !== 0;
+    if (!hasNewLeader && node.term > term && node.electionElapsed < VOTING_TICKS) return;
+    this.#takeover = { from, term, triesLeft: hasNewLeader ? 0 : triesLeft - 1 };
+    if (!hasNewLeader && TAKEOVER_TRIES - triesLeft >= this.#parts.priority) this.#raft.campaign();
+  }
+}
