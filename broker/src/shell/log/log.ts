@@ -28,6 +28,8 @@ export interface LogSpace {
    * Free bytes of the disk without the reserve for the state; negative when the reserve is in use.
    */
   readonly freeBytes: number;
+  /** Why `freeBytes` is from an earlier measurement. */
+  readonly problem?: string | undefined;
 }
 
 /** What opening a log has found and prepared. */
@@ -151,7 +153,7 @@ export class Log implements LogView {
     const { files } = this.#state;
     if (this.#failure === undefined) files.prepare();
     const { segmentBytes, endOffset } = this.#active;
-    return { segmentShareLeft: 1 - endOffset / segmentBytes, freeBytes: files.freeBytes() };
+    return { segmentShareLeft: 1 - endOffset / segmentBytes, freeBytes: files.freeBytes(), problem: files.spaceProblem };
   }
 
   segmentAt(position: number): Segment | undefined {

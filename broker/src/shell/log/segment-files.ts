@@ -2,7 +2,8 @@
  * Creates and deletes the segment files of a log. The next file is prepared in the background, and
  * the files of deleted segments become the next ones.
  */
-import { type Disk, type DiskFile, diskErrorCode } from '../platform/disk.ts';
+import { isProblem } from '../../core/protocol/problem.ts';
+import { type Disk, type DiskFile, diskErrorCode, measureSpace } from '../platform/disk.ts';
 import { reserveBytesFor } from './disk-budget.ts';
 import { diskFailure, type LogProblem } from './problem.ts';
 import { encodeSegmentHeader, isSpare, type SegmentHeader, SPARE_NAME, segmentName, spareName } from './segment.ts';
@@ -26,6 +27,9 @@ export class SegmentFiles {
   readonly #spares: string[] = [];
   /** Segments that have begun since the last call of {@link retire}. */
   #begun = 0;
+  /** The last measurement. Without any, a write tells when the disk is full. */
+  #freeBytes = Number.POSITIVE_INFINITY;
+  #spaceProblem: string | undefined;
   #preparing: Promise<void> | undefined;
   #removing: Promise<void> = Promise.resolve();
 
@@ -44,12 +48,20 @@ export class SegmentFiles {
     return this.#spares.length > 0 || this.#preparing !== undefined;
   }
 
+  /** Why the last call of {@link freeBytes} could not measure; undefined when it could. */
+  get spaceProblem(): string | undefined {
+    return this.#spaceProblem;
+  }
+
   /**
-   * Returns the free bytes of the disk without the reserve; negative when the reserve is in use.
+   * Returns the free bytes of the disk without the reserve; negative when the reserve is in use. If the disk does not
+   * tell, the last measurement stays: the log may still be written, and a failed write says the rest.
    */
   freeBytes(): number {
-    const space = this.#disk.space(this.#directory);
-    return space.freeBytes - reserveBytesFor(space);
+    const space = measureSpace(this.#disk, this.#directory);
+    this.#spaceProblem = isProblem(space) ? space.problem : undefined;
+    if (!isProblem(space)) this.#freeBytes = space.freeBytes - reserveBytesFor(space);
+    return this.#freeBytes;
   }
 
   /**

@@ -12,7 +12,14 @@ function monitorOf() {
   const space = { segmentShareLeft: 1, freeBytes: 1_000 };
   const log = { hasNextSegment: true, checkSpace: () => space };
   const changes: boolean[] = [];
-  const monitor = new DiskMonitor({ log: () => log, clock, timers, metrics: {}, changed: (isFull) => changes.push(isFull) });
+  const monitor = new DiskMonitor({
+    log: () => log,
+    clock,
+    timers,
+    metrics: {},
+    changed: (isFull) => changes.push(isFull),
+    unmeasured: () => undefined,
+  });
   return { scheduler, space, log, monitor, changes };
 }
 

@@ -31,6 +31,8 @@ export interface DiskMonitorParts {
   readonly metrics: Record<string, number>;
   /** Called when the disk becomes nearly full, and when it no longer is. */
   changed(isFull: boolean): void;
+  /** Called when the disk no longer tells its free space. */
+  unmeasured(problem: string): void;
 }
 
 /** The monitor of one partition. It runs until {@link stop}. */
@@ -38,6 +40,7 @@ export class DiskMonitor {
   readonly #parts: DiskMonitorParts;
   #cancel: Cancel = () => {};
   #isFull = false;
+  #isMeasured = true;
   /** Whether the rest of the log is only for events. */
   #isForEvents = false;
   /** Monotonic time since which there is enough space again; undefined while there is not. */
@@ -67,7 +70,9 @@ export class DiskMonitor {
   check(): void {
     const { metrics, clock } = this.#parts;
     const log = this.#parts.log();
-    const { freeBytes, segmentShareLeft } = log.checkSpace();
+    const { freeBytes, segmentShareLeft, problem } = log.checkSpace();
+    if (problem !== undefined && this.#isMeasured) this.#parts.unmeasured(problem);
+    this.#isMeasured = problem === undefined;
     const isEnough = log.hasNextSegment && freeBytes > 0;
     this.#isForEvents = !log.hasNextSegment && segmentShareLeft < EVENTS_SHARE;
     const nowMs = clock.monotonicMs();

@@ -2,10 +2,11 @@
 import type { EngineConfig } from '../../core/engine/processing.ts';
 import { partitionNumber } from '../../core/protocol/key.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
-import { segmentBytesFor } from '../log/disk-budget.ts';
+import { SEGMENT_BYTES_DEFAULT, segmentBytesFor } from '../log/disk-budget.ts';
 import type { Log } from '../log/log.ts';
 import { openLog } from '../log/open-log.ts';
 import type { LogScan } from '../log/scan.ts';
+import { measureSpace } from '../platform/disk.ts';
 import type { OpenedStore, StateStore } from '../store/state-store.ts';
 import type { OpenPartitionOptions, OpenPartitionProblem, ReplicaOptions } from './open-options.ts';
 import { folderOf, type Origin, type RaftFile } from './raft-file.ts';
@@ -54,7 +55,9 @@ export async function openLogAndState(
 ): Promise<LogAndState | OpenPartitionProblem> {
   const { platform, directory, firstPartitionCount, id } = options;
   const { generation, index, term } = origin;
-  const segmentBytes = options.segmentBytes ?? segmentBytesFor(platform.disk.space(directory), Math.max(firstPartitionCount, id));
+  const space = measureSpace(platform.disk, directory);
+  const segmentBytes =
+    options.segmentBytes ?? (isProblem(space) ? SEGMENT_BYTES_DEFAULT : segmentBytesFor(space, Math.max(firstPartitionCount, id)));
   const folder = folderOf(directory, 'log', generation);
   const opened = await openLog(platform, {
     directory: folder,

@@ -2,6 +2,7 @@
 import type { State } from '../../core/engine/state/state.ts';
 import { wireKey } from '../../core/protocol/key.ts';
 import type { Log } from '../log/log.ts';
+import { measureSpace } from '../platform/disk.ts';
 import { DiskMonitor } from './disk-monitor.ts';
 import type { OpenPartitionOptions } from './open-options.ts';
 import type { PartitionStatus } from './partition.ts';
@@ -27,7 +28,15 @@ export class ReplicaHealth {
     this.#options = options;
     const { metrics, platform } = options;
     const { clock, timers } = platform;
-    this.disk = new DiskMonitor({ log, clock, timers, metrics, changed: (isFull) => this.#diskChanged(isFull) });
+    this.disk = new DiskMonitor({
+      log,
+      clock,
+      timers,
+      metrics,
+      changed: (isFull) => this.#diskChanged(isFull),
+      unmeasured: (problem) =>
+        options.log.warn(this.#facts, `${problem}. The partition goes on, and may notice a full disk late. Check the disk`),
+    });
   }
 
   /** Why the replica has failed; empty while it works. */
@@ -110,7 +119,7 @@ export class ReplicaHealth {
 
   #diskChanged(isFull: boolean): void {
     const { log, platform, directory } = this.#options;
-    const facts = { ...this.#facts, ...platform.disk.space(directory) };
+    const facts = { ...this.#facts, ...measureSpace(platform.disk, directory) };
     if (isFull) log.warn(facts, DISK_FULL_WARNING);
     else log.info(facts, 'the disk has enough space again: all commands are accepted');
   }

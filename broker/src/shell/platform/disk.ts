@@ -2,6 +2,7 @@
  * The files of the broker. The interface is small, so that a simulated disk can replace the real
  * one and cause every fault.
  */
+import type { Problem } from '../../core/protocol/problem.ts';
 
 /**
  * A disk. Most calls are synchronous: they use the page cache and take microseconds, while the
@@ -103,4 +104,13 @@ export class DiskError extends Error {
 export function diskErrorCode(error: unknown): string {
   if (typeof error === 'object' && error !== null && 'code' in error && typeof error.code === 'string') return error.code;
   return 'EUNKNOWN';
+}
+
+/** Calls {@link Disk.space}, and returns its error as a problem. Some file systems fail at this, and work otherwise. */
+export function measureSpace(disk: Pick<Disk, 'space'>, directory: string): DiskSpace | Problem {
+  try {
+    return disk.space(directory);
+  } catch (error) {
+    return { problem: `the free space of the disk cannot be measured: ${String(error)}` };
+  }
 }

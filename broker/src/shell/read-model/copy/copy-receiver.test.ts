@@ -31,10 +31,10 @@ function addFile(key: number): void {
 const log = { info: () => undefined, warn: () => undefined, error: () => undefined };
 const reader = { next: () => Promise.resolve(undefined), more: () => Promise.resolve(), close: () => undefined };
 
-function receive(others: Partial<OtherReplicas>, firstPosition: number, freeBytes = 10 ** 9): Promise<boolean> {
+function receive(others: Partial<OtherReplicas>, firstPosition: number, freeBytes = (): number => 10 ** 9): Promise<boolean> {
   const receiver = new CopyReceiver({
     folder: received,
-    platform: { ...systemPlatform, disk: { ...systemPlatform.disk, space: () => ({ freeBytes, totalBytes: 10 ** 9 }) } },
+    platform: { ...systemPlatform, disk: { ...systemPlatform.disk, space: () => ({ freeBytes: freeBytes(), totalBytes: 10 ** 9 }) } },
     log,
     others: {
       brokers: () => Promise.resolve(['0', '1']),
@@ -77,8 +77,15 @@ test('the copy is the database at one position, also when its first sender ends'
 
 test('a copy that the disk has no room for leaves nothing behind', { timeout: 60_000 }, async () => {
   const before = readdirSync(received);
-  expect(await receive({}, 51, 4_000_000)).toBe(false);
+  expect(await receive({}, 51, () => 4_000_000)).toBe(false);
   expect(readdirSync(received)).toEqual(before);
+});
+
+test('there is no copy when the disk does not tell its free space', { timeout: 60_000 }, async () => {
+  const fail = (): never => {
+    throw new Error('EIO: i/o error, statfs');
+  };
+  expect(await receive({}, 51, fail)).toBe(false);
 });
 
 test('there is no copy when no broker has the history', async () => {

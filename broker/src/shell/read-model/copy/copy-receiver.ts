@@ -7,6 +7,7 @@ import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
 import type { RequestProblem } from '../../cluster/peers.ts';
 import type { ExportSource } from '../../partition/export-source.ts';
+import { measureSpace } from '../../platform/disk.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { CopyHeader, GivenHistory } from './copied-pages.ts';
@@ -121,7 +122,9 @@ export class CopyReceiver {
     if (header.pageCount === 0) return BUSY;
     this.#parts.log.info({ partition: partitionId, broker }, 'the history of the partition is copied from another broker');
     const copyBytes = header.pageCount * header.pageBytes;
-    const { freeBytes } = platform.disk.space(folder);
+    const space = measureSpace(platform.disk, folder);
+    if (isProblem(space)) return space;
+    const { freeBytes } = space;
     if (copyBytes > freeBytes * DISK_SHARE_MAX) return { problem: `it has ${copyBytes} bytes, and the disk has only ${freeBytes} free` };
     let file: FileHandle | undefined;
     try {
