@@ -11,6 +11,7 @@ import { isProblem } from '../../core/protocol/problem.ts';
 import { openRocksStore } from './rocksdb-store.ts';
 import { encodeRowKey, META_TABLE } from './row-key.ts';
 import { stateStoreSuite } from './state-store.suite.ts';
+import type { StateStore } from './state-store.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'millrace-store-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
@@ -160,4 +161,40 @@ describe('the state store on RocksDB', () => {
       await store.close();
     },
   );
+});
+
+describe('a store that others read slowly', () => {
+  async function filledStore(name: string): Promise<StateStore> {
+    const opened = await openRocksStore(join(root, name));
+    if (isProblem(opened)) throw new Error(opened.problem);
+    const text = 'x'.repeat(1_000);
+    await opened.store.commit({ position: 1, changes: Array.from({ length: 5_000 }, (_, key) => ({ table: 1, key, row: { text } })) });
+    return opened.store;
+  }
+
+  it('closes while a table is scanned, and the scan does not look complete', async () => {
+    const store = await filledStore('scanned');
+    const [begun, untouched] = [store.scan(1), store.scan(1)];
+    const rows = begun[Symbol.asyncIterator]();
+    await rows.next();
+    expect(await store.close()).toBeUndefined();
+    await expect(rows.next()).rejects.toThrow('closed');
+    await expect(untouched[Symbol.asyncIterator]().next()).rejects.toThrow('closed');
+    await Promise.all([begun.close(), untouched.close()]);
+  });
+
+  it('closes while it is copied, and the copy does not look complete', async () => {
+    const store = await filledStore('copied');
+    const copy = store.copy();
+    await copy.next();
+    expect(await store.close()).toBeUndefined();
+    await expect(copy.next()).rejects.toThrow('closed');
+    await copy.close();
+  });
+
+  it('closes after a scan that was closed before its first row', async () => {
+    const store = await filledStore('unread');
+    await store.scan(1).close();
+    expect(await store.close()).toBeUndefined();
+  });
 });

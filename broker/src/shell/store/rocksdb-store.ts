@@ -65,6 +65,13 @@ interface OpenDatabase {
   readonly meta: ReadonlyMap<string, Buffer>;
 }
 
+/** Rows as they were at one moment. */
+interface RowReader {
+  /** Returns undefined after the last row. Rejects when the reader was closed. */
+  next(): Promise<{ readonly key: Buffer; readonly value: Buffer } | undefined>;
+  close(): Promise<void>;
+}
+
 /**
  * Opens the store in a folder, or creates it. Everything found is durable when this resolves.
  * Problems: `locked` when another process has the store open, `unsupported` when the package has no
@@ -116,6 +123,8 @@ class RocksStore implements StateStore {
   readonly #codec: RowCodec;
   /** Has the rows of the batch that is written. */
   readonly #memory = new BatchMemory();
+  /** The scans and copies that are open. */
+  readonly #readers = new Set<RowReader>();
   #database: RocksDB;
   #committedPosition: number;
   #durablePosition: number;
@@ -211,38 +220,30 @@ class RocksStore implements StateStore {
 
   scan(table: number): TableScan {
     const codec = this.#codec;
-    const snapshot = this.#database.snapshot();
-    const rows = snapshot.iterator({ gte: tableStart(table), lt: tableStart(table + 1) }, { capacity: ROWS_PER_READ });
+    const rows = this.#rowsNow(table, table);
     return {
       async *[Symbol.asyncIterator]() {
-        for await (const { key, value } of rows) yield [decodeRowKey(key).key, codec.decode(value)] as const;
+        for (let row = await rows.next(); row !== undefined; row = await rows.next())
+          yield [decodeRowKey(row.key).key, codec.decode(row.value)] as const;
       },
-      close: () => snapshot.close(),
+      close: () => rows.close(),
     };
   }
 
   copy(): StoreCopy {
-    // An iterator alone begins in a thread, after writes that came later.
-    const snapshot = this.#database.snapshot();
-    const range = { gte: tableStart(0), lt: tableStart(META_TABLE + 1) };
-    const rows = snapshot.iterator(range, { capacity: ROWS_PER_READ })[Symbol.asyncIterator]();
-    let following = rows.next();
-    following.catch(() => {});
+    const rows = this.#rowsNow(0, META_TABLE);
     return {
       async next() {
         const piece: CopiedRow[] = [];
-        for (let bytes = 0; bytes < COPY_PIECE_BYTES; following = rows.next()) {
-          const { value: row, done } = await following;
-          if (done === true) break;
+        for (let bytes = 0; bytes < COPY_PIECE_BYTES; ) {
+          const row = await rows.next();
+          if (row === undefined) break;
           piece.push(row);
           bytes += copiedBytes(row);
         }
         return piece.length === 0 ? undefined : packRows(piece);
       },
-      async close() {
-        await rows.return?.();
-        await snapshot.close();
-      },
+      close: () => rows.close(),
     };
   }
 
@@ -262,6 +263,29 @@ class RocksStore implements StateStore {
     this.#failure = closedProblem;
     await this.#closeDatabase();
     return problem;
+  }
+
+  /** Reads tables as they are now, until the reader or the database is closed. */
+  #rowsNow(firstTable: number, lastTable: number): RowReader {
+    // An iterator alone begins in a thread, after writes that came later.
+    const snapshot = this.#database.snapshot();
+    const stream = snapshot.iterator({ gte: tableStart(firstTable), lt: tableStart(lastTable + 1) }, { capacity: ROWS_PER_READ });
+    const rows = stream[Symbol.asyncIterator]();
+    const reader: RowReader = {
+      next: async () => {
+        const read = this.#readers.has(reader) ? await rows.next() : undefined;
+        // The rows that were read so far must not look like all.
+        if (read === undefined || !this.#readers.has(reader)) throw new Error('the state store was closed while it was read');
+        return read.done === true ? undefined : read.value;
+      },
+      close: async () => {
+        if (!this.#readers.delete(reader)) return;
+        await rows.return?.();
+        await snapshot.close();
+      },
+    };
+    this.#readers.add(reader);
+    return reader;
   }
 
   /** Encodes the rows in pieces, so that a large batch does not stop the partition meanwhile. */
@@ -317,9 +341,12 @@ class RocksStore implements StateStore {
     });
   }
 
-  /** Closing a database that cannot write may fail again. Its files are valid nevertheless. */
-  #closeDatabase(): Promise<void> {
-    return this.#database.close().catch(() => undefined);
+  /**
+   * The database would wait for its readers, and an exporter that is paused never ends. Closing a database that cannot
+   * write may fail again. Its files are valid nevertheless.
+   */
+  async #closeDatabase(): Promise<void> {
+    await Promise.allSettled([...[...this.#readers].map((reader) => reader.close()), this.#database.close()]);
   }
 
   async #reopen(): Promise<StoreProblem | undefined> {

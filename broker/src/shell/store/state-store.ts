@@ -124,7 +124,7 @@ export interface StateStore {
    * the next one that opens the folder has the state.
    */
   paste(piece: Uint8Array): Promise<StoreProblem | undefined>;
-  /** Flushes and closes. */
+  /** Flushes and closes. It does not wait for scans and copies: they may reject from then on. */
   close(): Promise<StoreProblem | undefined>;
 }
 
