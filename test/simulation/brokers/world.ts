@@ -33,6 +33,8 @@ const QUIET_MS = 30_000;
 const LONG_EVERY = 60;
 const LONG_MS = 75 * 60_000;
 const LONG_STEP_MS_MAX = 10_000;
+/** Time in which followers apply what their leader has just done, in milliseconds. */
+const CATCH_UP_MS = 1_000;
 /** How often the time with faults is halved to find the shortest story of a failure. */
 const HALVES = 6;
 /** Longest wait of a client for an answer, in milliseconds. */
@@ -240,7 +242,13 @@ class World {
     const replicas = this.#cluster.nodes.flatMap((node) => this.#cluster.replicas(node));
     const digests: string[] = [];
     for (let id = 1; id <= this.#partitions; id++) {
-      const hashes = await Promise.all(replicas.filter((replica) => replica.id === id).map((replica) => replica.stateHash()));
+      const own = replicas.filter((replica) => replica.id === id);
+      let hashes = await Promise.all(own.map((replica) => replica.stateHash()));
+      // A partition forgets old requests by itself. Its followers learn that with the next heartbeat.
+      if (new Set(hashes.map(({ position }) => position)).size > 1) {
+        await this.#cluster.scheduler.runFor(CATCH_UP_MS);
+        hashes = await Promise.all(own.map((replica) => replica.stateHash()));
+      }
       const states = new Set(hashes.map(({ position, hash }) => `${position} ${hash}`));
       if (states.size !== 1) throw new Broken(`the replicas of partition ${id} have ${states.size} states: ${[...states].join(', ')}`);
       digests.push(...states);

@@ -1,6 +1,6 @@
 /**
  * Finds the commands that are due: timers, job time-outs, retry backoffs, the end of buffered
- * messages, repeated requests to other partitions, and the end of a change of the routing.
+ * messages and of remembered requests, repeated requests to other partitions, and the end of a change of the routing.
  */
 import type { AnyCommand } from '../protocol/record.ts';
 import { valueTypes } from '../protocol/value-types.ts';
@@ -42,6 +42,8 @@ export function dueCommands(state: State, nowMs: number, max: number, lostBefore
     commands.push({ valueType: 'MESSAGE_START_LOCK', intent: 'RETRY', key, value: valueTypes.MESSAGE_START_LOCK.codec.initial });
   if (state.routing.settling.due(nowMs, 1).length > 0)
     commands.push({ valueType: 'ROUTING', intent: 'SETTLE', key: -1, value: valueTypes.ROUTING.codec.initial });
+  if (state.requestAges.some((ages) => (ages.next() ?? Number.POSITIVE_INFINITY) <= nowMs))
+    commands.push({ valueType: 'REQUEST_BATCH', intent: 'EXPIRE', key: -1, value: { atMs: nowMs } });
   return commands;
 }
 
@@ -84,6 +86,7 @@ export function nextDueAtMs(state: State): number | undefined {
     state.routing.settling,
     state.messageTransfers.due,
     state.messageTransfers.unacknowledged,
+    ...state.requestAges,
   ];
   let first = Number.POSITIVE_INFINITY;
   for (const heap of heaps) first = Math.min(first, heap.next() ?? first);

@@ -7,6 +7,7 @@ import { partitionOfMessage } from '../protocol/partition-of-message.ts';
 import { type AnyRecord, PROCESS_REQUESTS_MAX } from '../protocol/record.ts';
 import { valueTypes } from '../protocol/value-types.ts';
 import { AgeIndex } from './state/heap.ts';
+import { HANDLED_REQUEST_KEPT_MS } from './state/remote-requests.ts';
 import { REQUEST_KEPT_MS, Requests } from './state/requests.ts';
 import { Table } from './state/table.ts';
 import { TABLES } from './state/tables.ts';
@@ -56,6 +57,45 @@ test('a request id is forgotten after its time, a few with every new one', () =>
   expect(table?.size).toBe(2);
   publish(cluster, 'old-0');
   expect(cluster.count('MESSAGE', 'PUBLISHED')).toBe(8);
+});
+
+test('request ids are forgotten after their time although no new one comes, in steps of a limited size', () => {
+  const cluster = new EngineCluster(1);
+  cluster.deploy('service-task');
+  for (let id = 0; id < 1_500; id++) publish(cluster, `old-${id}`);
+  const value = valueTypes.PROCESS_INSTANCE_CREATION.codec.complete({ bpmnProcessId: 'service-task', requestId: 'r' });
+  cluster.run(1, { valueType: 'PROCESS_INSTANCE_CREATION', intent: 'CREATE', key: -1, value });
+  const [engine] = cluster.engines;
+  const sizes = () => [engine?.state.requests.table.size, engine?.state.requests.creates.size];
+  cluster.pass(60);
+  publish(cluster, 'young');
+  cluster.pass(REQUEST_KEPT_MS / 1_000 - 60);
+  expect(sizes()).toEqual([1_501, 1]);
+  cluster.pass(30);
+  expect(sizes()).toEqual([1, 0]);
+  expect(cluster.count('REQUEST_BATCH', 'EXPIRED')).toBe(2);
+  expect(engine?.nextDueAtMs()).toBeGreaterThan(cluster.nowMs);
+  cluster.pass(60);
+  expect([sizes(), engine?.nextDueAtMs()]).toEqual([[0, 0], undefined]);
+});
+
+test('no record is written to forget request ids while new ones come all the time', () => {
+  const cluster = new EngineCluster(1);
+  for (let second = 0; second < (2 * REQUEST_KEPT_MS) / 1_000; second++) {
+    publish(cluster, `id-${second}`);
+    cluster.pass(1);
+  }
+  expect(cluster.count('REQUEST_BATCH', 'EXPIRED')).toBe(0);
+});
+
+test('requests of other partitions are forgotten after their time, too', () => {
+  const cluster = new EngineCluster(1);
+  const handled = cluster.engines[0]?.state.handledRequests;
+  handled?.add(7n, cluster.nowMs);
+  cluster.pass(HANDLED_REQUEST_KEPT_MS / 1_000);
+  expect(handled?.has(7n)).toBe(true);
+  cluster.pass(30);
+  expect(handled?.has(7n)).toBe(false);
 });
 
 test('a correlation is answered again with the instance that took the message, wherever that lives', () => {
@@ -191,9 +231,9 @@ test('a create that a data folder of version 0.1 remembers is answered', () => {
 test('rows loaded in another order are forgotten in the same one', () => {
   const remembered = (rows: readonly (readonly [string, number])[]): string[] => {
     const table = new Table<string, { readonly atMs: number }>('requests', new UndoLog());
-    const order = new AgeIndex(table);
+    const order = new AgeIndex(table, 100);
     for (const [key, atMs] of rows) table.load(key, { atMs });
-    order.removeBefore(10);
+    order.expireFew(110);
     return [...table.entries()].map(([key]) => key).sort();
   };
   const rows = [

@@ -62,6 +62,7 @@ export const commandIntents = {
   MESSAGE_START_LOCK: ['RELEASE', 'ACKNOWLEDGE', 'RETRY'],
   MESSAGE_TRANSFER: ['CONTINUE', 'TAKE', 'ACKNOWLEDGE'],
   FORWARDED_COMMAND: ['PROCESS'],
+  REQUEST_BATCH: ['EXPIRE'],
 } as const satisfies { readonly [T in ValueTypeName]: readonly Intent<T>[] };
 
 /** What may be asked of a value type. */

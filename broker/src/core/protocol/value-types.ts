@@ -19,7 +19,7 @@ import {
   messageTransfer,
   processMessageSubscription,
 } from './values/message.ts';
-import { clock, commandDistribution, partition, partitionAddition, routing } from './values/partition.ts';
+import { clock, commandDistribution, partition, partitionAddition, requestBatch, routing } from './values/partition.ts';
 import {
   adHocSubProcessInstruction,
   processInstance,
@@ -88,6 +88,7 @@ export const valueTypes = {
   MESSAGE_START_LOCK: messageStartLock,
   MESSAGE_TRANSFER: messageTransfer,
   FORWARDED_COMMAND: forwardedCommand,
+  REQUEST_BATCH: requestBatch,
 } as const;
 
 export type ValueTypeName = keyof typeof valueTypes;

@@ -27,6 +27,7 @@ import { processInstanceCreationCommands } from './process-instance-creation.ts'
 import { processInstanceMigrationCommands } from './process-instance-migration.ts';
 import { processInstanceModificationCommands } from './process-instance-modification.ts';
 import { processMessageSubscriptionCommands } from './process-message-subscription.ts';
+import { requestBatchCommands } from './request-batch.ts';
 import { resourceDeletionCommands } from './resource-deletion.ts';
 import { routingCommands } from './routing.ts';
 import { signalCommands } from './signal.ts';
@@ -80,6 +81,7 @@ const processors: { readonly [T in ValueTypeName]: Processors<T> } = {
   MESSAGE_START_LOCK: messageStartLockCommands,
   MESSAGE_TRANSFER: messageTransferCommands,
   FORWARDED_COMMAND: forwardedCommandCommands,
+  REQUEST_BATCH: requestBatchCommands,
 };
 
 export function processorOf(valueType: ValueTypeName, intent: string): AnyProcessor {

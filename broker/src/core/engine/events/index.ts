@@ -118,6 +118,11 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
   MESSAGE_START_LOCK: messageStartLockEvents,
   MESSAGE_TRANSFER: messageTransferEvents,
   FORWARDED_COMMAND: {},
+  REQUEST_BATCH: {
+    EXPIRED(state, { value }) {
+      for (const ages of state.requestAges) ages.expireMany(value.atMs);
+    },
+  },
 };
 
 /** Applies one event: the only way the state changes. */

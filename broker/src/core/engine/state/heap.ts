@@ -152,6 +152,13 @@ export class DueIndex<R extends object> {
  * Forgotten rows removed with each new one: more than one, so that the table shrinks after a burst.
  */
 const REMOVED_PER_ROW_MAX = 3;
+/** Rows that one event removes from a table when no new ones come. */
+const REMOVED_AT_ONCE_MAX = 1_000;
+/**
+ * A row is due so long after its time, in milliseconds. Until then a new row may remove it, which needs no record. And
+ * one record then removes all rows of this span.
+ */
+const EXPIRY_DELAY_MS = 10_000;
 
 interface Age {
   readonly key: string;
@@ -164,28 +171,48 @@ interface Age {
  */
 export class AgeIndex<R extends { readonly atMs: number }> {
   readonly #table: Table<string, R>;
+  readonly #keptMs: number;
   readonly #order = new Heap<Age>((a, b) => a.atMs < b.atMs || (a.atMs === b.atMs && a.key < b.key));
 
-  constructor(table: Table<string, R>) {
+  /** `keptMs`: how long a row is remembered at least. */
+  constructor(table: Table<string, R>, keptMs: number) {
     this.#table = table;
+    this.#keptMs = keptMs;
     table.watch((key, before, after) => {
       if (after !== undefined && before?.atMs !== after.atMs) this.#order.push({ key, atMs: after.atMs });
     });
   }
 
-  /**
-   * Removes a few of the rows older than `beforeMs`, the oldest first; call it with every new row.
-   */
-  removeBefore(beforeMs: number): void {
-    let left = REMOVED_PER_ROW_MAX;
-    while (left > 0) {
-      const oldest = this.#order.peek();
-      if (oldest === undefined || oldest.atMs >= beforeMs) return;
+  /** When {@link expireMany} is due; undefined without rows. */
+  next(): number | undefined {
+    const oldest = this.#oldest();
+    return oldest && oldest.atMs + this.#keptMs + EXPIRY_DELAY_MS;
+  }
+
+  /** Removes a few of the rows whose time is over, the oldest first. Call it with every new row. */
+  expireFew(nowMs: number): void {
+    this.#expire(nowMs, REMOVED_PER_ROW_MAX);
+  }
+
+  expireMany(nowMs: number): void {
+    this.#expire(nowMs, REMOVED_AT_ONCE_MAX);
+  }
+
+  #expire(nowMs: number, max: number): void {
+    for (let left = max; left > 0; left--) {
+      const oldest = this.#oldest();
+      if (oldest === undefined || oldest.atMs >= nowMs - this.#keptMs) return;
       this.#order.pop();
-      // A row that was put again, or undone, has left an older entry behind.
-      if (this.#table.get(oldest.key)?.atMs !== oldest.atMs) continue;
       this.#table.delete(oldest.key);
-      left--;
+    }
+  }
+
+  #oldest(): Age | undefined {
+    for (;;) {
+      const oldest = this.#order.peek();
+      if (oldest === undefined || this.#table.get(oldest.key)?.atMs === oldest.atMs) return oldest;
+      // A row that was put again, or undone, has left an older entry behind.
+      this.#order.pop();
     }
   }
 }

@@ -85,11 +85,11 @@ export interface HandledRequestRow {
  */
 export class HandledRequests {
   readonly table: Table<string, HandledRequestRow>;
-  readonly #order: AgeIndex<HandledRequestRow>;
+  readonly byAge: AgeIndex<HandledRequestRow>;
 
   constructor(undoLog: UndoLog) {
     this.table = new Table('handled-requests', undoLog);
-    this.#order = new AgeIndex(this.table);
+    this.byAge = new AgeIndex(this.table, HANDLED_REQUEST_KEPT_MS);
   }
 
   has(sourceKey: bigint): boolean {
@@ -98,7 +98,7 @@ export class HandledRequests {
 
   /** Remembers a request; some that are old enough are forgotten. */
   add(sourceKey: bigint, atMs: number): void {
-    this.#order.removeBefore(atMs - HANDLED_REQUEST_KEPT_MS);
+    this.byAge.expireFew(atMs);
     this.table.put(String(sourceKey), { atMs });
   }
 }

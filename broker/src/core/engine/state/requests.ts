@@ -36,15 +36,15 @@ export interface RequestRow {
 export class Requests {
   readonly creates: Table<string, RequestRow>;
   readonly table: Table<string, RequestRow>;
-  readonly #createsByAge: AgeIndex<RequestRow>;
-  readonly #byAge: AgeIndex<RequestRow>;
+  readonly createsByAge: AgeIndex<RequestRow>;
+  readonly byAge: AgeIndex<RequestRow>;
   readonly #correlating;
 
   constructor(undoLog: UndoLog) {
     this.creates = new Table('create-requests', undoLog, completeCreate);
     this.table = new Table('requests', undoLog);
-    this.#createsByAge = new AgeIndex(this.creates);
-    this.#byAge = new AgeIndex(this.table);
+    this.createsByAge = new AgeIndex(this.creates, REQUEST_KEPT_MS);
+    this.byAge = new AgeIndex(this.table, REQUEST_KEPT_MS);
     this.#correlating = indexBy(this.table, (row) => (row.intent === 'CORRELATING' ? row.key : undefined));
   }
 
@@ -69,8 +69,8 @@ export class Requests {
    */
   remember(record: RequestRecord): void {
     if (record.value.requestId === '') return;
-    const byAge = isCreate(record) ? this.#createsByAge : this.#byAge;
-    byAge.removeBefore(record.timestampMs - REQUEST_KEPT_MS);
+    const byAge = isCreate(record) ? this.createsByAge : this.byAge;
+    byAge.expireFew(record.timestampMs);
     const { valueType, intent, key, timestampMs: atMs } = record;
     this.#tableOf(record).put(nameOf(record), { valueType, intent, key, value: { ...record.value, variables: '{}' }, atMs });
   }
@@ -84,7 +84,7 @@ export class Requests {
     const row = this.creates.get(name);
     if (row !== undefined) return this.creates.put(name, { ...row, result });
     if (value.requestId !== '' || value.awaitedBy === 0) return;
-    this.#createsByAge.removeBefore(atMs - REQUEST_KEPT_MS);
+    this.createsByAge.expireFew(atMs);
     this.creates.put(name, {
       valueType: 'PROCESS_INSTANCE_CREATION',
       intent: 'CREATED',

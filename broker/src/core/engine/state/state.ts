@@ -67,6 +67,8 @@ export class State {
   readonly messageDeliveries = new MessageDeliveries(this.undoLog);
   readonly handledRequests = new HandledRequests(this.undoLog);
   readonly requests = new Requests(this.undoLog);
+  /** All requests that are remembered for a while. */
+  readonly requestAges = [this.requests.createsByAge, this.requests.byAge, this.handledRequests.byAge];
   readonly signals = new Signals(this.undoLog);
   readonly routing = new Routing(this.undoLog);
   readonly messageTransfers = new MessageTransfers(this.undoLog);

@@ -51,6 +51,16 @@ export const routing = valueType({
   fields: { partitionCount: int(), previousCount: int() },
 });
 
+/**
+ * REQUEST_BATCH: the partition forgets requests that it has remembered long enough at the time `atMs`. A repeat of one
+ * of them counts as a new request.
+ */
+export const requestBatch = valueType({
+  number: 209,
+  intents: { EXPIRE: 0, EXPIRED: 1 },
+  fields: { atMs: int() },
+});
+
 /** CLOCK: the broker's clock moved by hand (only with a controlled clock). */
 export const clock = valueType({
   number: 42,
