@@ -113,6 +113,7 @@ export const chinese = {
   '{element} is tried again with the present variables. Correct them first if they are the cause.':
     '用当前变量重试 {element}。如果变量是原因，请先更正。',
   'There are no open incidents.': '没有未解决的异常。',
+  'No incidents with this error are left.': '此错误已没有未解决的异常。',
   '{n} incidents': '{n} 个异常',
   Error: '错误',
   Where: '位置',
@@ -261,6 +262,7 @@ export const chinese = {
   'Person or group': '人员或组',
   Task: '任务',
   'No task waits for a person.': '没有等待处理的任务。',
+  'The chosen task is not in this list any more. Choose the next one.': '所选任务已不在此列表中。请选择下一个任务。',
   '{n} tasks wait for a person': '{n} 个任务等待处理',
   'These are the first {n}. Name a person or a group to see others.': '这是前 {n} 个。输入人员或组以查看其他任务。',
   'Waits at {element} since {time} ({age}).': '自 {time} 起在 {element} 等待（{age}）。',

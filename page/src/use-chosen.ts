@@ -3,7 +3,7 @@ import { useRef, useState } from 'preact/hooks';
 
 /**
  * Returns the item with the wanted key, or else the one that was returned before, or else the first.
- * So a panel with buttons or a form does not change by itself.
+ * For panels that only show something: the others need {@link useKept}.
  */
 export function useChosen<T>(items: readonly T[], keyOf: (item: T) => string, wanted: string | undefined): T | undefined {
   const before = useRef<string | undefined>(undefined);
@@ -11,6 +11,29 @@ export function useChosen<T>(items: readonly T[], keyOf: (item: T) => string, wa
   const chosen = find(wanted) ?? find(before.current) ?? items[0];
   before.current = chosen === undefined ? undefined : keyOf(chosen);
   return chosen;
+}
+
+/** What a panel with buttons shows. */
+export interface Kept<T> {
+  /** As it was seen last. Undefined: nothing is chosen, or it was gone before the view was opened. */
+  readonly item: T | undefined;
+  /** The list no longer has what was chosen. */
+  readonly isGone: boolean;
+}
+
+/**
+ * Chooses the item with the wanted key, or else the first, and keeps that choice when the item is gone. Otherwise the
+ * buttons of another item would take its place, and a second click would hit them. The choice is made anew when `wanted` or
+ * `list` changes. `list` names the filters that led to the items.
+ */
+export function useKept<T>(items: readonly T[], keyOf: (item: T) => string, wanted: string | undefined, list: string): Kept<T> {
+  const choice = JSON.stringify([list, wanted]);
+  const kept = useRef<{ readonly choice: string; readonly item: T | undefined }>({ choice, item: undefined });
+  const before = kept.current.choice === choice ? kept.current.item : undefined;
+  const key = before === undefined ? wanted : keyOf(before);
+  const found = key === undefined ? items[0] : items.find((item) => keyOf(item) === key);
+  kept.current = { choice, item: found ?? before };
+  return { item: found ?? before, isGone: key !== undefined && found === undefined };
 }
 
 /** Rows that stay in their places while the mouse is over them. */

@@ -14,7 +14,7 @@ import { Mark } from '../parts/state.tsx';
 import { Row } from '../parts/table.tsx';
 import { searchText, terminalCommand } from '../terminal.ts';
 import { useAnswer } from '../use-answer.ts';
-import { useChosen } from '../use-chosen.ts';
+import { useKept } from '../use-chosen.ts';
 import { clock, count, t } from '../words.ts';
 
 /** Instances that are tried before the rest of a large group. */
@@ -106,6 +106,30 @@ function CausePanel({ cause, elements }: { readonly cause: Cause; readonly eleme
   );
 }
 
+/** Stands in the place of the panel of a cause whose incidents are all resolved. */
+function NothingLeft({
+  cause,
+  elements,
+}: {
+  readonly cause: Cause | undefined;
+  readonly elements: ReadonlyMap<string, Elements>;
+}): JSX.Element {
+  const element = cause && nameOf(elements, cause.processDefinitionKey, cause.elementId);
+  return (
+    <aside class="panel" aria-label={element ?? t('Error')}>
+      {cause !== undefined && (
+        <>
+          <h2>
+            {element}, {cause.processDefinitionId}
+          </h2>
+          <pre class="message">{cause.errors.map(errorText).join('\n')}</pre>
+        </>
+      )}
+      <p role="status">{t('No incidents with this error are left.')}</p>
+    </aside>
+  );
+}
+
 const GROUPINGS = [
   ['error', 'Error'],
   ['element', 'Element'],
@@ -134,8 +158,9 @@ export function Incidents({ query }: { readonly query: Query }): JSX.Element {
   const { value: groups, problem } = useAnswer('groups', () => statistics('errors', {}));
   const by: Grouping = query['by'] === 'element' ? 'element' : 'error';
   const causes = causesOf(groups ?? [], by);
-  const chosen = useChosen(causes, ({ address }) => address, wantedCause(query));
-  const elements = useElements(causes.map(({ processDefinitionKey }) => processDefinitionKey));
+  const { item: chosen, isGone } = useKept(causes, ({ address }) => address, wantedCause(query), by);
+  const shown = isGone && chosen !== undefined ? [...causes, chosen] : causes;
+  const elements = useElements(shown.map(({ processDefinitionKey }) => processDefinitionKey));
   if (groups === undefined) return <Pending problem={problem} />;
   const total = groups.reduce((sum, { incidentCount }) => sum + incidentCount, 0);
   return (
@@ -189,7 +214,8 @@ export function Incidents({ query }: { readonly query: Query }): JSX.Element {
             </tbody>
           </table>
         )}
-        {chosen !== undefined && <CausePanel cause={chosen} elements={elements} />}
+        {isGone && <NothingLeft cause={chosen} elements={elements} />}
+        {!isGone && chosen !== undefined && <CausePanel key={chosen.address} cause={chosen} elements={elements} />}
       </div>
     </>
   );

@@ -12,7 +12,7 @@ import { Row } from '../parts/table.tsx';
 import { TaskForm } from '../parts/task-form.tsx';
 import { terminalCommand } from '../terminal.ts';
 import { useAnswer } from '../use-answer.ts';
-import { useChosen } from '../use-chosen.ts';
+import { useKept } from '../use-chosen.ts';
 import { clock, t } from '../words.ts';
 
 /** A task with the name of its instance. */
@@ -90,7 +90,7 @@ function TaskRows({
   query,
 }: {
   readonly tasks: readonly Task[];
-  readonly chosen: Task;
+  readonly chosen: Task | undefined;
   readonly query: Query;
 }): JSX.Element {
   return (
@@ -142,14 +142,16 @@ async function tasksOf(query: Query): Promise<Omit<Page<'userTasks'>, 'items'> &
 }
 
 export function Tasks({ query }: { readonly query: Query }): JSX.Element {
-  const { value, problem } = useAnswer(JSON.stringify([query['who'], query['process']]), () => tasksOf(query));
-  const chosen = useChosen(value?.items ?? [], ({ userTaskKey }) => userTaskKey, query['task']);
+  const list = JSON.stringify([query['who'], query['process']]);
+  const { value, problem } = useAnswer(list, async () => ({ ...(await tasksOf(query)), list }));
+  // After a change of the filters, the old answer stays for a moment.
+  const { item: chosen, isGone } = useKept(value?.items ?? [], ({ userTaskKey }) => userTaskKey, query['task'], value?.list ?? list);
   if (value === undefined) return <Pending problem={problem} />;
   return (
     <>
       <h1>{value.totalItems === 0 ? t('No task waits for a person.') : t('{n} tasks wait for a person', { n: value.totalItems })}</h1>
       <Filters query={query} />
-      {chosen !== undefined && (
+      {value.items.length > 0 && (
         <div class="side">
           <div>
             <TaskRows tasks={value.items} chosen={chosen} query={query} />
@@ -157,7 +159,13 @@ export function Tasks({ query }: { readonly query: Query }): JSX.Element {
               <p class="dim">{t('These are the first {n}. Name a person or a group to see others.', { n: TASKS_MAX })}</p>
             )}
           </div>
-          <TaskPanel key={chosen.userTaskKey} task={chosen} />
+          {isGone || chosen === undefined ? (
+            <aside class="panel" aria-label={t('Task')}>
+              <p role="status">{t('The chosen task is not in this list any more. Choose the next one.')}</p>
+            </aside>
+          ) : (
+            <TaskPanel key={chosen.userTaskKey} task={chosen} />
+          )}
         </div>
       )}
       {(query['who'] ?? query['process']) === undefined && <SameCommand text={terminalCommand(['tasks'])} />}
