@@ -1,7 +1,7 @@
 /** Plays random HTTP/2 traffic, valid or broken, on one connection of the gateway's transport. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
-import { systemClock } from '../../broker/src/shell/platform/clock.ts';
+import { type Clock, systemClock } from '../../broker/src/shell/platform/clock.ts';
 import { createSeededRandom, type Random } from '../../broker/src/shell/platform/random.ts';
 import type { Timers } from '../../broker/src/shell/platform/timers.ts';
 import { ByteBudget } from '../../broker/src/shell/wire/byte-budget.ts';
@@ -11,6 +11,7 @@ import { Connection } from '../../broker/src/shell/wire/connection.ts';
 import { Deadlines } from '../../broker/src/shell/wire/deadlines.ts';
 import { FLAG, FRAME, PREFACE, SETTING } from '../../broker/src/shell/wire/frame-types.ts';
 import { HeaderEncoder } from '../../broker/src/shell/wire/header-encoder.ts';
+import { ReadScheduler } from '../../broker/src/shell/wire/read-scheduler.ts';
 import { frame, message, u32 } from '../../broker/src/shell/wire/testing/raw-client.ts';
 import { chance, pick, weighted } from './choice.ts';
 import { FramePeer, PeerSocket } from './frame-peer.ts';
@@ -22,6 +23,12 @@ const FINISH_MS_MAX = 20_000;
 const asIs = (bytes: Buffer): Buffer => bytes;
 /** Time does not pass, so nothing expires. */
 const timers: Timers = { schedule: () => () => undefined };
+
+/** Each round of the event loop seems long by this clock, so sockets are paused as often as possible. */
+function fastClock(): Clock {
+  let nowMs = 0;
+  return { nowMs: () => nowMs, monotonicMs: () => (nowMs += 1000) };
+}
 
 /** One seed: a connection, its calls, and what is expected of them. */
 class Play {
@@ -52,6 +59,7 @@ class Play {
       clock: systemClock,
       timers,
       deadlines: new Deadlines(systemClock, timers),
+      reads: new ReadScheduler(fastClock()),
       ...budgets,
       log,
     });
@@ -127,7 +135,7 @@ class Play {
     const step = pick(this.#random, [1, 7, 100, 5000, bytes.length]);
     const size = Math.max(step, Math.ceil(bytes.length / 500));
     for (let at = 0; at < bytes.length && !this.#socket.destroyed; at += size)
-      this.#socket.emit('data', Buffer.from(bytes.subarray(at, at + size)));
+      this.#socket.push(Buffer.from(bytes.subarray(at, at + size)));
   }
 
   #step(): readonly Buffer[] {
@@ -205,7 +213,7 @@ class Play {
   async #finish(): Promise<void> {
     if (!this.#isBroken) {
       this.#send([this.#peer.settings(SETTING.initialWindowSize, 10_000_000), this.#peer.grant(0, 1_000_000_000), PING]);
-      const isDone = (): boolean => [...this.#expected.keys()].every((id) => this.#peer.stream(id).hasEnded);
+      const isDone = (): boolean => this.#peer.pongs > 0 && [...this.#expected.keys()].every((id) => this.#peer.stream(id).hasEnded);
       await until(isDone);
       if (this.#peer.goAwayCode !== undefined) this.faults.push(`valid traffic ended with the error ${this.#peer.goAwayCode}`);
       if (this.#peer.pongs === 0) this.faults.push('a ping was not answered');
