@@ -17,15 +17,17 @@ export interface CompiledField {
 
 /** The functions of one shape; each object they make has all members, in wire order. */
 export interface CompiledShape {
+  /** The value whose members all have their initial values. */
+  readonly initial: object;
   /** A whole value from some of its members. */
-  complete(draft: object): object;
+  readonly complete: (draft: object) => object;
   /**
    * Writes the number of fields, a bit for each of them, and those whose bit is set: the others are as
    * in `base`. That is another value, or the initial one, which most members of most records have.
    */
-  write(out: ByteWriter, value: object, base: object): void;
+  readonly write: (out: ByteWriter, value: object, base?: object) => void;
   /** Reads what was written, also by versions that know fewer fields, or wrote all of them. */
-  read(input: ByteReader, base: object): object;
+  readonly read: (input: ByteReader, base?: object) => object;
 }
 
 /** Added to the number of fields when bits follow it. Versions before 0.2 wrote the number alone. */
@@ -46,14 +48,17 @@ export function compileShape(names: readonly string[], fields: readonly Compiled
     group.map((name, index) => `(value.${name} === base.${name} ? 0 : ${1 << index})`).join(' | ');
   const source = `
     ${members((_name, index) => `const f${index} = fields[${index}], i${index} = f${index}.initial;`)}
+    const complete = (draft) => ({${members((name, index) => `${name}: draft.${name} === undefined ? i${index} : draft.${name},`)}});
+    const initial = complete({});
     return {
-      complete: (draft) => ({${members((name, index) => `${name}: draft.${name} === undefined ? i${index} : draft.${name},`)}}),
-      write(out, value, base) {
+      initial,
+      complete,
+      write(out, value, base = initial) {
         out.byte(${HAS_BITS + names.length});
         ${groups.map((group, index) => `const b${index} = ${bitsOf(group)}; out.byte(b${index});`).join('\n')}
         ${members((name, index) => `if (${isSet(index)} !== 0) f${index}.write(out, value.${name});`)}
       },
-      read(input, base) {
+      read(input, base = initial) {
         const head = input.byte();
         ${groups.map((_, index) => `const b${index} = bits(input, head, ${index});`).join('\n')}
         skipBits(input, head, ${groups.length});

@@ -194,15 +194,15 @@ export function shape<const F extends Record<string, Field<unknown>>>(
 ): Field<FieldsValue<F>> & { readonly fields: F; complete(draft: Partial<FieldsValue<F>>): FieldsValue<F> } {
   const names = Object.keys(fields);
   const kinds = names.map((name) => fields[name] as unknown as Field<unknown>);
-  const compiled = compileShape(names, kinds);
-  const initial = compiled.complete({}) as FieldsValue<F>;
+  // They are not wrapped: V8 would see all shapes in the one wrapper, and could inline none.
+  const { initial, complete, write, read } = compileShape(names, kinds);
   return {
     kind: `{${names.map((name, index) => `${name}: ${kinds[index]?.kind}`).join(', ')}}`,
     fields,
-    initial,
-    complete: (draft) => compiled.complete(draft) as FieldsValue<F>,
-    write: (out, value, base = initial) => compiled.write(out, value, base),
-    read: (input, base = initial) => compiled.read(input, base) as FieldsValue<F>,
+    initial: initial as FieldsValue<F>,
+    complete: complete as (draft: Partial<FieldsValue<F>>) => FieldsValue<F>,
+    write,
+    read: read as Field<FieldsValue<F>>['read'],
     json(value, keys) {
       const parts = names.map((name, index) => `"${name}":${kinds[index]?.json(value[name], keys)}`);
       return `{${parts.join(',')}}`;
