@@ -2,7 +2,7 @@
  * Runs the program `millrace` as people and scripts do. Needs the build, which `npm test` makes.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -205,3 +205,9 @@ test('a gateway that is not there ends a command with 1; help and version with 0
   expect(output).toMatch(/complete-job .* complete a job\n/);
   expect((await millrace('--version')).code).toBe(0);
 }, 60_000);
+
+test('only the transport of that name loads grpc-js, which would make each start slower', () => {
+  const bundle = join(main, '..', 'start');
+  const loading = readdirSync(bundle).filter((name) => /^import .*"@grpc\/grpc-js"/m.test(readFileSync(join(bundle, name), 'utf8')));
+  expect(loading).toEqual([expect.stringMatching(/^grpc-js-server-/)]);
+});

@@ -3,7 +3,7 @@
  * all messages.
  */
 import { EventEmitter } from 'node:events';
-import { type Metadata, type ServiceDefinition, type ServiceError, status, type UntypedServiceImplementation } from '@grpc/grpc-js';
+import { type Metadata, type ServiceDefinition, type ServiceError, status } from '@grpc/grpc-js';
 import { type GatewayClient, GatewayService } from '@millrace/proto/gateway';
 import type { CommandsClient } from '@millrace/proto/v1/commands';
 import type { GatewayContext } from '../../../broker/src/shell/gateway/gateway-context.ts';
@@ -24,7 +24,7 @@ export function localGateway(context: GatewayContext): GatewayClient {
 export function localCommands(context: GatewayContext): CommandsClient {
   let client: unknown;
   const server = {
-    addService(definition: ServiceDefinition, handlers: UntypedServiceImplementation) {
+    addService(definition: ServiceDefinition, handlers: object) {
       client = clientOf(definition, handlers);
     },
   };

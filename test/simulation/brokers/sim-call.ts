@@ -27,7 +27,7 @@ export class SimCall<Request> extends EventEmitter implements ServerStreamingCal
     return this.#hasEnded;
   }
 
-  sendMetadata(): void {}
+  sendHeaders(): void {}
 
   write(message: Buffer, sent?: (error?: Error | null) => void): boolean {
     if (!this.#isReachable || this.#hasEnded) return false;

@@ -1,11 +1,11 @@
 /** Finds out who calls: by a password, a bearer token, or the certificate of the client. */
 import { createHash } from 'node:crypto';
-import { status } from '@grpc/grpc-js';
 import { createRemoteJWKSet, errors, type JWTVerifyGetKey, jwtVerify } from 'jose';
 import { isProblem } from '../../core/protocol/problem.ts';
 import { type Refusal, refuse } from '../gateway/refusal.ts';
 import type { Clock } from '../platform/clock.ts';
 import type { Credentials } from '../wire/calls.ts';
+import { status } from '../wire/status.ts';
 import type { AccessSettings, TokenSettings } from './access-file.ts';
 import { Caller } from './caller.ts';
 import { isPassword, NO_HASH } from './password.ts';

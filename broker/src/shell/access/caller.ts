@@ -1,7 +1,8 @@
 /** A caller who is known. This is the only place that decides who may do what. */
-import { status } from '@grpc/grpc-js';
+
 import { type Refusal, refuse } from '../gateway/refusal.ts';
 import type { VisiblePart } from '../read-model/questions.ts';
+import { status } from '../wire/status.ts';
 import type { AccessRule } from './access-file.ts';
 import { type Permission, permissionFor } from './permissions.ts';
 

@@ -3,7 +3,7 @@
  * of everything. What a command is about, the read model knows; so a caller with rules for processes may
  * change what they can find there.
  */
-import { status } from '@grpc/grpc-js';
+
 import { wireKey } from '../../core/protocol/key.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../core/protocol/record.ts';
@@ -12,6 +12,7 @@ import { notAllowedTenant } from '../gateway/request-fields.ts';
 import type { Partition } from '../partition/partition.ts';
 import type { CollectionName } from '../read-model/collections.ts';
 import type { ReadModel, VisiblePart } from '../read-model/questions.ts';
+import { status } from '../wire/status.ts';
 
 /** Longest wait until the read model knows what was written before, ms. */
 const WAIT_MS = 5_000;

@@ -3,7 +3,7 @@
  * or a time-out. The files in `rpc/` say what is different for each RPC. The gRPC service and the
  * REST API both use it.
  */
-import { Metadata, status } from '@grpc/grpc-js';
+
 import { isProblem } from '../../core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord } from '../../core/protocol/record.ts';
 import type { Caller } from '../access/caller.ts';
@@ -11,12 +11,12 @@ import { limitedToTenants, refusalOfTarget } from '../access/command-limits.ts';
 import { callerOf } from '../access/guarded-services.ts';
 import type { Answer, Partition } from '../partition/partition.ts';
 import type { Cancel } from '../platform/timers.ts';
-import type { UnaryHandler } from '../wire/calls.ts';
+import type { Trailer, UnaryHandler } from '../wire/calls.ts';
 import { PING_INTERVAL_MS } from '../wire/keepalive.ts';
+import { type Status, status } from '../wire/status.ts';
 import type { GatewayContext } from './gateway-context.ts';
 import { followRedirections, isRedirection } from './redirects.ts';
 import { grpcError, type Refusal, recordOrRefusal, refuse } from './refusal.ts';
-import { sendHeaders } from './stream-keepalive.ts';
 
 /** A command, and how to send it to a partition. */
 export interface RoutedCommand {
@@ -81,7 +81,7 @@ export function commandHandler<Request, Response>(
     runCommand(rpc, context, call.request, {
       caller: callerOf(call),
       waits: (timeoutMs) => {
-        if (timeoutMs > PING_INTERVAL_MS) sendHeaders(call);
+        if (timeoutMs > PING_INTERVAL_MS) call.sendHeaders();
       },
       answer: (result, written) => {
         if (isProblem(result)) respond(grpcError(result));
@@ -91,10 +91,8 @@ export function commandHandler<Request, Response>(
   };
 }
 
-function positionTrailer(written: WrittenCommand): Metadata {
-  const trailer = new Metadata();
-  trailer.set(POSITION_HEADER, positionText(written));
-  return trailer;
+function positionTrailer(written: WrittenCommand): Trailer {
+  return { name: POSITION_HEADER, value: positionText(written) };
 }
 
 /** Where the answer of a command goes. */
@@ -233,7 +231,7 @@ class CommandCall<Request, Response> {
     this.#caller.answer(refusal, undefined);
   }
 
-  #end(code: status): void {
+  #end(code: Status): void {
     this.#answered = true;
     this.#cancelTimeout?.();
     this.#context.metrics.method(this.#rpc.name).ended(code, this.#context.clock.monotonicMs() - this.#startedMs);

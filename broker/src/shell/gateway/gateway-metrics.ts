@@ -2,16 +2,11 @@
  * Counts the calls of the gateway. The counts are plain numbers, because every call updates them;
  * the metrics page reads them when it is requested.
  */
-import { status } from '@grpc/grpc-js';
+import { type Status, status } from '../wire/status.ts';
 
 /** Upper bounds of the latency buckets, ms. */
 export const LATENCY_BOUNDS_MS = [1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10_000] as const;
-const STATUS_CODES = 17;
-
-/** Returns the name of a gRPC status, such as NOT_FOUND. */
-export function statusName(code: number): string {
-  return status[code] ?? String(code);
-}
+const STATUS_CODES = Object.keys(status).length;
 
 /** Counts of one method. */
 export class MethodMetrics {
@@ -27,7 +22,7 @@ export class MethodMetrics {
   }
 
   /** Counts one ended call. */
-  ended(code: status, tookMs: number): void {
+  ended(code: Status, tookMs: number): void {
     const known = code >= 0 && code < STATUS_CODES ? code : status.UNKNOWN;
     this.byCode[known] = (this.byCode[known] ?? 0) + 1;
     let bucket = 0;

@@ -13,7 +13,6 @@ import { createListener, type TlsFiles } from '../wire/listener.ts';
 import type { ClockControl, ClusterView, GatewayContext } from './gateway-context.ts';
 import { GatewayMetrics } from './gateway-metrics.ts';
 import { gatewayService } from './gateway-service.ts';
-import { GrpcJsServer } from './grpc-js-server.ts';
 import { healthHandlers, healthService } from './health.ts';
 import { addReflection } from './reflection.ts';
 import { Router } from './router.ts';
@@ -100,8 +99,7 @@ export async function openGateway(options: GatewayOptions): Promise<Gateway> {
     log: options.log,
     readModel: options.readModel,
   };
-  const server: ConnectionServer =
-    options.transport === 'grpc-js' ? new GrpcJsServer(options.timers) : new GrpcServer({ ...options, refusalOf: refusalsOfWork(context) });
+  const server = await createServer(options, context);
   addServices(options.access === undefined ? server : guardedServices(server, options.access), context);
   const acceptor = await createListener(options, (socket) => server.accept(socket));
   const bound = await listen(acceptor, options.host, options.port);
@@ -116,6 +114,12 @@ export async function openGateway(options: GatewayOptions): Promise<Gateway> {
       await shut;
     },
   };
+}
+
+async function createServer(options: GatewayOptions, context: GatewayContext): Promise<ConnectionServer> {
+  if (options.transport !== 'grpc-js') return new GrpcServer({ ...options, refusalOf: refusalsOfWork(context) });
+  const { GrpcJsServer } = await import('./grpc-js-server.ts');
+  return new GrpcJsServer(options.timers);
 }
 
 function addServices(server: ServiceHost, context: GatewayContext): void {

@@ -1,12 +1,16 @@
 /** The gateway's server on grpc-js. `--transport grpc-js` chooses it. */
 import type { Socket } from 'node:net';
-import { Server, ServerCredentials, type ServiceDefinition } from '@grpc/grpc-js';
+import { Metadata, Server, ServerCredentials, type ServiceDefinition } from '@grpc/grpc-js';
 import type { Timers } from '../platform/timers.ts';
-import type { HandlersOf } from '../wire/calls.ts';
+import type { Failure, HandlersOf, Trailer } from '../wire/calls.ts';
 import type { ConnectionServer } from '../wire/grpc-server.ts';
 import { PING_INTERVAL_MS, PING_TIMEOUT_MS } from '../wire/keepalive.ts';
 import { REQUEST_BYTES_MAX } from '../wire/message-reader.ts';
 import { addHttp2Compatibility } from './http2-compatibility.ts';
+
+/** Answers a unary call. Other calls have none. */
+type Respond<T> = (failure: Failure | null, response?: unknown, trailer?: T) => void;
+type Handler = (call: { sendHeaders(): void }, respond: Respond<Trailer>) => void;
 
 export class GrpcJsServer implements ConnectionServer {
   readonly #timers: Timers;
@@ -26,7 +30,8 @@ export class GrpcJsServer implements ConnectionServer {
   }
 
   addService<Service extends ServiceDefinition>(service: Service, handlers: HandlersOf<Service>): void {
-    this.#server.addService(service, handlers);
+    const own = Object.entries(handlers as unknown as Readonly<Record<string, Handler>>);
+    this.#server.addService(service, Object.fromEntries(own.map(([name, handler]) => [name, adapted(handler)])));
   }
 
   accept(socket: Socket): void {
@@ -45,4 +50,12 @@ export class GrpcJsServer implements ConnectionServer {
       });
     });
   }
+}
+
+/** Our handlers do not know the metadata of grpc-js. */
+function adapted(handler: Handler): (call: { sendMetadata(metadata: Metadata): void }, respond?: Respond<Metadata>) => void {
+  return (call, respond) =>
+    handler(Object.assign(call, { sendHeaders: () => call.sendMetadata(new Metadata()) }), (failure, response, trailer) =>
+      respond?.(failure, response, trailer && Metadata.fromHttp2Headers({ [trailer.name]: trailer.value })),
+    );
 }

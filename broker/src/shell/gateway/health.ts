@@ -2,8 +2,9 @@
  * The health service grpc.health.v1.Health, for load balancers and for clients that check before
  * they send calls.
  */
-import { type ServiceDefinition, status } from '@grpc/grpc-js';
+import type { ServiceDefinition } from '@grpc/grpc-js';
 import type { HandlersOf } from '../wire/calls.ts';
+import { status } from '../wire/status.ts';
 import { grpcError, refuse } from './refusal.ts';
 
 /** Names of the services that can be checked. The empty name is the whole server. */

@@ -1,8 +1,9 @@
 /** Checks requests for jobs: polls, push streams and job streams. */
-import { status } from '@grpc/grpc-js';
+
 import { TenantFilter } from '@millrace/proto/gateway';
 import { isProblem } from '../../core/protocol/problem.ts';
 import type { Caller } from '../access/caller.ts';
+import { status } from '../wire/status.ts';
 import type { GatewayContext } from './gateway-context.ts';
 import { type Refusal, refuse } from './refusal.ts';
 import { checkedTenant, DEFAULT_TENANT, durationMs, notAllowedTenant } from './request-fields.ts';

@@ -1,9 +1,10 @@
 /** Reads the result that a worker sends for a listener job or an ad-hoc sub-process. */
-import { status } from '@grpc/grpc-js';
+
 import type { JobResult } from '@millrace/proto/gateway';
 import { isProblem } from '../../core/protocol/problem.ts';
 import type { Value } from '../../core/protocol/value-types.ts';
 import { job } from '../../core/protocol/values/job.ts';
+import { status } from '../wire/status.ts';
 import { type Refusal, refuse } from './refusal.ts';
 import { checkedVariables } from './request-fields.ts';
 

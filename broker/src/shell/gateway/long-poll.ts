@@ -1,7 +1,8 @@
 /** One poll for jobs. It ends when it has sent jobs, or when its time is over. */
-import { status } from '@grpc/grpc-js';
+
 import type { ActivatedJob, Partition } from '../partition/partition.ts';
 import type { Cancel } from '../platform/timers.ts';
+import { type Status, status } from '../wire/status.ts';
 import type { GatewayContext } from './gateway-context.ts';
 import { giveBack } from './give-back.ts';
 import { type Refusal, refuse } from './refusal.ts';
@@ -147,7 +148,7 @@ export class LongPoll {
     this.#caller.end(refuse(status.UNAVAILABLE, 'the gateway is shutting down; ask again'));
   }
 
-  #end(code: status): void {
+  #end(code: Status): void {
     this.#ended = true;
     this.#cancelTimeout?.();
     this.#context.shuttingDown.removeEventListener('abort', this.#onShutdown);

@@ -2,17 +2,17 @@
  * One StreamActivatedJobs call. It sends jobs as fast as the client reads them, until the client
  * cancels.
  */
-import { status } from '@grpc/grpc-js';
+
 import type { StreamActivatedJobsRequest } from '@millrace/proto/gateway';
 import type { ActivatedJob, Partition } from '../partition/partition.ts';
 import { TransientMap } from '../platform/transient-map.ts';
 import type { ServerStreamingCall } from '../wire/calls.ts';
+import { type Status, status } from '../wire/status.ts';
 import type { GatewayContext } from './gateway-context.ts';
 import { giveBack } from './give-back.ts';
 import { jobBytes } from './job-bytes.ts';
 import { asBuffer } from './job-messages.ts';
 import { SharedDemand, type SharedSubscription } from './shared-demand.ts';
-import { sendHeaders } from './stream-keepalive.ts';
 
 /**
  * Most jobs that the transport has not sent yet. A client that does not read keeps no more than
@@ -55,7 +55,7 @@ export class PushStream {
       this.#context.shuttingDown.removeEventListener('abort', onShutdown);
       this.#cancelled();
     });
-    sendHeaders(this.#call);
+    this.#call.sendHeaders();
     this.#demand.request(PUSH_WINDOW_JOBS);
   }
 
@@ -108,7 +108,7 @@ export class PushStream {
     }
   }
 
-  #end(code: status): void {
+  #end(code: Status): void {
     this.#ended = true;
     void this.#demand.close();
     this.#context.metrics.open.pushStreams--;

@@ -4,14 +4,9 @@
  */
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
-import {
-  type MethodDefinition,
-  type ServiceDefinition,
-  status,
-  type UntypedHandleCall,
-  type UntypedServiceImplementation,
-} from '@grpc/grpc-js';
+import type { MethodDefinition, ServiceDefinition, UntypedHandleCall, UntypedServiceImplementation } from '@grpc/grpc-js';
 import type { DuplexCall, ServiceHost } from '../wire/calls.ts';
+import { status } from '../wire/status.ts';
 
 const VERSIONS = ['v1', 'v1alpha'] as const;
 const FILES = ['gateway/gateway.proto', ...['admin', 'commands', 'job_stream', 'records'].map((name) => `millrace/v1/${name}.proto`)];

@@ -1,10 +1,11 @@
 /**
  * Converts rejections and other answers of a partition to gRPC statuses. No other file does this.
  */
-import { status } from '@grpc/grpc-js';
+
 import type { Problem } from '../../core/protocol/problem.ts';
 import type { AnyRecord, RejectionType } from '../../core/protocol/record.ts';
 import type { Answer } from '../partition/partition.ts';
+import { type Status, status } from '../wire/status.ts';
 
 /**
  * Longest status text, in UTF-16 units. The text is sent in a header, and clients limit headers to
@@ -16,20 +17,20 @@ const LONE_SURROGATE = /[\ud800-\udbff]$/;
 
 /** Why a call is refused: the gRPC status that it ends with. */
 export interface Refusal extends Problem {
-  readonly code: status;
+  readonly code: Status;
 }
 
 /** Creates a {@link Refusal}. A text that is too long is cut. */
-export function refuse(code: status, problem: string): Refusal {
+export function refuse(code: Status, problem: string): Refusal {
   return { code, problem: problem.length <= DETAILS_MAX ? problem : `${problem.slice(0, DETAILS_MAX).replace(LONE_SURROGATE, '')}...` };
 }
 
 /** A refusal in the form that grpc-js takes. */
-export function grpcError({ code, problem }: Refusal): { readonly code: status; readonly details: string } {
+export function grpcError({ code, problem }: Refusal): { readonly code: Status; readonly details: string } {
   return { code, details: problem };
 }
 
-const codes: Readonly<Record<RejectionType, status>> = {
+const codes: Readonly<Record<RejectionType, Status>> = {
   INVALID_ARGUMENT: status.INVALID_ARGUMENT,
   NOT_FOUND: status.NOT_FOUND,
   ALREADY_EXISTS: status.ALREADY_EXISTS,

@@ -1,7 +1,8 @@
 /** Checks and converts request fields that many calls have. */
-import { status } from '@grpc/grpc-js';
+
 import { counterOfKey, NO_KEY, partitionOfKey } from '../../core/protocol/key.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
+import { type Status, status } from '../wire/status.ts';
 import type { GatewayContext } from './gateway-context.ts';
 import { type Refusal, refuse } from './refusal.ts';
 import { checkDocument } from './variables-json.ts';
@@ -49,7 +50,7 @@ export function notAllowedTenant(command: string, tenantId: string): Refusal {
 }
 
 /** Zeebe has the same words. */
-function refusedTenant(command: string, tenantId: string, reason: string, code = status.INVALID_ARGUMENT): Refusal {
+function refusedTenant(command: string, tenantId: string, reason: string, code: Status = status.INVALID_ARGUMENT): Refusal {
   return refuse(code, `Expected to handle gRPC request ${command} with tenant identifier '${tenantId}', but ${reason}`);
 }
 

@@ -2,11 +2,12 @@
  * Chooses the partition for a command: by key, by correlation key, the deployment partition, or one
  * after the other.
  */
-import { status } from '@grpc/grpc-js';
+
 import { partitionNumber, partitionOfKey, wireKey } from '../../core/protocol/key.ts';
 import { partitionOfMessage } from '../../core/protocol/partition-of-message.ts';
 import type { Partition } from '../partition/partition.ts';
 import type { PartitionList } from '../partition/partition-list.ts';
+import { status } from '../wire/status.ts';
 import { type Refusal, refuse } from './refusal.ts';
 
 /** Id of the deployment partition. */

@@ -4,7 +4,6 @@
  * and counts pings only after the response headers. HAProxy closes it after 50 s without a message
  * (Debian's default), and never counts pings.
  */
-import { Metadata } from '@grpc/grpc-js';
 import type { Cancel, Timers } from '../platform/timers.ts';
 
 /**
@@ -12,11 +11,6 @@ import type { Cancel, Timers } from '../platform/timers.ts';
  * at the latest, ms.
  */
 export const KEEPALIVE_STEP_MS = 12_000;
-
-/** Sends the response headers now. Otherwise grpc-js sends them with the first message. */
-export function sendHeaders(call: { sendMetadata(metadata: Metadata): void }): void {
-  call.sendMetadata(new Metadata());
-}
 
 /**
  * Calls back when nothing was sent on a stream for a while, so that the caller sends an empty

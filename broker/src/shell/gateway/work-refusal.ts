@@ -2,10 +2,11 @@
  * Refuses calls that begin process instances while no partition takes any, before their requests are read.
  * So a broker that gets too much spends its time on what it has accepted.
  */
-import { status } from '@grpc/grpc-js';
+
 import { GatewayService } from '@millrace/proto/gateway';
 import { CommandsService } from '@millrace/proto/v1/commands';
 import type { Failure } from '../wire/calls.ts';
+import { status } from '../wire/status.ts';
 import type { GatewayContext } from './gateway-context.ts';
 
 /** The calls that any partition can answer, and their names in the metrics. */

@@ -3,9 +3,10 @@
  * plain numbers, which are read with each request.
  */
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client';
-import { type GatewayMetrics, LATENCY_BOUNDS_MS, statusName } from '../gateway/gateway-metrics.ts';
+import { type GatewayMetrics, LATENCY_BOUNDS_MS } from '../gateway/gateway-metrics.ts';
 import { underReplicated } from '../gateway/wanted-replicas.ts';
 import type { PartitionStatus } from '../partition/partition.ts';
+import { statusName } from '../wire/status.ts';
 import type { ManagementView, PageRequest } from './page-request.ts';
 import { addExporterMetrics, addProcessMetrics } from './process-metrics.ts';
 

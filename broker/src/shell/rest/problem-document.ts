@@ -1,6 +1,7 @@
 /** Refused requests and their answers: problem documents of RFC 9457. */
-import { statusName } from '../gateway/gateway-metrics.ts';
+
 import type { Refusal } from '../gateway/refusal.ts';
+import { statusName } from '../wire/status.ts';
 
 /** Header `www-authenticate` of an answer 401: a browser then asks for a name and a password. */
 export const ASK_FOR_PASSWORD = 'Basic realm="Millrace", charset="UTF-8"';

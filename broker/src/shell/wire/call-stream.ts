@@ -1,14 +1,14 @@
 /** One stream of HTTP/2 with the gRPC call on it. */
 import { gunzip } from 'node:zlib';
-import { type Metadata, status } from '@grpc/grpc-js';
 import type { ByteBudget } from './byte-budget.ts';
-import type { Credentials, Failure, UnaryCall } from './calls.ts';
+import type { Credentials, Failure, Trailer, UnaryCall } from './calls.ts';
 import type { Sent } from './frame-writer.ts';
 import { STREAM_WINDOW_BYTES } from './limits.ts';
 import { MessageReader, PREFIX_BYTES, REQUEST_BYTES_MAX, type ReadFault } from './message-reader.ts';
 import type { HttpRefusal, RequestHead } from './request-head.ts';
 import type { ResponseSender } from './response-sender.ts';
 import type { SendOwner, SendQueue, SendStream } from './send-queue.ts';
+import { type Status, status } from './status.ts';
 import { type CallOutput, StreamingCall } from './streaming-call.ts';
 
 /** A method of a service, and the function that handles its calls. */
@@ -81,7 +81,7 @@ export class CallStream implements CallOutput, SendOwner, UnaryCall<unknown> {
   #hasEnded = false;
   /** The status to send behind the responses that still wait. */
   #failure: Failure | undefined;
-  #trailer: Metadata | undefined;
+  #trailer: Trailer | undefined;
 
   constructor(connection: CallConnection, queue: SendQueue, id: number, method: Method, head: RequestHead) {
     this.#connection = connection;
@@ -169,7 +169,7 @@ export class CallStream implements CallOutput, SendOwner, UnaryCall<unknown> {
   }
 
   /** Sends the status behind all responses. A call that has ended stays as it is. */
-  finish(code: number, details: string): void {
+  finish(code: Status, details: string): void {
     if (this.#hasEnded) return;
     this.#end();
     if (code !== status.OK) this.#failure = { code, details };
@@ -203,11 +203,6 @@ export class CallStream implements CallOutput, SendOwner, UnaryCall<unknown> {
     this.#isPaused = isPaused;
     if (this.#held !== undefined) this.#release();
     else if (!this.isPaused) this.#connection.sendWindow(this);
-  }
-
-  /** The handler of a unary call sends the headers early. */
-  sendMetadata(): void {
-    this.sendHeaders();
   }
 
   #end(): void {
@@ -318,7 +313,7 @@ export class CallStream implements CallOutput, SendOwner, UnaryCall<unknown> {
     return this.#run(() => handle(this, this.#respond));
   }
 
-  readonly #respond = (failure: Failure | null, response?: unknown, trailer?: Metadata): void => {
+  readonly #respond = (failure: Failure | null, response?: unknown, trailer?: Trailer): void => {
     if (failure !== null) return this.finish(failure.code, failure.details);
     this.#trailer = trailer;
     this.sendMessage(response);

@@ -1,13 +1,14 @@
 /**
- * What the handlers of gRPC methods get and give. Calls of grpc-js have the same methods, so the
+ * What the handlers of gRPC methods get and give. Calls of grpc-js have nearly the same methods, so the
  * handlers work with both servers.
  */
 import type { EventEmitter } from 'node:events';
-import type { Metadata, MethodDefinition, ServiceDefinition, status } from '@grpc/grpc-js';
+import type { MethodDefinition, ServiceDefinition } from '@grpc/grpc-js';
+import { type Status } from './status.ts';
 
 /** The status of a call that has failed. */
 export interface Failure {
-  readonly code: status;
+  readonly code: Status;
   /** Text for the client. Any characters are allowed. */
   readonly details: string;
 }
@@ -23,8 +24,8 @@ export interface Credentials {
 /** A call with one request and one response. */
 export interface UnaryCall<Request> {
   readonly request: Request;
-  /** Sends the response headers before the response. They hold no metadata. */
-  sendMetadata(metadata: Metadata): void;
+  /** Sends the response headers now, and not with the response. They hold no metadata. */
+  sendHeaders(): void;
 }
 
 /**
@@ -38,7 +39,8 @@ export interface UnaryCall<Request> {
 export interface ResponseStream<Response> extends EventEmitter {
   /** Whether the call has ended. */
   readonly cancelled: boolean;
-  sendMetadata(metadata: Metadata): void;
+  /** Sends the response headers now, and not with the first response. */
+  sendHeaders(): void;
   /** Sends a response. `sent` is called when it has left the process. */
   write(response: Response, sent?: (error?: Error | null) => void): boolean;
   /** Ends the call with the status OK, after all responses. */
@@ -60,10 +62,16 @@ export interface DuplexCall<_Request, Response> extends ResponseStream<Response>
   resume(): void;
 }
 
-/** `trailer` is metadata behind the response. A failure has none. */
+/** One field of metadata behind a response. Name and value are ASCII, the name in lower case. */
+export interface Trailer {
+  readonly name: string;
+  readonly value: string;
+}
+
+/** A failure has no trailer. */
 export type UnaryHandler<Request, Response> = (
   call: UnaryCall<Request>,
-  respond: (failure: Failure | null, response?: Response, trailer?: Metadata) => void,
+  respond: (failure: Failure | null, response?: Response, trailer?: Trailer) => void,
 ) => void;
 export type ServerStreamingHandler<Request, Response> = (call: ServerStreamingCall<Request, Response>) => void;
 export type DuplexHandler<Request, Response> = (call: DuplexCall<Request, Response>) => void;

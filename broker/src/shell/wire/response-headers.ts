@@ -1,8 +1,9 @@
 /** Header blocks of responses. */
-import { type Metadata, status } from '@grpc/grpc-js';
-import type { Failure } from './calls.ts';
+
+import type { Failure, Trailer } from './calls.ts';
 import { encodePlain, HeaderEncoder, type OutgoingField } from './header-encoder.ts';
 import type { HttpRefusal } from './request-head.ts';
+import { status } from './status.ts';
 
 const OK: OutgoingField = { name: ':status', value: '200' };
 const GRPC: OutgoingField = { name: 'content-type', value: 'application/grpc', isRepeated: true };
@@ -27,8 +28,9 @@ export class ResponseHeaders {
   }
 
   /** Ends a response. `isWhole` says that no head was sent, so the block is the whole response. */
-  end(failure: Failure | undefined, isWhole: boolean, trailer: Metadata | undefined): Buffer {
-    if (failure === undefined && trailer !== undefined) return Buffer.concat([this.#encoder.encodeConstant(SUCCESS), ...blocksOf(trailer)]);
+  end(failure: Failure | undefined, isWhole: boolean, trailer: Trailer | undefined): Buffer {
+    if (failure === undefined && trailer !== undefined)
+      return Buffer.concat([this.#encoder.encodeConstant(SUCCESS), encodePlain(trailer.name, trailer.value)]);
     if (failure === undefined) return isWhole ? this.#encoder.encode([...HEAD, ...SUCCESS]) : this.#encoder.encodeConstant(SUCCESS);
     return this.#encoder.encode([
       ...(isWhole ? HEAD : []),
@@ -46,10 +48,6 @@ export class ResponseHeaders {
       { name: 'content-length', value: String(text.length) },
     ]);
   }
-}
-
-function blocksOf(metadata: Metadata): Buffer[] {
-  return Object.entries(metadata.getMap()).map(([name, value]) => encodePlain(name, String(value)));
 }
 
 /** Encodes a text as gRPC wants it in the field grpc-message. */

@@ -1,6 +1,5 @@
 /** Writes responses: their headers, messages and status. */
-import type { Metadata } from '@grpc/grpc-js';
-import type { Failure } from './calls.ts';
+import type { Failure, Trailer } from './calls.ts';
 import { FLAG, FRAME, PAYLOAD_BYTES_MAX } from './frame-types.ts';
 import type { FrameWriter, Sent } from './frame-writer.ts';
 import { PREFIX_BYTES } from './message-reader.ts';
@@ -50,7 +49,7 @@ export class ResponseSender {
   }
 
   /** Ends a call. Nothing of it may wait any more. */
-  end(stream: SendStream, failure: Failure | undefined, trailer: Metadata | undefined): void {
+  end(stream: SendStream, failure: Failure | undefined, trailer: Trailer | undefined): void {
     this.#block(stream.id, FLAG.endStream, this.headers.end(failure, !stream.hasHead, trailer));
   }
 

@@ -2,13 +2,14 @@
 import { EventEmitter } from 'node:events';
 import type { Credentials, DuplexCall, Failure, ServerStreamingCall } from './calls.ts';
 import type { Sent } from './frame-writer.ts';
+import type { Status } from './status.ts';
 
 /** What the call object needs of its stream. */
 export interface CallOutput {
   readonly credentials: Credentials;
   sendHeaders(): void;
   sendMessage(message: unknown, sent?: Sent): boolean;
-  finish(code: number, details: string): void;
+  finish(code: Status, details: string): void;
   /** Says whether the handler takes requests now. */
   setPaused(isPaused: boolean): void;
 }
@@ -29,7 +30,7 @@ export class StreamingCall extends EventEmitter implements ServerStreamingCall<u
     return this.#output.credentials;
   }
 
-  sendMetadata(): void {
+  sendHeaders(): void {
     this.#output.sendHeaders();
   }
 

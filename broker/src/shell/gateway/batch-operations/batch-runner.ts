@@ -2,10 +2,11 @@
  * Works on actions with many items. Only the broker that leads the deployment partition does. What is to be
  * done stands in the state of that partition, so a restart or another leader goes on where the last one was.
  */
-import { status } from '@grpc/grpc-js';
+
 import type { BatchItems, BatchOperationRow, BatchOperations } from '../../../core/engine/state/batch-operations.ts';
 import { wireKey } from '../../../core/protocol/key.ts';
 import type { Cancel } from '../../platform/timers.ts';
+import { type Status, status } from '../../wire/status.ts';
 import type { GatewayContext } from '../gateway-context.ts';
 import type { Refusal } from '../refusal.ts';
 import { changeBatchState, writeBatch } from './batch-records.ts';
@@ -120,4 +121,4 @@ export class BatchRunner {
 }
 
 /** Refusals that say nothing about the item. */
-const TEMPORARY: ReadonlySet<status> = new Set([status.UNAVAILABLE, status.RESOURCE_EXHAUSTED, status.DEADLINE_EXCEEDED]);
+const TEMPORARY: ReadonlySet<Status> = new Set([status.UNAVAILABLE, status.RESOURCE_EXHAUSTED, status.DEADLINE_EXCEEDED]);

@@ -9,7 +9,6 @@ import { jobMessages } from '../job-messages.ts';
 import { jobSubscription } from '../job-request.ts';
 import { LongPoll, type PollCaller } from '../long-poll.ts';
 import { grpcError } from '../refusal.ts';
-import { sendHeaders } from '../stream-keepalive.ts';
 
 /** As in Zeebe 8.6, a job type of blanks and a request for 0 jobs are no errors. */
 export function activateJobs(context: GatewayContext): ServerStreamingHandler<ActivateJobsRequest, Buffer> {
@@ -33,7 +32,7 @@ function grpcCaller(call: ServerStreamingCall<ActivateJobsRequest, Buffer>, { ro
     // nginx counts pings only after the response headers. Short polls end before any proxy closes
     // them.
     waits: (timeoutMs) => {
-      if (timeoutMs > PING_INTERVAL_MS) sendHeaders(call);
+      if (timeoutMs > PING_INTERVAL_MS) call.sendHeaders();
     },
     send: (partition, jobs, sent) => {
       const origin = { partition: partition.number, deployment: router.deploymentNumber };

@@ -1,10 +1,11 @@
 /** EvaluateDecision: evaluates a deployed decision and all decisions that it requires. */
-import { status } from '@grpc/grpc-js';
+
 import type { EvaluateDecisionRequest, EvaluateDecisionResponse, EvaluatedDecision } from '@millrace/proto/gateway';
 import { wireKey } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { Value } from '../../../core/protocol/value-types.ts';
 import { decisionEvaluation } from '../../../core/protocol/values/decision.ts';
+import { status } from '../../wire/status.ts';
 import { type CommandRpc, expectRecord } from '../command-call.ts';
 import { refuse, rejected } from '../refusal.ts';
 import { checkedTenant, checkedVariables, counterInPartition } from '../request-fields.ts';

@@ -1,9 +1,10 @@
 /** StreamActivatedJobs: sends jobs of a type until the caller cancels. */
-import { status } from '@grpc/grpc-js';
+
 import type { StreamActivatedJobsRequest } from '@millrace/proto/gateway';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { callerOf } from '../../access/guarded-services.ts';
 import type { ServerStreamingHandler } from '../../wire/calls.ts';
+import { status } from '../../wire/status.ts';
 import type { GatewayContext } from '../gateway-context.ts';
 import { jobSubscription } from '../job-request.ts';
 import { PushStream } from '../push-stream.ts';

@@ -2,7 +2,7 @@
  * The service millrace.v1.Admin: shows the partitions with their replicas, compares replicas by a hash
  * of their state, adds and removes replicas, and adds partitions.
  */
-import { status } from '@grpc/grpc-js';
+
 import {
   type AddPartitionsRequest,
   type AddPartitionsResponse,
@@ -23,6 +23,7 @@ import {
 import { partitionNumber } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { ServiceHost, UnaryHandler } from '../../wire/calls.ts';
+import { type Status, status } from '../../wire/status.ts';
 import type { BrokerView, ChangeProblem, ClusterView, GatewayContext, ReplicaChanges, ReplicaView } from '../gateway-context.ts';
 import { grpcError, refuse } from '../refusal.ts';
 import { positionToken } from './position-token.ts';
@@ -83,7 +84,7 @@ function addPartitions({ cluster }: GatewayContext): UnaryHandler<AddPartitionsR
   };
 }
 
-function codeOf({ isGoingOn }: ChangeProblem): status {
+function codeOf({ isGoingOn }: ChangeProblem): Status {
   return isGoingOn ? status.DEADLINE_EXCEEDED : status.FAILED_PRECONDITION;
 }
 

@@ -1,5 +1,5 @@
 /** Moves the clock of a broker that was started with `--clock controlled`. */
-import { status } from '@grpc/grpc-js';
+
 import type {
   AdvanceClockRequest,
   AdvanceClockResponse,
@@ -10,6 +10,7 @@ import type {
 } from '@millrace/proto/v1/commands';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { UnaryHandler } from '../../wire/calls.ts';
+import { status } from '../../wire/status.ts';
 import { type ClockMove, moveClock } from '../clock-move.ts';
 import type { GatewayContext } from '../gateway-context.ts';
 import { grpcError, refuse } from '../refusal.ts';

@@ -1,5 +1,5 @@
 /** Creates instances: one that is safe to repeat, or many at once. */
-import { status } from '@grpc/grpc-js';
+
 import type {
   CreateProcessInstanceRequest,
   CreateProcessInstanceResponse,
@@ -14,6 +14,7 @@ import { limitedToTenants } from '../../access/command-limits.ts';
 import { callerOf } from '../../access/guarded-services.ts';
 import type { Answer, Partition } from '../../partition/partition.ts';
 import type { UnaryHandler } from '../../wire/calls.ts';
+import { status } from '../../wire/status.ts';
 import type { CommandRpc, RoutedCommand } from '../command-call.ts';
 import { creationValue } from '../creation-value.ts';
 import type { GatewayContext } from '../gateway-context.ts';

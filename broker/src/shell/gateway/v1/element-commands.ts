@@ -2,7 +2,7 @@
  * Commands for jobs, ad-hoc sub-processes and conditional start events that Zeebe's service does
  * not have.
  */
-import { status } from '@grpc/grpc-js';
+
 import type {
   ActivateAdHocElementsRequest,
   ActivateAdHocElementsResponse,
@@ -14,6 +14,7 @@ import type {
 import { counterOfKey } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { job } from '../../../core/protocol/values/job.ts';
+import { status } from '../../wire/status.ts';
 import type { CommandRpc } from '../command-call.ts';
 import { refuse } from '../refusal.ts';
 import { checkedVariables, DEFAULT_TENANT, durationMs, operationReferenceOf } from '../request-fields.ts';

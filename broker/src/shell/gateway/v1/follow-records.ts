@@ -1,6 +1,5 @@
 /** The service millrace.v1.Records: reads the log from outside, as fast as the reader wants. */
 import { once } from 'node:events';
-import { status } from '@grpc/grpc-js';
 import { type FollowRequest, type FollowResponse, RecordsService, RecordType, type Record as WireRecord } from '@millrace/proto/v1/records';
 import { counterOfKey, partitionOfKey, wireKey } from '../../../core/protocol/key.ts';
 import type { AnyRecord } from '../../../core/protocol/record.ts';
@@ -10,6 +9,7 @@ import type { Partition } from '../../partition/partition.ts';
 import { ignoreSilence, SilentLeader } from '../../partition/silent-leader.ts';
 import { createSharedAbort } from '../../platform/shared-abort.ts';
 import type { ServerStreamingCall, ServiceHost } from '../../wire/calls.ts';
+import { status } from '../../wire/status.ts';
 import { committedRecords } from '../committed-records.ts';
 import type { GatewayContext } from '../gateway-context.ts';
 import { grpcError, type Refusal, refuse } from '../refusal.ts';

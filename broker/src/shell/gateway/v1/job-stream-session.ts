@@ -1,5 +1,5 @@
 /** Serves one job stream: reads the messages of the client, and sends jobs and results. */
-import { status } from '@grpc/grpc-js';
+
 import {
   type Credit,
   type DeliveryAck,
@@ -14,10 +14,11 @@ import type { Caller } from '../../access/caller.ts';
 import { callerOf } from '../../access/guarded-services.ts';
 import type { ActivatedJob, Partition } from '../../partition/partition.ts';
 import type { DuplexCall } from '../../wire/calls.ts';
+import { type Status, status } from '../../wire/status.ts';
 import type { GatewayContext } from '../gateway-context.ts';
 import { jobSubscription } from '../job-request.ts';
 import { grpcError, type Refusal, refuse } from '../refusal.ts';
-import { StreamKeepalive, sendHeaders } from '../stream-keepalive.ts';
+import { StreamKeepalive } from '../stream-keepalive.ts';
 import { jobStreamMessage } from './job-stream-messages.ts';
 import { ACK_TIMEOUT_MS, CREDITS_MAX, JobStreamSubscription, type SubscriptionStream } from './job-stream-subscription.ts';
 import { OUTCOMES_MAX, settleOutcomes } from './outcomes.ts';
@@ -70,7 +71,7 @@ export class JobStreamSession implements SubscriptionStream {
 
   start(): void {
     this.context.metrics.open.jobStreams++;
-    sendHeaders(this.#call);
+    this.#call.sendHeaders();
     const onShutdown = (): void => this.#shutDown();
     this.context.shuttingDown.addEventListener('abort', onShutdown, { once: true });
     this.#call.on('data', (request: WorkRequest) => this.#receive(request));
@@ -213,7 +214,7 @@ export class JobStreamSession implements SubscriptionStream {
     this.#call.emit('error', grpcError(refusal));
   }
 
-  #end(code: status): void {
+  #end(code: Status): void {
     if (this.#ended) return;
     this.#ended = true;
     this.#idle.stop();

@@ -1,5 +1,5 @@
 /** Publishes and correlates messages. The responses have the position of the command. */
-import { status } from '@grpc/grpc-js';
+
 import type {
   CorrelateMessageRequest,
   CorrelateMessageResponse,
@@ -9,6 +9,7 @@ import type {
 import { wireKey } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { messageCorrelation } from '../../../core/protocol/values/message.ts';
+import { status } from '../../wire/status.ts';
 import { type CommandRpc, expectRecord } from '../command-call.ts';
 import { refuse } from '../refusal.ts';
 import { checkedTenant, checkedVariables } from '../request-fields.ts';

@@ -2,13 +2,14 @@
  * Submits the outcomes of jobs in batches, so that a batch of outcomes becomes one batch of the
  * log. Each outcome gets its own result.
  */
-import { status } from '@grpc/grpc-js';
+
 import type { Outcome, OutcomeResult, ResultBatch } from '@millrace/proto/v1/job_stream';
 import { counterOfKey } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { CommandOf } from '../../../core/protocol/record.ts';
 import { job } from '../../../core/protocol/values/job.ts';
 import type { Answer, Partition } from '../../partition/partition.ts';
+import { status } from '../../wire/status.ts';
 import type { GatewayContext } from '../gateway-context.ts';
 import { jobResult } from '../job-result.ts';
 import { type Refusal, recordOrRefusal, refuse } from '../refusal.ts';

@@ -1,6 +1,7 @@
 /** Request ids make commands safe to repeat. */
-import { status } from '@grpc/grpc-js';
+
 import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';
+import { status } from '../../wire/status.ts';
 import type { RoutedCommand } from '../command-call.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 

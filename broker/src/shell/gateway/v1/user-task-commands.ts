@@ -1,5 +1,5 @@
 /** Commands for user tasks that the engine manages itself: complete, assign, claim and update. */
-import { status } from '@grpc/grpc-js';
+
 import type {
   AssignUserTaskRequest,
   AssignUserTaskResponse,
@@ -15,6 +15,7 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import type { CommandOf } from '../../../core/protocol/record.ts';
 import { userTask } from '../../../core/protocol/values/job.ts';
 import type { Partition } from '../../partition/partition.ts';
+import { status } from '../../wire/status.ts';
 import type { CommandRpc, RoutedCommand } from '../command-call.ts';
 import type { GatewayContext } from '../gateway-context.ts';
 import { userTaskCorrections } from '../job-result.ts';

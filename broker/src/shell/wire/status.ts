@@ -1,0 +1,32 @@
+/**
+ * The status codes of gRPC (grpc/doc/statuscodes.md). They are here, because loading the package grpc-js takes a tenth of
+ * the start of a broker.
+ */
+export const status = {
+  OK: 0,
+  CANCELLED: 1,
+  UNKNOWN: 2,
+  INVALID_ARGUMENT: 3,
+  DEADLINE_EXCEEDED: 4,
+  NOT_FOUND: 5,
+  ALREADY_EXISTS: 6,
+  PERMISSION_DENIED: 7,
+  RESOURCE_EXHAUSTED: 8,
+  FAILED_PRECONDITION: 9,
+  ABORTED: 10,
+  OUT_OF_RANGE: 11,
+  UNIMPLEMENTED: 12,
+  INTERNAL: 13,
+  UNAVAILABLE: 14,
+  DATA_LOSS: 15,
+  UNAUTHENTICATED: 16,
+} as const;
+
+export type Status = (typeof status)[keyof typeof status];
+
+const NAMES = Object.keys(status);
+
+/** Returns the name of a code, such as `NOT_FOUND`. */
+export function statusName(code: number): string {
+  return NAMES[code] ?? String(code);
+}
