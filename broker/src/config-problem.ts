@@ -10,7 +10,7 @@ const ANY_HOST = new Set(['0.0.0.0', '::']);
 
 /** Returns the first problem, with its cure, or undefined if all options fit together. */
 export function problemOf(config: Config): string | undefined {
-  for (const problems of [exporterProblems, portProblems, encryptionProblems, processProblems, clusterProblems])
+  for (const problems of [exporterProblems, portProblems, encryptionProblems, processProblems, clusterProblems, lineFileProblems])
     for (const problem of problems(config)) return problem;
   return undefined;
 }
@@ -71,4 +71,22 @@ function* processProblems({ processes, clusterSize, clock, internalTlsCertificat
   if (clock === 'controlled') yield '--clock controlled works in one process only: leave out --processes';
   if (internalTlsCertificate !== undefined)
     yield '--internal-tls-certificate is for brokers on other machines: leave it out, or leave out --processes';
+}
+
+/**
+ * The files of `json-lines` tell the next leader of a partition where to go on. Without them it writes records again. A
+ * partition with one replica gets another leader, too, when `millrace admin` moves it.
+ */
+function* lineFileProblems({ exporter, clusterSize, processes }: Config): Iterable<string> {
+  if (clusterSize === 1 && processes === 1) return;
+  for (const text of exporter) {
+    const spec = readExporterSpec(text);
+    if (isProblem(spec) || spec.module !== 'json-lines' || spec.options['folder'] !== undefined) continue;
+    const cause = `each ${processes > 1 ? 'process' : 'broker'} would have files of its own, and a new leader would write records twice`;
+    const cure =
+      processes > 1
+        ? 'Add the option folder=PATH, which all of them then share'
+        : 'Add the option folder=PATH with one folder that all brokers share, or export to postgres, kafka or opensearch';
+    yield `--exporter ${text}: ${cause}. ${cure}`;
+  }
 }

@@ -137,3 +137,13 @@ test('several processes in a cluster of several machines are refused before cont
   const flags = { processes: '2', clusterSize: '3' };
   expect(() => resolveConfig({ flags, environment: {} })).toThrow('--processes 2 is for a machine that works alone');
 });
+
+test.each([
+  [{ clusterSize: '3', contactPoints: 'a:26502' }, 'one folder that all brokers share'],
+  [{ clusterSize: '3', contactPoints: 'a:26502', replicationFactor: '1' }, 'one folder that all brokers share'],
+  [{ processes: '2' }, 'Add the option folder=PATH'],
+])('with %j, json-lines needs a folder for all', (flags, cure) => {
+  expect(() => resolve({ ...flags, exporter: 'archive:json-lines' })).toThrow(cure);
+  expect(() => resolve({ ...flags, exporter: 'archive:json-lines?folder=/shared' })).not.toThrow();
+  expect(() => resolve({ exporter: 'archive:json-lines' })).not.toThrow();
+});

@@ -1,6 +1,6 @@
 /**
  * Writes records into files, one JSON object a line. Options: `folder` (default: a folder in the data
- * folder) and `size`, at which the next file begins (default 100MB).
+ * folder, for a single broker only) and `size`, at which the next file begins (default 100MB).
  */
 import {
   closeSync,
