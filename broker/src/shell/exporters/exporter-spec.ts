@@ -7,6 +7,16 @@ export const STARTS = ['log', 'now', 'snapshot'] as const;
 /** Types of records that an exporter can ask for. */
 export const RECORD_TYPE_OPTIONS = ['event', 'command', 'rejection'] as const;
 
+/** The exporters that come with the broker, and the options of each. */
+export const BUILT_IN_OPTIONS = {
+  'json-lines': ['folder', 'size'],
+  postgres: ['url', 'table'],
+  opensearch: ['url', 'prefix'],
+  elasticsearch: ['url', 'prefix'],
+  kafka: ['brokers', 'topic', 'user', 'password', 'tls'],
+} as const;
+const COMMON_OPTIONS = ['values', 'types', 'start', 'hold'];
+
 /** Name of the exporter that writes the read model. */
 export const READ_MODEL = 'read-model';
 
@@ -59,7 +69,19 @@ export function readExporterSpec(text: string): ExporterSpec | Problem {
   const wantedValues = listOf(values);
   const unknown = wantedValues.find((type) => !(type in valueTypes));
   if (unknown !== undefined) return wrong(name, 'values', unknown, 'value types such as JOB,INCIDENT');
+  const problem = unknownOption(name, module, Object.keys(options));
+  if (problem !== undefined) return problem;
   return { name, module, start, isForAllReplicas: false, holdBytes, valueTypes: wantedValues, recordTypes: wantedTypes, options };
+}
+
+/** A module of the user may have any option. */
+function unknownOption(name: string, module: string, given: readonly string[]): Problem | undefined {
+  const own: readonly string[] | undefined = new Map(Object.entries(BUILT_IN_OPTIONS)).get(module);
+  if (own === undefined) return undefined;
+  const unknown = given.find((option) => !own.includes(option));
+  if (unknown === undefined) return undefined;
+  const known = [...own, ...COMMON_OPTIONS].join(', ');
+  return { problem: `exporter '${name}' has no option '${unknown}': use ${known}. Write %26 for an & inside of a value` };
 }
 
 /** Reads a size such as `500MB`; undefined if it is not valid. */

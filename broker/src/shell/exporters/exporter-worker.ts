@@ -3,6 +3,7 @@ import { mkdirSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { parentPort, workerData } from 'node:worker_threads';
 import type { Exporter, ExporterModule } from './exporter.ts';
+import { BUILT_IN_OPTIONS } from './exporter-spec.ts';
 import { batchSizeOf, PartitionExport } from './partition-export.ts';
 import type { FromThread, ThreadSettings, ToThread } from './thread-messages.ts';
 
@@ -14,7 +15,7 @@ const builtIns: Readonly<Record<string, () => Promise<ExporterModule>>> = {
   opensearch: () => import('./targets/opensearch.ts'),
   elasticsearch: () => import('./targets/opensearch.ts'),
   kafka: () => import('./targets/kafka.ts'),
-};
+} satisfies Record<keyof typeof BUILT_IN_OPTIONS | 'read-model', unknown>;
 
 const port = parentPort;
 if (port === null) throw new Error('Expected to run in a thread of the broker');
@@ -27,12 +28,24 @@ function send(message: FromThread): void {
   port?.postMessage(message);
 }
 
+/** Loads a file or a package of the user. */
+async function importOwn(module: string): Promise<ExporterModule> {
+  if (/^[./]/.test(module)) return (await import(pathToFileURL(module).href)) as ExporterModule;
+  try {
+    return (await import(module)) as ExporterModule;
+  } catch (error) {
+    // A package that is there may miss another one. Node's message names that one.
+    if (!String(error).includes(`Cannot find package '${module.split('/', module.startsWith('@') ? 2 : 1).join('/')}'`)) throw error;
+    const names = Object.keys(BUILT_IN_OPTIONS).join(', ');
+    throw new Error(`'${module}' is no built-in exporter and no installed package: use ${names}, or a path that begins with ./ or /`);
+  }
+}
+
 async function load(): Promise<Exporter> {
   const { spec, folder } = settings;
   const { name, module, options } = spec;
   mkdirSync(folder, { recursive: true });
-  const isPath = /^[./]/.test(module);
-  const loaded = await (builtIns[module]?.() ?? (import(isPath ? pathToFileURL(module).href : module) as Promise<ExporterModule>));
+  const loaded = await (builtIns[module]?.() ?? importOwn(module));
   const write = (level: 'info' | 'warn') => (message: string) => send({ kind: 'log', level, message });
   return loaded.createExporter({ name, options, folder, log: { info: write('info'), warn: write('warn') } });
 }

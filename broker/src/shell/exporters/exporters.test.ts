@@ -246,7 +246,14 @@ test('json-lines writes the records as Zeebe does', async () => {
 
 test('a wrong exporter stops the start with a reason', async () => {
   await expect(start('wrong', 'a:./no-such-module.mjs')).rejects.toThrow(StartError);
+  await expect(start('wrong', 'a:jsonl')).rejects.toThrow('use json-lines, postgres, opensearch, elasticsearch, kafka, or a path');
+  await expect(start('wrong', 'a:kafka?brokers=a:1&tls=yes')).rejects.toThrow("option 'tls' is 'yes': use true or false");
   const problems = [
+    ['a:json-lines?dir=/x', "has no option 'dir': use folder, size, values, types, start, hold"],
+    ['a:postgres?tabel=x', 'use url, table, '],
+    ['a:opensearch?index=x', 'use url, prefix, '],
+    ['a:elasticsearch?index=x', 'use url, prefix, '],
+    ['a:kafka?ssl=true', 'use brokers, topic, user, password, tls, '],
     ['a:kafka?start=yesterday', 'log, now, snapshot'],
     ['a:kafka?hold=much', 'a size such as'],
     ['a:kafka?values=JOBS', 'value types such as'],

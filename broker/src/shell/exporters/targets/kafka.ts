@@ -12,6 +12,7 @@ const DELAY_MS = 50;
 export function createExporter({ name, options }: ExporterContext): Exporter {
   const { brokers, topic = 'millrace', user, password = '', tls } = options;
   if (brokers === undefined) throw new Error("option 'brokers' is missing: use host:port");
+  if (tls !== undefined && tls !== 'true' && tls !== 'false') throw new Error(`option 'tls' is '${tls}': use true or false`);
   const kafka = new Kafka({
     clientId: `millrace-${name}`,
     brokers: brokers.split(','),
