@@ -4,6 +4,7 @@ import { positiveNumber } from '../arguments.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
 import { UsageError } from '../exit.ts';
 import { printResult } from '../output.ts';
+import { messagesWith } from './error-filter.ts';
 import { firstPage } from './first-page.ts';
 import { elementFilter } from './known-elements.ts';
 import { checkProcess } from './known-processes.ts';
@@ -41,7 +42,7 @@ async function filterOf({ client, options }: Pick<CommandCall, 'client' | 'optio
     ...byState,
     ...(processDefinitionId === undefined ? {} : { processDefinitionId }),
     ...(element === undefined ? {} : { ...element, elementInstanceState: 'ACTIVE' }),
-    ...(error === undefined ? {} : { errorMessage: { $like: `*${error}*` } }),
+    ...(error === undefined ? {} : { errorMessage: messagesWith(error) }),
     ...(variables.length === 0 ? {} : { variables }),
   };
 }

@@ -3,8 +3,25 @@
 import type { ClientCommand } from '../client-command.ts';
 import { incidentsCommand } from './incidents.ts';
 import { instancesCommand } from './instances.ts';
+import { warnOfLeaderless } from './leaderless.ts';
 import { retryCommand } from './retry.ts';
 import { showCommand } from './show.ts';
 import { workCommands } from './work.ts';
 
-export const questionCommands: readonly ClientCommand[] = [instancesCommand, incidentsCommand, showCommand, ...workCommands, retryCommand];
+export const questionCommands: readonly ClientCommand[] = [
+  instancesCommand,
+  incidentsCommand,
+  showCommand,
+  ...workCommands,
+  retryCommand,
+].map(withWarning);
+
+function withWarning(command: ClientCommand): ClientCommand {
+  return {
+    ...command,
+    async run(call) {
+      await warnOfLeaderless(call.client);
+      return await command.run(call);
+    },
+  };
+}

@@ -90,7 +90,7 @@ test.each([
 test('incidents groups by error and names the next command', async () => {
   const { text } = await millrace('incidents');
   expect(text).toMatch(/ 1 +[\d:]+ +child\/task +not tried +the bank is down\n/);
-  expect(text).toContain('millrace retry --process child --at task --first 10');
+  expect(text).toContain("millrace retry --process child --at task --error 'the bank is down' --first 10");
 });
 
 test('--at takes the id or the name of an element, and names those that there are', async () => {
@@ -148,7 +148,15 @@ test('retry changes nothing without --yes, then says what became of it', async (
       await working.completeJob({ jobKey: job.key });
     }
   await working.close();
-  expect(JSON.parse((await retried).text)).toEqual({ wentOn: 1, failedAgain: 0, notDone: 0, refused: 0, offered: 0, reasons: [] });
+  expect(JSON.parse((await retried).text)).toEqual({
+    wentOn: 1,
+    failedAgain: 0,
+    notDone: 0,
+    refused: 0,
+    postponed: 0,
+    offered: 0,
+    reasons: [],
+  });
   expect((await millrace('show', 'A')).text).toMatch(/task +[\d:]+ +the bank is down\n/);
 });
 

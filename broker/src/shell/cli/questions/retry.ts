@@ -11,15 +11,17 @@ import {
   MillraceError,
   type ProcessInstance,
 } from '@millrace/client';
+import { PARTITIONS_PER_CLUSTER, partitionOfKey } from '../../../core/protocol/key.ts';
 import { errorPattern } from '../../read-model/error-pattern.ts';
 import { positiveNumber } from '../arguments.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
 import { UsageError } from '../exit.ts';
 import { printError, printResult } from '../output.ts';
 import { withClient } from '../with-client.ts';
-import { INCIDENT_OPTIONS, incidentFilter } from './incidents.ts';
+import { INCIDENT_OPTIONS, incidentFilter, noneMatches } from './incidents.ts';
 import { findInstance } from './instances.ts';
 import { checkProcess } from './known-processes.ts';
+import { haveNoLeader, leaderlessPartitions } from './leaderless.ts';
 import { ofOwnTenant } from './own-tenant.ts';
 import { count, print, printQuestionTable } from './text.ts';
 import { findWaitingJobs, offerNow } from './waiting-jobs.ts';
@@ -38,6 +40,10 @@ const JOBS_MAX = 500;
 /** How long the command waits until the instances have left the step, ms. */
 const WATCH_MS = 10_000;
 const WATCH_INTERVAL_MS = 500;
+/** How long the command waits for a partition without a leader while nothing is done, ms. An election is shorter. */
+const LEADERLESS_MS_MAX = 3_000;
+/** The partition that notes how far the broker is with the incidents. */
+const DEPLOYMENT_PARTITION = 1;
 
 /** What became of the retried steps. */
 interface Outcome {
@@ -47,6 +53,8 @@ interface Outcome {
   readonly notDone: number;
   /** The broker refused to resolve them. */
   readonly refused: number;
+  /** Not retried yet, because partitions have no leader. The broker goes on with them later. */
+  readonly postponed: number;
   /** Jobs without an incident that need not wait for their next try any more. */
   readonly offered: number;
   /** Why they were refused, or what those that are not done wait for. */
@@ -55,7 +63,7 @@ interface Outcome {
 
 type ResolvedIncidents = Omit<Outcome, 'offered'>;
 
-const NOTHING: ResolvedIncidents = { wentOn: 0, failedAgain: 0, notDone: 0, refused: 0, reasons: [] };
+const NOTHING: ResolvedIncidents = { wentOn: 0, failedAgain: 0, notDone: 0, refused: 0, postponed: 0, reasons: [] };
 
 async function retry(question: CommandCall): Promise<boolean> {
   const { client, options, json } = question;
@@ -65,7 +73,8 @@ async function retry(question: CommandCall): Promise<boolean> {
   const jobs = await findWaitingJobs(client, filter, first - incidents.length);
   if (incidents.length + jobs.length === 0) {
     await checkProcess(client, options.text('process'));
-    throw new Error('no open incident matches, and no failed job that waits for its next try');
+    const none = (await noneMatches(client)) ?? 'no open incident matches';
+    throw new Error(`${none}, and no failed job that waits for its next try`);
   }
   if (!json) preview(incidents, jobs);
   if (!options.isSet('yes') && !(await isConfirmed(json))) {
@@ -84,7 +93,7 @@ async function retry(question: CommandCall): Promise<boolean> {
     print(`${outcome.wentOn} went on, ${outcome.failedAgain} failed again, ${outcome.notDone} not done yet, ${outcome.refused} refused`);
     for (const reason of outcome.reasons) print(reason);
   }
-  return outcome.failedAgain === 0 && outcome.refused === 0;
+  return outcome.failedAgain === 0 && outcome.refused === 0 && outcome.postponed === 0;
 }
 
 /** The gateways of all brokers, as this machine probably reaches them: each listens on some host, and tells others another one. */
@@ -106,7 +115,7 @@ async function retryAll(client: Client, incidents: readonly Incident[], json: bo
   });
   if (!json && total > SHORT) print('The broker works on them. It goes on if you stop this command.');
   try {
-    const outcome = await watch(client, batchOperationKey);
+    const outcome = await watch(client, batchOperationKey, incidents);
     return outcome.notDone === 0 ? outcome : { ...outcome, reasons: [...outcome.reasons, ...(await waitingFor(client, incidents))] };
   } catch (error) {
     if (!MillraceError.is(error) || (error.code !== 'UNAVAILABLE' && error.code !== 'DEADLINE_EXCEEDED')) throw error;
@@ -178,18 +187,37 @@ async function isConfirmed(json: boolean): Promise<boolean> {
   }
 }
 
-/** Waits until the broker has done it or was told to pause, and then until the instances have left the step. */
-async function watch(client: Client, batchOperationKey: Key): Promise<ResolvedIncidents> {
-  const isWorking = async (): Promise<boolean> =>
-    ['CREATED', 'ACTIVE'].includes((await client.batchOperations.get(batchOperationKey)).state);
-  while (await isWorking()) await wait(WATCH_INTERVAL_MS);
+/** Waits until the broker has done it, was told to pause, or cannot go on. In that case, it returns the partitions that lack a leader. */
+async function waitForBroker(client: Client, batchOperationKey: Key, incidents: readonly Incident[]): Promise<readonly number[]> {
+  const partitions = incidents.map(({ incidentKey }) => partitionOfKey(BigInt(incidentKey)) % PARTITIONS_PER_CLUSTER);
+  const needed = new Set([DEPLOYMENT_PARTITION, ...partitions]);
+  let last = { done: 0, atMs: Date.now() };
+  for (;;) {
+    const { state, operationsCompletedCount, operationsFailedCount } = await client.batchOperations.get(batchOperationKey);
+    if (state !== 'CREATED' && state !== 'ACTIVE') return [];
+    const done = operationsCompletedCount + operationsFailedCount;
+    const missing = done > last.done ? [] : (await leaderlessPartitions(client)).filter((id) => needed.has(id));
+    if (missing.length === 0) last = { done, atMs: Date.now() };
+    else if (Date.now() - last.atMs >= LEADERLESS_MS_MAX) return missing;
+    await wait(WATCH_INTERVAL_MS);
+  }
+}
+
+/** Waits for the broker, and then until the instances have left the step. */
+async function watch(client: Client, batchOperationKey: Key, incidents: readonly Incident[]): Promise<ResolvedIncidents> {
+  const leaderless = await waitForBroker(client, batchOperationKey, incidents);
   const deadlineMs = Date.now() + WATCH_MS;
   let retries = { wentOn: 0, failedAgain: 0, waiting: 0 };
   do {
     await wait(WATCH_INTERVAL_MS);
     [retries = retries] = (await client.statistics('retries', { batchOperationKey })).items;
   } while (retries.waiting > 0 && Date.now() < deadlineMs);
-  const { operationsFailedCount: refused } = await client.batchOperations.get(batchOperationKey);
+  const {
+    operationsTotalCount,
+    operationsCompletedCount,
+    operationsFailedCount: refused,
+  } = await client.batchOperations.get(batchOperationKey);
+  const postponed = leaderless.length === 0 ? 0 : operationsTotalCount - operationsCompletedCount - refused;
   const reasons = new Set<string>();
   if (refused > 0)
     for await (const { errorMessage } of client.batchOperations.items({
@@ -199,7 +227,11 @@ async function watch(client: Client, batchOperationKey: Key): Promise<ResolvedIn
       reasons.add(errorMessage ?? '');
       if (reasons.size === REASONS_MAX) break;
     }
-  return { wentOn: retries.wentOn, failedAgain: retries.failedAgain, notDone: retries.waiting, refused, reasons: [...reasons] };
+  if (postponed > 0)
+    reasons.add(
+      `${count(postponed, 'incident')} not retried yet: ${haveNoLeader(leaderless)}. The broker goes on by itself when the leaders are back: see millrace status`,
+    );
+  return { wentOn: retries.wentOn, failedAgain: retries.failedAgain, notDone: retries.waiting, refused, postponed, reasons: [...reasons] };
 }
 
 /** Says which job types wait for a worker. */

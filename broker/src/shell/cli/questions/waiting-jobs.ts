@@ -7,9 +7,9 @@ const CHANGES_MAX = 100;
 
 /** Returns at most `max` jobs at the places that a filter of incidents names. */
 export async function findWaitingJobs(client: Client, filter: FieldFilter<Incident>, max: number): Promise<readonly JobState[]> {
-  const { errorType, ...place } = filter;
-  // These types belong to incidents, and such a job has none.
-  if (errorType !== undefined || max === 0) return [];
+  const { errorType, errorHashCode, ...place } = filter as FieldFilter<Incident> & { readonly errorHashCode?: number };
+  // Types and hashes belong to incidents, and such a job has none.
+  if (errorType !== undefined || errorHashCode !== undefined || max === 0) return [];
   const found: JobState[] = [];
   // With a deadline, a worker has it again.
   const isOpen = { endTime: { $exists: false }, deadline: { $exists: false } };

@@ -1,0 +1,24 @@
+/** Finds the partitions that have no leader. The history still answers for them, and does not know that it is old. */
+import type { Client } from '@millrace/client';
+import { printError } from '../output.ts';
+
+/** Returns their ids. Returns none if the gateway does not tell: the question that follows says why. */
+export async function leaderlessPartitions(client: Client): Promise<readonly number[]> {
+  const topology = await client.topology({ retry: false }).catch(() => undefined);
+  if (topology === undefined) return [];
+  const replicas = topology.brokers.flatMap(({ partitions }) => partitions);
+  const led = new Set(replicas.filter(({ role }) => role === 'leader').map(({ partitionId }) => partitionId));
+  return Array.from({ length: topology.partitionsCount }, (_, index) => index + 1).filter((id) => !led.has(id));
+}
+
+/** `partition 2 has no leader`, `partitions 2, 3 have no leader`. */
+export function haveNoLeader(ids: readonly number[]): string {
+  return ids.length === 1 ? `partition ${ids[0]} has no leader` : `partitions ${ids.join(', ')} have no leader`;
+}
+
+/** Warns on standard error, so that JSON stays as it is. */
+export async function warnOfLeaderless(client: Client): Promise<void> {
+  const ids = await leaderlessPartitions(client);
+  if (ids.length > 0)
+    printError(`Warning: ${haveNoLeader(ids)}. Nothing goes on there, and the answer may be out of date. See millrace status`);
+}
