@@ -13,7 +13,7 @@ afterAll(() => broker.stop());
 /** Sends the path as it is. `fetch` would leave out `..` before. */
 function get(path: string): Promise<{ readonly status: number | undefined; readonly headers: object; readonly body: string }> {
   return new Promise((resolve, reject) => {
-    const sent = request(`http://${broker.restAddress}`, { path }, (response) => {
+    const sent = request(`http://${broker.restAddress}`, { path, headers: { accept: 'text/html,*/*' } }, (response) => {
       let body = '';
       response.setEncoding('utf8').on('data', (part: string) => {
         body += part;
@@ -62,6 +62,13 @@ test.each(['/assets/no-such-file.js', '/../package.json', '/assets/..%2F..%2Fpac
     expect((await get(path)).status).toBe(404);
   },
 );
+
+test.each(['/health/ready', '/v1/topology'])('a program that asks for %s is told where to go', async (path) => {
+  const response = await fetch(`http://${broker.restAddress}${path}`);
+  expect([response.status, response.headers.get('content-type')]).toEqual([404, 'application/problem+json']);
+  expect(await response.json()).toMatchObject({ detail: expect.stringMatching(/below \/v2.*on the management port/) });
+  expect((await fetch(`http://${broker.restAddress}/`)).status).toBe(200);
+});
 
 test('the page cannot be written', async () => {
   expect((await fetch(`http://${broker.restAddress}/`, { method: 'POST' })).status).toBe(405);

@@ -1,6 +1,6 @@
 /**
  * Serves the page for people: the files in the folder `page` of this package, as they are. A path
- * without a file name is an address inside the page and gets `index.html`.
+ * without a file name is an address inside the page and gets `index.html`, if a browser asks.
  */
 import { readFile } from 'node:fs/promises';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -41,6 +41,8 @@ export async function sendPageFile(request: IncomingMessage, response: ServerRes
   if (request.method !== 'GET' && request.method !== 'HEAD')
     throw new RequestError(405, 'METHOD_NOT_ALLOWED', 'the page can only be read; the REST API is below /v2');
   const name = extname(url.pathname) === '' ? INDEX : url.pathname.slice(1);
+  // Browsers name HTML. Programs such as curl accept everything, and a probe would take the page for a good answer.
+  if (extname(url.pathname) === '' && url.pathname !== '/' && !request.headers.accept?.includes('text/html')) throw notFound(url);
   const type = TYPES[extname(name)];
   const content = type === undefined || !PLAIN_PATH.test(name) ? undefined : await contentOf(name);
   if (content === undefined) {
@@ -55,7 +57,7 @@ export async function sendPageFile(request: IncomingMessage, response: ServerRes
     'cache-control': isForever ? 'public, max-age=31536000, immutable' : 'no-cache',
     'content-type': type,
     'content-length': sent.length,
-    vary: 'accept-encoding',
+    vary: name === INDEX ? 'accept' : 'accept-encoding',
     ...(isCompressed && { 'content-encoding': 'gzip' }),
   });
   response.end(sent);
@@ -75,5 +77,7 @@ async function contentOf(name: string): Promise<Buffer | undefined> {
 }
 
 function notFound(url: URL): RequestError {
-  return new RequestError(404, 'NOT_FOUND', `there is no ${url.pathname}; the REST API is below /v2, and /v2/openapi.json describes it`);
+  const api = 'the REST API is below /v2, and /v2/openapi.json describes it';
+  const management = '/health/ready, /metrics and /exporters are on the management port, 9600 by default';
+  return new RequestError(404, 'NOT_FOUND', `there is no ${url.pathname}; ${api}. ${management}`);
 }
