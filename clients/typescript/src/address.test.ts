@@ -15,6 +15,10 @@ describe('parseAddress', () => {
     expect(parseAddress(text)).toEqual({ target, secure });
   });
 
+  it.each(['26510', ':26510', 'grpc://26510'])('says that %s lacks the host', (text) => {
+    expect(() => parseAddress(text)).toThrow('with a host, such as 127.0.0.1:26510');
+  });
+
   it.each(['', 'ftp://host', 'host:0', 'host:70000', 'host:port', 'a b', '::1'])('refuses %s', (text) => {
     expect(() => parseAddress(text)).toThrow(expect.objectContaining({ code: 'INVALID_ARGUMENT' }));
   });

@@ -20,6 +20,9 @@ const SCHEMES: Readonly<Record<string, boolean>> = { grpc: false, http: false, g
  * INVALID_ARGUMENT for everything else.
  */
 export function parseAddress(text: string): GatewayAddress {
+  const [, onlyPort] = /^(?:[a-z]+:\/\/)?:?(\d{1,5})$/.exec(text.trim()) ?? [];
+  if (onlyPort !== undefined)
+    throw invalidArgument(`Expected a gateway address with a host, such as 127.0.0.1:${onlyPort}, but got only the port ${onlyPort}`);
   const parts = /^(?:([a-z]+):\/\/)?(\[[0-9a-fA-F:.]+\]|[^:/\s[\]]+)(?::(\d{1,5}))?\/?$/.exec(text.trim());
   const scheme = parts?.[1];
   const host = parts?.[2];

@@ -17,6 +17,10 @@ describe('parseDuration', () => {
     expect(parseDuration(duration)).toBe(spanMs);
   });
 
+  it('asks for a unit in a text, and offers no bare number', () => {
+    expect(() => parseDuration('2' as never)).toThrow("Expected a duration with a unit, such as '500ms', ");
+  });
+
   it.each(['', '10', '10 sec', 's', '1h30m', Number.NaN, Number.POSITIVE_INFINITY, undefined, null])('refuses %s', (duration) => {
     expect(() => parseDuration(duration as never)).toThrow(expect.objectContaining({ code: 'INVALID_ARGUMENT' }));
   });

@@ -21,8 +21,10 @@ export function parseDuration(duration: Duration): number {
   const parts = typeof duration === 'string' ? /^\s*(-?\d+(?:\.\d+)?)\s*(ms|s|m|h|d)\s*$/.exec(duration) : undefined;
   const spanMs = typeof duration === 'number' ? duration : Number(parts?.[1]) * (UNIT_MS[parts?.[2] ?? ''] ?? Number.NaN);
   if (!Number.isFinite(spanMs)) {
+    // A text may come from a command line or the environment, where nobody can write a number.
+    const examples = typeof duration === 'string' ? 'with a unit, such as' : 'such as 1500,';
     throw invalidArgument(
-      `Expected a duration such as 1500, '500ms', '10s', '5m', '3h' or '2d', but got ${JSON.stringify(String(duration))}`,
+      `Expected a duration ${examples} '500ms', '10s', '5m', '3h' or '2d', but got ${JSON.stringify(String(duration))}`,
     );
   }
   return Math.round(spanMs);

@@ -204,6 +204,11 @@ export class Endpoint {
 
 /** What it means when the server at the address does not speak HTTP/2. */
 const NO_GRPC = 'this is no gRPC port. Use the port of the gateway (26500 by default), not that of the management server (9600)';
+/** What it means when the server does not answer the handshake of TLS with TLS. */
+const NO_TLS = 'it does not speak TLS. Leave out https://, grpcs:// and the settings for TLS, or give the gateway a certificate';
+/** What it means when the server takes the connection and ends it without a word. */
+const CLOSED_AT_ONCE =
+  'it closed the connection without an answer. Use the port of the gateway (26500 by default), not the one between brokers (26502). If the gateway has TLS, write grpcs:// before the address';
 
 /**
  * Takes the cause out of the text of grpc-js: 'No connection established. Last error: CAUSE.
@@ -212,5 +217,7 @@ const NO_GRPC = 'this is no gRPC port. Use the port of the gateway (26500 by def
 function connectionCause(details: string): string {
   const [, cause = details] = /Last error: (.*?)(?:\. Resolution note:.*)?$/s.exec(details) ?? [];
   if (cause.includes('Protocol error')) return NO_GRPC;
+  if (/wrong version number|packet length too long/.test(cause)) return NO_TLS;
+  if (cause.startsWith('Failed to connect')) return CLOSED_AT_ONCE;
   return cause.replace(/^(?:Error: )+/, '').trim();
 }

@@ -26,6 +26,8 @@ const KEY_MIN = 2n ** 51n;
 
 /** Returns a key. One that no cluster has is refused here, because the answer of the gateway would be about partition 0. */
 export function keyOf<K extends KeyKind>(text: string): Key<K> {
+  if (!/^-?\d+$/.test(text))
+    throw new UsageError(`'${text}' is no key: keys have only digits. If it is a business id, \`millrace show ${text}\` tells the key`);
   const value = key<K>(text);
   if (BigInt(value) >= KEY_MIN) return value;
   throw new UsageError(`'${text}' is no key: keys have at least 16 digits. \`millrace instances\` and \`millrace show\` tell them`);

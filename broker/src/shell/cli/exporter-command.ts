@@ -6,6 +6,12 @@ import { count, span } from './questions/text.ts';
 
 /** Longest wait for the answer, in milliseconds. A broker waits for the others for up to 10 s. */
 const ANSWER_MS_MAX = 15_000;
+const CURE = 'name its management port with --management. It is 9600 by default, and the broker prints it at its start';
+
+interface Answer {
+  readonly error?: string;
+  readonly exporters?: readonly ExporterStatus[];
+}
 
 /** What the command was called with. */
 export interface ExporterCommand {
@@ -20,6 +26,8 @@ export interface ExporterCommand {
 /** Asks a broker, which changes the exporter on all others, too. Prints its exporters then. */
 export async function runExporterCommand({ management, name, action, json }: ExporterCommand): Promise<void> {
   if (name !== undefined && action === undefined) throw new UsageError(`missing: what to do with '${name}': pause, resume or drop`);
+  if (/^:?\d+$/.test(management))
+    throw new UsageError(`--management '${management}' has no host: use 127.0.0.1:${management.replace(':', '')}, for example`);
   const url = new URL('/exporters', management.includes('://') ? management : `http://${management}`);
   if (name !== undefined && action !== undefined) url.search = new URLSearchParams({ name, action }).toString();
   const response = await fetch(url, {
@@ -28,10 +36,11 @@ export async function runExporterCommand({ management, name, action, json }: Exp
     signal: AbortSignal.timeout(ANSWER_MS_MAX),
   }).catch((error: Error) => {
     const { message } = error.cause instanceof Error ? error.cause : error;
-    throw new Error(`no broker answers at ${url.host}: name its management port with --management (${message})`);
+    throw new Error(`no broker answers at ${url.host}: ${CURE} (${message})`);
   });
-  const answer = (await response.json()) as { readonly error?: string; readonly exporters: readonly ExporterStatus[] };
-  if (answer.error !== undefined) throw new Error(answer.error);
+  const answer = (await response.json().catch(() => null)) as Answer | null;
+  if (typeof answer?.error === 'string') throw new Error(answer.error);
+  if (answer?.exporters === undefined) throw new Error(`${url.host} is not the management port of a broker: ${CURE}`);
   if (json) process.stdout.write(`${JSON.stringify(answer)}\n`);
   else printTable(['EXPORTER', 'STATE', 'BEHIND', 'REASON'], answer.exporters.map(rowOf));
 }

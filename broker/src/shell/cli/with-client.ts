@@ -1,5 +1,5 @@
 /** Runs commands that need a client: opens it before and closes it after. */
-import { type Client, type ClientOptions, createClient, type Duration } from '@millrace/client';
+import { type Client, type ClientOptions, createClient, type Duration, MillraceError } from '@millrace/client';
 import { positiveNumber } from './arguments.ts';
 import { printResult } from './output.ts';
 import type { CommandOptions, RpcCommand } from './rpc-command.ts';
@@ -18,9 +18,15 @@ export async function withClient<T>(
   options: ClientOptions = forPerson,
 ): Promise<T> {
   const chosen = addresses === undefined ? {} : { addresses: addresses.split(',').map((address) => address.trim()) };
+  // grpc-js gives an IP address as the name of a TLS server. Node warns of it (DEP0123), and the person can change nothing.
+  (process as { noDeprecation?: boolean }).noDeprecation ||= true;
   const client = createClient({ ...chosen, ...options });
   try {
     return await use(client);
+  } catch (error) {
+    if (addresses !== undefined || !MillraceError.is(error) || !error.message.startsWith('Expected to reach ')) throw error;
+    const cure = 'Start a broker there, or name one that runs with --address or MILLRACE_ADDRESS. Several are separated by commas';
+    throw new Error(`${error.message}\n${cure}`, { cause: error });
   } finally {
     await client.close();
   }
