@@ -15,7 +15,8 @@ import type { Platform } from './shell/platform/platform.ts';
  */
 export const DATA_FORMAT = 1;
 const IDENTITY = 'broker.json';
-const LOCK = 'lock';
+/** Name of the lock file in a data folder. */
+export const LOCK = 'lock';
 /** Folder that a removed partition has until it is deleted. */
 const REMOVED = 'removed-partition';
 /** Folder of the partitions whose data was damaged. It keeps the last damaged data of each. */

@@ -119,10 +119,11 @@ test('a broker starts, is worked with by commands, stops gracefully, and its log
   expect((await worker.ended).code).toBe(0);
   const status = await millrace('status', '--hash', '--address', broker.gateway);
   expect([status.code, status.output]).toEqual([0, expect.stringMatching(/healthy\n.*partition 1: all replicas are equal/s)]);
+  expect((await millrace('log', 'verify', data)).errors).toContain(`Warning: a broker uses ${data}.`);
   broker.child.kill('SIGTERM');
   expect((await broker.ended).code).toBe(0);
   const verified = await millrace('log', 'verify', data);
-  expect([verified.code, verified.output.includes('sound')]).toEqual([0, true]);
+  expect([verified.code, verified.output.includes('sound'), verified.errors]).toEqual([0, true, '']);
   const printed = await millrace('log', 'print', data, '--json', '--value-type', 'PROCESS_INSTANCE_CREATION');
   expect(printed.output).toContain('"variables":{"n":12345678901234567890,"t":"ä"}');
   const again = await startBroker(data);

@@ -1,15 +1,17 @@
-/** `millrace log`: reads a data folder while no broker runs. It never changes the folder. */
+/** `millrace log`: reads a data folder. It never changes the folder. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { BatchReader } from '../../core/protocol/batch-codec.ts';
 import { counterOfKey, partitionOfKey } from '../../core/protocol/key.ts';
 import type { AnyRecord } from '../../core/protocol/record.ts';
 import { keyDigits, type RecordOrigin, recordJson, recordOrigin } from '../../core/protocol/record-json.ts';
+import { LOCK } from '../../data-folder.ts';
 import { brokerVersion } from '../../version.ts';
 import { type LogBatch, lastEntryOf } from '../log/batch.ts';
 import { type LogReport, readLog, verifyLog } from '../log/verify-log.ts';
 import { CompleteBatches } from '../partition/complete-batches.ts';
 import { folderOf, generationOf } from '../partition/raft-file.ts';
+import { isLockedByOther } from '../platform/node-lock.ts';
 import { systemPlatform } from '../platform/platform.ts';
 import { UsageError } from './exit.ts';
 import { printError } from './output.ts';
@@ -94,6 +96,10 @@ function reportLines(partition: number, report: LogReport): string[] {
 function logsOf(dataDir: string, wanted: number | undefined): readonly PartitionLog[] {
   const folder = join(dataDir, 'partitions');
   if (!existsSync(folder)) throw new UsageError(`${dataDir} is not a data folder: it holds no partitions`);
+  if (isLockedByOther(join(dataDir, LOCK)))
+    printError(
+      `Warning: a broker uses ${dataDir}. The newest records may be missing, and what it writes or deletes now may look like damage. Stop it for a sure result`,
+    );
   const clusterId = clusterIdOf(dataDir);
   const ids = readdirSync(folder)
     .filter((name) => /^\d+$/.test(name))

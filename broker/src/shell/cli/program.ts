@@ -91,7 +91,7 @@ function addServer(server: Command, kind: 'broker' | 'gateway', outcome: { code:
 }
 
 function addLog(program: Command, outcome: { code: number }): void {
-  const log = program.command('log').description('read a data folder while no broker runs');
+  const log = program.command('log').description('read a data folder, best while no broker runs');
   log
     .command('print <dir>')
     .description('print the records of a data folder')

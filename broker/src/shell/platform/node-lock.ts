@@ -38,6 +38,11 @@ export function takeLockFile(path: string): DiskLock | DiskLockHeld {
   return { held: false, by: `process ${holder.split(' ')[0] || 'unknown'} (lock file ${path})` };
 }
 
+/** Whether another process has the lock. It changes nothing. */
+export function isLockedByOther(path: string): boolean {
+  return isAlive(readIfThere(path));
+}
+
 function lockTaken(path: string): DiskLock {
   heldHere.add(path);
   return {
