@@ -1,7 +1,7 @@
 /** The files have each record once, whatever happens to the disk. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Exporter } from '../exporter.ts';
 import { testBatch } from '../test-batch.ts';
@@ -19,13 +19,15 @@ vi.mock('node:fs', async (original) => {
   return { ...real, writeSync };
 });
 
-async function start(): Promise<{ readonly exporter: Exporter; readonly folder: string; positions(): readonly number[] }> {
-  const folder = mkdtempSync(join(tmpdir(), 'millrace-lines-'));
+/** `folder`: that of the exporter, which is deleted after the test. */
+async function start(
+  folder = mkdtempSync(join(tmpdir(), 'millrace-lines-')),
+): Promise<{ readonly exporter: Exporter; readonly folder: string; positions(): readonly number[] }> {
   const exporter = createExporter({ name: 'test', folder, options: {}, log: { info: () => undefined, warn: () => undefined } });
   await exporter.open?.({ partitionId: 1, number: 1, deploymentPartition: 1 });
   onTestFinished(async () => {
     await exporter.close?.();
-    rmSync(folder, { recursive: true });
+    rmSync(folder, { recursive: true, force: true });
   });
   const files = join(folder, 'records');
   const positions = (): readonly number[] =>
@@ -72,4 +74,16 @@ test('the files tell which record of which log they have last', async () => {
   }));
   await exporter.export({ ...testBatch(events, 9), snapshot: 'end', records: () => records });
   expect(await found()).toEqual({ position: undefined, knownRecord: { position: 10, timestampMs: undefined } });
+});
+
+test.each(['before', 'after'])('a former leader that writes a late batch %s the next one doubles no record', async (when) => {
+  const former = await start();
+  await former.exporter.export(testBatch(events));
+  const next = await start(dirname(former.folder));
+  if (when === 'before') await former.exporter.export(testBatch(events, 3));
+  await next.exporter.export(testBatch(events, 3));
+  await next.exporter.export(testBatch(events, 5));
+  if (when === 'after') await former.exporter.export(testBatch(events, 3));
+  await next.exporter.export(testBatch(events, 7));
+  expect(next.positions()).toEqual([1, 2, 3, 4, 5, 6, 7, 8]);
 });

@@ -4,6 +4,7 @@
  */
 import {
   closeSync,
+  constants,
   fstatSync,
   fsyncSync,
   ftruncateSync,
@@ -54,7 +55,12 @@ export function createExporter({ folder: own, options }: ExporterContext): Expor
   };
 }
 
-/** The files of one partition. Their names have the position of the first record. */
+/**
+ * The files of one partition. Their names have the position of the first record.
+ *
+ * A former leader may still write a batch when the next one has begun. So lines go to the place behind the last own line,
+ * not to the end of the file: both then write the same bytes to the same place.
+ */
 class LineFiles {
   readonly #prefix: string;
   readonly #folder: string;
@@ -64,6 +70,8 @@ class LineFiles {
   /** Position of the last line. After a crash the broker may send records again. */
   #lastPosition = 0;
   #file: number | undefined;
+  /** Where the last line ends in the file, in bytes. */
+  #end = 0;
   #snapshot: { readonly file: number; readonly path: string } | undefined;
 
   constructor(folder: string, partitionId: number, size: number) {
@@ -77,9 +85,9 @@ class LineFiles {
     const last = names.findLast((name) => name.endsWith('.jsonl'));
     if (last === undefined) return;
     const path = join(folder, last);
-    this.foundRecord = lastRecordIn(path);
+    ({ record: this.foundRecord, end: this.#end } = lastLineIn(path));
     this.#lastPosition = this.foundRecord?.position ?? 0;
-    this.#file = openSync(path, 'a');
+    this.#file = openSync(path, 'r+');
   }
 
   write(batch: ExportBatch): void {
@@ -87,9 +95,9 @@ class LineFiles {
     const records = [...batch.records()].filter(({ position }) => position > this.#lastPosition);
     const [first, last] = [records[0], records.at(-1)];
     if (first === undefined || last === undefined) return;
-    if (this.#file !== undefined && isFinished(this.#file, this.#size)) this.#closeFile();
+    if (this.#file !== undefined && (this.#end >= this.#size || isDeleted(this.#file))) this.#closeFile();
     this.#file ??= this.#create(first.position);
-    append(this.#file, linesOf(records));
+    this.#end = writeAt(this.#file, linesOf(records), this.#end);
     // After an error, the same records come again.
     this.#lastPosition = last.position;
   }
@@ -109,7 +117,7 @@ class LineFiles {
   #writeSnapshot(batch: ExportBatch): void {
     const path = this.#path(batch.lastPosition);
     this.#snapshot ??= { path, file: openSync(`${path}.part`, 'w') };
-    append(this.#snapshot.file, linesOf([...batch.records()]));
+    writeAt(this.#snapshot.file, linesOf([...batch.records()]), Number.POSITIVE_INFINITY);
     if (batch.snapshot === 'part') return;
     renameSync(`${this.#snapshot.path}.part`, this.#snapshot.path);
     this.#lastPosition = batch.lastPosition;
@@ -119,7 +127,8 @@ class LineFiles {
   /** Somebody may have deleted the folder with all files that were read. */
   #create(position: number): number {
     mkdirSync(this.#folder, { recursive: true });
-    return openSync(this.#path(position), 'a');
+    this.#end = 0;
+    return openSync(this.#path(position), constants.O_CREAT | constants.O_WRONLY);
   }
 
   #path(position: number): string {
@@ -131,27 +140,30 @@ function linesOf(records: readonly ExportedRecord[]): string {
   return records.map(({ json }) => `${json}\n`).join('');
 }
 
-/** Whether the next records need another file, because this one is large enough, or because somebody has deleted it. */
-function isFinished(file: number, sizeMax: number): boolean {
-  const { size, nlink } = fstatSync(file);
-  return size >= sizeMax || nlink === 0;
+function isDeleted(file: number): boolean {
+  return fstatSync(file).nlink === 0;
 }
 
-/** Appends a text. If that is not possible, for example because the disk is full, nothing of it stays. */
-function append(file: number, text: string): void {
+/**
+ * Writes a text at a place, or at the end of a shorter file. Returns where it ends. If that is not possible, for example
+ * because the disk is full, the file does not grow.
+ */
+function writeAt(file: number, text: string, place: number): number {
   const bytes = Buffer.from(text);
   const { size } = fstatSync(file);
+  const start = Math.min(place, size);
   try {
-    for (let at = 0; at < bytes.length; ) at += writeSync(file, bytes, at, bytes.length - at, size + at);
+    for (let at = 0; at < bytes.length; ) at += writeSync(file, bytes, at, bytes.length - at, start + at);
     fsyncSync(file);
+    return start + bytes.length;
   } catch (error) {
     ftruncateSync(file, size);
     throw error;
   }
 }
 
-/** Returns the record in the last line. Removes an incomplete line that a crash has left. */
-function lastRecordIn(path: string): KnownRecord | undefined {
+/** Returns the record in the last line, and where that ends. Removes an incomplete line that a crash has left. */
+function lastLineIn(path: string): { readonly record: KnownRecord | undefined; readonly end: number } {
   const file = openSync(path, 'r');
   try {
     let tail = Buffer.alloc(0);
@@ -164,9 +176,9 @@ function lastRecordIn(path: string): KnownRecord | undefined {
       tail = Buffer.concat([piece, tail]);
     }
     const end = tail.lastIndexOf('\n') + 1;
-    truncateSync(path, start + end);
+    if (end < tail.length) truncateSync(path, start + end);
     const line = tail.subarray(tail.lastIndexOf('\n', end - 2) + 1, end).toString();
-    return knownRecordIn(line);
+    return { record: knownRecordIn(line), end: start + end };
   } finally {
     closeSync(file);
   }
