@@ -7,7 +7,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, afterEach, expect, test } from 'vitest';
+import { afterAll, afterEach, expect, test, vi } from 'vitest';
 
 const main = fileURLToPath(new URL('../dist/main.js', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'millrace-main-'));
@@ -78,6 +78,13 @@ writeFileSync(
   </bpmn:process>
 </bpmn:definitions>`,
 );
+
+test('the process ends after the stop, also if something keeps it alive', async () => {
+  vi.stubEnv('NODE_OPTIONS', '--import=data:text/javascript,setInterval(Object,1000)');
+  const broker = await startBroker(join(folder, 'kept'), '--read-model', 'off').finally(() => vi.unstubAllEnvs());
+  broker.child.kill('SIGTERM');
+  expect(await broker.ended).toMatchObject({ code: 0, output: expect.stringContaining('something is still open after the stop') });
+});
 
 test('a job whose command fails waits before its next try, and is shown meanwhile', async () => {
   const broker = await startBroker(join(folder, 'failing'));

@@ -9,6 +9,9 @@ import { type Starter, supervisor } from '../processes/process-link.ts';
 import { EXIT } from './exit.ts';
 import { nextSignal } from './next-signal.ts';
 
+/** Longest life of the process after its broker has stopped, in milliseconds. */
+const EXIT_MS_MAX = 2_000;
+
 /**
  * Runs a broker or a gateway until SIGTERM or SIGINT, and resolves with the exit code. A second signal ends the
  * process at once.
@@ -73,5 +76,10 @@ export async function runServer(kind: 'broker' | 'gateway', flags: ConfigSources
   await broker.stop();
   log.info({}, 'stopped');
   starter.ended();
+  // Everything is on disk. This timer does not keep the process alive, so it fires only if something else does.
+  systemPlatform.timers.schedule(EXIT_MS_MAX, () => {
+    log.warn({ open: process.getActiveResourcesInfo() }, 'something is still open after the stop; the process ends all the same');
+    process.exit(EXIT.success);
+  });
   return EXIT.success;
 }

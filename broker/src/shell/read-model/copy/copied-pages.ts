@@ -3,6 +3,9 @@
 /** Pages of a database that are sent together: 1 MiB. */
 export const PAGES_PER_SLICE = 256;
 
+/** Stands in the place of a page, and ends the copy. The sender then has room for the next one. */
+export const END_OF_COPY = -1;
+
 /**
  * Asks for a part of a copy. Page 0 begins a new copy, and its answer is a {@link CopyHeader} as JSON. The
  * answer to another number are the pages from there on.

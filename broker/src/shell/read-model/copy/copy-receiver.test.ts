@@ -7,6 +7,7 @@ import { systemPlatform } from '../../platform/platform.ts';
 import { SqlDatabase } from '../database.ts';
 import { POSITION, readNumber } from '../meta.ts';
 import { ReadModelWriter } from '../read-model-writer.ts';
+import { END_OF_COPY } from './copied-pages.ts';
 import { CopyReceiver, type OtherReplicas } from './copy-receiver.ts';
 import { CopySender } from './copy-sender.ts';
 import { databasePath } from './database-files.ts';
@@ -81,6 +82,25 @@ test('a copy that the disk has no room for leaves nothing behind', { timeout: 60
   expect(readdirSync(received)).toEqual(before);
 });
 
+test('the sender has room again after a copy that is complete, or was given up', { timeout: 60_000 }, async () => {
+  // Its copies never end for lack of requests.
+  const patient = new CopySender(given, { schedule: () => () => undefined });
+  const askAs = (name: string): Partial<OtherReplicas> => ({
+    brokers: () => Promise.resolve(['0']),
+    async ask(_broker, partitionId, page) {
+      const answer = (await patient.answer(name, { partitionId, page })) as Uint8Array;
+      if (page === 0) expect(Buffer.from(answer).toString()).not.toContain('"pageCount":0');
+      return answer;
+    },
+  });
+  await patient.answer('slow', { partitionId: 1, page: 0 });
+  expect(await receive(askAs('a'), 51)).toBe(true);
+  expect(await receive(askAs('b'), 51, () => 0)).toBe(false);
+  expect(await receive(askAs('c'), 51)).toBe(true);
+  await patient.close();
+  expect(await patient.answer('late', { partitionId: 1, page: 0 })).toEqual({ problem: 'the broker stops' });
+});
+
 test('there is no copy when the disk does not tell its free space', { timeout: 60_000 }, async () => {
   const fail = (): never => {
     throw new Error('EIO: i/o error, statfs');
@@ -103,7 +123,8 @@ test('a broker that gives other copies is asked until it has time', { timeout: 6
       brokers: () => Promise.resolve(['0']),
       async ask(_broker, partitionId, page) {
         const answer = (await sender.answer('c', { partitionId, page })) as Uint8Array;
-        if (page === 0 && Buffer.from(answer).includes('"pageCount":0') && ++refusals === 4) await sender.close();
+        if (page === 0 && Buffer.from(answer).includes('"pageCount":0') && ++refusals === 4)
+          await sender.answer('a', { partitionId, page: END_OF_COPY });
         return answer;
       },
     },

@@ -10,7 +10,7 @@ import type { ExportSource } from '../../partition/export-source.ts';
 import { measureSpace } from '../../platform/disk.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Platform } from '../../platform/platform.ts';
-import type { CopyHeader, GivenHistory } from './copied-pages.ts';
+import { type CopyHeader, END_OF_COPY, type GivenHistory } from './copied-pages.ts';
 import { nextDatabasePath, unfinishedCopyPath } from './database-files.ts';
 
 /** Time between two looks for a broker that has the history, in milliseconds. */
@@ -71,7 +71,7 @@ export class CopyReceiver {
    */
   async receive(receiving: Receiving): Promise<boolean> {
     const { partitionId: partition, signal } = receiving;
-    const { log } = this.#parts;
+    const { log, others } = this.#parts;
     const tried: string[] = [];
     for (let looks = 1; looks <= LOOKS_MAX && tried.length < COPIES_MAX && !signal.aborted; looks++) {
       const givers = await this.#look(receiving);
@@ -81,6 +81,7 @@ export class CopyReceiver {
       const broker = useful.find(({ id }) => !tried.includes(id)) ?? useful[0];
       if (broker !== undefined) {
         const problem = await this.#copy(broker.id, receiving);
+        if (problem !== BUSY) void others.ask(broker.id, partition, END_OF_COPY);
         if (problem === undefined) {
           log.info({ partition, broker: broker.id }, 'the history was copied');
           return true;

@@ -4,12 +4,12 @@ import { Worker } from 'node:worker_threads';
 import type { Problem } from '../../../core/protocol/problem.ts';
 import { threadFile } from '../../platform/thread-file.ts';
 import type { Cancel, Timers } from '../../platform/timers.ts';
-import type { CopyHeader, CopyRequest } from './copied-pages.ts';
+import { type CopyHeader, type CopyRequest, END_OF_COPY } from './copied-pages.ts';
 import { databasePath } from './database-files.ts';
 
 /** Copies that are read at the same time. Further brokers ask again. */
 const COPIES_MAX = 2;
-/** A copy ends when nobody has asked for more of it for so long, in milliseconds. */
+/** A copy also ends when nobody has asked for more of it for so long, in milliseconds. */
 const IDLE_MS_MAX = 30_000;
 
 const BUSY = Buffer.from(JSON.stringify({ position: 0, pageCount: 0, pageBytes: 0 } satisfies CopyHeader));
@@ -26,6 +26,7 @@ export class CopySender {
   readonly #timers: Timers;
   /** By the broker that gets it, and the partition. */
   readonly #copies = new Map<string, Copy>();
+  #isClosed = false;
 
   constructor(folder: string, timers: Timers) {
     this.#folder = folder;
@@ -34,8 +35,10 @@ export class CopySender {
 
   /** Answers a request of another broker. */
   answer(broker: string, { partitionId, page }: CopyRequest): Promise<Uint8Array | Problem> {
+    if (this.#isClosed) return Promise.resolve({ problem: 'the broker stops' });
     const name = `${broker} ${partitionId}`;
-    if (page === 0) this.#end(name);
+    if (page === 0 || page === END_OF_COPY) this.#end(name);
+    if (page === END_OF_COPY) return Promise.resolve(new Uint8Array(0));
     const copy = this.#copies.get(name) ?? (page === 0 ? this.#begin(name, partitionId) : undefined);
     if (copy === undefined) return Promise.resolve(page === 0 ? BUSY : { problem: 'the copy has ended: begin again' });
     copy.cancel();
@@ -46,6 +49,7 @@ export class CopySender {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
     const ended = [...this.#copies.values()].map(({ worker }) => once(worker, 'exit'));
     for (const name of [...this.#copies.keys()]) this.#end(name);
     await Promise.all(ended);

@@ -10,6 +10,10 @@ const ended: Omit<Answered, 'id'> = {
   answers: { kind: 'unavailable', problem: 'the thread that answers questions has ended: ask again' },
   completeSinceMs: undefined,
 };
+const closed: Omit<Answered, 'id'> = {
+  answers: { kind: 'unavailable', problem: 'the broker stops: ask another one' },
+  completeSinceMs: undefined,
+};
 const busy: Omit<Answered, 'id'> = {
   answers: { kind: 'unavailable', problem: `${WAITING_MAX} questions wait for an answer: ask again later` },
   completeSinceMs: undefined,
@@ -21,12 +25,15 @@ export class QuestionThread {
   readonly #waiting = new Map<number, (answered: Omit<Answered, 'id'>) => void>();
   #worker: Worker | undefined;
   #lastId = 0;
+  #isClosed = false;
 
   constructor(settings: QuestionSettings) {
     this.#settings = settings;
   }
 
   ask(asked: Omit<Asked, 'id'>): Promise<Omit<Answered, 'id'>> {
+    // Other brokers ask until the connections end. A new thread would keep the process alive.
+    if (this.#isClosed) return Promise.resolve(closed);
     if (this.#waiting.size >= WAITING_MAX) return Promise.resolve(busy);
     const id = ++this.#lastId;
     return new Promise((resolve) => {
@@ -37,6 +44,7 @@ export class QuestionThread {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
     await this.#worker?.terminate();
   }
 
