@@ -196,7 +196,7 @@ class BrokerLifecycle {
     this.#batches?.stop();
     await this.#partitions.handOver();
     await Promise.all([this.#gateway?.close(), this.#rest?.close()]);
-    this.#partitions.endRequests();
+    await this.#partitions.endRequests();
     await this.#exporting?.close();
     await this.#partitions.close();
     await this.#management?.close();

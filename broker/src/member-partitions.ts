@@ -174,8 +174,9 @@ export class MemberPartitions {
     await Promise.all([...this.#running.values()].map((partition) => partition.handOver()));
   }
 
-  /** Ends what waits for other members. */
-  endRequests(): void {
+  /** Leaves the jobs of its workers to the other members, and ends what waits for them. The gateway must be closed. */
+  async endRequests(): Promise<void> {
+    await this.#proxies?.leaveJobs();
     this.#proxies?.close();
   }
 

@@ -44,9 +44,30 @@ test.each(['UPDATE_TIMEOUT', 'UPDATE'] as const)('a job is held for longer after
   } as Answer;
   held.answered({ ...command, intent, value }, rejected, 1_000);
   expect(held.keys()).toEqual([key]);
+  elapsedMs = 500;
   held.answered({ ...command, intent, value }, { ...accepted, record: { ...accepted.record, timestampMs: 500 } }, 1_000);
   elapsedMs = 5_400;
   expect(held.keys()).toEqual([key]);
   elapsedMs = 5_600;
   expect(held.keys()).toEqual([]);
+});
+
+test('a job of a member that has stopped is held until its lease is over, by the clock of the leader', () => {
+  let elapsedMs = 0;
+  const stopping = new HeldJobs({ nowMs: () => 0, monotonicMs: () => 70_000.5 + elapsedMs });
+  const staying = new HeldJobs({ nowMs: () => 0, monotonicMs: () => elapsedMs });
+  stopping.add([{ key, value: valueTypes.JOB.codec.complete({ deadline: 510_000, timeout: 10_000 }) }]);
+  elapsedMs = 4_000;
+  staying.takeOver(stopping.leave());
+  elapsedMs = 9_000;
+  expect(staying.keys()).toEqual([key]);
+  elapsedMs = 11_000;
+  expect(staying.keys()).toEqual([]);
+});
+
+test('a job that another member gave out is held when its lease is renewed here', () => {
+  const held = new HeldJobs({ nowMs: () => 0, monotonicMs: () => 0 });
+  const renewal = { ...command, intent: 'UPDATE_TIMEOUT', value: valueTypes.JOB.codec.complete({ timeout: 5_000 }) } as const;
+  held.answered(renewal, { ...accepted, record: { ...accepted.record, timestampMs: 500 } }, undefined);
+  expect(held.leave()).toEqual({ nowMs: 500, leases: [[key, 5_500]] });
 });

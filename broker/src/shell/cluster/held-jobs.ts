@@ -8,6 +8,12 @@ const CLEANED_JOBS_MIN = 1_000;
 /** Commands after which the worker no longer has the job. */
 const ENDINGS: ReadonlySet<string> = new Set(['COMPLETE', 'FAIL', 'THROW_ERROR', 'YIELD']);
 
+/** The jobs that a member leaves to the others when it stops. Times are by the clock of the leader, in ms since 1970. */
+export interface LeftJobs {
+  readonly nowMs: number;
+  readonly leases: readonly (readonly [key: number, deadlineMs: number])[];
+}
+
 /**
  * Remembers jobs from their delivery to their outcome, so that this member can name them to a new
  * leader. A job whose outcome comes through another gateway stays until its lease is over.
@@ -25,11 +31,18 @@ export class HeldJobs {
   }
 
   add(jobs: readonly ActivatedJob[]): void {
-    for (const { key, value } of jobs) {
-      this.#deadlines.set(key, value.deadline);
-      this.#leaderStartMs = value.deadline - value.timeout - this.#clock.monotonicMs();
-    }
-    if (this.#deadlines.size >= this.#cleanAt) this.#clean();
+    for (const { key, value } of jobs) this.#hold(key, value.deadline, value.deadline - value.timeout);
+  }
+
+  /** Returns all jobs, for {@link takeOver} of other members. */
+  leave(): LeftJobs {
+    this.#clean();
+    return { nowMs: Math.floor(this.#leaderNowMs), leases: [...this.#deadlines] };
+  }
+
+  /** Holds the jobs of a member that stops. Their workers go on, and come back through any gateway. */
+  takeOver({ nowMs, leases }: LeftJobs): void {
+    for (const [key, deadlineMs] of leases) this.#hold(key, Math.max(deadlineMs, this.#deadlines.get(key) ?? 0), nowMs);
   }
 
   /** When the lease of a job ends, by the clock of the leader. Undefined: no worker of this member has the job. */
@@ -39,16 +52,16 @@ export class HeldJobs {
 
   /**
    * Must be called with each answer to a command about a job. `deadlineMs`: what {@link deadlineOf} said when the command
-   * was sent. A worker may have got the job again since.
+   * was sent. A worker may have got the job again since. A lease that is renewed here is held here, whoever gave the job.
    */
   answered({ intent, key, value }: CommandOf<'JOB'>, answer: Answer, deadlineMs: number | undefined): void {
-    if (answer.kind !== 'record' || deadlineMs === undefined || this.#deadlines.get(key) !== deadlineMs) return;
+    if (answer.kind !== 'record' || this.#deadlines.get(key) !== deadlineMs) return;
     const { recordType, rejectionType, timestampMs } = answer.record;
     const isRejected = recordType === 'COMMAND_REJECTION';
     // The answer to a command that changes several attributes may not have the new deadline.
     const isMoved = intent === 'UPDATE_TIMEOUT' || (intent === 'UPDATE' && value.changedAttributes.includes('timeout'));
     if (isRejected ? rejectionType === 'NOT_FOUND' : ENDINGS.has(intent)) this.#deadlines.delete(key);
-    else if (isMoved && !isRejected) this.#deadlines.set(key, timestampMs + value.timeout);
+    else if (isMoved && !isRejected) this.#hold(key, timestampMs + value.timeout, timestampMs);
   }
 
   keys(): readonly number[] {
@@ -56,8 +69,18 @@ export class HeldJobs {
     return [...this.#deadlines.keys()];
   }
 
+  get #leaderNowMs(): number {
+    return this.#leaderStartMs + this.#clock.monotonicMs();
+  }
+
+  #hold(key: number, deadlineMs: number, leaderNowMs: number): void {
+    this.#deadlines.set(key, deadlineMs);
+    this.#leaderStartMs = leaderNowMs - this.#clock.monotonicMs();
+    if (this.#deadlines.size >= this.#cleanAt) this.#clean();
+  }
+
   #clean(): void {
-    const nowMs = this.#leaderStartMs + this.#clock.monotonicMs();
+    const nowMs = this.#leaderNowMs;
     for (const [key, deadlineMs] of this.#deadlines) if (deadlineMs < nowMs) this.#deadlines.delete(key);
     this.#cleanAt = Math.max(CLEANED_JOBS_MIN, 2 * this.#deadlines.size);
   }

@@ -5,6 +5,7 @@
 import { ByteReader, ByteWriter } from '../../core/protocol/bytes.ts';
 import { valueTypes } from '../../core/protocol/value-types.ts';
 import type { ActivatedJob, JobSubscription } from '../partition/partition.ts';
+import type { LeftJobs } from './held-jobs.ts';
 
 /** What a worker asks for, without its function. */
 export type JobSelection = Omit<JobSubscription, 'deliver'>;
@@ -52,6 +53,12 @@ export interface RegisterMessage {
   readonly committedPosition: number;
 }
 
+/** From a member that stops to all others: name these jobs in my place. */
+interface LeaveMessage extends LeftJobs {
+  readonly kind: 'leave';
+  readonly partitionId: number;
+}
+
 /** From the leader to a member: activated jobs for one demand. */
 export interface DeliveryMessage {
   readonly kind: 'delivery';
@@ -67,8 +74,8 @@ export interface Receipt extends JobCounts {
   readonly isAccepted: boolean;
 }
 
-const KINDS = ['demand', 'probe', 'delivery', 'register'] as const;
-type JobsMessage = DemandMessage | ProbeMessage | DeliveryMessage | RegisterMessage;
+const KINDS = ['demand', 'probe', 'delivery', 'register', 'leave'] as const;
+type JobsMessage = DemandMessage | ProbeMessage | DeliveryMessage | RegisterMessage | LeaveMessage;
 const HAS_HELD_JOBS = 1;
 const IS_CLOSED = 1;
 const HAS_SELECTION = 2;
@@ -80,6 +87,10 @@ export function encodeJobsMessage(message: JobsMessage): Uint8Array {
   scratch.reset();
   scratch.byte(KINDS.indexOf(message.kind));
   scratch.varint(message.partitionId);
+  if (message.kind === 'leave') {
+    writeLeftJobs(message);
+    return scratch.take();
+  }
   scratch.varint(message.kind === 'register' ? message.committedPosition : message.session);
   if (message.kind === 'register') return scratch.take();
   if (message.kind === 'demand') writeDemand(message);
@@ -100,6 +111,7 @@ export function decodeJobsMessage(bytes: Uint8Array): JobsMessage {
   const kind = KINDS[input.byte()];
   const partitionId = input.varint();
   if (kind === 'register') return { kind, partitionId, committedPosition: input.varint() };
+  if (kind === 'leave') return { kind, partitionId, ...readLeftJobs(input) };
   const session = input.varint();
   switch (kind) {
     case 'demand':
@@ -149,6 +161,18 @@ function readDemand(input: ByteReader): Pick<DemandMessage, 'heldJobs' | 'change
     return { id, granted, received, isClosed: (bits & IS_CLOSED) !== 0, selection };
   });
   return { heldJobs, changes };
+}
+
+function writeLeftJobs({ nowMs, leases }: LeftJobs): void {
+  scratch.varint(nowMs);
+  writeList(leases, ([key, deadlineMs]) => {
+    scratch.varint(key);
+    scratch.varint(deadlineMs);
+  });
+}
+
+function readLeftJobs(input: ByteReader): LeftJobs {
+  return { nowMs: input.varint(), leases: readList(input, () => [input.varint(), input.varint()] as const) };
 }
 
 function writeSelection({ type, worker, timeoutMs, fetchVariables, tenantIds }: JobSelection): void {

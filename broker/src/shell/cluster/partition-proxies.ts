@@ -23,6 +23,8 @@ import { UnclaimedJobs } from './unclaimed-jobs.ts';
  * than 53 bits.
  */
 const PROCESSES = 2 ** 20;
+/** Longest wait of a member that stops until the others have taken over its jobs, in milliseconds. */
+const LEAVE_MS_MAX = 2_000;
 
 /** A replica of this member. */
 export interface LocalReplica {
@@ -96,6 +98,21 @@ export class PartitionProxies {
     this.#leaderChanged(partitionId);
   }
 
+  /**
+   * Tells all other members which jobs the workers of this one have, so that these keep their leases at each later
+   * change of the leader. Call it before a planned stop, when the gateway gives out no more jobs.
+   */
+  async leaveJobs(): Promise<void> {
+    const { peers } = this.#options;
+    const answers = [...this.#proxies.values()].flatMap(({ id: partitionId, held }) => {
+      const left = held.leave();
+      if (left.leases.length === 0) return [];
+      const message = encodeJobsMessage({ kind: 'leave', partitionId, ...left });
+      return [...this.#connected].map((member) => peers.request(member, 'jobs', message, { timeoutMs: LEAVE_MS_MAX }));
+    });
+    await Promise.all(answers);
+  }
+
   /** Ends what waits. The replicas stay open. */
   close(): void {
     for (const remove of this.#removeListeners) remove();
@@ -139,6 +156,10 @@ export class PartitionProxies {
     const message = decodeJobsMessage(payload);
     const { partitionId } = message;
     if (message.kind === 'register') return this.#notHere(partitionId);
+    if (message.kind === 'leave') {
+      this.partition(partitionId).held.takeOver(message);
+      return new Uint8Array(0);
+    }
     if (message.kind === 'delivery') return this.#proxies.get(partitionId)?.demands.receive(from, message) ?? this.#notHere(partitionId);
     const served = this.#served.get(partitionId);
     if (served === undefined || !this.#leads(partitionId)) return this.#notHere(partitionId);
@@ -160,7 +181,7 @@ export class PartitionProxies {
     served?.jobs.endAll();
     served?.unclaimed.end();
     if (served !== undefined && this.#leads(partitionId)) {
-      served.unclaimed.begin(() => proxy.heldJobs());
+      served.unclaimed.begin(() => proxy.held.keys());
       const register = encodeJobsMessage({ kind: 'register', partitionId, committedPosition: served.commands.beginToLead() });
       for (const member of this.#connected) this.#options.peers.send(member, 'jobs', register);
     }

@@ -293,6 +293,30 @@ describe('jobs', () => {
     expect(returned).toHaveLength(1);
     expect(held).not.toContain(returned[0]?.key);
   });
+
+  it.each([
+    ['keep their leases while all brokers are restarted, one after the other', true, 0],
+    ['return to the queue when their leader is killed with their gateway', false, 1],
+  ])('%s', async (_name, isPlanned, returned) => {
+    const { cluster, first } = await openCluster();
+    const selection = { type: 'work', worker: 'w', timeoutMs: 3_600_000, fetchVariables: [], tenantIds: [] };
+    first.partition.openJobDemand({ ...selection, deliver: () => true }).request(1);
+    await settled(cluster, first.partition.submit(createInstance(1)));
+    await cluster.scheduler.runFor(100);
+    cluster.kill('gateway');
+    for (const node of [0, 1, 2, 0]) {
+      const { id, peers, proxies } = cluster.members.get(String(node)) as SimMember;
+      // Gossip connects the members of a real cluster.
+      for (const other of cluster.members.keys()) peers.send(other, 'membership', new Uint8Array(0));
+      await cluster.scheduler.runFor(100);
+      if (isPlanned) await settled(cluster, proxies.leaveJobs());
+      cluster.kill(id);
+      cluster.lead(String((node + 1) % 3));
+      await cluster.scheduler.runFor(2 * CLAIM_MS);
+      await cluster.start(id);
+    }
+    expect(cluster.events('JOB', 'YIELDED')).toHaveLength(returned);
+  });
 });
 
 /** The results of promises that must have settled by now. */

@@ -15,18 +15,19 @@ export class PartitionProxy implements Partition {
   readonly id: number;
   readonly number: number;
   readonly demands: JobDemands;
+  /** The activated jobs that this member names to a new leader. */
+  readonly held: HeldJobs;
   /** The replica of this member, if it has one. */
   #local: Partition | undefined;
   readonly #sender: CommandSender;
-  readonly #held: HeldJobs;
   readonly #records: RemoteRecords;
 
   constructor(id: number, clusterId: number, parts: ProxyParts) {
     this.id = id;
     this.number = partitionNumber(clusterId, id);
     this.#sender = new CommandSender(id, parts);
-    this.#held = new HeldJobs(parts.platform.clock);
-    this.demands = new JobDemands(id, parts, this.#held);
+    this.held = new HeldJobs(parts.platform.clock);
+    this.demands = new JobDemands(id, parts, this.held);
     this.#records = new RemoteRecords(id, parts);
   }
 
@@ -46,9 +47,9 @@ export class PartitionProxy implements Partition {
 
   async submit(command: AnyCommand, options?: SubmitOptions): Promise<Answer> {
     if (command.valueType !== 'JOB') return this.#sender.submit(command, options);
-    const deadlineMs = this.#held.deadlineOf(command.key);
+    const deadlineMs = this.held.deadlineOf(command.key);
     const answer = await this.#sender.submit(command, options);
-    this.#held.answered(command, answer, deadlineMs);
+    this.held.answered(command, answer, deadlineMs);
     return answer;
   }
 
@@ -63,11 +64,6 @@ export class PartitionProxy implements Partition {
 
   /** The state of the replica of this member, or of the leader when it has none. */
   stateHash: Partition['stateHash'] = () => this.#local?.stateHash() ?? this.#records.stateHash();
-
-  /** Keys of the activated jobs that workers of this member have. */
-  heldJobs(): readonly number[] {
-    return this.#held.keys();
-  }
 
   /** Must be called when a new leader asks all members to register. */
   register(leader: string, committedPosition: number): void {

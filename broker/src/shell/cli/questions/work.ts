@@ -99,7 +99,7 @@ const STEPS: Readonly<Record<string, string>> = {
   'COMMAND FAIL': 'the worker reported a failure',
   'EVENT FAILED': 'failed',
   'EVENT TIMED_OUT': 'the lease ended: another worker can get it',
-  'EVENT YIELDED': 'given back: the worker did not get it',
+  'EVENT YIELDED': 'given back: no worker is known to have it, so another one can get it',
   'EVENT RECURRED_AFTER_BACKOFF': 'the wait before the next try is over',
   'EVENT RETRIES_UPDATED': 'got new retries',
   'EVENT ERROR_THROWN': 'ended with a BPMN error',
