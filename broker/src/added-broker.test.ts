@@ -1,6 +1,8 @@
 /** A broker that is added to a cluster leaves the partitions to those that have them. */
-import { afterAll, expect, test } from 'vitest';
+import { createClient } from '@millrace/client';
+import { afterAll, expect, test, vi } from 'vitest';
 import { LocalCluster } from './local-cluster.suite.ts';
+import { printStatus } from './shell/cli/status-command.ts';
 
 let cluster: LocalCluster | undefined;
 afterAll(() => cluster?.stop());
@@ -10,4 +12,21 @@ test('an added broker begins no partition that another one has, also without fur
   cluster = await LocalCluster.start(2, { replicationFactor: '1', partitions: '3', readModel: 'off' });
   await cluster.addOne();
   expect(cluster.brokers.map(({ partitions }) => partitions.map(({ id }) => id))).toEqual([[1, 3], [2], []]);
+});
+
+test('a broker without replicas is shown while it runs, and not missed afterwards', { timeout: 120_000 }, async () => {
+  const [first] = cluster?.brokers ?? [];
+  const client = createClient({ address: first?.gatewayAddress, env: {}, deadline: '1m' });
+  const size = async (): Promise<number> => (await client.topology()).clusterSize;
+  await expect.poll(size, { timeout: 30_000 }).toBe(3);
+  const output = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
+  await printStatus(client, { json: false, comparesReplicas: false });
+  const printed = output.mock.calls.join('');
+  output.mockRestore();
+  expect(printed).toMatch(/^2 .* no replicas/m);
+
+  await cluster?.brokers.pop()?.stop();
+  await expect.poll(size, { timeout: 10_000 }).toBe(2);
+  expect(await (await fetch(`http://${first?.managementAddress}/health/ready`)).text()).not.toContain('broker 2');
+  await client.close();
 });

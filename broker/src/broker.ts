@@ -14,7 +14,7 @@ import { EVERYBODY } from './shell/access/permissions.ts';
 import { BatchRunner } from './shell/gateway/batch-operations/batch-runner.ts';
 import { type Gateway, openGateway } from './shell/gateway/gateway.ts';
 import type { BrokerView, ClusterView } from './shell/gateway/gateway-context.ts';
-import { describeUnderReplicated, underReplicated, wantedReplicas } from './shell/gateway/wanted-replicas.ts';
+import { countBrokers, describeUnderReplicated, isBrokerDown, underReplicated, wantedReplicas } from './shell/gateway/wanted-replicas.ts';
 import { type Management, type ManagementOptions, openManagement } from './shell/management/management.ts';
 import type { Component, ManagementView } from './shell/management/page-request.ts';
 import type { OpenPartition } from './shell/partition/open-options.ts';
@@ -268,7 +268,7 @@ class BrokerLifecycle {
     try {
       return await open(port);
     } catch (error) {
-      const offset = this.#config.portOffset === 0 ? '--port-offset 1' : 'another --port-offset';
+      const offset = offsetAdvice(this.#config);
       const reason = isPortInUse(error) ? `it is in use. Stop the program that has it, or start with ${offset}` : String(error);
       throw new StartError(`cannot open the ${what} ${this.#config.host}:${port}: ${reason}`);
     }
@@ -383,14 +383,14 @@ class BrokerLifecycle {
 
   /** Such a partition works, and may stop when one more broker fails. */
   #missingReplicas(): readonly Component[] {
-    const { brokers, replicationFactor } = this.#cluster();
+    const { brokers, clusterSize, replicationFactor } = this.#cluster();
     const local = new Set(this.#partitions.localIds);
     const lacking = underReplicated(brokers(), replicationFactor).filter(({ id }) => local.has(id));
     return lacking.map((partition) => ({
       name: `replicas of partition ${partition.id}`,
       healthy: false,
       isOptional: true,
-      reason: describeUnderReplicated(partition),
+      reason: describeUnderReplicated(partition, isBrokerDown(brokers(), clusterSize)),
     }));
   }
 
@@ -411,7 +411,7 @@ class BrokerLifecycle {
       nodeId,
       // Brokers, partitions and replicas can be added while the cluster runs.
       get clusterSize() {
-        return Math.max(clusterSize, brokers().length);
+        return countBrokers(brokers(), { clusterSize, replicationFactor }, usable.all.length);
       },
       get partitionCount() {
         return usable.all.length;
@@ -446,6 +446,12 @@ class BrokerLifecycle {
       partitions: this.#partitions.local.map((partition) => partition.status()),
     };
   }
+}
+
+/** In a cluster on one machine, each broker has its node id as its offset. So 1 is free only beside a single broker. */
+function offsetAdvice({ portOffset, clusterSize, nodeId }: Config): string {
+  const free = clusterSize === 1 ? 1 : nodeId;
+  return portOffset === 0 && free > 0 ? `--port-offset ${free}` : 'another --port-offset';
 }
 
 function isPortInUse(error: unknown): boolean {

@@ -10,7 +10,7 @@ import { type ConnectedPeers, openPeers } from './shell/cluster/connected-peers.
 import { type ClusterShape, replicasOf } from './shell/cluster/distribution.ts';
 import { FirstStart } from './shell/cluster/first-start.ts';
 import { answerGroupChanges, type LeadingReplica } from './shell/cluster/group-changes.ts';
-import { PROTOCOL_VERSIONS } from './shell/cluster/hello.ts';
+import { FIRST_PARTITIONS, PROTOCOL_VERSIONS } from './shell/cluster/hello.ts';
 import type { PartitionGroup } from './shell/cluster/partition-additions.ts';
 import type { PartitionPlan } from './shell/cluster/partition-plan.ts';
 import { Placement } from './shell/cluster/placement.ts';
@@ -130,6 +130,7 @@ export class ClusterMember {
       log,
       shape: `${config.clusterSize} brokers, ${config.replicationFactor} replicas`,
       others: () => this.#othersOfCluster(),
+      isRefused: () => peers.refusal !== undefined,
       hasReplica: (id) => parts.hasReplica(id),
       exists: (id) => parts.exists(id),
     });
@@ -178,7 +179,7 @@ export class ClusterMember {
         'cluster id': String(clusterId),
         'version of Millrace': engineVersion,
         'version of the time zone rules': zoneRulesVersion,
-        'number of partitions': String(partitions),
+        [FIRST_PARTITIONS]: String(partitions),
       },
       secret: readSecret(config),
       credentials: readCredentials(config),
@@ -300,10 +301,11 @@ export class ClusterMember {
     else if (leader !== undefined) this.peers.send(leader, 'command', encodeSubmission({ ...COMMAND_OF_PARTITION, partitionId, command }));
   }
 
-  /** The other brokers, as they are known by gossip. */
+  /** The other brokers, as they are known by gossip. One that has ended without replicas is not missed, and left out. */
   otherBrokers(): readonly BrokerView[] {
     const others = this.topology.members().filter(({ id, properties }) => id !== this.peers.id && properties.kind === 'broker');
-    return others.map((member) => this.#viewOf(member)).sort((left, right) => left.nodeId - right.nodeId);
+    const views = others.map((member) => this.#viewOf(member));
+    return views.filter(({ alive, partitions }) => alive || partitions.length > 0).sort((left, right) => left.nodeId - right.nodeId);
   }
 
   /** See `ClusterView.askBrokers`. */

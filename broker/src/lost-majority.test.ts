@@ -70,7 +70,7 @@ test('one of three brokers goes on alone, and the others get its data', async ()
 
   await cluster.startAll();
   const client = connect();
-  const missing = "1 of 3 replicas are there: start the brokers that are down, then run 'millrace admin balance'";
+  const missing = "1 of 3 replicas are there: run 'millrace admin balance'";
   await expect.poll(readiness, { timeout: TIMEOUT_MS }).toMatchObject({
     status: 200,
     body: { components: { 'partition 1': { status: 'UP' }, 'replicas of partition 1': { status: 'DOWN', reason: missing } } },

@@ -164,6 +164,8 @@ test('a folder in use, of another cluster, or of a newer version, and a taken po
   expect((await refused('--data-dir', other, '--port', port)).errors).toContain(`${taken} --port-offset 1`);
   const shifted = ['--port', String(Number(port) - 10), '--port-offset', '1'];
   expect((await refused('--data-dir', other, ...shifted)).errors).toContain(`${taken} another --port-offset`);
+  const member = ['--cluster-size', '3', '--node-id', '2', '--contact-points', '127.0.0.1:1', '--internal-port', port];
+  expect((await refused('--data-dir', join(folder, 'member'), ...member)).errors).toContain('start with --port-offset 2');
   expect((await refused('--data-dir', other, '--cluster-id', '3')).errors).toContain('use --cluster-id 0');
   writeFileSync(join(other, 'broker.json'), '{"format":99,"version":"9.0.0"}');
   expect((await refused('--data-dir', other)).errors).toContain('format 99');

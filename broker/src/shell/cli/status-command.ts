@@ -1,11 +1,12 @@
 /** `millrace status`: shows the brokers and partitions of a cluster. */
 import type { Client, ClusterState } from '@millrace/client';
-import { describeUnderReplicated, underReplicated } from '../gateway/wanted-replicas.ts';
+import { describeUnderReplicated, isBrokerDown, underReplicated } from '../gateway/wanted-replicas.ts';
 import { UsageError } from './exit.ts';
 import { printTable } from './output.ts';
 import { compareCluster, describeComparison } from './replica-hashes.ts';
 
 const START_BROKERS = 'Start the brokers that are down; a broker with --processes starts its own ones again by itself';
+const NO_REPLICAS = "no replicas: 'millrace admin balance' spreads them";
 
 /**
  * Prints one line for each partition. Resolves with false when a partition has no healthy leader or several, or when its
@@ -49,7 +50,7 @@ export async function printStatus(
 
 /** What to do about partitions without a leader. */
 function cureFor({ clusterSize, brokers }: ClusterState): string {
-  if (brokers.length < clusterSize || brokers.some(({ alive }) => !alive))
+  if (isBrokerDown(brokers, clusterSize))
     return `${START_BROKERS}. If more than half of the replicas have lost their data for good, empty data folders do not help: see 'millrace help recover'`;
   return "All brokers run. If it stays so, they do not reach each other, or more than half of the replicas have lost their data: see their logs, and 'millrace help recover'";
 }
@@ -68,9 +69,12 @@ function describeDoubleLeaders({ brokers }: ClusterState): readonly string[] {
 }
 
 /** One line for each partition that works with fewer replicas than were asked for. */
-function describeMissingReplicas({ brokers, replicationFactor }: ClusterState): readonly string[] {
+function describeMissingReplicas({ brokers, clusterSize, replicationFactor }: ClusterState): readonly string[] {
   const placed = brokers.map(({ replicas }) => ({ partitions: replicas.map(({ partitionId: id, role }) => ({ id, role })) }));
-  return underReplicated(placed, replicationFactor).map((partition) => `partition ${partition.id}: ${describeUnderReplicated(partition)}`);
+  const isDown = isBrokerDown(brokers, clusterSize);
+  return underReplicated(placed, replicationFactor).map(
+    (partition) => `partition ${partition.id}: ${describeUnderReplicated(partition, isDown)}`,
+  );
 }
 
 function describeMove({ partitionCount, senders, done }: NonNullable<ClusterState['messageMove']>): string {
@@ -98,5 +102,8 @@ function printState({ brokers }: Awaited<ReturnType<Client['clusterState']>>): v
       replica.healthReason === '' ? replica.health : `${replica.health}: ${replica.healthReason}`,
     ]),
   );
-  printTable(['NODE', 'GATEWAY', 'PARTITION', 'ROLE', 'TERM', 'COMMITTED', 'LAG', 'SNAPSHOT', 'HEALTH'], rows);
+  const empty = brokers
+    .filter(({ replicas }) => replicas.length === 0)
+    .map(({ nodeId, gatewayAddress }) => [String(nodeId), gatewayAddress, '-', '-', '-', '-', '-', '-', NO_REPLICAS]);
+  printTable(['NODE', 'GATEWAY', 'PARTITION', 'ROLE', 'TERM', 'COMMITTED', 'LAG', 'SNAPSHOT', 'HEALTH'], [...rows, ...empty]);
 }

@@ -31,6 +31,8 @@ const REPEATED_COMMANDS_MAX = 10_000;
 const ANSWER_TIMEOUT_MS = 60_000;
 /** Longest wait for the result of a process instance, in milliseconds: a week. */
 const RESULT_TIMEOUT_MS = 7 * 24 * 3_600_000;
+/** Why a partition has no leader for long. */
+const MAJORITY = 'more than half of its brokers must run and reach each other';
 
 /** What the proxies of all partitions share. */
 export interface ProxyParts {
@@ -117,7 +119,8 @@ export class CommandSender {
 
   #attempt(submission: Submission, signal: AbortSignal | undefined): Promise<Outcome> {
     const leader = this.#leader;
-    if (leader === undefined) return Promise.resolve(unavailable(`partition ${this.#partitionId} has no leader at present`, 'no'));
+    if (leader === undefined)
+      return Promise.resolve(unavailable(`partition ${this.#partitionId} has no leader at present: ${MAJORITY}`, 'no'));
     if (leader !== this.#parts.peers.id) return this.#request(leader, submission, signal);
     const outcome = this.#local?.submit(submission, signal);
     return outcome ?? Promise.resolve(unavailable(`this member has no replica of partition ${this.#partitionId}`, 'no'));
@@ -181,6 +184,9 @@ export class CommandSender {
   }
 
   #outcomeOf(leader: string, result: Uint8Array | RequestProblem): Outcome {
+    // Without a majority nobody takes the place of a leader that is gone, so it stays the last known one.
+    if (isProblem(result) && result.kind === 'notSent')
+      return unavailable(`partition ${this.#partitionId} has no leader that answers: ${MAJORITY} (${result.problem})`, 'no');
     if (isProblem(result)) return unavailable(result.problem, result.kind === 'unknown' ? 'unknown' : 'no');
     const outcome = readOutcome(result);
     if (outcome.leader !== '' && outcome.leader !== leader) this.#namedLeader = outcome.leader;

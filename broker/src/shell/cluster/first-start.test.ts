@@ -8,13 +8,15 @@ import { createSimScheduler } from '../platform/simulated/sim-scheduler.ts';
 import { AdminTopic } from './admin-topic.ts';
 import { openPeers } from './connected-peers.ts';
 import { FirstStart } from './first-start.ts';
+import { FIRST_PARTITIONS } from './hello.ts';
 
-const log: Logger = { info: () => undefined, warn: () => undefined, error: () => undefined };
 const random = createSeededRandom(1);
 
 interface TestBroker {
   readonly platform: SimPlatform;
   readonly admin: AdminTopic;
+  /** What it has logged. */
+  readonly lines: readonly string[];
   /** Resolves as `FirstStart.isFirstMember` does; undefined while it waits. */
   isFirst: boolean | undefined;
 }
@@ -24,15 +26,19 @@ class TestCluster {
   readonly #network = createSimNetwork(this.scheduler, random);
 
   /** Starts the process of a broker that wants to open its replica of partition 1. */
-  async start(node: number, hasReplica: boolean, shape = '3 brokers'): Promise<TestBroker> {
+  async start(node: number, hasReplica: boolean, shape = '3 brokers', partitions = '3'): Promise<TestBroker> {
+    const lines: string[] = [];
+    const write = (_facts: object, line: string): void => void lines.push(line);
+    const log: Logger = { info: write, warn: write, error: write };
+    const mustMatch = { [FIRST_PARTITIONS]: partitions };
     const host = `m${node}`;
     const platform = createSimPlatform(this.scheduler, createSeededRandom(random.uint32()), { network: this.#network.machine(host) });
-    const peers = await openPeers({ platform, id: String(node), listen: { host, port: 1 }, advertiseHost: host, mustMatch: {}, log });
+    const peers = await openPeers({ platform, id: String(node), listen: { host, port: 1 }, advertiseHost: host, mustMatch, log });
     const others = [0, 1, 2].filter((other) => other !== node).map(String);
     for (const other of others) peers.setAddress(other, `m${other}:1`);
     const admin = new AdminTopic(peers);
     const { timers } = platform;
-    const broker: TestBroker = { platform, admin, isFirst: undefined };
+    const broker: TestBroker = { platform, admin, lines, isFirst: undefined };
     const firstStart = new FirstStart({
       admin,
       process: peers.process,
@@ -40,6 +46,7 @@ class TestCluster {
       log,
       shape,
       others: () => others,
+      isRefused: () => peers.refusal !== undefined,
       hasReplica: () => hasReplica,
       exists: () => hasReplica,
     });
@@ -81,6 +88,15 @@ describe('a broker without data', () => {
     const [withData, empty] = [await cluster.start(0, true), await cluster.start(1, false)];
     await cluster.scheduler.runFor(3000);
     expect([withData.isFirst, empty.isFirst]).toEqual([true, false]);
+  });
+
+  it('learns the cure when it is refused for its number of partitions, and does not speak of a new cluster', async () => {
+    const cluster = new TestCluster();
+    await cluster.start(0, true);
+    const { lines } = await cluster.start(1, false, '3 brokers', '6');
+    await cluster.scheduler.runFor(20_000);
+    expect(lines.join()).toContain('Give --partitions the number that the cluster began with');
+    expect(lines.join()).not.toContain('a new cluster begins');
   });
 
   it('waits while the brokers were started with different sizes', async () => {

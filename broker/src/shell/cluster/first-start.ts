@@ -34,6 +34,8 @@ export interface FirstStartOptions {
   readonly shape: string;
   /** Ids of all other brokers of the cluster: any of them may have got the partition. */
   others(): readonly string[];
+  /** Whether the others refuse this broker. The log has their reason already. */
+  isRefused(): boolean;
   /** Whether this broker has a replica of a partition on its disk. */
   hasReplica(partitionId: number): boolean;
   /**
@@ -76,7 +78,8 @@ export class FirstStart {
         return true;
       }
       const missing = others.filter((_, index) => isProblem(answers[index]));
-      if (round === SILENT_ROUNDS) log.info({ partition: partitionId, missing }, 'a new cluster begins when all its brokers are there');
+      if (round === SILENT_ROUNDS && !this.#options.isRefused())
+        log.info({ partition: partitionId, missing }, 'a new cluster begins when all its brokers are there');
       if (differing !== undefined && round % SILENT_ROUNDS === 1)
         log.warn(
           { partition: partitionId },

@@ -82,6 +82,17 @@ describe('commands', () => {
     expect(intent(result)).toBe('EVENT CREATED');
   });
 
+  it('name the missing majority when the last known leader is gone', async () => {
+    const { cluster, gateway } = await openCluster();
+    cluster.network.kill('m0');
+    await cluster.scheduler.runFor(100);
+    const { result } = await settled(cluster, gateway.partition.submit(createInstance(1)));
+    expect(result).toMatchObject({
+      written: 'no',
+      reason: expect.stringContaining('no leader that answers: more than half of its brokers'),
+    });
+  });
+
   it('wait for a new leader for a second at most, and then say that nothing was written', async () => {
     const { cluster, gateway, second } = await openCluster();
     cluster.lead(undefined);

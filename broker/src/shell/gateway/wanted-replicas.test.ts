@@ -1,6 +1,6 @@
 /** How many replicas a partition shall have, while replicas move and after some were lost. */
 import { expect, test } from 'vitest';
-import { underReplicated, wantedReplicas } from './wanted-replicas.ts';
+import { countBrokers, describeUnderReplicated, isBrokerDown, underReplicated, wantedReplicas } from './wanted-replicas.ts';
 
 /** Brokers so that partition 1, 2 ... have these numbers of replicas. */
 function brokersWith(...counts: readonly number[]) {
@@ -29,4 +29,25 @@ test('partitions with fewer replicas are found, and one that joins does not coun
     { id: 2, replicas: 1, wanted: 3 },
     { id: 4, replicas: 2, wanted: 3 },
   ]);
+});
+
+test('the size that a broker was started with counts only while replicas are missing', () => {
+  const configured = { clusterSize: 5, replicationFactor: 3 };
+  expect(countBrokers(brokersWith(3, 3).slice(0, 3), configured, 2)).toBe(3);
+  expect(countBrokers(brokersWith(3, 3).slice(0, 2), configured, 2)).toBe(5);
+  expect(countBrokers(brokersWith(3).slice(0, 3), configured, 2)).toBe(5);
+});
+
+test('the advice is to start brokers only if some are down', () => {
+  const advice = (...alive: boolean[]): string =>
+    describeUnderReplicated(
+      { id: 1, replicas: 1, wanted: 2 },
+      isBrokerDown(
+        alive.map((one) => ({ alive: one })),
+        2,
+      ),
+    );
+  expect(advice(true, true)).not.toContain('start the brokers');
+  expect(advice(true, false)).toContain('start the brokers');
+  expect(advice(true)).toContain('start the brokers');
 });

@@ -30,9 +30,28 @@ export function underReplicated(brokers: readonly PlacedReplicas[], wanted: numb
     .sort((left, right) => left.id - right.id);
 }
 
-/** Says how many replicas there are, and what to do. */
-export function describeUnderReplicated({ replicas, wanted }: UnderReplicated): string {
-  return `${replicas} of ${wanted} replicas are there: start the brokers that are down, then run 'millrace admin balance'`;
+/**
+ * Returns the number of brokers in the cluster. `--cluster-size` differs from broker to broker after some were added or
+ * removed. So it counts only while replicas are missing, which brokers may have that are not known here.
+ */
+export function countBrokers(
+  brokers: readonly PlacedReplicas[],
+  configured: { readonly clusterSize: number; readonly replicationFactor: number },
+  partitionCount: number,
+): number {
+  const wanted = wantedReplicas(brokers, configured.replicationFactor);
+  const isComplete = countReplicas(brokers).size >= partitionCount && underReplicated(brokers, wanted).length === 0;
+  return isComplete ? brokers.length : Math.max(configured.clusterSize, brokers.length);
+}
+
+/** Whether a broker of the cluster does not answer, or is not known. */
+export function isBrokerDown(brokers: readonly { readonly alive: boolean }[], clusterSize: number): boolean {
+  return brokers.length < clusterSize || brokers.some(({ alive }) => !alive);
+}
+
+/** Says how many replicas there are, and what to do. `isDown`: see {@link isBrokerDown}. */
+export function describeUnderReplicated({ replicas, wanted }: UnderReplicated, isDown: boolean): string {
+  return `${replicas} of ${wanted} replicas are there: ${isDown ? 'start the brokers that are down, then ' : ''}run 'millrace admin balance'`;
 }
 
 /** Counts the replicas with a vote, also those of brokers that do not answer. */
