@@ -104,7 +104,8 @@ test('a silent leader ends the reading of records with UNAVAILABLE, unless the r
   const fake = await start();
   const client = connect(fake, RecordsClient);
   fake.partition.append(record(1));
-  vi.spyOn(fake.partition, 'refreshStatus').mockRejectedValue(new SilentLeader(1, 'no answer'));
+  for (const partition of fake.gateway.context.router.all)
+    vi.spyOn(partition, 'refreshStatus').mockRejectedValue(new SilentLeader(1, 'no answer'));
   expect(await follow(client, {}).ended).toBe(status.UNAVAILABLE);
   const followed = follow(client, { follow: true });
   await expect.poll(() => positions(followed), { timeout: 30_000 }).toEqual([1]);
