@@ -42,6 +42,7 @@ it(`keeps every acknowledged command through ${ROUNDS} kills`, { timeout: 60_000
     await compareRestarts();
     const broker = await start();
     const client = connect(broker);
+    await repeatUnanswered(client);
     await client.advanceClock({ by: `${round}h` });
     await inspect(client);
     await client.close();
@@ -188,22 +189,20 @@ async function collectOpen(client: Client): Promise<SeenJob[]> {
   }
 }
 
-/**
- * Every promise is kept, a lost answer can be asked for again, and every instance there is can be
- * finished.
- */
+/** A lost answer can be asked for again, for ten minutes. If that made a second instance, its job is one too many. */
+async function repeatUnanswered(client: Client): Promise<void> {
+  for (const [label, requestId] of unanswered) {
+    const again = await client.createInstance({ processId: 'service-task', variables: { label }, requestId });
+    promises.created(label, 'acknowledged', again.processInstanceKey);
+  }
+  unanswered.clear();
+}
+
+/** Every promise is kept, and every instance there is can be finished. */
 async function inspect(client: Client): Promise<void> {
   const open = await collectOpen(client);
   expect(promises.violations(open)).toEqual([]);
   promises.settle(open);
-  for (const [label, requestId] of unanswered) {
-    const again = await client.createInstance({ processId: 'service-task', variables: { label }, requestId });
-    const before = promises.instanceKey(label);
-    if (open.some((job) => job.label === label)) expect(again.processInstanceKey).toBe(before);
-    promises.created(label, 'acknowledged', again.processInstanceKey);
-  }
-  unanswered.clear();
-  const repeated = await activate(client, 500);
-  for (const job of [...open, ...repeated]) expect(await complete(client, job)).toBe('acknowledged');
+  for (const job of open) expect(await complete(client, job)).toBe('acknowledged');
   expect(await activate(client, 500)).toEqual([]);
 }

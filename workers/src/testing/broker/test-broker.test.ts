@@ -291,7 +291,7 @@ test.each([{ now: '2026-13-01' }, { timeout: 'soon' as '1s' }])(
   async (options) => {
     const handles = () => process.getActiveResourcesInfo().filter((name) => name.includes('Server')).length;
     const before = handles();
-    await expect(createTestBroker(options)).rejects.toThrow(/^Expected a (date|duration) such as/);
+    await expect(createTestBroker(options)).rejects.toThrow(/^Expected a (date|duration with a unit,) such as/);
     expect(handles()).toBe(before);
   },
 );
