@@ -27,8 +27,8 @@ const PAGE_TOTALS = 1_003;
 const WAITING_IN_MEMORY_MAX = 10_000;
 /** From so many times as many new instances on, commands that begin work are refused until some have left the memory. */
 const REFUSED_FACTOR = 10;
-/** Pages that are written, or removed from memory, before other work gets a turn: about 5 ms. */
-const PAGES_PER_TURN = 200;
+/** Pages that are written, or removed from memory, before other work gets a turn: about 10 ms. */
+const PAGES_PER_TURN = 400;
 /** Instances that are read together: some milliseconds of work. */
 const KEYS_PER_READ = 500;
 /** Jobs of a queue that are read together. */

@@ -32,10 +32,10 @@ import {
  */
 const WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
 /**
- * Rows encoded before other work gets a turn: about 5 ms. The partition works for as long in its turn, so the store keeps
+ * Rows encoded before other work gets a turn: about 10 ms. The partition works half as long in its turn, so the store keeps
  * up with what it creates. The batch stays atomic.
  */
-const ROWS_PER_TURN = 1_024;
+const ROWS_PER_TURN = 2_048;
 /**
  * Rows that an iterator reads with one call. With the default of 8 a scan takes four times as long.
  */
