@@ -29,7 +29,7 @@ test('a database of version 4 gets the newer tables and keeps its rows; others a
   expect(await database.transaction(prepareSchema(dialect))).toBe(true);
   expect(await rows('SELECT key, message, operation FROM incident')).toEqual([{ key: 7, message: 'no stock', operation: null }]);
   expect(await rows('SELECT * FROM batch_item CROSS JOIN batch_operation')).toEqual([]);
-  for (const version of [3, 1000]) {
+  for (const version of [3, 11]) {
     await run(dialect.setVersion(version));
     expect(await database.transaction(prepareSchema(dialect))).toBe(false);
   }
