@@ -50,6 +50,37 @@ test('a command that would wait too long is refused, unless it ends work', () =>
   take();
   expect(inbox.refusal(KIB, false)).toContain(`(limit ${INBOX_WAIT_MS_MAX})`);
   expect(inbox.refusal(KIB, true)).toBeUndefined();
-  while (inbox.commands > (perBatch * INBOX_WAIT_MS_MAX) / batchMs) take();
+  while (inbox.commands > (perBatch * INBOX_WAIT_MS_MAX) / 2 / batchMs) take();
   expect(inbox.refusal(KIB, false)).toBeUndefined();
+});
+
+/** Gives an inbox four times as many creations as its partition can do. Each is followed by a command that ends its work. */
+function overload(commandMs: number): { readonly longestWaitMs: number; readonly busyShare: number } {
+  const [warmUpMs, endMs, syncMs] = [3_000, 20_000, 1];
+  const inbox = new Inbox();
+  // The key of a command is the time at which it came.
+  const add = (key: number, endsWork: boolean): void =>
+    inbox.add({
+      command: { valueType: 'JOB', intent: 'COMPLETE', key, value: valueTypes.JOB.codec.initial },
+      requestId: 0,
+      bytes: KIB,
+      endsWork,
+    });
+  let [longestWaitMs, busyMs, arrivalMs] = [0, 0, 0];
+  for (let nowMs = 0; nowMs < endMs; ) {
+    const batch = inbox.take(1024 * KIB, nowMs);
+    const begun = batch.filter(({ endsWork }) => !endsWork);
+    if (nowMs > warmUpMs) longestWaitMs = Math.max(longestWaitMs, nowMs - (begun[0]?.command.key ?? nowMs));
+    busyMs += batch.length * commandMs;
+    nowMs += syncMs + batch.length * commandMs;
+    for (; arrivalMs < nowMs; arrivalMs += commandMs / 2) if (inbox.refusal(KIB, false) === undefined) add(arrivalMs, false);
+    for (const _ of begun) add(nowMs, true);
+  }
+  return { longestWaitMs, busyShare: busyMs / endMs };
+}
+
+test.each([0.02, 0.06, 0.2])('with too much work, no command waits longer than the limit: %f ms for a command', (commandMs) => {
+  const { longestWaitMs, busyShare } = overload(commandMs);
+  expect(longestWaitMs).toBeLessThanOrEqual(INBOX_WAIT_MS_MAX);
+  expect(busyShare).toBeGreaterThan(0.8);
 });

@@ -9,11 +9,13 @@ export const INBOX_COMMANDS_MAX = 10_000;
 /** Limit of waiting bytes. */
 export const INBOX_BYTES_MAX = 64 * 1024 * 1024;
 /**
- * Limit of the expected wait of a command that begins work, in milliseconds. Without it, 10,000 of them
- * would wait for seconds, and clients would give up on work that the broker still does. Some wait up to twice
- * as long, because the pace changes while they wait.
+ * Limit of the wait of a command that begins work, in milliseconds. Without it, 10,000 of them would wait for
+ * seconds, and clients would give up on work that the broker still does. A partition that needs longer for one full
+ * batch cannot keep it.
  */
-export const INBOX_WAIT_MS_MAX = 250;
+export const INBOX_WAIT_MS_MAX = 500;
+/** A command may wait so many times as long as expected, because the pace changes meanwhile. */
+const WAIT_MARGIN = 2;
 /**
  * Commands that end work have limits that are higher by this factor: outcomes of jobs and
  * cancellations.
@@ -54,6 +56,8 @@ export class Inbox {
   #beginning: Arrived[] = [];
   #arrived = 0;
   #bytes = 0;
+  /** The limit of the last batch. */
+  #batchBytes = 0;
   readonly #pace = new Pace();
 
   get commands(): number {
@@ -71,9 +75,11 @@ export class Inbox {
     const bytesMax = INBOX_BYTES_MAX * factor;
     if (this.commands >= commandsMax) return `the inbox is full: ${this.commands} commands are waiting (limit ${commandsMax}); retry later`;
     if (this.#bytes + bytes > bytesMax) return `the inbox is full: ${this.#bytes} bytes are waiting (limit ${bytesMax}); retry later`;
-    const waitMs = exempt ? 0 : this.#pace.waitMs(this.#beginning.length);
+    // With less than a batch, the next one would empty the inbox. Then the pace would be forgotten, and everything accepted.
+    if (exempt || this.#bytes <= this.#batchBytes) return undefined;
+    const waitMs = WAIT_MARGIN * this.#pace.waitMs(this.#beginning.length);
     if (waitMs > INBOX_WAIT_MS_MAX)
-      return `the inbox is full: the command would wait ${Math.round(waitMs)} ms (limit ${INBOX_WAIT_MS_MAX}); retry later`;
+      return `the inbox is full: the command could wait ${Math.round(waitMs)} ms (limit ${INBOX_WAIT_MS_MAX}); retry later`;
     return undefined;
   }
 
@@ -93,6 +99,7 @@ export class Inbox {
    * any moment on.
    */
   take(bytesMax: number, nowMs: number): WaitingCommand[] {
+    this.#batchBytes = bytesMax;
     const isMore = this.#bytes > bytesMax;
     const ending = countWithin(this.#ending, bytesMax);
     const beginning = countWithin(this.#beginning, isMore ? Math.min(bytesMax, BEGINNING_BYTES_MAX) : bytesMax);
