@@ -7,8 +7,8 @@
  */
 import { ByteReader, ByteWriter } from './bytes.ts';
 import type { AnyRecord } from './record.ts';
-import { type BaseAt, type BaseRecord, hasBase, isInBatch, readRecord, writeBatchRecord } from './record-codec.ts';
-import { type ValueTypeName, valueTypes } from './value-types.ts';
+import { type BaseAt, type BaseRecord, hasBase, isInBatch, kindOf, readRecord, writeBatchRecord } from './record-codec.ts';
+import type { ValueTypeName } from './value-types.ts';
 
 /** Size of the length in front of each record. */
 const LENGTH_BYTES = 4;
@@ -36,13 +36,15 @@ export class BatchWriter extends ByteWriter {
   /** `source`: a text that the record and those behind it repeat in part: the variables of their command. */
   add(record: AnyRecord, source: string): void {
     if (source !== this.#source) this.#setSource(source);
-    const type = valueTypes[record.valueType];
+    // An equal text of another command would be compared character by character for each of its records.
+    this.#source = source;
+    const kind = kindOf(record);
     const start = this.length + LENGTH_BYTES;
-    let base = this.#bases[type.number];
+    let base = this.#bases[kind.typeNumber];
     if (base !== undefined && !isAlike(base.record, record)) base = undefined;
-    if (base === undefined) this.#bases[type.number] = { start, record };
+    if (base === undefined) this.#bases[kind.typeNumber] = { start, record };
     this.u32(0);
-    writeBatchRecord(this, record, type, base);
+    writeBatchRecord(this, record, kind, base);
     this.patchU32(start - LENGTH_BYTES, this.length - start);
   }
 

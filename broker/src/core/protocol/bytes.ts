@@ -106,17 +106,15 @@ export class ByteWriter {
   /** A safe integer >= 0 in one to eight bytes, least significant group first. */
   varint(value: number): void {
     this.#reserve(VARINT_BYTES_MAX);
-    let rest = value;
-    // Above 31 bits by arithmetic, since the operators on bits know no more.
-    while (rest >= INT_UNIT) {
-      this.#bytes[this.#length++] = (rest % 0x80) | 0x80;
-      rest = Math.floor(rest / 0x80);
-    }
-    while (rest >= 0x80) {
-      this.#bytes[this.#length++] = (rest & 0x7f) | 0x80;
-      rest >>>= 7;
-    }
-    this.#bytes[this.#length++] = rest;
+    const bytes = this.#bytes;
+    let at = this.#length;
+    let high = value;
+    // A shift knows only 32 bits. `|` gives the lowest of them for every safe integer, and is faster than `%`.
+    for (; high >= INT_UNIT; high = Math.floor(high / 0x80)) bytes[at++] = high | 0x80;
+    let low = high | 0;
+    for (; low >= 0x80; low >>>= 7) bytes[at++] = low | 0x80;
+    bytes[at] = low;
+    this.#length = at + 1;
   }
 
   /** A safe integer of either sign: zigzag, then varint. */
@@ -128,12 +126,13 @@ export class ByteWriter {
   text(value: string): void {
     if (value.length <= SHORT_TEXT_UNITS && this.#shortAscii(value)) return;
     this.#reserve(value.length * 3 + VARINT_BYTES_MAX);
-    // Longest possible text first reserves the room of its length prefix, then the text is moved
-    // back over what was not needed.
-    const start = this.#length + VARINT_BYTES_MAX;
+    // The length of ASCII is known before. Other text has more bytes, and is moved if its length needs more, too.
+    const lengthAt = this.#length;
+    const start = lengthAt + varintBytes(value.length);
     const { written } = encoder.encodeInto(value, this.#bytes.subarray(start));
+    const wanted = lengthAt + varintBytes(written);
+    if (wanted !== start) this.#bytes.copyWithin(wanted, start, start + written);
     this.varint(written);
-    this.#bytes.copyWithin(this.#length, start, start + written);
     this.#length += written;
   }
 
@@ -159,11 +158,12 @@ export class ByteWriter {
 
   #shortAscii(value: string): boolean {
     this.#reserve(value.length + 1);
+    const bytes = this.#bytes;
     const start = this.#length + 1;
     for (let index = 0; index < value.length; index++) {
       const unit = value.charCodeAt(index);
       if (unit >= 0x80) return false;
-      this.#bytes[start + index] = unit;
+      bytes[start + index] = unit;
     }
     this.#bytes[this.#length] = value.length;
     this.#length = start + value.length;
@@ -171,13 +171,20 @@ export class ByteWriter {
   }
 
   #reserve(count: number): void {
-    const needed = this.#length + count;
-    if (needed <= this.#bytes.length) return;
+    if (this.#length + count > this.#bytes.length) this.#grow(this.#length + count);
+  }
+
+  #grow(needed: number): void {
     const grown = new Uint8Array(Math.max(needed, this.#bytes.length * 2));
     grown.set(this.#bytes.subarray(0, this.#length));
     this.#bytes = grown;
     this.#view = new DataView(grown.buffer);
   }
+}
+
+/** Returns the bytes of a varint below 2^32. */
+function varintBytes(value: number): number {
+  return Math.ceil((32 - Math.clz32(value | 1)) / 7);
 }
 
 /**

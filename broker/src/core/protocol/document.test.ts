@@ -42,3 +42,11 @@ test('what is put together comes apart as it was', () => {
     ['c', 'null'],
   ]);
 });
+
+test('names are written as JSON.stringify writes them', () => {
+  fc.assert(
+    fc.property(fc.oneof(fc.string(), fc.string({ unit: 'binary' }), fc.constantFrom('\n', '\ud800')), (name) => {
+      expect(documentOf([[name, '1']])).toBe(`{${JSON.stringify(name)}:1}`);
+    }),
+  );
+});

@@ -14,8 +14,8 @@ export function documentEntries(text: string): Map<string, string> {
   at = skipSpace(text, at + 1);
   while (at < text.length && text.charCodeAt(at) !== 0x7d) {
     const nameEnd = stringEnd(text, at);
-    const quoted = text.slice(at, nameEnd);
-    const name = quoted.includes('\\') ? (JSON.parse(quoted) as string) : quoted.slice(1, -1);
+    const written = text.slice(at + 1, nameEnd - 1);
+    const name = written.includes('\\') ? (JSON.parse(`"${written}"`) as string) : written;
     const start = skipSpace(text, skipSpace(text, nameEnd) + 1);
     const end = valueEnd(text, start);
     entries.set(name, compact(text.slice(start, end)));
@@ -28,8 +28,17 @@ export function documentEntries(text: string): Map<string, string> {
 /** The JSON object of names and JSON texts. */
 export function documentOf(entries: Iterable<readonly [string, string]>): string {
   let text = '';
-  for (const [name, value] of entries) text += `${text === '' ? '' : ','}${JSON.stringify(name)}:${value}`;
+  for (const [name, value] of entries) text += `${text === '' ? '' : ','}${quoted(name)}:${value}`;
   return `{${text}}`;
+}
+
+/** Returns a name as JSON. Most need no escapes, and to see that takes less time than a call of `JSON.stringify`. */
+function quoted(name: string): string {
+  for (let at = 0; at < name.length; at++) {
+    const unit = name.charCodeAt(at);
+    if (unit < 0x20 || unit > 0x7e || unit === 0x22 || unit === 0x5c) return JSON.stringify(name);
+  }
+  return `"${name}"`;
 }
 
 function isSpace(unit: number): boolean {

@@ -53,6 +53,27 @@ describe('record codec', () => {
     );
   });
 
+  test('text whose length in bytes needs a longer number than its length in characters', () => {
+    for (const value of [64, 65, 127, 128, 8191, 8192, 16_383, 16_384].flatMap((length) => ['a'.repeat(length), 'ä'.repeat(length)])) {
+      const out = new ByteWriter();
+      out.text(value);
+      out.byte(7);
+      const input = new ByteReader(out.take());
+      expect([input.text(), input.byte(), input.done]).toEqual([value, 7, true]);
+    }
+  });
+
+  test('every safe integer', () => {
+    fc.assert(
+      fc.property(fc.maxSafeNat(), fc.integer({ min: 0, max: 52 }), (large, shift) => {
+        const value = Math.floor(large / 2 ** shift);
+        const out = new ByteWriter();
+        out.varint(value);
+        expect(new ByteReader(out.take()).varint()).toBe(value);
+      }),
+    );
+  });
+
   test('a record with fewer fields, from an older version, reads with initial values', () => {
     const older = shape({ a: text() });
     const newer = shape({ a: text(), b: int(7) });

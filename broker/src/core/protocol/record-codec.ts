@@ -3,6 +3,7 @@
  * checksums; none here. The records of a batch refer to each other, see batch-codec.ts.
  */
 import { ByteReader, ByteWriter } from './bytes.ts';
+import { compileLookup } from './compile-lookup.ts';
 import type { Field } from './field.ts';
 import { type AnyRecord, type CommandCaller, RANDOM_BYTES, RECORD_TYPES, REJECTION_TYPES, withCaller } from './record.ts';
 import { type Intent, intentByNumber, type ValueTypeName, valueTypeByNumber, valueTypes } from './value-types.ts';
@@ -45,32 +46,52 @@ export interface BaseRecord {
   readonly record: AnyRecord;
 }
 
-type AnyValueType = (typeof valueTypes)[ValueTypeName];
+/** How records of one value type and intent are written. */
+export interface RecordKind {
+  readonly typeNumber: number;
+  readonly intentNumber: number;
+  readonly writeValue: Field<unknown>['write'];
+}
+
+const findKind = compileLookup<RecordKind>(
+  Object.fromEntries(
+    Object.entries(valueTypes).map(([name, { number: typeNumber, intents, codec }]) => {
+      const { write: writeValue } = codec as unknown as Field<unknown>;
+      const kinds = Object.entries<number>(intents).map(([intent, intentNumber]) => [intent, { typeNumber, intentNumber, writeValue }]);
+      return [name, Object.fromEntries(kinds) as Record<string, RecordKind>];
+    }),
+  ),
+);
+
+/** Returns the kind of a record. Throws if its value type has no such intent. */
+export function kindOf({ valueType, intent }: AnyRecord): RecordKind {
+  const kind = findKind(valueType, intent);
+  if (kind === undefined) throw new Error(`Expected an intent of ${valueType}, but got ${intent}`);
+  return kind;
+}
 
 /** Returns the record of a value type that begins at a place in the same batch. */
 export type BaseAt = (start: number, valueType: ValueTypeName) => AnyRecord;
 
 /** Appends one record to `out`. It can be read alone. */
 export function writeRecord(out: ByteWriter, record: AnyRecord): void {
-  write(out, record, ALONE, valueTypes[record.valueType], undefined);
+  write(out, record, ALONE, kindOf(record), undefined);
 }
 
 /**
- * Appends a record of a batch. `type` is that of its value. Source, time and random bytes must be those of its
- * base.
+ * Appends a record of a batch. Source, time and random bytes must be those of its base.
  */
-export function writeBatchRecord(out: ByteWriter, record: AnyRecord, type: AnyValueType, base: BaseRecord | undefined): void {
-  write(out, record, IN_BATCH, type, base);
+export function writeBatchRecord(out: ByteWriter, record: AnyRecord, kind: RecordKind, base: BaseRecord | undefined): void {
+  write(out, record, IN_BATCH, kind, base);
 }
 
-function write(out: ByteWriter, record: AnyRecord, form: number, type: AnyValueType, base: BaseRecord | undefined): void {
+function write(out: ByteWriter, record: AnyRecord, form: number, kind: RecordKind, base: BaseRecord | undefined): void {
   const start = out.length;
   const flags = flagsOf(record, base);
-  out.byte(form);
-  out.byte(flags);
-  out.byte(record.recordType === 'EVENT' ? 0 : record.recordType === 'COMMAND' ? 1 : 2);
-  out.byte(type.number);
-  out.byte((type.intents as Record<string, number>)[record.intent] ?? 0);
+  const recordType = record.recordType === 'EVENT' ? EVENT : RECORD_TYPES.indexOf(record.recordType);
+  // Four single bytes, the lowest first.
+  out.u32(form | (flags << 8) | (recordType << 16) | (kind.typeNumber << 24));
+  out.byte(kind.intentNumber);
   if (base === undefined) writeOrigin(out, record);
   else {
     out.varint(start - base.start);
@@ -85,7 +106,7 @@ function write(out: ByteWriter, record: AnyRecord, form: number, type: AnyValueT
   if (flags & HAS_REQUEST) out.varint(record.requestId);
   if (flags & HAS_RANDOM_BYTES) out.raw(record.randomBytes as Uint8Array);
   if (flags & HAS_CALLER) out.text(callerText(record) as string);
-  (type.codec as unknown as Field<unknown>).write(out, record.value, base?.record.value);
+  kind.writeValue(out, record.value, base?.record.value);
 }
 
 function flagsOf(record: AnyRecord, base: unknown): number {
