@@ -73,22 +73,7 @@ function addMessageRequests(state: State, requests: FindRequests, commands: AnyC
 
 /** The time of the next due command; undefined if there is none. Milliseconds since 1970. */
 export function nextDueAtMs(state: State): number | undefined {
-  const heaps = [
-    state.timers.due,
-    state.jobs.leases,
-    state.jobs.backoffs,
-    state.messages.deadlines,
-    state.messageSubscriptions.offers,
-    state.processMessageSubscriptions.requests,
-    state.distributions.due,
-    state.signals.unacknowledged,
-    state.messageDeliveries.unacknowledged,
-    state.routing.settling,
-    state.messageTransfers.due,
-    state.messageTransfers.unacknowledged,
-    ...state.requestAges,
-  ];
   let first = Number.POSITIVE_INFINITY;
-  for (const heap of heaps) first = Math.min(first, heap.next() ?? first);
+  for (const heap of state.dueIndexes) first = Math.min(first, heap.next() ?? first);
   return first === Number.POSITIVE_INFINITY ? undefined : first;
 }

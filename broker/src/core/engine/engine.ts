@@ -49,11 +49,11 @@ export class Engine {
     const p = new Processing(this.state, this.#models, this.config, command, this.#callers);
     this.state.undoLog.begin();
     try {
-      this.#run(p);
+      const followUps = this.#run(p);
       this.state.residency.check();
       this.state.partition.commitKeys();
       this.state.undoLog.commit();
-      return { records: p.records, followUps: p.queue, answers: p.answers, effects: p.effects, missing: undefined };
+      return { records: p.records, followUps, answers: p.answers, effects: p.effects, missing: undefined };
     } catch (fault) {
       this.#undo();
       const missing = this.state.residency.takeMissing();
@@ -110,7 +110,8 @@ export class Engine {
     return nextDueAtMs(this.state);
   }
 
-  #run(p: Processing): void {
+  /** Returns the commands that did not fit into the step. */
+  #run(p: Processing): readonly AnyCommand[] {
     const refusal = refuseForeignTenant(this.state, p.command) ?? this.#processOne(p, p.command);
     if (refusal !== undefined) {
       // A rejected command changes nothing, so the events before the rejection are undone.
@@ -118,9 +119,8 @@ export class Engine {
       p.records.length = 0;
       p.answers.length = 0;
       p.effects.length = 0;
-      p.queue.length = 0;
       p.reject(refusal);
-      return;
+      return [];
     }
     let budget = this.config.followUpsMax;
     let next = 0;
@@ -129,7 +129,7 @@ export class Engine {
       // events say so.
       this.#processOne(p, followUpRecord(p, p.queue[next++] as AnyCommand));
     }
-    p.queue.splice(0, next);
+    return p.queue.slice(next);
   }
 
   #processOne(p: Processing, command: AnyRecord): Rejection | undefined {

@@ -22,11 +22,15 @@ export class Models {
    * and each row holds the whole file.
    */
   #lastRead: { readonly name: string; readonly processes: readonly ExecutableProcess[] } = { name: '', processes: [] };
+  /** A step asks for the same process many times. */
+  #lastUsed: { readonly key: number; readonly process: ExecutableProcess } | undefined;
 
   constructor(state: State) {
     this.#state = state;
     state.definitions.table.watch((key, _before, after) => {
-      if (after === undefined) this.#processes.delete(key);
+      if (after !== undefined) return;
+      this.#processes.delete(key);
+      this.#lastUsed = undefined;
     });
     state.decisions.requirements.watch((key, _before, after) => {
       if (after === undefined) this.#decisions.delete(key);
@@ -35,8 +39,15 @@ export class Models {
 
   /** The model of a process definition. Throws if there is none, which is a fault of the engine. */
   process(processDefinitionKey: number): ExecutableProcess {
-    const known = this.#processes.get(processDefinitionKey);
-    if (known !== undefined) return known;
+    if (this.#lastUsed?.key !== processDefinitionKey)
+      this.#lastUsed = {
+        key: processDefinitionKey,
+        process: this.#processes.get(processDefinitionKey) ?? this.#build(processDefinitionKey),
+      };
+    return this.#lastUsed.process;
+  }
+
+  #build(processDefinitionKey: number): ExecutableProcess {
     const row = this.#state.definitions.get(processDefinitionKey);
     if (row === undefined) throw new Error(`Expected process definition ${processDefinitionKey} to exist, but it does not`);
     const process = this.#read(row.value).find((candidate) => candidate.id === row.value.bpmnProcessId);

@@ -242,14 +242,17 @@ export class Processing {
 
 /** Returns the length of the members that can be long. */
 function checkLength(valueType: ValueTypeName, value: object): number {
-  // Most records are of this type. To look for members of any type in them costs more than all other checks.
-  const length = valueType === 'PROCESS_INSTANCE' ? (value as Value<'PROCESS_INSTANCE'>).loopOutput.length : longTextsOf(value);
+  const length = longTextsOf(valueType, value);
   if (length <= RECORD_LENGTH_MAX) return length;
   throw new OversizedRecord(`Expected a ${valueType} record of at most ${RECORD_LENGTH_MAX} characters, but it would have ${length}`);
 }
 
 /** The length of the members that can be long. All others are short identifiers. */
-function longTextsOf(value: object): number {
+function longTextsOf(valueType: ValueTypeName, value: object): number {
+  // Most records are of these types. To look for members of any type in them costs more than all other checks.
+  if (valueType === 'PROCESS_INSTANCE') return (value as Value<'PROCESS_INSTANCE'>).loopOutput.length;
+  if (valueType === 'VARIABLE') return (value as Value<'VARIABLE'>).value.length;
+  if (valueType === 'JOB' || valueType === 'PROCESS_EVENT') return (value as Value<'JOB' | 'PROCESS_EVENT'>).variables.length;
   const { variables, value: text, resource } = value as Readonly<Record<string, unknown>>;
   return lengthOf(variables) + lengthOf(text) + lengthOf(resource);
 }

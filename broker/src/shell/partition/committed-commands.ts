@@ -1,5 +1,6 @@
 /** Processes the committed commands of a partition, in the order of the log. */
 import type { Engine } from '../../core/engine/engine.ts';
+import { queueName } from '../../core/engine/state/jobs.ts';
 import type { MissingRows } from '../../core/engine/state/residency.ts';
 import type { Effect, Step } from '../../core/engine/step.ts';
 import type { Problem } from '../../core/protocol/problem.ts';
@@ -136,7 +137,7 @@ export class CommittedCommands {
     for (const command of step.followUps) this.#parts.follow(command);
     for (const answer of step.answers) requests.answer(answer.requestId, answer.record, this.#processedPosition);
     for (const effect of step.effects) {
-      if (effect.kind === 'jobsAvailable') this.#jobNotices.set(`${effect.tenantId}\n${effect.type}`, effect);
+      if (effect.kind === 'jobsAvailable') this.#jobNotices.set(queueName(effect.tenantId, effect.type), effect);
       else this.#parts.execute(effect);
     }
   }

@@ -1,6 +1,7 @@
 /**
  * The table of command processors. It is complete: a command without a processor does not compile.
  */
+import { compileLookup } from '../../protocol/compile-lookup.ts';
 import { type AnyRecord, type Rejection, rejection } from '../../protocol/record.ts';
 import type { ValueTypeName } from '../../protocol/value-types.ts';
 import type { Processing, Processors } from '../processing.ts';
@@ -84,8 +85,10 @@ const processors: { readonly [T in ValueTypeName]: Processors<T> } = {
   REQUEST_BATCH: requestBatchCommands,
 };
 
+const findProcessor = compileLookup(processors as unknown as Record<string, Record<string, AnyProcessor>>);
+
 export function processorOf(valueType: ValueTypeName, intent: string): AnyProcessor {
-  return ((processors[valueType] as Record<string, unknown>)[intent] ?? unsupported) as AnyProcessor;
+  return findProcessor(valueType, intent) ?? unsupported;
 }
 
 /** A processor that was found by name, so its value type is not known to the compiler. */

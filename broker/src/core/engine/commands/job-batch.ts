@@ -52,7 +52,8 @@ function collect(p: Processing, command: Command): Collected {
     const left = maxJobsToActivate - collected.jobs.length;
     // A message has no room for more, so the queue need not name more.
     const keys = p.state.jobs.queue.first(tenantId, type, Math.min(left, Math.ceil(room / JOB_OVERHEAD_BYTES) + 1));
-    for (const [index, key] of keys.entries()) {
+    for (let index = 0; index < keys.length; index++) {
+      const key = keys[index] as number;
       p.state.jobs.requireFrom(keys, index);
       const row = p.state.jobs.get(key);
       if (row === undefined) continue;
@@ -76,7 +77,7 @@ function variablesOf(p: Processing, job: Job, fetchVariables: readonly string[])
   // A listener also sees the variables with which the task will be completed.
   const task =
     job.jobKind === 'TASK_LISTENER' ? p.state.userTasks.get(p.state.elements.get(job.elementInstanceKey)?.userTaskKey ?? -1) : undefined;
-  for (const [name, value] of documentEntries(task?.draft?.variables ?? '{}')) visible.set(name, value);
+  if (task?.draft !== undefined) for (const [name, value] of documentEntries(task.draft.variables)) visible.set(name, value);
   if (fetchVariables.length === 0) return documentOf(visible);
   return documentOf([...visible].filter(([name]) => fetchVariables.includes(name)));
 }

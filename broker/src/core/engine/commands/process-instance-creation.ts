@@ -21,6 +21,8 @@ type Command = RecordOf<'PROCESS_INSTANCE_CREATION'>;
 const TAGS_MAX = 10;
 const TAG = /^[A-Za-z][A-Za-z0-9_\-:.]{0,99}$/;
 
+const NO_NAMES: readonly string[] = [];
+
 export const processInstanceCreationCommands: Processors<'PROCESS_INSTANCE_CREATION'> = {
   CREATE: (p, command) => create(p, command, false),
   CREATE_WITH_AWAITING_RESULT: (p, command) => create(p, command, true),
@@ -173,8 +175,17 @@ function startInstance(
   const instance = { processInstanceKey: key, processDefinitionKey, bpmnProcessId, version, tenantId };
   setLocal(p, instance, key, command.value.variables);
   const created = (): void => {
-    const wish = awaited ? keptWish(command) : { fetchVariables: [] };
-    const event = p.emitWhole('PROCESS_INSTANCE_CREATION', 'CREATED', p.nextKey(), { ...command.value, ...instance, ...wish });
+    // Only the first of several spreads is fast.
+    const value = {
+      ...command.value,
+      processInstanceKey: key,
+      processDefinitionKey,
+      bpmnProcessId,
+      version,
+      tenantId,
+      fetchVariables: NO_NAMES,
+    };
+    const event = p.emitWhole('PROCESS_INSTANCE_CREATION', 'CREATED', p.nextKey(), awaited ? { ...value, ...keptWish(command) } : value);
     if (awaited) p.awaited.set(key, { requestId: command.requestId, fetchVariables: command.value.fetchVariables });
     else p.answer(event);
   };

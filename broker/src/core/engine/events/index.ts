@@ -1,4 +1,5 @@
 /** The total table of appliers: an event without one does not compile. */
+import { compileLookup } from '../../protocol/compile-lookup.ts';
 import type { AnyRecord, RecordOf } from '../../protocol/record.ts';
 import { type ValueTypeName, valueTypes } from '../../protocol/value-types.ts';
 import type { State } from '../state/state.ts';
@@ -125,10 +126,12 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
   },
 };
 
+const applierOf = compileLookup(appliers as Record<string, Record<string, Applier<ValueTypeName>>>);
+
 /** Applies one event: the only way the state changes. */
 export function applyEvent(state: State, record: AnyRecord): void {
   if (state.ownsDefinitions || valueTypes[record.valueType].keyOwner === 'local') state.partition.useKey(record.key);
-  const apply = (appliers[record.valueType] as Record<string, Applier<ValueTypeName>>)[record.intent];
+  const apply = applierOf(record.valueType, record.intent);
   if (apply === undefined) throw new Error(`Expected an applier for ${record.valueType} ${record.intent}, but there is none`);
   apply(state, record as never);
 }

@@ -17,8 +17,8 @@ export const NO_CATCH_EVENT_FOUND = 'NO_CATCH_EVENT_FOUND';
 export const jobEvents: Appliers<'JOB'> = {
   CREATED(state, record) {
     state.jobs.put(record.key, 'ACTIVATABLE', record.value);
-    if (state.elements.get(record.value.elementInstanceKey) !== undefined)
-      state.elements.change(record.value.elementInstanceKey, { jobKey: record.key });
+    const element = state.elements.get(record.value.elementInstanceKey);
+    if (element !== undefined) state.elements.setJob(element, record.key);
   },
   COMPLETED: removeJob,
   TIMED_OUT: (state, record) => updateJob(state, record, 'ACTIVATABLE'),
@@ -71,10 +71,7 @@ function removeJob(state: State, record: Record): void {
   if (element === undefined) return;
   const isListener = record.value.jobKind === 'EXECUTION_LISTENER' && record.intent === 'COMPLETED';
   if (record.value.jobKind === 'TASK_LISTENER' && record.intent === 'COMPLETED') taskListenerDone(state, element.userTaskKey);
-  state.elements.change(element.key, {
-    jobKey: element.jobKey === record.key ? -1 : element.jobKey,
-    listenersDone: element.listenersDone + (isListener ? 1 : 0),
-  });
+  state.elements.setJob(element, element.jobKey === record.key ? -1 : element.jobKey, element.listenersDone + (isListener ? 1 : 0));
 }
 
 function taskListenerDone(state: State, userTaskKey: number): void {

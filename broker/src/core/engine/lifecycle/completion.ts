@@ -5,7 +5,6 @@
 
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { behaviorOf } from '../elements/index.ts';
 import type { Processing } from '../processing.ts';
 import { takeFlow } from './activation.ts';
 import { compensationHandled, openCompensation } from './compensation.ts';
@@ -15,7 +14,7 @@ import { recheckJoins } from './joins.ts';
 import { createListenerJob, nextListener } from './listeners.ts';
 import { applyOutputs } from './mappings.ts';
 import { childEnded, isScopeOpen, mayComplete } from './scope.ts';
-import { closeSubscriptions } from './subscriptions.ts';
+import { closeSubscriptions, maySubscribe } from './subscriptions.ts';
 import { endInstance, endsInstance } from './termination.ts';
 import { pendingBoundary } from './trigger.ts';
 
@@ -53,7 +52,7 @@ export function completeElement(context: ElementContext, plan: unknown): void {
 
 /** Continues a completion: from the start, after a listener, or after an incident. */
 export function continueCompletion(context: ElementContext, plan: unknown): void {
-  const behavior = behaviorOf(context.instance.elementType);
+  const { behavior } = context;
   if (context.instance.listenersDone === 0) {
     const refused = behavior.completing?.(context) ?? mapAndClose(context, behavior.mappings !== 'none') ?? behavior.mapped?.(context);
     if (refused !== undefined) return raiseIncident(context, refused);
@@ -68,18 +67,18 @@ export function continueCompletion(context: ElementContext, plan: unknown): void
 }
 
 function mapAndClose(context: ElementContext, mapped: boolean): ReturnType<typeof applyOutputs> {
-  const takes = behaviorOf(context.instance.elementType).takesTrigger?.(context) ?? true;
+  const takes = context.behavior.takesTrigger?.(context) ?? true;
   const refused = applyOutputs(context, mapped, takes);
   // Also after a failure: an element that completes takes no more triggers.
-  closeSubscriptions(context.p, context.key);
+  if (maySubscribe(context.element)) closeSubscriptions(context.p, context.key);
   return refused;
 }
 
 function finishCompletion(context: ElementContext, plan: unknown): void {
   const { p } = context;
-  const behavior = behaviorOf(context.instance.elementType);
+  const { behavior } = context;
   const scope = contextOf(p, context.instance.flowScopeKey);
-  const around = scope === undefined ? undefined : behaviorOf(scope.instance.elementType);
+  const around = scope === undefined ? undefined : scope.behavior;
   const refused = scope === undefined ? undefined : (around?.childMapped?.(scope, context) ?? around?.childFinishing?.(scope, context));
   if (refused !== undefined) return raiseIncident(context, refused);
   openCompensation(context);

@@ -2,7 +2,6 @@
  * Decides what a scope does when something inside it ends: complete, terminate, or start an
  * interrupting event sub-process.
  */
-import { behaviorOf } from '../elements/index.ts';
 import type { Processing } from '../processing.ts';
 import { contextOf, type ElementContext } from './element-context.ts';
 import { raiseIncident } from './incident.ts';
@@ -13,7 +12,7 @@ import { startPendingEventSubProcess } from './trigger.ts';
 /** Whether an activated element may complete. A container may only when nothing in it is active or about to begin. */
 export function mayComplete(context: ElementContext): boolean {
   if (context.p.state.triggers.isAnyStarting(context.key, context.instance.interruptedBy)) return false;
-  return behaviorOf(context.instance.elementType).isDone?.(context) ?? true;
+  return context.behavior.isDone?.(context) ?? true;
 }
 
 /**
@@ -39,7 +38,7 @@ export function childEnded(child: ElementContext, how: 'completed' | 'terminated
     if (child.p.state.elements.childCount(scope.key) === 0) finishTermination(scope);
     return;
   }
-  const refused = behaviorOf(scope.instance.elementType).childEnded?.(scope, child, how);
+  const refused = scope.behavior.childEnded?.(scope, child, how);
   if (refused !== undefined) return raiseIncident(scope, refused);
   continueScope(scope);
 }

@@ -41,6 +41,11 @@ export function openSubscriptions(context: ElementContext, which: ElementBehavio
 }
 
 /** Whether an element can have subscriptions at all. */
+export function maySubscribe(element: ExecutableElement): boolean {
+  return mayWait(element) || element.eventSubProcesses.length > 0;
+}
+
+/** Whether subscriptions can open when an element is activated. */
 function mayWait({ boundaryEvents, trigger, type }: ExecutableElement): boolean {
   return boundaryEvents.length > 0 || trigger !== undefined || type === 'EVENT_BASED_GATEWAY';
 }

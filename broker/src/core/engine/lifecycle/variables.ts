@@ -70,16 +70,20 @@ export function mergeVariables(p: Processing, owner: Owner, scopeKey: number, do
   while (scope !== undefined && left.size > 0) {
     rootKey = scope.key;
     // Most scopes have no variables of their own.
-    const names = p.state.variables.of(scope.key).size === 0 ? [] : [...left];
-    for (const [name, value] of names) {
-      const row = variableRow(p, scope.key, name);
-      if (row === undefined || row.value === value) continue;
-      setVariable(p, owner, scope.key, name, value);
-      left.delete(name);
-    }
+    if (p.state.variables.of(scope.key).size > 0) updateOwned(p, owner, scope.key, left);
     scope = p.state.elements.get(scope.flowScopeKey);
   }
   for (const [name, value] of left) setVariable(p, owner, rootKey, name, value);
+}
+
+/** Writes the variables that a scope has with another value, and takes them from `left`. */
+function updateOwned(p: Processing, owner: Owner, scopeKey: number, left: Map<string, string>): void {
+  for (const [name, value] of left) {
+    const row = variableRow(p, scopeKey, name);
+    if (row === undefined || row.value === value) continue;
+    setVariable(p, owner, scopeKey, name, value);
+    left.delete(name);
+  }
 }
 
 /** Writes the variables that a client sets: local to a scope, or merged upwards from it. */

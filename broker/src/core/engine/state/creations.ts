@@ -82,10 +82,10 @@ export class Creations {
   }
 
   add(processInstanceKey: number, value: Value<'PROCESS_INSTANCE_CREATION'>): void {
+    const { isCalled, tags, businessId, runtimeInstructions, fetchVariables } = value;
+    if (!isCalled && tags.length + businessId.length + runtimeInstructions.length + fetchVariables.length === 0) return;
     const slim = { ...value, variables: '{}' };
-    if (value.isCalled) this.table.put(processInstanceKey, { value: slim, isCalled: true });
-    else if ([value.tags, value.businessId, value.runtimeInstructions, value.fetchVariables].some(({ length }) => length > 0))
-      this.table.put(processInstanceKey, { value: slim });
+    this.table.put(processInstanceKey, isCalled ? { value: slim, isCalled } : { value: slim });
   }
 }
 

@@ -5,6 +5,7 @@
 import type { Value } from '../../protocol/value-types.ts';
 import { GroupIndex } from './group-index.ts';
 import { Table } from './table.ts';
+import { tenantNames } from './tenant-names.ts';
 import type { UndoLog } from './undo-log.ts';
 
 /** One version of a process. */
@@ -108,6 +109,4 @@ export class Definitions {
   }
 }
 
-function idName(tenantId: string, id: string): string {
-  return `${tenantId}\n${id}`;
-}
+const idName = tenantNames();

@@ -3,7 +3,7 @@
  * arrived at their targets.
  */
 import type { ElementType, EventType } from '../../protocol/values/process-instance.ts';
-import { indexBy } from './group-index.ts';
+import { GroupIndex } from './group-index.ts';
 import type { Residency } from './residency.ts';
 import { type Cell, Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
@@ -81,7 +81,7 @@ export class ElementInstances {
   readonly table: Table<number, ElementInstanceRow>;
   readonly flows: Table<number, TakenFlowsRow>;
   readonly #residency: Residency;
-  readonly #children;
+  readonly #children = new GroupIndex<number, number>();
   /**
    * Running instances by process definition: a count, since a set of millions would stop everything
    * while it grows.
@@ -92,13 +92,11 @@ export class ElementInstances {
     this.table = new Table('element-instances', undoLog);
     this.flows = new Table('taken-flows', undoLog);
     this.#residency = residency;
-    this.#children = indexBy(this.table, (row) => (row.flowScopeKey < 0 ? undefined : row.flowScopeKey));
-    this.table.watch((_key, before, after) => {
-      const left = rootOf(before);
-      const entered = rootOf(after);
-      if (left === entered) return;
-      if (left >= 0) this.#count(left, -1);
-      if (entered >= 0) this.#count(entered, 1);
+    this.table.watch((key, before, after) => {
+      // Most changes leave an element instance where it is.
+      if (before?.flowScopeKey === after?.flowScopeKey && before?.processDefinitionKey === after?.processDefinitionKey) return;
+      if (before !== undefined) this.#leave(key, before);
+      if (after !== undefined) this.#enter(key, after);
     });
   }
 
@@ -123,6 +121,14 @@ export class ElementInstances {
   /** Changes members of a row that must exist; a missing row is a bug, kept visible. */
   change(key: number, members: Partial<ElementInstanceRow>): void {
     this.table.put(key, Object.assign(copyOf(this.#known(key)), members));
+  }
+
+  /** The open job of an element instance is another one, or none (-1). */
+  setJob(row: ElementInstanceRow, jobKey: number, listenersDone = row.listenersDone): void {
+    const next = copyOf(row);
+    next.jobKey = jobKey;
+    next.listenersDone = listenersDone;
+    this.table.put(row.key, next);
   }
 
   /** The next phase of an element instance begins; its listeners begin anew. */
@@ -167,11 +173,9 @@ export class ElementInstances {
   takeFlow(scopeKey: number, targetId: string, flowId: string): void {
     const flows = this.takenFlows(scopeKey);
     const known = flows.find((flow) => flow.flowId === flowId);
-    const next =
-      known === undefined
-        ? [...flows, { targetId, flowId, count: 1 }]
-        : flows.map((flow) => (flow === known ? { targetId, flowId, count: known.count + 1 } : flow));
-    this.flows.put(scopeKey, { scopeKey, flows: next });
+    const taken = { targetId, flowId, count: (known?.count ?? 0) + 1 };
+    if (flows.length === 0) this.flows.put(scopeKey, { scopeKey, flows: [taken] });
+    else this.flows.put(scopeKey, { scopeKey, flows: known === undefined ? [...flows, taken] : flows.with(flows.indexOf(known), taken) });
   }
 
   /**
@@ -205,6 +209,16 @@ export class ElementInstances {
   /** Counts process instances that are paged out, or no longer are. */
   countPagedOut(processDefinitionKey: number, by: number): void {
     this.#count(processDefinitionKey, by);
+  }
+
+  #enter(key: number, row: ElementInstanceRow): void {
+    if (row.flowScopeKey < 0) this.#count(row.processDefinitionKey, 1);
+    else this.#children.add(row.flowScopeKey, key);
+  }
+
+  #leave(key: number, row: ElementInstanceRow): void {
+    if (row.flowScopeKey < 0) this.#count(row.processDefinitionKey, -1);
+    else this.#children.remove(row.flowScopeKey, key);
   }
 
   #known(key: number): ElementInstanceRow {
@@ -250,9 +264,4 @@ function copyOf(row: ElementInstanceRow): { -readonly [M in keyof ElementInstanc
     correlationLock: row.correlationLock,
     userTaskKey: row.userTaskKey,
   };
-}
-
-/** The definition of a row that is a process instance; -1 for all others. */
-function rootOf(row: ElementInstanceRow | undefined): number {
-  return row === undefined || row.flowScopeKey >= 0 ? -1 : row.processDefinitionKey;
 }

@@ -6,6 +6,7 @@ import { compareJobs, PagedJobs, type WaitingJob } from './paged-jobs.ts';
 import { PagedMap } from './paged-map.ts';
 import type { Residency } from './residency.ts';
 import { Table } from './table.ts';
+import { type TenantName, tenantNames } from './tenant-names.ts';
 import type { UndoLog } from './undo-log.ts';
 
 /** Where a job stands; completed and cancelled ones are gone. */
@@ -143,9 +144,7 @@ export class JobQueue {
 }
 
 /** Names the queue of a job type. */
-export function queueName(tenantId: string, type: string): string {
-  return `${tenantId}\n${type}`;
-}
+export const queueName: TenantName = tenantNames();
 
 /** Where a user task stands; completed and cancelled ones are gone. */
 export type UserTaskState = 'CREATING' | 'CREATED' | 'ASSIGNING' | 'UPDATING' | 'COMPLETING' | 'CANCELING';

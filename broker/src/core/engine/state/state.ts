@@ -81,6 +81,22 @@ export class State {
   );
   readonly decisions = new Decisions(this.undoLog);
   readonly batchOperations = new BatchOperations(this.undoLog);
+  /** Everything that becomes due at a time. */
+  readonly dueIndexes: readonly { next(): number | undefined }[] = [
+    this.timers.due,
+    this.jobs.leases,
+    this.jobs.backoffs,
+    this.messages.deadlines,
+    this.messageSubscriptions.offers,
+    this.processMessageSubscriptions.requests,
+    this.distributions.due,
+    this.signals.unacknowledged,
+    this.messageDeliveries.unacknowledged,
+    this.routing.settling,
+    this.messageTransfers.due,
+    this.messageTransfers.unacknowledged,
+    ...this.requestAges,
+  ];
 
   constructor(ownsDefinitions: boolean) {
     this.ownsDefinitions = ownsDefinitions;

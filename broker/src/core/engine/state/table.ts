@@ -20,11 +20,16 @@ export interface Cell<R> {
   readonly row: R;
 }
 
-interface OwnCell<R> {
+interface OwnCell<K, R> {
+  readonly key: K;
   row: R;
-  /** The row has changed since it was stored, so its key is among the changed ones. */
-  isDirty: boolean;
+  /** Its index among the cells that have changed since they were stored; {@link STORED} for the others. */
+  place: number;
+  /** The store has never had a row of this key. */
+  isNew: boolean;
 }
+
+const STORED = -1;
 
 /** Completes a row that an earlier version stored without the members that rows have got since. */
 export type Upgrade<R> = (row: R) => R;
@@ -46,10 +51,12 @@ export class Table<K extends number | string, R extends object> implements Undoa
   readonly name: TableName;
   readonly #undoLog: UndoLog;
   readonly #renew: Upgrade<R> | undefined;
-  readonly #cells = new PagedMap<K, OwnCell<R>>();
+  readonly #cells = new PagedMap<K, OwnCell<K, R>>();
   readonly #watchers: Watcher<K, R>[] = [];
-  /** Keys changed since the last `takeDirty`. True: the store has never had a row of this key. */
-  #dirty = new PagedMap<K, boolean>();
+  /** Cells that have changed since the last `takeDirty`. Most are deleted before it, and then leave no trace. */
+  #changed: OwnCell<K, R>[] = [];
+  /** Keys that were deleted since the last `takeDirty`, and that the store may have. */
+  #deleted = new PagedMap<K, true>();
 
   /** `renew` is needed where members were added to rows that data folders may hold already. */
   constructor(name: TableName, undoLog: UndoLog, renew?: Upgrade<R>) {
@@ -66,7 +73,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
 
   /** Number of keys that the next {@link takeDirty} hands over. */
   get dirtyCount(): number {
-    return this.#dirty.size;
+    return this.#changed.length + this.#deleted.size;
   }
 
   get(key: K): R | undefined {
@@ -108,13 +115,18 @@ export class Table<K extends number | string, R extends object> implements Undoa
   /** Puts a row that came from the store: neither undone with the step nor stored again. */
   load(key: K, stored: R): void {
     const row = this.#renew === undefined ? stored : this.#renew(stored);
-    const before = this.#cells.set(key, { row, isDirty: false })?.row;
+    const cell = this.#cells.get(key);
+    const before = cell?.row;
+    if (cell !== undefined) cell.row = row;
+    else this.#add(key, row, false);
     this.#tell(key, before, row);
   }
 
   /** Forgets a row that the store has. It is neither deleted nor changed. */
   unload(key: K): void {
-    this.#tell(key, this.#cells.delete(key)?.row, undefined);
+    const cell = this.#cells.delete(key);
+    if (cell !== undefined) this.#unmark(cell);
+    this.#tell(key, cell?.row, undefined);
   }
 
   /**
@@ -122,16 +134,18 @@ export class Table<K extends number | string, R extends object> implements Undoa
    * may have the row in this table, too.
    */
   moveToPage(key: K): boolean {
-    const cell = this.#cells.get(key);
-    if (cell !== undefined) cell.isDirty = false;
-    return this.#dirty.delete(key) !== true;
+    const cell = this.#ownCell(key);
+    const { isNew } = cell;
+    cell.isNew = false;
+    this.#unmark(cell);
+    return !isNew;
   }
 
   /** The store no longer has the row in a page. It must be stored in this table again. */
   leavePage(key: K): void {
-    const cell = this.#cells.get(key);
-    if (cell !== undefined) cell.isDirty = true;
-    this.#dirty.set(key, false);
+    const cell = this.#ownCell(key);
+    cell.isNew = false;
+    this.#mark(cell);
   }
 
   *entries(): IterableIterator<[K, R]> {
@@ -148,34 +162,61 @@ export class Table<K extends number | string, R extends object> implements Undoa
 
   /** The rows changed since the last call; what came and went meanwhile is not among them. */
   takeDirty(into: RowChange[]): void {
-    for (const [key] of this.#dirty.entries()) {
-      const cell = this.#cells.get(key);
-      if (cell !== undefined) cell.isDirty = false;
-      into.push({ table: this.id, key, row: cell?.row ?? null });
+    for (const cell of this.#changed) {
+      cell.place = STORED;
+      cell.isNew = false;
+      into.push({ table: this.id, key: cell.key, row: cell.row });
     }
-    this.#dirty = new PagedMap();
+    for (const [key] of this.#deleted.entries()) into.push({ table: this.id, key, row: null });
+    this.#changed = [];
+    this.#deleted = new PagedMap();
   }
 
   /** Returns the row before. */
   #set(key: K, row: R): R | undefined {
     const cell = this.#cells.get(key);
-    const before = cell?.row;
-    if (cell === undefined) this.#cells.set(key, { row, isDirty: true });
-    else cell.row = row;
-    if (cell?.isDirty !== true) {
-      if (cell !== undefined) cell.isDirty = true;
-      if (this.#dirty.get(key) === undefined) this.#dirty.set(key, cell === undefined);
-    }
+    if (cell === undefined) return void this.#add(key, row, true);
+    const before = cell.row;
+    cell.row = row;
+    this.#mark(cell);
     return before;
+  }
+
+  /** `isChange` is false for a row that came from the store. */
+  #add(key: K, row: R, isChange: boolean): void {
+    const wasDeleted = this.#deleted.delete(key) !== undefined;
+    const cell = { key, row, place: STORED, isNew: isChange && !wasDeleted };
+    this.#cells.set(key, cell);
+    if (isChange || wasDeleted) this.#mark(cell);
   }
 
   /** Returns the row, if there was one. */
   #remove(key: K): R | undefined {
-    const before = this.#cells.delete(key)?.row;
-    if (before === undefined) return undefined;
+    const cell = this.#cells.delete(key);
+    if (cell === undefined) return undefined;
+    this.#unmark(cell);
     // A row that the store has never had need not be deleted there.
-    if (this.#dirty.delete(key) !== true) this.#dirty.set(key, false);
-    return before;
+    if (!cell.isNew) this.#deleted.set(key, true);
+    return cell.row;
+  }
+
+  #ownCell(key: K): OwnCell<K, R> {
+    const cell = this.#cells.get(key);
+    if (cell === undefined) throw new Error(`Expected row ${key} in the table ${this.name}, but there is none`);
+    return cell;
+  }
+
+  #mark(cell: OwnCell<K, R>): void {
+    if (cell.place === STORED) cell.place = this.#changed.push(cell) - 1;
+  }
+
+  /** Takes a cell from the changed ones. The last one moves into its place. */
+  #unmark(cell: OwnCell<K, R>): void {
+    if (cell.place === STORED) return;
+    const last = this.#changed.pop() as OwnCell<K, R>;
+    if (last !== cell) this.#changed[cell.place] = last;
+    last.place = cell.place;
+    cell.place = STORED;
   }
 
   #tell(key: K, before: R | undefined, after: R | undefined): void {

@@ -74,8 +74,8 @@ export class UndoLog {
       this.#keys = [];
       this.#before = [];
     }
-    // The rows must not stay in memory.
-    else this.#before.fill(undefined, 0, this.#count);
+    // The rows must not stay in memory. `fill` would take longer for so few.
+    else for (let index = 0; index < this.#count; index++) this.#before[index] = undefined;
     this.#count = 0;
   }
 }
