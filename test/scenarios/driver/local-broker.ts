@@ -2,6 +2,7 @@
  * A whole broker in this thread: partitions in memory, the handlers of the gateway, and a clock
  * that the test moves.
  */
+
 import type { GatewayClient } from '@millrace/proto/gateway';
 import type { CommandsClient } from '@millrace/proto/v1/commands';
 import type { State } from '../../../broker/src/core/engine/state/state.ts';
@@ -12,6 +13,7 @@ import { GatewayMetrics } from '../../../broker/src/shell/gateway/gateway-metric
 import { Router } from '../../../broker/src/shell/gateway/router.ts';
 import { PartitionList } from '../../../broker/src/shell/partition/partition-list.ts';
 import { createSeededRandom } from '../../../broker/src/shell/platform/random.ts';
+import { SameDelay } from '../../../broker/src/shell/platform/same-delay.ts';
 import { createSimClock } from '../../../broker/src/shell/platform/simulated/sim-clock.ts';
 import { createSimScheduler } from '../../../broker/src/shell/platform/simulated/sim-scheduler.ts';
 import { createSimTimers } from '../../../broker/src/shell/platform/simulated/sim-timers.ts';
@@ -105,7 +107,7 @@ export function openLocalBroker(options: LocalBrokerOptions = {}): LocalBroker {
     clock,
     metrics: new GatewayMetrics(),
     cluster: cluster(count),
-    commandTimeoutMs: COMMAND_TIMEOUT_MS,
+    commandTimeout: new SameDelay(COMMAND_TIMEOUT_MS, clock, timers),
     shutdownGraceMs: 0,
     shuttingDown: new AbortController().signal,
     isMultiTenant: false,

@@ -1,4 +1,5 @@
 /** The brokers and gateways of a cluster on simulated machines: everything but the servers for clients. */
+
 import { type Config, resolveConfig } from '../../../broker/src/config.ts';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import type { AnyRecord } from '../../../broker/src/core/protocol/record.ts';
@@ -14,6 +15,7 @@ import { openPartition } from '../../../broker/src/shell/partition/open-partitio
 import type { Partition } from '../../../broker/src/shell/partition/partition.ts';
 import { SimStores } from '../../../broker/src/shell/partition/testing/sim-stores.ts';
 import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
+import { SameDelay } from '../../../broker/src/shell/platform/same-delay.ts';
 import { createSharedAbort } from '../../../broker/src/shell/platform/shared-abort.ts';
 import { createSimDisk, type SimDisk } from '../../../broker/src/shell/platform/simulated/sim-disk.ts';
 import { createSimNetwork, type SimNetwork } from '../../../broker/src/shell/platform/simulated/sim-network.ts';
@@ -230,7 +232,7 @@ export class SimBrokers {
       clock,
       metrics: new GatewayMetrics(),
       cluster: fakeCluster([]),
-      commandTimeoutMs: COMMAND_TIMEOUT_MS,
+      commandTimeout: new SameDelay(COMMAND_TIMEOUT_MS, clock, timers),
       shutdownGraceMs: SHUTDOWN_GRACE_MS,
       shuttingDown: createSharedAbort().signal,
       isMultiTenant: false,

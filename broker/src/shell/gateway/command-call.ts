@@ -34,7 +34,7 @@ export interface RoutedCommand {
    */
   readonly anyPartition?: boolean;
   /** How long to wait for the answer, ms. Default: the time-out of the gateway. */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | undefined;
   /**
    * On time-out, the partition is told to stop waiting. Set when the answer does not belong to the
    * command itself but comes later, such as the result of an instance.
@@ -146,8 +146,10 @@ class CommandCall<Request, Response> {
   start(): void {
     const prepared = this.#rpc.prepare(this.#request, this.#context);
     if (isProblem(prepared)) return this.#refuse(prepared);
-    const timeoutMs = prepared.timeoutMs ?? this.#context.commandTimeoutMs;
-    this.#cancelTimeout = this.#context.timers.schedule(timeoutMs, () => this.#expire(timeoutMs));
+    const { commandTimeout, timers } = this.#context;
+    const timeoutMs = prepared.timeoutMs ?? commandTimeout.delayMs;
+    const expire = (): void => this.#expire(timeoutMs);
+    this.#cancelTimeout = timeoutMs === commandTimeout.delayMs ? commandTimeout.schedule(expire) : timers.schedule(timeoutMs, expire);
     this.#caller.waits?.(timeoutMs);
     if (prepared.abortOnTimeout === true) this.#abort = new AbortController();
     if (prepared.anyPartition === true) this.#triesLeft = this.#context.router.all.length;

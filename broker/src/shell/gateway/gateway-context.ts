@@ -4,6 +4,7 @@ import type { PartitionStatus } from '../partition/partition.ts';
 import type { AddedPartition, MessageMove } from '../partition/partition-list.ts';
 import type { Clock } from '../platform/clock.ts';
 import type { Logger } from '../platform/logger.ts';
+import type { SameDelay } from '../platform/same-delay.ts';
 import type { Timers } from '../platform/timers.ts';
 import type { ReadModel } from '../read-model/questions.ts';
 import type { GatewayMetrics } from './gateway-metrics.ts';
@@ -19,11 +20,8 @@ export interface GatewayContext {
   readonly clock: Clock;
   readonly metrics: GatewayMetrics;
   readonly cluster: ClusterView;
-  /**
-   * After this time without an answer, a call ends with DEADLINE_EXCEEDED, ms. Default 15,000, as
-   * in Zeebe.
-   */
-  readonly commandTimeoutMs: number;
+  /** After this time without an answer, a call ends with DEADLINE_EXCEEDED. Default 15 s, as in Zeebe. */
+  readonly commandTimeout: SameDelay;
   /** How long open calls may continue after the shutdown began, ms. */
   readonly shutdownGraceMs: number;
   /**

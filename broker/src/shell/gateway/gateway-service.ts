@@ -1,10 +1,24 @@
 /**
- * Defines the Zeebe-compatible service. It is the generated definition, except that two methods
- * send bytes.
+ * Defines the Zeebe-compatible service. It is the generated definition, except for how some methods
+ * encode their responses.
  */
-import { GatewayService } from '@millrace/proto/gateway';
+import { BinaryWriter } from '@bufbuild/protobuf/wire';
+import { CreateProcessInstanceResponse, GatewayService } from '@millrace/proto/gateway';
 
 const asIs = (bytes: Buffer): Buffer => bytes;
+const NO_BYTES = Buffer.alloc(0);
+/** The generated code makes a writer with a buffer for each response, which takes longer than to encode a small one. */
+const writer = new BinaryWriter();
+
+function creationBytes(response: CreateProcessInstanceResponse): Buffer {
+  try {
+    return Buffer.from(CreateProcessInstanceResponse.encode(response, writer).finish());
+  } catch (error) {
+    // The next response must not begin with a part of this one.
+    writer.finish();
+    throw error;
+  }
+}
 
 /**
  * ActivateJobs and StreamActivatedJobs encode their own responses, so the server must not encode
@@ -12,6 +26,8 @@ const asIs = (bytes: Buffer): Buffer => bytes;
  */
 export const gatewayService = {
   ...GatewayService,
+  createProcessInstance: { ...GatewayService.createProcessInstance, responseSerialize: creationBytes },
+  completeJob: { ...GatewayService.completeJob, responseSerialize: (): Buffer => NO_BYTES },
   activateJobs: { ...GatewayService.activateJobs, responseSerialize: asIs, responseDeserialize: asIs },
   streamActivatedJobs: { ...GatewayService.streamActivatedJobs, responseSerialize: asIs, responseDeserialize: asIs },
 };

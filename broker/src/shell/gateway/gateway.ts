@@ -5,6 +5,7 @@ import type { PartitionList } from '../partition/partition-list.ts';
 import type { Clock } from '../platform/clock.ts';
 import { listen } from '../platform/listen.ts';
 import type { Logger } from '../platform/logger.ts';
+import { SameDelay } from '../platform/same-delay.ts';
 import { createSharedAbort } from '../platform/shared-abort.ts';
 import type { Timers } from '../platform/timers.ts';
 import type { HandlersOf, ServiceHost } from '../wire/calls.ts';
@@ -91,7 +92,7 @@ export async function openGateway(options: GatewayOptions): Promise<Gateway> {
     clock: options.clock,
     metrics,
     cluster: options.cluster,
-    commandTimeoutMs: options.commandTimeoutMs ?? COMMAND_TIMEOUT_MS,
+    commandTimeout: new SameDelay(options.commandTimeoutMs ?? COMMAND_TIMEOUT_MS, options.clock, options.timers),
     shutdownGraceMs: options.shutdownGraceMs ?? SHUTDOWN_GRACE_MS,
     shuttingDown: shuttingDown.signal,
     isMultiTenant: options.isMultiTenant ?? false,

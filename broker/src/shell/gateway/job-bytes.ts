@@ -43,10 +43,11 @@ export interface JobOrigin {
 const scratch = new ByteWriter();
 
 /** Encodes one `gateway_protocol.ActivatedJob`. */
-export function jobBytes(job: ActivatedJob, origin: JobOrigin): Uint8Array {
+export function jobBytes(job: ActivatedJob, origin: JobOrigin): Buffer {
   scratch.reset();
   writeJob(scratch, job, origin);
-  return scratch.take();
+  // A small Buffer is a part of a larger one. Memory of its own would cost more than the encoding.
+  return Buffer.from(scratch.view(0, scratch.length));
 }
 
 function writeJob(out: ByteWriter, { key, value }: ActivatedJob, origin: JobOrigin): void {
@@ -127,7 +128,7 @@ function writeKey(out: ByteWriter, tag: number, partition: number, counter: numb
   if (counter < 0) return writeNegative(out, counter);
   let rest = counter;
   for (let group = 0; group < 7; group++) {
-    out.byte((rest % 0x80) | 0x80);
+    out.byte((rest & 0x7f) | 0x80);
     rest = Math.floor(rest / 0x80);
   }
   const eighth = rest | ((partition & 0x1f) << 2);

@@ -11,7 +11,6 @@ import { type Status, status } from '../wire/status.ts';
 import type { GatewayContext } from './gateway-context.ts';
 import { giveBack } from './give-back.ts';
 import { jobBytes } from './job-bytes.ts';
-import { asBuffer } from './job-messages.ts';
 import { SharedDemand, type SharedSubscription } from './shared-demand.ts';
 
 /**
@@ -63,7 +62,7 @@ export class PushStream {
     if (this.#ended || this.#call.cancelled) return false;
     const origin = { partition: partition.number, deployment: this.#context.router.deploymentNumber };
     this.#context.metrics.jobs.pushed += jobs.length;
-    for (const job of jobs) this.#write(partition, job, asBuffer(jobBytes(job, origin)));
+    for (const job of jobs) this.#write(partition, job, jobBytes(job, origin));
     return true;
   }
 

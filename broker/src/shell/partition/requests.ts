@@ -5,8 +5,8 @@ import type { Answer } from './partition.ts';
 
 interface Request {
   readonly resolve: (answer: Answer) => void;
-  readonly signal: AbortSignal | undefined;
-  readonly cancel: () => void;
+  /** Stops listening to the signal of the caller, if there is one. */
+  readonly release: (() => void) | undefined;
 }
 
 const cancelled: Answer = { kind: 'unavailable', reason: 'the caller cancelled the request', written: 'unknown' };
@@ -25,11 +25,8 @@ export class Requests {
    */
   add(resolve: Request['resolve'], signal?: AbortSignal, requestId?: number): number {
     const id = requestId ?? ++this.#lastId;
-    const cancel = (): void => this.settle(id, cancelled);
-    this.#waiting.set(id, { resolve, signal, cancel });
-    // A signal that has aborted says so no more.
-    if (signal?.aborted === true) cancel();
-    else signal?.addEventListener('abort', cancel, { once: true });
+    if (signal === undefined) this.#waiting.set(id, { resolve, release: undefined });
+    else this.#addCancellable(id, resolve, signal);
     return id;
   }
 
@@ -43,12 +40,20 @@ export class Requests {
     if (request === undefined) return;
     this.#waiting.delete(id);
     // A signal can be used by many requests, so it must not keep them in memory.
-    request.signal?.removeEventListener('abort', request.cancel);
+    request.release?.();
     request.resolve(answer);
   }
 
   /** Gives every request the same answer. */
   settleAll(answer: Answer): void {
     for (const [id] of this.#waiting.entries()) this.settle(id, answer);
+  }
+
+  #addCancellable(id: number, resolve: Request['resolve'], signal: AbortSignal): void {
+    const cancel = (): void => this.settle(id, cancelled);
+    this.#waiting.set(id, { resolve, release: () => signal.removeEventListener('abort', cancel) });
+    // A signal that has aborted says so no more.
+    if (signal.aborted) cancel();
+    else signal.addEventListener('abort', cancel, { once: true });
   }
 }

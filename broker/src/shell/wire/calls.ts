@@ -62,7 +62,7 @@ export interface DuplexCall<_Request, Response> extends ResponseStream<Response>
   resume(): void;
 }
 
-/** One field of metadata behind a response. Name and value are ASCII, the name in lower case. */
+/** One field of metadata behind a response. Name and value are ASCII of at most 126 characters, the name in lower case. */
 export interface Trailer {
   readonly name: string;
   readonly value: string;

@@ -43,7 +43,7 @@ export class FrameWriter {
 
   /**
    * Writes the head of a frame. Its payload of `length` bytes must follow at once, with
-   * {@link copy}, {@link u32} or {@link byte}.
+   * {@link copy}, {@link u32}, {@link shortText} or {@link byte}.
    */
   head(type: number, flags: number, stream: number, length: number): void {
     if (this.#buffer === undefined || this.#at + HEAD_BYTES + length > this.#buffer.length) this.#renew();
@@ -69,6 +69,15 @@ export class FrameWriter {
   byte(value: number): void {
     if (this.#buffer !== undefined) this.#buffer[this.#at] = value;
     this.#at++;
+  }
+
+  /** Writes ASCII of at most 126 characters behind one byte with its length. */
+  shortText(text: string): void {
+    const to = this.#buffer as Buffer;
+    const start = this.#at + 1;
+    to[start - 1] = text.length;
+    for (let index = 0; index < text.length; index++) to[start + index] = text.charCodeAt(index);
+    this.#at = start + text.length;
   }
 
   u32(value: number): void {

@@ -87,16 +87,6 @@ export class HeaderEncoder {
   }
 }
 
-/**
- * Encodes a field whose value is another one each time. It uses neither the table nor the Huffman
- * code, because they would take more time than the few bytes are worth.
- */
-export function encodePlain(name: string, value: string): Buffer {
-  const to = Buffer.allocUnsafe(name.length + value.length + 3 * NUMBER_BYTES_MAX);
-  const nameEnd = writePlain(to, writeNumber(to, 0, 0, 4, 0), name);
-  return to.subarray(0, writePlain(to, nameEnd, value));
-}
-
 function keyOf(name: string, value: string): string {
   return `${name}\n${value}`;
 }
@@ -117,10 +107,6 @@ function writeNumber(to: Buffer, at: number, flags: number, bits: number, value:
 function writeText(to: Buffer, at: number, text: string): number {
   const short = huffmanBytes(text);
   if (short < text.length) return encodeHuffman(text, to, writeNumber(to, at, 0x80, 7, short));
-  return writePlain(to, at, text);
-}
-
-function writePlain(to: Buffer, at: number, text: string): number {
   const start = writeNumber(to, at, 0, 7, text.length);
   return start + to.write(text, start, 'latin1');
 }

@@ -1,7 +1,7 @@
 /** Header blocks of responses. */
 
-import type { Failure, Trailer } from './calls.ts';
-import { encodePlain, HeaderEncoder, type OutgoingField } from './header-encoder.ts';
+import type { Failure } from './calls.ts';
+import { HeaderEncoder, type OutgoingField } from './header-encoder.ts';
 import type { HttpRefusal } from './request-head.ts';
 import { status } from './status.ts';
 
@@ -28,9 +28,7 @@ export class ResponseHeaders {
   }
 
   /** Ends a response. `isWhole` says that no head was sent, so the block is the whole response. */
-  end(failure: Failure | undefined, isWhole: boolean, trailer: Trailer | undefined): Buffer {
-    if (failure === undefined && trailer !== undefined)
-      return Buffer.concat([this.#encoder.encodeConstant(SUCCESS), encodePlain(trailer.name, trailer.value)]);
+  end(failure: Failure | undefined, isWhole: boolean): Buffer {
     if (failure === undefined) return isWhole ? this.#encoder.encode([...HEAD, ...SUCCESS]) : this.#encoder.encodeConstant(SUCCESS);
     return this.#encoder.encode([
       ...(isWhole ? HEAD : []),

@@ -7,6 +7,9 @@ import type { HttpRefusal } from './request-head.ts';
 import { ResponseHeaders } from './response-headers.ts';
 import type { SendQueue, SendStream } from './send-queue.ts';
 
+/** Bytes of a literal header field besides its name and its value: its kind, and two lengths. */
+const LITERAL_BYTES = 3;
+
 /** The responses of one connection. */
 export class ResponseSender {
   readonly headers = new ResponseHeaders();
@@ -50,7 +53,21 @@ export class ResponseSender {
 
   /** Ends a call. Nothing of it may wait any more. */
   end(stream: SendStream, failure: Failure | undefined, trailer: Trailer | undefined): void {
-    this.#block(stream.id, FLAG.endStream, this.headers.end(failure, !stream.hasHead, trailer));
+    const block = this.headers.end(failure, !stream.hasHead);
+    if (failure !== undefined || trailer === undefined) return this.#block(stream.id, FLAG.endStream, block);
+    // The value is another one each time. The table and the Huffman code would take more time than its few bytes are
+    // worth, so it is a literal field without indexing (RFC 7541, section 6.2.2).
+    const { name, value } = trailer;
+    this.#writer.head(
+      FRAME.headers,
+      FLAG.endStream | FLAG.endHeaders,
+      stream.id,
+      block.length + LITERAL_BYTES + name.length + value.length,
+    );
+    this.#writer.copy(block);
+    this.#writer.byte(0);
+    this.#writer.shortText(name);
+    this.#writer.shortText(value);
   }
 
   /** Answers a request that is no gRPC call. */

@@ -18,7 +18,7 @@ export const createProcessInstanceWithResult: CommandRpc<CreateProcessInstanceWi
   {
     name: 'CreateProcessInstanceWithResult',
     prepare(request, context) {
-      const { router, commandTimeoutMs } = context;
+      const { router } = context;
       // Without a request, Zeebe searches for the key 0 and does not find it.
       if (request.request === undefined) return processNotFound(0n);
       const creation = creationValue(request.request, context, 'CreateProcessInstanceWithResult');
@@ -33,7 +33,7 @@ export const createProcessInstanceWithResult: CommandRpc<CreateProcessInstanceWi
         command: { valueType: 'PROCESS_INSTANCE_CREATION', intent: 'CREATE_WITH_AWAITING_RESULT', key: -1, value, ...operation },
         anyPartition: creation.businessId === '',
         abortOnTimeout: true,
-        timeoutMs: request.requestTimeout > 0n ? durationMs(request.requestTimeout) : commandTimeoutMs,
+        timeoutMs: request.requestTimeout > 0n ? durationMs(request.requestTimeout) : undefined,
       };
     },
     respond(record, partition, { router }) {

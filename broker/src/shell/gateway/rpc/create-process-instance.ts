@@ -19,7 +19,13 @@ export const createProcessInstance: CommandRpc<CreateProcessInstanceRequest, Cre
     if (isProblem(partition)) return partition;
     return {
       partition,
-      command: { valueType: 'PROCESS_INSTANCE_CREATION', intent: 'CREATE', key: -1, value, ...operation },
+      command: {
+        valueType: 'PROCESS_INSTANCE_CREATION',
+        intent: 'CREATE',
+        key: -1,
+        value,
+        operationReference: operation.operationReference ?? -1,
+      },
       anyPartition: value.businessId === '',
     };
   },

@@ -36,7 +36,7 @@ export const createInstance: CommandRpc<CreateProcessInstanceRequest, CreateProc
 };
 
 function prepare(request: CreateProcessInstanceRequest, context: GatewayContext): RoutedCommand | Refusal {
-  const { router, commandTimeoutMs } = context;
+  const { router } = context;
   const { instance, requestId, awaitResult, requestTimeoutMs } = request;
   if (instance === undefined) return refuse(status.INVALID_ARGUMENT, 'the field "instance" is missing');
   const tooLong = requestIdRefusal(requestId);
@@ -54,7 +54,7 @@ function prepare(request: CreateProcessInstanceRequest, context: GatewayContext)
     command: { valueType: 'PROCESS_INSTANCE_CREATION', intent, key: -1, value, ...operation },
     anyPartition: requestId === '' && creation.businessId === '',
     abortOnTimeout: awaitResult,
-    timeoutMs: awaitResult && requestTimeoutMs > 0n ? durationMs(requestTimeoutMs) : commandTimeoutMs,
+    timeoutMs: awaitResult && requestTimeoutMs > 0n ? durationMs(requestTimeoutMs) : undefined,
   };
 }
 

@@ -45,7 +45,7 @@ export function settleOutcomes({ batch, outcomes, tenantIds }: Batch, context: G
       positions: [...positions].map(([partitionId, position]) => ({ partitionId, position: BigInt(position) })),
     });
   };
-  const cancelTimeout = context.timers.schedule(context.commandTimeoutMs, end);
+  const cancelTimeout = context.commandTimeout.schedule(end);
   for (const [index, outcome] of outcomes.entries()) {
     const prepared = prepare(outcome, context);
     if (isProblem(prepared)) {
