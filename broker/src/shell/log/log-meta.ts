@@ -24,7 +24,7 @@ export interface LogMeta {
 
 /** Encodes a meta record. */
 export function encodeLogMeta(meta: LogMeta): Buffer {
-  const bytes = Buffer.alloc(META_BYTES);
+  const bytes = Buffer.allocUnsafe(META_BYTES).fill(0);
   bytes.writeUInt32LE(META_FORMAT, 0);
   bytes.writeUInt32LE(meta.epoch, 4);
   writeUint53(bytes, meta.flushedPosition, 8);

@@ -153,7 +153,8 @@ function otherSlot(slot: 0 | 1): 0 | 1 {
 }
 
 function encodeSlot(payload: Buffer, version: number): Buffer {
-  const bytes = Buffer.alloc(SLOT_BYTES);
+  // This follows each sync of the log, and `Buffer.alloc` takes memory of its own.
+  const bytes = Buffer.allocUnsafe(SLOT_BYTES).fill(0);
   bytes.writeUInt32LE(SLOT_MAGIC, 0);
   writeUint53(bytes, version, 8);
   bytes.writeUInt32LE(payload.length, 16);

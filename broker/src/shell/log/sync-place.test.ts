@@ -34,6 +34,20 @@ test('a sync blocks the thread only while the disk is fast', async () => {
   expect(await sync(50)).toEqual(new Set(['pool']));
 });
 
+test('single slow syncs do not move the next ones to the thread pool, but many do', async () => {
+  const { world, sync } = openFile();
+  await sync(32);
+  for (let round = 0; round < 10; round++) {
+    world.syncMs = 1;
+    await sync(1);
+    world.syncMs = 0.1;
+    expect(await sync(9)).toEqual(new Set(['thread']));
+  }
+  world.syncMs = 1;
+  await sync(5);
+  expect(await sync(50)).toEqual(new Set(['pool']));
+});
+
 test('one sync blocks in a turn of the event loop, so that others get their turn', async () => {
   const { world, sync, syncs, file } = openFile();
   await sync(16);

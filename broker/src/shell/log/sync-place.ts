@@ -8,8 +8,14 @@ import { turn } from '../platform/event-loop.ts';
  * seem slow, too, because the thread hears of their end later.
  */
 const FAST_MS_MAX = 0.5;
-/** So many syncs in a row must be fast before one may block the thread. */
+/** So many syncs must be fast before one may block the thread. */
 const FAST_SYNCS_MIN = 16;
+/** Further fast syncs that are counted. They make up for single slow ones, which every disk has. */
+const FAST_SYNCS_MAX = 2 * FAST_SYNCS_MIN;
+/** A slow sync takes so many fast ones from the count. */
+const SLOW_SYNC_WEIGHT = 4;
+/** After a longer sync the count begins anew, in milliseconds. */
+const SLOW_MS_MAX = 2;
 
 /**
  * Where syncs run.
@@ -40,16 +46,20 @@ export class SyncPlace {
     return this.#mode === 'blocking' ? file.syncNow() : file.sync();
   }
 
-  async #adaptive(file: DiskFile): Promise<void> {
+  #adaptive(file: DiskFile): Promise<void> | void {
     const startedMs = this.#clock.monotonicMs();
-    if (this.#fastSyncs < FAST_SYNCS_MIN || this.#hasBlocked) await file.sync();
-    else {
-      this.#hasBlocked = true;
-      void turn().then(() => {
-        this.#hasBlocked = false;
-      });
-      file.syncNow();
-    }
-    this.#fastSyncs = this.#clock.monotonicMs() - startedMs <= FAST_MS_MAX ? this.#fastSyncs + 1 : 0;
+    if (this.#fastSyncs < FAST_SYNCS_MIN || this.#hasBlocked) return file.sync().then(() => this.#count(startedMs));
+    this.#hasBlocked = true;
+    void turn().then(() => {
+      this.#hasBlocked = false;
+    });
+    file.syncNow();
+    this.#count(startedMs);
+  }
+
+  #count(startedMs: number): void {
+    const tookMs = this.#clock.monotonicMs() - startedMs;
+    if (tookMs <= FAST_MS_MAX) this.#fastSyncs = Math.min(FAST_SYNCS_MAX, this.#fastSyncs + 1);
+    else this.#fastSyncs = tookMs > SLOW_MS_MAX ? 0 : Math.max(0, this.#fastSyncs - SLOW_SYNC_WEIGHT);
   }
 }

@@ -258,13 +258,7 @@ export class PartitionLoop {
   /** Starts the loop unless it runs. */
   wake(): void {
     if (this.#running !== undefined || this.#hasStopped) return;
-    this.#running = Promise.resolve()
-      .then(() => this.#run())
-      .catch((fault: unknown) => this.#fail(`the partition stopped after a fault: ${fault instanceof Error ? fault.stack : String(fault)}`))
-      .finally(() => {
-        this.#running = undefined;
-        if (this.#hasWork()) this.wake();
-      });
+    this.#running = this.#runUntilIdle();
   }
 
   /** Looks for due commands soon, because the clock was moved. */
@@ -307,6 +301,18 @@ export class PartitionLoop {
 
   #mayEventsWait(): boolean {
     return this.#state === 'open' && this.#committed.isEmpty && !this.#eventsWait.isOver && !this.#parts.replication.isAwaited;
+  }
+
+  async #runUntilIdle(): Promise<void> {
+    // The caller may have further commands for the same batch.
+    await Promise.resolve();
+    try {
+      await this.#run();
+    } catch (fault) {
+      this.#fail(`the partition stopped after a fault: ${fault instanceof Error ? fault.stack : String(fault)}`);
+    }
+    this.#running = undefined;
+    if (this.#hasWork()) this.wake();
   }
 
   async #run(): Promise<void> {

@@ -23,6 +23,8 @@ const PAGES_PER_COMMIT = 1_000;
  * gives a batch to the database, about 1 us for each row.
  */
 const ROWS_PER_COMMIT = 6_000;
+/** Records after which the changed rows are counted again. A count goes through all tables. */
+const POSITIONS_PER_COUNT = 256;
 /** Periods of {@link COMMIT_INTERVAL_MS} that a new instance stays without a page: 10 to 15 seconds. */
 const PERIODS_WITHOUT_PAGE = 3;
 /** Number of batches between two flushes. The log is deleted after a flush. */
@@ -71,6 +73,8 @@ export class SnapshotWriter {
   #isWriting = false;
   #isStopped = false;
   #commits = 0;
+  /** The position at which the changed rows were counted last. */
+  #countedAt = 0;
   /**
    * A batch that the disk refused. Its rows no longer count as changed, so it must be written
    * before any later batch.
@@ -94,7 +98,7 @@ export class SnapshotWriter {
    * than it can remove from memory meanwhile.
    */
   eventsCommitted(position: number): boolean {
-    if (!this.#isDue && !this.#hasManyChanges()) return this.#isWriting && this.#parts.machine.pages.hasTooManyNew;
+    if (!this.#isDue && !this.#hasManyChanges(position)) return this.#isWriting && this.#parts.machine.pages.hasTooManyNew;
     this.#cancel?.();
     this.#isDue = false;
     this.#isWriting = true;
@@ -134,8 +138,10 @@ export class SnapshotWriter {
   }
 
   /** Whether so much has changed that it must be written now. What the disk has refused waits for the interval. */
-  #hasManyChanges(): boolean {
+  #hasManyChanges(position: number): boolean {
     if (this.#isWriting || this.#isStopped || this.#refused !== undefined) return false;
+    if (Math.abs(position - this.#countedAt) < POSITIONS_PER_COUNT) return false;
+    this.#countedAt = position;
     let rows = 0;
     for (const { dirtyCount } of this.#parts.machine.engine.state.tables.values()) rows += dirtyCount;
     return rows >= ROWS_PER_COMMIT;

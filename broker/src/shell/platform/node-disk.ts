@@ -6,10 +6,12 @@ import { type Disk, DiskError, type DiskFile, diskErrorCode, type FileAccess } f
 import { takeLockFile } from './node-lock.ts';
 
 /**
- * Bytes that one call writes when a file is allocated. It is large enough to be fast, and small
- * enough to leave the thread pool to other work.
+ * Bytes that one call writes when a file is allocated. Linux keeps them in the page cache as one piece, and ext4 goes
+ * through the whole piece for each later write and sync. With 1 MiB, a small write with its sync took a fifth longer.
  */
-const ALLOCATE_CHUNK_BYTES = 1 << 20;
+const ALLOCATE_CHUNK_BYTES = 128 * 1024;
+/** Such calls at the same time: enough to be fast while the thread is busy, and few enough to leave the thread pool to others. */
+const ALLOCATE_CALLS_MAX = 8;
 
 const OPEN_FLAGS: Readonly<Record<FileAccess, string>> = { read: 'r', write: 'r+', create: 'wx+' };
 
@@ -102,9 +104,14 @@ async function allocateInBackground(path: string, sizeBytes: number): Promise<vo
   const descriptor = fs.openSync(path, 'w');
   try {
     const zeros = Buffer.alloc(Math.min(ALLOCATE_CHUNK_BYTES, sizeBytes));
-    for (let done = 0; done < sizeBytes; ) {
-      const { bytesWritten } = await writeAsync(descriptor, zeros, 0, Math.min(zeros.length, sizeBytes - done), done);
-      done += bytesWritten;
+    const fill = async (from: number): Promise<void> => {
+      const end = Math.min(from + zeros.length, sizeBytes);
+      for (let at = from; at < end; ) at += (await writeAsync(descriptor, zeros, 0, end - at, at)).bytesWritten;
+    };
+    for (let start = 0; start < sizeBytes; start += ALLOCATE_CALLS_MAX * zeros.length) {
+      // The file must stay open until all calls have ended, also after a failure.
+      const calls = await Promise.allSettled(Array.from({ length: ALLOCATE_CALLS_MAX }, (_, call) => fill(start + call * zeros.length)));
+      for (const call of calls) if (call.status === 'rejected') throw call.reason;
     }
     await fsyncAsync(descriptor);
   } finally {

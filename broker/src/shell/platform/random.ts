@@ -50,8 +50,12 @@ function fromUint32(uint32: () => number): Random {
     fraction,
     integer: (below) => Math.floor(fraction() * below),
     bytes(count) {
-      const words = Uint32Array.from({ length: Math.ceil(count / 4) }, uint32);
-      return new Uint8Array(words.buffer, 0, count);
+      const bytes = new Uint8Array(count);
+      for (let at = 0, word = 0; at < count; at++) {
+        word = at % 4 === 0 ? uint32() : word >>> 8;
+        bytes[at] = word;
+      }
+      return bytes;
     },
   };
 }
