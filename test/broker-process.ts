@@ -80,6 +80,11 @@ async function startServer([command = '', ...flags]: readonly string[], nodeFlag
   };
 }
 
+/** Whether the broker that is started has this flag. That of an older build may lack it. */
+export function hasFlag(flag: string): boolean {
+  return known('broker', [flag, '']).length > 0;
+}
+
 /** Leaves out the flags that an older build does not have. Each flag has a value. */
 function known(command: string, flags: readonly string[]): readonly string[] {
   if (otherProgram === undefined) return flags;

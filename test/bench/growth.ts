@@ -1,6 +1,6 @@
 /**
  * Benchmark of a broker that has much: `npm run bench growth [-- flags]`. For each kind of thing, it measures
- * instances with one task before and after, and the longest stop of the broker's event loop.
+ * the longest stop of the broker's event loop, and instances with one task in turn with an empty broker.
  *
  * - `waiting`: 1,000,000 instances that wait at a task
  * - `messages`: 100,000 that wait for a message
@@ -8,26 +8,30 @@
  * - `types`: 1,000 job types, each with a worker that waits
  * - `versions`: 10,000 versions of a process
  *
- * Flags: `--only waiting,messages`, `--seconds 10`, `--scale 1` (a smaller number makes all of them smaller).
+ * Flags: `--only waiting,messages`, `--rounds 5` of `--seconds 4` for each broker, `--scale 1` (a smaller number makes all
+ * of them smaller).
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { WorkRequest } from '@millrace/proto/v1/job_stream';
 import { type BareConnection, connectBare } from '../bare-grpc.ts';
 import { BenchBroker, printFigures } from './load/bench-broker.ts';
+import { LoadedBroker, roundOf } from './load/loaded-broker.ts';
 import { Source } from './load/source.ts';
 import { type Step, straightProcess } from './load/straight-process.ts';
-import { WorkerThread } from './load/worker-thread.ts';
 
 const { values: flags } = parseArgs({
   options: {
     only: { type: 'string', default: 'waiting,messages,timers,types,versions' },
-    seconds: { type: 'string', default: '10' },
+    rounds: { type: 'string', default: '5' },
+    seconds: { type: 'string', default: '4' },
     scale: { type: 'string', default: '1' },
   },
 });
-/** Instances that are open at the same time while others are measured. */
-const IN_FLIGHT = 64;
+/** The code is compiled in these rounds. Otherwise the broker that is filled would be ahead. Their stops do not count. */
+const WARM_UP_ROUNDS = 3;
+/** Other instances run for so long while the timers are due. */
+const DUE_SECONDS = 10;
 /** Instances that are created at the same time to fill the broker. */
 const FILL_BATCH = 500;
 const FILL_IN_FLIGHT = 4;
@@ -64,37 +68,28 @@ for (const kind of flags.only.split(',')) {
 }
 
 async function measure(kind: string, prepare: (broker: BenchBroker) => Promise<void>): Promise<void> {
-  const broker = await BenchBroker.start(['--import', new URL('./loop-stops.mjs', import.meta.url).pathname]);
-  await broker.deployModel('service-task.bpmn');
-  const source = new Source(broker.connection);
-  const worker = new WorkerThread(broker.process.gateway);
-  const load = async () => {
-    const { completed } = worker;
-    const usage = broker.measure();
-    const untilMs = performance.now() + Number(flags.seconds) * 1000;
-    await source.closedLoop(worker, IN_FLIGHT, () => performance.now() < untilMs);
-    const { cpuMicros, waitedShare } = usage();
-    return { micros: cpuMicros / (worker.completed - completed), waitedShare, stopMs: await broker.longestStopMs() };
-  };
-  await load();
-  const before = await load();
-  const megabytes = broker.process.residentBytes() / 2 ** 20;
+  const nodeFlags = ['--import', new URL('./loop-stops.mjs', import.meta.url).pathname];
+  const seconds = Number(flags.seconds);
+  const empty = await LoadedBroker.open(await BenchBroker.start(nodeFlags));
+  const full = await LoadedBroker.open(await BenchBroker.start(nodeFlags));
+  const { broker } = full;
+  for (let round = 0; round < WARM_UP_ROUNDS; round++) await roundOf({ empty, full }, seconds);
+  await broker.longestStopMs();
   await prepare(broker);
   const preparing = await broker.longestStopMs();
-  // Timers are due now.
-  const during = kind === 'timers' ? await load() : undefined;
+  if (kind === 'timers') await full.run(DUE_SECONDS);
   const rest = await untilAtRest(broker);
-  const after = await load();
+  // V8 has made the heaps of the idle brokers small. They grow again in this round.
+  await roundOf({ empty, full }, seconds);
+  for (let round = 1; round <= Number(flags.rounds); round++) printFigures({ kind, round, ...(await roundOf({ empty, full }, seconds)) });
+  const after = await broker.longestStopMs();
   printFigures({
     kind,
-    brokerCpuMicros: after.micros,
-    cpuOfBefore: after.micros / before.micros,
-    longestStopMs: { before: before.stopMs, preparing, ...(during && { due: during.stopMs }), rest, after: after.stopMs },
-    megabytes: broker.process.residentBytes() / 2 ** 20 - megabytes,
-    waitedShare: after.waitedShare,
+    longestStopMs: { all: Math.max(preparing, rest, after), preparing, rest, after },
+    megabytes: (broker.process.residentBytes() - empty.broker.process.residentBytes()) / 2 ** 20,
   });
-  await worker.stop();
-  await broker.stop();
+  await empty.stop();
+  await full.stop();
 }
 
 /** Waits until the broker has stored and put away what it got. Returns its longest stop meanwhile, in milliseconds. */

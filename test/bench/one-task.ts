@@ -2,9 +2,10 @@
  * Benchmark of a broker with a process of one task and 460 bytes of variables:
  * `npm run bench one-task [-- flags]`. A new instance starts when another one has completed.
  *
- * Flags: `--in-flight 64,128`, `--seconds 8`, `--protocol zeebe,millrace,sdk`
- * (default: without `sdk`, which is our client and worker), `--read-model sqlite`
- * (default off), `--brokers 1,3` (one partition with so many replicas; the processor time is that of all
+ * Flags: `--in-flight 64,128`, `--seconds 8`, `--warm-up 30` (at most so many seconds),
+ * `--protocol zeebe,millrace,sdk` (default: without `sdk`, which is our client and worker),
+ * `--read-model off,sqlite` (default off; a build without a read model runs once, without it),
+ * `--brokers 1,3` (one partition with so many replicas; the processor time is that of all
  * brokers), `--processes 1,2` and `--partitions 2` of a single broker (default: one partition for each
  * process), `--profile DIR` (writes a CPU profile of each process there).
  */
@@ -16,11 +17,12 @@ import { CreateProcessInstanceRequest, DeployResourceRequest, StreamActivatedJob
 import { CreateProcessInstancesRequest, CreateProcessInstancesResponse } from '@millrace/proto/v1/commands';
 import { type DeepPartial, WorkRequest, WorkResponse } from '@millrace/proto/v1/job_stream';
 import { type BareConnection, connectBare } from '../bare-grpc.ts';
-import { type BrokerProcess, startBrokerProcess } from '../broker-process.ts';
+import { type BrokerProcess, hasFlag, startBrokerProcess } from '../broker-process.ts';
 import { TestCluster } from '../faults/cluster.ts';
 import { ClosedLoop } from './load/closed-loop.ts';
 import { createClient, worker } from './load/sdk.ts';
 import { slotOf, slotPayload, withSlot } from './load/slot-payload.ts';
+import { caughtUp } from './read-model/load.ts';
 
 const LEASE_MS = 60_000;
 /** Jobs that our worker has at the same time. */
@@ -31,6 +33,7 @@ const IDLE_MS = 2_000;
 const { values: flags } = parseArgs({
   options: {
     'in-flight': { type: 'string', default: '64,128' },
+    'warm-up': { type: 'string', default: '30' },
     seconds: { type: 'string', default: '8' },
     protocol: { type: 'string', default: 'zeebe,millrace' },
     'read-model': { type: 'string', default: 'off' },
@@ -170,14 +173,14 @@ interface Brokers {
   stop(): Promise<unknown>;
 }
 
-async function startBrokers(count: number, processes: string): Promise<Brokers> {
+async function startBrokers(count: number, processes: string, readModel: string): Promise<Brokers> {
   const profile = flags.profile === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${flags.profile}`];
   if (count > 1) {
     const cluster = await TestCluster.start({
       brokers: count,
       partitions: 1,
       replicationFactor: count,
-      flags: { 'read-model': flags['read-model'] },
+      flags: { 'read-model': readModel },
       nodeFlags: profile,
     });
     const all = cluster.nodes.map((node) => cluster.broker(node));
@@ -190,7 +193,7 @@ async function startBrokers(count: number, processes: string): Promise<Brokers> 
   }
   const folder = mkdtempSync(join(tmpdir(), 'millrace-bench-'));
   const { partitions = processes } = flags;
-  const options = ['--read-model', flags['read-model'], '--processes', processes, '--partitions', partitions];
+  const options = ['--read-model', readModel, '--processes', processes, '--partitions', partitions];
   const first = await startBrokerProcess(folder, options, profile);
   const stop = async (): Promise<void> => {
     await first.stop();
@@ -199,8 +202,8 @@ async function startBrokers(count: number, processes: string): Promise<Brokers> 
   return { first, all: [first], stop };
 }
 
-async function measure(protocol: string, inFlight: number, count: number, processes: string): Promise<void> {
-  const { first: broker, all, stop } = await startBrokers(count, processes);
+async function measure(protocol: string, inFlight: number, count: number, processes: string, readModel: string): Promise<void> {
+  const { first: broker, all, stop } = await startBrokers(count, processes, readModel);
   const sumOf = (some: readonly BrokerProcess[]): number => some.reduce((sum, one) => sum + one.cpuMicros(), 0);
   const followers = all.filter((one) => one !== broker);
   await new Promise((resolve) => setTimeout(resolve, IDLE_MS));
@@ -212,9 +215,10 @@ async function measure(protocol: string, inFlight: number, count: number, proces
   if (driver === undefined) throw new Error(`Expected a protocol of ${Object.keys(drivers).join(', ')}, but got ${protocol}`);
   const { start, close } = driver(connections, loop, broker.gateway);
   loop.run(start);
-  await loop.warmUp();
+  await loop.warmUp(Number(flags['warm-up']));
   const before = { followers: sumOf(followers), counters: await counters(broker) };
-  const figures = await loop.measure(Number(flags.seconds), () => sumOf(all));
+  const allCaughtUp = readModel === 'off' ? undefined : () => Promise.all(all.map(caughtUp));
+  const figures = await loop.measure(Number(flags.seconds), () => sumOf(all), allCaughtUp);
   const after = { followers: sumOf(followers), counters: await counters(broker) };
   const { completed } = loop;
   const commands = after.counters.commands - before.counters.commands;
@@ -223,6 +227,7 @@ async function measure(protocol: string, inFlight: number, count: number, proces
     inFlight,
     brokers: count,
     processes: Number(processes),
+    readModel,
     ...figures,
     followersCpuMicros: Math.round((after.followers - before.followers) / completed),
     syncsPerCommand: Number(((after.counters.batches - before.counters.batches) / commands).toFixed(3)),
@@ -239,7 +244,9 @@ async function measure(protocol: string, inFlight: number, count: number, proces
   await stop();
 }
 
+const readModels = hasFlag('--read-model') ? flags['read-model'].split(',') : ['off'];
+const setUps = flags.processes.split(',').flatMap((processes) => readModels.map((readModel) => ({ processes, readModel })));
 for (const protocol of flags.protocol.split(','))
   for (const inFlight of flags['in-flight'].split(','))
     for (const brokers of flags.brokers.split(','))
-      for (const processes of flags.processes.split(',')) await measure(protocol, Number(inFlight), Number(brokers), processes);
+      for (const { processes, readModel } of setUps) await measure(protocol, Number(inFlight), Number(brokers), processes, readModel);

@@ -2,16 +2,20 @@
  * Benchmark of a broker with many instances that wait at a task: memory for each of them, and the time
  * from a start after `kill -9` to the first job. `npm run bench open [-- flags]`.
  *
- * Flags: `--instances 0,100000`, `--starts 5`, `--build DIR` (measures the build in another folder of
- * this repository, to compare with it), `--node-flags "..."`, `--broker-flags "..."`.
+ * Flags: `--instances 0,100000` (the memory for each is what a line has more than the first one),
+ * `--data FOLDER` (the instances stay there for the next run of the same build), `--starts 5`,
+ * `--build DIR` (measures the build in another folder of this repository, to compare with it),
+ * `--node-flags "..."`, `--broker-flags "..."`.
  */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { availableParallelism, tmpdir } from 'node:os';
+import { basename, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { ActivateJobsRequest, ActivateJobsResponse } from '@millrace/proto/gateway';
 import type { AnyCommand } from '../../broker/src/core/protocol/record.ts';
 import { connectBare } from '../bare-grpc.ts';
+import { machineMicros } from '../process-usage.ts';
+import { printFigures } from './load/bench-broker.ts';
 import { longestStopMs } from './load/loop-stops.ts';
 
 const PAYLOAD_BYTES = 460;
@@ -31,6 +35,7 @@ const otherProgram = process.env['OTHER_BUILD'];
 const { values: flags } = parseArgs({
   options: {
     instances: { type: 'string', default: '0,100000' },
+    data: { type: 'string' },
     starts: { type: 'string', default: '5' },
     build: { type: 'string', default: otherProgram === undefined ? ownBuild : resolve(otherProgram, '../../..') },
     'node-flags': { type: 'string', default: '' },
@@ -39,6 +44,13 @@ const { values: flags } = parseArgs({
 });
 
 const loopStops = join(import.meta.dirname, 'loop-stops.mjs');
+const folder = flags.data === undefined ? mkdtempSync(join(tmpdir(), 'millrace-open-')) : resolve(flags.data);
+
+/** What a started broker needs with so many instances. */
+interface Memory {
+  readonly instances: number;
+  readonly bytes: number;
+}
 
 /** Loads a module of the build that is measured. */
 function ofBuild<M>(path: string): Promise<M> {
@@ -66,7 +78,7 @@ async function fill(dataDir: string, instances: number): Promise<void> {
     const refused = answers.find((answer) => answer.kind !== 'record');
     if (refused !== undefined) throw new Error(`Expected instances, but ${JSON.stringify(refused)}`);
   }
-  await untilAtRest();
+  if (instances > 0) await untilAtRest();
   await broker.stop();
 }
 
@@ -97,36 +109,58 @@ function takeJob(gateway: string): Promise<bigint | undefined> {
   );
 }
 
-async function measure(instances: number): Promise<void> {
-  const dataDir = mkdtempSync(join(tmpdir(), 'millrace-open-'));
+/** Returns a data folder with so many instances, whose broker was killed. It is filled unless an earlier run has left it. */
+async function folderWith(instances: number): Promise<string> {
+  const dataDir = join(folder, `${basename(resolve(flags.build))}-${instances}`);
+  if (existsSync(dataDir)) return dataDir;
+  const unfinished = `${dataDir}.part`;
+  rmSync(unfinished, { recursive: true, force: true });
+  mkdirSync(unfinished, { recursive: true });
   const fillMs = performance.now();
-  await fill(dataDir, instances);
+  await fill(unfinished, instances);
   console.error(`filled in ${Math.round(performance.now() - fillMs)} ms`);
+  await startAndKill(unfinished, instances);
+  renameSync(unfinished, dataDir);
+  return dataDir;
+}
+
+async function startAndKill(dataDir: string, instances: number) {
   const { startBrokerProcess } = await ofBuild<typeof import('../broker-process.ts')>('test/broker-process.ts');
   const nodeFlags = ['--import', loopStops, ...flags['node-flags'].split(' ').filter(Boolean)];
-  const figures = { readyMs: [], firstJobMs: [], firstJobCpuMs: [], longestStopBeforeMs: [], longestStopMs: [], residentMb: [] } as Record<
-    string,
-    number[]
-  >;
-  const add = (name: string, value: number): void => void figures[name]?.push(Math.round(value));
+  const before = { atMs: performance.now(), machine: machineMicros(), own: process.cpuUsage() };
+  const broker = await startBrokerProcess(dataDir, flags['broker-flags'].split(' ').filter(Boolean), nodeFlags);
+  const longestStopBeforeMs = await longestStopMs(broker);
+  const job = await takeJob(broker.gateway);
+  if ((job === undefined) !== (instances === 0)) throw new Error(`Expected a job of ${instances} instances, but got ${String(job)}`);
+  const first = { firstJobMs: performance.now() - before.atMs, firstJobCpuMs: broker.cpuMicros() / 1000 };
+  await new Promise((done) => setTimeout(done, IDLE_MS));
+  const idle = { longestStopMs: await longestStopMs(broker), residentMb: broker.residentBytes() / 2 ** 20 };
+  const { user, system } = process.cpuUsage(before.own);
+  const othersMicros = machineMicros() - before.machine - broker.cpuMicros() - user - system;
+  const othersShare = Math.max(0, othersMicros / ((performance.now() - before.atMs) * 1000 * availableParallelism()));
+  await broker.kill();
+  return { figures: { readyMs: broker.startMs, ...first, longestStopBeforeMs, ...idle }, othersShare };
+}
+
+/** Prints the figures of so many instances, and returns their memory. `first`: that of the first line. */
+async function measure(instances: number, first: Memory | undefined): Promise<Memory> {
+  const dataDir = await folderWith(instances);
+  const figures: Record<string, number[]> = {};
+  const othersShares = [];
   for (let start = 0; start < Number(flags.starts); start++) {
-    const startedAtMs = performance.now();
-    const broker = await startBrokerProcess(dataDir, flags['broker-flags'].split(' ').filter(Boolean), nodeFlags);
-    add('readyMs', broker.startMs);
-    add('longestStopBeforeMs', await longestStopMs(broker));
-    const job = await takeJob(broker.gateway);
-    if ((job === undefined) !== (instances === 0)) throw new Error(`Expected a job of ${instances} instances, but got ${String(job)}`);
-    add('firstJobMs', performance.now() - startedAtMs);
-    add('firstJobCpuMs', broker.cpuMicros() / 1000);
-    await new Promise((done) => setTimeout(done, IDLE_MS));
-    add('longestStopMs', await longestStopMs(broker));
-    add('residentMb', broker.residentBytes() / 2 ** 20);
-    await broker.kill();
+    const seen = await startAndKill(dataDir, instances);
+    for (const [name, value] of Object.entries(seen.figures)) (figures[name] ??= []).push(value);
+    othersShares.push(seen.othersShare);
   }
-  console.log(
-    JSON.stringify({ instances, ...Object.fromEntries(Object.entries(figures).map(([name, values]) => [name, spread(values)])) }),
-  );
-  rmSync(dataDir, { recursive: true });
+  const bytes = spread(figures['residentMb'] ?? []).median * 2 ** 20;
+  printFigures({
+    instances,
+    ...Object.fromEntries(Object.entries(figures).map(([name, values]) => [name, spread(values)])),
+    // The memory of two starts differs by more than few instances need.
+    ...(first && { bytesPerInstance: Math.max(0, bytes - first.bytes) / (instances - first.instances) }),
+    othersShare: spread(othersShares).median,
+  });
+  return { instances, bytes };
 }
 
 function spread(values: readonly number[]): { readonly least: number; readonly median: number; readonly most: number } {
@@ -134,4 +168,6 @@ function spread(values: readonly number[]): { readonly least: number; readonly m
   return { least: sorted[0] ?? 0, median: sorted[sorted.length >> 1] ?? 0, most: sorted.at(-1) ?? 0 };
 }
 
-for (const instances of flags.instances.split(',')) await measure(Number(instances));
+const memories: Memory[] = [];
+for (const instances of flags.instances.split(',')) memories.push(await measure(Number(instances), memories[0]));
+if (flags.data === undefined) rmSync(folder, { recursive: true });

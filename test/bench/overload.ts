@@ -2,8 +2,9 @@
  * Benchmark of a broker that gets more work than it can do: `npm run bench overload [-- flags]`. Each
  * instance has one task and 460 bytes of variables.
  *
- * - `peak`: as many instances as the broker can do, for `--seconds 60`
- * - `overload`: so long, `--factor 4` times as many are asked for
+ * - `peak`: as many instances as the broker can do, for `--peak-seconds 20`
+ * - `overload`: for `--seconds 60`, `--factor 4` times as many are asked for. The cost of the refusals is smaller than the
+ *   noise of this phase. So calls of the same size follow alone, and the gateway refuses all of them unread
  * - `burst`: ten seconds' worth of instances at once; what is refused is repeated until it is accepted
  * - `backlog`: no worker for `--idle-seconds 300`, while half of the peak arrives. Then the oldest jobs must
  *   come first
@@ -19,6 +20,7 @@ import { WorkerThread } from './load/worker-thread.ts';
 const { values: flags } = parseArgs({
   options: {
     only: { type: 'string', default: 'peak,overload,burst,backlog' },
+    'peak-seconds': { type: 'string', default: '20' },
     seconds: { type: 'string', default: '60' },
     factor: { type: 'string', default: '4' },
     'idle-seconds': { type: 'string', default: '300' },
@@ -30,6 +32,9 @@ const { values: flags } = parseArgs({
 const IN_FLIGHT = 512;
 const WARM_UP_INSTANCES = 20_000;
 const BURST_SECONDS = 10;
+/** Refusals alone come so many times as fast as in the overload, so that what an idle broker does counts little. */
+const REFUSALS_FACTOR = 5;
+const REFUSALS_SECONDS = 3;
 /** Instances in one call of the burst, and the time before a refused one is repeated, in milliseconds. */
 const BURST_BATCH = 500;
 const REPEAT_MS = 100;
@@ -42,11 +47,13 @@ await source.closedLoop(worker, IN_FLIGHT, () => source.accepted < WARM_UP_INSTA
 
 const seconds = Number(flags.seconds);
 const only = flags.only.split(',');
-const peak = await measured('peak', () => source.closedLoop(worker, IN_FLIGHT, during(seconds)));
+const peak = await measured('peak', () => source.closedLoop(worker, IN_FLIGHT, during(Number(flags['peak-seconds']))));
 if (only.includes('overload')) {
   const overload = await measured('overload', () => source.openLoop(peak.completedPerSecond * Number(flags.factor), seconds));
   const shareOfPeak = overload.completedPerSecond / peak.completedPerSecond;
-  printFigures({ phase: 'overload', shareOfPeak, cpuOfPeak: overload.brokerCpuMicros / peak.brokerCpuMicros });
+  const cpuOfPeak = overload.brokerCpuMicros / peak.brokerCpuMicros;
+  const refusalsShareOfCpu = (await refusalsMicros(overload.refusedPerSecond)) / (overload.brokerCpuMicros * overload.completedPerSecond);
+  printFigures({ phase: 'overload', shareOfPeak, cpuOfPeak, refusalsShareOfCpu });
 }
 if (only.includes('burst')) await measured('burst', () => burst(peak.completedPerSecond * BURST_SECONDS));
 if (only.includes('backlog')) {
@@ -63,7 +70,7 @@ async function measured(
   phase: string,
   run: () => Promise<void>,
   hasWorker = true,
-): Promise<{ readonly completedPerSecond: number; readonly brokerCpuMicros: number }> {
+): Promise<{ readonly completedPerSecond: number; readonly refusedPerSecond: number; readonly brokerCpuMicros: number }> {
   const before = { accepted: source.accepted, refused: source.refused, completed: worker.completed };
   source.waits.reset();
   worker.reset();
@@ -72,7 +79,8 @@ async function measured(
   await run();
   const { seconds: took, cpuMicros, waitedShare } = usage();
   const completed = worker.completed - before.completed;
-  const result = { completedPerSecond: completed / took, brokerCpuMicros: cpuMicros / Math.max(1, completed) };
+  const refusedPerSecond = (source.refused - before.refused) / took;
+  const result = { completedPerSecond: completed / took, refusedPerSecond, brokerCpuMicros: cpuMicros / Math.max(1, completed) };
   const driverBusy = performance.eventLoopUtilization(driver).utilization;
   if (hasWorker) await drained();
   printFigures({
@@ -89,6 +97,16 @@ async function measured(
     workerBusy: hasWorker ? worker.utilization : 0,
   });
   return result;
+}
+
+/** Returns the processor time of so many refusals, in microseconds. */
+async function refusalsMicros(count: number): Promise<number> {
+  const refuse = (): Promise<void> => source.openLoop(count * REFUSALS_FACTOR, REFUSALS_SECONDS, (some) => source.callInVain(some));
+  // The broker ends what the overload has left, and compiles this code.
+  await refuse();
+  const usage = broker.measure();
+  await refuse();
+  return usage().cpuMicros / REFUSALS_FACTOR / REFUSALS_SECONDS;
 }
 
 function drained(): Promise<void> {

@@ -3,7 +3,8 @@
  * The processor time is that of the engine and its PostgreSQL. `npm run bench one-task -- --against temporal` runs
  * both in turn.
  *
- * Flags: `--engine temporal|operaton`, `--in-flight 64,128`, `--seconds 8`. Those of `one-task` alone are ignored.
+ * Flags: `--engine temporal|operaton`, `--in-flight 64,128`, `--seconds 8`, `--warm-up 30`. Those of `one-task` alone
+ * are ignored.
  */
 import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -24,6 +25,7 @@ const { values: flags } = parseArgs({
   options: {
     engine: { type: 'string', default: '' },
     'in-flight': { type: 'string', default: '64,128' },
+    'warm-up': { type: 'string', default: '30' },
     seconds: { type: 'string', default: '8' },
   },
 });
@@ -38,7 +40,7 @@ for (const inFlight of String(flags['in-flight']).split(',').map(Number)) {
   const loop = new ClosedLoop(inFlight);
   const peer = await start(folder, loop);
   loop.run((slot) => peer.start(slot));
-  await loop.warmUp();
+  await loop.warmUp(Number(flags['warm-up']));
   const figures = await loop.measure(Number(flags.seconds), () => peer.cpuMicros());
   console.log(JSON.stringify({ protocol: peer.protocol, inFlight, ...figures }));
   loop.stop();

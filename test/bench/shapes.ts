@@ -40,6 +40,9 @@ for (const shape of flags.only.split(',')) {
       if (jobs === 0) await source.create();
       else await source.closedLoop(worker, IN_FLIGHT, () => performance.now() < untilMs);
   };
+  // The thread of the worker needs a while to start.
+  await source.create(1);
+  await worker.until(() => jobs);
   // The first round compiles the code.
   await load();
   worker.reset();

@@ -21,18 +21,18 @@ export interface Usage {
 export class BenchBroker {
   readonly process: BrokerProcess;
   readonly connection: BareConnection;
-  readonly #folder: string;
+  readonly folder: string;
 
   private constructor(broker: BrokerProcess, folder: string) {
     this.process = broker;
     this.connection = connectBare(broker.gateway);
-    this.#folder = folder;
+    this.folder = folder;
   }
 
-  /** Starts a broker without a read model. `nodeFlags` go to node itself. */
-  static async start(nodeFlags: readonly string[] = []): Promise<BenchBroker> {
+  /** Starts a broker without a read model. `nodeFlags` go to node itself, `flags` to the broker. */
+  static async start(nodeFlags: readonly string[] = [], flags: readonly string[] = []): Promise<BenchBroker> {
     const folder = mkdtempSync(join(tmpdir(), 'millrace-bench-'));
-    return new BenchBroker(await startBrokerProcess(folder, ['--read-model', 'off'], nodeFlags), folder);
+    return new BenchBroker(await startBrokerProcess(folder, ['--read-model', 'off', ...flags], nodeFlags), folder);
   }
 
   /** Deploys a model of test/models. */
@@ -69,7 +69,7 @@ export class BenchBroker {
   async stop(): Promise<void> {
     this.connection.close();
     await this.process.stop();
-    rmSync(this.#folder, { recursive: true, force: true });
+    rmSync(this.folder, { recursive: true, force: true });
   }
 
   #schedule(): { readonly ran: number; readonly waited: number } {

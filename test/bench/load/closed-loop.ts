@@ -3,9 +3,10 @@ import { availableParallelism } from 'node:os';
 import { setTimeout as wait } from 'node:timers/promises';
 import { machineMicros } from '../../process-usage.ts';
 
-/** Instances before the measurement, so that the code of the engine is compiled; and the longest wait for them, milliseconds. */
+/** Instances before the measurement, so that the code of the engine is compiled. */
 const WARM_UP_INSTANCES = 20_000;
-const WARM_UP_MS_MAX = 30_000;
+/** Time between two looks for the last instances, in milliseconds. */
+const TICK_MS = 5;
 
 /** What such a loop measures. */
 export interface LoopFigures {
@@ -42,7 +43,7 @@ export class ClosedLoop {
   #toEndMs: number[] = [];
   readonly #slots: Slot[];
   #start: (slot: number) => void = () => {};
-  #running = true;
+  #running = false;
 
   constructor(inFlight: number) {
     this.#slots = Array.from({ length: inFlight }, () => ({ startedMs: 0, open: 0 }));
@@ -51,6 +52,7 @@ export class ClosedLoop {
   /** Starts an instance for each slot. */
   run(start: (slot: number) => void): void {
     this.#start = start;
+    this.#running = true;
     for (let slot = 0; slot < this.#slots.length; slot++) this.#begin(slot);
   }
 
@@ -58,19 +60,25 @@ export class ClosedLoop {
     this.#running = false;
   }
 
-  async warmUp(): Promise<void> {
+  async warmUp(secondsMax: number): Promise<void> {
     const startedMs = performance.now();
-    while (this.completed < WARM_UP_INSTANCES && performance.now() - startedMs < WARM_UP_MS_MAX) await wait(100);
+    while (this.completed < WARM_UP_INSTANCES && performance.now() - startedMs < secondsMax * 1000) await wait(100);
   }
 
-  /** Measures for so long. `cpuMicros`: processor time so far of the engine and all that works for it. */
-  async measure(seconds: number, cpuMicros: () => number): Promise<LoopFigures> {
+  /**
+   * Measures for so long. `cpuMicros`: processor time so far of the engine and all that works for it. `caughtUp` waits
+   * for a part of the engine that can fall behind. The loop stops for it before and after, so all of its work counts.
+   */
+  async measure(seconds: number, cpuMicros: () => number, caughtUp?: () => Promise<unknown>): Promise<LoopFigures> {
+    if (caughtUp !== undefined) await this.#stopUntil(caughtUp);
     this.completed = 0;
     this.#errors = 0;
     this.#toJobMs = [];
     this.#toEndMs = [];
     const before = { machine: machineMicros(), engine: cpuMicros(), own: process.cpuUsage(), atMs: performance.now() };
+    if (caughtUp !== undefined) this.run(this.#start);
     await wait(seconds * 1000);
+    if (caughtUp !== undefined) await this.#stopUntil(caughtUp);
     const { user, system } = process.cpuUsage(before.own);
     const engine = cpuMicros() - before.engine;
     const others = machineMicros() - before.machine - engine - user - system;
@@ -104,6 +112,12 @@ export class ClosedLoop {
     this.#answered(slot);
   }
 
+  async #stopUntil(caughtUp: () => Promise<unknown>): Promise<void> {
+    this.stop();
+    while (this.#slots.some(({ open }) => open > 0)) await wait(TICK_MS);
+    await caughtUp();
+  }
+
   #begin(index: number): void {
     const slot = this.#slots[index];
     if (slot === undefined) return;
@@ -120,6 +134,6 @@ export class ClosedLoop {
 
 function quantiles(values: number[]): Quantiles {
   values.sort((left, right) => left - right);
-  const at = (share: number): number => Number((values[Math.floor((values.length - 1) * share)] ?? 0).toFixed(1));
+  const at = (share: number): number => Number((values[Math.floor((values.length - 1) * share)] ?? 0).toFixed(2));
   return { p50: at(0.5), p99: at(0.99) };
 }

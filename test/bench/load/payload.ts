@@ -4,7 +4,7 @@
  */
 import { performance } from 'node:perf_hooks';
 
-const PAYLOAD_BYTES = 460;
+export const PAYLOAD_BYTES = 460;
 const HEAD = '{"at":"';
 const DIGITS = 17;
 const TAIL = '","fill":"';

@@ -14,6 +14,7 @@ const TICK_MS = 5;
 /** Between the times of two instances, in milliseconds. It makes them unique. */
 const STEP_MS = 0.001;
 const RESOURCE_EXHAUSTED = 8;
+const UNIMPLEMENTED = 12;
 const PATH = '/millrace.v1.Commands/CreateProcessInstances';
 
 export class Source {
@@ -69,6 +70,17 @@ export class Source {
     );
   }
 
+  /** Sends such a request to a method that is not there. The gateway refuses it unread, as it does with a full inbox. */
+  callInVain(count: number): Promise<void> {
+    const request = Buffer.concat(Array.from({ length: count }, () => this.#item));
+    return new Promise((resolve) =>
+      this.#connection.unary(`${PATH}InVain`, request, (code) => {
+        if (code !== UNIMPLEMENTED) throw new Error(`Expected that a method is not there, but got the code ${code}`);
+        resolve();
+      }),
+    );
+  }
+
   /** Keeps so many instances open until `goesOn` says false. */
   async closedLoop(worker: WorkerThread, inFlight: number, goesOn: () => boolean): Promise<void> {
     let unanswered = 0;
@@ -85,14 +97,18 @@ export class Source {
   }
 
   /** Asks for so many instances a second, whatever the broker says. Resolves when all are answered. */
-  async openLoop(perSecond: number, seconds: number): Promise<void> {
+  async openLoop(
+    perSecond: number,
+    seconds: number,
+    ask: (count: number, atMs: number) => Promise<unknown> = (count, atMs) => this.create(count, atMs),
+  ): Promise<void> {
     const startMs = nowMs();
-    const calls: Promise<number>[] = [];
+    const calls: Promise<unknown>[] = [];
     for (let asked = 0; asked < perSecond * seconds; await wait(TICK_MS)) {
       const due = Math.min(perSecond * seconds, ((nowMs() - startMs) / 1000) * perSecond);
       while (asked < due) {
         const count = Math.min(BATCH, Math.ceil(due - asked));
-        calls.push(this.create(count, startMs + (asked / perSecond) * 1000));
+        calls.push(ask(count, startMs + (asked / perSecond) * 1000));
         asked += count;
       }
     }

@@ -1,0 +1,35 @@
+/**
+ * Benchmark of what an exporter costs: `npm run bench exporter [-- flags]`. Three brokers run instances with one task in
+ * turn: `off` has no exporter, `files` writes JSON lines, and the target of `stalled` is down.
+ *
+ * Flags: `--rounds 5` of `--seconds 2` for each broker.
+ */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { BenchBroker, printFigures } from './load/bench-broker.ts';
+import { LoadedBroker, roundOf } from './load/loaded-broker.ts';
+import { caughtUp } from './read-model/load.ts';
+
+/** The code is compiled in these rounds. */
+const WARM_UP_ROUNDS = 2;
+
+const { values: flags } = parseArgs({ options: { rounds: { type: 'string', default: '5' }, seconds: { type: 'string', default: '2' } } });
+
+const target = mkdtempSync(join(tmpdir(), 'millrace-bench-'));
+writeFileSync(join(target, 'down'), '');
+const failing = join(import.meta.dirname, '../faults/noting-exporter.mjs');
+const brokers = {
+  off: await LoadedBroker.open(await BenchBroker.start()),
+  files: await LoadedBroker.open(await BenchBroker.start([], ['--exporter', 'files:json-lines'])),
+  stalled: await LoadedBroker.open(await BenchBroker.start([], ['--exporter', `stalled:${failing}?folder=${target}`])),
+};
+for (let round = 1 - WARM_UP_ROUNDS; round <= Number(flags.rounds); round++) {
+  const figures = await roundOf(brokers, Number(flags.seconds), (one) =>
+    one === brokers.files ? caughtUp(one.broker.process) : undefined,
+  );
+  if (round > 0) printFigures({ round, ...figures });
+}
+for (const loaded of Object.values(brokers)) await loaded.stop();
+rmSync(target, { recursive: true });
