@@ -10,6 +10,11 @@ const NOISE_SHARE_MAX = 0.25;
 /** Runs until one is quiet enough. */
 const RUNS_MAX = 3;
 
+/** Returns the command that runs a benchmark. */
+export function benchCommand(name, flags) {
+  return ['node', '--enable-source-maps', '--import', './scripts/typescript.mjs', `test/bench/${name}.ts`, ...flags];
+}
+
 /**
  * Runs a benchmark until it is not disturbed. Nested members are named `a.b`. `echo`: also prints what the
  * benchmark prints.
@@ -78,6 +83,6 @@ export function writeChart(path, lines, figure) {
   );
 }
 
-function escaped(text) {
+export function escaped(text) {
   return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;');
 }

@@ -49,10 +49,10 @@ async function opponentOf(name, against, commandOf) {
 }
 
 /**
- * Runs the benchmark `name` and the opponent in turn, and prints a table for each line of figures. `commandOf` returns
- * the command of a benchmark. Returns the medians, a line for each side.
+ * Runs the benchmark `name` and the opponent in turn. `commandOf` returns the command of a benchmark. Returns the lines
+ * of both sides of each pair.
  */
-export async function comparePairs(name, commandOf, against, pairs, isNoiseAccepted) {
+export async function runPairs(name, commandOf, against, pairs, isNoiseAccepted) {
   const { command, env } = await opponentOf(name, against, commandOf);
   const runs = [];
   for (let pair = 1; pair <= pairs; pair++) {
@@ -60,7 +60,12 @@ export async function comparePairs(name, commandOf, against, pairs, isNoiseAccep
     const own = await quietFigures(commandOf(name), { echo: true, isNoiseAccepted });
     runs.push({ own, other: await quietFigures(command, { env, echo: true, isNoiseAccepted }) });
   }
-  const lines = comparedLines(runs);
+  return runs;
+}
+
+/** Runs such pairs, and prints a table for each line of figures. Returns the medians, a line for each side. */
+export async function comparePairs(name, commandOf, against, pairs, isNoiseAccepted) {
+  const lines = comparedLines(await runPairs(name, commandOf, against, pairs, isNoiseAccepted));
   for (const { about, figures } of lines) {
     console.log(`\n${about}\n\n| Figure | This build | ${against} | Ratio | Ratios of the pairs |\n|---|---|---|---|---|`);
     for (const { name: figure, own, other, ratio, ratios } of figures)
@@ -79,15 +84,12 @@ export async function comparePairs(name, commandOf, against, pairs, isNoiseAccep
 
 /**
  * The medians of both sides and of the ratios of all pairs, for each line of this build. `runs`: the lines of both
- * sides of each pair. Another build prints the same lines. Another engine prints only one for each number of instances
- * in flight.
+ * sides of each pair. Another build prints the same lines, or none with a read model. Another engine prints only one
+ * for each number of instances in flight.
  */
 export function comparedLines(runs) {
   return (runs[0]?.own ?? []).map((line, index) => {
-    const pairs = runs.map(({ own, other }) => [
-      own[index],
-      own.length === other.length ? other[index] : other.find(({ inFlight }) => inFlight === line.inFlight),
-    ]);
+    const pairs = runs.map(({ own, other }) => [own[index], own.length === other.length ? other[index] : counterpartOf(line, other)]);
     const valuesOf = (name) => pairs.map(([own, other]) => [own?.[name], other?.[name]]);
     const measured = Object.keys(line).filter((name) => {
       const values = valuesOf(name).flat();
@@ -108,6 +110,11 @@ export function comparedLines(runs) {
   });
 }
 
-function median(values) {
+function counterpartOf(line, others) {
+  const alike = others.filter(({ inFlight }) => inFlight === line.inFlight);
+  return alike.find(({ protocol }) => protocol === line.protocol) ?? alike[0];
+}
+
+export function median(values) {
   return [...values].sort((left, right) => left - right)[Math.floor(values.length / 2)] ?? Number.NaN;
 }

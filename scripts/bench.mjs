@@ -7,12 +7,13 @@
  * - `--svg FILE [--figure brokerCpuMicros]`: also draws one of them
  * - `--noisy yes`: accepts figures while other programs use the processors
  *
- * All others are those of the benchmark.
+ * All others are those of the benchmark. `npm run bench suite` runs many benchmarks: see bench-suite.mjs.
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { printTables, quietFigures, writeChart } from './bench-figures.mjs';
+import { benchCommand, printTables, quietFigures, writeChart } from './bench-figures.mjs';
 import { comparePairs } from './bench-pairs.mjs';
+import { runSuite } from './bench-suite.mjs';
 import { root } from './run.mjs';
 import { setUp } from './set-up.mjs';
 
@@ -25,16 +26,18 @@ for (let index = 0; index < given.length; index++) {
   else flags.push(given[index]);
 }
 const folder = join(root, 'test', 'bench');
-const names = (existsSync(folder) ? readdirSync(folder) : []).filter((file) => /^[^.]+\.ts$/.test(file)).map((file) => file.slice(0, -3));
+const files = (existsSync(folder) ? readdirSync(folder) : []).filter((file) => /^[^.]+\.ts$/.test(file));
+const names = [...files.map((file) => file.slice(0, -3)), 'suite'];
 
 if (name === undefined || !names.includes(name)) {
-  const list = names.join(', ') || 'none yet';
+  const list = names.join(', ');
   console.error(name === undefined ? `Benches: ${list}` : `Expected the name of a bench (${list}), but got '${name}'.`);
   process.exit(name === undefined ? 0 : 2);
 }
 await setUp();
-const commandOf = (bench) => ['node', '--enable-source-maps', '--import', './scripts/typescript.mjs', `test/bench/${bench}.ts`, ...flags];
+const commandOf = (bench) => benchCommand(bench, flags);
 const isNoiseAccepted = own['--noisy'] !== '';
+if (name === 'suite') process.exit(await runSuite(flags, { against: own['--against'], pairs: Number(own['--pairs']), isNoiseAccepted }));
 let lines;
 if (own['--against'] === '') {
   lines = await quietFigures(commandOf(name), { echo: true, isNoiseAccepted });

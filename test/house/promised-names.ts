@@ -71,7 +71,8 @@ function scripts(files: readonly SourceFile[]): ReadonlySet<string> {
 }
 
 function benches(files: readonly SourceFile[]): ReadonlySet<string> {
-  return new Set(files.flatMap(({ path }) => /^test\/bench\/([^/.]+)\.ts$/.exec(path)?.[1] ?? []));
+  const found = files.flatMap(({ path }) => /^test\/bench\/([^/.]+)\.ts$/.exec(path)?.[1] ?? []);
+  return found.length === 0 ? new Set() : new Set([...found, 'suite']);
 }
 
 function commands(files: readonly SourceFile[]): ReadonlySet<string> {
