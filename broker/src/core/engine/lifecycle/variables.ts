@@ -64,26 +64,30 @@ export function setLocal(p: Processing, owner: Owner, scopeKey: number, document
  * because processes rely on it.
  */
 export function mergeVariables(p: Processing, owner: Owner, scopeKey: number, document: string): void {
-  const left = documentEntries(document);
+  let left: readonly Variable[] = [...documentEntries(document)];
   let scope = p.state.elements.get(scopeKey);
   let rootKey = scopeKey;
-  while (scope !== undefined && left.size > 0) {
+  while (scope !== undefined && left.length > 0) {
     rootKey = scope.key;
     // Most scopes have no variables of their own.
-    if (p.state.variables.of(scope.key).size > 0) updateOwned(p, owner, scope.key, left);
+    if (p.state.variables.of(scope.key).size > 0) left = updateOwned(p, owner, scope, left);
     scope = p.state.elements.get(scope.flowScopeKey);
   }
   for (const [name, value] of left) setVariable(p, owner, rootKey, name, value);
 }
 
-/** Writes the variables that a scope has with another value, and takes them from `left`. */
-function updateOwned(p: Processing, owner: Owner, scopeKey: number, left: Map<string, string>): void {
-  for (const [name, value] of left) {
-    const row = variableRow(p, scopeKey, name);
-    if (row === undefined || row.value === value) continue;
-    setVariable(p, owner, scopeKey, name, value);
-    left.delete(name);
+type Variable = readonly [name: string, value: string];
+
+/** Writes the variables that a scope has with another value. Returns those that still need a scope. */
+function updateOwned(p: Processing, owner: Owner, scope: ElementInstanceRow, variables: readonly Variable[]): readonly Variable[] {
+  const left: Variable[] = [];
+  for (const variable of variables) {
+    const [name, value] = variable;
+    const row = variableRow(p, scope.key, name);
+    if (row !== undefined && row.value !== value) setVariable(p, owner, scope.key, name, value);
+    else if (row === undefined || scope.flowScopeKey >= 0) left.push(variable);
   }
+  return left;
 }
 
 /** Writes the variables that a client sets: local to a scope, or merged upwards from it. */
