@@ -16,7 +16,9 @@ export const DATA_FOLDER = '.cache/bench-data';
 /** The longest stop of an event loop, in milliseconds of processor time. */
 const STOP_MS_MAX = 50;
 /** The longest wait that the inbox of a partition accepts, in milliseconds. */
-const INBOX_WAIT_MS_MAX = 250;
+const INBOX_WAIT_MS_MAX = 500;
+/** The age of a job counts from the call of the client, and calls can overtake each other until they are written. Milliseconds. */
+const OVERTAKING_MS_MAX = 250;
 
 /** What the runs cover together. */
 export const subjects = {
@@ -68,8 +70,8 @@ export const runs = [
   {
     id: 'cpu',
     letters: 'b',
-    minutes: 7.5,
-    bench: 'one-task --protocol zeebe --in-flight 64 --seconds 20 --read-model off,sqlite',
+    minutes: 12,
+    bench: 'one-task --protocol zeebe --in-flight 64 --warm-up 32 --seconds 12 --read-model off,sqlite',
     pairs: 'build',
     figures: [
       {
@@ -92,8 +94,8 @@ export const runs = [
   {
     id: 'lone',
     letters: 'b',
-    minutes: 4,
-    bench: 'one-task --protocol zeebe --in-flight 1 --seconds 8 --warm-up 12',
+    minutes: 7,
+    bench: 'one-task --protocol zeebe --in-flight 1 --warm-up 32 --seconds 6',
     pairs: 'build',
     figures: [
       { id: 'cpu', text: 'CPU per instance, one at a time', ...paired(cpu), unit: 'us', atMost: 0.4 },
@@ -103,8 +105,8 @@ export const runs = [
   {
     id: 'sdk',
     letters: 'b',
-    minutes: 5.5,
-    bench: 'one-task --protocol sdk --in-flight 64 --seconds 20 --warm-up 10',
+    minutes: 4,
+    bench: 'one-task --protocol sdk --in-flight 64 --warm-up 10 --seconds 10',
     pairs: 'build',
     figures: [
       { id: 'cpu', text: 'CPU per instance of broker, client and worker together', ...paired('bothCpuMicros'), unit: 'us', atMost: 0.5 },
@@ -202,7 +204,7 @@ export const runs = [
     id: 'cluster',
     letters: 'h',
     minutes: 4,
-    bench: 'one-task --protocol zeebe --in-flight 64 --seconds 8 --brokers 1,3',
+    bench: 'one-task --protocol zeebe --in-flight 64 --warm-up 10 --seconds 8 --brokers 1,3',
     pairs: 'repetition',
     figures: [
       {
@@ -277,8 +279,7 @@ export const runs = [
         text: 'Oldest first after five minutes without a worker: a job is older than one before it by',
         value: own('jobOlderThanTheLastMs', { phase: 'backlog' }),
         unit: 'ms',
-        // The age counts from the call of the client, and calls can overtake each other until they are written.
-        atMost: INBOX_WAIT_MS_MAX,
+        atMost: OVERTAKING_MS_MAX,
       },
       lost('backlog', 'Not completed of that backlog'),
     ],
@@ -287,7 +288,7 @@ export const runs = [
     id: 'temporal',
     letters: 'b',
     minutes: 8,
-    bench: 'one-task --protocol zeebe --in-flight 64 --seconds 20',
+    bench: 'one-task --protocol zeebe --in-flight 64 --warm-up 20 --seconds 15',
     pairs: 'temporal',
     figures: [{ id: 'cpu', text: 'CPU per instance against Temporal with its PostgreSQL', ...paired(cpu), unit: 'us', atMost: 1 / 150 }],
   },

@@ -2,7 +2,8 @@
  * Benchmark of a broker with a process of one task and 460 bytes of variables:
  * `npm run bench one-task [-- flags]`. A new instance starts when another one has completed.
  *
- * Flags: `--in-flight 64,128`, `--seconds 8`, `--warm-up 30` (at most so many seconds),
+ * Flags: `--in-flight 64,128`, `--seconds 8`, `--warm-up 15` (seconds; the code is compiled meanwhile, and after 30 s
+ * the log uses its files again),
  * `--protocol zeebe,millrace,sdk` (default: without `sdk`, which is our client and worker),
  * `--read-model off,sqlite` (default off; a build without a read model runs once, without it),
  * `--brokers 1,3` (one partition with so many replicas; the processor time is that of all
@@ -12,6 +13,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as wait } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { CreateProcessInstanceRequest, DeployResourceRequest, StreamActivatedJobsRequest } from '@millrace/proto/gateway';
 import { CreateProcessInstancesRequest, CreateProcessInstancesResponse } from '@millrace/proto/v1/commands';
@@ -33,7 +35,7 @@ const IDLE_MS = 2_000;
 const { values: flags } = parseArgs({
   options: {
     'in-flight': { type: 'string', default: '64,128' },
-    'warm-up': { type: 'string', default: '30' },
+    'warm-up': { type: 'string', default: '15' },
     seconds: { type: 'string', default: '8' },
     protocol: { type: 'string', default: 'zeebe,millrace' },
     'read-model': { type: 'string', default: 'off' },
@@ -206,7 +208,7 @@ async function measure(protocol: string, inFlight: number, count: number, proces
   const { first: broker, all, stop } = await startBrokers(count, processes, readModel);
   const sumOf = (some: readonly BrokerProcess[]): number => some.reduce((sum, one) => sum + one.cpuMicros(), 0);
   const followers = all.filter((one) => one !== broker);
-  await new Promise((resolve) => setTimeout(resolve, IDLE_MS));
+  await wait(IDLE_MS);
   const idleMegabytes = Math.round(broker.residentBytes() / 2 ** 20);
   const connections = [connectBare(broker.gateway), connectBare(broker.gateway)];
   await deploy(connections[0] as BareConnection);
@@ -215,7 +217,7 @@ async function measure(protocol: string, inFlight: number, count: number, proces
   if (driver === undefined) throw new Error(`Expected a protocol of ${Object.keys(drivers).join(', ')}, but got ${protocol}`);
   const { start, close } = driver(connections, loop, broker.gateway);
   loop.run(start);
-  await loop.warmUp(Number(flags['warm-up']));
+  await wait(Number(flags['warm-up']) * 1000);
   const before = { followers: sumOf(followers), counters: await counters(broker) };
   const allCaughtUp = readModel === 'off' ? undefined : () => Promise.all(all.map(caughtUp));
   const figures = await loop.measure(Number(flags.seconds), () => sumOf(all), allCaughtUp);
@@ -238,7 +240,7 @@ async function measure(protocol: string, inFlight: number, count: number, proces
   };
   console.log(JSON.stringify(line));
   loop.stop();
-  await new Promise((resolve) => setTimeout(resolve, 300));
+  await wait(300);
   await close?.();
   for (const connection of connections) connection.close();
   await stop();

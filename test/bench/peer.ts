@@ -40,7 +40,7 @@ for (const inFlight of String(flags['in-flight']).split(',').map(Number)) {
   const loop = new ClosedLoop(inFlight);
   const peer = await start(folder, loop);
   loop.run((slot) => peer.start(slot));
-  await loop.warmUp(Number(flags['warm-up']));
+  await wait(Number(flags['warm-up']) * 1000);
   const figures = await loop.measure(Number(flags.seconds), () => peer.cpuMicros());
   console.log(JSON.stringify({ protocol: peer.protocol, inFlight, ...figures }));
   loop.stop();

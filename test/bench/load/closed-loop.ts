@@ -3,8 +3,6 @@ import { availableParallelism } from 'node:os';
 import { setTimeout as wait } from 'node:timers/promises';
 import { machineMicros } from '../../process-usage.ts';
 
-/** Instances before the measurement, so that the code of the engine is compiled. */
-const WARM_UP_INSTANCES = 20_000;
 /** Time between two looks for the last instances, in milliseconds. */
 const TICK_MS = 5;
 
@@ -58,11 +56,6 @@ export class ClosedLoop {
 
   stop(): void {
     this.#running = false;
-  }
-
-  async warmUp(secondsMax: number): Promise<void> {
-    const startedMs = performance.now();
-    while (this.completed < WARM_UP_INSTANCES && performance.now() - startedMs < secondsMax * 1000) await wait(100);
   }
 
   /**
