@@ -178,19 +178,34 @@ export function checkBody(source: Buffer, offset: number, header: FrameHeader): 
 }
 
 /** Reads the batch of a frame from a position on. The entries are views of the body. */
-export function decodeBatch({ header, body }: Frame, fromPosition = 0): LogBatch {
-  const { term, firstPosition, lastPosition, recordCount, bodyBytes } = header;
-  let entries: readonly LogEntry[] | undefined;
-  return {
-    term,
-    firstPosition,
-    lastPosition,
-    body: body.subarray(0, bodyBytes),
-    get entries() {
-      entries ??= decodeEntries(body, firstPosition, recordCount).slice(Math.max(0, fromPosition - firstPosition));
-      return entries;
-    },
-  };
+export function decodeBatch(frame: Frame, fromPosition = 0): LogBatch {
+  return new FrameBatch(frame, fromPosition);
+}
+
+/**
+ * This is a class because of its getter. V8 puts the getter of an object literal into the old generation, from
+ * where it keeps the bytes that were read until the next full garbage collection.
+ */
+class FrameBatch implements LogBatch {
+  readonly term: number;
+  readonly firstPosition: number;
+  readonly lastPosition: number;
+  readonly body: Buffer;
+  readonly #skipped: number;
+  #entries: readonly LogEntry[] | undefined;
+
+  constructor({ header, body }: Frame, fromPosition: number) {
+    this.term = header.term;
+    this.firstPosition = header.firstPosition;
+    this.lastPosition = header.lastPosition;
+    this.body = body.subarray(0, header.bodyBytes);
+    this.#skipped = Math.max(0, fromPosition - header.firstPosition);
+  }
+
+  get entries(): readonly LogEntry[] {
+    this.#entries ??= decodeEntries(this.body, this.firstPosition, this.lastPosition - this.firstPosition + 1).slice(this.#skipped);
+    return this.#entries;
+  }
 }
 
 function decodeEntries(body: Buffer, firstPosition: number, count: number): LogEntry[] {
