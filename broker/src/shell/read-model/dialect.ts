@@ -6,7 +6,7 @@ import type { Sql, SqlRow, Statement } from './statements.ts';
 
 /** The columns of a table. */
 export interface Columns {
-  /** Columns that are different in most rows, with the key. */
+  /** Columns that are different in most rows, with the key. One that often has the value of another stands behind it. */
   readonly own: readonly string[];
   /** Columns that many rows of a transaction have in common. */
   readonly common: readonly string[];
@@ -44,7 +44,7 @@ export interface Dialect {
   like(text: string, pattern: string): Sql;
   /** Behind a column of ORDER BY that can be null: null is the smallest value. */
   nullOrder(direction: 'ASC' | 'DESC'): string;
-  /** Writes rows, which have their members in the same order. One with the key of a row that is there already replaces it. */
+  /** Writes rows. One with the key of a row that is there already replaces it. */
   insert(table: string, columns: Columns, rows: readonly SqlRow[]): Iterable<Statement>;
   /** Changes rows. All changes have the same members. */
   update(table: string, changes: readonly RowChange[]): Iterable<Statement>;

@@ -1,0 +1,33 @@
+/** Rows arrive as they are, although their statements get fewer values. */
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { SqlDatabase } from './database.ts';
+import { SqliteInsertion } from './sqlite-insertion.ts';
+
+const columns = { own: ['key', 'parent', 'started', 'ended'], common: ['process', 'state'] };
+
+test('all rows are stored as they are, whichever values are null or equal', async () => {
+  const database = new SqlDatabase(':memory:');
+  database.exec('CREATE TABLE item (key INTEGER PRIMARY KEY, parent INTEGER, started INTEGER, ended INTEGER, process TEXT, state INTEGER)');
+  const insertion = new SqliteInsertion('item', columns);
+  const few = fc.constantFrom(null, 0, 1);
+  const item = fc.record({ parent: few, started: few, ended: few, process: fc.constantFrom('order', 'refund'), state: few });
+  fc.assert(
+    fc.property(fc.array(item, { maxLength: 20 }), (items) => {
+      const rows = items.map((one, key) => ({ key, ...one }));
+      database.exec('DELETE FROM item');
+      for (const { text, parameters } of insertion.statements(rows)) database.run(text, parameters);
+      expect(database.all('SELECT * FROM item ORDER BY key')).toEqual(rows);
+    }),
+  );
+  await database.close();
+});
+
+test('a statement gets no value that is null in all rows, or that they have twice', () => {
+  const rows = [
+    { key: 1, parent: null, started: 70, ended: 70, process: 'order', state: 1 },
+    { key: 2, parent: null, started: 80, ended: 80, process: 'order', state: 1 },
+  ];
+  const statements = [...new SqliteInsertion('item', columns).statements(rows)];
+  expect(statements.map(({ parameters }) => parameters)).toEqual([['order', 1, 1, 70, 2, 80]]);
+});

@@ -1,0 +1,99 @@
+/**
+ * Writes new rows into a table of SQLite. Handing a value to the driver costs more than to store it, so a
+ * statement gets each value once: what its rows have in common, and what a row has in two columns.
+ */
+import type { Columns } from './dialect.ts';
+import { compileRowAccess, type RowAccess } from './row-access.ts';
+import { change, type SqlRow, type SqlValue, type Statement } from './statements.ts';
+
+/** Numbers of rows in one statement. Each call of the driver costs as much as some rows. */
+const ROWS_PER_STATEMENT = [128, 64, 32, 16, 8, 4, 2, 1];
+/** A new row is compared with so many groups of rows, the latest ones first. */
+const GROUPS_COMPARED = 64;
+
+/** Rows that are equal in the common columns. The numbers have a bit for each own column. */
+interface Group {
+  readonly first: SqlRow;
+  readonly rows: SqlRow[];
+  /** The column is null in all rows. */
+  nulls: number;
+  /** The column has the value of the one before it in all rows. */
+  repeats: number;
+}
+
+/** The statements that insert rows into one table. */
+export class SqliteInsertion {
+  readonly #table: string;
+  readonly #columns: Columns;
+  readonly #access: RowAccess;
+  /** The texts, by the number of rows and by what is not handed over. A table has some dozens. */
+  readonly #texts = new Map<string, string>();
+
+  constructor(table: string, columns: Columns) {
+    this.#table = table;
+    this.#columns = columns;
+    this.#access = compileRowAccess(columns);
+  }
+
+  *statements(rows: readonly SqlRow[]): Iterable<Statement> {
+    for (const group of this.#groupsOf(rows))
+      for (const piece of piecesOf(group.rows)) yield change(this.#textOf(group, piece.length), this.#parametersOf(group, piece));
+  }
+
+  #groupsOf(rows: readonly SqlRow[]): readonly Group[] {
+    const { nullsOf, repeatsOf } = this.#access;
+    const groups: Group[] = [];
+    for (const row of rows) {
+      const group = this.#groupOf(groups, row);
+      if (group === undefined) groups.push({ first: row, rows: [row], nulls: nullsOf(row), repeats: repeatsOf(row) });
+      else {
+        group.rows.push(row);
+        group.nulls &= nullsOf(row);
+        group.repeats &= repeatsOf(row);
+      }
+    }
+    return groups;
+  }
+
+  #groupOf(groups: readonly Group[], row: SqlRow): Group | undefined {
+    for (let index = groups.length - 1; index >= 0 && index >= groups.length - GROUPS_COMPARED; index--) {
+      const group = groups[index] as Group;
+      if (this.#access.areAlike(group.first, row)) return group;
+    }
+    return undefined;
+  }
+
+  #parametersOf({ first, nulls, repeats }: Group, rows: readonly SqlRow[]): readonly SqlValue[] {
+    const parameters = this.#columns.common.map((column) => first[column] as SqlValue);
+    for (const row of rows) this.#access.addOwn(parameters, row, nulls | repeats);
+    return parameters;
+  }
+
+  #textOf(group: Group, count: number): string {
+    const name = `${count} ${group.nulls} ${group.repeats}`;
+    let text = this.#texts.get(name);
+    if (text === undefined) this.#texts.set(name, (text = insertionOf(this.#table, this.#columns, group, count)));
+    return text;
+  }
+}
+
+/** Returns the rows in pieces, the largest first, so that there are few different statements. */
+export function piecesOf<T>(rows: readonly T[]): readonly (readonly T[])[] {
+  const pieces: (readonly T[])[] = [];
+  let at = 0;
+  for (const count of ROWS_PER_STATEMENT) for (; rows.length - at >= count; at += count) pieces.push(rows.slice(at, at + count));
+  return pieces;
+}
+
+function insertionOf(table: string, { own, common, kept = [] }: Columns, { nulls, repeats }: Group, count: number): string {
+  const columns = [...common, ...own];
+  const shared = common.map((_column, index) => `?${index + 1}`);
+  let parameter = common.length;
+  const ownValue = (_column: string, index: number): string => {
+    if (nulls & (1 << index)) return 'NULL';
+    return repeats & (1 << index) ? `?${parameter}` : `?${++parameter}`;
+  };
+  const rows = Array.from({ length: count }, () => `(${[...shared, ...own.map(ownValue)].join(',')})`);
+  const updates = columns.filter((column) => column !== 'key' && !kept.includes(column)).map((column) => `${column} = excluded.${column}`);
+  return `INSERT INTO ${table} (${columns.join(',')}) VALUES ${rows.join(',')} ON CONFLICT (key) DO UPDATE SET ${updates.join(', ')}`;
+}
