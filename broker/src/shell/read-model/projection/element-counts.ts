@@ -4,9 +4,14 @@
  */
 import { change, type Statements } from '../statements.ts';
 
-interface Count {
+/** An element of a definition. */
+export interface ElementPlace {
   readonly definition: number;
   readonly element: string;
+}
+
+/** What one transaction adds to the counts of an element. */
+export interface Count extends ElementPlace {
   activated: number;
   completed: number;
   canceled: number;
@@ -24,29 +29,22 @@ const ADD = `INSERT INTO element_count (definition, element, activated, complete
 export class ElementCounts {
   #counts = new Map<number, Map<string, Count>>();
 
-  activated(definition: number, element: string): void {
-    this.#of(definition, element).activated++;
+  /** Returns the numbers of an element, to add to them. */
+  of({ definition, element }: ElementPlace): Count {
+    let elements = this.#counts.get(definition);
+    if (elements === undefined) this.#counts.set(definition, (elements = new Map()));
+    let count = elements.get(element);
+    if (count === undefined) {
+      count = { definition, element, activated: 0, completed: 0, canceled: 0, completedMs: 0, lastCompleted: null };
+      elements.set(element, count);
+    }
+    return count;
   }
 
   /** An active element instance became one of another element. */
-  migrated(from: Pick<Count, 'definition' | 'element'>, to: Pick<Count, 'definition' | 'element'>): void {
-    this.#of(from.definition, from.element).activated--;
-    this.#of(to.definition, to.element).activated++;
-  }
-
-  completed(definition: number, element: string, atMs: number): void {
-    const count = this.#of(definition, element);
-    count.completed++;
-    count.lastCompleted = atMs;
-  }
-
-  /** A completed element instance took so long. */
-  took(definition: number, element: string, ms: number): void {
-    this.#of(definition, element).completedMs += ms;
-  }
-
-  canceled(definition: number, element: string): void {
-    this.#of(definition, element).canceled++;
+  migrated(from: ElementPlace, to: ElementPlace): void {
+    this.of(from).activated--;
+    this.of(to).activated++;
   }
 
   *write(): Statements<void> {
@@ -58,16 +56,5 @@ export class ElementCounts {
 
   clear(): void {
     this.#counts = new Map();
-  }
-
-  #of(definition: number, element: string): Count {
-    let elements = this.#counts.get(definition);
-    if (elements === undefined) this.#counts.set(definition, (elements = new Map()));
-    let count = elements.get(element);
-    if (count === undefined) {
-      count = { definition, element, activated: 0, completed: 0, canceled: 0, completedMs: 0, lastCompleted: null };
-      elements.set(element, count);
-    }
-    return count;
   }
 }

@@ -44,7 +44,6 @@ export function began(tables: Tables, { key, value, timestampMs }: Record): void
   const { processDefinitionKey: definition, processInstanceKey: instance, elementId: element } = value;
   if (value.flowScopeKey < 0) return instanceBegan(tables, { key, value, timestampMs });
   const type = TYPE_NUMBERS.get(value.bpmnElementType) ?? 0;
-  tables.began(key, timestampMs);
   tables.elements.create(key, {
     key,
     instance,
@@ -58,7 +57,7 @@ export function began(tables: Tables, { key, value, timestampMs }: Record): void
     incidents: 0,
     incident: null,
   });
-  if (value.bpmnElementType !== 'MULTI_INSTANCE_BODY') tables.counts.activated(definition, element);
+  if (value.bpmnElementType !== 'MULTI_INSTANCE_BODY') tables.counts.of({ definition, element }).activated++;
 }
 
 function instanceBegan(tables: Tables, { key, value, timestampMs }: Pick<Record, 'key' | 'value' | 'timestampMs'>): void {

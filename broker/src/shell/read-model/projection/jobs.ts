@@ -4,7 +4,7 @@ import { JOB_KINDS, LISTENER_EVENT_TYPES } from '../../../core/protocol/values/j
 import { JOB_STATES, USER_TASK_STATES } from '../collections.ts';
 import { change } from '../statements.ts';
 import type { Project, Projection } from './projection.ts';
-import { jsonOrNull, keyOrNull, type Place, textOrNull } from './tables.ts';
+import { jsonOrNull, keyOrNull, type Place, type Tables, textOrNull } from './tables.ts';
 
 type JobState = (typeof JOB_STATES)[number];
 
@@ -36,9 +36,14 @@ const ADD_FAILURE = `UPDATE job SET failures = coalesce(failures, 0) + 1, failed
 
 export const jobs: Projection<'JOB'> = {
   CREATED(tables, { key, value, timestampMs }) {
+    // Nearly every instance has jobs. A spread would add each member behind it by a call.
+    const { instance, element_instance, definition, element } = placeOf(value);
     tables.jobs.create(key, {
       key,
-      ...placeOf(value),
+      instance,
+      element_instance,
+      definition,
+      element,
       type: value.type,
       worker: value.worker,
       state: JOB_STATES.indexOf('CREATED'),
@@ -59,15 +64,16 @@ export const jobs: Projection<'JOB'> = {
       tags: jsonOrNull(value.tags),
     });
   },
-  COMPLETED: (tables, record) => {
+  COMPLETED(tables, record) {
     const { type, denied, deniedReason } = record.value.result;
-    const isAsked = type === 'userTask';
-    jobEnded('COMPLETED', isAsked ? { denied: denied ? 1 : 0, denied_reason: textOrNull(deniedReason) } : {})(tables, record);
+    jobEnded(tables, record, 'COMPLETED');
+    if (type === 'userTask') tables.jobs.change(record.key, { denied: denied ? 1 : 0, denied_reason: textOrNull(deniedReason) });
   },
-  CANCELED: jobEnded('CANCELED'),
+  CANCELED: (tables, record) => jobEnded(tables, record, 'CANCELED'),
   ERROR_THROWN(tables, record) {
     const { errorCode, errorMessage } = record.value;
-    jobEnded('ERROR_THROWN', { error_code: errorCode, error_message: textOrNull(errorMessage) })(tables, record);
+    jobEnded(tables, record, 'ERROR_THROWN');
+    tables.jobs.change(record.key, { error_code: errorCode, error_message: textOrNull(errorMessage) });
   },
   FAILED(tables, { key, value, timestampMs }) {
     const retried = value.retries > 0 ? { retried: 1 } : {};
@@ -93,10 +99,8 @@ export const jobs: Projection<'JOB'> = {
   },
 };
 
-function jobEnded(state: JobState, members: Record<string, number | string | null> = {}): Project<'JOB'> {
-  const number = JOB_STATES.indexOf(state);
-  return (tables, { key, value, timestampMs }) =>
-    tables.jobs.change(key, { state: number, worker: value.worker, updated: timestampMs, ended: timestampMs, ...members });
+function jobEnded(tables: Tables, { key, value, timestampMs }: RecordOf<'JOB'>, state: JobState): void {
+  tables.jobs.change(key, { state: JOB_STATES.indexOf(state), worker: value.worker, updated: timestampMs, ended: timestampMs });
 }
 
 /** The job waits for a worker again. */
@@ -135,10 +139,7 @@ export const userTasks: Projection<'USER_TASK'> = {
 };
 
 /** Also projects the user tasks of a snapshot. */
-export function userTaskBegan(
-  tables: Parameters<Project<'USER_TASK'>>[0],
-  { key, value, intent, timestampMs }: RecordOf<'USER_TASK'>,
-): void {
+export function userTaskBegan(tables: Tables, { key, value, intent, timestampMs }: RecordOf<'USER_TASK'>): void {
   tables.userTasks.create(key, {
     key,
     ...placeOf(value),

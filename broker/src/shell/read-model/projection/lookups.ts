@@ -5,10 +5,8 @@
  */
 import { type Dialect, isAmong } from '../dialect.ts';
 import { query, type SqlRow, type Statements } from '../statements.ts';
-import type { ElementRow, InstanceRow, Tables } from './tables.ts';
-
-/** An element of a definition. */
-export type ElementPlace = Pick<ElementRow, 'definition' | 'element'>;
+import type { ElementPlace } from './element-counts.ts';
+import type { InstanceRow, Tables } from './tables.ts';
 
 /** The events of one transaction that need a row. */
 export class Lookups {
@@ -41,11 +39,11 @@ export class Lookups {
   /** Reads the rows, and completes the changes of the transaction. */
   *resolve(tables: Tables, dialect: Dialect): Statements<void> {
     yield* this.#inherit(tables, dialect);
-    const { counts, elements } = tables;
+    const { counts } = tables;
     const known = yield* rowsByKey(dialect, 'element', this.#completed);
     for (const { key, place, atMs } of this.#completed) {
-      const startedMs = elements.created(key)?.started ?? known.get(key)?.['started'] ?? atMs;
-      counts.took(place.definition, place.element, atMs - Number(startedMs));
+      const startedMs = known.get(key)?.['started'] ?? atMs;
+      counts.of(place).completedMs += atMs - Number(startedMs);
     }
     const migrated = yield* rowsByKey(dialect, 'element', this.#migrated);
     for (const { key, to } of this.#migrated) {

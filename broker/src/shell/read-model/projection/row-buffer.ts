@@ -8,7 +8,7 @@ import { change, type SqlRow, type SqlValue, type Statements } from '../statemen
 /** Columns that are members of `R`. */
 type ColumnsOf<R> = { readonly [C in keyof Columns]: readonly (keyof R & string)[] };
 
-/** The rows of one table, by key. `R` has the columns as members, always in the same order. */
+/** The rows of one table, by key. `R` has the columns as members. */
 export class RowBuffer<R extends { readonly [C in keyof R]: SqlValue }> {
   readonly #table: string;
   readonly #columns: Columns;
@@ -30,6 +30,10 @@ export class RowBuffer<R extends { readonly [C in keyof R]: SqlValue }> {
   /** Keys of the rows that were created in this transaction. */
   createdKeys(): Iterable<number> {
     return this.#created.keys();
+  }
+
+  createdRows(): Iterable<Readonly<R>> {
+    return this.#created.values();
   }
 
   create(key: number, row: R): void {

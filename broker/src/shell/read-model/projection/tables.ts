@@ -1,8 +1,8 @@
 /** The changes of one transaction, in all tables that belong to instances, and what they need to look up. */
 import type { Dialect } from '../dialect.ts';
 import { change, type SqlValue, type Statement, type Statements } from '../statements.ts';
-import { ElementCounts } from './element-counts.ts';
-import { type ElementPlace, Lookups } from './lookups.ts';
+import { ElementCounts, type ElementPlace } from './element-counts.ts';
+import { Lookups } from './lookups.ts';
 import { RowBuffer } from './row-buffer.ts';
 
 export interface InstanceRow {
@@ -157,7 +157,7 @@ export class Tables {
   readonly #creations = new Map<number, Creation>();
   /** Positions of the latest commands of people. */
   readonly #deeds = new Set<number>();
-  /** When active element instances began. The others are in the database. */
+  /** When active element instances of earlier transactions began. The others are in the database. */
   readonly #starts = new Map<number, number>();
   /** Sequence flows that were taken by instances of earlier transactions. */
   #flows: [processInstanceKey: number, flowId: string][] = [];
@@ -183,6 +183,7 @@ export class Tables {
   /** Writes all changes into the current transaction of the database. */
   *write(dialect: Dialect): Statements<void> {
     yield* this.#lookups.resolve(this, dialect);
+    this.#keepStarts();
     for (const buffer of this.#buffers) yield* buffer.write(dialect);
     yield* this.counts.write();
     for (const taken of this.#flows) yield change(addFlow(dialect), taken);
@@ -248,25 +249,34 @@ export class Tables {
     else this.counts.migrated({ definition, element }, to);
   }
 
-  /** An element instance began. */
-  began(elementKey: number, atMs: number): void {
-    this.#starts.set(elementKey, atMs);
-    const [oldest] = this.#starts.size > STARTS_MAX ? this.#starts.keys() : [];
-    if (oldest !== undefined) this.#starts.delete(oldest);
-  }
-
   /** An element instance was completed. */
   completed(elementKey: number, place: ElementPlace, atMs: number): void {
-    const startedMs = this.#starts.get(elementKey);
-    this.#starts.delete(elementKey);
-    this.counts.completed(place.definition, place.element, atMs);
+    const startedMs = this.elements.created(elementKey)?.started ?? this.#takeStart(elementKey);
+    const count = this.counts.of(place);
+    count.completed++;
+    count.lastCompleted = atMs;
     if (startedMs === undefined) this.#lookups.completed(elementKey, place, atMs);
-    else this.counts.took(place.definition, place.element, atMs - startedMs);
+    else count.completedMs += atMs - startedMs;
   }
 
-  canceled(elementKey: number, { definition, element }: ElementPlace): void {
+  canceled(elementKey: number, place: ElementPlace): void {
     this.#starts.delete(elementKey);
-    this.counts.canceled(definition, element);
+    this.counts.of(place).canceled++;
+  }
+
+  /** Most element instances end in the transaction in which they began. The others need their beginning later. */
+  #keepStarts(): void {
+    for (const { key, started, ended } of this.elements.createdRows()) if (ended === null) this.#starts.set(key, started);
+    for (const oldest of this.#starts.keys()) {
+      if (this.#starts.size <= STARTS_MAX) return;
+      this.#starts.delete(oldest);
+    }
+  }
+
+  #takeStart(elementKey: number): number | undefined {
+    const startedMs = this.#starts.get(elementKey);
+    this.#starts.delete(elementKey);
+    return startedMs;
   }
 }
 
