@@ -230,20 +230,14 @@ export class ByteReader {
   }
 
   varint(): number {
-    let value = 0;
-    let scale = 1;
-    for (let count = 0; count < VARINT_BYTES_MAX; count++) {
-      const group = this.byte();
-      value += (group & 0x7f) * scale;
-      if (group < 0x80) return value;
-      scale *= 0x80;
-    }
-    throw new RangeError(`Expected a number of at most ${VARINT_BYTES_MAX} bytes, but it goes on at byte ${this.#at}`);
+    const first = this.byte();
+    return first < 0x80 ? first : this.#longVarint(first);
   }
 
   signed(): number {
     const value = this.varint();
-    return value % 2 === 0 ? value / 2 : -(value + 1) / 2;
+    // `&` gives the lowest bit of every safe integer, and is faster than `%`.
+    return (value & 1) === 0 ? value / 2 : -(value + 1) / 2;
   }
 
   text(): string {
@@ -280,6 +274,18 @@ export class ByteReader {
     return new Uint8Array(this.#bytes.subarray(start, start + length));
   }
 
+  #longVarint(first: number): number {
+    let value = first & 0x7f;
+    let scale = 0x80;
+    for (let count = 1; count < VARINT_BYTES_MAX; count++) {
+      const group = this.byte();
+      value += (group & 0x7f) * scale;
+      if (group < 0x80) return value;
+      scale *= 0x80;
+    }
+    throw new RangeError(`Expected a number of at most ${VARINT_BYTES_MAX} bytes, but it goes on at byte ${this.#at}`);
+  }
+
   #shortText(start: number, length: number): string {
     const bytes = this.#bytes;
     const end = start + length;
@@ -305,9 +311,12 @@ export class ByteReader {
 
   #advance(count: number): number {
     const start = this.#at;
-    if (start + count > this.#end)
-      throw new RangeError(`Expected ${count} more bytes at byte ${start}, but the record ends at ${this.#end}`);
+    if (start + count > this.#end) throw this.#endedEarly(count);
     this.#at = start + count;
     return start;
+  }
+
+  #endedEarly(count: number): RangeError {
+    return new RangeError(`Expected ${count} more bytes at byte ${this.#at}, but the record ends at ${this.#end}`);
   }
 }

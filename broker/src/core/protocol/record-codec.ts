@@ -5,7 +5,7 @@
 import { ByteReader, ByteWriter } from './bytes.ts';
 import type { Field } from './field.ts';
 import { type AnyRecord, type CommandCaller, RANDOM_BYTES, RECORD_TYPES, REJECTION_TYPES, withCaller } from './record.ts';
-import { type Intent, intentByNumber, type ValueTypeName, valueTypeByNumber, valueTypes } from './value-types.ts';
+import { type Intent, type ValueTypeName, valueTypeByNumber, valueTypes } from './value-types.ts';
 
 /**
  * Forms of a record: its first byte. A new form takes the next number; readers refuse what is newer than
@@ -176,11 +176,11 @@ export function readRecord(input: ByteReader, baseAt?: BaseAt): AnyRecord {
   const flags = input.byte();
   const recordType = RECORD_TYPES[input.byte()] ?? 'EVENT';
   const typeNumber = input.byte();
-  const valueType = valueTypeByNumber(typeNumber);
-  if (valueType === undefined)
-    throw new RangeError(`Expected a known value type, but found number ${typeNumber}: written by a newer Millrace`);
+  const type = valueTypeByNumber(typeNumber);
+  if (type === undefined) throw new RangeError(`Expected a known value type, but found number ${typeNumber}: written by a newer Millrace`);
+  const valueType = type.name;
   const intentNumber = input.byte();
-  const intent = intentByNumber(valueType, intentNumber);
+  const intent = type.intents[intentNumber];
   if (intent === undefined)
     throw new RangeError(`Expected a known intent of ${valueType}, but found number ${intentNumber}: written by a newer Millrace`);
   const base = flags & HAS_BASE ? baseAt?.(start - input.varint(), valueType) : undefined;
@@ -192,7 +192,7 @@ export function readRecord(input: ByteReader, baseAt?: BaseAt): AnyRecord {
   const requestId = flags & HAS_REQUEST ? input.varint() : 0;
   const randomBytes = flags & HAS_RANDOM_BYTES ? input.raw(RANDOM_BYTES) : base?.randomBytes;
   const caller = flags & HAS_CALLER ? callerOf(input.text()) : undefined;
-  const value = (valueTypes[valueType].codec as unknown as Field<unknown>).read(input, base?.value);
+  const value = type.codec.read(input, base?.value);
   // In the order every record has, so that all records have one hidden class.
   const record = {
     position,

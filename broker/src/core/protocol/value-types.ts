@@ -2,7 +2,7 @@
  * The total table of value types. A new one is declared in `values/` and gets its line here;
  * everything else derives from this record.
  */
-import type { FieldValue } from './field.ts';
+import type { Field, FieldValue } from './field.ts';
 import { batchOperation } from './values/batch-operation.ts';
 import { decision, decisionEvaluation, decisionRequirements } from './values/decision.ts';
 import { deployment, form, process, resource, resourceDeletion } from './values/deployment.ts';
@@ -97,22 +97,23 @@ export type Value<T extends ValueTypeName> = FieldValue<(typeof valueTypes)[T]['
 /** The intents of value type `T`. */
 export type Intent<T extends ValueTypeName> = keyof (typeof valueTypes)[T]['intents'] & string;
 
-const namesByNumber = new Map<number, ValueTypeName>(
-  Object.entries(valueTypes).map(([name, type]) => [type.number, name as ValueTypeName]),
-);
-const intentsByNumber = new Map<ValueTypeName, ReadonlyMap<number, string>>(
-  Object.entries(valueTypes).map(([name, type]) => [
-    name as ValueTypeName,
-    new Map(Object.entries(type.intents).map(([intent, number]) => [number as number, intent])),
-  ]),
-);
-
-/** The value type with this number; undefined when a newer version wrote it. */
-export function valueTypeByNumber(number: number): ValueTypeName | undefined {
-  return namesByNumber.get(number);
+/** What a reader needs of a value type. */
+export interface NumberedType {
+  readonly name: ValueTypeName;
+  /** The intents at their numbers. */
+  readonly intents: readonly (string | undefined)[];
+  readonly codec: Pick<Field<unknown>, 'read'>;
 }
 
-/** The intent of a value type with this number. */
-export function intentByNumber(type: ValueTypeName, number: number): string | undefined {
-  return intentsByNumber.get(type)?.get(number);
+/** Every record that is read is looked up here, so these are lists and no maps. */
+const typesByNumber: (NumberedType | undefined)[] = [];
+for (const [name, type] of Object.entries(valueTypes)) {
+  const intents: string[] = [];
+  for (const [intent, number] of Object.entries<number>(type.intents)) intents[number] = intent;
+  typesByNumber[type.number] = { name: name as ValueTypeName, intents, codec: type.codec as unknown as Field<unknown> };
+}
+
+/** The value type with this number; undefined when a newer version wrote it. */
+export function valueTypeByNumber(number: number): NumberedType | undefined {
+  return typesByNumber[number];
 }
