@@ -3,6 +3,7 @@
  * of the processor time of its start. Packages of others stay outside. `broker/src/main.ts` uses the result.
  */
 import { rmSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { join, relative } from 'node:path';
 import { rolldown } from 'rolldown';
 import { root } from './run.mjs';
@@ -17,7 +18,7 @@ const threads = ['exporters/exporter-worker', 'read-model/questions/question-wor
 const ownPlace = {
   name: 'own-place',
   transform(code, id) {
-    if (!code.includes('import.meta.url')) return null;
+    if (!code.includes('import.meta.url') || id.startsWith(REQUIRED)) return null;
     const place = JSON.stringify(relative(target, id).replaceAll('\\', '/'));
     return code.replace(/(?<!threadFile\()import\.meta\.url/g, `new URL(${place}, import.meta.url).href`);
   },
@@ -32,14 +33,47 @@ const asciiOnly = {
   },
 };
 
+/**
+ * Packages that each start loads. Node needs a third less time for them with `require`: for an `import`, it reads each file of
+ * an ES module in several turns, and it searches the text of a CommonJS module for its exports.
+ */
+const required = new Set(['@bufbuild/protobuf/wire', 'commander', 'msgpackr', 'pino']);
+const REQUIRED = '\0required:';
+const byRequire = {
+  name: 'by-require',
+  resolveId: (id) => (required.has(id) ? REQUIRED + id : null),
+  load(id) {
+    if (!id.startsWith(REQUIRED)) return null;
+    const name = id.slice(REQUIRED.length);
+    const members = Object.keys(createRequire(join(dist, 'main.js'))(name)).filter((member) => member !== 'default');
+    return `import { createRequire } from 'node:module';
+      export const { ${members.join(', ')} } = createRequire(import.meta.url)('${name}');`;
+  },
+};
+
+/** Bundles one program with all that it imports. Programs that shared modules would consist of many small files. */
+async function bundleProgram(path, groups) {
+  const bundle = await rolldown({
+    input: join(dist, 'shell', `${path}.js`),
+    platform: 'node',
+    external: (id) => /^[^./\0]/.test(id) && !/^[A-Z]:/.test(id) && !id.startsWith('@millrace/proto/') && !required.has(id),
+    // The generated code also makes a client of each service. The broker needs none, and so it does not load grpc-js.
+    treeshake: { manualPureFunctions: ['makeGenericClientConstructor'], moduleSideEffects: (id) => id !== '@grpc/grpc-js' },
+    plugins: [byRequire, ownPlace, asciiOnly],
+  });
+  await bundle.write({
+    dir: target,
+    format: 'esm',
+    comments: false,
+    entryFileNames: '[name].js',
+    chunkFileNames: '[name]-[hash].js',
+    codeSplitting: { groups },
+  });
+  await bundle.close();
+}
+
 rmSync(target, { recursive: true, force: true });
-const bundle = await rolldown({
-  input: ['cli/program', ...threads].map((path) => join(dist, 'shell', `${path}.js`)),
-  platform: 'node',
-  external: (id) => /^[^./]/.test(id) && !/^[A-Z]:/.test(id) && !id.startsWith('@millrace/proto/'),
-  // The generated code also makes a client of each service. The broker needs none, and so it does not load grpc-js.
-  treeshake: { manualPureFunctions: ['makeGenericClientConstructor'], moduleSideEffects: (id) => id !== '@grpc/grpc-js' },
-  plugins: [ownPlace, asciiOnly],
-});
-await bundle.write({ dir: target, format: 'esm', comments: false, entryFileNames: '[name].js', chunkFileNames: '[name]-[hash].js' });
-await bundle.close();
+// A thread gets no group: it awaits its modules at the top level, and these would wait for the file that it is in.
+for (const thread of threads) await bundleProgram(thread, []);
+// What each command loads is one file.
+await bundleProgram('cli/program', [{ name: 'every-command', tags: ['$initial'] }]);

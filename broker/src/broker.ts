@@ -18,7 +18,6 @@ import { countBrokers, describeUnderReplicated, isBrokerDown, underReplicated, w
 import { type Management, type ManagementOptions, openManagement } from './shell/management/management.ts';
 import type { Component, ManagementView } from './shell/management/page-request.ts';
 import type { OpenPartition } from './shell/partition/open-options.ts';
-import { openPartition } from './shell/partition/open-partition.ts';
 import type { Partition } from './shell/partition/partition.ts';
 import { type ControlledClock, createControlledClock } from './shell/platform/controlled-clock.ts';
 import type { Logger } from './shell/platform/logger.ts';
@@ -81,6 +80,12 @@ export async function startBroker(config: Config, parts: BrokerParts = {}): Prom
 export async function startGateway(config: Config, parts: BrokerParts = {}): Promise<Broker> {
   return await started(new BrokerLifecycle(config, parts, 'gateway'));
 }
+
+/**
+ * Loads the engine, which is half of our code, when the first partition opens. The threads of the exporters have begun by
+ * then, and start meanwhile. A gateway that runs alone never loads it.
+ */
+const openPartition: OpenPartition = async (options) => (await import('./shell/partition/open-partition.ts')).openPartition(options);
 
 async function started(assembly: BrokerLifecycle): Promise<Broker> {
   try {

@@ -216,8 +216,21 @@ test('a gateway that is not there ends a command with 1; help and version with 0
   expect((await millrace('--version')).code).toBe(0);
 }, 60_000);
 
-test('only the transport of that name loads grpc-js, which would make each start slower', () => {
+/** The files of the bundle whose text has this pattern. */
+function bundledWith(pattern: RegExp): string[] {
   const bundle = join(main, '..', 'start');
-  const loading = readdirSync(bundle).filter((name) => /^import .*"@grpc\/grpc-js"/m.test(readFileSync(join(bundle, name), 'utf8')));
-  expect(loading).toEqual([expect.stringMatching(/^grpc-js-server-/)]);
+  return readdirSync(bundle).filter((name) => pattern.test(readFileSync(join(bundle, name), 'utf8')));
+}
+
+test('only the transport of that name loads grpc-js, which would make each start slower', () => {
+  expect(bundledWith(/^import .*"@grpc\/grpc-js"/m)).toEqual([expect.stringMatching(/^grpc-js-server-/)]);
+});
+
+test('the engine is loaded with the first partition, while the threads of the exporters start', () => {
+  expect(bundledWith(/\bEngine = class\b/)).toEqual([expect.stringMatching(/^open-partition-/)]);
+  expect(bundledWith(/^import .*"\.\/open-partition-/m)).toEqual([]);
+});
+
+test('the packages of each start are loaded with require, which is faster', () => {
+  expect(bundledWith(/^import .*"(commander|pino|msgpackr|@bufbuild\/protobuf\/wire)"/m)).toEqual([]);
 });

@@ -1,4 +1,5 @@
 /** The clocks of the broker. Only this folder may read a clock of the machine. */
+import { readlinkSync } from 'node:fs';
 import { performance } from 'node:perf_hooks';
 import { isZoneId } from '../../core/feel/zone.ts';
 
@@ -13,8 +14,22 @@ export interface Clock {
   monotonicMs(): number;
 }
 
+/** UTC as the value of `TZ`, or as a file of the zone database. */
+const UTC_NAME = /(^|\/zoneinfo\/)(Etc\/)?UTC$/;
+
+/** Returns the file with the rules of the machine's time zone (localtime(5)); empty if the machine has no such link. */
+function linkedZone(): string {
+  try {
+    return readlinkSync('/etc/localtime');
+  } catch {
+    return '';
+  }
+}
+
 /** Returns the IANA name of the machine's time zone, or UTC if it has none. */
 export function systemTimeZone(): string {
+  // The first format of `Intl` takes 15 ms of a start, and most servers need none.
+  if (UTC_NAME.test(process.env['TZ'] ?? linkedZone())) return 'UTC';
   const zone: string | undefined = new Intl.DateTimeFormat().resolvedOptions().timeZone;
   return zone !== undefined && isZoneId(zone) ? zone : 'UTC';
 }
