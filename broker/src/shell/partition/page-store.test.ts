@@ -239,3 +239,10 @@ test('new instances stay in memory, unless there are too many: then the newest l
   expect(instances()).toHaveLength(1);
   await pair.compare();
 });
+
+test('other work gets a turn between the collecting of a batch and its encoding, also without pages', async () => {
+  const machine = await StateMachine.load(config, new MemoryStore());
+  if (isProblem(machine)) throw new Error(machine.problem);
+  const other = turn().then(() => 'other work');
+  expect(await Promise.race([machine.pages.changesOf([]), other])).toBe('other work');
+});

@@ -125,9 +125,10 @@ export class PageStore {
   async changesOf(pages: readonly PageChange[]): Promise<RowChange[]> {
     const changes: RowChange[] = [];
     const counted = new Set<string>();
+    // The batch was collected in this turn. It may have thousands of rows, also without a page.
+    await turn();
     for (const [index, { before, after, inTables }] of pages.entries()) {
-      // The pages were collected in this turn.
-      if (index % PAGES_PER_TURN === 0) await turn();
+      if (index > 0 && index % PAGES_PER_TURN === 0) await turn();
       for (const { table, key } of inTables) changes.push({ table, key, row: null });
       changes.push(...linksOf(before, after?.index));
       if (before !== undefined) this.#count(before, -1, counted);
