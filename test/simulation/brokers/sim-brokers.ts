@@ -113,7 +113,7 @@ export class SimBrokers {
     const leader = this.#machines.find(({ partitions }) => partitions?.local.some(leads));
     const source = leader?.sources.get(partitionId);
     if (source === undefined) throw new Error(`Expected a leader of partition ${partitionId}, but there is none`);
-    const snapshot = source.snapshot();
+    const snapshot = await source.snapshot();
     const records: AnyRecord[] = [];
     for await (const record of snapshot.records) records.push(record);
     await snapshot.close();

@@ -46,7 +46,7 @@ test('a feed that was stopped sends nothing, not even the end of a snapshot', as
       lastPosition: 5,
       open: () => reader,
       firstPositionWithin: () => 3,
-      snapshot: () => ({
+      snapshot: async () => ({
         position: 5,
         records: (async function* none() {})(),
         close: () => {

@@ -271,7 +271,7 @@ export class PartitionFeed {
 
   /** Sends the state, and returns the position behind it. */
   async #sendSnapshot(signal: AbortSignal): Promise<number> {
-    const snapshot = this.#parts.source.snapshot();
+    const snapshot = await this.#parts.source.snapshot();
     // Nobody may see what is not committed yet.
     const committed = this.#parts.source.open(snapshot.position);
     await committed.more(signal);

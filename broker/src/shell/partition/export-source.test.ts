@@ -82,8 +82,8 @@ test('packed records are those of the log', async () => {
 test('a snapshot tells everything that exists', async () => {
   const { partition, exportSource, close } = await open(newFolder());
   await createInstances(partition, 2);
-  const snapshot = exportSource.snapshot();
-  const [key = -1] = instanceKeys(await recordsOf(exportSource.snapshot()));
+  const snapshot = await exportSource.snapshot();
+  const [key = -1] = instanceKeys(await recordsOf(await exportSource.snapshot()));
   const value = valueTypes.PROCESS_INSTANCE.codec.complete({});
   await partition.submit({ valueType: 'PROCESS_INSTANCE', intent: 'CANCEL', key, value });
   const records: AnyRecord[] = [];

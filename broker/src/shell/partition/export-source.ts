@@ -39,7 +39,7 @@ export interface ExportSource {
   /** The first position of the newest segments that have at most this many bytes together. */
   firstPositionWithin(bytes: number): number;
   /** Returns the current state. Its records may not be committed yet. */
-  snapshot(): StateSnapshot;
+  snapshot(): Promise<StateSnapshot>;
 }
 
 /** Reads packed records in order. */
@@ -58,8 +58,8 @@ export interface PackedReader {
 export interface LiveState {
   /** Position of the newest record. The state has all events up to here. */
   lastPosition(): number;
-  /** Returns the state as events with this position. */
-  snapshot(position: number): StateSnapshot;
+  /** Returns the state as events, when it has no part of an entry. */
+  snapshot(): Promise<StateSnapshot>;
 }
 
 /** The export source over the log of a partition. */
@@ -76,8 +76,8 @@ export class LogExportSource implements ExportSource {
     return this.#state.lastPosition();
   }
 
-  snapshot(): StateSnapshot {
-    return this.#state.snapshot(this.#state.lastPosition());
+  snapshot(): Promise<StateSnapshot> {
+    return this.#state.snapshot();
   }
 
   get firstPosition(): number {

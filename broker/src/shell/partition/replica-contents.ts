@@ -5,7 +5,7 @@
 import { isProblem } from '../../core/protocol/problem.ts';
 import type { Entry, SnapshotState } from '../../core/raft/types.ts';
 import type { Log } from '../log/log.ts';
-import { turn } from '../platform/event-loop.ts';
+import { Pieces } from '../platform/event-loop.ts';
 import type { StateStore } from '../store/state-store.ts';
 import type { ReplicaParts } from './log-and-state.ts';
 import type { OpenPartitionOptions, OpenPartitionProblem } from './open-options.ts';
@@ -28,6 +28,7 @@ export interface ReplicaContentsParts {
 
 export class ReplicaContents {
   readonly #parts: ReplicaContentsParts;
+  readonly #pieces: Pieces;
   #log: Log;
   #store: StateStore;
   #machine: StateMachine;
@@ -40,6 +41,7 @@ export class ReplicaContents {
   constructor(parts: ReplicaContentsParts) {
     const { log, store, machine } = parts.replica.data;
     this.#parts = parts;
+    this.#pieces = new Pieces(parts.options.platform.clock);
     this.#log = log;
     this.#store = store;
     this.#machine = machine;
@@ -71,6 +73,11 @@ export class ReplicaContents {
       );
   }
 
+  /** Reads the state when what was asked for before is done. So the state has no part of an entry. */
+  betweenEntries<T>(read: () => T | Promise<T>): Promise<T> {
+    return this.#queue.then(read);
+  }
+
   /** The state is that of `position`, and everything in it is committed. Returns whether that took some milliseconds. */
   stateCommitted(position: number): boolean {
     return this.#snapshots.eventsCommitted(position);
@@ -80,11 +87,11 @@ export class ReplicaContents {
   async apply(entries: readonly Entry[], before: (entry: Entry) => void): Promise<void> {
     for (const entry of entries) {
       before(entry);
-      await this.#machine.apply(entry);
+      await this.#machine.apply(entry, this.#pieces);
       this.#pieceBytes += entry.bytes.length;
       if (this.#pieceBytes < PIECE_BYTES) continue;
       this.#pieceBytes = 0;
-      await turn();
+      await this.#pieces.next();
     }
   }
 
@@ -98,8 +105,8 @@ export class ReplicaContents {
         this.#fail(read.problem);
         break;
       }
-      for (const batch of read.batches) if (batch.firstPosition <= position) await this.#machine.apply(entryOf(batch));
-      await turn();
+      for (const batch of read.batches) if (batch.firstPosition <= position) await this.#machine.apply(entryOf(batch), this.#pieces);
+      await this.#pieces.next();
     }
     reader.close();
   }

@@ -9,7 +9,7 @@ import type { AnyCommand } from '../../core/protocol/record.ts';
 import type { MemberChange } from '../../core/raft/configuration.ts';
 import type { Entry, Packet, Refusal } from '../../core/raft/types.ts';
 import type { Log } from '../log/log.ts';
-import { Pieces } from '../platform/event-loop.ts';
+import { Pieces, turn } from '../platform/event-loop.ts';
 import { until } from '../platform/timers.ts';
 import { Consensus } from './consensus.ts';
 import { type ExportSource, LogExportSource } from './export-source.ts';
@@ -86,8 +86,11 @@ export class Replica implements Partition, CommittedLog {
     });
     this.#consensus = this.#createConsensus();
     this.exportSource = new LogExportSource(this, {
-      lastPosition: () => this.#loop?.lastPosition ?? this.#contents.machine.appliedPosition,
-      snapshot: (position) => this.#contents.machine.snapshot({ position, timestampMs: options.platform.clock.nowMs() }),
+      lastPosition: () => this.#lastPosition,
+      snapshot: () =>
+        this.#contents.betweenEntries(() =>
+          this.#contents.machine.snapshot({ position: this.#lastPosition, timestampMs: options.platform.clock.nowMs() }),
+        ),
     });
     this.#stopClock = options.onClockMove?.(() => this.#loop?.checkDueDates()) ?? (() => {});
   }
@@ -126,10 +129,11 @@ export class Replica implements Partition, CommittedLog {
 
   refreshStatus: Partition['refreshStatus'] = () => Promise.resolve();
 
-  stateHash: Partition['stateHash'] = async () => ({
-    position: this.#loop?.recordedPosition ?? this.#processedPosition,
-    hash: await stateDigest(this.state, this.#contents.machine.pages.pagedOutDigest),
-  });
+  stateHash: Partition['stateHash'] = () =>
+    this.#contents.betweenEntries(async () => ({
+      position: this.#loop?.recordedPosition ?? this.#processedPosition,
+      hash: await stateDigest(this.state, this.#contents.machine.pages.pagedOutDigest),
+    }));
 
   status(): PartitionStatus {
     const { role, term, committedPosition } = this.#consensus;
@@ -253,6 +257,11 @@ export class Replica implements Partition, CommittedLog {
     await this.#contents.close();
   }
 
+  /** Position of the newest record whose effects are in the state. */
+  get #lastPosition(): number {
+    return this.#loop?.lastPosition ?? this.#contents.machine.appliedPosition;
+  }
+
   get #processedPosition(): number {
     return this.#loop?.processedPosition ?? this.#contents.machine.processedPosition;
   }
@@ -320,9 +329,10 @@ export class Replica implements Partition, CommittedLog {
       await this.#contents.apply(entries, (entry) => {
         if (entry.kind === 'change') this.#consensus.applyChange(entry);
       });
-      if (this.#contents.machine.isWhole) this.#stateCommitted(this.#contents.machine.processedPosition);
+      const mustPause = this.#contents.machine.isWhole && this.#stateCommitted(this.#contents.machine.processedPosition);
       this.#consensus.applied(last);
       this.#lead();
+      if (mustPause) await turn();
     });
   }
 

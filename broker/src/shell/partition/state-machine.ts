@@ -12,10 +12,17 @@ import { isProblem, type Problem } from '../../core/protocol/problem.ts';
 import type { AnyRecord } from '../../core/protocol/record.ts';
 import type { Entry } from '../../core/raft/types.ts';
 import { lastEntryOf } from '../log/batch.ts';
+import type { Pieces } from '../platform/event-loop.ts';
 import type { StateStore } from '../store/state-store.ts';
 import { CompleteBatches } from './complete-batches.ts';
 import type { StateSnapshot } from './export-source.ts';
 import { PageStore, STATE_TABLE_MAX } from './page-store.ts';
+
+/**
+ * Records that are decoded or applied between two looks at the clock: below 1 ms, and some milliseconds until V8 has
+ * optimized the code. One entry can have more than 10,000.
+ */
+const RECORDS_PER_LOOK = 250;
 
 /** What a leader continues with. */
 export interface Backlog {
@@ -42,6 +49,8 @@ export class StateMachine {
   #processedPosition: number;
   #appliedPosition: number;
   #lastTimestampMs = 0;
+  /** It goes on across entries, because small ones may follow each other without a turn. */
+  #recordsSinceLook = 0;
 
   private constructor(engine: Engine, pages: PageStore, position: number) {
     this.engine = engine;
@@ -84,11 +93,11 @@ export class StateMachine {
 
   /**
    * Applies a committed entry. Entries come in the order of the log. Changes of the members have no record.
-   * Rejects when the store cannot be read.
+   * Other work gets turns meanwhile, and then the state has a part of the entry. Rejects when the store cannot be read.
    */
-  async apply(entry: Entry): Promise<void> {
+  async apply(entry: Entry, pieces: Pieces): Promise<void> {
     const lastRecord = entry.kind === 'change' ? undefined : lastEntryOf(entry.bytes);
-    for (const { bytes } of this.#batches.add(entry, lastRecord)) await this.#applyRecords(new BatchReader(bytes).rest());
+    for (const { bytes } of this.#batches.add(entry, lastRecord)) await this.#applyBatch(new BatchReader(bytes), pieces);
     if (this.isWhole) this.#appliedPosition = entry.last;
     // Commands are processed in order, so those with events are in front.
     const next = this.#commands.findIndex(({ position }) => position > this.#processedPosition);
@@ -127,7 +136,16 @@ export class StateMachine {
     this.#batches = new CompleteBatches();
   }
 
-  async #applyRecords(records: readonly AnyRecord[]): Promise<void> {
+  /**
+   * The whole batch is decoded first, so that few reads bring all its pages. Pieces are as long as those of a leader: with
+   * shorter ones, a follower beside busy leaders would fall behind.
+   */
+  async #applyBatch(reader: BatchReader, pieces: Pieces): Promise<void> {
+    const records: AnyRecord[] = [];
+    while (reader.next()) {
+      records.push(reader.record());
+      if (this.#mustPause(pieces)) await pieces.next();
+    }
     const events = records.filter((record) => record.recordType !== 'COMMAND' && record.sourcePosition > this.#from);
     let missing = this.engine.missingFor(events);
     for (let next = 0; next < records.length; ) {
@@ -135,7 +153,14 @@ export class StateMachine {
       if (problem !== undefined) throw new Error(problem.problem);
       missing = this.#applyRecord(records[next] as AnyRecord);
       if (missing === undefined) next++;
+      if (this.#mustPause(pieces)) await pieces.next();
     }
+  }
+
+  /** Counts a record that was decoded or applied. */
+  #mustPause(pieces: Pieces): boolean {
+    this.#recordsSinceLook = (this.#recordsSinceLook + 1) % RECORDS_PER_LOOK;
+    return this.#recordsSinceLook === 0 && pieces.isOver;
   }
 
   /** Returns what the record needs before it can be applied. */
