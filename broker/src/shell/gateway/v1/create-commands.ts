@@ -13,6 +13,7 @@ import type { AnyRecord, CommandCaller } from '../../../core/protocol/record.ts'
 import { limitedToTenants } from '../../access/command-limits.ts';
 import { callerOf } from '../../access/guarded-services.ts';
 import type { Answer, Partition } from '../../partition/partition.ts';
+import { turn } from '../../platform/event-loop.ts';
 import type { UnaryHandler } from '../../wire/calls.ts';
 import { status } from '../../wire/status.ts';
 import type { CommandRpc, RoutedCommand } from '../command-call.ts';
@@ -28,6 +29,8 @@ import { isRepeat, requestIdRefusal } from './request-id.ts';
 const BATCH = 'createProcessInstances';
 /** Most instances in one call. */
 export const ITEMS_MAX = 1000;
+/** Instances that are submitted before other work gets a turn. All of them take up to 60 ms until V8 has optimized the code. */
+const ITEMS_PER_TURN = 250;
 
 export const createInstance: CommandRpc<CreateProcessInstanceRequest, CreateProcessInstanceResponse> = {
   name: 'v1.CreateProcessInstance',
@@ -80,8 +83,8 @@ function responseOf(
 }
 
 /**
- * Creates many instances. Each of them can fail on its own. They are submitted at the same time, so
- * that they share batches of the log.
+ * Creates many instances. Each of them can fail on its own. None waits for the answer to another,
+ * so they share batches of the log.
  */
 export function createInstances(context: GatewayContext): UnaryHandler<CreateProcessInstancesRequest, CreateProcessInstancesResponse> {
   return (call, respond) => {
@@ -94,10 +97,21 @@ export function createInstances(context: GatewayContext): UnaryHandler<CreatePro
       return respond(
         grpcError(refuse(status.PERMISSION_DENIED, 'the rules of --access allow only some processes: create instances one by one')),
       );
-    void Promise.all(items.map((item) => createItem(item, context, { actor: caller?.actor(BATCH), tenantIds }))).then((results) =>
-      respond(null, withPositions(results)),
-    );
+    void createItems(items, context, { actor: caller?.actor(BATCH), tenantIds }).then((results) => respond(null, withPositions(results)));
   };
+}
+
+async function createItems(
+  items: readonly CreateProcessInstanceRequest[],
+  context: GatewayContext,
+  caller: CommandCaller,
+): Promise<CreateProcessInstancesResult[]> {
+  const results: Promise<CreateProcessInstancesResult>[] = [];
+  for (const item of items) {
+    if (results.length > 0 && results.length % ITEMS_PER_TURN === 0) await turn();
+    results.push(createItem(item, context, caller));
+  }
+  return await Promise.all(results);
 }
 
 async function createItem(

@@ -1,7 +1,12 @@
 /** Records, admin and commands of millrace.v1 through real gRPC clients. */
 import { type Client, credentials, type ServiceError, status } from '@grpc/grpc-js';
 import { AdminClient, type GetStateHashResponse, type GetTopologyResponse } from '@millrace/proto/v1/admin';
-import { CommandsClient, type CreateProcessInstanceResponse, type CreateProcessInstancesResponse } from '@millrace/proto/v1/commands';
+import {
+  CommandsClient,
+  CreateProcessInstanceRequest,
+  type CreateProcessInstanceResponse,
+  type CreateProcessInstancesResponse,
+} from '@millrace/proto/v1/commands';
 import { type FollowResponse, RecordsClient } from '@millrace/proto/v1/records';
 import { afterEach, expect, test, vi } from 'vitest';
 import { wireKey } from '../../../core/protocol/key.ts';
@@ -10,6 +15,7 @@ import { job } from '../../../core/protocol/values/job.ts';
 import { SilentLeader } from '../../partition/silent-leader.ts';
 import { systemClock } from '../../platform/clock.ts';
 import { createControlledClock } from '../../platform/controlled-clock.ts';
+import { turn } from '../../platform/event-loop.ts';
 import { type FakeGateway, openFakeGateway } from '../testing/fake-gateway.ts';
 import { event, FakePartition, recordOf, rejection } from '../testing/fake-partition.ts';
 
@@ -227,6 +233,19 @@ test('many creates in one call succeed and fail by themselves', async () => {
   expect(results.map(({ code }) => code)).toEqual([0, 5, 3, 3]);
   expect(tokens).toEqual([{ partitionId: 1, position: 1n }]);
   await expect(call(client, 'createProcessInstances', { items: [] })).rejects.toMatchObject({ code: status.INVALID_ARGUMENT });
+});
+
+test('other work gets turns while many instances are submitted', async () => {
+  const fake = await start();
+  let submitted: Promise<number> | undefined;
+  fake.partition.script = (command) => {
+    submitted ??= turn().then(() => fake.partition.commands.length);
+    return event(command, 'CREATED', 1);
+  };
+  const item = CreateProcessInstanceRequest.fromPartial({ instance: { bpmnProcessId: 'order', version: -1 } });
+  const items = Array.from({ length: 600 }, () => item);
+  await call(connect(fake, CommandsClient), 'createProcessInstances', { items });
+  expect([await submitted, fake.partition.commands.length]).toEqual([250, 600]);
 });
 
 test('user tasks, jobs and ad-hoc elements are addressed by key', async () => {
