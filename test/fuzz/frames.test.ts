@@ -13,6 +13,10 @@ const from = Number(process.env['FROM'] ?? 1);
 const minutes = Number(process.env['MINUTES'] ?? 0);
 const seeds = minutes > 0 ? Number.POSITIVE_INFINITY : Number(process.env['SEEDS'] ?? SEEDS_DEFAULT);
 
+test('seed 263700: a wrong message ends a call, and the same frame has the beginning of a large one', async () => {
+  expect(await playFrames(263_700, true, STEPS)).toEqual([]);
+});
+
 test.each([
   ['valid', false],
   ['broken', true],

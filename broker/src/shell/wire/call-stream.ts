@@ -207,7 +207,7 @@ export class CallStream implements CallOutput, SendOwner, UnaryCall<unknown> {
 
   #end(): void {
     this.#hasEnded = true;
-    this.#reader?.drop();
+    this.#reader?.close();
     for (const { bytes } of this.#held ?? []) this.#connection.requestBudget.give(bytes.length);
     this.#held = undefined;
   }

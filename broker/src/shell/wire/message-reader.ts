@@ -20,6 +20,7 @@ export class MessageReader {
   /** Beginning of a message, with its prefix. Grows with what arrives, not with what is announced. */
   #partial: Buffer = Buffer.allocUnsafeSlow(FIRST_BYTES);
   #bytes = 0;
+  #isClosed = false;
 
   /** `take` gets each whole message and its first byte, the flag. It may keep the bytes. */
   constructor(budget: ByteBudget, take: (message: Buffer, flag: number) => void) {
@@ -34,7 +35,8 @@ export class MessageReader {
 
   read(chunk: Buffer, from: number, to: number): ReadFault | undefined {
     let at = from;
-    while (at < to) {
+    // A message may end its call. Nobody would give back the memory for what follows it.
+    while (at < to && !this.#isClosed) {
       const size = this.#bytes < PREFIX_BYTES ? PREFIX_BYTES : PREFIX_BYTES + this.#partial.readUInt32BE(1);
       const count = Math.min(to - at, size - this.#bytes);
       const fault = this.#reserve(this.#bytes + count, size);
@@ -50,8 +52,13 @@ export class MessageReader {
     return undefined;
   }
 
-  /** Forgets what has arrived. */
-  drop(): void {
+  /** Forgets what has arrived, and reads nothing more. */
+  close(): void {
+    this.#isClosed = true;
+    this.#drop();
+  }
+
+  #drop(): void {
     this.#budget.give(this.#held);
     this.#partial = Buffer.allocUnsafeSlow(FIRST_BYTES);
     this.#bytes = 0;
@@ -75,7 +82,7 @@ export class MessageReader {
   #finish(): void {
     const message = this.#partial.subarray(PREFIX_BYTES, this.#bytes);
     const flag = this.#partial[0] ?? 0;
-    this.drop();
+    this.#drop();
     this.#take(message, flag);
   }
 }

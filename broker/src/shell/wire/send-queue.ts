@@ -56,6 +56,7 @@ export class SendQueue {
   #ready: SendStream[] = [];
   #windowBytes = DEFAULT_WINDOW_BYTES;
   #streamWindowBytes = DEFAULT_WINDOW_BYTES;
+  #hasOverflowed = false;
 
   /** `onOverflow` is called when the peer reads so slowly that the budget is used up. */
   constructor(writer: FrameWriter, budget: ByteBudget, onOverflow: () => void) {
@@ -88,7 +89,9 @@ export class SendQueue {
 
   /** Adds data that waits for its turn. The bytes must not change any more. */
   add(stream: SendStream, bytes: Uint8Array, sent?: Sent): void {
-    if (!this.#budget.take(bytes.length)) return this.#onOverflow();
+    // An overflow ends all streams. Nobody would give back the memory for what follows it.
+    this.#hasOverflowed ||= !this.#budget.take(bytes.length);
+    if (this.#hasOverflowed) return this.#onOverflow();
     stream.parts.push({ bytes, sent });
     stream.waitingBytes += bytes.length;
     this.#enter(stream);
