@@ -21,6 +21,8 @@ import { longestStopMs } from './load/loop-stops.ts';
 const PAYLOAD_BYTES = 460;
 /** Commands at the same time while the instances are created. */
 const GROUP = 500;
+/** Pause after refused creations, while the store takes the earlier ones. Milliseconds. */
+const REPEAT_MS = 100;
 /** Wait before the memory of a started broker is read. Milliseconds. */
 const IDLE_MS = 1_000;
 const LEASE_MS = 60_000;
@@ -73,10 +75,13 @@ async function fill(dataDir: string, instances: number): Promise<void> {
   const variables = JSON.stringify({ payload: 'x'.repeat(PAYLOAD_BYTES) });
   const value = valueTypes.PROCESS_INSTANCE_CREATION.codec.complete({ bpmnProcessId: 'service-task', variables });
   const create: AnyCommand = { valueType: 'PROCESS_INSTANCE_CREATION', intent: 'CREATE', key: -1, value };
-  for (let made = 0; made < instances; made += GROUP) {
+  for (let made = 0; made < instances; ) {
     const answers = await Promise.all(Array.from({ length: Math.min(GROUP, instances - made) }, () => partition.submit(create)));
-    const refused = answers.find((answer) => answer.kind !== 'record');
-    if (refused !== undefined) throw new Error(`Expected instances, but ${JSON.stringify(refused)}`);
+    const failed = answers.find(({ kind }) => kind !== 'record' && kind !== 'exhausted');
+    if (failed !== undefined) throw new Error(`Expected instances, but ${JSON.stringify(failed)}`);
+    const accepted = answers.filter(({ kind }) => kind === 'record').length;
+    made += accepted;
+    if (accepted < answers.length) await new Promise((done) => setTimeout(done, REPEAT_MS));
   }
   if (instances > 0) await untilAtRest();
   await broker.stop();
