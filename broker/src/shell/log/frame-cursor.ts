@@ -18,21 +18,22 @@ import {
 /** Bytes read with one call. For a larger frame the cursor reads the whole frame. */
 export const CURSOR_WINDOW_BYTES = 256 * 1024;
 
-/**
- * A place in a segment file, and a window of bytes around it. Returned frames stay valid, because
- * the cursor never reuses a window.
- */
+/** A place in a segment file, and a window of bytes around it. */
 export class FrameCursor {
   readonly #file: DiskFile;
-  readonly #windowBytes: number;
+  readonly #reused: Buffer | undefined;
   #offset: number;
-  #window = Buffer.alloc(0);
+  #window: Buffer = Buffer.alloc(0);
   /** Offset of the window in the file. */
   #windowAt: number;
 
-  constructor(file: DiskFile, startOffset: number, windowBytes = CURSOR_WINDOW_BYTES) {
+  /**
+   * `reused`: memory for all windows. A frame is then valid only until the next call. Without it, each window has memory of its
+   * own, and frames stay valid.
+   */
+  constructor(file: DiskFile, startOffset: number, reused?: Buffer) {
     this.#file = file;
-    this.#windowBytes = windowBytes;
+    this.#reused = reused;
     this.#offset = startOffset;
     this.#windowAt = startOffset;
   }
@@ -86,8 +87,9 @@ export class FrameCursor {
   #load(bytes: number, limitOffset: number): number {
     if (this.#offset >= this.#windowAt && this.#offset + bytes <= this.#windowAt + this.#window.length)
       return this.#offset - this.#windowAt;
-    const wanted = Math.max(0, Math.min(Math.max(bytes, this.#windowBytes), limitOffset - this.#offset));
-    const buffer = Buffer.allocUnsafeSlow(wanted);
+    const wanted = Math.max(0, Math.min(Math.max(bytes, this.#reused?.length ?? CURSOR_WINDOW_BYTES), limitOffset - this.#offset));
+    const buffer =
+      this.#reused !== undefined && wanted <= this.#reused.length ? this.#reused.subarray(0, wanted) : Buffer.allocUnsafeSlow(wanted);
     this.#window = buffer.subarray(0, wanted === 0 ? 0 : this.#file.readAt(buffer, this.#offset));
     this.#windowAt = this.#offset;
     return 0;

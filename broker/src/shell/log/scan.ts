@@ -52,11 +52,11 @@ export interface LogScan {
 /** The result of a scan; undefined when the folder has no log yet. */
 export type LogScanResult = LogScan | LogProblem | undefined;
 
-/** Receives every valid frame of a scan in order. */
+/** Receives every valid frame of a scan in order. It may keep them. */
 export type FrameVisitor = (frame: Frame, segment: Segment, offset: number) => void;
 
 /** Scans a log folder. It reads every byte of the log once: about 1 s per GiB. */
-export async function scanLog(disk: Disk, directory: string, visit: FrameVisitor = () => {}): Promise<LogScanResult> {
+export async function scanLog(disk: Disk, directory: string, visit?: FrameVisitor): Promise<LogScanResult> {
   try {
     const numbers = disk.list(directory).flatMap((name) => segmentNumber(name) ?? []);
     if (disk.fileSize(`${directory}/${META_NAME}`) === null) {
@@ -67,7 +67,8 @@ export async function scanLog(disk: Disk, directory: string, visit: FrameVisitor
     if (payload === undefined) return metaProblem('a valid slot in the meta file', 'both damaged');
     const meta = decodeLogMeta(payload);
     if (meta === undefined) return { kind: 'version', problem: `a newer version of the broker wrote the log in ${directory}` };
-    return await scanSegments({ disk, directory, visit, meta, slots: { ...slots, payload } }, numbers);
+    const window = Buffer.allocUnsafeSlow(SCAN_WINDOW_BYTES);
+    return await scanSegments({ disk, directory, visit, window, meta, slots: { ...slots, payload } }, numbers);
   } catch (error) {
     return diskFailure(`read the log in ${directory}`, error);
   }
@@ -76,7 +77,9 @@ export async function scanLog(disk: Disk, directory: string, visit: FrameVisitor
 interface ScanContext {
   readonly disk: Disk;
   readonly directory: string;
-  readonly visit: FrameVisitor;
+  readonly visit: FrameVisitor | undefined;
+  /** Memory for the bytes that nobody keeps. New memory for each read would take longer than the read. */
+  readonly window: Buffer;
   readonly meta: LogMeta;
   readonly slots: SoundMetaSlots;
 }
@@ -180,7 +183,7 @@ async function walkSegment(context: ScanContext, segment: Segment, walk: Walk): 
   const file = disk.open(`${directory}/${segment.name}`, 'read');
   try {
     const sizeBytes = file.sizeBytes();
-    const cursor = new FrameCursor(file, SEGMENT_HEADER_BYTES, SCAN_WINDOW_BYTES);
+    const cursor = new FrameCursor(file, SEGMENT_HEADER_BYTES, visit === undefined ? context.window : undefined);
     for (let pieceEnd = 0; ; ) {
       const offset = cursor.offset;
       if (offset >= pieceEnd) {
@@ -198,7 +201,7 @@ async function walkSegment(context: ScanContext, segment: Segment, walk: Walk): 
         header.frameBytes,
         header.lastPosition,
       );
-      visit(frame, segment, offset);
+      visit?.(frame, segment, offset);
       walk.nextPosition = header.lastPosition + 1;
       walk.crc = header.crc;
       if (header.term !== walk.term) walk.terms.push({ index: header.firstPosition, term: header.term });
@@ -229,7 +232,10 @@ async function newestFlushedPosition(
     const file: DiskFile = disk.open(`${directory}/${segmentName(number)}`, 'read');
     try {
       const from = last?.number === number ? last.endOffset : SEGMENT_HEADER_BYTES;
-      newest = Math.max(newest, await flushedPositionIn(file, from, (found) => found.salt === header.salt && found.epoch >= meta.epoch));
+      newest = Math.max(
+        newest,
+        await flushedPositionIn(file, from, context.window, (found) => found.salt === header.salt && found.epoch >= meta.epoch),
+      );
     } finally {
       file.close();
     }
@@ -240,9 +246,9 @@ async function newestFlushedPosition(
 /**
  * Returns the highest flushed position in the frames of a file that count; 0 without such frames.
  */
-async function flushedPositionIn(file: DiskFile, from: number, counts: (found: FrameHeader) => boolean): Promise<number> {
+async function flushedPositionIn(file: DiskFile, from: number, window: Buffer, counts: (found: FrameHeader) => boolean): Promise<number> {
   const sizeBytes = file.sizeBytes();
-  const cursor = new FrameCursor(file, from, SCAN_WINDOW_BYTES);
+  const cursor = new FrameCursor(file, from, window);
   let newest = 0;
   for (let pieceEnd = from; pieceEnd < sizeBytes; ) {
     await turn();
