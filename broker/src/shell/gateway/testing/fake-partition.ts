@@ -71,7 +71,7 @@ export class FakePartition implements Partition {
   readonly #watchers = new Set<() => void>();
   #key = 100;
 
-  constructor(id = 1, clusterId = 0, script: Script = (command) => event(command, 'DONE', command.key)) {
+  constructor(id = 1, clusterId = 0, script: Script = (command) => event(command, command.intent, command.key)) {
     this.id = id;
     this.number = partitionNumber(clusterId, id);
     this.script = script;

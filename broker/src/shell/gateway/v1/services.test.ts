@@ -237,11 +237,14 @@ test('many creates in one call succeed and fail by themselves', async () => {
 
 test('other work gets turns while many instances are submitted', async () => {
   const fake = await start();
+  const { router } = fake.gateway.context;
+  const route = router.forInstance.bind(router);
   let submitted: Promise<number> | undefined;
-  fake.partition.script = (command) => {
-    submitted ??= turn().then(() => fake.partition.commands.length);
-    return event(command, 'CREATED', 1);
-  };
+  // The gateway counts, because the partition may be on another member.
+  const routed = vi.spyOn(router, 'forInstance').mockImplementation((value) => {
+    submitted ??= turn().then((): number => routed.mock.calls.length);
+    return route(value);
+  });
   const item = CreateProcessInstanceRequest.fromPartial({ instance: { bpmnProcessId: 'order', version: -1 } });
   const items = Array.from({ length: 600 }, () => item);
   await call(connect(fake, CommandsClient), 'createProcessInstances', { items });
@@ -285,7 +288,6 @@ test('the clock moves only when it is controlled', async () => {
   const clock = createControlledClock(systemClock);
   const fake = await start(1, { clock, clockControl: clock });
   const client = connect(fake, CommandsClient);
-  fake.partition.script = (command) => event(command, `${command.intent}ED`, 5);
   expect(await call(client, 'pinClock', { timeMs: 1000n })).toMatchObject({ timeMs: 1000n, positions: [{ partitionId: 1, position: 1n }] });
   expect(await call(client, 'advanceClock', { durationMs: 500n })).toMatchObject({ timeMs: 1500n });
   await expect(call(client, 'advanceClock', { durationMs: -1n })).rejects.toMatchObject({ code: status.INVALID_ARGUMENT });
