@@ -8,17 +8,19 @@
 /** Returns the entry of a table; undefined if it has none. */
 export type Lookup<V> = (valueType: string, intent: string) => V | undefined;
 
-/** Compiles the lookup. Entries at the beginning of the table are found first. */
+/** Compiles the lookup. Entries at the beginning of the table are found first. An entry may be replaced later. */
 export function compileLookup<V>(table: Readonly<Record<string, Readonly<Record<string, V>>>>): Lookup<V> {
-  const entries: V[] = [];
-  const cases = <T>(members: Readonly<Record<string, T>>, bodyOf: (member: T) => string): string =>
-    Object.entries(members)
-      .map(([name, member]) => `case ${JSON.stringify(name)}: ${bodyOf(member)}`)
-      .join('\n');
-  const ofIntent = (entry: V): string => `return entries[${entries.push(entry) - 1}];`;
-  const ofType = (intents: Readonly<Record<string, V>>): string => `switch (intent) { ${cases(intents, ofIntent)} } return;`;
-  const source = `return (valueType, intent) => { switch (valueType) { ${cases(table, ofType)} } };`;
+  const types = Object.entries(table);
+  const ofIntent = (index: number, intent: string): string =>
+    `case ${JSON.stringify(intent)}: return t${index}[${JSON.stringify(intent)}];`;
+  const ofType = ([name, intents]: (typeof types)[number], index: number): string => {
+    const cases = Object.keys(intents).map((intent) => ofIntent(index, intent));
+    return `case ${JSON.stringify(name)}: switch (intent) { ${cases.join('\n')} } return;`;
+  };
+  const source = `
+    const [${types.map((_, index) => `t${index}`).join(', ')}] = Object.values(table);
+    return (valueType, intent) => { switch (valueType) { ${types.map(ofType).join('\n')} } };`;
   // Nothing foreign: the text is made of the quoted names of our own tables.
   // oxlint-disable-next-line typescript/no-implied-eval
-  return new Function('entries', source)(entries) as Lookup<V>;
+  return new Function('table', source)(table) as Lookup<V>;
 }

@@ -153,14 +153,14 @@ export function continueActivation(context: ElementContext): void {
  */
 function enterVariables(context: ElementContext): Failure | undefined {
   const scope = contextOf(context.p, context.instance.flowScopeKey);
-  const refused = scope === undefined ? undefined : scope.behavior.childEntering?.(scope, context);
+  const refused = scope === undefined ? undefined : behaviorOf(scope.instance.elementType).childEntering?.(scope, context);
   if (refused !== undefined) return refused;
-  return context.behavior.mappings === 'both' ? applyInputs(context) : undefined;
+  return behaviorOf(context.instance.elementType).mappings === 'both' ? applyInputs(context) : undefined;
 }
 
 function finishActivation(context: ElementContext): void {
   const { p, key } = context;
-  const { behavior } = context;
+  const behavior = behaviorOf(context.instance.elementType);
   const plan = behavior.prepare?.(context);
   if (isProblem<Failure>(plan)) return raiseIncident(context, plan);
   const refused = openSubscriptions(context, behavior.subscribes);

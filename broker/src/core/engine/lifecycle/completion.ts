@@ -5,6 +5,7 @@
 
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
+import { behaviorOf } from '../elements/index.ts';
 import type { Processing } from '../processing.ts';
 import { takeFlow } from './activation.ts';
 import { compensationHandled, openCompensation } from './compensation.ts';
@@ -52,7 +53,7 @@ export function completeElement(context: ElementContext, plan: unknown): void {
 
 /** Continues a completion: from the start, after a listener, or after an incident. */
 export function continueCompletion(context: ElementContext, plan: unknown): void {
-  const { behavior } = context;
+  const behavior = behaviorOf(context.instance.elementType);
   if (context.instance.listenersDone === 0) {
     const refused = behavior.completing?.(context) ?? mapAndClose(context, behavior.mappings !== 'none') ?? behavior.mapped?.(context);
     if (refused !== undefined) return raiseIncident(context, refused);
@@ -67,7 +68,7 @@ export function continueCompletion(context: ElementContext, plan: unknown): void
 }
 
 function mapAndClose(context: ElementContext, mapped: boolean): ReturnType<typeof applyOutputs> {
-  const takes = context.behavior.takesTrigger?.(context) ?? true;
+  const takes = behaviorOf(context.instance.elementType).takesTrigger?.(context) ?? true;
   const refused = applyOutputs(context, mapped, takes);
   // Also after a failure: an element that completes takes no more triggers.
   if (maySubscribe(context.element)) closeSubscriptions(context.p, context.key);
@@ -76,9 +77,9 @@ function mapAndClose(context: ElementContext, mapped: boolean): ReturnType<typeo
 
 function finishCompletion(context: ElementContext, plan: unknown): void {
   const { p } = context;
-  const { behavior } = context;
+  const behavior = behaviorOf(context.instance.elementType);
   const scope = contextOf(p, context.instance.flowScopeKey);
-  const around = scope === undefined ? undefined : scope.behavior;
+  const around = scope === undefined ? undefined : behaviorOf(scope.instance.elementType);
   const refused = scope === undefined ? undefined : (around?.childMapped?.(scope, context) ?? around?.childFinishing?.(scope, context));
   if (refused !== undefined) return raiseIncident(context, refused);
   openCompensation(context);

@@ -4,8 +4,6 @@ import type { Problem } from '../../protocol/problem.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import type { ErrorType } from '../../protocol/values/incident.ts';
 import type { ElementType } from '../../protocol/values/process-instance.ts';
-import type { ElementBehavior } from '../elements/behavior.ts';
-import { behaviorOf } from '../elements/index.ts';
 import type { Processing } from '../processing.ts';
 import type { ElementInstanceRow } from '../state/element-instances.ts';
 import type { Cell } from '../state/table.ts';
@@ -33,7 +31,6 @@ export class ElementContext {
   readonly p: Processing;
   readonly key: number;
   readonly element: ExecutableElement;
-  readonly behavior: ElementBehavior;
   /**
    * For a child of a loop: whether the completion condition of the loop is true with this child.
    */
@@ -47,7 +44,6 @@ export class ElementContext {
     this.p = p;
     this.key = cell.row.key;
     this.element = element;
-    this.behavior = behaviorOf(cell.row.elementType);
     this.#cell = cell;
   }
 

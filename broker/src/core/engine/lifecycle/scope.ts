@@ -2,6 +2,7 @@
  * Decides what a scope does when something inside it ends: complete, terminate, or start an
  * interrupting event sub-process.
  */
+import { behaviorOf } from '../elements/index.ts';
 import type { Processing } from '../processing.ts';
 import { contextOf, type ElementContext } from './element-context.ts';
 import { raiseIncident } from './incident.ts';
@@ -12,7 +13,7 @@ import { startPendingEventSubProcess } from './trigger.ts';
 /** Whether an activated element may complete. A container may only when nothing in it is active or about to begin. */
 export function mayComplete(context: ElementContext): boolean {
   if (context.p.state.triggers.isAnyStarting(context.key, context.instance.interruptedBy)) return false;
-  return context.behavior.isDone?.(context) ?? true;
+  return behaviorOf(context.instance.elementType).isDone?.(context) ?? true;
 }
 
 /**
@@ -38,7 +39,7 @@ export function childEnded(child: ElementContext, how: 'completed' | 'terminated
     if (child.p.state.elements.childCount(scope.key) === 0) finishTermination(scope);
     return;
   }
-  const refused = scope.behavior.childEnded?.(scope, child, how);
+  const refused = behaviorOf(scope.instance.elementType).childEnded?.(scope, child, how);
   if (refused !== undefined) return raiseIncident(scope, refused);
   continueScope(scope);
 }

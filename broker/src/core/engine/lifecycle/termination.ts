@@ -5,6 +5,7 @@
 
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
+import { behaviorOf } from '../elements/index.ts';
 import type { Processing } from '../processing.ts';
 import type { ElementInstanceRow } from '../state/element-instances.ts';
 import { terminateCalled } from './call.ts';
@@ -71,7 +72,7 @@ export function terminateElement(context: ElementContext): void {
   const { p, key } = context;
   p.emitWhole('PROCESS_INSTANCE', 'ELEMENT_TERMINATING', key, context.value);
   cancelJob(p, context.instance.jobKey);
-  const progress = context.behavior.terminating?.(context);
+  const progress = behaviorOf(context.instance.elementType).terminating?.(context);
   closeSubscriptions(p, key);
   deleteCompensation(p, key);
   if (progress === 'wait') return;

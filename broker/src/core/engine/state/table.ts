@@ -175,7 +175,10 @@ export class Table<K extends number | string, R extends object> implements Undoa
   /** Returns the row before. */
   #set(key: K, row: R): R | undefined {
     const cell = this.#cells.get(key);
-    if (cell === undefined) return void this.#add(key, row, true);
+    if (cell === undefined) {
+      this.#add(key, row, true);
+      return undefined;
+    }
     const before = cell.row;
     cell.row = row;
     this.#mark(cell);
