@@ -151,8 +151,7 @@ export class RaftWriter {
     while (this.#unsynced.length > 0 && !this.#isStopped) {
       const group = this.#unsynced;
       this.#unsynced = [];
-      const hasEntries = group.some(({ entries }) => entries.length > 0);
-      const problem = (this.#isVoteChanged ? await this.#syncVote() : undefined) ?? (await (hasEntries ? this.#log.sync() : undefined));
+      const problem = await this.#makeDurable(group);
       if (problem !== undefined) return this.#fail(problem);
       for (const write of group) this.#parts.stored(write);
       this.#parts.groupStored();
@@ -160,14 +159,16 @@ export class RaftWriter {
     this.#isSyncing = false;
   }
 
-  async #syncVote(): Promise<LogProblem | undefined> {
-    this.#isVoteChanged = false;
-    try {
-      await this.#parts.file.sync();
-      return undefined;
-    } catch (error) {
-      return diskFailure('store its vote', error);
+  async #makeDurable(group: readonly Write[]): Promise<LogProblem | undefined> {
+    if (this.#isVoteChanged) {
+      this.#isVoteChanged = false;
+      try {
+        await this.#parts.file.sync();
+      } catch (error) {
+        return diskFailure('store its vote', error);
+      }
     }
+    return group.some(({ entries }) => entries.length > 0) ? this.#log.sync() : undefined;
   }
 
   #fail(problem: LogProblem): void {
