@@ -94,6 +94,10 @@ describe('record codec', () => {
     ]);
   });
 
+  test('an intent that the value type does not have is not written as another one', () => {
+    expect(() => encodeRecord({ ...golden, intent: 'DONE' as never })).toThrow(`Expected an intent of ${golden.valueType}, but got DONE`);
+  });
+
   test('bytes of a newer version are refused by name', () => {
     const bytes = encodeRecord(golden);
     bytes[0] = 6;
