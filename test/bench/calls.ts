@@ -13,7 +13,7 @@ import { systemClock } from '../../broker/src/shell/platform/clock.ts';
 import { listen } from '../../broker/src/shell/platform/listen.ts';
 import { systemTimers } from '../../broker/src/shell/platform/timers.ts';
 import { GrpcServer } from '../../broker/src/shell/wire/grpc-server.ts';
-import { connectBare } from '../bare-grpc.ts';
+import { connectBare } from './load/bare-grpc.ts';
 
 const IN_FLIGHT = 64;
 const WARM_UP_CALLS = 15_000;

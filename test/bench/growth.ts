@@ -14,7 +14,7 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { WorkRequest } from '@millrace/proto/v1/job_stream';
-import { type BareConnection, connectBare } from '../bare-grpc.ts';
+import { type BareConnection, connectBare } from './load/bare-grpc.ts';
 import { BenchBroker, printFigures } from './load/bench-broker.ts';
 import { LoadedBroker, roundOf } from './load/loaded-broker.ts';
 import { Source } from './load/source.ts';

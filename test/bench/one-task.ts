@@ -18,9 +18,9 @@ import { parseArgs } from 'node:util';
 import { CreateProcessInstanceRequest, DeployResourceRequest, StreamActivatedJobsRequest } from '@millrace/proto/gateway';
 import { CreateProcessInstancesRequest, CreateProcessInstancesResponse } from '@millrace/proto/v1/commands';
 import { type DeepPartial, WorkRequest, WorkResponse } from '@millrace/proto/v1/job_stream';
-import { type BareConnection, connectBare } from '../bare-grpc.ts';
 import { type BrokerProcess, hasFlag, startBrokerProcess } from '../broker-process.ts';
 import { TestCluster } from '../faults/cluster.ts';
+import { type BareConnection, connectBare } from './load/bare-grpc.ts';
 import { ClosedLoop } from './load/closed-loop.ts';
 import { createClient, worker } from './load/sdk.ts';
 import { slotOf, slotPayload, withSlot } from './load/slot-payload.ts';
@@ -216,6 +216,8 @@ async function measure(protocol: string, inFlight: number, count: number, proces
   const driver = drivers[protocol];
   if (driver === undefined) throw new Error(`Expected a protocol of ${Object.keys(drivers).join(', ')}, but got ${protocol}`);
   const { start, close } = driver(connections, loop, broker.gateway);
+  // The first request over HTTP makes V8 compile the code of all sockets anew. That belongs to the warm-up.
+  await counters(broker);
   loop.run(start);
   await wait(Number(flags['warm-up']) * 1000);
   const before = { followers: sumOf(followers), counters: await counters(broker) };

@@ -13,8 +13,8 @@ import { basename, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { ActivateJobsRequest, ActivateJobsResponse } from '@millrace/proto/gateway';
 import type { AnyCommand } from '../../broker/src/core/protocol/record.ts';
-import { connectBare } from '../bare-grpc.ts';
 import { machineMicros } from '../process-usage.ts';
+import { connectBare } from './load/bare-grpc.ts';
 import { printFigures } from './load/bench-broker.ts';
 import { longestStopMs } from './load/loop-stops.ts';
 

@@ -16,9 +16,9 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { CreateProcessInstanceRequest, DeployResourceRequest } from '@millrace/proto/gateway';
 import { CreateProcessInstancesRequest, CreateProcessInstancesResponse } from '@millrace/proto/v1/commands';
-import { type BareConnection, connectBare } from '../bare-grpc.ts';
 import { startBrokerProcess } from '../broker-process.ts';
 import { cpuMicros } from '../process-usage.ts';
+import { type BareConnection, connectBare } from './load/bare-grpc.ts';
 
 /** Time the worker runs before it is measured, so that its code is compiled. Milliseconds. */
 const WARM_UP_MS = 2_000;

@@ -5,7 +5,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { status } from '@grpc/grpc-js';
+import { Client, credentials, type StatusObject, status } from '@grpc/grpc-js';
 import {
   ActivateJobsRequest,
   CancelProcessInstanceRequest,
@@ -22,31 +22,33 @@ import {
   UpdateJobTimeoutRequest,
 } from '@millrace/proto/gateway';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type BareConnection, connectBare } from '../bare-grpc.ts';
 import { type BrokerProcess, startBrokerProcess } from '../broker-process.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'millrace-hostile-'));
 const good = readFileSync(new URL('../models/service-task.bpmn', import.meta.url), 'utf8');
 let broker: BrokerProcess;
-let connection: BareConnection;
+let client: Client;
 
 beforeAll(async () => {
   broker = await startBrokerProcess(folder);
-  connection = connectBare(broker.gateway);
+  client = new Client(broker.gateway, credentials.createInsecure(), { 'grpc.max_receive_message_length': -1 });
   expect(await deploy({ 'good.bpmn': good })).toBe('OK');
 }, 90_000);
 
 afterAll(async () => {
-  connection.close();
+  client.close();
   await broker.kill();
   rmSync(folder, { recursive: true, force: true });
 });
 
+const asIs = (bytes: Buffer): Buffer => bytes;
+
 /** The name of the status a call ends with. */
 function call(method: string, message: Uint8Array): Promise<string> {
-  return new Promise((resolve) =>
-    connection.unary(`/gateway_protocol.Gateway/${method}`, message, (code) => resolve(status[code] ?? String(code))),
-  );
+  // On the wire, a single response is a stream of one.
+  const responses = client.makeServerStreamRequest(`/gateway_protocol.Gateway/${method}`, asIs, asIs, Buffer.from(message));
+  responses.on('error', () => {}).resume();
+  return new Promise((resolve) => responses.on('status', ({ code }: StatusObject) => resolve(status[code])));
 }
 
 function deploy(files: Readonly<Record<string, string>>): Promise<string> {

@@ -2,15 +2,15 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import { CreateProcessInstanceRequest } from '@millrace/proto/gateway';
 import { CreateProcessInstancesRequest, CreateProcessInstancesResponse } from '@millrace/proto/v1/commands';
-import type { BareConnection } from '../../bare-grpc.ts';
+import type { BareConnection } from './bare-grpc.ts';
 import { Histogram } from './histogram.ts';
 import { atText, nowMs, payloadAt, payloadStart, setAt } from './payload.ts';
 import type { WorkerThread } from './worker-thread.ts';
 
 /** Instances in one call. */
 const BATCH = 50;
-/** Time between two calls of an open loop, in milliseconds. */
-const TICK_MS = 5;
+/** Time between two calls of an open loop, in milliseconds: the least that a timer can wait. It is a part of each duration. */
+const TICK_MS = 1;
 /** Between the times of two instances, in milliseconds. It makes them unique. */
 const STEP_MS = 0.001;
 const RESOURCE_EXHAUSTED = 8;

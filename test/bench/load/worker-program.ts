@@ -1,7 +1,7 @@
 /** The program of a {@link WorkerThread}. */
 import { workerData } from 'node:worker_threads';
 import { type DeepPartial, WorkRequest, WorkResponse } from '@millrace/proto/v1/job_stream';
-import { connectBare } from '../../bare-grpc.ts';
+import { connectBare } from './bare-grpc.ts';
 import { atOf, nowMs } from './payload.ts';
 import { COUNTER, sharedFigures, type WorkerTask } from './worker-thread.ts';
 

@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { encodeMessage } from '@millrace/proto/fast-writer';
 import { ActivatedJob, ActivateJobsRequest } from '@millrace/proto/gateway';
 import { type DeepPartial, WorkRequest, WorkResponse } from '@millrace/proto/v1/job_stream';
-import { framed, onMessages } from '../../grpc-frames.ts';
+import { framed, messageReader } from '../load/grpc-frames.ts';
 
 const WINDOW_BYTES = 16 * 1024 * 1024;
 /** Largest number of credits. */
@@ -112,7 +112,7 @@ function work(stream: ServerHttp2Stream): void {
     }
     stream.write(framed(Buffer.concat([head.subarray(0, 1), Buffer.from(length), inner])));
   };
-  onMessages(stream, (message) => {
+  const read = messageReader((message) => {
     const frame = WorkRequest.decode(message);
     if (frame.outcomes) {
       completed += frame.outcomes.outcomes.length;
@@ -133,6 +133,7 @@ function work(stream: ServerHttp2Stream): void {
       deliver(frame.subscribe.credits);
     } else if (frame.unsubscribe) send({ subscribed: { subscription: frame.unsubscribe.subscription, active: false } });
   });
+  stream.on('data', read);
   stream.on('end', () => {
     stream.once('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
     stream.end();
@@ -146,7 +147,10 @@ server.on('stream', (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) =>
   const path = headers[':path'];
   if (path === '/millrace.v1.JobStream/Work') return work(stream);
   if (path?.endsWith('/ActivateJobs'))
-    return onMessages(stream, (message) => answer(stream, jobsField(POLL_JOBS, ActivateJobsRequest.decode(message).maxJobsToActivate)));
+    return void stream.on(
+      'data',
+      messageReader((message) => answer(stream, jobsField(POLL_JOBS, ActivateJobsRequest.decode(message).maxJobsToActivate))),
+    );
   if (path?.endsWith('/CompleteJob')) completed += 1;
   stream.on('data', () => {}).on('end', () => answer(stream, empty));
 });
