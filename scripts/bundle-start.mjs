@@ -38,6 +38,11 @@ const asciiOnly = {
  * an ES module in several turns, and it searches the text of a CommonJS module for its exports.
  */
 const required = new Set(['@bufbuild/protobuf/wire', 'commander', 'msgpackr', 'pino']);
+/**
+ * The one file that the broker needs of a package; the others take 15 ms to load. The version is pinned, and the build fails
+ * if the file lacks something.
+ */
+const ONLY_FILE = { '@bufbuild/protobuf/wire': 'binary-encoding.js' };
 const REQUIRED = '\0required:';
 const byRequire = {
   name: 'by-require',
@@ -45,9 +50,14 @@ const byRequire = {
   load(id) {
     if (!id.startsWith(REQUIRED)) return null;
     const name = id.slice(REQUIRED.length);
-    const members = Object.keys(createRequire(join(dist, 'main.js'))(name)).filter((member) => member !== 'default');
+    const file = ONLY_FILE[name];
+    const require = createRequire(join(dist, 'main.js'));
+    const members = Object.keys(require(file === undefined ? name : join(require.resolve(name), '..', file)));
     return `import { createRequire } from 'node:module';
-      export const { ${members.join(', ')} } = createRequire(import.meta.url)('${name}');`;
+      import { join } from 'node:path';
+      const load = createRequire(import.meta.url);
+      export const { ${members.filter((member) => member !== 'default').join(', ')} } =
+        load(${file === undefined ? `'${name}'` : `join(load.resolve('${name}'), '..', '${file}')`});`;
   },
 };
 

@@ -1,7 +1,8 @@
-/** Tests a follower that applies an entry with many records. */
+/** Tests a replica that applies an entry with many records. */
 import { readFileSync } from 'node:fs';
 import { afterEach, expect, test, vi } from 'vitest';
 import { Engine } from '../../core/engine/engine.ts';
+import { BatchReader } from '../../core/protocol/batch-codec.ts';
 import type { AnyCommand } from '../../core/protocol/record.ts';
 import { valueTypes } from '../../core/protocol/value-types.ts';
 import { Pieces, turn } from '../platform/event-loop.ts';
@@ -63,4 +64,17 @@ test('a snapshot that is asked for meanwhile has the whole entry', async () => {
 test('so has the hash of the state', async () => {
   const { found, leader } = await whileApplying(({ partition }) => partition.stateHash());
   expect(found).toEqual(await leader.partition.stateHash());
+});
+
+test('a start does not decode the events that the stored state has already', async () => {
+  const group = new ReplicaGroup(1);
+  await group.start(1);
+  for (const command of commands) await group.settled(group.partition(1).submit(command));
+  const before = await group.partition(1).stateHash();
+  await group.settled(group.running(1).close());
+  group.kill(1);
+  const decoded = vi.spyOn(BatchReader.prototype, 'record');
+  await group.start(1);
+  expect(await group.partition(1).stateHash()).toEqual(before);
+  expect(decoded.mock.calls.length).toBeLessThan(10);
 });

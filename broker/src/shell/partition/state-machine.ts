@@ -10,6 +10,7 @@ import { definitionRecords, instanceRecords, type Moment, pageRecords } from '..
 import { BatchReader } from '../../core/protocol/batch-codec.ts';
 import { isProblem, type Problem } from '../../core/protocol/problem.ts';
 import type { AnyRecord } from '../../core/protocol/record.ts';
+import { eventNumberOf } from '../../core/protocol/record-codec.ts';
 import type { Entry } from '../../core/raft/types.ts';
 import { lastEntryOf } from '../log/batch.ts';
 import type { Pieces } from '../platform/event-loop.ts';
@@ -97,7 +98,8 @@ export class StateMachine {
    */
   async apply(entry: Entry, pieces: Pieces): Promise<void> {
     const lastRecord = entry.kind === 'change' ? undefined : lastEntryOf(entry.bytes);
-    for (const { bytes } of this.#batches.add(entry, lastRecord)) await this.#applyBatch(new BatchReader(bytes), pieces);
+    for (const { bytes } of this.#batches.add(entry, lastRecord))
+      await this.#applyBatch(new BatchReader(bytes, this.#firstNeeded(bytes)), pieces);
     if (this.isWhole) this.#appliedPosition = entry.last;
     // Commands are processed in order, so those with events are in front.
     const next = this.#commands.findIndex(({ position }) => position > this.#processedPosition);
@@ -134,6 +136,19 @@ export class StateMachine {
     this.#appliedPosition = processedPosition;
     this.#commands = [];
     this.#batches = new CompleteBatches();
+  }
+
+  /**
+   * Returns where to begin in a batch. After a start, the first batch begins with events that the stored state has
+   * already, often thousands. Events are in the order of their commands, so the last one tells about all.
+   */
+  #firstNeeded(bytes: Uint8Array): number {
+    if (this.#processedPosition > this.#from) return 0;
+    let last = 0;
+    let next = 0;
+    for (const reader = new BatchReader(bytes); reader.next() && eventNumberOf(bytes, reader.start) >= 0; next = reader.end) last = next;
+    const reader = new BatchReader(bytes, last);
+    return last > 0 && reader.next() && reader.record().sourcePosition <= this.#from ? last : 0;
   }
 
   /**
