@@ -14,6 +14,7 @@ export interface Voters {
 function majorityIndex(group: readonly number[], indexOf: (id: number) => number): number {
   const size = group.length;
   if (size === 0) return Infinity;
+  if (size === 1) return indexOf(group[0] as number);
   const indexes = group.map(indexOf);
   // Groups have few members: insertion beats the general sort.
   for (let at = 1; at < size; at++) {

@@ -80,6 +80,8 @@ export class Consensus implements Replication {
   readonly #raft: Raft;
   readonly #id: number;
   readonly #writer: RaftWriter;
+  /** Stored entries stay in memory for followers. Without any, that would only cost memory. */
+  readonly #keepsEntries: boolean;
   #reader: LogReader | undefined;
   #isPumping = false;
   #unstoredChanges = 0;
@@ -113,6 +115,7 @@ export class Consensus implements Replication {
     };
     const { members, id } = file.record;
     this.#id = id;
+    this.#keepsEntries = membersOf(members.configuration).length !== 1;
     // Logs of earlier versions have no file for the term.
     const hardState = { ...file.record.hardState, term: Math.max(file.record.hardState.term, log.lastTerm) };
     this.#raft = new Raft(
@@ -126,8 +129,7 @@ export class Consensus implements Replication {
         // The partition loop waits for each of its batches, and limits them.
         unappliedBytesMax: Number.POSITIVE_INFINITY,
         tellsCommitsAtOnce: false,
-        // Stored entries stay in memory for followers. Without any, that would only cost memory.
-        recentBytesMax: membersOf(members.configuration).length === 1 ? 0 : RECENT_BYTES,
+        recentBytesMax: this.#keepsEntries ? RECENT_BYTES : 0,
       },
       { hardState, configuration: members.configuration, applied, compacted, lastIndex: log.lastPosition, terms },
     );
@@ -188,8 +190,8 @@ export class Consensus implements Replication {
     const problem = this.#failure ?? this.#writer.log.reserve(batch.body.length);
     if (problem !== undefined) return problem;
     const { firstPosition: first, count, body } = batch;
-    // The loop uses the memory of the batch again, and followers may need the entry later.
-    const refusal = this.#raft.propose([{ first, last: first + count - 1, bytes: body.slice() }]);
+    const bytes = this.#needsEntryLater ? body.slice() : body;
+    const refusal = this.#raft.propose([{ first, last: first + count - 1, bytes }]);
     if (refusal !== null) return refusalProblem(refusal);
     this.#pump();
     return undefined;
@@ -332,6 +334,14 @@ export class Consensus implements Replication {
     return members.length === 1 && members[0] === this.#id;
   }
 
+  /**
+   * Whether the bytes of the next entry are read after {@link append}, when the loop uses their memory again. Without
+   * followers they go into the log at once, and Raft forgets them before a change of the members is in force.
+   */
+  get #needsEntryLater(): boolean {
+    return this.#keepsEntries || this.#raft.node.members.length > 1 || this.#writer.isHeldUp;
+  }
+
   /** A group of one needs no heartbeats, so it costs nothing while nobody uses it. */
   #setTick(): void {
     if (this.#cancelTick !== undefined || this.isAlone) return;
@@ -373,7 +383,7 @@ export class Consensus implements Replication {
 
   #commitsReached(): void {
     while ((this.#commits[0]?.index ?? Number.POSITIVE_INFINITY) <= this.#committedPosition) this.#commits.shift()?.resolve(undefined);
-    for (const listener of [...this.#readers.keys()]) listener();
+    if (this.#readers.size > 0) for (const listener of [...this.#readers.keys()]) listener();
   }
 
   #settleCommits(problem: ReplicationProblem): void {

@@ -60,6 +60,11 @@ export class RaftWriter {
     return this.#log;
   }
 
+  /** Whether {@link add} cannot write to the log at once. */
+  get isHeldUp(): boolean {
+    return this.#isHeldUp;
+  }
+
   /** Writes to the log at once if possible. Call {@link sync} to make it durable. */
   add(write: Write): void {
     this.#waiting.push(write);

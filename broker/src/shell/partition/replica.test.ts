@@ -349,6 +349,20 @@ test('a leader that finds no successor tells that it leads again, so that lost r
   expect(await submit(group, leader, create)).toBe('EVENT');
 });
 
+test('a replica that began alone keeps its entries for a follower that comes later and lags', async () => {
+  const group = new ReplicaGroup(1, 1);
+  for (const id of group.ids) await group.start(id);
+  await submit(group, 1, deploy);
+  const change = group.running(1).changeMember({ kind: 'addLearner', id: 2 });
+  // The loop uses the memory of a batch again as soon as the leader has stored it. A learner is not waited for.
+  for (let round = 0; round < 300; round++) {
+    void group.partition(1).submit(create);
+    await group.scheduler.runFor((round % 3) / 4);
+  }
+  expect(await group.settled(change)).toBeUndefined();
+  expect(await states(group)).toHaveLength(1);
+});
+
 test('members come and go while the partition works, and a lost disk is filled before it votes', async () => {
   const group = new ReplicaGroup(1, 2);
   for (const id of group.ids) await group.start(id);
