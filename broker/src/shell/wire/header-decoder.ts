@@ -12,6 +12,12 @@ const REMEMBERED_BYTES_MAX = 512;
 /** Largest number in a block. No valid index or length comes near it. */
 const NUMBER_MAX = 2 ** 24;
 
+/** A block as text, and what it means. */
+interface Remembered<T> {
+  readonly key: string;
+  readonly decoded: T;
+}
+
 /**
  * The decoder of one connection. Most requests of a client have the same header block, so decoded
  * blocks are remembered until the dynamic table changes, which gives them another meaning.
@@ -19,7 +25,9 @@ const NUMBER_MAX = 2 ** 24;
 export class HeaderDecoder<T> {
   readonly #interpret: (fields: readonly HeaderField[] | undefined) => T;
   readonly #table = new HeaderTable();
-  readonly #remembered = new Map<string, T>();
+  readonly #remembered = new Map<string, Remembered<T>>();
+  /** The last block, if it is a remembered one. To compare the next with it costs less than to look that up. */
+  #last: Remembered<T> | undefined;
   #bytes: Buffer = Buffer.alloc(0);
   #at = 0;
   #to = 0;
@@ -35,18 +43,24 @@ export class HeaderDecoder<T> {
 
   /** Decodes a whole block. Throws {@link ConnectionFault} when it is not valid. */
   decode(bytes: Buffer, from: number, to: number): T {
+    if (this.#last !== undefined && isText(this.#last.key, bytes, from, to)) return this.#last.decoded;
     const isShort = to - from <= REMEMBERED_BYTES_MAX;
     const key = isShort && this.#remembered.size > 0 ? bytes.toString('latin1', from, to) : '';
     const known = key === '' ? undefined : this.#remembered.get(key);
-    if (known !== undefined) return known;
+    this.#last = known;
+    if (known !== undefined) return known.decoded;
     this.#bytes = bytes;
     this.#at = from;
     this.#to = to;
     this.#hasAdded = false;
     const decoded = this.#interpret(this.#fields());
     if (this.#hasAdded) this.#forget();
-    else if (isShort && this.#remembered.size < REMEMBERED_MAX) this.#remembered.set(bytes.toString('latin1', from, to), decoded);
+    else if (isShort && this.#remembered.size < REMEMBERED_MAX) this.#remember(bytes.toString('latin1', from, to), decoded);
     return decoded;
+  }
+
+  #remember(key: string, decoded: T): void {
+    this.#remembered.set(key, { key, decoded });
   }
 
   /** Clearing costs something even when there is nothing. */
@@ -123,6 +137,12 @@ export class HeaderDecoder<T> {
     if (text === undefined) throw fault('a text has no valid Huffman code');
     return text;
   }
+}
+
+function isText(text: string, bytes: Buffer, from: number, to: number): boolean {
+  if (text.length !== to - from) return false;
+  for (let index = 0; index < text.length; index++) if (text.charCodeAt(index) !== bytes[from + index]) return false;
+  return true;
 }
 
 function fault(what: string): ConnectionFault {

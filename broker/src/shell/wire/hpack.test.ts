@@ -54,6 +54,14 @@ test('blocks are read as they were written, whatever the tables hold', () => {
   );
 });
 
+test('the same bytes mean another field after the table has changed', () => {
+  const decoder = new HeaderDecoder((found) => found?.[0]?.value);
+  const decode = (...bytes: number[]) => decoder.decode(Buffer.from(bytes), 0, bytes.length);
+  const add = (value: string) => decode(0x40, 1, 0x6e, 1, value.charCodeAt(0));
+  const newest = () => decode(0x80 | 62);
+  expect([add('a'), newest(), newest(), newest(), add('b'), newest()]).toEqual(['a', 'a', 'a', 'a', 'b', 'b']);
+});
+
 test('no bytes break the decoder: it reads them or refuses them', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
