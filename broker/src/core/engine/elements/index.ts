@@ -64,6 +64,34 @@ const behaviors: { readonly [T in ElementType]: ElementBehavior } = {
   AD_HOC_SUB_PROCESS_INNER_INSTANCE: adHocInnerInstance,
 };
 
+/** The same behaviours as objects of one form. V8 reads a member of mixed ones several times slower. */
+const uniform = new Map(Object.entries(behaviors).map(([type, behavior]) => [type, withAllMembers(behavior)]));
+
+function withAllMembers(behavior: ElementBehavior): ElementBehavior {
+  const all: Record<keyof ElementBehavior, unknown> = {
+    mappings: undefined,
+    subscribes: undefined,
+    prepare: undefined,
+    enter: undefined,
+    completesAtOnce: undefined,
+    loopSize: undefined,
+    activated: undefined,
+    completing: undefined,
+    takesTrigger: undefined,
+    mapped: undefined,
+    finishing: undefined,
+    leave: undefined,
+    admits: undefined,
+    childEntering: undefined,
+    childMapped: undefined,
+    childFinishing: undefined,
+    isDone: undefined,
+    childEnded: undefined,
+    terminating: undefined,
+  };
+  return Object.assign(all, behavior);
+}
+
 export function behaviorOf(type: ElementType): ElementBehavior {
-  return behaviors[type];
+  return uniform.get(type) as ElementBehavior;
 }
