@@ -205,6 +205,7 @@ export class MemberPartitions {
       // A command for a partition that is not open yet is lost. Its sender repeats it.
       send: (to, command) => (member === undefined ? this.#running.get(to)?.receive(command) : member.sendCommand(to, command)),
       replica: member?.replicaOptions(id, firstNodes),
+      isOnlyPartition: () => member === undefined && this.#running.size === 1,
       roleChanged: () => this.#roleChanged(id),
       partitionsChanged: () => this.#partitionsChanged(),
       exportedPosition: () => exporting()?.neededAfter(id) ?? 0,

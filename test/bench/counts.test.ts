@@ -51,7 +51,7 @@ async function countsOf(inFlight: number): Promise<Counts> {
       if (path.endsWith('.log') && kind === 'sync') syncs++;
       return null;
     },
-    SEGMENT_BYTES,
+    { segmentBytes: SEGMENT_BYTES },
   );
   await partition.submit(deployCommand);
   let completed = 0;

@@ -38,6 +38,8 @@ export interface CrashPlan {
   /** The part of the commands that are run, 0 to 1; default 1. */
   readonly share?: number;
   readonly defects?: Defects;
+  /** Whether syncs block the thread, as on a broker with one partition. Default false. */
+  readonly isOnlyPartition?: boolean;
   /** Makes single operations fail. */
   readonly fault?: (operation: SimDiskOperation) => 'EIO' | null;
 }
@@ -86,7 +88,10 @@ class CrashRun {
 
   async run(): Promise<CrashReport> {
     const remains = newRemains();
-    this.#partition = await SimulatedPartition.open(remains, this.#plan.defects, (operation) => this.#operation(remains, operation));
+    const { defects, isOnlyPartition = false } = this.#plan;
+    this.#partition = await SimulatedPartition.open(remains, defects, (operation) => this.#operation(remains, operation), {
+      isOnlyPartition,
+    });
     const commands = COMMANDS * (this.#plan.share ?? 1);
     while (this.#commands < commands && this.#violations.length === 0 && this.#partition.partition.status().health !== 'dead') {
       await this.#step(this.#partition);

@@ -76,7 +76,7 @@ export class SimulatedPartition {
     remains: Remains,
     defects: Defects = {},
     plan?: SimDisk['plan'],
-    segmentBytes = SEGMENT_BYTES,
+    { segmentBytes = SEGMENT_BYTES, isOnlyPartition = false } = {},
   ): Promise<SimulatedPartition> {
     const { replicate, store = (sound) => sound } = defects;
     const world = createWorld(remains, plan);
@@ -90,6 +90,7 @@ export class SimulatedPartition {
       timeZone: 'UTC',
       segmentBytes,
       waitingInMemoryMax: 0,
+      isOnlyPartition: () => isOnlyPartition,
       send: () => {},
       metrics: {},
       log: { info: () => {}, warn: () => {}, error: () => {} },

@@ -28,10 +28,20 @@ describe('a partition', () => {
     expect(report.compared).toBeGreaterThan(report.images / 2);
   });
 
+  it.each(SEEDS.slice(0, 1))('keeps them, too, while its syncs block the thread (seed %i)', { timeout }, async (seed) => {
+    const report = await crashRun({ seed, every: EVERY, isOnlyPartition: true });
+    expect(report.violations).toEqual([]);
+    expect(report.images).toBeGreaterThan(20);
+  });
+
   it.each(['write', 'sync'])('keeps every promise when the disk fails at a %s', { timeout }, async (kind) => {
-    for (const from of [60, 150]) {
+    for (const [from, isOnlyPartition] of [
+      [60, false],
+      [150, false],
+      [150, true],
+    ] as const) {
       const fault = (operation: { kind: string; order: number }) => (operation.order >= from && operation.kind === kind ? 'EIO' : null);
-      const report = await crashRun({ seed: 5, every: 1000, fault });
+      const report = await crashRun({ seed: 5, every: 1000, fault, isOnlyPartition });
       expect(report.violations).toEqual([]);
       expect(report.commands).toBeLessThan(200);
     }

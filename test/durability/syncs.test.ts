@@ -14,7 +14,7 @@ test('an instance that runs alone takes one sync for its creation and one for it
     if (kind === 'sync' && path.endsWith('.log')) syncs++;
     return null;
   };
-  const partition = await SimulatedPartition.open(newRemains(), {}, countSyncs, SEGMENT_BYTES);
+  const partition = await SimulatedPartition.open(newRemains(), {}, countSyncs, { segmentBytes: SEGMENT_BYTES });
   await partition.submit(deployCommand);
   let done: () => void = () => {};
   const complete = async (key: number) => {

@@ -4,7 +4,7 @@ const UINT32_RANGE = 2 ** 32;
 
 /** Writes an integer from 0 to 2^53 - 1 as 8 bytes, little-endian. */
 export function writeUint53(target: Buffer, value: number, offset: number): void {
-  target.writeUInt32LE(value % UINT32_RANGE, offset);
+  target.writeUInt32LE(value >>> 0, offset);
   target.writeUInt32LE(Math.floor(value / UINT32_RANGE), offset + 4);
 }
 

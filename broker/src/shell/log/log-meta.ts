@@ -24,12 +24,13 @@ export interface LogMeta {
 
 /** Encodes a meta record. */
 export function encodeLogMeta(meta: LogMeta): Buffer {
-  const bytes = Buffer.allocUnsafe(META_BYTES).fill(0);
+  const bytes = Buffer.allocUnsafe(META_BYTES);
   bytes.writeUInt32LE(META_FORMAT, 0);
   bytes.writeUInt32LE(meta.epoch, 4);
   writeUint53(bytes, meta.flushedPosition, 8);
   writeUint53(bytes, meta.firstPosition, 16);
   writeUint53(bytes, meta.cutPosition, 24);
+  writeUint53(bytes, 0, 32);
   return bytes;
 }
 

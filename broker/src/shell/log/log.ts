@@ -339,14 +339,17 @@ export class Log implements LogView {
     if (problem !== undefined || target === this.#flushedPosition) return problem;
     const ends = this.#unflushedEnds();
     const file = this.#file;
+    const bytes = this.#active.endOffset - this.#active.flushedOffset;
     const fullFiles = this.#fullFiles;
     this.#fullFiles = [];
     try {
       for (const full of fullFiles) await this.#state.syncs.sync(full);
       for (const full of fullFiles) full.close();
-      await this.#state.syncs.sync(file);
+      await this.#state.syncs.sync(file, bytes);
       if (fullFiles.length > 0) await this.disk.syncDirectory(this.directory);
-      this.#meta = { ...this.#meta, flushedPosition: target };
+      // Each member is written out: a spread took a hundredth of the time of an instance that runs alone.
+      const { firstPosition, epoch, cutPosition } = this.#meta;
+      this.#meta = { flushedPosition: target, firstPosition, epoch, cutPosition };
       // Not synced: after a power failure the position may be a little too old, but never too new.
       // The next frames carry it, too.
       this.#state.slots.write(encodeLogMeta(this.#meta));
@@ -356,7 +359,7 @@ export class Log implements LogView {
     }
     for (const { segment, endOffset } of ends) segment.flushedOffset = endOffset;
     this.#flushedPosition = target;
-    for (const listener of [...this.#listeners]) listener(target);
+    if (this.#listeners.size > 0) for (const listener of [...this.#listeners]) listener(target);
     return undefined;
   }
 

@@ -152,15 +152,19 @@ function otherSlot(slot: 0 | 1): 0 | 1 {
   return slot === 0 ? 1 : 0;
 }
 
+/** The memory in which slots are encoded, because one follows each sync of the log. It has zeros behind the last payload. */
+const encoded = Buffer.alloc(SLOT_BYTES);
+const checkedPart = encoded.subarray(8);
+
+/** The result is valid until the next call. */
 function encodeSlot(payload: Buffer, version: number): Buffer {
-  // This follows each sync of the log, and `Buffer.alloc` takes memory of its own.
-  const bytes = Buffer.allocUnsafe(SLOT_BYTES).fill(0);
-  bytes.writeUInt32LE(SLOT_MAGIC, 0);
-  writeUint53(bytes, version, 8);
-  bytes.writeUInt32LE(payload.length, 16);
-  bytes.set(payload, SLOT_HEADER_BYTES);
-  bytes.writeUInt32LE(crc32(bytes.subarray(8)), 4);
-  return bytes;
+  if (encoded.readUInt32LE(16) > payload.length) encoded.fill(0);
+  encoded.set(payload, SLOT_HEADER_BYTES);
+  encoded.writeUInt32LE(SLOT_MAGIC, 0);
+  writeUint53(encoded, version, 8);
+  encoded.writeUInt32LE(payload.length, 16);
+  encoded.writeUInt32LE(crc32(checkedPart), 4);
+  return encoded;
 }
 
 function readSlot(file: DiskFile, slot: 0 | 1): { payload: Buffer; version: number; slot: 0 | 1 } | undefined {

@@ -5,7 +5,7 @@ import { turn } from '../platform/event-loop.ts';
 import { SyncPlace } from './sync-place.ts';
 
 /** A file whose syncs take `syncMs`, and the places where they ran. */
-function openFile() {
+function openFile(isAlone = () => false) {
   const world = { nowMs: 0, syncMs: 0.1, places: [] as string[] };
   const run = (place: string) => {
     world.nowMs += world.syncMs;
@@ -13,11 +13,11 @@ function openFile() {
   };
   const file = { sync: async () => run('pool'), syncNow: () => run('thread') } as unknown as DiskFile;
   const clock = { nowMs: () => world.nowMs, monotonicMs: () => world.nowMs };
-  const syncs = new SyncPlace(clock, 'adaptive');
-  const sync = async (count: number) => {
+  const syncs = new SyncPlace(clock, 'adaptive', isAlone);
+  const sync = async (count: number, bytes = 1000) => {
     world.places = [];
     for (let done = 0; done < count; done++) {
-      await syncs.sync(file);
+      await syncs.sync(file, bytes);
       await turn();
     }
     return new Set(world.places);
@@ -54,4 +54,25 @@ test('one sync blocks in a turn of the event loop, so that others get their turn
   world.places = [];
   for (let done = 0; done < 3; done++) await syncs.sync(file);
   expect(world.places).toEqual(['thread', 'pool', 'pool']);
+});
+
+test('a thread without other work also waits for an ordinary disk, but not for a very slow one', async () => {
+  const { world, sync } = openFile(() => true);
+  world.syncMs = 5;
+  expect(await sync(16)).toEqual(new Set(['pool']));
+  expect(await sync(50)).toEqual(new Set(['thread']));
+  world.syncMs = 50;
+  expect(await sync(1)).toEqual(new Set(['thread']));
+  expect(await sync(50)).toEqual(new Set(['pool']));
+});
+
+test('a large batch, and a second partition, are other work', async () => {
+  let isAlone = true;
+  const { world, sync } = openFile(() => isAlone);
+  world.syncMs = 5;
+  await sync(16);
+  expect(await sync(5, 1024 * 1024)).toEqual(new Set(['pool']));
+  expect(await sync(5)).toEqual(new Set(['thread']));
+  isAlone = false;
+  expect(await sync(5)).toEqual(new Set(['pool']));
 });

@@ -4,18 +4,23 @@ import type { DiskFile } from '../platform/disk.ts';
 import { turn } from '../platform/event-loop.ts';
 
 /**
- * A longer sync counts as slow, in milliseconds. While the thread is busy, those in the background
- * seem slow, too, because the thread hears of their end later.
+ * A longer sync must not block a thread that has other work, in milliseconds. While the thread is busy, those in the
+ * background seem slow, too, because the thread hears of their end later.
  */
-const FAST_MS_MAX = 0.5;
+const SHARED_MS_MAX = 0.5;
+/** The same for a thread whose work waits for the sync anyway. Only questions and health checks are held up. */
+const ALONE_MS_MAX = 10;
+/**
+ * A larger batch counts as other work, in bytes. About as many commands come during its sync, and the thread can read
+ * them meanwhile.
+ */
+const ALONE_BYTES_MAX = 256 * 1024;
 /** So many syncs must be fast before one may block the thread. */
 const FAST_SYNCS_MIN = 16;
 /** Further fast syncs that are counted. They make up for single slow ones, which every disk has. */
 const FAST_SYNCS_MAX = 2 * FAST_SYNCS_MIN;
-/** A slow sync takes so many fast ones from the count. */
+/** A slow sync takes so many fast ones from the count. After one that takes so many times the limit, the count begins anew. */
 const SLOW_SYNC_WEIGHT = 4;
-/** After a longer sync the count begins anew, in milliseconds. */
-const SLOW_MS_MAX = 2;
 
 /**
  * Where syncs run.
@@ -24,42 +29,73 @@ const SLOW_MS_MAX = 2;
  * - `blocking`: on the thread. `test/bench/log.ts` on two cores, batches of 10 entries: 136 us of CPU
  *   and 0.24 ms a sync, in the background 248 us and 0.34 ms. But ordinary disks take 1 to 10 ms, in
  *   which the event loop stands still.
- * - `adaptive`: on the thread while the disk is fast and the thread has little else to do.
+ * - `adaptive`: on the thread while the disk is fast, or while no other work waits for the thread (decision 65).
  */
 export type SyncMode = 'background' | 'blocking' | 'adaptive';
+
+/** Tells whether the last syncs were shorter than a limit. */
+class FastSyncs {
+  readonly #msMax: number;
+  #count = 0;
+
+  constructor(msMax: number) {
+    this.#msMax = msMax;
+  }
+
+  get areEnough(): boolean {
+    return this.#count >= FAST_SYNCS_MIN;
+  }
+
+  add(tookMs: number): void {
+    if (tookMs <= this.#msMax) this.#count = Math.min(FAST_SYNCS_MAX, this.#count + 1);
+    else this.#count = tookMs > SLOW_SYNC_WEIGHT * this.#msMax ? 0 : Math.max(0, this.#count - SLOW_SYNC_WEIGHT);
+  }
+}
 
 /** Syncs the files of one log. */
 export class SyncPlace {
   readonly #clock: Clock;
   readonly #mode: SyncMode;
-  #fastSyncs = 0;
-  /** No two syncs in one turn of the event loop block, so that others get their turn. */
+  readonly #isAlone: () => boolean;
+  readonly #whenShared = new FastSyncs(SHARED_MS_MAX);
+  readonly #whenAlone = new FastSyncs(ALONE_MS_MAX);
+  /** No two syncs in one turn of the event loop block a shared thread, so that others get their turn. */
   #hasBlocked = false;
 
-  constructor(clock: Clock, mode: SyncMode) {
+  /** `isAlone`: see `LogOptions.isAlone`. */
+  constructor(clock: Clock, mode: SyncMode, isAlone = (): boolean => false) {
     this.#clock = clock;
     this.#mode = mode;
+    this.#isAlone = isAlone;
   }
 
-  sync(file: DiskFile): Promise<void> | void {
-    if (this.#mode === 'adaptive') return this.#adaptive(file);
+  /** Returns no promise when the file is durable already. `bytes`: how much was written since its last sync, if that is known. */
+  sync(file: DiskFile, bytes = Number.POSITIVE_INFINITY): Promise<void> | void {
+    if (this.#mode === 'adaptive') return this.#adaptive(file, bytes);
     return this.#mode === 'blocking' ? file.syncNow() : file.sync();
   }
 
-  #adaptive(file: DiskFile): Promise<void> | void {
+  #adaptive(file: DiskFile, bytes: number): Promise<void> | void {
     const startedMs = this.#clock.monotonicMs();
-    if (this.#fastSyncs < FAST_SYNCS_MIN || this.#hasBlocked) return file.sync().then(() => this.#count(startedMs));
-    this.#hasBlocked = true;
-    void turn().then(() => {
-      this.#hasBlocked = false;
-    });
+    const mayBlock = (bytes <= ALONE_BYTES_MAX && this.#whenAlone.areEnough && this.#isAlone()) || this.#takeSharedTurn();
+    if (!mayBlock) return file.sync().then(() => this.#count(startedMs));
     file.syncNow();
     this.#count(startedMs);
   }
 
+  /** Returns whether a sync may block a thread that has other work. */
+  #takeSharedTurn(): boolean {
+    if (!this.#whenShared.areEnough || this.#hasBlocked) return false;
+    this.#hasBlocked = true;
+    void turn().then(() => {
+      this.#hasBlocked = false;
+    });
+    return true;
+  }
+
   #count(startedMs: number): void {
     const tookMs = this.#clock.monotonicMs() - startedMs;
-    if (tookMs <= FAST_MS_MAX) this.#fastSyncs = Math.min(FAST_SYNCS_MAX, this.#fastSyncs + 1);
-    else this.#fastSyncs = tookMs > SLOW_MS_MAX ? 0 : Math.max(0, this.#fastSyncs - SLOW_SYNC_WEIGHT);
+    this.#whenShared.add(tookMs);
+    this.#whenAlone.add(tookMs);
   }
 }

@@ -81,6 +81,11 @@ export interface OpenPartitionOptions {
   readonly exportedPosition?: (() => number) | undefined;
   /** Undefined when only this broker has the partition. */
   readonly replica?: ReplicaOptions | undefined;
+  /**
+   * Whether the broker has no other partition, and belongs to no cluster. Then a sync may block its thread, because all
+   * commands wait for it anyway (decision 65). Default: it has others.
+   */
+  readonly isOnlyPartition?: (() => boolean) | undefined;
   /** Called when role, term or known leader of this replica have changed. */
   roleChanged?(): void;
   /** Called when this replica leads and {@link OpenedPartition.addition} has changed. */

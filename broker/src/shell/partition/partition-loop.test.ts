@@ -9,6 +9,7 @@ import { systemTimers } from '../platform/timers.ts';
 import { MemoryStore } from '../store/memory-store.ts';
 import { LogClock } from './log-clock.ts';
 import { PartitionLoop } from './partition-loop.ts';
+import type { Replication } from './replication.ts';
 import { Requests } from './requests.ts';
 import { StateMachine } from './state-machine.ts';
 
@@ -28,16 +29,12 @@ const signal: AnyCommand = {
   value: valueTypes.SIGNAL.codec.complete({ signalName: 'go' }),
 };
 
-test('many small batches in a row are not one piece of work', async () => {
+/** Opens a loop whose commits end at once. `append` gets each batch. */
+async function openLoop(append: Replication['append'], monotonicMs: () => number, isOnlyPartition = false): Promise<PartitionLoop> {
   const machine = await StateMachine.load(config, new MemoryStore());
   if (isProblem(machine)) throw new Error(machine.problem);
-  // Each batch takes a millisecond, and brings the command for the next one.
-  let batches = 0;
-  const clock = { nowMs: () => 0, monotonicMs: () => batches };
-  const append = (): undefined => {
-    if (++batches < 1000) loop.submitInternal(signal);
-  };
-  const loop: PartitionLoop = new PartitionLoop(
+  const clock = { nowMs: () => 0, monotonicMs };
+  return new PartitionLoop(
     {
       engine: machine.engine,
       pages: machine.pages,
@@ -48,6 +45,7 @@ test('many small batches in a row are not one piece of work', async () => {
       pieces: new Pieces(clock),
       metrics: {},
       requests: new Requests(),
+      isOnlyPartition: () => isOnlyPartition,
       diskRefusal: () => undefined,
       execute: () => {},
       activateExpected: () => {},
@@ -57,9 +55,45 @@ test('many small batches in a row are not one piece of work', async () => {
     0,
     0,
   );
+}
+
+test('many small batches in a row are not one piece of work', async () => {
+  // Each batch takes a millisecond, and brings the command for the next one.
+  let batches = 0;
+  const append = (): undefined => {
+    if (++batches < 1000) loop.submitInternal(signal);
+  };
+  const loop = await openLoop(append, () => batches);
   const seenByOthers = new Promise((resolve) => setImmediate(() => resolve(batches)));
   loop.submitInternal(signal);
   expect(await seenByOthers).toBeLessThan(50);
   await expect.poll(() => batches, { timeout: 30_000 }).toBeGreaterThanOrEqual(1000);
   await loop.close();
+});
+
+test('the commands that all connections bring in one round share a sync that blocks the thread', async () => {
+  const sizes: number[] = [];
+  const loop = await openLoop(
+    ({ count }) => void sizes.push(count),
+    () => 0,
+    true,
+  );
+  // Node runs the promises of each connection before it reads from the next one.
+  await Promise.all(Array.from({ length: 20 }, () => new Promise((resolve) => setImmediate(() => resolve(loop.submit(signal))))));
+  expect(sizes[0]).toBe(20);
+  await loop.close();
+});
+
+test('an answer leaves before the next such sync', async () => {
+  const steps: string[] = [];
+  const append = (): undefined => {
+    if (steps.push('sync') === 1) loop.submitInternal(signal);
+  };
+  const loop = await openLoop(append, () => 0, true);
+  await loop.submit(signal);
+  // A connection writes its frames then.
+  await new Promise((resolve) => process.nextTick(resolve));
+  steps.push('answer');
+  await loop.close();
+  expect(steps.slice(0, 3)).toEqual(['sync', 'answer', 'sync']);
 });

@@ -56,6 +56,8 @@ export interface PartitionLoopParts {
   readonly metrics: Record<string, number>;
   /** Outlives the loop, so that no request number is ever used twice. */
   readonly requests: Requests;
+  /** See {@link OpenPartitionOptions.isOnlyPartition}. */
+  readonly isOnlyPartition?: (() => boolean) | undefined;
   /**
    * Returns why the disk has no space for a command; undefined when it has. See {@link
    * SubmitOptions.exempt}.
@@ -321,7 +323,9 @@ export class PartitionLoop {
     pieces.begin();
     this.#collectDue();
     do {
-      if (this.#mustAppend() && !(await this.#appendAndCommit())) return;
+      // The sync may block the thread. Before it, answers must leave, and the commands of all connections join the batch.
+      if (this.#mustAppend() && this.#parts.isOnlyPartition?.() === true) await pieces.next();
+      if (this.#hasStopped || (this.#mustAppend() && !(await this.#appendAndCommit()))) return;
       // A commit may end in the same round of the event loop, so the piece before it goes on.
       if (pieces.isOver) await pieces.next();
       if (this.#hasStopped) return;

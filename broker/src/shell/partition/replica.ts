@@ -345,7 +345,7 @@ export class Replica implements Partition, CommittedLog {
   #lead(): void {
     if (this.#loop !== undefined || this.#isClosing || this.#health.failure !== '' || !this.#consensus.mayProcess) return;
     const backlog = this.#contents.machine.backlog();
-    const { platform, metrics, log } = this.#options;
+    const { platform, metrics, log, isOnlyPartition } = this.#options;
     const loop = new PartitionLoop(
       {
         engine: this.#contents.machine.engine,
@@ -357,6 +357,7 @@ export class Replica implements Partition, CommittedLog {
         pieces: new Pieces(platform.clock),
         metrics,
         requests: this.#requests,
+        isOnlyPartition,
         diskRefusal: (exempt) => this.#health.disk.refusal(exempt),
         execute: (effect) => this.#execute(effect),
         activateExpected: (type, count) => this.dispatch.available(type, count),

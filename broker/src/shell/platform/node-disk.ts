@@ -12,6 +12,8 @@ import { takeLockFile } from './node-lock.ts';
 const ALLOCATE_CHUNK_BYTES = 128 * 1024;
 /** Such calls at the same time: enough to be fast while the thread is busy, and few enough to leave the thread pool to others. */
 const ALLOCATE_CALLS_MAX = 8;
+/** Zeros that are synced at once, in bytes. A sync of the log waits behind them: behind 64 MiB, for up to 18 ms. */
+const ALLOCATE_SYNC_BYTES = 4 * ALLOCATE_CALLS_MAX * ALLOCATE_CHUNK_BYTES;
 
 const OPEN_FLAGS: Readonly<Record<FileAccess, string>> = { read: 'r', write: 'r+', create: 'wx+' };
 
@@ -109,6 +111,7 @@ async function allocateInBackground(path: string, sizeBytes: number): Promise<vo
       for (let at = from; at < end; ) at += (await writeAsync(descriptor, zeros, 0, end - at, at)).bytesWritten;
     };
     for (let start = 0; start < sizeBytes; start += ALLOCATE_CALLS_MAX * zeros.length) {
+      if (start > 0 && start % ALLOCATE_SYNC_BYTES === 0) await fdatasyncAsync(descriptor);
       // The file must stay open until all calls have ended, also after a failure.
       const calls = await Promise.allSettled(Array.from({ length: ALLOCATE_CALLS_MAX }, (_, call) => fill(start + call * zeros.length)));
       for (const call of calls) if (call.status === 'rejected') throw call.reason;
