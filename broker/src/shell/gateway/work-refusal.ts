@@ -8,6 +8,7 @@ import { CommandsService } from '@millrace/proto/v1/commands';
 import type { Failure } from '../wire/calls.ts';
 import { status } from '../wire/status.ts';
 import type { GatewayContext } from './gateway-context.ts';
+import type { Router } from './router.ts';
 
 /** The calls that any partition can answer, and their names in the metrics. */
 const NAMES: ReadonlyMap<string, string> = new Map([
@@ -16,7 +17,14 @@ const NAMES: ReadonlyMap<string, string> = new Map([
   [CommandsService.createProcessInstances.path, 'v1.CreateProcessInstances'],
 ]);
 
-const FULL: Failure = { code: status.RESOURCE_EXHAUSTED, details: 'the inbox of every partition is full; retry later' };
+/** Why work is refused while {@link areAllFull}. */
+export const ALL_FULL_REASON = 'the inbox of every partition is full; retry later';
+const FULL: Failure = { code: status.RESOURCE_EXHAUSTED, details: ALL_FULL_REASON };
+
+/** Whether no partition takes commands that begin work. */
+export function areAllFull({ all }: Router): boolean {
+  return all.length > 0 && all.every(({ isFull }) => isFull);
+}
 
 /** Returns what the gRPC server asks before it reads a request of this path. */
 export function refusalsOfWork({ router, metrics }: GatewayContext): (path: string) => (() => Failure | undefined) | undefined {
@@ -24,8 +32,7 @@ export function refusalsOfWork({ router, metrics }: GatewayContext): (path: stri
     const name = NAMES.get(path);
     if (name === undefined) return undefined;
     return () => {
-      const { all } = router;
-      if (all.length === 0 || !all.every(({ isFull }) => isFull)) return undefined;
+      if (!areAllFull(router)) return undefined;
       metrics.method(name).ended(FULL.code, 0);
       return FULL;
     };

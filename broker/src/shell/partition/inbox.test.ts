@@ -42,7 +42,7 @@ test('a command that is larger than a batch is taken alone', () => {
 test('a command that would wait too long is refused, unless it ends work', () => {
   const batchMs = 100;
   const inbox = filled(Array.from({ length: 2_000 }, () => ({ name: 'create', endsWork: false, bytes: KIB })));
-  // The pace is not known yet.
+  // The pace is not measured yet.
   expect(inbox.refusal(KIB, false)).toBeUndefined();
   let takenBatches = 0;
   const take = () => inbox.take(512 * KIB, ++takenBatches * batchMs).length;
@@ -52,6 +52,24 @@ test('a command that would wait too long is refused, unless it ends work', () =>
   expect(inbox.refusal(KIB, true)).toBeUndefined();
   while (inbox.commands > (perBatch * INBOX_WAIT_MS_MAX) / 2 / batchMs) take();
   expect(inbox.refusal(KIB, false)).toBeUndefined();
+});
+
+/** Adds creations until one is refused, and returns their number. */
+function burst(inbox: Inbox): number {
+  const before = inbox.commands;
+  const command = { valueType: 'JOB', intent: 'COMPLETE', key: -1, value: valueTypes.JOB.codec.initial } as const;
+  while (inbox.refusal(KIB, false) === undefined) inbox.add({ command, requestId: 0, bytes: KIB, endsWork: false });
+  return inbox.commands - before;
+}
+
+test.each([0.05, 0.2])('a burst after a pause gets in as far as the last one has shown: %f ms for a command', (commandMs) => {
+  const inbox = new Inbox();
+  expect(burst(inbox)).toBe(2_501);
+  let nowMs = 0;
+  while (inbox.commands > 0) nowMs += inbox.take(1024 * KIB, nowMs).length * commandMs;
+  inbox.take(1024 * KIB, nowMs + 60_000);
+  const waitMs = burst(inbox) * commandMs;
+  expect(waitMs).toBeCloseTo(INBOX_WAIT_MS_MAX / 2, -1);
 });
 
 /** Gives an inbox four times as many creations as its partition can do. Each is followed by a command that ends its work. */

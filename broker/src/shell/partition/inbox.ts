@@ -75,7 +75,7 @@ export class Inbox {
     const bytesMax = INBOX_BYTES_MAX * factor;
     if (this.commands >= commandsMax) return `the inbox is full: ${this.commands} commands are waiting (limit ${commandsMax}); retry later`;
     if (this.#bytes + bytes > bytesMax) return `the inbox is full: ${this.#bytes} bytes are waiting (limit ${bytesMax}); retry later`;
-    // With less than a batch, the next one would empty the inbox. Then the pace would be forgotten, and everything accepted.
+    // With less than a batch, the next one empties the inbox. Then the pace could not be measured any more.
     if (exempt || this.#bytes <= this.#batchBytes) return undefined;
     const waitMs = WAIT_MARGIN * this.#pace.waitMs(this.#beginning.length);
     if (waitMs > INBOX_WAIT_MS_MAX)
@@ -117,28 +117,33 @@ export class Inbox {
 
 /** Time over which the pace of a full inbox is measured, in milliseconds. Older figures count half. */
 const PACE_MS = 1_000;
+/** The pace until one is measured, in milliseconds for a command. So the first burst gets 2,500 commands in. */
+const FIRST_COMMAND_MS = 0.1;
 
 /** How fast commands leave a queue, measured only while some of them must stay. */
 class Pace {
   #commands = 0;
   #elapsedMs = 0;
   #lastMs: number | undefined;
+  /** Those that were taken last. The next call tells how long they have needed. */
+  #lastCommands = 0;
 
-  /** `isMore`: others are still waiting. If not, the pace is forgotten, because the queue is no limit. */
+  /** `isMore`: others are still waiting. If not, the time until the next call says nothing about the pace. */
   taken(commands: number, isMore: boolean, nowMs: number): void {
     if (this.#lastMs !== undefined) {
-      this.#commands += commands;
+      this.#commands += this.#lastCommands;
       this.#elapsedMs += nowMs - this.#lastMs;
     }
-    const share = !isMore ? 0 : this.#elapsedMs > PACE_MS ? 0.5 : 1;
+    const share = this.#elapsedMs > PACE_MS ? 0.5 : 1;
     this.#commands *= share;
     this.#elapsedMs *= share;
     this.#lastMs = isMore ? nowMs : undefined;
+    this.#lastCommands = commands;
   }
 
-  /** Returns how long the last of so many commands will wait; 0 if that is not known. */
+  /** Returns how long the last of so many commands will wait. */
   waitMs(commands: number): number {
-    return this.#commands === 0 ? 0 : (commands * this.#elapsedMs) / this.#commands;
+    return this.#commands === 0 ? commands * FIRST_COMMAND_MS : (commands * this.#elapsedMs) / this.#commands;
   }
 }
 

@@ -22,6 +22,7 @@ import type { GatewayContext } from '../gateway-context.ts';
 import { followRedirections } from '../redirects.ts';
 import { grpcError, type Refusal, recordOrRefusal, refuse } from '../refusal.ts';
 import { durationMs, operationReferenceOf } from '../request-fields.ts';
+import { ALL_FULL_REASON, areAllFull } from '../work-refusal.ts';
 import { positionToken } from './position-token.ts';
 import { isRepeat, requestIdRefusal } from './request-id.ts';
 
@@ -108,10 +109,13 @@ async function createItems(
 ): Promise<CreateProcessInstancesResult[]> {
   const results: Promise<CreateProcessInstancesResult>[] = [];
   for (const item of items) {
-    if (results.length > 0 && results.length % ITEMS_PER_TURN === 0) await turn();
+    // Calls that get nothing more must not wait for turns: the partitions would wait behind all of them for their own.
+    if (areAllFull(context.router)) break;
     results.push(createItem(item, context, caller));
+    if (results.length % ITEMS_PER_TURN === 0 && results.length < items.length && !areAllFull(context.router)) await turn();
   }
-  return await Promise.all(results);
+  const refused = failed(refuse(status.RESOURCE_EXHAUSTED, ALL_FULL_REASON));
+  return [...(await Promise.all(results)), ...items.slice(results.length).map(() => refused)];
 }
 
 async function createItem(

@@ -235,6 +235,21 @@ test('many creates in one call succeed and fail by themselves', async () => {
   await expect(call(client, 'createProcessInstances', { items: [] })).rejects.toMatchObject({ code: status.INVALID_ARGUMENT });
 });
 
+test('the rest of many instances is refused at once when all partitions have become full', async () => {
+  const fake = await start();
+  const { router } = fake.gateway.context;
+  const route = router.forInstance.bind(router);
+  const routed = vi.spyOn(router, 'forInstance').mockImplementation((value) => {
+    if (routed.mock.calls.length === 10) for (const partition of router.all) vi.spyOn(partition, 'isFull', 'get').mockReturnValue(true);
+    return route(value);
+  });
+  const item = CreateProcessInstanceRequest.fromPartial({ instance: { bpmnProcessId: 'order', version: -1 } });
+  const items = Array.from({ length: 600 }, () => item);
+  const { results } = await call<CreateProcessInstancesResponse>(connect(fake, CommandsClient), 'createProcessInstances', { items });
+  expect(fake.partition.commands).toHaveLength(10);
+  expect(results.slice(10).map(({ code }) => code)).toEqual(Array(590).fill(status.RESOURCE_EXHAUSTED));
+});
+
 test('other work gets turns while many instances are submitted', async () => {
   const fake = await start();
   const { router } = fake.gateway.context;
