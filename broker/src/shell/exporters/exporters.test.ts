@@ -293,3 +293,17 @@ test('in a cluster, the leader exports, and its successor goes on', { timeout: 1
   expect(new Set(lines()).size).toBe(10);
   await cluster.stop();
 });
+
+test('a stop waits for the read model longer than for other exporters', async () => {
+  const waitsMs: number[] = [];
+  const schedule: Platform['timers']['schedule'] = (delayMs, expire) => {
+    waitsMs.push(delayMs);
+    return systemPlatform.timers.schedule(delayMs, expire);
+  };
+  const flags = { dataDir: join(folder, 'slow-close'), port: '0', managementPort: '0', restPort: '0' };
+  const broker = await startBroker(resolveConfig({ flags, environment: {} }), { platform: { ...systemPlatform, timers: { schedule } } });
+  waitsMs.length = 0;
+  await broker.stop();
+  // A disk can hang for minutes, and a thread that is ended within a statement aborts the process.
+  expect(Math.max(...waitsMs)).toBeGreaterThan(120_000);
+});

@@ -43,9 +43,14 @@ export class QuestionThread {
     });
   }
 
+  /** The thread ends itself behind the waiting questions. If it were ended within a statement, libsql would abort the process. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    await this.#worker?.terminate();
+    const worker = this.#worker;
+    if (worker === undefined) return;
+    worker.ref();
+    worker.postMessage('close');
+    await new Promise((resolve) => worker.once('exit', resolve));
   }
 
   #start(): Worker {

@@ -75,4 +75,4 @@ async function receive(asked: Asked): Promise<void> {
   }
 }
 
-port.on('message', (asked: Asked) => void receive(asked));
+port.on('message', (asked: Asked | 'close') => (asked === 'close' ? process.exit() : void receive(asked)));
