@@ -1,6 +1,6 @@
 /** The machine's timers: also for delays longer than one of Node's can hold. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { systemTimers } from './timers.ts';
+import { READ_MS, scheduleAnswerTimeout, systemTimers, type Timers } from './timers.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -34,5 +34,29 @@ describe('a timer', () => {
     expect(run).not.toHaveBeenCalled();
     vi.advanceTimersByTime(1);
     expect(run).toHaveBeenCalledTimes(1);
+  });
+});
+
+describe('the time for an answer', () => {
+  it.each([
+    [0, 10_000],
+    [60_000, 70_000],
+  ])('ends on time, and leaves time to read after the thread stood still for %i ms', (stoodMs, endMs) => {
+    let nowMs = 0;
+    const due: (() => void)[] = [];
+    const timers: Timers = {
+      schedule(delayMs, run) {
+        nowMs += delayMs;
+        due.push(run);
+        return () => {};
+      },
+    };
+    const expire = vi.fn<() => void>();
+    scheduleAnswerTimeout(timers, 10_000, expire);
+    const wokeMs = (nowMs += stoodMs);
+    due[0]?.();
+    expect(expire).not.toHaveBeenCalled();
+    due[1]?.();
+    expect([expire.mock.calls.length, nowMs, nowMs - wokeMs]).toEqual([1, endMs, READ_MS]);
   });
 });

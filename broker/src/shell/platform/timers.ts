@@ -9,6 +9,9 @@ const SYSTEM_DELAY_MS_MAX = 2 ** 31 - 1;
 /** Time between two looks of {@link until}, in milliseconds. */
 const LOOK_MS = 10;
 
+/** Time to read from all sockets, in milliseconds. */
+export const READ_MS = 250;
+
 /** Cancels a scheduled call. Does nothing when it ran already. */
 export type Cancel = () => void;
 
@@ -24,6 +27,17 @@ export interface Timers {
 export async function until(timers: Timers, isDone: () => boolean, waitMsMax: number): Promise<void> {
   for (let waitedMs = 0; !isDone() && waitedMs < waitMsMax; waitedMs += LOOK_MS)
     await new Promise<void>((resolve) => void timers.schedule(LOOK_MS, resolve));
+}
+
+/**
+ * Calls `run` after the time in which a peer must have answered. If the thread stood still meanwhile, as in a sync of a disk
+ * that hangs, the answer may be there and unread. So the last part of the time begins only when the thread runs again.
+ */
+export function scheduleAnswerTimeout(timers: Timers, delayMs: number, run: () => void): Cancel {
+  let cancel = timers.schedule(delayMs - READ_MS, () => {
+    cancel = timers.schedule(READ_MS, run);
+  });
+  return () => cancel();
 }
 
 /** The timers of this machine. They do not keep the process alive. */

@@ -2,7 +2,7 @@
 import { gzipSync } from 'node:zlib';
 import { status } from '@grpc/grpc-js';
 import { afterEach, expect, test } from 'vitest';
-import { systemTimers, type Timers } from '../platform/timers.ts';
+import { READ_MS, systemTimers, type Timers } from '../platform/timers.ts';
 import { ERROR, FLAG, FRAME, PAYLOAD_BYTES_MAX, SETTING } from './frame-types.ts';
 import { PING_INTERVAL_MS, PING_TIMEOUT_MS } from './keepalive.ts';
 import { STREAMS_MAX } from './limits.ts';
@@ -300,7 +300,9 @@ test('a client that does not answer pings is gone', async () => {
   await expectAlive(client);
   due.get(PING_INTERVAL_MS)?.();
   await expect.poll(() => client.frames.some((one) => one.type === FRAME.ping)).toBe(true);
-  due.get(PING_TIMEOUT_MS)?.();
+  due.get(PING_TIMEOUT_MS - READ_MS)?.();
+  // The thread may have stood still until now, so what has come meanwhile is read first.
+  expect(due.has(READ_MS)).toBe(true);
   await expect.poll(() => client.isClosed).toBe(true);
   await expect.poll(() => ended).toEqual(['ended']);
 });
@@ -339,7 +341,7 @@ test('a client that is no HTTP/2 client is told so, a silent one is closed in ti
   const overdue: (() => void)[] = [];
   const timers: Timers = {
     schedule(delayMs, run) {
-      if (delayMs === 10_000) overdue.push(run);
+      if (delayMs === 10_000 - READ_MS) overdue.push(run);
       return systemTimers.schedule(delayMs, run);
     },
   };

@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net';
 import type { Clock } from '../platform/clock.ts';
 import type { Logger } from '../platform/logger.ts';
-import type { Cancel, Timers } from '../platform/timers.ts';
+import { type Cancel, scheduleAnswerTimeout, type Timers } from '../platform/timers.ts';
 import { TransientMap } from '../platform/transient-map.ts';
 import { ByteBudget } from './byte-budget.ts';
 import { type CallConnection, CallStream, type Method, NO_METHOD } from './call-stream.ts';
@@ -448,7 +448,7 @@ export class Connection implements CallConnection, FrameHandler {
   }
 
   #expectWithin(timeoutMs: number): Cancel {
-    return this.#context.timers.schedule(timeoutMs, () => this.#socket.destroy());
+    return scheduleAnswerTimeout(this.#context.timers, timeoutMs, () => this.#socket.destroy());
   }
 
   #written(): void {

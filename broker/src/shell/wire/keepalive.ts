@@ -1,5 +1,5 @@
 /** Finds out when a client is gone, and keeps proxies from closing an idle connection. */
-import type { Cancel, Timers } from '../platform/timers.ts';
+import { type Cancel, scheduleAnswerTimeout, type Timers } from '../platform/timers.ts';
 
 /**
  * Time between two pings on a connection, ms. Two pings fit into the shortest common time-out of
@@ -38,7 +38,7 @@ export class Keepalive {
 
   #arm(): Cancel {
     return this.#timers.schedule(PING_INTERVAL_MS, () => {
-      this.#cancel = this.#timers.schedule(PING_TIMEOUT_MS, this.#expire);
+      this.#cancel = scheduleAnswerTimeout(this.#timers, PING_TIMEOUT_MS, this.#expire);
       this.#ping();
     });
   }

@@ -3,7 +3,7 @@
  * acknowledged yet.
  */
 import type { ActivatedJob, Partition } from '../../partition/partition.ts';
-import type { Cancel } from '../../platform/timers.ts';
+import { type Cancel, scheduleAnswerTimeout } from '../../platform/timers.ts';
 import type { GatewayContext } from '../gateway-context.ts';
 import { giveBack } from '../give-back.ts';
 import { jobBytes } from '../job-bytes.ts';
@@ -145,7 +145,7 @@ export class JobStreamSubscription {
     const [oldest] = this.#unacknowledged;
     if (oldest === undefined) return;
     const { timers, clock } = this.#stream.context;
-    this.#cancelWatch = timers.schedule(oldest.dueMs - clock.monotonicMs(), () => {
+    this.#cancelWatch = scheduleAnswerTimeout(timers, oldest.dueMs - clock.monotonicMs(), () => {
       this.#cancelWatch = undefined;
       this.#expire(clock.monotonicMs());
       this.#watchOldest();
