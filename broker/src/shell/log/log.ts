@@ -15,7 +15,7 @@ import { LogReader, type LogView } from './reader.ts';
 import { addFrame, cutSegment, emptySegment, type FramePlace, SEGMENT_HEADER_BYTES, type Segment } from './segment.ts';
 import type { SegmentFiles } from './segment-files.ts';
 import { STAGED_BYTES_MAX, Staging } from './staging.ts';
-import type { SyncPlace } from './sync-place.ts';
+import type { SyncPlace, SyncTimes } from './sync-place.ts';
 
 /** Size of the largest frame, in bytes. */
 export const FRAME_BYTES_MAX = 64 * 1024 * 1024 - SEGMENT_HEADER_BYTES;
@@ -138,6 +138,10 @@ export class Log implements LogView {
    */
   get segmentFrameBytes(): number {
     return this.#state.segmentBytes - SEGMENT_HEADER_BYTES;
+  }
+
+  get syncTimes(): SyncTimes {
+    return this.#state.syncs.times;
   }
 
   /** Whether the next segment file exists or is being created. */

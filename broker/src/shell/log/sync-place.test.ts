@@ -76,3 +76,12 @@ test('a large batch, and a second partition, are other work', async () => {
   isAlone = false;
   expect(await sync(5)).toEqual(new Set(['pool']));
 });
+
+test('it tells how long the syncs have needed, and the one that runs', async () => {
+  const { world, sync, syncs } = openFile();
+  world.syncMs = 2;
+  await sync(3);
+  void syncs.sync({ sync: () => new Promise(() => {}) } as DiskFile);
+  world.nowMs += 7_000;
+  expect(syncs.times).toEqual({ count: 3, totalMs: 6, runningMs: 7_000 });
+});

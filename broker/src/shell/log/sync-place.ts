@@ -33,6 +33,15 @@ const SLOW_SYNC_WEIGHT = 4;
  */
 export type SyncMode = 'background' | 'blocking' | 'adaptive';
 
+/** What the syncs of a log have needed. */
+export interface SyncTimes {
+  /** Number of the syncs that have ended, and their time together, in milliseconds. */
+  readonly count: number;
+  readonly totalMs: number;
+  /** For how long the present one runs, in milliseconds; 0 if none does. */
+  readonly runningMs: number;
+}
+
 /** Tells whether the last syncs were shorter than a limit. */
 class FastSyncs {
   readonly #msMax: number;
@@ -61,12 +70,22 @@ export class SyncPlace {
   readonly #whenAlone = new FastSyncs(ALONE_MS_MAX);
   /** No two syncs in one turn of the event loop block a shared thread, so that others get their turn. */
   #hasBlocked = false;
+  #ended = 0;
+  #totalMs = 0;
+  /** When the sync in the thread pool has begun. */
+  #runningSinceMs: number | undefined;
 
   /** `isAlone`: see `LogOptions.isAlone`. */
   constructor(clock: Clock, mode: SyncMode, isAlone = (): boolean => false) {
     this.#clock = clock;
     this.#mode = mode;
     this.#isAlone = isAlone;
+  }
+
+  /** Only the mode `adaptive` measures its syncs. */
+  get times(): SyncTimes {
+    const runningMs = this.#runningSinceMs === undefined ? 0 : this.#clock.monotonicMs() - this.#runningSinceMs;
+    return { count: this.#ended, totalMs: this.#totalMs, runningMs };
   }
 
   /** Returns no promise when the file is durable already. `bytes`: how much was written since its last sync, if that is known. */
@@ -78,6 +97,7 @@ export class SyncPlace {
   #adaptive(file: DiskFile, bytes: number): Promise<void> | void {
     const startedMs = this.#clock.monotonicMs();
     const mayBlock = (bytes <= ALONE_BYTES_MAX && this.#whenAlone.areEnough && this.#isAlone()) || this.#takeSharedTurn();
+    this.#runningSinceMs = startedMs;
     if (!mayBlock) return file.sync().then(() => this.#count(startedMs));
     file.syncNow();
     this.#count(startedMs);
@@ -95,6 +115,9 @@ export class SyncPlace {
 
   #count(startedMs: number): void {
     const tookMs = this.#clock.monotonicMs() - startedMs;
+    this.#runningSinceMs = undefined;
+    this.#ended++;
+    this.#totalMs += tookMs;
     this.#whenShared.add(tookMs);
     this.#whenAlone.add(tookMs);
   }

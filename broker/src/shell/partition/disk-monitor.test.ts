@@ -10,17 +10,20 @@ function monitorOf() {
   const scheduler = createSimScheduler(createSeededRandom(1));
   const { clock, timers } = createSimPlatform(scheduler, createSeededRandom(2));
   const space = { segmentShareLeft: 1, freeBytes: 1_000 };
-  const log = { hasNextSegment: true, checkSpace: () => space };
+  const log = { hasNextSegment: true, checkSpace: () => space, syncTimes: { count: 0, totalMs: 0, runningMs: 0 } };
+  const metrics: Record<string, number> = {};
+  const hangs: unknown[] = [];
   const changes: boolean[] = [];
   const monitor = new DiskMonitor({
     log: () => log,
     clock,
     timers,
-    metrics: {},
+    metrics,
     changed: (isFull) => changes.push(isFull),
     unmeasured: () => undefined,
+    hung: (...facts) => hangs.push(facts),
   });
-  return { scheduler, space, log, monitor, changes };
+  return { scheduler, space, log, monitor, changes, metrics, hangs };
 }
 
 test('space that comes and goes near the limit is one change, and 20 seconds of enough space end it', async () => {
@@ -45,4 +48,21 @@ test('a full disk refuses new work first, then everything but events', () => {
   expect(monitor.refusal(true)).toBeUndefined();
   space.segmentShareLeft = 0.2;
   expect(monitor.refusal(true)).toContain('nearly full');
+});
+
+test('a sync that does not end is told once, and so is its end, also if it has blocked the thread', async () => {
+  const { scheduler, log, monitor, metrics, hangs } = monitorOf();
+  const after = async (count: number, totalMs: number, runningMs: number): Promise<boolean> => {
+    log.syncTimes = { count, totalMs, runningMs };
+    await scheduler.runFor(1_000);
+    return monitor.isHanging;
+  };
+  const seen = [await after(900, 900, 4_000), await after(900, 900, 5_000), await after(900, 900, 6_000), await after(901, 7_400, 0)];
+  expect([...seen, await after(902, 37_400, 0)]).toEqual([false, true, true, false, false]);
+  expect(hangs).toEqual([
+    [5_000, false],
+    [6_500, true],
+    [30_000, true],
+  ]);
+  expect(metrics).toMatchObject({ syncs: 902, syncMilliseconds: 37_400 });
 });

@@ -2,7 +2,7 @@
  * Watches the free disk space of a partition. On a disk that is nearly full, it first refuses
  * commands that create work. The rest of the log is for commands that end work, because they free
  * space. The last part of the log is only for events of committed commands: without these events
- * the state cannot be stored, and then nothing of the log can be deleted.
+ * the state cannot be stored, and then nothing of the log can be deleted. It also notices a disk that hangs.
  */
 import type { Log } from '../log/log.ts';
 import type { Clock } from '../platform/clock.ts';
@@ -19,20 +19,25 @@ const EVENTS_SHARE = 0.25;
  */
 const RECOVERY_MS = 20_000;
 
+/** A disk hangs if its syncs take so long between two checks, in milliseconds. */
+const HANG_MS_MIN = 5_000;
+
 /** What clients read. It says what to do and names no folder. */
 export const DISK_FULL_REASON = 'the disk of the broker is nearly full; retry later';
 
 /** What the monitor needs of its partition. */
 export interface DiskMonitorParts {
-  log(): Pick<Log, 'checkSpace' | 'hasNextSegment'>;
+  log(): Pick<Log, 'checkSpace' | 'hasNextSegment' | 'syncTimes'>;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** `diskFull` is set to 1 while commands that create work are refused. */
+  /** `diskFull` is set to 1 while commands that create work are refused. `syncs` and `syncMilliseconds` are sums. */
   readonly metrics: Record<string, number>;
   /** Called when the disk becomes nearly full, and when it no longer is. */
   changed(isFull: boolean): void;
   /** Called when the disk no longer tells its free space. */
   unmeasured(problem: string): void;
+  /** Called when a sync does not end, and when such a sync has ended. If it has blocked the thread, only the latter is known. */
+  hung(forMs: number, hasEnded: boolean): void;
 }
 
 /** The monitor of one partition. It runs until {@link stop}. */
@@ -41,6 +46,7 @@ export class DiskMonitor {
   #cancel: Cancel = () => {};
   #isFull = false;
   #isMeasured = true;
+  #isHanging = false;
   /** Whether the rest of the log is only for events. */
   #isForEvents = false;
   /** Monotonic time since which there is enough space again; undefined while there is not. */
@@ -54,6 +60,11 @@ export class DiskMonitor {
   /** Whether commands that create work are refused. */
   get isFull(): boolean {
     return this.#isFull;
+  }
+
+  /** Whether a sync does not end, so nothing is committed. */
+  get isHanging(): boolean {
+    return this.#isHanging;
   }
 
   /**
@@ -89,8 +100,20 @@ export class DiskMonitor {
     this.#cancel();
   }
 
+  #checkSyncs(): void {
+    const { metrics } = this.#parts;
+    const { count, totalMs, runningMs } = this.#parts.log().syncTimes;
+    const endedMs = Math.round(totalMs) - (metrics['syncMilliseconds'] ?? 0);
+    metrics['syncs'] = count;
+    metrics['syncMilliseconds'] = Math.round(totalMs);
+    if (endedMs >= HANG_MS_MIN) this.#parts.hung(endedMs, true);
+    if (runningMs >= HANG_MS_MIN && !this.#isHanging) this.#parts.hung(Math.round(runningMs), false);
+    this.#isHanging = runningMs >= HANG_MS_MIN;
+  }
+
   #run(): void {
     this.check();
+    this.#checkSyncs();
     this.#cancel = this.#parts.timers.schedule(CHECK_INTERVAL_MS, () => this.#run());
   }
 }

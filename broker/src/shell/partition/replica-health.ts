@@ -15,6 +15,9 @@ const DISK_FULL_WARNING =
 const REPLICATION_STOPPED_WARNING =
   'the disk is full: this replica gets nothing more from the leader until there is space, and does not count as a copy. Free space';
 
+/** What operators read while a sync does not end. */
+const DISK_HANGS_WARNING = 'the disk does not answer: a sync of the log has not ended, so no command is committed here. Check the disk';
+
 /** The health of one replica. It writes each change to the log of the broker. */
 export class ReplicaHealth {
   readonly disk: DiskMonitor;
@@ -36,6 +39,11 @@ export class ReplicaHealth {
       changed: (isFull) => this.#diskChanged(isFull),
       unmeasured: (problem) =>
         options.log.warn(this.#facts, `${problem}. The partition goes on, and may notice a full disk late. Check the disk`),
+      hung: (forMs, hasEnded) =>
+        options.log.warn(
+          { ...this.#facts, forMs },
+          hasEnded ? 'the disk answers again, after a very long sync. Check the disk' : DISK_HANGS_WARNING,
+        ),
     });
   }
 
@@ -105,6 +113,7 @@ export class ReplicaHealth {
   #health(): Pick<PartitionStatus, 'health' | 'reason'> {
     if (this.#failure !== '') return { health: 'dead', reason: this.#failure };
     if (this.#storeProblem !== '') return { health: this.#isStoreFailed ? 'dead' : 'unhealthy', reason: this.#storeProblem };
+    if (this.disk.isHanging) return { health: 'unhealthy', reason: DISK_HANGS_WARNING };
     if (this.#isReplicationStopped) return { health: 'unhealthy', reason: REPLICATION_STOPPED_WARNING };
     return this.disk.isFull ? { health: 'unhealthy', reason: DISK_FULL_WARNING } : { health: 'healthy', reason: '' };
   }
