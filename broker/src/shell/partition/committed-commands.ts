@@ -16,6 +16,11 @@ import type { Requests } from './requests.ts';
  * needs about 20 ms for so many bytes.
  */
 const EVENTS_BYTES_MAX = 1024 * 1024;
+/**
+ * So many commands are processed without a look at the bytes, because the look encodes their events. For an instance
+ * that runs alone, these are its creation and the activation of its job: their answers can leave first.
+ */
+const UNMEASURED_COMMANDS = 2;
 
 /** A larger model takes a tenth of a second or more, in bytes. */
 const LARGE_MODEL_BYTES = 100 * 1024;
@@ -49,7 +54,7 @@ export class CommittedCommands {
   readonly #parts: CommittedCommandsParts;
   #waiting: readonly AnyRecord[] = [];
   /** Notices of new jobs by tenant and type. A hundred new jobs of one type need one notice. */
-  readonly #jobNotices = new Map<string, Effect>();
+  #jobNotices = new Map<string, Effect>();
   #processedPosition: number;
   #recordedPosition: number;
 
@@ -101,7 +106,7 @@ export class CommittedCommands {
     const commands = this.#waiting;
     let missing = engine.missingFor(commands);
     let next = 0;
-    while (next < commands.length && batch.bytes < EVENTS_BYTES_MAX) {
+    while (next < commands.length && (next < UNMEASURED_COMMANDS || batch.bytes < EVENTS_BYTES_MAX)) {
       if (pieces.isOver) await pieces.next();
       const problem = missing && (await pages.load(missing));
       if (problem !== undefined) return problem;
@@ -144,8 +149,8 @@ export class CommittedCommands {
 
   #sendJobNotices(): void {
     if (this.#jobNotices.size === 0) return;
-    const notices = [...this.#jobNotices.values()];
-    this.#jobNotices.clear();
+    const notices = this.#jobNotices.values();
+    this.#jobNotices = new Map();
     for (const notice of notices) this.#parts.execute(notice);
   }
 }

@@ -1,9 +1,10 @@
 /** Tests that the loop of a partition lets others work, also when each commit ends at once. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import { BatchWriter } from '../../core/protocol/batch-codec.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../core/protocol/record.ts';
 import { valueTypes } from '../../core/protocol/value-types.ts';
-import { Pieces } from '../platform/event-loop.ts';
+import { Pieces, turn } from '../platform/event-loop.ts';
 import { createSeededRandom } from '../platform/random.ts';
 import { systemTimers } from '../platform/timers.ts';
 import { MemoryStore } from '../store/memory-store.ts';
@@ -96,4 +97,22 @@ test('an answer leaves before the next such sync', async () => {
   steps.push('answer');
   await loop.close();
   expect(steps.slice(0, 3)).toEqual(['sync', 'answer', 'sync']);
+});
+
+test('the answer to a command that is alone leaves before its events are encoded, and they are encoded before the next one comes', async () => {
+  const loop = await openLoop(
+    () => undefined,
+    () => 0,
+    true,
+  );
+  const add = vi.spyOn(BatchWriter.prototype, 'add');
+  const encoded = (): string[] => add.mock.calls.map(([record]) => record.recordType);
+  await loop.submit(signal);
+  await new Promise((resolve) => process.nextTick(resolve));
+  const atAnswer = encoded();
+  await turn();
+  const afterwards = encoded();
+  add.mockRestore();
+  await loop.close();
+  expect([atAnswer, afterwards]).toEqual([['COMMAND'], ['COMMAND', 'EVENT']]);
 });

@@ -322,9 +322,10 @@ export class PartitionLoop {
     const { pieces } = this.#parts;
     pieces.begin();
     this.#collectDue();
+    // The sync may block the thread. Before it, the commands of all connections join the batch.
+    const maySyncBlock = this.#parts.isOnlyPartition?.() === true;
+    if (maySyncBlock && this.#mustAppend()) await pieces.next();
     do {
-      // The sync may block the thread. Before it, answers must leave, and the commands of all connections join the batch.
-      if (this.#mustAppend() && this.#parts.isOnlyPartition?.() === true) await pieces.next();
       if (this.#hasStopped || (this.#mustAppend() && !(await this.#appendAndCommit()))) return;
       // A commit may end in the same round of the event loop, so the piece before it goes on.
       if (pieces.isOver) await pieces.next();
@@ -334,6 +335,9 @@ export class PartitionLoop {
         if (this.#parts.eventsCommitted(this.processedPosition)) await pieces.next();
       }
       if (this.#mayProcess()) await this.#processCommands();
+      // The answers leave now. The events are encoded while the clients read them.
+      if (maySyncBlock) await pieces.next();
+      this.#batch.encode();
       this.#collectDue();
     } while (this.#hasWork());
     if (this.#batch.records > 0) this.#eventsWait.begin();

@@ -1,4 +1,4 @@
-/** The records of the next batch. Each gets its position and is encoded as soon as it is added. */
+/** The records of the next batch. Each gets its position when it is added, and is encoded when the bytes are needed. */
 import { BatchWriter } from '../../core/protocol/batch-codec.ts';
 import type { AnyRecord } from '../../core/protocol/record.ts';
 import { markContinued } from '../../core/protocol/record-codec.ts';
@@ -17,7 +17,9 @@ export interface BatchMark {
 export class RecordBatch {
   readonly #writer = new BatchWriter();
   readonly #frameBytesMax: number;
-  /** Offset of each record. */
+  /** The newest records, each with its source; see {@link add}. */
+  #unencoded: (readonly [record: AnyRecord, source: string])[] = [];
+  /** Offset of each encoded record. */
   #starts: number[] = [];
   /** Index of the first record of each frame but the first one. Mostly there is none. */
   #frames: number[] = [];
@@ -38,19 +40,32 @@ export class RecordBatch {
   }
 
   get records(): number {
-    return this.#starts.length;
+    return this.#starts.length + this.#unencoded.length;
   }
 
   get bytes(): number {
+    this.encode();
     return this.#writer.length;
   }
 
   /**
-   * Sets the position of a record and encodes it. The record must be new, because it is changed.
+   * Sets the position of a record. The record must be new, because it is changed.
    * `source`: the variables of the command that it follows from.
    */
   add(record: AnyRecord, source = ''): void {
     (record as { position: number }).position = this.#nextPosition++;
+    this.#unencoded.push([record, source]);
+  }
+
+  /** Encodes the added records now. A caller with time to spare makes the next append faster. */
+  encode(): void {
+    if (this.#unencoded.length === 0) return;
+    const records = this.#unencoded;
+    this.#unencoded = [];
+    for (const entry of records) this.#encode(entry[0], entry[1]);
+  }
+
+  #encode(record: AnyRecord, source: string): void {
     const start = this.#writer.length;
     this.#writer.add(record, source);
     if (this.#writer.length > this.#frameBytesMax && this.#isFrameFull(start)) {
@@ -70,11 +85,12 @@ export class RecordBatch {
   }
 
   mark(): BatchMark {
-    return { bytes: this.#writer.length, position: this.#nextPosition };
+    return { bytes: this.bytes, position: this.#nextPosition };
   }
 
   /** Removes the records that were added after the mark. */
   cutTo(mark: BatchMark): void {
+    this.encode();
     this.#starts.length -= this.#nextPosition - mark.position;
     this.#frames = this.#frames.filter((first) => first < this.#starts.length);
     this.#nextPosition = mark.position;
@@ -87,8 +103,9 @@ export class RecordBatch {
     this.#nextPosition++;
   }
 
-  /** Returns the batch as frames in order. Their memory is valid until the next {@link add}. */
+  /** Returns the batch as frames in order. Their memory is valid until a further record is encoded. */
   frames(): readonly PackedEntries[] {
+    this.encode();
     if (this.#starts.length === 0) return [];
     const firstPosition = this.#nextPosition - this.#starts.length;
     return [0, ...this.#frames].map((from, index) => {
@@ -109,7 +126,7 @@ export class RecordBatch {
     this.#writer.beginBatch();
   }
 
-  /** Removes all records, which are in the log. */
+  /** Removes the records of {@link frames}, which are in the log. */
   clear(): void {
     this.#writer.reset();
     this.#writer.beginBatch();
