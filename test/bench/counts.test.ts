@@ -41,13 +41,14 @@ test('an instance with one task needs no more than before', async () => {
 
 /** Runs instances on a simulated machine, so many at a time. */
 async function countsOf(inFlight: number): Promise<Counts> {
-  let logBytes = 0;
+  /** Where each write begins. Its length says little, because it ends with zeros that the next one overwrites. */
+  let offsets: number[] = [];
   let syncs = 0;
   const partition = await SimulatedPartition.open(
     newRemains(),
     {},
-    ({ kind, path, lengthBytes }) => {
-      if (path.endsWith('.log') && kind === 'write') logBytes += lengthBytes;
+    ({ kind, path, offset }) => {
+      if (path.endsWith('.log') && kind === 'write') offsets.push(offset);
       if (path.endsWith('.log') && kind === 'sync') syncs++;
       return null;
     },
@@ -72,12 +73,14 @@ async function countsOf(inFlight: number): Promise<Counts> {
   await round(0);
   await partition.pass(100);
   const wakeUps = vi.spyOn(partition.platform.timers, 'schedule');
-  logBytes = 0;
+  offsets = [];
   syncs = 0;
   for (let label = 1; label <= ROUNDS; label++) await round(label);
   const instances = ROUNDS * inFlight;
-  const counts = { logBytes: logBytes / instances, syncs: syncs / instances, wakeUps: wakeUps.mock.calls.length / instances };
+  const waits = { syncs: syncs / instances, wakeUps: wakeUps.mock.calls.length / instances };
+  // This writes the last events, behind all that was written so far.
   await partition.close();
+  const counts = { logBytes: ((offsets.at(-1) ?? Number.NaN) - (offsets[0] ?? Number.NaN)) / instances, ...waits };
   return Object.fromEntries(Object.entries(counts).map(([name, count]) => [name, Number(count.toPrecision(3))]));
 }
 

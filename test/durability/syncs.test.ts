@@ -1,5 +1,6 @@
-/** Counts the syncs of a partition on a simulated disk. */
+/** Tests when a partition syncs its log and deletes it, on a simulated disk. */
 import { expect, test } from 'vitest';
+import { valueTypes } from '../../broker/src/core/protocol/value-types.ts';
 import type { JobSubscription } from '../../broker/src/shell/partition/partition.ts';
 import type { SimDisk } from '../../broker/src/shell/platform/simulated/sim-disk.ts';
 import { completeCommand, createCommand, deployCommand, newRemains, SimulatedPartition } from './simulated-partition.ts';
@@ -42,4 +43,15 @@ test('an instance that runs alone takes one sync for its creation and one for it
   // The last events have no command to wait for.
   await partition.pass(100);
   expect(syncs).toBe(INSTANCES * 2 + 1);
+});
+
+test('a log that grows fast is deleted without a wait for the next snapshot', { timeout: 60_000 }, async () => {
+  const MIB = 1024 * 1024;
+  const partition = await SimulatedPartition.open(newRemains(), {}, undefined, { segmentBytes: 16 * MIB });
+  const value = valueTypes.SIGNAL.codec.complete({ signalName: 'go', variables: JSON.stringify({ text: 'x'.repeat(2 * MIB) }) });
+  // The command and its event have the variables, so these are 160 MiB.
+  for (let index = 0; index < 40; index++) await partition.submit({ valueType: 'SIGNAL', intent: 'BROADCAST', key: -1, value });
+  await partition.pass(100);
+  const { firstPosition, lastPosition } = partition.partition.status();
+  expect(firstPosition).toBeGreaterThan(lastPosition / 2);
 });

@@ -58,6 +58,18 @@ function range(from: number, to: number): number[] {
 }
 
 describe('a log', () => {
+  it('writes up to the end of a block, so that the operating system need not read one', async () => {
+    const disk = createSimDisk();
+    const log = await openOn(disk, { ...OPTIONS, segmentBytes: 64 * 1024 });
+    const rests = new Set<number>();
+    disk.plan = ({ kind, path, offset, lengthBytes }) => {
+      if (kind === 'write' && path.endsWith('.log')) rests.add((offset + lengthBytes) % 4096);
+      return null;
+    };
+    for (const position of range(1, 100)) await fill(log, position, 1_000 + position);
+    expect([...rests]).toEqual([0]);
+  });
+
   it('gives back what was appended, after a restart too', async () => {
     const disk = createSimDisk();
     const log = await openOn(disk);
@@ -256,20 +268,39 @@ describe('deleting from a log', () => {
     expect(drain(again.readFrom(first))).toEqual(range(first, 200));
   });
 
-  it('keeps as many files for the next segments as it has needed since the last time', async () => {
+  it('keeps one file more for the next segments than it has needed since the last time', async () => {
     const disk = createSimDisk();
     const log = await openOn(disk);
     const spares = () => disk.list('/log').filter((name) => name.endsWith('spare')).length;
     await fill(log, 200);
     const deleted = await log.deleteBefore(200);
     expect(deleted).toBeGreaterThan(4);
-    expect(spares()).toBe(deleted);
+    expect(spares()).toBe(Number(deleted) + 1);
     await fill(log, 220);
-    expect(spares()).toBeLessThan(Number(deleted));
+    expect(spares()).toBeLessThan(Number(deleted) + 1);
     await log.deleteBefore(1);
     await log.deleteBefore(1);
     await log.close();
     expect(spares()).toBe(1);
+  });
+
+  it('needs no new files while it grows steadily', async () => {
+    const disk = createSimDisk();
+    let allocated = 0;
+    const allocate: SimDisk['allocate'] = (path, bytes) => {
+      allocated++;
+      return disk.allocate(path, bytes);
+    };
+    const log = await openOn({ ...disk, allocate });
+    const round = async (): Promise<void> => {
+      // Two segments.
+      for (let batch = 0; batch < 4; batch++) await fill(log, log.lastPosition + 1, 1_900);
+      await log.deleteBefore(log.lastPosition);
+    };
+    for (let index = 0; index < 3; index++) await round();
+    allocated = 0;
+    for (let index = 0; index < 10; index++) await round();
+    expect(allocated).toBe(0);
   });
 
   it('never removes what is not synced', async () => {

@@ -19,6 +19,11 @@ import type { SyncPlace, SyncTimes } from './sync-place.ts';
 
 /** Size of the largest frame, in bytes. */
 export const FRAME_BYTES_MAX = 64 * 1024 * 1024 - SEGMENT_HEADER_BYTES;
+/**
+ * A write ends at a multiple of so many bytes. To write a part of a block that is not in the page cache, the operating
+ * system reads the block first, and the thread waits for that.
+ */
+const BLOCK_BYTES = 4096;
 
 /** How much the log can still grow. */
 export interface LogSpace {
@@ -64,12 +69,13 @@ export class Log implements LogView {
   readonly directory: string;
   readonly #state: LogState;
   readonly #segments: Segment[];
-  readonly #staging = new Staging(FRAME_HEADER_BYTES);
+  readonly #staging = new Staging(FRAME_HEADER_BYTES + BLOCK_BYTES);
   readonly #listeners = new Set<(flushedPosition: number) => void>();
   #failure: LogProblem | undefined;
   #flushedPosition: number;
   #lastTerm: number;
   #generation = 0;
+  #appendedBytes = 0;
   #meta: LogMeta;
   #lastCrc: number;
   #nextNumber: number;
@@ -126,6 +132,11 @@ export class Log implements LogView {
   /** Why the log accepts nothing more; undefined while it works. A restart is needed. */
   get failure(): LogProblem | undefined {
     return this.#failure;
+  }
+
+  /** Bytes of all frames that were appended since the log was opened. */
+  get appendedBytes(): number {
+    return this.#appendedBytes;
   }
 
   get generation(): number {
@@ -221,6 +232,7 @@ export class Log implements LogView {
       epoch: this.#meta.epoch,
     });
     this.#lastTerm = term;
+    this.#appendedBytes += frameBytes;
     addFrame(active, place, frameBytes, active.lastPosition + packed.count);
     return staging.bytes > STAGED_BYTES_MAX ? this.#writeStaged() : undefined;
   }
@@ -325,8 +337,10 @@ export class Log implements LogView {
   #writeStaged(): LogProblem | undefined {
     const staging = this.#staging;
     if (staging.bytes === 0) return undefined;
+    const { endOffset, segmentBytes } = this.#active;
+    const blockEnd = Math.ceil((endOffset + FRAME_HEADER_BYTES) / BLOCK_BYTES) * BLOCK_BYTES;
     try {
-      this.#file.writeAt(staging.withZeros(this.#active.segmentBytes - this.#active.endOffset), this.#writtenOffset);
+      this.#file.writeAt(staging.withZeros(Math.min(blockEnd, segmentBytes) - endOffset), this.#writtenOffset);
       this.#writtenOffset += staging.bytes;
       staging.clear();
       return undefined;

@@ -48,7 +48,7 @@ export interface LogOptions {
    * Whether all work of the thread waits for the syncs of this log anyway. The writer must then let the event loop turn
    * between two syncs. Default: the thread has other work.
    */
-  readonly isAlone?: (() => boolean) | undefined;
+  readonly isOnlyPartition?: (() => boolean) | undefined;
 }
 
 /**
@@ -116,7 +116,7 @@ async function resume(platform: Platform, options: LogOptions, segmentBytes: num
   await activeFile.sync();
   const meta = { ...scan.meta, flushedPosition: scan.lastPosition };
   slots.write(encodeLogMeta(meta));
-  const syncs = new SyncPlace(platform.clock, options.sync ?? 'background', options.isAlone);
+  const syncs = new SyncPlace(platform.clock, options.sync ?? 'background', options.isOnlyPartition);
   const state = { platform, directory, segmentBytes, syncs, files, slots, meta, segments, activeFile };
   const log = new Log({ ...state, lastCrc: scan.lastCrc, lastTerm: scan.lastTerm, nextNumber });
   return { log, torn: scan.torn, terms: scan.terms };

@@ -95,8 +95,8 @@ export class SegmentFiles {
   }
 
   /**
-   * Takes the files of deleted segments. As many are kept for the next segments as began since the last
-   * call, but at least one, and only one if the disk is nearly full.
+   * Takes the files of deleted segments. It keeps one for each segment that began since the last call, and one more, so
+   * that a log that grows steadily needs no new files. It keeps only one if the disk is nearly full.
    */
   retire(names: readonly string[]): void {
     for (const name of names) {
@@ -104,7 +104,7 @@ export class SegmentFiles {
       this.#disk.rename(`${this.#directory}/${name}`, spare);
       this.#keep(spare);
     }
-    const count = this.freeBytes() < this.#segmentBytes ? 1 : Math.max(1, this.#begun);
+    const count = this.freeBytes() < this.#segmentBytes ? 1 : this.#begun + 1;
     this.#begun = 0;
     for (const path of this.#spares.splice(count)) this.#remove(path);
   }

@@ -45,11 +45,11 @@ export class Staging {
   }
 
   /**
-   * Returns the staged bytes and up to `zeroBytes` zeros behind them. The view is valid until the
+   * Returns the staged bytes and `zeroBytes` zeros behind them. The view is valid until the
    * next {@link reserve}.
    */
   withZeros(zeroBytes: number): Buffer {
-    const end = this.#bytes + Math.min(zeroBytes, this.#tailBytes);
+    const end = this.#bytes + zeroBytes;
     this.#buffer.fill(0, this.#bytes, end);
     return this.#buffer.subarray(0, end);
   }

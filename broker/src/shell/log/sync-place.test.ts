@@ -5,7 +5,7 @@ import { turn } from '../platform/event-loop.ts';
 import { SyncPlace } from './sync-place.ts';
 
 /** A file whose syncs take `syncMs`, and the places where they ran. */
-function openFile(isAlone = () => false) {
+function openFile(isOnlyPartition = () => false) {
   const world = { nowMs: 0, syncMs: 0.1, places: [] as string[] };
   const run = (place: string) => {
     world.nowMs += world.syncMs;
@@ -13,7 +13,7 @@ function openFile(isAlone = () => false) {
   };
   const file = { sync: async () => run('pool'), syncNow: () => run('thread') } as unknown as DiskFile;
   const clock = { nowMs: () => world.nowMs, monotonicMs: () => world.nowMs };
-  const syncs = new SyncPlace(clock, 'adaptive', isAlone);
+  const syncs = new SyncPlace(clock, 'adaptive', isOnlyPartition);
   const sync = async (count: number, bytes = 1000) => {
     world.places = [];
     for (let done = 0; done < count; done++) {
@@ -67,13 +67,13 @@ test('a thread without other work also waits for an ordinary disk, but not for a
 });
 
 test('a large batch, and a second partition, are other work', async () => {
-  let isAlone = true;
-  const { world, sync } = openFile(() => isAlone);
+  let isOnlyPartition = true;
+  const { world, sync } = openFile(() => isOnlyPartition);
   world.syncMs = 5;
   await sync(16);
   expect(await sync(5, 1024 * 1024)).toEqual(new Set(['pool']));
   expect(await sync(5)).toEqual(new Set(['thread']));
-  isAlone = false;
+  isOnlyPartition = false;
   expect(await sync(5)).toEqual(new Set(['pool']));
 });
 

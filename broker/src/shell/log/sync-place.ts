@@ -65,7 +65,7 @@ class FastSyncs {
 export class SyncPlace {
   readonly #clock: Clock;
   readonly #mode: SyncMode;
-  readonly #isAlone: () => boolean;
+  readonly #isOnlyPartition: () => boolean;
   readonly #whenShared = new FastSyncs(SHARED_MS_MAX);
   readonly #whenAlone = new FastSyncs(ALONE_MS_MAX);
   /** No two syncs in one turn of the event loop block a shared thread, so that others get their turn. */
@@ -75,11 +75,11 @@ export class SyncPlace {
   /** When the sync in the thread pool has begun. */
   #runningSinceMs: number | undefined;
 
-  /** `isAlone`: see `LogOptions.isAlone`. */
-  constructor(clock: Clock, mode: SyncMode, isAlone = (): boolean => false) {
+  /** `isOnlyPartition`: see `LogOptions.isOnlyPartition`. */
+  constructor(clock: Clock, mode: SyncMode, isOnlyPartition = (): boolean => false) {
     this.#clock = clock;
     this.#mode = mode;
-    this.#isAlone = isAlone;
+    this.#isOnlyPartition = isOnlyPartition;
   }
 
   /** Only the mode `adaptive` measures its syncs. */
@@ -96,7 +96,7 @@ export class SyncPlace {
 
   #adaptive(file: DiskFile, bytes: number): Promise<void> | void {
     const startedMs = this.#clock.monotonicMs();
-    const mayBlock = (bytes <= ALONE_BYTES_MAX && this.#whenAlone.areEnough && this.#isAlone()) || this.#takeSharedTurn();
+    const mayBlock = (bytes <= ALONE_BYTES_MAX && this.#whenAlone.areEnough && this.#isOnlyPartition()) || this.#takeSharedTurn();
     this.#runningSinceMs = startedMs;
     if (!mayBlock) return file.sync().then(() => this.#count(startedMs));
     file.syncNow();

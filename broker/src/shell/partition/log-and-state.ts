@@ -65,7 +65,7 @@ export async function openLogAndState(
     firstPosition: index + 1,
     previousTerm: term,
     sync: 'adaptive',
-    isAlone: options.isOnlyPartition,
+    isOnlyPartition: options.isOnlyPartition,
   });
   if (isProblem(opened)) return opened;
   const { log, torn, terms } = opened;

@@ -22,8 +22,8 @@ export interface ReplicaOptions {
    */
   readonly firstMembers: readonly number[];
   /**
-   * Bytes of the log that are kept behind the stored state, so that a replica that was away needs no
-   * snapshot. Default 64 MiB.
+   * The newest bytes of the log that are kept although the stored state covers them, so that a replica that was
+   * away needs no snapshot. Default 64 MiB.
    */
   readonly keptLogBytes?: number;
   /** Sends a packet to another replica of the partition. It may get lost. */

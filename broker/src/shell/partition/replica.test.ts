@@ -239,6 +239,27 @@ test('a replica that was away for long gets a snapshot, and then the log', async
   expect(await states(group)).toHaveLength(1);
 });
 
+test('the log that is kept for other replicas is as long as asked, also when its newest segment has just begun', async () => {
+  const group = new ReplicaGroup(3);
+  // A little more than one segment.
+  group.keptLogBytes = 20 * 1024;
+  for (const id of group.ids) await group.start(id);
+  const leader = await group.leader();
+  await submit(group, leader, deploy);
+  const segments = new Set<number>();
+  for (let round = 0; round < 8; round++) {
+    for (let index = 0; index < 50; index++) await submit(group, leader, create);
+    const { firstPosition } = group.partition(leader).status();
+    while (group.partition(leader).status().firstPosition === firstPosition) {
+      await submit(group, leader, create);
+      await group.scheduler.runFor(5_000);
+    }
+    const names = group.disk(leader).list('/partition/log');
+    segments.add(names.filter((name) => name.endsWith('.log')).length);
+  }
+  expect(Math.min(...segments)).toBe(2);
+});
+
 test('a leader goes on when a replica needs entries in the moment in which they are deleted from the log', async () => {
   const group = await startGroup();
   const leader = await group.leader();

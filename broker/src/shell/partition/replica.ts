@@ -276,10 +276,9 @@ export class Replica implements Partition, CommittedLog {
   #positionForReplicas(): number {
     const { keptLogBytes = KEPT_LOG_BYTES } = this.#parts.group;
     const isKept = !this.#consensus.isAlone && !this.#health.disk.isFull;
-    return Math.min(
-      this.#sender.keptPosition,
-      isKept ? this.#contents.log.firstPositionWithin(keptLogBytes) - 1 : Number.MAX_SAFE_INTEGER - 1,
-    );
+    // Only whole segments are kept, and the newest one may have just begun.
+    const first = isKept ? this.log.firstPositionWithin(keptLogBytes + this.log.segmentFrameBytes) : Number.MAX_SAFE_INTEGER;
+    return Math.min(this.#sender.keptPosition, first - 1);
   }
 
   #unavailable(): Extract<Answer, { kind: 'unavailable' }> {

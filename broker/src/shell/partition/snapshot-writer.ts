@@ -29,6 +29,11 @@ const POSITIONS_PER_COUNT = 256;
 const PERIODS_WITHOUT_PAGE = 3;
 /** Number of batches between two flushes. The log is deleted after a flush. */
 const COMMITS_PER_FLUSH = 6;
+/**
+ * The store is also flushed when the log has grown by so many bytes. That limits what a start after a crash must read,
+ * and a busy log uses the same few files again and again.
+ */
+const LOG_BYTES_PER_FLUSH = 128 * 1024 * 1024;
 
 /** What the snapshot writer needs of its partition. */
 export interface SnapshotWriterParts {
@@ -73,6 +78,9 @@ export class SnapshotWriter {
   #isWriting = false;
   #isStopped = false;
   #commits = 0;
+  /** See {@link Log.appendedBytes}: its value when the last flush began, or became due. */
+  #flushedAtBytes = 0;
+  #isFlushDue = false;
   /** The position at which the changed rows were counted last. */
   #countedAt = 0;
   /**
@@ -140,6 +148,11 @@ export class SnapshotWriter {
   /** Whether so much has changed that it must be written now. What the disk has refused waits for the interval. */
   #hasManyChanges(position: number): boolean {
     if (this.#isWriting || this.#isStopped || this.#refused !== undefined) return false;
+    if (this.#parts.log.appendedBytes - this.#flushedAtBytes >= LOG_BYTES_PER_FLUSH) {
+      this.#flushedAtBytes = this.#parts.log.appendedBytes;
+      this.#isFlushDue = true;
+      return true;
+    }
     if (Math.abs(position - this.#countedAt) < POSITIONS_PER_COUNT) return false;
     this.#countedAt = position;
     let rows = 0;
@@ -185,12 +198,14 @@ export class SnapshotWriter {
       this.#commits++;
       await this.#parts.machine.pages.stored(pages);
     }
-    if (this.#commits >= COMMITS_PER_FLUSH || isUrgent) await this.#flush();
+    if (this.#commits >= COMMITS_PER_FLUSH || this.#isFlushDue || isUrgent) await this.#flush();
   }
 
   async #flush(): Promise<void> {
     const { log, store } = this.#parts;
     if (store.failure !== undefined || this.#commits === 0) return;
+    this.#flushedAtBytes = log.appendedBytes;
+    this.#isFlushDue = false;
     const problem = await store.flush();
     if (problem !== undefined) return this.#report(problem);
     this.#commits = 0;

@@ -37,6 +37,8 @@ export class ReplicaGroup {
   readonly messages: string[] = [];
   /** What the replicas have told about their roles, with their number. */
   readonly roles: string[] = [];
+  /** For the replicas that start from now on. With 0, they keep little more than the newest segment. */
+  keptLogBytes = 0;
   readonly #machines = new Map<number, Machine>();
   readonly #seed: number;
   readonly #replicate: Replicate | undefined;
@@ -93,7 +95,7 @@ export class ReplicaGroup {
           // A process that was killed sends nothing more, although its promises go on.
           send: (to, packet) => (machine.life === life ? this.#send(id, nodeIdOf(to) + 1, packet) : undefined),
           hasFailed: (other) => this.#machine(nodeIdOf(other) + 1).running?.partition.status().health === 'dead',
-          keptLogBytes: SEGMENT_BYTES,
+          keptLogBytes: this.keptLogBytes,
           askForSnapshot: (from, request) => this.#ask(id, nodeIdOf(from) + 1, request),
         },
         roleChanged: () => this.roles.push(`${id}: ${machine.running?.partition.status().role}`),
