@@ -3,6 +3,7 @@ import cluster from 'node:cluster';
 import type { Broker } from '../../broker.ts';
 import { type Config, ConfigError, type ConfigSources, resolveConfig } from '../../config.ts';
 import { makeDataFolder } from '../../data-folder.ts';
+import { turnOffPretenuring } from '../platform/garbage-collector.ts';
 import { systemPlatform } from '../platform/platform.ts';
 import { leftOutProblem } from '../processes/process-folders.ts';
 import { type Starter, supervisor } from '../processes/process-link.ts';
@@ -71,6 +72,7 @@ export async function runServer(kind: 'broker' | 'gateway', flags: ConfigSources
     management: broker.managementAddress,
     ...(kind === 'broker' ? { data: config.dataDir } : {}),
   });
+  turnOffPretenuring();
   const signal = await starter.stopAsked();
   log.info({ signal }, 'stopping');
   await broker.stop();

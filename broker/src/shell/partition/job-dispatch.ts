@@ -5,6 +5,7 @@
 import type { AnyCommand, AnyRecord } from '../../core/protocol/record.ts';
 import { valueTypes } from '../../core/protocol/value-types.ts';
 import type { Timers } from '../platform/timers.ts';
+import { TransientMap } from '../platform/transient-map.ts';
 import { type ActivatedJob, type Answer, type JobDemand, type JobSubscription, RECEIPT_TIMEOUT_MS } from './partition.ts';
 
 /** Limit of jobs that one command activates. */
@@ -48,9 +49,9 @@ export class JobDispatch {
   /** Waiters by job type. The one that was served last is the last, so all of them take turns. */
   readonly #waiters = new Map<string, Set<Waiter>>();
   /** By job type, the number of jobs that unanswered activation commands will take. */
-  readonly #reserved = new Map<string, number>();
-  /** Activations that are not answered yet. */
-  readonly #underWay = new Set<Promise<void>>();
+  readonly #reserved = new TransientMap<string, number>();
+  /** Activations that are not answered yet, by their commands. */
+  readonly #underWay = new TransientMap<AnyCommand, Promise<void>>();
 
   constructor(parts: JobDispatchParts) {
     this.#parts = parts;
@@ -91,6 +92,7 @@ export class JobDispatch {
     for (const waiter of [...peers]) {
       if (waiter.credits === 0) continue;
       if (!this.#serve(waiter, expected)) return;
+      if (peers.size === 1) continue;
       peers.delete(waiter);
       if (!waiter.isClosed) peers.add(waiter);
     }
@@ -98,7 +100,7 @@ export class JobDispatch {
 
   /** Resolves when the activations that are under way now have been answered, and their jobs are on the way to workers. */
   async answered(): Promise<void> {
-    await Promise.all(this.#underWay);
+    await Promise.all(this.#underWay.entries().map(([, answered]) => answered));
   }
 
   /** Activates jobs for one waiter. Returns false when no job of its type and tenants is left. */
@@ -120,11 +122,12 @@ export class JobDispatch {
       tenantIds: waiter.tenantIds,
       fetchVariables,
     });
-    const answered = this.#parts.submit({ valueType: 'JOB_BATCH', intent: 'ACTIVATE', key: -1, value }).then((answer) => {
-      this.#underWay.delete(answered);
+    const command: AnyCommand = { valueType: 'JOB_BATCH', intent: 'ACTIVATE', key: -1, value };
+    const answered = this.#parts.submit(command).then((answer) => {
+      this.#underWay.delete(command);
       this.#answered(waiter, count, answer);
     });
-    this.#underWay.add(answered);
+    this.#underWay.set(command, answered);
     return true;
   }
 
