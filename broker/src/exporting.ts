@@ -4,7 +4,7 @@ import type { Config } from './config.ts';
 import { partitionNumber } from './core/protocol/key.ts';
 import { isProblem, type Problem } from './core/protocol/problem.ts';
 import { ExporterChanges, type ExporterChangesParts } from './exporter-changes.ts';
-import { type ExporterSpec, HOLD_BYTES_DEFAULT, READ_MODEL, readExporterSpec } from './shell/exporters/exporter-spec.ts';
+import { CLOSE_MS_DEFAULT, type ExporterSpec, HOLD_BYTES_DEFAULT, READ_MODEL, readExporterSpec } from './shell/exporters/exporter-spec.ts';
 import type { ExporterStatus } from './shell/exporters/exporter-thread.ts';
 import { Exporters } from './shell/exporters/exporters.ts';
 import type { Component } from './shell/management/page-request.ts';
@@ -15,6 +15,12 @@ import type { Platform } from './shell/platform/platform.ts';
 import { CopyReceiver, type OtherReplicas } from './shell/read-model/copy/copy-receiver.ts';
 import { CopySender } from './shell/read-model/copy/copy-sender.ts';
 import { LocalAnswers } from './shell/read-model/local-answers.ts';
+
+/**
+ * Longest wait for a thread that uses SQLite when it closes, in milliseconds. If the thread is ended within a statement, libsql
+ * aborts the whole process. It takes long only while the disk hangs, and then the stop of the broker waits anyway.
+ */
+const SQLITE_CLOSE_MS = 300_000;
 
 /** What the exporters need of the broker. */
 export interface ExportingParts {
@@ -123,6 +129,7 @@ function specsOf({ exporter, readModel, keep }: Config): readonly ExporterSpec[]
     start: 'history',
     isForAllReplicas: !isShared,
     holdBytes: HOLD_BYTES_DEFAULT,
+    closeMs: isShared ? CLOSE_MS_DEFAULT : SQLITE_CLOSE_MS,
     valueTypes: [],
     recordTypes: [],
     options,

@@ -22,6 +22,8 @@ export const READ_MODEL = 'read-model';
 
 /** Log that an exporter can hold, in bytes, if it does not say otherwise. */
 export const HOLD_BYTES_DEFAULT = 2 * 1024 ** 3;
+/** See {@link ExporterSpec.closeMs}. */
+export const CLOSE_MS_DEFAULT = 5_000;
 const UNITS: Readonly<Record<string, number>> = { KB: 1024, MB: 1024 ** 2, GB: 1024 ** 3, TB: 1024 ** 4 };
 
 /** One exporter as the user asked for it. */
@@ -41,6 +43,8 @@ export interface ExporterSpec {
   readonly isForAllReplicas: boolean;
   /** The log is kept for the exporter up to this size. What it has not read by then is lost for it. */
   readonly holdBytes: number;
+  /** Longest wait for the exporter when it closes, in milliseconds. Then its thread is ended. */
+  readonly closeMs: number;
   /** Value types to export; all when empty. */
   readonly valueTypes: readonly string[];
   readonly recordTypes: readonly (typeof RECORD_TYPE_OPTIONS)[number][];
@@ -71,7 +75,17 @@ export function readExporterSpec(text: string): ExporterSpec | Problem {
   if (unknown !== undefined) return wrong(name, 'values', unknown, 'value types such as JOB,INCIDENT');
   const problem = unknownOption(name, module, Object.keys(options));
   if (problem !== undefined) return problem;
-  return { name, module, start, isForAllReplicas: false, holdBytes, valueTypes: wantedValues, recordTypes: wantedTypes, options };
+  return {
+    name,
+    module,
+    start,
+    isForAllReplicas: false,
+    holdBytes,
+    closeMs: CLOSE_MS_DEFAULT,
+    valueTypes: wantedValues,
+    recordTypes: wantedTypes,
+    options,
+  };
 }
 
 /** A module of the user may have any option. */

@@ -11,13 +11,6 @@ import type { FromThread, ThreadSettings, ToThread } from './thread-messages.ts'
 
 /** Pause before a thread that has ended is started again, or a feed that was interrupted, in milliseconds. */
 const RESTART_MS = 1_000;
-/** Longest wait for an exporter that closes, in milliseconds. Then its thread is ended. */
-const CLOSE_MS = 5_000;
-/**
- * The same for the read model in SQLite. If its thread is ended within a statement, libsql aborts the whole process. It takes
- * long only while the disk hangs, and then the stop of the broker waits anyway.
- */
-const SQLITE_CLOSE_MS = 300_000;
 /** An exporter that has records and is silent for longer is failing, in milliseconds. */
 const SILENCE_MS_MAX = 30_000;
 /** Time between two looks for silent exporters, in milliseconds. */
@@ -187,7 +180,7 @@ export class ExporterThread {
     const worker = this.#worker;
     if (worker === undefined) return;
     await new Promise<void>((resolve) => {
-      const cancel = this.#parts.platform.timers.schedule(this.settings.spec.isForAllReplicas ? SQLITE_CLOSE_MS : CLOSE_MS, resolve);
+      const cancel = this.#parts.platform.timers.schedule(this.settings.spec.closeMs, resolve);
       this.#closed = () => {
         cancel();
         resolve();

@@ -106,7 +106,7 @@ export class LocalAnswers {
   }
 
   async close(): Promise<void> {
-    await this.#thread.close();
+    await this.#thread.close(this.#parts.timers, this.#parts.exporter.settings.spec.closeMs);
   }
 
   /** See `Freshness`. */

@@ -1,6 +1,7 @@
 /** The thread that answers questions, seen from the broker. */
 import { Worker } from 'node:worker_threads';
 import { threadFile } from '../../platform/thread-file.ts';
+import type { Timers } from '../../platform/timers.ts';
 import type { Answered, Asked, QuestionSettings } from './thread-messages.ts';
 
 /** Limit of questions that wait for an answer. Further ones are refused. */
@@ -43,14 +44,16 @@ export class QuestionThread {
     });
   }
 
-  /** The thread ends itself behind the waiting questions. If it were ended within a statement, libsql would abort the process. */
-  async close(): Promise<void> {
+  /** The thread ends itself behind the waiting questions, or is ended after `waitMsMax`; see `ExporterSpec.closeMs`. */
+  async close(timers: Timers, waitMsMax: number): Promise<void> {
     this.#isClosed = true;
     const worker = this.#worker;
     if (worker === undefined) return;
     worker.ref();
     worker.postMessage('close');
+    const cancel = timers.schedule(waitMsMax, () => void worker.terminate());
     await new Promise((resolve) => worker.once('exit', resolve));
+    cancel();
   }
 
   #start(): Worker {
