@@ -11,11 +11,12 @@ function monitorOf() {
   const { clock, timers } = createSimPlatform(scheduler, createSeededRandom(2));
   const space = { segmentShareLeft: 1, freeBytes: 1_000 };
   const log = { hasNextSegment: true, checkSpace: () => space, syncTimes: { count: 0, totalMs: 0, runningMs: 0 } };
+  const logs = [log];
   const metrics: Record<string, number> = {};
   const hangs: unknown[] = [];
   const changes: boolean[] = [];
   const monitor = new DiskMonitor({
-    log: () => log,
+    log: () => logs.at(-1) ?? log,
     clock,
     timers,
     metrics,
@@ -23,7 +24,7 @@ function monitorOf() {
     unmeasured: () => undefined,
     hung: (...facts) => hangs.push(facts),
   });
-  return { scheduler, space, log, monitor, changes, metrics, hangs };
+  return { scheduler, space, log, logs, monitor, changes, metrics, hangs };
 }
 
 test('space that comes and goes near the limit is one change, and 20 seconds of enough space end it', async () => {
@@ -65,4 +66,13 @@ test('a sync that does not end is told once, and so is its end, also if it has b
     [30_000, true],
   ]);
   expect(metrics).toMatchObject({ syncs: 902, syncMilliseconds: 37_400 });
+});
+
+test('the sums of syncs go on when a snapshot brings a new log', async () => {
+  const { scheduler, log, logs, metrics } = monitorOf();
+  log.syncTimes = { count: 900, totalMs: 450, runningMs: 0 };
+  await scheduler.runFor(1_000);
+  logs.push({ ...log, syncTimes: { count: 10, totalMs: 5, runningMs: 0 } });
+  await scheduler.runFor(2_000);
+  expect(metrics).toMatchObject({ syncs: 910, syncMilliseconds: 455 });
 });

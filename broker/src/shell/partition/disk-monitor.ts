@@ -47,6 +47,8 @@ export class DiskMonitor {
   #isFull = false;
   #isMeasured = true;
   #isHanging = false;
+  /** The syncs of the log at the last check. */
+  #checked: { readonly log: object; readonly count: number; readonly totalMs: number } | undefined;
   /** Whether the rest of the log is only for events. */
   #isForEvents = false;
   /** Monotonic time since which there is enough space again; undefined while there is not. */
@@ -102,10 +104,14 @@ export class DiskMonitor {
 
   #checkSyncs(): void {
     const { metrics } = this.#parts;
-    const { count, totalMs, runningMs } = this.#parts.log().syncTimes;
-    const endedMs = Math.round(totalMs) - (metrics['syncMilliseconds'] ?? 0);
-    metrics['syncs'] = count;
-    metrics['syncMilliseconds'] = Math.round(totalMs);
+    const log = this.#parts.log();
+    const { count, totalMs, runningMs } = log.syncTimes;
+    // A snapshot of another replica brings a new log, whose sums begin at 0.
+    const before = this.#checked?.log === log ? this.#checked : { count: 0, totalMs: 0 };
+    this.#checked = { log, count, totalMs };
+    const endedMs = Math.round(totalMs) - Math.round(before.totalMs);
+    metrics['syncs'] = (metrics['syncs'] ?? 0) + count - before.count;
+    metrics['syncMilliseconds'] = (metrics['syncMilliseconds'] ?? 0) + endedMs;
     if (endedMs >= HANG_MS_MIN) this.#parts.hung(endedMs, true);
     if (runningMs >= HANG_MS_MIN && !this.#isHanging) this.#parts.hung(Math.round(runningMs), false);
     this.#isHanging = runningMs >= HANG_MS_MIN;
