@@ -25,7 +25,10 @@ export async function withClient<T>(
     return await use(client);
   } catch (error) {
     if (addresses !== undefined || !MillraceError.is(error) || !error.message.startsWith('Expected to reach ')) throw error;
-    const cure = 'Start a broker there, or name one that runs with --address or MILLRACE_ADDRESS. Several are separated by commas';
+    const there = error.message.includes('no connection within')
+      ? 'If a broker runs there, it may stand still, for example because its disk hangs. Check it'
+      : 'Start a broker there';
+    const cure = `${there}, or name one that runs with --address or MILLRACE_ADDRESS. Several are separated by commas`;
     throw new Error(`${error.message}\n${cure}`, { cause: error });
   } finally {
     await client.close();

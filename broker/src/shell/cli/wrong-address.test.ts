@@ -1,4 +1,6 @@
 /** A command that gets the wrong port, or none, says what to write. */
+import { once } from 'node:events';
+import { type AddressInfo, createServer } from 'node:net';
 import { createClient } from '@millrace/client';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 import type { Broker } from '../../broker.ts';
@@ -48,6 +50,15 @@ test('a gateway without TLS is named as such, without a warning of Node', async 
 test.each(['status', 'incidents'])('%s without --address names that option when no broker answers', async (command) => {
   vi.stubEnv('MILLRACE_ADDRESS', '127.0.0.1:1');
   expect(await refusal(command)).toContain('name one that runs with --address');
+});
+
+test('a broker that takes connections and says nothing is not called absent', { timeout: 60_000 }, async () => {
+  const frozen = createServer((socket) => socket.on('error', () => undefined).unref()).listen(0, '127.0.0.1');
+  await once(frozen, 'listening');
+  vi.stubEnv('MILLRACE_ADDRESS', `127.0.0.1:${(frozen.address() as AddressInfo).port}`);
+  const text = await refusal('status');
+  frozen.close();
+  expect(text).toContain('it may stand still');
 });
 
 test.each([[['cancel']], [['set-variables', '--variables', '{}']]])('%j says where the key of a business id is', async (command) => {
