@@ -111,8 +111,8 @@ async function createItems(
   for (const item of items) {
     // Calls that get nothing more must not wait for turns: the partitions would wait behind all of them for their own.
     if (areAllFull(context.router)) break;
+    if (results.length > 0 && results.length % ITEMS_PER_TURN === 0) await turn();
     results.push(createItem(item, context, caller));
-    if (results.length % ITEMS_PER_TURN === 0 && results.length < items.length && !areAllFull(context.router)) await turn();
   }
   const refused = failed(refuse(status.RESOURCE_EXHAUSTED, ALL_FULL_REASON));
   return [...(await Promise.all(results)), ...items.slice(results.length).map(() => refused)];
