@@ -165,8 +165,9 @@ export const runs = [
   {
     id: 'overload',
     letters: 'l',
-    minutes: 2,
-    bench: 'overload --only peak,overload,burst',
+    minutes: 10,
+    bench: 'overload --only peak,overload,burst --peak-seconds 15',
+    pairs: 'repetition',
     figures: [
       { id: 'peak', text: 'Share of the peak that is left with four times the load for 60 s', value: own('shareOfPeak'), atLeast: 0.9 },
       { id: 'refusals', text: 'Share of the CPU for refused calls, sent again alone', value: own('refusalsShareOfCpu'), atMost: 0.05 },

@@ -6,6 +6,8 @@
  * Flags: `--shares 0.25,0.5,0.8` (of what the broker can do), `--seconds 30`.
  */
 import { parseArgs } from 'node:util';
+import { setFlagsFromString } from 'node:v8';
+import { turnOffPretenuring } from '../../broker/src/shell/platform/garbage-collector.ts';
 import { BenchBroker, printFigures } from './load/bench-broker.ts';
 import { Source } from './load/source.ts';
 import { WorkerThread } from './load/worker-thread.ts';
@@ -18,6 +20,9 @@ const IN_FLIGHT = 512;
 /** Time to warm up, and to measure the limit, in milliseconds each. */
 const PEAK_MS = 8_000;
 
+// A full collection of garbage in the source or the worker would count as time of the broker.
+turnOffPretenuring();
+setFlagsFromString('--no-memory-reducer');
 const broker = await BenchBroker.start();
 await broker.deployModel('service-task.bpmn');
 const source = new Source(broker.connection);

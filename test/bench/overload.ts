@@ -3,7 +3,8 @@
  * instance has one task and 460 bytes of variables.
  *
  * - `peak`: as many instances as the broker can do, for `--peak-seconds 20`
- * - `overload`: for `--seconds 60`, `--factor 4` times as many are asked for. The cost of the refusals is smaller than the
+ * - `overload`: for `--seconds 60`, `--factor 4` times as many are asked for. The peak is measured again afterwards, and the
+ *   mean of both counts, because the speed of a machine changes. The cost of the refusals is smaller than the
  *   noise of this phase. So calls of the same size follow alone, and the gateway refuses all of them unread
  * - `burst`: ten seconds' worth of instances at once; what is refused is repeated until it is accepted
  * - `backlog`: no worker for `--idle-seconds 300`, while half of the peak arrives. Then the oldest jobs must
@@ -47,11 +48,13 @@ await source.closedLoop(worker, IN_FLIGHT, () => source.accepted < WARM_UP_INSTA
 
 const seconds = Number(flags.seconds);
 const only = flags.only.split(',');
-const peak = await measured('peak', () => source.closedLoop(worker, IN_FLIGHT, during(Number(flags['peak-seconds']))));
+const measurePeak = () => measured('peak', () => source.closedLoop(worker, IN_FLIGHT, during(Number(flags['peak-seconds']))));
+const peak = await measurePeak();
 if (only.includes('overload')) {
   const overload = await measured('overload', () => source.openLoop(peak.completedPerSecond * Number(flags.factor), seconds));
-  const shareOfPeak = overload.completedPerSecond / peak.completedPerSecond;
-  const cpuOfPeak = overload.brokerCpuMicros / peak.brokerCpuMicros;
+  const again = await measurePeak();
+  const shareOfPeak = (2 * overload.completedPerSecond) / (peak.completedPerSecond + again.completedPerSecond);
+  const cpuOfPeak = (2 * overload.brokerCpuMicros) / (peak.brokerCpuMicros + again.brokerCpuMicros);
   const refusalsShareOfCpu = (await refusalsMicros(overload.refusedPerSecond)) / (overload.brokerCpuMicros * overload.completedPerSecond);
   printFigures({ phase: 'overload', shareOfPeak, cpuOfPeak, refusalsShareOfCpu });
 }

@@ -3,6 +3,7 @@
  * processor time than the broker, and its time would be most of each measured duration.
  */
 import { connect, type Socket } from 'node:net';
+import { TransientMap } from '../../../broker/src/shell/platform/transient-map.ts';
 import { FrameReader } from '../../../broker/src/shell/wire/frame-reader.ts';
 import { DEFAULT_WINDOW_BYTES, FLAG, FRAME, PAYLOAD_BYTES_MAX, PREFACE, SETTING } from '../../../broker/src/shell/wire/frame-types.ts';
 import { FrameWriter } from '../../../broker/src/shell/wire/frame-writer.ts';
@@ -62,7 +63,7 @@ class Connection implements BareConnection {
   readonly #address: string;
   readonly #writer: FrameWriter;
   readonly #statuses = new HeaderDecoder((fields) => Number(fields?.find(({ name }) => name === 'grpc-status')?.value ?? UNKNOWN));
-  readonly #open = new Map<number, Call>();
+  readonly #open = new TransientMap<number, Call>();
   readonly #unopened: Call[] = [];
   /** Open calls that have something to send. */
   readonly #sending = new Set<Call>();
@@ -86,7 +87,7 @@ class Connection implements BareConnection {
     socket.on('data', (chunk: Buffer) => reader.read(chunk));
     socket.on('error', () => {});
     socket.on('close', () => {
-      for (const call of [...this.#unopened.splice(0), ...this.#open.values()]) this.#end(call, UNKNOWN);
+      for (const call of [...this.#unopened.splice(0), ...this.#open.entries().map(([, open]) => open)]) this.#end(call, UNKNOWN);
     });
     socket.write(PREFACE);
     this.#writer.head(FRAME.settings, 0, 0, SETTING_BYTES);
@@ -107,7 +108,7 @@ class Connection implements BareConnection {
     const call = this.#begin(path, [], messageReader(received), () => {});
     const add = (bytes: Buffer): void => {
       call.unsent.push(bytes);
-      if (this.#open.has(call.id)) this.#send(call);
+      if (this.#open.get(call.id) !== undefined) this.#send(call);
     };
     return {
       send: (message) => add(framed(message)),

@@ -103,15 +103,16 @@ export class Source {
     ask: (count: number, atMs: number) => Promise<unknown> = (count, atMs) => this.create(count, atMs),
   ): Promise<void> {
     const startMs = nowMs();
-    const calls: Promise<unknown>[] = [];
+    let unanswered = 0;
     for (let asked = 0; asked < perSecond * seconds; await wait(TICK_MS)) {
       const due = Math.min(perSecond * seconds, ((nowMs() - startMs) / 1000) * perSecond);
       while (asked < due) {
         const count = Math.min(BATCH, Math.ceil(due - asked));
-        calls.push(ask(count, startMs + (asked / perSecond) * 1000));
+        unanswered++;
+        void ask(count, startMs + (asked / perSecond) * 1000).then(() => unanswered--);
         asked += count;
       }
     }
-    await Promise.all(calls);
+    while (unanswered > 0) await wait(TICK_MS);
   }
 }

@@ -1,6 +1,7 @@
 /** The program of a {@link WorkerThread}. */
 import { workerData } from 'node:worker_threads';
 import { type DeepPartial, WorkRequest, WorkResponse } from '@millrace/proto/v1/job_stream';
+import { TransientMap } from '../../../broker/src/shell/platform/transient-map.ts';
 import { connectBare } from './bare-grpc.ts';
 import { atOf, nowMs } from './payload.ts';
 import { COUNTER, sharedFigures, type WorkerTask } from './worker-thread.ts';
@@ -11,7 +12,7 @@ const CREDITS = 512;
 const { gateway, type, memory } = workerData as WorkerTask;
 const { counters, toJob, toEnd } = sharedFigures(memory);
 /** For each batch of outcomes without results, the times of its instances. */
-const open = new Map<bigint, readonly number[]>();
+const open = new TransientMap<bigint, readonly number[]>();
 let newestMs = 0;
 let batch = 0n;
 
