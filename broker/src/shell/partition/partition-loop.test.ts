@@ -31,7 +31,12 @@ const signal: AnyCommand = {
 };
 
 /** Opens a loop whose commits end at once. `append` gets each batch. */
-async function openLoop(append: Replication['append'], monotonicMs: () => number, isOnlyPartition = false): Promise<PartitionLoop> {
+async function openLoop(
+  append: Replication['append'],
+  monotonicMs: () => number,
+  isOnlyPartition = false,
+  eventsCommitted = (): boolean => false,
+): Promise<PartitionLoop> {
   const machine = await StateMachine.load(config, new MemoryStore());
   if (isProblem(machine)) throw new Error(machine.problem);
   const clock = { nowMs: () => 0, monotonicMs };
@@ -50,7 +55,7 @@ async function openLoop(append: Replication['append'], monotonicMs: () => number
       diskRefusal: () => undefined,
       execute: () => {},
       activateExpected: () => {},
-      eventsCommitted: () => false,
+      eventsCommitted,
       failed: (reason) => expect.unreachable(reason),
     },
     0,
@@ -115,4 +120,24 @@ test('the answer to a command that is alone leaves before its events are encoded
   add.mockRestore();
   await loop.close();
   expect([atAnswer, afterwards]).toEqual([['COMMAND'], ['COMMAND', 'EVENT']]);
+});
+
+test.each([true, false])('a snapshot that becomes due while the loop waits for its turn is written; only partition: %s', async (isOnly) => {
+  let asked = 0;
+  const eventsCommitted = (): boolean => {
+    if (++asked > 1) return false;
+    // Without this snapshot, a partition that refuses commands for lack of memory would refuse them for ever.
+    setImmediate(() => loop.wake());
+    return true;
+  };
+  const loop = await openLoop(
+    () => undefined,
+    () => 0,
+    isOnly,
+    eventsCommitted,
+  );
+  loop.wake();
+  for (let round = 0; round < 10; round++) await turn();
+  expect(asked).toBe(2);
+  await loop.close();
 });

@@ -117,6 +117,8 @@ export class PartitionLoop {
   /** See {@link appendBetween}. */
   #betweenBatches: (() => boolean)[] = [];
   #running: Promise<void> | undefined;
+  /** {@link wake} was called while the loop ran, and it may have been past the step for which it was called. */
+  #isWokenAgain = false;
   #state: 'open' | 'closing' | 'closed' | 'deposed' | 'failed' = 'open';
   #failure = '';
   /** The last append found the disk full. Nothing is appended until the pause is over. */
@@ -257,10 +259,10 @@ export class PartitionLoop {
     this.wake();
   }
 
-  /** Starts the loop unless it runs. */
+  /** Starts the loop, or makes sure that it goes through its steps once more. */
   wake(): void {
-    if (this.#running !== undefined || this.#hasStopped) return;
-    this.#running = this.#runUntilIdle();
+    this.#isWokenAgain = this.#running !== undefined;
+    if (!this.#hasStopped) this.#running ??= this.#runUntilIdle();
   }
 
   /** Looks for due commands soon, because the clock was moved. */
@@ -314,7 +316,7 @@ export class PartitionLoop {
       this.#fail(`the partition stopped after a fault: ${fault instanceof Error ? fault.stack : String(fault)}`);
     }
     this.#running = undefined;
-    if (this.#hasWork()) this.wake();
+    if (this.#isWokenAgain || this.#hasWork()) this.wake();
   }
 
   async #run(): Promise<void> {
@@ -330,6 +332,7 @@ export class PartitionLoop {
       // A commit may end in the same round of the event loop, so the piece before it goes on.
       if (pieces.isOver) await pieces.next();
       if (this.#hasStopped) return;
+      this.#isWokenAgain = false;
       if (this.#batch.records === 0) {
         this.#settledPosition = this.processedPosition;
         if (this.#parts.eventsCommitted(this.processedPosition)) await pieces.next();
