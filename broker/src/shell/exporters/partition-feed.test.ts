@@ -87,3 +87,16 @@ test('a state that cannot be read ends the feed, and not the broker', async () =
   });
   expect(reason).toContain('the store is closed');
 });
+
+test('records count as waiting while the target is copied from another broker', () => {
+  const source = { firstPosition: 3, isWhole: false, lastPosition: 5 } as ExportSource;
+  let elapsedMs = 0;
+  const feed = openFeed('late:kafka', source, [], {
+    spec: { ...(readExporterSpec('late:kafka') as FeedParts['spec']), start: 'history' },
+    clock: { ...systemPlatform.clock, monotonicMs: () => elapsedMs },
+    restore: () => new Promise(() => undefined),
+  });
+  feed.opened(emptyTarget);
+  elapsedMs = 20_000;
+  expect(feed.status()).toMatchObject({ behindRecords: 5, behindMs: 20_000 });
+});

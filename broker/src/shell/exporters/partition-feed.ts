@@ -266,6 +266,8 @@ export class PartitionFeed {
 
   /** Whether this feed has nothing left to do, because the target got what it lacks in another way, or is closed. */
   async #isRestored(signal: AbortSignal): Promise<boolean> {
+    // A copy may take minutes, and the records wait meanwhile.
+    this.#newSinceMs ??= this.#parts.clock.monotonicMs();
     return (await this.#parts.restore(signal)) || signal.aborted;
   }
 

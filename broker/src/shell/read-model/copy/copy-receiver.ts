@@ -121,7 +121,7 @@ export class CopyReceiver {
     if (isProblem(first)) return first;
     const header = JSON.parse(Buffer.from(first).toString()) as CopyHeader;
     if (header.pageCount === 0) return BUSY;
-    this.#parts.log.info({ partition: partitionId, broker }, 'the history of the partition is copied from another broker');
+    this.#parts.log.info({ partition: partitionId, broker }, 'this broker begins to copy the history of the partition from another one');
     const copyBytes = header.pageCount * header.pageBytes;
     const space = measureSpace(platform.disk, folder);
     if (isProblem(space)) return space;
