@@ -1,5 +1,5 @@
 /**
- * The log in the ordinary course: appending, following, deleting, cutting, and what it says when
+ * The log in the ordinary course: appending, following, cutting, and what it says when
  * the disk fails or was damaged.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -8,54 +8,14 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isProblem } from '../../core/protocol/problem.ts';
-import { type Platform, systemPlatform } from '../platform/platform.ts';
-import { createSeededRandom } from '../platform/random.ts';
+import { turn } from '../platform/event-loop.ts';
+import { systemPlatform } from '../platform/platform.ts';
 import { createSimDisk, type SimDisk } from '../platform/simulated/sim-disk.ts';
-import { createSimPlatform } from '../platform/simulated/sim-platform.ts';
-import { createSimScheduler } from '../platform/simulated/sim-scheduler.ts';
-import { FRAME_BYTES_MAX, type Log } from './log.ts';
-import { type LogOptions, openLog } from './open-log.ts';
+import { FRAME_BYTES_MAX } from './log.ts';
+import { openLog } from './open-log.ts';
 import type { LogProblem } from './problem.ts';
-import type { LogReader } from './reader.ts';
+import { drain, fill, machine, OPTIONS, openOn, range, text } from './simulated-log.suite.ts';
 import { readLog, verifyLog } from './verify-log.ts';
-
-const OPTIONS: LogOptions = { directory: '/log', segmentBytes: 8192 };
-
-function machine(disk: SimDisk): Platform {
-  const random = createSeededRandom(1);
-  return createSimPlatform(createSimScheduler(random), random, { foundDisk: disk });
-}
-
-async function openOn(disk: SimDisk, options: LogOptions = OPTIONS): Promise<Log> {
-  const opened = await openLog(machine(disk), options);
-  if (isProblem(opened)) throw new Error(opened.problem);
-  return opened.log;
-}
-
-function text(position: number, bytes = 200): string {
-  return `entry ${position} `.padEnd(bytes, '-');
-}
-
-/** Appends single entries up to a position and syncs. */
-async function fill(log: Log, upTo: number, bytes = 200): Promise<void> {
-  for (let position = log.lastPosition + 1; position <= upTo; position++) {
-    expect(log.append([{ position, bytes: Buffer.from(text(position, bytes)) }], 3)).toBeUndefined();
-  }
-  expect(await log.sync()).toBeUndefined();
-}
-
-function drain(reader: LogReader, bytesMax = 1000): number[] {
-  const positions: number[] = [];
-  for (let read = reader.next(bytesMax); read; read = reader.next(bytesMax)) {
-    if (isProblem(read)) throw new Error(read.problem);
-    for (const { entries } of read.batches) positions.push(...entries.map((entry) => entry.position));
-  }
-  return positions;
-}
-
-function range(from: number, to: number): number[] {
-  return Array.from({ length: to - from + 1 }, (_, index) => from + index);
-}
 
 describe('a log', () => {
   it('writes up to the end of a block, so that the operating system need not read one', async () => {
@@ -247,71 +207,6 @@ describe('a log', () => {
   });
 });
 
-describe('deleting from a log', () => {
-  it('removes whole segments only, uses their files again, and tells readers that stood there', async () => {
-    const disk = createSimDisk();
-    const log = await openOn(disk);
-    const reader = log.readFrom(1);
-    await fill(log, 10);
-    expect(reader.next(1)).not.toBeUndefined();
-    await fill(log, 100);
-    expect(await log.deleteBefore(60)).toBeGreaterThan(2);
-    expect(log.firstPosition).toBeLessThanOrEqual(60);
-    expect(log.firstPosition).toBeGreaterThan(40);
-    expect(disk.list('/log')).toContain('spare');
-    const read = reader.next(1);
-    expect(isProblem(read) && read.kind).toBe('refused');
-    expect(drain(log.readFrom(log.firstPosition))).toEqual(range(log.firstPosition, 100));
-    await fill(log, 200);
-    const first = log.firstPosition;
-    const again = await openOn(disk.crash({ kind: 'none' }));
-    expect(drain(again.readFrom(first))).toEqual(range(first, 200));
-  });
-
-  it('keeps one file more for the next segments than it has needed since the last time', async () => {
-    const disk = createSimDisk();
-    const log = await openOn(disk);
-    const spares = () => disk.list('/log').filter((name) => name.endsWith('spare')).length;
-    await fill(log, 200);
-    const deleted = await log.deleteBefore(200);
-    expect(deleted).toBeGreaterThan(4);
-    expect(spares()).toBe(Number(deleted) + 1);
-    await fill(log, 220);
-    expect(spares()).toBeLessThan(Number(deleted) + 1);
-    await log.deleteBefore(1);
-    await log.deleteBefore(1);
-    await log.close();
-    expect(spares()).toBe(1);
-  });
-
-  it('needs no new files while it grows steadily', async () => {
-    const disk = createSimDisk();
-    let allocated = 0;
-    const allocate: SimDisk['allocate'] = (path, bytes) => {
-      allocated++;
-      return disk.allocate(path, bytes);
-    };
-    const log = await openOn({ ...disk, allocate });
-    const round = async (): Promise<void> => {
-      // Two segments.
-      for (let batch = 0; batch < 4; batch++) await fill(log, log.lastPosition + 1, 1_900);
-      await log.deleteBefore(log.lastPosition);
-    };
-    for (let index = 0; index < 3; index++) await round();
-    allocated = 0;
-    for (let index = 0; index < 10; index++) await round();
-    expect(allocated).toBe(0);
-  });
-
-  it('never removes what is not synced', async () => {
-    const log = await openOn(createSimDisk());
-    await fill(log, 5);
-    for (const position of range(6, 60)) log.append([{ position, bytes: Buffer.from(text(position)) }]);
-    await log.deleteBefore(1000);
-    expect(log.firstPosition).toBeLessThanOrEqual(6);
-  });
-});
-
 describe('cutting the tail', () => {
   it('forgets what was behind it for good, and goes on from there', async () => {
     const disk = createSimDisk();
@@ -424,6 +319,30 @@ describe('damage below the flushed mark', () => {
     }
     expect(looked).toBeGreaterThan(2500);
     expect((await openOn(disk)).lastPosition).toBe(22);
+  });
+
+  it.each(['turn', 'close'])('is found in the last batch of an only partition after the next %s', async (step) => {
+    const disk = createSimDisk();
+    const log = await openOn(disk, { ...OPTIONS, isOnlyPartition: () => true });
+    const isFound = async (): Promise<boolean> => {
+      const damaged = disk.crash({ kind: 'all' });
+      damaged.garble('/log/00000001.log', 4096 + 100, 1);
+      return isProblem(await openLog(machine(damaged), OPTIONS));
+    };
+    await fill(log, 1);
+    // The answers leave before the mark is written.
+    const atAnswer = isFound();
+    await (step === 'turn' ? turn() : log.close());
+    expect(await Promise.all([atAnswer, isFound()])).toEqual([false, true]);
+  });
+
+  it('cannot stay unnoticed because the late write of the mark fails: that ends the log', async () => {
+    const disk = createSimDisk();
+    const log = await openOn(disk, { ...OPTIONS, isOnlyPartition: () => true });
+    await fill(log, 1);
+    disk.plan = ({ path }) => (path === '/log/meta' ? 'EIO' : null);
+    await turn();
+    expect(log.failure?.problem).toContain('accepts nothing more');
   });
 
   it('is found when a sector turned to zeros, in the very last batch too', async () => {
