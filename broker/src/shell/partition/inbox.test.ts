@@ -102,3 +102,26 @@ test.each([0.02, 0.06, 0.2])('with too much work, no command waits longer than t
   expect(longestWaitMs).toBeLessThanOrEqual(INBOX_WAIT_MS_MAX);
   expect(busyShare).toBeGreaterThan(0.8);
 });
+
+test('an overload that goes on keeps only a short queue, and the partition stays busy', () => {
+  const { longestWaitMs, busyShare } = overload(0.04);
+  expect(longestWaitMs).toBeLessThan(50);
+  expect(busyShare).toBeGreaterThan(0.9);
+});
+
+test('the queue may be long again as soon as the inbox was empty', () => {
+  const inbox = new Inbox();
+  let nowMs = 0;
+  const take = (): number => (nowMs += inbox.take(1024 * KIB, nowMs).length * 0.1);
+  while (take() < 2_000) burst(inbox);
+  burst(inbox);
+  expect(inbox.commands).toBe(384);
+  while (inbox.commands > 0) take();
+  expect(burst(inbox)).toBeGreaterThan(2_000);
+});
+
+test('a queue that is long but never full is no overload', () => {
+  const inbox = filled(Array.from({ length: 2_000 }, () => ({ name: 'create', endsWork: false, bytes: KIB })));
+  for (let nowMs = 0; nowMs < 5_000; nowMs += 10) for (const waiting of inbox.take(1024 * KIB, nowMs)) inbox.add(waiting);
+  expect(inbox.refusal(KIB, false)).toBeUndefined();
+});

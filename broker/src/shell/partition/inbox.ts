@@ -26,6 +26,13 @@ const EXEMPT_FACTOR = 4;
  * batch is short, and workers do not wait for the next one with all their jobs done.
  */
 const BEGINNING_BYTES_MAX = 128 * 1024;
+/**
+ * An inbox that was full so long ago, and never empty since, is overloaded; in milliseconds. A long queue helps with a burst, but
+ * in an overload it only makes all commands wait, and the garbage collector copies each of them twice.
+ */
+const OVERLOAD_MS = 1_000;
+/** What may wait then of the commands that begin work, in bytes. It is enough for the next batches, so the inbox does not become empty. */
+const OVERLOAD_BYTES_MAX = 3 * BEGINNING_BYTES_MAX;
 
 /** A command that waits to be appended. */
 export interface WaitingCommand {
@@ -56,6 +63,10 @@ export class Inbox {
   #beginning: Arrived[] = [];
   #arrived = 0;
   #bytes = 0;
+  #beginningBytes = 0;
+  /** When the inbox was first full since it was empty. */
+  #fullSinceMs: number | undefined;
+  #isOverloaded = false;
   /** The limit of the last batch. */
   #batchBytes = 0;
   readonly #pace = new Pace();
@@ -75,6 +86,8 @@ export class Inbox {
     const bytesMax = INBOX_BYTES_MAX * factor;
     if (this.commands >= commandsMax) return `the inbox is full: ${this.commands} commands are waiting (limit ${commandsMax}); retry later`;
     if (this.#bytes + bytes > bytesMax) return `the inbox is full: ${this.#bytes} bytes are waiting (limit ${bytesMax}); retry later`;
+    if (this.#isOverloaded && !exempt && this.#beginningBytes >= OVERLOAD_BYTES_MAX)
+      return `the inbox is full: for more than ${OVERLOAD_MS} ms, more commands have come than the partition can do; retry later`;
     // With less than a batch, the next one empties the inbox. Then the pace could not be measured any more.
     if (exempt || this.#bytes <= this.#batchBytes) return undefined;
     const waitMs = WAIT_MARGIN * this.#pace.waitMs(this.#beginning.length);
@@ -91,6 +104,7 @@ export class Inbox {
   add(waiting: WaitingCommand): void {
     (waiting.endsWork ? this.#ending : this.#beginning).push([this.#arrived++, waiting]);
     this.#bytes += waiting.bytes;
+    if (!waiting.endsWork) this.#beginningBytes += waiting.bytes;
   }
 
   /**
@@ -100,17 +114,24 @@ export class Inbox {
    */
   take(bytesMax: number, nowMs: number): WaitingCommand[] {
     this.#batchBytes = bytesMax;
-    const isMore = this.#bytes > bytesMax;
+    if (this.isFull) this.#fullSinceMs ??= nowMs;
+    const isMore = this.#isOverloaded || this.#bytes > bytesMax;
     const ending = countWithin(this.#ending, bytesMax);
     const beginning = countWithin(this.#beginning, isMore ? Math.min(bytesMax, BEGINNING_BYTES_MAX) : bytesMax);
     const taken = inOrder(this.#ending.splice(0, ending), this.#beginning.splice(0, beginning));
     this.#pace.taken(beginning, this.#beginning.length > 0, nowMs);
-    for (const { bytes } of taken) this.#bytes -= bytes;
+    for (const { bytes, endsWork } of taken) {
+      this.#bytes -= bytes;
+      if (!endsWork) this.#beginningBytes -= bytes;
+    }
+    if (this.#beginning.length === 0) this.#fullSinceMs = undefined;
+    this.#isOverloaded = this.#fullSinceMs !== undefined && nowMs - this.#fullSinceMs >= OVERLOAD_MS;
     return taken;
   }
 
   /** Takes all commands. */
   takeAll(): WaitingCommand[] {
+    this.#isOverloaded = false;
     return this.take(Number.MAX_SAFE_INTEGER, 0);
   }
 }
