@@ -28,7 +28,7 @@ const EXEMPT_FACTOR = 4;
 const BEGINNING_BYTES_MAX = 128 * 1024;
 /**
  * An inbox that was full so long ago, and never empty since, is overloaded; in milliseconds. A long queue helps with a burst, but
- * in an overload it only makes all commands wait, and the garbage collector copies each of them twice.
+ * in an overload it only makes all commands wait.
  */
 const OVERLOAD_MS = 1_000;
 /** What may wait then of the commands that begin work, in bytes. It is enough for the next batches, so the inbox does not become empty. */
