@@ -16,6 +16,8 @@ const CREATORS = 16;
 const WORKERS = 6;
 /** Longest wait for leases to end after the clock was moved past them. Milliseconds. */
 const LEASES_END_MS_MAX = 10_000;
+/** Longest wait until a start has processed all commands of the log. Milliseconds. */
+const PROCESSED_MS_MAX = 10_000;
 /** Longer than a round: what is leased when the broker dies stays so until the clock is moved. */
 const LEASE = '5m';
 
@@ -163,6 +165,8 @@ async function compareRestarts(): Promise<void> {
   for (let restart = 0; restart < 2; restart++) {
     const broker = await start();
     const client = connect(broker);
+    // The killed broker may have left commands without events. A start processes them while it takes calls.
+    await expect.poll(() => isAllProcessed(client), { timeout: PROCESSED_MS_MAX }).toBe(true);
     seenHashes.push(await client.stateHash({ partitionId: 1 }));
     await client.close();
     await broker.kill();
@@ -171,6 +175,11 @@ async function compareRestarts(): Promise<void> {
   if (first?.position?.position !== second?.position?.position) return;
   comparedHashes++;
   expect(second?.hash).toBe(first?.hash);
+}
+
+async function isAllProcessed(client: Client): Promise<boolean> {
+  const replica = (await client.clusterState()).brokers[0]?.replicas[0];
+  return replica !== undefined && replica.processedPosition === replica.committedPosition;
 }
 
 /**
