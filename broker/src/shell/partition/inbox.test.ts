@@ -115,7 +115,7 @@ test('the queue may be long again as soon as the inbox was empty', () => {
   const take = (): number => (nowMs += inbox.take(1024 * KIB, nowMs).length * 0.1);
   while (take() < 2_000) burst(inbox);
   burst(inbox);
-  expect(inbox.commands).toBe(384);
+  expect(inbox.commands).toBe(192);
   while (inbox.commands > 0) take();
   expect(burst(inbox)).toBeGreaterThan(2_000);
 });

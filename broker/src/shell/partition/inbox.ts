@@ -31,8 +31,11 @@ const BEGINNING_BYTES_MAX = 128 * 1024;
  * in an overload it only makes all commands wait.
  */
 const OVERLOAD_MS = 1_000;
-/** What may wait then of the commands that begin work, in bytes. It is enough for the next batches, so the inbox does not become empty. */
-const OVERLOAD_BYTES_MAX = 3 * BEGINNING_BYTES_MAX;
+/**
+ * What may wait then of the commands that begin work, in bytes. It is more than one batch takes, so the inbox does not become
+ * empty. It is not much more, because each garbage collection copies what waits.
+ */
+const OVERLOAD_BYTES_MAX = 1.5 * BEGINNING_BYTES_MAX;
 
 /** A command that waits to be appended. */
 export interface WaitingCommand {

@@ -75,6 +75,8 @@ export class CallStream implements CallOutput, SendOwner, UnaryCall<unknown> {
   #held: HeldMessage[] | undefined;
   /** The only request of a call, until it is complete. */
   #requestBytes: Buffer | undefined;
+  /** Why the call was refused when it began. Its request is not kept, and the status is sent when the request has ended. */
+  #refused: Failure | undefined;
   #hasAllRequests = false;
   #isPaused = false;
   #isUnpacking = false;
@@ -114,7 +116,10 @@ export class CallStream implements CallOutput, SendOwner, UnaryCall<unknown> {
     if (refusal !== undefined) return;
     if (this.#method === NO_METHOD) return this.finish(status.UNIMPLEMENTED, `The server does not implement the method ${path}`);
     if (Number.isNaN(this.#head.timeoutMs)) return this.finish(status.INTERNAL, 'the header grpc-timeout is not valid');
-    if (!this.#method.hasManyRequests) return;
+    if (!this.#method.hasManyRequests) {
+      this.#refused = this.#method.refusal?.();
+      return;
+    }
     // Requests wait until the handler listens for them.
     this.#isPaused = true;
     this.#call = new StreamingCall(this, undefined);
@@ -123,7 +128,7 @@ export class CallStream implements CallOutput, SendOwner, UnaryCall<unknown> {
 
   /** Takes a piece of the body. The bytes are copied. */
   receive(bytes: Buffer, from: number, to: number): void {
-    if (this.#hasEnded || this.#head.refusal !== undefined) return;
+    if (this.#hasEnded || this.#head.refusal !== undefined || this.#refused !== undefined) return;
     let at = from;
     if (this.#reader?.isWithinMessage !== true) {
       while (to - at >= PREFIX_BYTES) {
@@ -145,6 +150,7 @@ export class CallStream implements CallOutput, SendOwner, UnaryCall<unknown> {
   endRequests(): void {
     if (this.#hasEnded) return;
     if (this.#head.refusal !== undefined) return this.#refuseRequest(this.#head.refusal);
+    if (this.#refused !== undefined) return this.finish(this.#refused.code, this.#refused.details);
     this.#hasAllRequests = true;
     if (this.#reader?.isWithinMessage === true) return this.finish(status.INTERNAL, 'the request ended within a message');
     if (this.#held === undefined && !this.isPaused) return this.#finishRequests();

@@ -391,3 +391,15 @@ test('a smaller window, a smaller table and a larger one are taken over', async 
   await expectAlive(client);
   await expectAlive(client);
 });
+
+test('a call that is refused when it begins keeps nothing of its request, and gets its status when that has ended', async () => {
+  const refusals = [{ code: status.RESOURCE_EXHAUSTED, details: 'full' }];
+  const client = await open({ refusal: () => refusals.shift() });
+  const stream = client.next();
+  // The server would end the call at once if it read this message: no message begins with 7.
+  client.send(frame(FRAME.headers, FLAG.endHeaders, stream, client.block()), frame(FRAME.data, 0, stream, message('x', 7)));
+  await expectAlive(client);
+  expect(client.headers.get(stream)).toBeUndefined();
+  client.send(frame(FRAME.data, FLAG.endStream, stream));
+  expect(await statusOf(client, stream)).toMatchObject({ 'grpc-status': String(status.RESOURCE_EXHAUSTED), 'grpc-message': 'full' });
+});

@@ -29,8 +29,8 @@ export interface GrpcServerOptions {
   readonly timers: Timers;
   readonly log?: Logger | undefined;
   /**
-   * Returns what is asked before each request of this path is read: why the call is refused now. Reading a
-   * request costs more than the refusal.
+   * Returns what is asked for a call with one request: why it is refused now. It is asked when the call begins, and
+   * again before its request is read. Copying and reading a request cost more than the refusal.
    */
   readonly refusalOf?: (path: string) => (() => Failure | undefined) | undefined;
 }

@@ -21,6 +21,8 @@ export interface EchoHandlers {
   unary?(call: UnaryCall<Buffer>, respond: (failure: Failure | null, response?: Buffer) => void): void;
   watch?(call: ServerStreamingCall<Buffer, Buffer>): void;
   duplex?(call: DuplexCall<Buffer, Buffer>): void;
+  /** Says why a call with one request is refused now. */
+  refusal?(): Failure | undefined;
 }
 
 /** A running server. */
@@ -37,7 +39,7 @@ export async function openEchoServer(handlers: EchoHandlers = {}, timers: Timers
   const errors: string[] = [];
   const ignore = (): void => undefined;
   const log = { info: ignore, warn: ignore, error: (facts: object) => errors.push(JSON.stringify(facts)) };
-  const server = new GrpcServer({ clock: systemClock, timers, log });
+  const server = new GrpcServer({ clock: systemClock, timers, log, refusalOf: () => () => handlers.refusal?.() });
   server.addService(echoService, {
     unary: handlers.unary ?? ((call, respond) => respond(null, call.request)),
     watch:
