@@ -10,11 +10,13 @@ import { status } from '../wire/status.ts';
 import type { GatewayContext } from './gateway-context.ts';
 import type { Router } from './router.ts';
 
+/** The name in the metrics of the call that creates many instances. */
+export const CREATE_INSTANCES_NAME = 'v1.CreateProcessInstances';
 /** The calls that any partition can answer, and their names in the metrics. */
 const NAMES: ReadonlyMap<string, string> = new Map([
   [GatewayService.createProcessInstance.path, 'CreateProcessInstance'],
   [GatewayService.createProcessInstanceWithResult.path, 'CreateProcessInstanceWithResult'],
-  [CommandsService.createProcessInstances.path, 'v1.CreateProcessInstances'],
+  [CommandsService.createProcessInstances.path, CREATE_INSTANCES_NAME],
 ]);
 
 /** Why work is refused while {@link areAllFull}. */

@@ -22,11 +22,17 @@ import {
 } from '@millrace/proto/v1/admin';
 import { partitionNumber } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
+import type { Partition } from '../../partition/partition.ts';
 import type { ServiceHost, UnaryHandler } from '../../wire/calls.ts';
 import { type Status, status } from '../../wire/status.ts';
 import type { BrokerView, ChangeProblem, ClusterView, GatewayContext, ReplicaChanges, ReplicaView } from '../gateway-context.ts';
-import { grpcError, refuse } from '../refusal.ts';
+import { grpcError, type Refusal, refuse } from '../refusal.ts';
 import { positionToken } from './position-token.ts';
+
+/** Default and limit of the wait of `GetStateHash` for a position, and the time between two looks. In milliseconds. */
+const HASH_WAIT_MS = 5_000;
+const HASH_WAIT_MS_MAX = 60_000;
+const HASH_LOOK_MS = 20;
 
 const roles = {
   leader: ReplicaRole.REPLICA_ROLE_LEADER,
@@ -134,27 +140,37 @@ function replicaOf(partition: ReplicaView, cluster: ClusterView): PartitionRepli
 }
 
 /**
- * Hashes the current state. A request can name the position that it expects the state to have; any
- * other position ends the call with an error.
+ * Hashes the current state. A request can name the position that it expects the state to have. The call
+ * waits for that position, and ends with an error if the state is at another one then.
  */
-function getStateHash({ router, cluster }: GatewayContext): UnaryHandler<GetStateHashRequest, GetStateHashResponse> {
-  return (call, respond) => {
-    const partition = router.all.find(({ number }) => number === call.request.partitionId);
+function getStateHash(context: GatewayContext): UnaryHandler<GetStateHashRequest, GetStateHashResponse> {
+  const hashOf = async (partition: Partition, request: GetStateHashRequest): Promise<GetStateHashResponse | Refusal> => {
+    const wanted = Number(request.position);
+    if (wanted > 0) await untilProcessed(partition, wanted, Number(request.timeoutMs), context);
+    const { position, hash } = await partition.stateHash();
+    if (wanted > position)
+      return refuse(status.DEADLINE_EXCEEDED, `the state has not reached position ${wanted} yet: it is at ${position}; retry later`);
+    if (wanted > 0 && wanted < position)
+      return refuse(status.OUT_OF_RANGE, `the state has passed position ${wanted}: it is at ${position}`);
+    return { position: positionToken(partition, position), hash, nodeId: context.cluster.nodeId };
+  };
+  return ({ request }, respond) => {
+    const partition = context.router.all.find(({ number }) => number === request.partitionId);
     if (partition === undefined)
-      return respond(grpcError(refuse(status.NOT_FOUND, `partition ${call.request.partitionId} is not on this node`)));
-    partition.stateHash().then(
-      ({ position, hash }) => {
-        const wanted = Number(call.request.position);
-        const refusal =
-          wanted > 0 && wanted < position
-            ? refuse(status.OUT_OF_RANGE, `the state has passed position ${wanted}: it is at ${position}`)
-            : wanted > position
-              ? refuse(status.DEADLINE_EXCEEDED, `the state has not reached position ${wanted} yet: it is at ${position}; retry later`)
-              : undefined;
-        if (refusal !== undefined) respond(grpcError(refusal));
-        else respond(null, { position: positionToken(partition, position), hash, nodeId: cluster.nodeId });
-      },
+      return respond(grpcError(refuse(status.NOT_FOUND, `partition ${request.partitionId} is not on this node`)));
+    hashOf(partition, request).then(
+      (answer) => (isProblem(answer) ? respond(grpcError(answer)) : respond(null, answer)),
       (error: unknown) => respond(grpcError(refuse(status.INTERNAL, String(error)))),
     );
   };
+}
+
+/** Resolves when the partition has processed a position, when the time is over, or when the gateway shuts down. */
+async function untilProcessed(partition: Partition, position: number, timeoutMs: number, context: GatewayContext): Promise<void> {
+  const waitMs = Math.min(timeoutMs > 0 ? timeoutMs : HASH_WAIT_MS, HASH_WAIT_MS_MAX);
+  for (let waitedMs = 0; waitedMs < waitMs && !context.shuttingDown.aborted; waitedMs += HASH_LOOK_MS) {
+    await partition.refreshStatus();
+    if (partition.status().processedPosition >= position) return;
+    await new Promise<void>((resolve) => void context.timers.schedule(HASH_LOOK_MS, resolve));
+  }
 }

@@ -22,7 +22,7 @@ import type { GatewayContext } from '../gateway-context.ts';
 import { followRedirections } from '../redirects.ts';
 import { grpcError, type Refusal, recordOrRefusal, refuse } from '../refusal.ts';
 import { durationMs, operationReferenceOf } from '../request-fields.ts';
-import { ALL_FULL_REASON, areAllFull } from '../work-refusal.ts';
+import { ALL_FULL_REASON, areAllFull, CREATE_INSTANCES_NAME } from '../work-refusal.ts';
 import { positionToken } from './position-token.ts';
 import { isRepeat, requestIdRefusal } from './request-id.ts';
 
@@ -89,17 +89,28 @@ function responseOf(
  */
 export function createInstances(context: GatewayContext): UnaryHandler<CreateProcessInstancesRequest, CreateProcessInstancesResponse> {
   return (call, respond) => {
+    const metrics = context.metrics.method(CREATE_INSTANCES_NAME);
     const { items } = call.request;
-    if (items.length === 0 || items.length > ITEMS_MAX)
-      return respond(grpcError(refuse(status.INVALID_ARGUMENT, `${items.length} items: send 1 to ${ITEMS_MAX}`)));
     const caller = callerOf(call);
     const tenantIds = caller?.tenants(BATCH);
-    if (tenantIds === undefined && caller?.limits(BATCH) !== undefined)
-      return respond(
-        grpcError(refuse(status.PERMISSION_DENIED, 'the rules of --access allow only some processes: create instances one by one')),
-      );
-    void createItems(items, context, { actor: caller?.actor(BATCH), tenantIds }).then((results) => respond(null, withPositions(results)));
+    const refusal = batchRefusal(items.length, tenantIds === undefined && caller?.limits(BATCH) !== undefined);
+    if (refusal !== undefined) {
+      metrics.ended(refusal.code, 0);
+      return respond(grpcError(refusal));
+    }
+    const startedMs = context.clock.monotonicMs();
+    void createItems(items, context, { actor: caller?.actor(BATCH), tenantIds }).then((results) => {
+      metrics.ended(status.OK, context.clock.monotonicMs() - startedMs);
+      respond(null, withPositions(results));
+    });
   };
+}
+
+function batchRefusal(items: number, isLimitedToProcesses: boolean): Refusal | undefined {
+  if (items === 0 || items > ITEMS_MAX) return refuse(status.INVALID_ARGUMENT, `${items} items: send 1 to ${ITEMS_MAX}`);
+  if (isLimitedToProcesses)
+    return refuse(status.PERMISSION_DENIED, 'the rules of --access allow only some processes: create instances one by one');
+  return undefined;
 }
 
 async function createItems(

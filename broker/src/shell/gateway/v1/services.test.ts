@@ -145,12 +145,17 @@ test('the topology shows positions, the state hash is that of a position', async
     partitionCount: 2,
     brokers: [{ nodeId: 0, alive: true, replicas: [{ partitionId: 1, committedPosition: 7n }, { partitionId: 2 }] }],
   });
-  const hash = (position: bigint, partitionId = 1): Promise<GetStateHashResponse> =>
-    call(client, 'getStateHash', { partitionId, position, timeoutMs: 0n });
+  const hash = (position: bigint, partitionId = 1, timeoutMs = 0n): Promise<GetStateHashResponse> =>
+    call(client, 'getStateHash', { partitionId, position, timeoutMs });
   expect(await hash(0n)).toMatchObject({ hash: '00', position: { partitionId: 1, position: 7n } });
   await expect(hash(3n)).rejects.toMatchObject({ code: status.OUT_OF_RANGE });
-  await expect(hash(9n)).rejects.toMatchObject({ code: status.DEADLINE_EXCEEDED });
+  await expect(hash(9n, 1, 1n)).rejects.toMatchObject({ code: status.DEADLINE_EXCEEDED });
   await expect(hash(0n, 9)).rejects.toMatchObject({ code: status.NOT_FOUND });
+  // The position is reached only after the gateway has looked for it.
+  vi.spyOn(fake.partition, 'refreshStatus')
+    .mockResolvedValueOnce()
+    .mockImplementationOnce(() => Promise.resolve(fake.partition.append(record(9))));
+  expect(await hash(9n)).toMatchObject({ position: { position: 9n } });
 });
 
 const instance = {
@@ -233,6 +238,8 @@ test('many creates in one call succeed and fail by themselves', async () => {
   expect(results.map(({ code }) => code)).toEqual([0, 5, 3, 3]);
   expect(tokens).toEqual([{ partitionId: 1, position: 1n }]);
   await expect(call(client, 'createProcessInstances', { items: [] })).rejects.toMatchObject({ code: status.INVALID_ARGUMENT });
+  const { byCode } = fake.gateway.metrics.method('v1.CreateProcessInstances');
+  expect([byCode[status.OK], byCode[status.INVALID_ARGUMENT]]).toEqual([1, 1]);
 });
 
 test('the rest of many instances is refused at once when all partitions have become full', async () => {
