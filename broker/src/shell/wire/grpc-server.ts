@@ -11,6 +11,7 @@ import { Connection, type ConnectionContext } from './connection.ts';
 import { Deadlines } from './deadlines.ts';
 import { SERVER_WAITING_BYTES_MAX } from './limits.ts';
 import { ReadScheduler } from './read-scheduler.ts';
+import { withSharedReadBuffer } from './shared-read-buffer.ts';
 
 /** A server that gets its connections from a listener. */
 export interface ConnectionServer extends ServiceHost {
@@ -69,7 +70,8 @@ export class GrpcServer implements ConnectionServer {
     }
   }
 
-  accept(socket: Socket): void {
+  accept(accepted: Socket): void {
+    const socket = withSharedReadBuffer(accepted);
     const connection = new Connection(socket, this.#context);
     this.#connections.add(connection);
     socket.once('close', () => {

@@ -23,14 +23,17 @@ export class ReadScheduler {
     this.#pieces = new Pieces(clock);
   }
 
-  /** Gives all bytes of a socket to `receive`, in their order. Ends the socket when the client has ended it. */
+  /**
+   * Gives all bytes of a socket to `receive`, in their order. A chunk is valid only during that call. Ends the socket
+   * when the client has ended it.
+   */
   read(socket: Duplex, receive: (chunk: Buffer) => void): void {
     let hasWaited = false;
     socket.on('data', (chunk: Buffer) => {
       const mayRead = this.#countRead() || hasWaited;
       hasWaited = !mayRead;
       if (mayRead) return receive(chunk);
-      socket.pause().unshift(chunk);
+      socket.pause().unshift(Buffer.from(chunk));
       this.#wait(() => socket.resume());
     });
     // Node would close all sockets in one round, when the machine of many workers stops.

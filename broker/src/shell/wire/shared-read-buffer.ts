@@ -1,0 +1,32 @@
+/**
+ * Lets all plain connections read into one buffer (decision 85). Otherwise Node creates a buffer for each read, and V8
+ * collects the whole heap when it has counted enough of their bytes.
+ */
+import { Socket, type SocketConstructorOpts } from 'node:net';
+import { TLSSocket } from 'node:tls';
+
+/** Most bytes of one read. Node has the same limit. */
+const READ_BYTES_MAX = 64 * 1024;
+const shared = Buffer.allocUnsafeSlow(READ_BYTES_MAX);
+
+/** The connection of the operating system within a socket. Node does not document it. */
+interface WithHandle {
+  _handle?: { readonly useUserBuffer?: unknown } | null;
+}
+
+/**
+ * Returns the socket to use in place of one that a server has just accepted. Its chunks are valid only during their `data`
+ * event. A socket with TLS stays as it is, and so does each socket of a runtime that has no such handles.
+ */
+export function withSharedReadBuffer(accepted: Socket): Socket {
+  const owner = accepted as WithHandle;
+  const handle = owner._handle;
+  if (accepted instanceof TLSSocket || typeof handle?.useUserBuffer !== 'function') return accepted;
+  // Node has the option `onread` only for a new socket, and a server does not pass it on. So a new socket gets the handle.
+  const onread = { buffer: shared, callback: (bytes: number) => void socket.emit('data', shared.subarray(0, bytes)) };
+  const socket: Socket = new Socket({ handle, onread } as unknown as SocketConstructorOpts);
+  owner._handle = null;
+  // The server counts the accepted socket as a connection until it is destroyed.
+  socket.once('close', () => accepted.destroy());
+  return socket;
+}
