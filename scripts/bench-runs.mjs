@@ -178,6 +178,12 @@ export const runs = [
         unit: 'ms',
         atMost: INBOX_WAIT_MS_MAX,
       },
+      {
+        id: 'late',
+        text: `Share of the calls of a burst that take longer than ${INBOX_WAIT_MS_MAX} ms in the broker`,
+        value: own('lateShare'),
+        atMost: 0.01,
+      },
       lost('burst', "Not completed after a burst of ten seconds' work"),
     ],
   },

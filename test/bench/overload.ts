@@ -3,7 +3,8 @@
  * instance has one task and 460 bytes of variables.
  *
  * - `peak`: as many instances as the broker can do, for `--peak-seconds 20`
- * - `overload`: for `--seconds 60`, `--factor 4` times as many are asked for. The peak is measured again afterwards, and the
+ * - `overload`: for `--seconds 60`, `--factor 4` times as many are asked for, in calls of the same size.
+ *   The peak is measured again afterwards, and the
  *   mean of both counts, because the speed of a machine changes. The cost of the refusals is smaller than the
  *   noise of this phase. So calls of the same size follow alone, and the gateway refuses all of them unread
  * - `burst`: ten seconds' worth of instances at once; what is refused is repeated until it is accepted
@@ -14,6 +15,7 @@
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { INBOX_WAIT_MS_MAX } from '../../broker/src/shell/partition/inbox.ts';
 import { BenchBroker, printFigures } from './load/bench-broker.ts';
 import { Source } from './load/source.ts';
 import { WorkerThread } from './load/worker-thread.ts';
@@ -51,14 +53,21 @@ const only = flags.only.split(',');
 const measurePeak = () => measured('peak', () => source.closedLoop(worker, IN_FLIGHT, during(Number(flags['peak-seconds']))));
 const peak = await measurePeak();
 if (only.includes('overload')) {
-  const overload = await measured('overload', () => source.openLoop(peak.completedPerSecond * Number(flags.factor), seconds));
+  const overload = await measured('overload', () =>
+    source.openLoop(peak.completedPerSecond * Number(flags.factor), seconds, { hasFullCalls: true }),
+  );
   const again = await measurePeak();
   const shareOfPeak = (2 * overload.completedPerSecond) / (peak.completedPerSecond + again.completedPerSecond);
   const cpuOfPeak = (2 * overload.brokerCpuMicros) / (peak.brokerCpuMicros + again.brokerCpuMicros);
   const refusalsShareOfCpu = (await refusalsMicros(overload.refusedPerSecond)) / (overload.brokerCpuMicros * overload.completedPerSecond);
   printFigures({ phase: 'overload', shareOfPeak, cpuOfPeak, refusalsShareOfCpu });
 }
-if (only.includes('burst')) await measured('burst', () => burst(peak.completedPerSecond * BURST_SECONDS));
+if (only.includes('burst')) {
+  const before = await callsInBroker();
+  await measured('burst', () => burst(peak.completedPerSecond * BURST_SECONDS));
+  const after = await callsInBroker();
+  printFigures({ phase: 'burst', lateShare: (after.late - before.late) / (after.read - before.read) });
+}
 if (only.includes('backlog')) {
   await worker.stop();
   await measured('without a worker', () => source.openLoop(peak.completedPerSecond / 2, Number(flags['idle-seconds'])), false);
@@ -104,12 +113,27 @@ async function measured(
 
 /** Returns the processor time of so many refusals, in microseconds. */
 async function refusalsMicros(count: number): Promise<number> {
-  const refuse = (): Promise<void> => source.openLoop(count * REFUSALS_FACTOR, REFUSALS_SECONDS, (some) => source.callInVain(some));
+  const refuse = (): Promise<void> =>
+    source.openLoop(count * REFUSALS_FACTOR, REFUSALS_SECONDS, { hasFullCalls: true, ask: (some) => source.callInVain(some) });
   // The broker ends what the overload has left, and compiles this code.
   await refuse();
   const usage = broker.measure();
   await refuse();
   return usage().cpuMicros / REFUSALS_FACTOR / REFUSALS_SECONDS;
+}
+
+/**
+ * Returns how many calls the broker has read so far, and how many of them it has answered later than its inbox says. At the
+ * client, a call of a burst also waits until the calls before it are sent.
+ */
+async function callsInBroker(): Promise<{ readonly read: number; readonly late: number }> {
+  const lines = (await (await fetch(`http://${broker.process.management}/metrics`)).text()).split('\n');
+  const count = (metric: string, label: string): number => {
+    const name = `millrace_gateway_${metric}{method="v1.CreateProcessInstances",${label}} `;
+    return Number(lines.find((line) => line.startsWith(name))?.slice(name.length));
+  };
+  const within = (seconds: number | string): number => count('call_seconds_bucket', `le="${seconds}"`);
+  return { read: count('calls_total', 'code="OK"'), late: within('+Inf') - within(INBOX_WAIT_MS_MAX / 1000) };
 }
 
 function drained(): Promise<void> {

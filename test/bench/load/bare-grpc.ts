@@ -24,7 +24,7 @@ const DYNAMIC_INDEX = 62;
 export interface BareConnection {
   /**
    * One request, one answer; rejects nothing: `code` is the gRPC status, `answer` empty unless it
-   * is 0.
+   * is 0. The message is copied.
    */
   unary(path: string, message: Uint8Array, done: (code: number, answer: Buffer) => void): void;
   /** A stream that stays open; `received` gets every message. */

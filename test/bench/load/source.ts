@@ -17,6 +17,14 @@ const RESOURCE_EXHAUSTED = 8;
 const UNIMPLEMENTED = 12;
 const PATH = '/millrace.v1.Commands/CreateProcessInstances';
 
+/** How an open loop asks. */
+export interface OpenLoopOptions {
+  /** Each call waits until it has as many instances as a call of the closed loop. Default: it has those that are due. */
+  readonly hasFullCalls?: boolean;
+  /** Makes a call. Default: {@link Source.create}. */
+  readonly ask?: (count: number, atMs: number) => Promise<unknown>;
+}
+
 export class Source {
   accepted = 0;
   refused = 0;
@@ -26,6 +34,8 @@ export class Source {
   readonly #item: Buffer;
   readonly #jobs: number;
   readonly #created: ((at: string) => void) | undefined;
+  /** The longest request so far. Each call uses its beginning, because the connection copies it. */
+  #items: Buffer = Buffer.alloc(0);
   #lastAtMs = 0;
 
   /**
@@ -47,8 +57,7 @@ export class Source {
    * some microseconds later. Resolves with the number of those that were refused.
    */
   create(count = BATCH, atMs = nowMs()): Promise<number> {
-    // The items of a list follow one another in the encoding, so copies of one are a list.
-    const request = Buffer.concat(Array.from({ length: count }, () => this.#item));
+    const request = this.#request(count);
     this.#lastAtMs = Math.max(atMs, this.#lastAtMs);
     const start = payloadStart(this.#item);
     const texts = Array.from({ length: count }, () => atText((this.#lastAtMs += STEP_MS)));
@@ -72,7 +81,7 @@ export class Source {
 
   /** Sends such a request to a method that is not there. The gateway refuses it unread, as it does with a full inbox. */
   callInVain(count: number): Promise<void> {
-    const request = Buffer.concat(Array.from({ length: count }, () => this.#item));
+    const request = this.#request(count);
     return new Promise((resolve) =>
       this.#connection.unary(`${PATH}InVain`, request, (code) => {
         if (code !== UNIMPLEMENTED) throw new Error(`Expected that a method is not there, but got the code ${code}`);
@@ -97,22 +106,29 @@ export class Source {
   }
 
   /** Asks for so many instances a second, whatever the broker says. Resolves when all are answered. */
-  async openLoop(
-    perSecond: number,
-    seconds: number,
-    ask: (count: number, atMs: number) => Promise<unknown> = (count, atMs) => this.create(count, atMs),
-  ): Promise<void> {
+  async openLoop(perSecond: number, seconds: number, options: OpenLoopOptions = {}): Promise<void> {
+    const { hasFullCalls = false, ask = (count, atMs) => this.create(count, atMs) } = options;
+    const least = hasFullCalls ? BATCH : 1;
+    const total = Math.ceil(perSecond * seconds);
     const startMs = nowMs();
+    const dueMs = (instances: number): number => startMs + (instances / perSecond) * 1000;
     let unanswered = 0;
-    for (let asked = 0; asked < perSecond * seconds; await wait(TICK_MS)) {
-      const due = Math.min(perSecond * seconds, ((nowMs() - startMs) / 1000) * perSecond);
-      while (asked < due) {
-        const count = Math.min(BATCH, Math.ceil(due - asked));
+    for (let asked = 0; asked < total; await wait(Math.max(TICK_MS, dueMs(asked + least - 1) - nowMs()))) {
+      const due = Math.min(total, Math.ceil(((nowMs() - startMs) / 1000) * perSecond));
+      while (due - asked >= least || (due === total && asked < total)) {
+        const count = Math.min(BATCH, due - asked);
         unanswered++;
-        void ask(count, startMs + (asked / perSecond) * 1000).then(() => unanswered--);
+        void ask(count, dueMs(asked)).then(() => unanswered--);
         asked += count;
       }
     }
     while (unanswered > 0) await wait(TICK_MS);
+  }
+
+  #request(count: number): Buffer {
+    const bytes = count * this.#item.length;
+    // The items of a list follow one another in the encoding, so copies of one are a list.
+    if (bytes > this.#items.length) this.#items = Buffer.alloc(bytes, this.#item);
+    return this.#items.subarray(0, bytes);
   }
 }
