@@ -8,7 +8,6 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isProblem } from '../../core/protocol/problem.ts';
-import { turn } from '../platform/event-loop.ts';
 import { systemPlatform } from '../platform/platform.ts';
 import { createSimDisk, type SimDisk } from '../platform/simulated/sim-disk.ts';
 import { FRAME_BYTES_MAX } from './log.ts';
@@ -321,28 +320,12 @@ describe('damage below the flushed mark', () => {
     expect((await openOn(disk)).lastPosition).toBe(22);
   });
 
-  it.each(['turn', 'close'])('is found in the last batch of an only partition after the next %s', async (step) => {
+  it('is found in the last batch of an only partition as soon as that may be answered', async () => {
     const disk = createSimDisk();
-    const log = await openOn(disk, { ...OPTIONS, isOnlyPartition: () => true });
-    const isFound = async (): Promise<boolean> => {
-      const damaged = disk.crash({ kind: 'all' });
-      damaged.garble('/log/00000001.log', 4096 + 100, 1);
-      return isProblem(await openLog(machine(damaged), OPTIONS));
-    };
-    await fill(log, 1);
-    // The answers leave before the mark is written.
-    const atAnswer = isFound();
-    await (step === 'turn' ? turn() : log.close());
-    expect(await Promise.all([atAnswer, isFound()])).toEqual([false, true]);
-  });
-
-  it('cannot stay unnoticed because the late write of the mark fails: that ends the log', async () => {
-    const disk = createSimDisk();
-    const log = await openOn(disk, { ...OPTIONS, isOnlyPartition: () => true });
-    await fill(log, 1);
-    disk.plan = ({ path }) => (path === '/log/meta' ? 'EIO' : null);
-    await turn();
-    expect(log.failure?.problem).toContain('accepts nothing more');
+    await fill(await openOn(disk, { ...OPTIONS, isOnlyPartition: () => true }), 1);
+    const damaged = disk.crash({ kind: 'all' });
+    damaged.garble('/log/00000001.log', 4096 + 100, 1);
+    expect(isProblem(await openLog(machine(damaged), OPTIONS))).toBe(true);
   });
 
   it('is found when a sector turned to zeros, in the very last batch too', async () => {

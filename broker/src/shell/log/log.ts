@@ -4,7 +4,6 @@
  */
 import { isProblem } from '../../core/protocol/problem.ts';
 import type { Disk, DiskFile } from '../platform/disk.ts';
-import { turn } from '../platform/event-loop.ts';
 import type { Platform } from '../platform/platform.ts';
 import { type LogEntry, type PackedEntries, packEntries } from './batch.ts';
 import { type BatchEnd, findBatchEnd } from './batch-end.ts';
@@ -370,9 +369,8 @@ export class Log implements LogView {
       const { firstPosition, epoch, cutPosition } = this.#meta;
       this.#meta = { flushedPosition: target, firstPosition, epoch, cutPosition };
       // Not synced: after a power failure the position may be a little too old, but never too new.
-      // The next frames carry it, too. If all wait for this sync, their answers leave first (decision 65).
-      if (fullFiles.length === 0 && this.#state.syncs.isOnlyPartition) void turn().then(() => this.#writeMetaLate());
-      else this.#writeMeta();
+      // The next frames carry it, too.
+      this.#state.slots.write(encodeLogMeta(this.#meta));
       if (fullFiles.length > 0) await this.#state.slots.sync();
     } catch (error) {
       return this.#fail('sync', error);
@@ -381,18 +379,6 @@ export class Log implements LogView {
     this.#flushedPosition = target;
     if (this.#listeners.size > 0) for (const listener of [...this.#listeners]) listener(target);
     return undefined;
-  }
-
-  #writeMeta(): void {
-    this.#state.slots.write(encodeLogMeta(this.#meta));
-  }
-
-  #writeMetaLate(): void {
-    try {
-      if (this.#failure === undefined) this.#writeMeta();
-    } catch (error) {
-      this.#fail('write', error);
-    }
   }
 
   #unflushedEnds(): { readonly segment: Segment; readonly endOffset: number }[] {
@@ -479,8 +465,6 @@ export class Log implements LogView {
     const problem = this.#failure ?? (await this.#syncOnce());
     if (this.#failure?.kind === 'closed') return undefined;
     try {
-      // A late write may not have had its turn yet.
-      if (problem === undefined && this.#state.syncs.isOnlyPartition) this.#writeMeta();
       if (problem === undefined) await this.#state.slots.sync();
     } catch (error) {
       this.#fail('close', error);

@@ -82,11 +82,6 @@ export class SyncPlace {
     this.#isOnlyPartition = isOnlyPartition;
   }
 
-  /** See `LogOptions.isOnlyPartition`. */
-  get isOnlyPartition(): boolean {
-    return this.#isOnlyPartition();
-  }
-
   /** Only the mode `adaptive` measures its syncs. */
   get times(): SyncTimes {
     const runningMs = this.#runningSinceMs === undefined ? 0 : this.#clock.monotonicMs() - this.#runningSinceMs;
