@@ -1,11 +1,9 @@
 /** Tests that the logs of a broker fit onto small disks, however many partitions there are. */
 import { expect, test } from 'vitest';
-import { createSeededRandom } from '../platform/random.ts';
 import { createSimDisk } from '../platform/simulated/sim-disk.ts';
-import { createSimPlatform } from '../platform/simulated/sim-platform.ts';
-import { createSimScheduler } from '../platform/simulated/sim-scheduler.ts';
 import { reserveBytesFor, segmentBytesFor } from './disk-budget.ts';
 import { openLog } from './open-log.ts';
+import { machine } from './simulated-log.suite.ts';
 
 const MIB = 1024 * 1024;
 
@@ -28,8 +26,7 @@ test.each([1, 3, 63])('%i logs and the reserve need at most a quarter of a disk 
 
 test('twelve logs share a disk of 64 MiB, and each can begin its next segment', async () => {
   const disk = createSimDisk({ capacityBytes: 64 * MIB });
-  const random = createSeededRandom(1);
-  const platform = createSimPlatform(createSimScheduler(random), random, { foundDisk: disk });
+  const platform = machine(disk);
   const segmentBytes = segmentBytesFor(disk.space('/'), 12);
   for (let partition = 1; partition <= 12; partition++) {
     const opened = await openLog(platform, { directory: `/${partition}`, segmentBytes });

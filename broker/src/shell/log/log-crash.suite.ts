@@ -4,11 +4,10 @@ import { isProblem } from '../../core/protocol/problem.ts';
 import type { Platform } from '../platform/platform.ts';
 import { createSeededRandom, type Random } from '../platform/random.ts';
 import { createSimDisk, type SimDisk } from '../platform/simulated/sim-disk.ts';
-import { createSimPlatform } from '../platform/simulated/sim-platform.ts';
-import { createSimScheduler } from '../platform/simulated/sim-scheduler.ts';
 import type { LogEntry } from './batch.ts';
 import type { Log } from './log.ts';
 import { type LogOptions, type OpenedLog, SEGMENT_BYTES_MIN } from './open-log.ts';
+import { machine } from './simulated-log.suite.ts';
 
 /** Opens the log under test. */
 export type OpenUnderTest = (platform: Platform, options: LogOptions) => Promise<OpenedLog>;
@@ -178,8 +177,4 @@ function readAll(log: Log): Map<number, string> {
   }
   reader.close();
   return found;
-}
-
-function machine(disk: SimDisk, random: Random): Platform {
-  return createSimPlatform(createSimScheduler(random), random, { foundDisk: disk });
 }

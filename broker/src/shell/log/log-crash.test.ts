@@ -7,10 +7,9 @@ import { isProblem } from '../../core/protocol/problem.ts';
 import type { Disk, DiskFile } from '../platform/disk.ts';
 import { createSeededRandom } from '../platform/random.ts';
 import { createSimDisk } from '../platform/simulated/sim-disk.ts';
-import { createSimPlatform } from '../platform/simulated/sim-platform.ts';
-import { createSimScheduler } from '../platform/simulated/sim-scheduler.ts';
 import { findViolations, type OpenUnderTest } from './log-crash.suite.ts';
 import { openLog } from './open-log.ts';
+import { machine } from './simulated-log.suite.ts';
 
 const planted = vi.hoisted(() => ({ defect: '' }));
 
@@ -59,7 +58,7 @@ describe('a log that crashes', () => {
     const operations = async (): Promise<number> => {
       const disk = createSimDisk();
       const random = createSeededRandom(5);
-      const opened = await openLog(createSimPlatform(createSimScheduler(random), random, { foundDisk: disk }), {
+      const opened = await openLog(machine(disk, random), {
         directory: '/log',
         segmentBytes: 8192,
       });
@@ -78,7 +77,7 @@ describe('a log that crashes', () => {
     const random = createSeededRandom(11);
     const disk = createSimDisk();
     const options = { directory: '/log', segmentBytes: 8192 };
-    const opened = await openLog(createSimPlatform(createSimScheduler(random), random, { foundDisk: disk }), options);
+    const opened = await openLog(machine(disk, random), options);
     if (isProblem(opened)) throw new Error(opened.problem);
     opened.log.append([{ position: 1, bytes: Buffer.from('answered') }]);
     await opened.log.sync();
@@ -95,7 +94,7 @@ describe('a log that crashes', () => {
     expect(images.length).toBeGreaterThan(100);
     const lasts = new Set<number>();
     for (const image of images) {
-      const again = await openLog(createSimPlatform(createSimScheduler(random), random, { foundDisk: image }), options);
+      const again = await openLog(machine(image, random), options);
       if (isProblem(again)) throw new Error(again.problem);
       lasts.add(again.log.lastPosition);
     }
@@ -114,7 +113,7 @@ describe('a batch that comes to lie before the remains of an earlier life', () =
     const options = { directory: '/log', segmentBytes: 8192 };
     let disk = createSimDisk();
     const start = async () => {
-      const opened = await openLog(createSimPlatform(createSimScheduler(random), random, { foundDisk: disk }), options);
+      const opened = await openLog(machine(disk, random), options);
       if (isProblem(opened)) throw new Error(opened.problem);
       return opened.log;
     };

@@ -1,13 +1,11 @@
 /** Scans logs that are larger than the memory which a scan reads into. */
 import { expect, test } from 'vitest';
 import { isProblem } from '../../core/protocol/problem.ts';
-import { createSeededRandom } from '../platform/random.ts';
 import { createSimDisk } from '../platform/simulated/sim-disk.ts';
-import { createSimPlatform } from '../platform/simulated/sim-platform.ts';
-import { createSimScheduler } from '../platform/simulated/sim-scheduler.ts';
 import type { LogBatch } from './batch.ts';
 import { openLog } from './open-log.ts';
 import { scanLog } from './scan.ts';
+import { machine } from './simulated-log.suite.ts';
 import { readLog } from './verify-log.ts';
 
 const KIB = 1024;
@@ -15,8 +13,7 @@ const KIB = 1024;
 const ENTRY_BYTES = [300 * KIB, 500 * KIB, 400 * KIB, 1500 * KIB, 10, 700 * KIB, 600 * KIB];
 
 test('a scan finds all batches, and a reader may keep them', async () => {
-  const random = createSeededRandom(1);
-  const platform = createSimPlatform(createSimScheduler(random), random, { foundDisk: createSimDisk() });
+  const platform = machine(createSimDisk());
   const opened = await openLog(platform, { directory: '/log', segmentBytes: 8 * KIB * KIB });
   if (isProblem(opened)) throw new Error(opened.problem);
   const entries = ENTRY_BYTES.map((bytes, index) => ({ position: index + 1, bytes: Buffer.alloc(bytes, index + 1) }));

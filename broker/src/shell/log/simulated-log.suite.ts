@@ -2,7 +2,7 @@
 import { expect } from 'vitest';
 import { isProblem } from '../../core/protocol/problem.ts';
 import type { Platform } from '../platform/platform.ts';
-import { createSeededRandom } from '../platform/random.ts';
+import { createSeededRandom, type Random } from '../platform/random.ts';
 import type { SimDisk } from '../platform/simulated/sim-disk.ts';
 import { createSimPlatform } from '../platform/simulated/sim-platform.ts';
 import { createSimScheduler } from '../platform/simulated/sim-scheduler.ts';
@@ -13,8 +13,7 @@ import type { LogReader } from './reader.ts';
 /** Small segments, so that a test has several. */
 export const OPTIONS: LogOptions = { directory: '/log', segmentBytes: 8192 };
 
-export function machine(disk: SimDisk): Platform {
-  const random = createSeededRandom(1);
+export function machine(disk: SimDisk, random: Random = createSeededRandom(1)): Platform {
   return createSimPlatform(createSimScheduler(random), random, { foundDisk: disk });
 }
 

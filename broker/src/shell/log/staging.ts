@@ -49,6 +49,7 @@ export class Staging {
    * next {@link reserve}.
    */
   withZeros(zeroBytes: number): Buffer {
+    if (zeroBytes > this.#tailBytes) throw new Error(`Expected at most ${this.#tailBytes} zeros behind the frames, but got ${zeroBytes}`);
     const end = this.#bytes + zeroBytes;
     this.#buffer.fill(0, this.#bytes, end);
     return this.#buffer.subarray(0, end);

@@ -106,7 +106,10 @@ export class SnapshotWriter {
    * than it can remove from memory meanwhile.
    */
   eventsCommitted(position: number): boolean {
-    if (!this.#isDue && !this.#hasManyChanges(position)) return this.#isWriting && this.#parts.machine.pages.hasTooManyNew;
+    // What the disk has refused waits for the interval.
+    const mayWriteEarly = !this.#isDue && !this.#isWriting && !this.#isStopped && this.#refused === undefined;
+    const isEarly = mayWriteEarly && (this.#askForFlush() || this.#countChangedRows(position) >= ROWS_PER_COMMIT);
+    if (!this.#isDue && !isEarly) return this.#isWriting && this.#parts.machine.pages.hasTooManyNew;
     this.#cancel?.();
     this.#isDue = false;
     this.#isWriting = true;
@@ -145,19 +148,22 @@ export class SnapshotWriter {
     });
   }
 
-  /** Whether so much has changed that it must be written now. What the disk has refused waits for the interval. */
-  #hasManyChanges(position: number): boolean {
-    if (this.#isWriting || this.#isStopped || this.#refused !== undefined) return false;
-    if (this.#parts.log.appendedBytes - this.#flushedAtBytes >= LOG_BYTES_PER_FLUSH) {
-      this.#flushedAtBytes = this.#parts.log.appendedBytes;
-      this.#isFlushDue = true;
-      return true;
-    }
-    if (Math.abs(position - this.#countedAt) < POSITIONS_PER_COUNT) return false;
+  /** Makes the next batch end with a flush if the log has grown enough for that. Returns whether it has. */
+  #askForFlush(): boolean {
+    const { appendedBytes } = this.#parts.log;
+    if (appendedBytes - this.#flushedAtBytes < LOG_BYTES_PER_FLUSH) return false;
+    this.#flushedAtBytes = appendedBytes;
+    this.#isFlushDue = true;
+    return true;
+  }
+
+  /** Returns the number of changed rows, or 0 if they were counted only a few records ago. */
+  #countChangedRows(position: number): number {
+    if (Math.abs(position - this.#countedAt) < POSITIONS_PER_COUNT) return 0;
     this.#countedAt = position;
     let rows = 0;
     for (const { dirtyCount } of this.#parts.machine.engine.state.tables.values()) rows += dirtyCount;
-    return rows >= ROWS_PER_COMMIT;
+    return rows;
   }
 
   /** Returns the highest key of an instance that is not new any more; -1 if all are new. */
