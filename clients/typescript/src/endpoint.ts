@@ -1,6 +1,6 @@
 /** The connection to one gateway: its channel, its state, and the backoff after failures. */
 import { type ChannelCredentials, type ChannelOptions, Client, connectivityState, status } from '@grpc/grpc-js';
-import { MillraceError } from './errors.ts';
+import { type ErrorDetails, MillraceError } from './errors.ts';
 import type { CredentialsSource } from './tls.ts';
 
 /** How an endpoint connects. */
@@ -115,7 +115,7 @@ export class Endpoint {
     } catch (error) {
       const cause = await this.#causeOfFailure();
       this.#fail();
-      throw cause === undefined ? error : this.#unreachable(cause, error);
+      throw cause === undefined ? error : this.#unreachable('failed', cause, error);
     } finally {
       this.#connecting = undefined;
     }
@@ -148,13 +148,14 @@ export class Endpoint {
             // A channel looks the name up again only after a failure. One that waits for an address
             // that nobody has any more would wait for ever.
             this.#replaceChannel();
-            return reject(this.#unreachable(`there was no connection within ${connectTimeoutMs} ms`));
+            return reject(this.#unreachable('timedOut', `there was no connection within ${connectTimeoutMs} ms`));
           }
-          if (state === connectivityState.TRANSIENT_FAILURE && countsFailure) return reject(this.#unreachable('the connection failed'));
+          if (state === connectivityState.TRANSIENT_FAILURE && countsFailure)
+            return reject(this.#unreachable('failed', 'the connection failed'));
           countsFailure = true;
           channel.watchConnectivityState(state, untilMs, check);
         } catch (error) {
-          reject(this.#unreachable('the client was closed', error));
+          reject(this.#unreachable('failed', 'the client was closed', error));
         }
       };
       check();
@@ -195,10 +196,10 @@ export class Endpoint {
     });
   }
 
-  #unreachable(why: string, cause?: unknown): MillraceError {
+  #unreachable(connect: ErrorDetails['connect'], why: string, cause?: unknown): MillraceError {
     const { address } = this;
     const reason = `Expected to reach the gateway at ${address}, but ${why}`;
-    return new MillraceError('UNAVAILABLE', reason, { retryable: true, details: { address, reason, notWritten: true }, cause });
+    return new MillraceError('UNAVAILABLE', reason, { retryable: true, details: { address, reason, notWritten: true, connect }, cause });
   }
 }
 

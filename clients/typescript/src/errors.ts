@@ -32,6 +32,11 @@ export interface ErrorDetails {
    * that it succeeded.
    */
   readonly maybeWritten?: boolean | undefined;
+  /**
+   * Why there was no connection to the gateway. `failed`: it was refused or ended. `timedOut`: nothing answered within
+   * `connectTimeout`, as when a broker stands still or a firewall drops the packets. Undefined for all other errors.
+   */
+  readonly connect?: 'failed' | 'timedOut' | undefined;
 }
 
 /** Codes by the number of their gRPC status. */

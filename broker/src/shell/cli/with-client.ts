@@ -24,10 +24,11 @@ export async function withClient<T>(
   try {
     return await use(client);
   } catch (error) {
-    if (addresses !== undefined || !MillraceError.is(error) || !error.message.startsWith('Expected to reach ')) throw error;
-    const there = error.message.includes('no connection within')
-      ? 'If a broker runs there, it may stand still, for example because its disk hangs. Check it'
-      : 'Start a broker there';
+    if (addresses !== undefined || !MillraceError.is(error) || error.details.connect === undefined) throw error;
+    const there =
+      error.details.connect === 'timedOut'
+        ? 'If a broker runs there, it may stand still, for example because its disk hangs. Check it'
+        : 'Start a broker there';
     const cure = `${there}, or name one that runs with --address or MILLRACE_ADDRESS. Several are separated by commas`;
     throw new Error(`${error.message}\n${cure}`, { cause: error });
   } finally {
