@@ -4,8 +4,7 @@
  *
  * Flags: `--rounds 5` of `--seconds 2` for each broker.
  */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { BenchBroker, printFigures } from './load/bench-broker.ts';
@@ -17,19 +16,20 @@ const WARM_UP_ROUNDS = 2;
 
 const { values: flags } = parseArgs({ options: { rounds: { type: 'string', default: '5' }, seconds: { type: 'string', default: '2' } } });
 
-const target = mkdtempSync(join(tmpdir(), 'millrace-bench-'));
-writeFileSync(join(target, 'down'), '');
 const failing = join(import.meta.dirname, '../faults/noting-exporter.mjs');
 const brokers = {
   off: await LoadedBroker.open(await BenchBroker.start()),
   files: await LoadedBroker.open(await BenchBroker.start([], ['--exporter', 'files:json-lines'])),
-  stalled: await LoadedBroker.open(await BenchBroker.start([], ['--exporter', `stalled:${failing}?folder=${target}`])),
+  stalled: await LoadedBroker.open(await BenchBroker.start([], ['--exporter', `stalled:${failing}`])),
 };
+writeFileSync(join(brokers.stalled.broker.folder, 'exporters', 'stalled', 'down'), '');
 for (let round = 1 - WARM_UP_ROUNDS; round <= Number(flags.rounds); round++) {
   const figures = await roundOf(brokers, Number(flags.seconds), (one) =>
     one === brokers.files ? caughtUp(one.broker.process) : undefined,
   );
   if (round > 0) printFigures({ round, ...figures });
 }
+const status = await fetch(`http://${brokers.stalled.broker.process.management}/exporters`);
+const { exporters } = (await status.json()) as { readonly exporters: readonly { readonly state: string }[] };
 for (const loaded of Object.values(brokers)) await loaded.stop();
-rmSync(target, { recursive: true });
+if (exporters[0]?.state !== 'failing') throw new Error(`Expected an exporter whose target is down, but it was ${exporters[0]?.state}`);
