@@ -42,10 +42,11 @@ export function recordJson(record: AnyRecord, origin: RecordOrigin): string {
   const key = type.keyOwner === 'deployment' ? digits.definition(record.key) : digits.local(record.key);
   const value = (type.codec as unknown as Field<unknown>).json(record.value, digits);
   const authorizations = record.actor === undefined ? '{}' : `{"authorized_username":${JSON.stringify(record.actor)}}`;
-  return (
-    `{"partitionId":${origin.partitionId},"position":${record.position},"sourceRecordPosition":${record.sourcePosition},"key":${key},"timestamp":${record.timestampMs}` +
-    `,"recordType":"${record.recordType}","valueType":"${record.valueType}","intent":"${record.intent}","rejectionType":"${record.rejectionType}"` +
-    `,"rejectionReason":${JSON.stringify(record.rejectionReason)},"brokerVersion":"${origin.brokerVersion}","recordVersion":${JSON_VERSION}` +
-    `,"operationReference":${record.operationReference},"authorizations":${authorizations},"value":${value}}`
-  );
+  // `join` makes one flat text. With `+` it would be a tree of a hundred pieces, which each garbage collection copies.
+  return [
+    `{"partitionId":${origin.partitionId},"position":${record.position},"sourceRecordPosition":${record.sourcePosition},"key":${key},"timestamp":${record.timestampMs}`,
+    `,"recordType":"${record.recordType}","valueType":"${record.valueType}","intent":"${record.intent}","rejectionType":"${record.rejectionType}"`,
+    `,"rejectionReason":${JSON.stringify(record.rejectionReason)},"brokerVersion":"${origin.brokerVersion}","recordVersion":${JSON_VERSION}`,
+    `,"operationReference":${record.operationReference},"authorizations":${authorizations},"value":${value}}`,
+  ].join('');
 }

@@ -7,11 +7,12 @@ import type { Exporter } from '../exporter.ts';
 import { testBatch } from '../test-batch.ts';
 import { createExporter } from './json-lines.ts';
 
-const disk = vi.hoisted(() => ({ isFull: false }));
+/** The disk is full after so many writes. */
+const disk = vi.hoisted(() => ({ writesLeft: Number.POSITIVE_INFINITY }));
 vi.mock('node:fs', async (original) => {
   const real = await original<typeof import('node:fs')>();
   const writeSync = (file: number, bytes: Buffer, at: number, length: number, position: number): number => {
-    if (!disk.isFull) return real.writeSync(file, bytes, at, length, position);
+    if (disk.writesLeft-- > 0) return real.writeSync(file, bytes, at, length, position);
     // A full disk takes the first part of a text.
     real.writeSync(file, bytes, at, Math.ceil(length / 2), position);
     throw new Error('ENOSPC: no space left on device, write');
@@ -43,14 +44,16 @@ const events = [
   { valueType: 'JOB', intent: 'COMPLETED' },
 ];
 
-test('records that did not fit on the disk are written when there is room again', async () => {
+test.each([0, 2])('records that did not fit on the disk after %i writes are written when there is room again', async (writes) => {
   const { exporter, positions } = await start();
   await exporter.export(testBatch(events));
-  disk.isFull = true;
-  expect(() => exporter.export(testBatch(events, 3))).toThrow('no space left');
-  disk.isFull = false;
-  await exporter.export(testBatch(events, 3));
-  expect(positions()).toEqual([1, 2, 3, 4]);
+  const many = testBatch(Array.from({ length: 250 }, () => events).flat(), 3);
+  disk.writesLeft = writes;
+  expect(() => exporter.export(many)).toThrow('no space left');
+  expect(positions()).toEqual([1, 2]);
+  disk.writesLeft = Number.POSITIVE_INFINITY;
+  await exporter.export(many);
+  expect(positions()).toEqual(Array.from({ length: 502 }, (_, index) => index + 1));
 });
 
 test('records go into another file when somebody has deleted the last one', async () => {

@@ -27,6 +27,8 @@ const FILE_BYTES_DEFAULT = 100 * 1024 ** 2;
 const DELAY_MS = 500;
 /** Bytes that are read at once to find the last line of a file. */
 const PIECE_BYTES = 64 * 1024;
+/** Lines are written as soon as they have so many characters. The lines of a whole batch would outlive garbage collections. */
+const WRITE_CHARACTERS = 64 * 1024;
 /** Digits of the position in a file name, so that names have the order of the records. */
 const POSITION_DIGITS = 16;
 
@@ -92,14 +94,14 @@ class LineFiles {
 
   write(batch: ExportBatch): void {
     if (batch.snapshot !== 'no') return this.#writeSnapshot(batch);
-    const records = [...batch.records()].filter(({ position }) => position > this.#lastPosition);
-    const [first, last] = [records[0], records.at(-1)];
-    if (first === undefined || last === undefined) return;
+    const [first] = recordsBehind(this.#lastPosition, batch);
+    if (first === undefined) return;
     if (this.#file !== undefined && (this.#end >= this.#size || isDeleted(this.#file))) this.#closeFile();
     this.#file ??= this.#create(first.position);
-    this.#end = writeAt(this.#file, linesOf(records), this.#end);
+    const written = writeLines(this.#file, recordsBehind(this.#lastPosition, batch), this.#end);
     // After an error, the same records come again.
-    this.#lastPosition = last.position;
+    this.#end = written.end;
+    this.#lastPosition = written.lastPosition;
   }
 
   close(): void {
@@ -117,7 +119,7 @@ class LineFiles {
   #writeSnapshot(batch: ExportBatch): void {
     const path = this.#path(batch.lastPosition);
     this.#snapshot ??= { path, file: openSync(`${path}.part`, 'w') };
-    writeAt(this.#snapshot.file, linesOf([...batch.records()]), Number.POSITIVE_INFINITY);
+    writeLines(this.#snapshot.file, batch.records(), Number.POSITIVE_INFINITY);
     if (batch.snapshot === 'part') return;
     renameSync(`${this.#snapshot.path}.part`, this.#snapshot.path);
     this.#lastPosition = batch.lastPosition;
@@ -136,8 +138,8 @@ class LineFiles {
   }
 }
 
-function linesOf(records: readonly ExportedRecord[]): string {
-  return records.map(({ json }) => `${json}\n`).join('');
+function* recordsBehind(position: number, batch: ExportBatch): Generator<ExportedRecord> {
+  for (const record of batch.records()) if (record.position > position) yield record;
 }
 
 function isDeleted(file: number): boolean {
@@ -145,21 +147,40 @@ function isDeleted(file: number): boolean {
 }
 
 /**
- * Writes a text at a place, or at the end of a shorter file. Returns where it ends. If that is not possible, for example
- * because the disk is full, the file does not grow.
+ * Writes records at a place, or at the end of a shorter file. Returns where they end, and the position of the last one. If
+ * that is not possible, for example because the disk is full, the file does not grow.
  */
-function writeAt(file: number, text: string, place: number): number {
-  const bytes = Buffer.from(text);
+function writeLines(
+  file: number,
+  records: Iterable<ExportedRecord>,
+  place: number,
+): { readonly end: number; readonly lastPosition: number } {
   const { size } = fstatSync(file);
-  const start = Math.min(place, size);
+  let end = Math.min(place, size);
+  let lastPosition = 0;
+  let lines = '';
   try {
-    for (let at = 0; at < bytes.length; ) at += writeSync(file, bytes, at, bytes.length - at, start + at);
+    for (const { json, position } of records) {
+      lines += `${json}\n`;
+      lastPosition = position;
+      if (lines.length < WRITE_CHARACTERS) continue;
+      end = writeText(file, lines, end);
+      lines = '';
+    }
+    end = writeText(file, lines, end);
     fsyncSync(file);
-    return start + bytes.length;
+    return { end, lastPosition };
   } catch (error) {
     ftruncateSync(file, size);
     throw error;
   }
+}
+
+/** Returns where the text ends in the file. */
+function writeText(file: number, text: string, start: number): number {
+  const bytes = Buffer.from(text);
+  for (let at = 0; at < bytes.length; ) at += writeSync(file, bytes, at, bytes.length - at, start + at);
+  return start + bytes.length;
 }
 
 /** Returns the record in the last line, and where that ends. Removes an incomplete line that a crash has left. */
