@@ -1,9 +1,10 @@
-/** Writes the page on performance and its chart from the stored results of `npm run bench suite`. */
+/** Writes the page on performance and its charts from the stored results of `npm run bench suite`. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { escaped } from './bench-figures.mjs';
 import { median } from './bench-pairs.mjs';
 import { BASE_COMMIT, opponentOf, runs, subjects } from './bench-runs.mjs';
+import { scalingChartOf } from './bench-scaling.mjs';
 import { root } from './run.mjs';
 
 export const RESULTS_FILE = 'docs/performance.json';
@@ -17,9 +18,14 @@ export function readResults() {
   return JSON.parse(readFileSync(join(root, RESULTS_FILE), 'utf8'));
 }
 
-/** Returns the text of the page and of the chart, by their paths. */
+/** Returns the text of the page and of the charts, by their paths. */
 export function filesOf(results) {
-  return { 'docs/performance.md': pageOf(results), 'docs/performance.svg': chartOf(results) };
+  const scaling = scalingChartOf(results);
+  return {
+    'docs/performance.md': pageOf(results),
+    'docs/performance.svg': chartOf(results),
+    ...(scaling && { 'docs/scaling.svg': scaling }),
+  };
 }
 
 export function writePage(results) {
@@ -113,6 +119,13 @@ ${tableOf(runs, results, hasBar)}
 ## Figures without a bar
 
 ${tableOf(runs, results, (row) => !hasBar(row))}
+
+## More partitions and more brokers
+
+![Instances in a second by partitions and brokers](scaling.svg)
+
+The chart is calculated from the runs \`processes\` and \`cluster\`: the cores, divided by the CPU of an instance. Larger sizes
+did not run. It assumes that clients spread their calls over all processes, and that the disk and the network are fast enough.
 
 ## Runs
 

@@ -224,6 +224,22 @@ export const runs = [
     ],
   },
   {
+    id: 'processes',
+    letters: 'h',
+    minutes: 3.5,
+    bench: 'one-task --protocol zeebe --in-flight 64 --warm-up 10 --seconds 6 --processes 1,2 --partitions 2',
+    pairs: 'repetition',
+    figures: [
+      {
+        id: 'cpu',
+        text: 'CPU per instance with a process for each of two partitions, against one for both',
+        value: own(cpu, { processes: 2 }),
+        base: own(cpu, { processes: 1 }),
+        unit: 'us',
+      },
+    ],
+  },
+  {
     id: 'timers',
     letters: 'f',
     minutes: 2.5,

@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { filesOf, readResults, writePage } from '../../scripts/bench-page.mjs';
 import { runs, subjects } from '../../scripts/bench-runs.mjs';
+import { scalingOf } from '../../scripts/bench-scaling.mjs';
 import { measuredOf } from '../../scripts/bench-suite.mjs';
 
 const about = { date: '2026-01-01', commit: 'abcdef0', machine: 'a machine', pairs: 5, isNoiseAccepted: false };
@@ -34,6 +35,13 @@ describe('the page on performance', () => {
     const results = { overload: { ...about, figures: { peak: { values: [0.8] }, 'burst-lost': { values: [0] } } } };
     expect(rowOf(results, 'Share of the peak')).toContain('| 0.8 | at least 0.9 | **missed** |');
     expect(rowOf(results, 'Not completed after a burst')).toContain('| 0 instances | at most 0 instances | met |');
+  });
+
+  it('calculates larger sizes so that the measured ones are on the line', () => {
+    const { oneProcess, processes, brokers } = scalingOf({ one: 100, twoProcesses: 1.25, replicated: 2.5 });
+    expect([oneProcess(), processes(1), processes(2), processes(10)].map(Math.round)).toEqual([10_000, 10_000, 16_000, 68_966]);
+    // An instance takes 100 us, 45 us for the way to its leader, and 150 us for its followers.
+    expect(Math.round(brokers(10))).toBe(33_898);
   });
 
   it('says if a run was noisy or short', () => {

@@ -25,6 +25,6 @@ test('every option has its row, in the order of the help, with its default and i
   expect(rows).toEqual(expected);
 });
 
-test.each(['pictures', 'processes-chart'])('the pictures of the guide are the drawn ones: `node scripts/%s.mjs` writes them', (name) => {
-  execFileSync(process.execPath, [`scripts/${name}.mjs`, '--check'], { cwd: top, stdio: 'pipe' });
+test('the pictures of the guide are the drawn ones: `node scripts/pictures.mjs` writes them', () => {
+  execFileSync(process.execPath, ['scripts/pictures.mjs', '--check'], { cwd: top, stdio: 'pipe' });
 });

@@ -1,7 +1,7 @@
 /** `millrace bench capacity`: measures this machine, and sizes a cluster from it. */
 import { availableParallelism, tmpdir } from 'node:os';
 import { printError, printTable } from '../output.ts';
-import { BUSY_SHARE, brokersFor, type Costs, instancesPerSecond } from './formula.ts';
+import { BUSY_SHARE, brokersFor, costsOf, instancesPerSecond, MEASURED_REPLICAS } from './formula.ts';
 import { type Measured, measureLoad, type Workload } from './load.ts';
 import { MeasuredBrokers } from './measured-brokers.ts';
 
@@ -30,8 +30,6 @@ const SIZES: readonly (readonly [number, number])[] = [
 ];
 /** From this share of the processors on, other programs make the brokers seem slower than they are. */
 const OTHERS_SHARE_MAX = 0.1;
-/** Brokers of the cluster that is measured. All of them have every partition. */
-const CLUSTER = 3;
 
 /** Measures a broker alone and a cluster, and prints what follows for others. */
 export async function printCapacity(options: CapacityOptions): Promise<void> {
@@ -39,16 +37,15 @@ export async function printCapacity(options: CapacityOptions): Promise<void> {
   const workload = { tasks: options.tasks ?? 1, variableBytes: options.variableBytes ?? 500 };
   const measure = (brokers: number) => measureBrokers(brokers, folder, workload, seconds);
   const alone = await measure(1);
-  const cluster = await measure(CLUSTER);
-  const costs: Costs = {
-    leaderMicros: alone.cpuMicros,
-    followerMicros: Math.max(0, (cluster.cpuMicros - alone.cpuMicros) / (CLUSTER - 1)),
-    // One thread is always busy; the rest was seen.
-    coresMax: Math.max(1, alone.cores),
-  };
+  const cluster = await measure(MEASURED_REPLICAS);
+  const costs = costsOf(alone, cluster);
   const sizes = SIZES.map(([brokers, replicationFactor]) => ({ brokers, replicationFactor, cores }));
   if (target !== undefined)
-    sizes.push({ brokers: brokersFor(target, { replicationFactor: CLUSTER, cores }, costs), replicationFactor: CLUSTER, cores });
+    sizes.push({
+      brokers: brokersFor(target, { replicationFactor: MEASURED_REPLICAS, cores }, costs),
+      replicationFactor: MEASURED_REPLICAS,
+      cores,
+    });
   const rows = sizes.map((size) => ({
     ...size,
     partitions: size.brokers,

@@ -1,4 +1,5 @@
 /** How many process instances a cluster can do, from what one instance costs. */
+import type { Measured } from './load.ts';
 
 /** What an instance costs on the machine that was measured, in microseconds of processor time. */
 export interface Costs {
@@ -24,10 +25,27 @@ export interface ClusterSize {
  */
 export const BUSY_SHARE = 0.6;
 
+/** Brokers of the cluster that is measured. All of them have every partition. */
+export const MEASURED_REPLICAS = 3;
+
+/** Returns the costs that follow from a broker alone and from a cluster with {@link MEASURED_REPLICAS}. */
+export function costsOf(alone: Pick<Measured, 'cpuMicros' | 'cores'>, cluster: Pick<Measured, 'cpuMicros'>): Costs {
+  return {
+    leaderMicros: alone.cpuMicros,
+    followerMicros: Math.max(0, (cluster.cpuMicros - alone.cpuMicros) / (MEASURED_REPLICAS - 1)),
+    // One thread is always busy; the rest was seen.
+    coresMax: Math.max(1, alone.cores),
+  };
+}
+
+/** Returns the processor time of an instance on all brokers that have its partition, in microseconds. */
+export function microsFor(replicationFactor: number, costs: Costs): number {
+  return costs.leaderMicros + (replicationFactor - 1) * costs.followerMicros;
+}
+
 /** Returns the process instances that a cluster completes in a second when it is busy for a share of the time. */
 export function instancesPerSecond({ brokers, replicationFactor, cores }: ClusterSize, costs: Costs, busyShare = BUSY_SHARE): number {
-  const micros = costs.leaderMicros + (replicationFactor - 1) * costs.followerMicros;
-  return (busyShare * brokers * Math.min(cores, costs.coresMax) * 1_000_000) / micros;
+  return (busyShare * brokers * Math.min(cores, costs.coresMax) * 1_000_000) / microsFor(replicationFactor, costs);
 }
 
 /** Returns the smallest number of brokers that completes so many instances in a second. */
