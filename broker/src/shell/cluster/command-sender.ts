@@ -27,6 +27,12 @@ const REPEAT_PAUSE_MS = 50;
 const LATE_ANSWER_MS = 100;
 /** Most commands of one partition that are repeated at the same time. */
 const REPEATED_COMMANDS_MAX = 10_000;
+/**
+ * Commands that may wait for their way to another member, in bytes. Further ones are refused like those for a full inbox.
+ * Commands that end work have four times the room there, too.
+ */
+const QUEUE_BYTES_MAX = 16 * 1024 * 1024;
+const EXEMPT_QUEUE_BYTES_MAX = 4 * QUEUE_BYTES_MAX;
 /** Longest wait for an answer, in milliseconds. Callers have shorter time-outs of their own. */
 const ANSWER_TIMEOUT_MS = 60_000;
 /** Longest wait for the result of a process instance, in milliseconds: a week. */
@@ -169,8 +175,9 @@ export class CommandSender {
   }
 
   #request(leader: string, submission: Submission, signal: AbortSignal | undefined): Promise<Outcome> {
-    const { requestId, isCancellable } = submission;
-    const options = { timeoutMs: isCancellable ? RESULT_TIMEOUT_MS : ANSWER_TIMEOUT_MS, signal, endsInSilence: true } as const;
+    const { requestId, isCancellable, exempt } = submission;
+    const timeoutMs = isCancellable ? RESULT_TIMEOUT_MS : ANSWER_TIMEOUT_MS;
+    const options = { timeoutMs, signal, endsInSilence: true, queueBytesMax: exempt ? EXEMPT_QUEUE_BYTES_MAX : QUEUE_BYTES_MAX } as const;
     return new Promise((resolve) => {
       const open = { leader, resolve };
       this.#open.set(requestId, open);
@@ -178,12 +185,15 @@ export class CommandSender {
         // A later attempt may have taken the place of this one.
         if (this.#open.get(requestId) !== open) return;
         this.#open.delete(requestId);
-        resolve(this.#outcomeOf(leader, result));
+        resolve(this.#outcomeOf(leader, submission, result));
       });
     });
   }
 
-  #outcomeOf(leader: string, result: Uint8Array | RequestProblem): Outcome {
+  #outcomeOf(leader: string, { isRepeated }: Submission, result: Uint8Array | RequestProblem): Outcome {
+    // A refusal says that nothing was written. Of a repeated command, nobody knows that.
+    if (isProblem(result) && result.isBusy)
+      return isRepeated ? unavailable(result.problem, 'no') : outcomeOf({ kind: 'exhausted', reason: `${result.problem}; retry later` });
     // Without a majority nobody takes the place of a leader that is gone, so it stays the last known one.
     if (isProblem(result) && result.kind === 'notSent')
       return unavailable(`partition ${this.#partitionId} has no leader that answers: ${MAJORITY} (${result.problem})`, 'no');

@@ -9,6 +9,11 @@ import { PAYLOAD_BYTES_MAX, type RequestOptions, type RequestProblem, TOPICS, ty
 
 /** Most requests to one member that wait for an answer. */
 export const REQUESTS_MAX = 10_000;
+/**
+ * An answer is dropped only while so many bytes of its topic wait. That is far more than requests may have: the work is
+ * done, and a caller without the answer may ask for it a second time.
+ */
+const ANSWER_QUEUE_BYTES_MAX = 256 * 1024 * 1024;
 /** Time between two calls of {@link Link.tick}, in milliseconds. */
 export const TICK_MS = 250;
 /** A member counts as silent when nothing has arrived for so many ticks: 0.75 to 1 s. */
@@ -89,6 +94,7 @@ export class Link {
     const { timeoutMs, signal, endsInSilence } = options;
     const problem = this.#problemOfRequest(payload, options);
     if (problem !== undefined) return Promise.resolve({ kind: 'notSent', problem });
+    if (this.#open.size >= REQUESTS_MAX) return Promise.resolve(busy(`${REQUESTS_MAX} requests to ${this.#name} wait for an answer`));
     this.#lastId = (this.#lastId + 1) >>> 0;
     const id = this.#lastId;
     return new Promise((resolve) => {
@@ -108,7 +114,7 @@ export class Link {
       };
       signal?.addEventListener('abort', onAbort);
       this.#open.set(id, { topic, memberIsSilent, end });
-      if (!this.#outbox.add(topic, 'request', id, payload)) end({ kind: 'notSent', problem: `too many bytes wait for ${this.#name}` });
+      if (!this.#outbox.add(topic, 'request', id, payload, options.queueBytesMax)) end(busy(`too many bytes wait for ${this.#name}`));
     });
   }
 
@@ -168,8 +174,9 @@ export class Link {
   #problemOfRequest(payload: Uint8Array, { signal, endsInSilence }: RequestOptions): string | undefined {
     if (signal?.aborted === true) return 'the caller has given up';
     if (endsInSilence && !this.isLive) return this.#silence;
-    if (payload.length > PAYLOAD_BYTES_MAX) return `the request has ${payload.length} bytes, and the limit is ${PAYLOAD_BYTES_MAX}`;
-    return this.#open.size < REQUESTS_MAX ? undefined : `${REQUESTS_MAX} requests to ${this.#name} wait for an answer`;
+    return payload.length > PAYLOAD_BYTES_MAX
+      ? `the request has ${payload.length} bytes, and the limit is ${PAYLOAD_BYTES_MAX}`
+      : undefined;
   }
 
   #report(announcedTicks = 0): void {
@@ -215,7 +222,8 @@ export class Link {
     const [kind, content] = await this.#reply(topic, payload, caller);
     // After a cancellation nobody waits for the answer.
     if (!this.#handled.delete(id) || caller.hasGivenUp) return;
-    if (!this.#outbox.add(topic, kind, id, content)) this.#outbox.add(topic, 'lost', id, Buffer.from('too many bytes wait for the caller'));
+    if (!this.#outbox.add(topic, kind, id, content, ANSWER_QUEUE_BYTES_MAX))
+      this.#outbox.add(topic, 'lost', id, Buffer.from('too many bytes wait for the caller'));
   }
 
   async #reply(topic: Topic, payload: Uint8Array, caller: Caller): Promise<[FrameKind, Uint8Array]> {
@@ -230,4 +238,8 @@ export class Link {
       return ['lost', Buffer.from(`the request failed: ${String(error)}`)];
     }
   }
+}
+
+function busy(problem: string): RequestProblem {
+  return { kind: 'notSent', problem, isBusy: true };
 }

@@ -9,7 +9,7 @@ import { TOPICS, type Topic } from './peers.ts';
 const FRAME_PAYLOAD_BYTES_MAX = 64 * 1024;
 /** Most bytes that were sent and that the other member has not received. */
 const WINDOW_BYTES_MAX = 1024 * 1024;
-/** A topic takes no more payloads while so many bytes wait in it. */
+/** A topic takes no more payloads while so many bytes wait in it, unless the sender names another limit. */
 const QUEUE_BYTES_MAX = 4 * 1024 * 1024;
 /** Topics that go first and need no room in the window. Their payloads are small. */
 const URGENT: readonly Topic[] = ['heartbeat', 'membership'];
@@ -48,12 +48,12 @@ export class Outbox {
   }
 
   /**
-   * Sends a payload when its turn comes. Returns false when too much waits already; the small ones
+   * Sends a payload when its turn comes. Returns false when `bytesMax` wait already; the small ones
    * that end a request are always taken.
    */
-  add(topic: Topic, kind: FrameKind, id: number, payload: Uint8Array): boolean {
+  add(topic: Topic, kind: FrameKind, id: number, payload: Uint8Array, bytesMax = QUEUE_BYTES_MAX): boolean {
     const queue = this.#queueOf(topic);
-    if (queue.bytes >= QUEUE_BYTES_MAX && (kind === 'packet' || kind === 'request' || kind === 'answer')) return false;
+    if (queue.bytes >= bytesMax && (kind === 'packet' || kind === 'request' || kind === 'answer')) return false;
     queue.waiting.push({ kind, id, payload, sentBytes: 0 });
     queue.bytes += payload.length;
     // Usually nothing else waits.

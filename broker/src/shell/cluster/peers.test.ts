@@ -104,6 +104,16 @@ describe('two members', () => {
     expect(arrived).toEqual(['raft 5', 'heartbeat 3', 'raft 200000', 'raft 7', `snapshot ${PAYLOAD_BYTES_MAX}`]);
   });
 
+  it('keep answers that are much larger than what may wait of requests', async () => {
+    const world = createWorld(1);
+    const [one, two] = [await world.open('1'), await world.open('2')];
+    one.setAddress('2', 'm2:1');
+    two.onRequest('submit', () => Promise.resolve(new Uint8Array(3_000_000)));
+    const answers = Array.from({ length: 8 }, () => one.request('2', 'submit', bytes('small'), { timeoutMs: 5_000 }));
+    await world.scheduler.runFor(5_000);
+    expect((await Promise.all(answers)).filter((answer) => !(answer instanceof Uint8Array))).toEqual([]);
+  });
+
   it('say why a request has no answer', async () => {
     const world = createWorld(1);
     const [one, two] = [await world.open('1'), await world.open('2')];

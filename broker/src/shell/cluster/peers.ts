@@ -75,6 +75,8 @@ export interface RequestOptions {
    * request waits until the connection is closed.
    */
   readonly endsInSilence?: true;
+  /** The request is not sent while so many bytes of its topic wait for the member. Default: 4 MiB. */
+  readonly queueBytesMax?: number;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -85,4 +87,6 @@ export interface RequestProblem extends Problem {
    * with a problem.
    */
   readonly kind: 'notSent' | 'unknown' | 'refused';
+  /** It was not sent because too much waits for the member. Nothing is wrong with the connection. */
+  readonly isBusy?: true;
 }
