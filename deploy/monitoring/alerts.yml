@@ -54,8 +54,11 @@ groups:
         annotations:
           summary: Exporter {{ $labels.exporter }} has missed records, because it was too far behind
       - alert: MillraceRefusesCommands
-        expr: rate(millrace_partition_commands_refused[5m]) > 0
+        # While all partitions are full, the gateway refuses creations itself, and no partition counts them.
+        expr: >-
+          sum by (instance) (rate(millrace_gateway_calls_total{code="RESOURCE_EXHAUSTED"}[5m])) > 0
+          or sum by (instance) (rate(millrace_partition_commands_refused[5m])) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: Partition {{ $labels.partition }} refuses commands, because it has too much work or too little disk space
+          summary: Broker {{ $labels.instance }} refuses commands, because it has too much work or too little disk space

@@ -99,6 +99,13 @@ test('metrics are right when two servers ask at the same time', async () => {
   for (const text of texts) expect(text).toContain('millrace_jobs_waiting{process="order",type="charge"} 3\n');
 });
 
+test('the processor time in the metrics counts from the start of the process', async () => {
+  const { url } = await start();
+  const { user, system } = process.cpuUsage();
+  const text = await (await fetch(`${url}/metrics`)).text();
+  expect(Number(/^process_cpu_seconds_total (\S+)/m.exec(text)?.[1])).toBeGreaterThanOrEqual((user + system) / 1e6);
+});
+
 test('metrics show calls, latencies, partitions and the process', async () => {
   const { url, metrics } = await start();
   metrics.method('CompleteJob').ended(0, 3);

@@ -34,12 +34,20 @@ export async function answerMetrics({ response, view }: PageRequest): Promise<vo
 
 function createRegistry(view: ManagementView): Registry {
   const registry = new Registry();
-  collectDefaultMetrics({ register: registry });
+  addDefaultMetrics(registry);
   addGateway(registry, view);
   addPartitions(registry, view);
   addExporterMetrics(registry, view);
   addProcessMetrics(registry, view);
   return registry;
+}
+
+/** The library counts processor time from this call on, which is the first request. So the time before it is added. */
+function addDefaultMetrics(registry: Registry): void {
+  const { user, system } = process.cpuUsage();
+  collectDefaultMetrics({ register: registry });
+  for (const [name, micros] of Object.entries({ user_seconds: user, system_seconds: system, seconds: user + system }))
+    (registry.getSingleMetric(`process_cpu_${name}_total`) as Counter).inc(micros / 1e6);
 }
 
 function addGateway(registry: Registry, view: ManagementView): void {
