@@ -1014,7 +1014,7 @@ type GetStateHashRequest struct {
 	PartitionId int32 `protobuf:"varint,1,opt,name=partition_id,json=partitionId,proto3" json:"partition_id,omitempty"`
 	// Waits until this position is processed. Default (0): the current state.
 	Position int64 `protobuf:"varint,2,opt,name=position,proto3" json:"position,omitempty"`
-	// How long to wait, ms. Default (0): 5,000.
+	// How long to wait, ms. Default (0): 5,000. The broker waits 60,000 at most.
 	TimeoutMs     int64 `protobuf:"varint,3,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

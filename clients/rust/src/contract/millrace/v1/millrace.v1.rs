@@ -200,7 +200,7 @@ pub struct GetStateHashRequest {
     /// Waits until this position is processed. Default (0): the current state.
     #[prost(int64, tag="2")]
     pub position: i64,
-    /// How long to wait, ms. Default (0): 5,000.
+    /// How long to wait, ms. Default (0): 5,000. The broker waits 60,000 at most.
     #[prost(int64, tag="3")]
     pub timeout_ms: i64,
 }
