@@ -45,6 +45,9 @@ const { values: flags } = parseArgs({
   },
 });
 
+// With this variable, Node reads all certificates before it runs any program, which took 60 ms. No build gets it.
+delete process.env['NODE_EXTRA_CA_CERTS'];
+
 const loopStops = join(import.meta.dirname, 'loop-stops.mjs');
 const folder = flags.data === undefined ? mkdtempSync(join(tmpdir(), 'millrace-open-')) : resolve(flags.data);
 
