@@ -86,6 +86,7 @@ function overload(commandMs: number): { readonly longestWaitMs: number; readonly
     });
   let [longestWaitMs, busyMs, arrivalMs] = [0, 0, 0];
   for (let nowMs = 0; nowMs < endMs; ) {
+    inbox.takeLate(nowMs);
     const batch = inbox.take(1024 * KIB, nowMs);
     const begun = batch.filter(({ endsWork }) => !endsWork);
     if (nowMs > warmUpMs) longestWaitMs = Math.max(longestWaitMs, nowMs - (begun[0]?.command.key ?? nowMs));
@@ -124,4 +125,19 @@ test('a queue that is long but never full is no overload', () => {
   const inbox = filled(Array.from({ length: 2_000 }, () => ({ name: 'create', endsWork: false, bytes: KIB })));
   for (let nowMs = 0; nowMs < 5_000; nowMs += 10) for (const waiting of inbox.take(1024 * KIB, nowMs)) inbox.add(waiting);
   expect(inbox.refusal(KIB, false)).toBeUndefined();
+});
+
+test('a full inbox refuses what has waited too long, when its partition has become slower', () => {
+  const inbox = new Inbox();
+  const accepted = burst(inbox);
+  const take = (nowMs: number) => ({ late: inbox.takeLate(nowMs).length, taken: inbox.take(1024 * KIB, nowMs).length });
+  expect([take(0), take(250)]).toEqual(Array(2).fill({ late: 0, taken: 128 }));
+  expect(take(400)).toEqual({ late: accepted - 256, taken: 0 });
+  expect([inbox.commands, inbox.bytes]).toEqual([0, 0]);
+});
+
+test('an inbox that was never full refuses nothing, however long its partition needs', () => {
+  const inbox = filled(Array.from({ length: 2_000 }, () => ({ name: 'create', endsWork: false, bytes: KIB })));
+  inbox.take(1024 * KIB, 0);
+  expect(inbox.takeLate(10_000)).toEqual([]);
 });

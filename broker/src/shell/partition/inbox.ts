@@ -17,6 +17,13 @@ export const INBOX_WAIT_MS_MAX = 500;
 /** A command may wait so many times as long as expected, because the pace changes meanwhile. */
 const WAIT_MARGIN = 2;
 /**
+ * The pace may change by more than that, as when a burst begins. So a full inbox refuses the commands that have waited for
+ * so many milliseconds. The rest of the limit is for the batches before and behind this wait.
+ */
+const LATE_MS = 0.6 * INBOX_WAIT_MS_MAX;
+/** The reason of that refusal. */
+export const LATE_REASON = `the inbox is full: the command would wait for more than ${INBOX_WAIT_MS_MAX} ms; retry later`;
+/**
  * Commands that end work have limits that are higher by this factor: outcomes of jobs and
  * cancellations.
  */
@@ -73,6 +80,8 @@ export class Inbox {
   /** The limit of the last batch. */
   #batchBytes = 0;
   readonly #pace = new Pace();
+  /** The batches behind which commands still wait: their time, and how many commands had arrived then. */
+  readonly #passed: { readonly atMs: number; readonly arrived: number }[] = [];
 
   get commands(): number {
     return this.#ending.length + this.#beginning.length;
@@ -128,14 +137,38 @@ export class Inbox {
       if (!endsWork) this.#beginningBytes -= bytes;
     }
     if (this.#beginning.length === 0) this.#fullSinceMs = undefined;
+    this.#notePassed(nowMs);
     this.#isOverloaded = this.#fullSinceMs !== undefined && nowMs - this.#fullSinceMs >= OVERLOAD_MS;
     return taken;
+  }
+
+  /**
+   * Takes the commands that begin work and have waited too long. The caller must refuse them. There are none unless the
+   * inbox has been full: a partition that is only slow for a moment refuses nothing.
+   */
+  takeLate(nowMs: number): WaitingCommand[] {
+    if (this.#fullSinceMs === undefined) return [];
+    const arrived = this.#passed.findLast(({ atMs }) => nowMs - atMs >= LATE_MS)?.arrived ?? 0;
+    const kept = this.#beginning.findIndex(([number]) => number >= arrived);
+    const late = this.#beginning.splice(0, kept < 0 ? this.#beginning.length : kept).map(([, waiting]) => waiting);
+    for (const { bytes } of late) {
+      this.#bytes -= bytes;
+      this.#beginningBytes -= bytes;
+    }
+    return late;
   }
 
   /** Takes all commands. */
   takeAll(): WaitingCommand[] {
     this.#isOverloaded = false;
     return this.take(Number.MAX_SAFE_INTEGER, 0);
+  }
+
+  /** Notes that the commands that still wait were there at this time. So no command needs a look at the clock. */
+  #notePassed(nowMs: number): void {
+    const oldest = this.#beginning[0]?.[0];
+    while (this.#passed[0] !== undefined && this.#passed[0].arrived <= (oldest ?? this.#arrived)) this.#passed.shift();
+    if (oldest !== undefined) this.#passed.push({ atMs: nowMs, arrived: this.#arrived });
   }
 }
 

@@ -8,6 +8,7 @@ import { Pieces, turn } from '../platform/event-loop.ts';
 import { createSeededRandom } from '../platform/random.ts';
 import { systemTimers } from '../platform/timers.ts';
 import { MemoryStore } from '../store/memory-store.ts';
+import { LATE_REASON } from './inbox.ts';
 import { LogClock } from './log-clock.ts';
 import { PartitionLoop } from './partition-loop.ts';
 import type { Replication } from './replication.ts';
@@ -39,7 +40,7 @@ async function openLoop(
 ): Promise<PartitionLoop> {
   const machine = await StateMachine.load(config, new MemoryStore());
   if (isProblem(machine)) throw new Error(machine.problem);
-  const clock = { nowMs: () => 0, monotonicMs };
+  const clock = { nowMs: monotonicMs, monotonicMs };
   return new PartitionLoop(
     {
       engine: machine.engine,
@@ -139,5 +140,18 @@ test.each([true, false])('a snapshot that becomes due while the loop waits for i
   loop.wake();
   for (let round = 0; round < 10; round++) await turn();
   expect(asked).toBe(2);
+  await loop.close();
+});
+
+test('commands that a slow partition leaves in its full inbox are refused, and later ones are processed', async () => {
+  let nowMs = 0;
+  const loop = await openLoop(
+    () => void (nowMs += 200),
+    () => nowMs,
+  );
+  const answers = await Promise.all(Array.from({ length: 3_000 }, () => loop.submit(signal)));
+  const late = answers.filter((answer) => answer.kind === 'exhausted' && answer.reason === LATE_REASON);
+  expect(late.length).toBeGreaterThan(1_000);
+  expect((await loop.submit(signal)).kind).toBe('record');
   await loop.close();
 });

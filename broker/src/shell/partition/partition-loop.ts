@@ -4,24 +4,18 @@
  * during a commit wait for the next turn, so one sync serves all of them (group commit). See
  * README.md in this folder.
  */
-import type { Engine } from '../../core/engine/engine.ts';
-import type { Effect } from '../../core/engine/step.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord } from '../../core/protocol/record.ts';
-import type { Pieces } from '../platform/event-loop.ts';
-import type { Random } from '../platform/random.ts';
-import type { Timers } from '../platform/timers.ts';
 import { CommandRecords } from './command-records.ts';
 import { CommittedCommands } from './committed-commands.ts';
 import { DISK_FULL_REASON } from './disk-monitor.ts';
 import { DueCommands } from './due-commands.ts';
 import { EventsWait } from './events-wait.ts';
-import { estimateBytes, Inbox, type WaitingCommand } from './inbox.ts';
-import type { LogClock } from './log-clock.ts';
-import type { PageStore } from './page-store.ts';
+import { estimateBytes, Inbox, LATE_REASON, type WaitingCommand } from './inbox.ts';
+import type { PartitionLoopParts } from './loop-parts.ts';
 import type { Answer, SubmitOptions } from './partition.ts';
 import { RecordBatch } from './record-batch.ts';
-import type { Replication, ReplicationProblem } from './replication.ts';
+import type { ReplicationProblem } from './replication.ts';
 import type { Requests } from './requests.ts';
 
 /** Limit of the commands in one batch, in bytes. */
@@ -43,38 +37,6 @@ const FAILED_REASON = 'the partition has failed and needs a restart of the broke
 
 /** The answer to commands that a former leader could not append. */
 const notWritten: Answer = { kind: 'unavailable', reason: DEPOSED_REASON, written: 'no' };
-
-/** What the loop needs of its partition. */
-export interface PartitionLoopParts {
-  readonly engine: Engine;
-  readonly pages: PageStore;
-  readonly replication: Replication;
-  readonly clock: LogClock;
-  readonly random: Random;
-  readonly timers: Timers;
-  readonly pieces: Pieces;
-  readonly metrics: Record<string, number>;
-  /** Outlives the loop, so that no request number is ever used twice. */
-  readonly requests: Requests;
-  /** See {@link OpenPartitionOptions.isOnlyPartition}. */
-  readonly isOnlyPartition?: (() => boolean) | undefined;
-  /**
-   * Returns why the disk has no space for a command; undefined when it has. See {@link
-   * SubmitOptions.exempt}.
-   */
-  diskRefusal(exempt: boolean): string | undefined;
-  /** Executes an effect of a command, after the command is committed. */
-  execute(effect: Effect): void;
-  /** Activates jobs that the commands in the inbox will probably create, if workers wait. */
-  activateExpected(type: string, count: number): void;
-  /**
-   * Called when every event of every command up to `processedPosition` is committed. The state may
-   * be stored now. Returns whether that took some milliseconds, so that other work needs a turn.
-   */
-  eventsCommitted(processedPosition: number): boolean;
-  /** Called when the loop stops because of a fault. */
-  failed(reason: string): void;
-}
 
 /**
  * A command that nobody waits for: a follow-up of a step, a due date, or a command of another
@@ -352,7 +314,7 @@ export class PartitionLoop {
     for (const [type, count] of this.#committed.forecast.take()) this.#parts.activateExpected(type, count);
     const nowMs = this.#parts.clock.nowMs();
     this.#records.beginBatch(nowMs);
-    const waiting = this.#committed.isEmpty ? this.inbox.take(COMMANDS_BYTES_MAX, nowMs) : [];
+    const waiting = this.#committed.isEmpty ? this.#takeWaiting(nowMs) : [];
     if (this.#configuration !== undefined && this.#internalCommands.length + waiting.length > 0) {
       this.#addInternal({ command: this.#configuration, isDue: false });
       this.#configuration = undefined;
@@ -375,6 +337,15 @@ export class PartitionLoop {
     this.#committed.add(this.#appended);
     this.#appended = [];
     return true;
+  }
+
+  #takeWaiting(nowMs: number): readonly WaitingCommand[] {
+    const late = this.inbox.takeLate(nowMs);
+    if (late.length > 0) {
+      count(this.#parts.metrics, 'commandsRefused', late.length);
+      this.#refuse(late, { kind: 'exhausted', reason: LATE_REASON });
+    }
+    return this.inbox.take(COMMANDS_BYTES_MAX, nowMs);
   }
 
   #addInternal({ command, isDue }: InternalCommand): void {
