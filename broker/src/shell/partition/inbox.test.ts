@@ -136,8 +136,9 @@ test('a full inbox refuses what has waited too long, when its partition has beco
   expect([inbox.commands, inbox.bytes]).toEqual([0, 0]);
 });
 
-test('an inbox that was never full refuses nothing, however long its partition needs', () => {
+test('a burst that did not fill the inbox is not refused, however long its partition needs', () => {
   const inbox = filled(Array.from({ length: 2_000 }, () => ({ name: 'create', endsWork: false, bytes: KIB })));
-  inbox.take(1024 * KIB, 0);
+  for (const nowMs of [0, 1_000, 2_000]) inbox.take(1024 * KIB, nowMs);
+  expect(inbox.isFull).toBe(true);
   expect(inbox.takeLate(10_000)).toEqual([]);
 });

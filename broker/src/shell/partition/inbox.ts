@@ -77,6 +77,8 @@ export class Inbox {
   /** When the inbox was first full since it was empty. */
   #fullSinceMs: number | undefined;
   #isOverloaded = false;
+  /** A command has filled the inbox since it was empty. It also becomes full when its partition slows down. */
+  #wasFilled = false;
   /** The limit of the last batch. */
   #batchBytes = 0;
   readonly #pace = new Pace();
@@ -116,7 +118,9 @@ export class Inbox {
   add(waiting: WaitingCommand): void {
     (waiting.endsWork ? this.#ending : this.#beginning).push([this.#arrived++, waiting]);
     this.#bytes += waiting.bytes;
-    if (!waiting.endsWork) this.#beginningBytes += waiting.bytes;
+    if (waiting.endsWork) return;
+    this.#beginningBytes += waiting.bytes;
+    this.#wasFilled ||= this.isFull;
   }
 
   /**
@@ -136,18 +140,21 @@ export class Inbox {
       this.#bytes -= bytes;
       if (!endsWork) this.#beginningBytes -= bytes;
     }
-    if (this.#beginning.length === 0) this.#fullSinceMs = undefined;
+    if (this.#beginning.length === 0) {
+      this.#fullSinceMs = undefined;
+      this.#wasFilled = false;
+    }
     this.#notePassed(nowMs);
     this.#isOverloaded = this.#fullSinceMs !== undefined && nowMs - this.#fullSinceMs >= OVERLOAD_MS;
     return taken;
   }
 
   /**
-   * Takes the commands that begin work and have waited too long. The caller must refuse them. There are none unless the
-   * inbox has been full: a partition that is only slow for a moment refuses nothing.
+   * Takes the commands that begin work and have waited too long. The caller must refuse them. There are none unless
+   * commands have filled the inbox: a burst that it has taken as a whole is done as a whole, however long that takes.
    */
   takeLate(nowMs: number): WaitingCommand[] {
-    if (this.#fullSinceMs === undefined) return [];
+    if (!this.#wasFilled) return [];
     const arrived = this.#passed.findLast(({ atMs }) => nowMs - atMs >= LATE_MS)?.arrived ?? 0;
     const kept = this.#beginning.findIndex(([number]) => number >= arrived);
     const late = this.#beginning.splice(0, kept < 0 ? this.#beginning.length : kept).map(([, waiting]) => waiting);
