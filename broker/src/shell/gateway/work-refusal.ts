@@ -20,7 +20,7 @@ const NAMES: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Why work is refused while {@link areAllFull}. */
-export const ALL_FULL_REASON = 'the inbox of every partition is full; retry later';
+export const ALL_FULL_REASON = 'every partition has too much work; retry later';
 const FULL: Failure = { code: status.RESOURCE_EXHAUSTED, details: ALL_FULL_REASON };
 
 /** Whether no partition takes commands that begin work. */

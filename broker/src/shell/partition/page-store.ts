@@ -25,8 +25,11 @@ const PAGE_TOTALS = 1_003;
 
 /** See {@link OpenPartitionOptions.waitingInMemoryMax}. Those that are stored later leave the memory. */
 const WAITING_IN_MEMORY_MAX = 10_000;
-/** From so many times as many new instances on, commands that begin work are refused until some have left the memory. */
-const REFUSED_FACTOR = 10;
+/**
+ * From so many times as many new instances on, commands that begin work are refused until some have left the memory. With
+ * more of them, a collection of the whole heap stops the broker for longer.
+ */
+const REFUSED_FACTOR = 3;
 /** Pages that are written, or removed from memory, before other work gets a turn: about 10 ms. */
 const PAGES_PER_TURN = 400;
 /** Instances that are read together: some milliseconds of work. */

@@ -132,6 +132,11 @@ export class PartitionLoop {
     return this.#state === 'open';
   }
 
+  /** See {@link Partition.isFull}. */
+  get isFull(): boolean {
+    return this.inbox.isFull || this.#parts.pages.refusal() !== undefined;
+  }
+
   /** Why the loop has failed; empty while it works. */
   get failure(): string {
     return this.#failure;

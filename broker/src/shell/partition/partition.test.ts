@@ -109,8 +109,9 @@ test('runs a process and has the same state after every restart', async () => {
 test('too many new instances are refused until the store has some of them', { timeout: 60_000 }, async () => {
   const { partition, close } = await open(newFolder(), 'UTC', 1);
   await partition.submit(deploy);
-  for (let index = 0; index < 10; index++) expect(intent(await partition.submit(create))).toBe('EVENT CREATED');
-  expect(intent(await partition.submit(create))).toMatch(/^10 new process instances are in memory/);
+  for (let index = 0; index < 3; index++) expect(intent(await partition.submit(create))).toBe('EVENT CREATED');
+  expect(intent(await partition.submit(create))).toMatch(/^3 new process instances are in memory/);
+  expect(partition.isFull).toBe(true);
   // What ends work is not refused.
   const [job] = await nextJobs(partition, 1);
   const value = valueTypes.JOB.codec.complete({});

@@ -105,7 +105,7 @@ export class Replica implements Partition, CommittedLog {
   submit: Partition['submit'] = (command, options) => this.#loop?.submit(command, options) ?? Promise.resolve(this.#unavailable());
 
   get isFull(): boolean {
-    return this.#loop?.inbox.isFull ?? false;
+    return this.#loop?.isFull ?? false;
   }
 
   openJobDemand: Partition['openJobDemand'] = (subscription) => this.dispatch.open(subscription);
