@@ -70,6 +70,11 @@ describe('broken models', () => {
     );
   });
 
+  it('with a message name that is no FEEL, at a throw event whose worker publishes the message', () => {
+    const xml = readFileSync(new URL('message-throw-boundary.bpmn', folder), 'utf8');
+    expect(readBpmn(xml.replace('name="told"', 'name="=1 +"'))).toHaveProperty('processes');
+  });
+
   it('with one element under the name of another', () => {
     fc.assert(
       fc.property(model, place, place, (xml, one, two) => {

@@ -54,17 +54,19 @@ function nameOf(element: XmlElement, ref: string, context: ReadContext): string 
   return found === undefined ? '' : attribute(found, 'name');
 }
 
-/** A throw event that is a job needs no message name. Its name is then empty. */
+/** A throw event that is a job needs no message name, and no rule checks it. Its name is then empty. */
 function messageTrigger(holder: XmlElement, node: BpmnNode, context: ReadContext): Trigger {
   const message = referredElement(holder, 'messageRef', context);
   const throws = node.tag === 'intermediateThrowEvent' || node.tag === 'endEvent' || node.tag === 'sendTask';
   const startsProcess = node.tag === 'startEvent' && node.scope?.tag === 'process';
   const subscription = message === undefined || throws || startsProcess ? undefined : extension(message, 'subscription');
+  const publish = throws ? publishOf(node, context) : undefined;
+  const isJob = throws && publish === undefined;
   return {
     kind: 'message',
-    name: textOf(message === undefined ? '' : attribute(message, 'name'), context),
+    name: textOf(message === undefined || isJob ? '' : attribute(message, 'name'), context),
     correlationKey: optionalExpressionOf(subscription, 'correlationKey', context),
-    publish: throws ? publishOf(node, context) : undefined,
+    publish,
   };
 }
 
