@@ -12,7 +12,6 @@ import { afterEach, expect, test, vi } from 'vitest';
 import { wireKey } from '../../../core/protocol/key.ts';
 import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';
 import { job } from '../../../core/protocol/values/job.ts';
-import type { Partition } from '../../partition/partition.ts';
 import { SilentLeader } from '../../partition/silent-leader.ts';
 import { systemClock } from '../../platform/clock.ts';
 import { createControlledClock } from '../../platform/controlled-clock.ts';
@@ -153,12 +152,13 @@ test('the topology shows positions, the state hash is that of a position', async
   await expect(hash(9n, 1, 1n)).rejects.toMatchObject({ code: status.DEADLINE_EXCEEDED });
   await expect(hash(0n, 9)).rejects.toMatchObject({ code: status.NOT_FOUND });
   // The position is reached only after the gateway has looked for it.
-  const seen = fake.gateway.context.router.all[0] as Partition;
-  const refresh = seen.refreshStatus.bind(seen);
-  vi.spyOn(seen, 'refreshStatus').mockImplementationOnce(async () => {
-    await refresh();
-    setImmediate(() => fake.partition.append(record(9)));
-  });
+  for (const seen of fake.gateway.context.router.all) {
+    const refresh = seen.refreshStatus.bind(seen);
+    vi.spyOn(seen, 'refreshStatus').mockImplementationOnce(async () => {
+      await refresh();
+      setImmediate(() => fake.partition.append(record(9)));
+    });
+  }
   expect(await hash(9n)).toMatchObject({ position: { position: 9n } });
 });
 
