@@ -2,6 +2,8 @@
  * Starts the parts of a broker: data folder, management server, partitions and gateway. Stops them
  * in reverse order.
  */
+import { healthComponents } from './broker-health.ts';
+import { clusterView } from './cluster-view.ts';
 import { type Config, portOf } from './config.ts';
 import { isProblem } from './core/protocol/problem.ts';
 import { type DataFolder, openDataFolder } from './data-folder.ts';
@@ -13,10 +15,9 @@ import type { Access } from './shell/access/access.ts';
 import { EVERYBODY } from './shell/access/permissions.ts';
 import { BatchRunner } from './shell/gateway/batch-operations/batch-runner.ts';
 import { type Gateway, openGateway } from './shell/gateway/gateway.ts';
-import type { BrokerView, ClusterView } from './shell/gateway/gateway-context.ts';
-import { countBrokers, describeUnderReplicated, isBrokerDown, underReplicated, wantedReplicas } from './shell/gateway/wanted-replicas.ts';
+import type { ClusterView } from './shell/gateway/gateway-context.ts';
 import { type Management, type ManagementOptions, openManagement } from './shell/management/management.ts';
-import type { Component, ManagementView } from './shell/management/page-request.ts';
+import type { ManagementView } from './shell/management/page-request.ts';
 import type { OpenPartition } from './shell/partition/open-options.ts';
 import type { Partition } from './shell/partition/partition.ts';
 import { type ControlledClock, createControlledClock } from './shell/platform/controlled-clock.ts';
@@ -64,8 +65,6 @@ export class SettingError extends StartError {
 }
 
 const silent: Logger = { info: () => undefined, warn: () => undefined, error: () => undefined };
-/** A partition without a leader for so long is reported. An election takes less. Milliseconds. */
-const LEADERLESS_MS = 5_000;
 const LOOPBACK = new Set(['127.0.0.1', '::1', 'localhost']);
 
 /** Starts a broker and resolves when it accepts commands. Rejects with {@link StartError}. */
@@ -325,7 +324,13 @@ class BrokerLifecycle {
   #view(): ManagementView {
     return {
       cluster: this.#cluster(),
-      components: () => this.#components(),
+      components: () =>
+        healthComponents({
+          phase: this.#stopping !== undefined ? 'stopping' : this.#gateway === undefined ? 'starting' : 'running',
+          cluster: this.#cluster(),
+          partitions: this.#partitions,
+          exporting: this.#exporting,
+        }),
       started: () => this.#gateway !== undefined,
       partitions: () => this.#partitions.local,
       exporting: () => this.#exporting,
@@ -340,116 +345,14 @@ class BrokerLifecycle {
     };
   }
 
-  #components(): readonly Component[] {
-    const stopping = this.#stopping !== undefined;
-    const gateway = {
-      name: 'gateway',
-      healthy: this.#gateway !== undefined && !stopping,
-      reason: stopping ? 'is stopping' : 'is starting',
-    };
-    const refusal = this.#partitions.member?.peers.refusal;
-    return [
-      gateway,
-      ...(refusal === undefined ? [] : [{ name: 'cluster', healthy: false, reason: refusal }]),
-      // This broker is ready without the others.
-      ...(this.#partitions.member?.otherBrokers() ?? []).map(({ nodeId, alive }) => ({
-        name: `broker ${nodeId}`,
-        healthy: alive,
-        isOptional: true,
-        reason: 'does not answer',
-      })),
-      ...this.#partitions.localIds.map((id) => this.#partitionComponent(id)),
-      ...this.#missingLeaders(),
-      ...this.#doubleLeaders(),
-      ...this.#missingReplicas(),
-      ...(this.#exporting?.components() ?? []),
-    ];
-  }
-
-  /** While one partition has a leader, the broker accepts some commands, so it is ready. */
-  #missingLeaders(): readonly Component[] {
-    const { usable, member } = this.#partitions;
-    const leaderless = usable.all.filter(({ id }) => member !== undefined && member.topology.leaderlessMs(id) >= LEADERLESS_MS);
-    return leaderless.map(({ id }) => ({
-      name: `leader of partition ${id}`,
-      healthy: false,
-      isOptional: leaderless.length < usable.all.length,
-      reason: 'there is none: more than half of the brokers of the partition must run and reach each other',
-    }));
-  }
-
-  /** The broker is not ready for work that is lost when an operator ends this. */
-  #doubleLeaders(): readonly Component[] {
-    return this.#partitions.localIds.flatMap((id) => {
-      const reason = this.#partitions.member?.topology.rivalProblem(id);
-      return reason === undefined ? [] : [{ name: `leader of partition ${id}`, healthy: false, reason }];
-    });
-  }
-
-  /** Such a partition works, and may stop when one more broker fails. */
-  #missingReplicas(): readonly Component[] {
-    const { brokers, clusterSize, replicationFactor } = this.#cluster();
-    const local = new Set(this.#partitions.localIds);
-    const lacking = underReplicated(brokers(), replicationFactor).filter(({ id }) => local.has(id));
-    return lacking.map((partition) => ({
-      name: `replicas of partition ${partition.id}`,
-      healthy: false,
-      isOptional: true,
-      reason: describeUnderReplicated(partition, isBrokerDown(brokers(), clusterSize)),
-    }));
-  }
-
-  #partitionComponent(id: number): Component {
-    const status = this.#partitions.local.find((partition) => partition.id === id)?.status();
-    const name = `partition ${id}`;
-    return status === undefined
-      ? { name, healthy: false, reason: 'is recovering' }
-      : { name, healthy: status.health === 'healthy', isDead: status.health === 'dead', reason: status.reason };
-  }
-
   #cluster(): ClusterView {
-    const { clusterId, nodeId, clusterSize, replicationFactor } = this.#config;
-    const { usable, additions } = this.#partitions;
-    const brokers = (): readonly BrokerView[] => this.#withSelf(this.#partitions.member?.otherBrokers());
-    return {
-      clusterId,
-      nodeId,
-      // Brokers, partitions and replicas can be added while the cluster runs.
-      get clusterSize() {
-        return countBrokers(brokers(), { clusterSize, replicationFactor }, usable.all.length);
-      },
-      get partitionCount() {
-        return usable.all.length;
-      },
-      get replicationFactor() {
-        return wantedReplicas(brokers(), replicationFactor);
-      },
-      version: brokerVersion,
-      brokers,
-      askBrokers: async () => this.#withSelf(await this.#partitions.member?.askOtherBrokers()),
-      messageMove: () => additions.messageMove(),
+    return clusterView({
+      kind: this.#kind,
+      config: this.#config,
+      partitions: this.#partitions,
+      gatewayAddress: () => this.#gateway?.address ?? '',
       restAddress: () => this.#rest?.address ?? '',
-      replicaChanges: this.#partitions.member?.replicaChanges,
-      addPartitions: (partitionCount, isDryRun) => additions.add(partitionCount, isDryRun),
-    };
-  }
-
-  #withSelf(others: readonly BrokerView[] = []): readonly BrokerView[] {
-    if (this.#kind === 'gateway') return others;
-    return [this.#self(), ...others].sort((left, right) => left.nodeId - right.nodeId);
-  }
-
-  #self(): BrokerView {
-    const { nodeId, advertiseHost } = this.#config;
-    return {
-      nodeId,
-      host: advertiseHost,
-      internalPort: portOf(this.#config, 'internalPort'),
-      gatewayAddress: this.#gateway?.address ?? '',
-      version: brokerVersion,
-      alive: true,
-      partitions: this.#partitions.local.map((partition) => partition.status()),
-    };
+    });
   }
 }
 
