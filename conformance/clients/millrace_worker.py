@@ -1,4 +1,4 @@
-"""The client program of our Python package (`pip install millrace`). An argument names the source."""
+"""The client program of our Python package (`pip install ./clients/python`). An argument names the source."""
 
 import asyncio
 import os

@@ -86,7 +86,7 @@ class TestBroker:
             async with Worker(broker.client) as worker: ...
 
     It runs the command `millrace`, or the one in the environment variable `MILLRACE_BROKER`, such
-    as `npx millrace` or `node /path/to/millrace.js`.
+    as `node /path/to/millrace/broker/bin/millrace.js`.
     """
 
     __test__ = False  # It is no test, whatever its name says to pytest.
@@ -119,7 +119,7 @@ class TestBroker:
         except FileNotFoundError as error:
             raise RuntimeError(
                 f"Expected the command {self._command[0]!r} to start a broker, but there is none. "
-                "Set MILLRACE_BROKER, for example to 'npx millrace'"
+                "Set MILLRACE_BROKER, such as 'node PATH-TO-THE-CLONE/broker/bin/millrace.js'"
             ) from error
         except BaseException:
             await self._stop()
