@@ -8,6 +8,8 @@ export const chinese = {
   'Cancel {n} instances': '取消 {n} 个实例',
   cancelled: '已取消',
   'Migrate {n} instances': '迁移 {n} 个实例',
+  'Delete {n} instances': '删除 {n} 个实例',
+  deleted: '已删除',
   migrated: '已迁移',
   'Stopped from {from} to {to}: {error}': '{from} 至 {to} 停止：{error}',
   'For example: {error}': '例如：{error}',

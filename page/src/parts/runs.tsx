@@ -29,6 +29,8 @@ function titleOf({ batchOperationType, operationsTotalCount: n, plan }: Batch): 
       return t('Retry {n} incidents: {where}', { n, where: label ?? t('chosen instances') });
     case 'CANCEL_PROCESS_INSTANCE':
       return t('Cancel {n} instances', { n });
+    case 'DELETE_PROCESS_INSTANCE':
+      return t('Delete {n} instances', { n });
     case 'MIGRATE_PROCESS_INSTANCE':
       return t('Migrate {n} instances', { n });
     case 'MODIFY_PROCESS_INSTANCE':
@@ -40,6 +42,7 @@ function titleOf({ batchOperationType, operationsTotalCount: n, plan }: Batch): 
 
 const DONE = {
   CANCEL_PROCESS_INSTANCE: 'cancelled',
+  DELETE_PROCESS_INSTANCE: 'deleted',
   MIGRATE_PROCESS_INSTANCE: 'migrated',
   MODIFY_PROCESS_INSTANCE: 'moved',
   ADD_VARIABLE: 'set',

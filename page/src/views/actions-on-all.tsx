@@ -92,7 +92,8 @@ export function ActionsOnAll({ query }: { readonly query: Query }): JSX.Element 
   const withAll = (act: (instances: Instances) => Promise<void>) => (): void => {
     setCounting(true);
     setProblem(undefined);
-    const instances = instanceFilter(query);
+    // The broker refuses an empty filter.
+    const instances: Instances = { state: 'ACTIVE', ...instanceFilter(query) };
     search('processInstances', { filter: { ...instances, state: 'ACTIVE' }, page: { limit: 0 } })
       .then(({ totalItems }) => (totalItems === 0 ? setProblem(t('None of them runs.')) : act(instances)))
       .catch((error: unknown) => setProblem(String((error as Error).message)))

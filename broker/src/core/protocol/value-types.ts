@@ -6,6 +6,7 @@ import type { Field, FieldValue } from './field.ts';
 import { batchOperation } from './values/batch-operation.ts';
 import { decision, decisionEvaluation, decisionRequirements } from './values/decision.ts';
 import { deployment, form, process, resource, resourceDeletion } from './values/deployment.ts';
+import { historyDeletion } from './values/history-deletion.ts';
 import { error, incident } from './values/incident.ts';
 import { job, jobBatch, userTask } from './values/job.ts';
 import {
@@ -83,6 +84,7 @@ export const valueTypes = {
   CONDITIONAL_EVALUATION: conditionalEvaluation,
   PARTITION: partition,
   BATCH_OPERATION: batchOperation,
+  HISTORY_DELETION: historyDeletion,
   PARTITION_ADDITION: partitionAddition,
   ROUTING: routing,
   MESSAGE_START_LOCK: messageStartLock,

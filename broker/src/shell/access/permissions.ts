@@ -23,6 +23,7 @@ const METHODS: Readonly<Record<Permission | 'identify', readonly string[]>> = {
     ...['cancelProcessInstancesBatchOperation', 'resolveIncidentsBatchOperation', 'migrateProcessInstancesBatchOperation'],
     ...['modifyProcessInstancesBatchOperation', 'createBatchOperation', 'cancelBatchOperation'],
     ...['suspendBatchOperation', 'resumeBatchOperation'],
+    ...['resolveProcessInstanceIncidents', 'deleteProcessInstance', 'deleteProcessInstancesBatchOperation'],
     ...['activateAdHocElements', 'activateAdHocSubProcessActivities', 'updateJobRetries', 'updateJob'],
   ],
   work: ['activateJobs', 'streamActivatedJobs', 'work', 'completeJob', 'failJob', 'throwError', 'throwJobError', 'updateJobTimeout'],

@@ -13,6 +13,7 @@ import { conditionalEvaluationCommands } from './conditional-evaluation.ts';
 import { conditionalSubscriptionCommands } from './conditional-subscription.ts';
 import { decisionEvaluationCommands } from './decision-evaluation.ts';
 import { deploymentCommands } from './deployment.ts';
+import { historyDeletionCommands } from './history-deletion.ts';
 import { incidentCommands } from './incident.ts';
 import { jobCommands } from './job.ts';
 import { jobBatchCommands } from './job-batch.ts';
@@ -77,6 +78,7 @@ const processors: { readonly [T in ValueTypeName]: Processors<T> } = {
   CONDITIONAL_EVALUATION: conditionalEvaluationCommands,
   PARTITION: partitionCommands,
   BATCH_OPERATION: batchOperationCommands,
+  HISTORY_DELETION: historyDeletionCommands,
   PARTITION_ADDITION: partitionAdditionCommands,
   ROUTING: routingCommands,
   MESSAGE_START_LOCK: messageStartLockCommands,

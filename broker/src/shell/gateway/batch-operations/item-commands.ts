@@ -2,6 +2,7 @@
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { BatchOperationType } from '../../../core/protocol/values/batch-operation.ts';
 import { type CommandRpc, runCommand } from '../command-call.ts';
+import { deleteHistory } from '../delete-history.ts';
 import type { GatewayContext } from '../gateway-context.ts';
 import type { Refusal } from '../refusal.ts';
 import { cancelProcessInstance } from '../rpc/cancel-process-instance.ts';
@@ -79,6 +80,7 @@ const migrate: Give = (processInstanceKey, call) => {
 /** Gives the command for one item. Resolves with the reason if the broker refuses it. */
 export const itemCommands: Readonly<Record<BatchOperationType, Give>> = {
   CANCEL_PROCESS_INSTANCE: (processInstanceKey, call) => give(cancelProcessInstance, { processInstanceKey }, call),
+  DELETE_PROCESS_INSTANCE: (processInstanceKey, call) => give(deleteHistory, { processInstanceKey }, call),
   RESOLVE_INCIDENT: resolve,
   MIGRATE_PROCESS_INSTANCE: migrate,
   MODIFY_PROCESS_INSTANCE: move,
