@@ -6,6 +6,7 @@ import { isProblem } from '../../core/protocol/problem.ts';
 import { turn } from '../platform/event-loop.ts';
 import { BatchMemory } from './batch-memory.ts';
 import { type CopiedRow, copiedBytes, packRows, unpackRows } from './copied-rows.ts';
+import { openProblemKind } from './rocksdb-errors.ts';
 import { decodeRow, encodeRow, RowCodec, type RowForm } from './row-codec.ts';
 import { decodeRowKey, encodeRowKey, META_TABLE } from './row-key.ts';
 import {
@@ -46,15 +47,6 @@ const ROWS_PER_READ = 1000;
  */
 const STORE_FORMAT = 3;
 
-/** Another process, or this one, has the database open. Paths and reasons of damage can contain "lock", too. */
-const IS_LOCKED = /while lock file|lock hold by current process/i;
-/**
- * Reasons why a database with sound files cannot be opened. RocksDB has many texts for damaged files and
- * no code that tells them apart.
- */
-const IS_FULL = /no space left/i;
-const OF_MACHINE = /permission denied|read-only file system|too many open files|cannot allocate memory/i;
-
 const POSITION_NAME = ' position';
 const FORMAT_NAME = ' format';
 const FORMS_NAME = ' forms';
@@ -75,7 +67,7 @@ interface RowReader {
 /**
  * Opens the store in a folder, or creates it. Everything found is durable when this resolves.
  * Problems: `locked` when another process has the store open, `unsupported` when the package has no
- * binary for this platform (musl), `version`, `disk-full`, `io`.
+ * binary for this platform (musl), `version`, `disk-full`, `corrupt`, and `io` for every other reason.
  */
 export async function openRocksStore(directory: string): Promise<OpenedStore> {
   const opened = await openDatabase(directory);
@@ -107,15 +99,11 @@ async function openDatabase(directory: string): Promise<OpenDatabase | StoreProb
     await database.flush();
     return { database, meta };
   } catch (error) {
+    // Otherwise it keeps its lock.
+    await database.close().catch(() => undefined);
     const text = String(error);
-    return { kind: kindOf(text), problem: `the state store in ${directory} cannot be opened: ${text}` };
+    return { kind: openProblemKind(text.replaceAll(directory, '')), problem: `the state store in ${directory} cannot be opened: ${text}` };
   }
-}
-
-function kindOf(text: string): StoreProblem['kind'] {
-  if (IS_LOCKED.test(text)) return 'locked';
-  if (IS_FULL.test(text)) return 'disk-full';
-  return OF_MACHINE.test(text) ? 'io' : 'corrupt';
 }
 
 class RocksStore implements StateStore {
