@@ -9,6 +9,7 @@ import type { ElementInstanceRow } from './state/element-instances.ts';
 import type { PageRow } from './state/instance-pages.ts';
 import type { JobRow, UserTaskRow } from './state/jobs.ts';
 import type { State } from './state/state.ts';
+import { completeRow } from './state/stored-rows.ts';
 import { TABLES, type TableName } from './state/tables.ts';
 import type { VariableRow } from './state/variables.ts';
 
@@ -60,7 +61,7 @@ export function definitionRecords(state: State, moment: Moment): Records {
 /** Returns events that describe one process instance that is paged out. */
 export function pageRecords(rows: readonly PageRow[], moment: Moment): Records {
   const of = <R>(table: TableName): (readonly [number, R])[] =>
-    rows.flatMap(({ table: id, key, row }) => (id === TABLES[table] ? [[key, row as R] as const] : []));
+    rows.flatMap(({ table: id, key, row }) => (id === TABLES[table] ? [[key, completeRow(table, row) as R] as const] : []));
   return runningRecords(
     {
       elements: of<ElementInstanceRow>('element-instances'),

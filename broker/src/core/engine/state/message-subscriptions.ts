@@ -3,22 +3,13 @@
  * definitions.
  */
 import { counterOfKey, partitionOfKey } from '../../protocol/key.ts';
-import { type Value, type ValueTypeName, valueTypes } from '../../protocol/value-types.ts';
+import type { Value } from '../../protocol/value-types.ts';
 import { groupName, indexBy, OrderedGroups } from './group-index.ts';
 import { DueIndex } from './heap.ts';
 import { PagedMap } from './paged-map.ts';
 import { retryAtMs, type SendAttempts } from './remote-requests.ts';
-import { Table, type Upgrade } from './table.ts';
+import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
-
-/**
- * Completes stored rows that keep the value of a record: rows of an earlier version lack the
- * members that the value type has got since, and get their initial values.
- */
-export function completeValue<T extends ValueTypeName, R extends { readonly value: Value<T> }>(valueType: T): Upgrade<R> {
-  const codec = valueTypes[valueType].codec as unknown as { complete(value: Partial<Value<T>>): Value<T> };
-  return (row) => ({ ...row, value: codec.complete(row.value) });
-}
 
 /** CORRELATING: a message was offered and the element has not answered. */
 export type MessageSubscriptionState = 'CREATED' | 'CORRELATING';
@@ -54,7 +45,7 @@ export class MessageSubscriptions {
   readonly #free = new OrderedGroups(byProcessAndElement);
 
   constructor(undoLog: UndoLog) {
-    this.table = new Table('message-subscriptions', undoLog, completeValue('MESSAGE_SUBSCRIPTION'));
+    this.table = new Table('message-subscriptions', undoLog);
     this.offers = new DueIndex(this.table, (row) => (row.offer === undefined ? undefined : retryAtMs(row.offer)));
     this.table.watch((key, before, after) => {
       if (before !== undefined) this.#byName.delete(nameOf(before.value));
@@ -153,7 +144,7 @@ export class ProcessMessageSubscriptions {
    * repeated.
    */
   constructor(undoLog: UndoLog, isBanned: (processInstanceKey: number) => boolean) {
-    this.table = new Table('process-message-subscriptions', undoLog, completeValue('PROCESS_MESSAGE_SUBSCRIPTION'));
+    this.table = new Table('process-message-subscriptions', undoLog);
     this.#isBanned = isBanned;
     this.requests = new DueIndex(this.table, (row) =>
       row.request === undefined || isBanned(row.value.processInstanceKey) ? undefined : retryAtMs(row.request),
@@ -286,7 +277,7 @@ export class SettledSubscriptions {
   readonly #ofRequester = new OrderedGroups<bigint>((a, b) => (a < b ? -1 : Number(a > b)));
 
   constructor(undoLog: UndoLog) {
-    this.table = new Table('settled-subscriptions', undoLog, (row) => ({ ...row, askedPartitionId: row.askedPartitionId ?? 0 }));
+    this.table = new Table('settled-subscriptions', undoLog);
     this.firstUnacknowledged = new Table('open-subscriptions', undoLog);
     this.table.watch((_key, before, after) => {
       if (before !== undefined) this.#ofRequester.remove(String(requesterOf(before)), before.subscriptionKey);

@@ -41,7 +41,7 @@ export class Requests {
   readonly #correlating;
 
   constructor(undoLog: UndoLog) {
-    this.creates = new Table('create-requests', undoLog, completeCreate);
+    this.creates = new Table('create-requests', undoLog);
     this.table = new Table('requests', undoLog);
     this.createsByAge = new AgeIndex(this.creates, REQUEST_KEPT_MS);
     this.byAge = new AgeIndex(this.table, REQUEST_KEPT_MS);
@@ -121,11 +121,4 @@ function nameOf(record: RequestRecord): string {
 function creationName({ tenantId, requestId, awaitedBy }: Value<'PROCESS_INSTANCE_CREATION'>): string {
   if (requestId === '') return `AWAITED\n${awaitedBy}`;
   return tenantId === DEFAULT_TENANT ? requestId : `PROCESS_INSTANCE_CREATION\n${tenantId}\n${requestId}`;
-}
-
-/** Version 0.1 stored no more than the value and the time of a create. */
-function completeCreate(row: RequestRow): RequestRow {
-  if (row.valueType !== undefined) return row;
-  const { value, atMs } = row as RequestRow & { readonly value: Value<'PROCESS_INSTANCE_CREATION'> };
-  return { valueType: 'PROCESS_INSTANCE_CREATION', intent: 'CREATED', key: value.processInstanceKey, value, atMs };
 }

@@ -1,6 +1,7 @@
 /** The table: rows of one kind, with indexes, undo, and hand-over to the store on disk. */
 
 import { PagedMap } from './paged-map.ts';
+import { completeRow } from './stored-rows.ts';
 import { TABLES, type TableName } from './tables.ts';
 import type { Undoable, UndoLog } from './undo-log.ts';
 
@@ -31,9 +32,6 @@ interface OwnCell<K, R> {
 
 const STORED = -1;
 
-/** Completes a row that an earlier version stored without the members that rows have got since. */
-export type Upgrade<R> = (row: R) => R;
-
 /**
  * Rows of one kind by key: the unit in which the state is kept, undone and stored.
  *
@@ -50,7 +48,6 @@ export class Table<K extends number | string, R extends object> implements Undoa
   readonly id: number;
   readonly name: TableName;
   readonly #undoLog: UndoLog;
-  readonly #renew: Upgrade<R> | undefined;
   readonly #cells = new PagedMap<K, OwnCell<K, R>>();
   readonly #watchers: Watcher<K, R>[] = [];
   /** Cells that have changed since the last `takeDirty`. Most are deleted before it, and then leave no trace. */
@@ -58,12 +55,10 @@ export class Table<K extends number | string, R extends object> implements Undoa
   /** Keys that were deleted since the last `takeDirty`, and that the store may have. */
   #deleted = new PagedMap<K, true>();
 
-  /** `renew` is needed where members were added to rows that data folders may hold already. */
-  constructor(name: TableName, undoLog: UndoLog, renew?: Upgrade<R>) {
+  constructor(name: TableName, undoLog: UndoLog) {
     this.id = TABLES[name];
     this.name = name;
     this.#undoLog = undoLog;
-    this.#renew = renew;
     undoLog.register(this);
   }
 
@@ -114,7 +109,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
 
   /** Puts a row that came from the store: neither undone with the step nor stored again. */
   load(key: K, stored: R): void {
-    const row = this.#renew === undefined ? stored : this.#renew(stored);
+    const row = completeRow(this.name, stored);
     const cell = this.#cells.get(key);
     const before = cell?.row;
     if (cell !== undefined) cell.row = row;

@@ -1,0 +1,125 @@
+/**
+ * Completes the rows that an earlier release has stored. A row that keeps the value of a record lacks the fields that
+ * its value type has got since; they get their initial values, as they do in an old record of the log.
+ */
+import type { Field } from '../../protocol/field.ts';
+import { type ValueTypeName, valueTypes } from '../../protocol/value-types.ts';
+import type { TableName } from './tables.ts';
+
+type Members = Readonly<Record<string, unknown>>;
+type Complete = (stored: Members) => Members;
+
+/** The parts of a field that tell whether other fields lie in it: `fields` of a shape, `item` of a list. */
+type Nesting = Field<unknown> & { readonly fields?: Readonly<Record<string, Nesting>>; readonly item?: Nesting };
+
+/** Returns the function that completes a shape at any depth. It returns a complete value itself, so nothing is copied. */
+function completionOf({ fields = {} }: Nesting): Complete {
+  const members = Object.entries(fields).map(([name, field]) => ({ name, initial: field.initial, inner: innerCompletionOf(field) }));
+  return (stored) => {
+    let value = stored;
+    for (const { name, initial, inner } of members) {
+      const found = stored[name];
+      const whole = found === undefined ? initial : inner === undefined ? found : inner(found);
+      if (whole !== found) value = { ...value, [name]: whole };
+    }
+    return value;
+  };
+}
+
+function innerCompletionOf(field: Nesting): ((stored: unknown) => unknown) | undefined {
+  if (field.fields !== undefined) return completionOf(field) as (stored: unknown) => unknown;
+  const item = field.item && innerCompletionOf(field.item);
+  if (item === undefined) return undefined;
+  return (stored) =>
+    Array.isArray(stored)
+      ? stored.map(item)
+      : Object.fromEntries(Object.entries(stored as Members).map(([name, one]) => [name, item(one)]));
+}
+
+const completions = new Map<ValueTypeName, Complete>();
+
+function completeValue(valueType: ValueTypeName, stored: Members): Members {
+  let complete = completions.get(valueType);
+  if (complete === undefined) completions.set(valueType, (complete = completionOf(valueTypes[valueType].codec as Nesting)));
+  return complete(stored);
+}
+
+/** For rows whose member keeps a value. */
+function keeping(valueType: ValueTypeName, member = 'value'): Complete {
+  return (row) => {
+    const stored = row[member] as Members | undefined;
+    const value = stored && completeValue(valueType, stored);
+    return value === stored ? row : { ...row, [member]: value };
+  };
+}
+
+const completeResult = keeping('PROCESS_INSTANCE_RESULT', 'result');
+const completeDraft = keeping('USER_TASK', 'draft');
+const completeTask = keeping('USER_TASK');
+
+function completeRequest(row: Members): Members {
+  return completeResult(keeping(row['valueType'] as ValueTypeName)(row));
+}
+
+/** Version 0.1 stored no more than the value and the time of a create. */
+function completeCreate(row: Members): Members {
+  if (row['valueType'] !== undefined) return completeRequest(row);
+  const key = (row['value'] as Members)['processInstanceKey'];
+  return completeRequest({ valueType: 'PROCESS_INSTANCE_CREATION', intent: 'CREATED', key, ...row });
+}
+
+/** A new table must say here what it keeps. Undefined: no value of a record, and its rows have got no member. */
+const COMPLETIONS: Readonly<Record<TableName, Complete | undefined>> = {
+  'element-instances': undefined,
+  'taken-flows': undefined,
+  variables: undefined,
+  jobs: keeping('JOB'),
+  incidents: keeping('INCIDENT'),
+  'event-triggers': undefined,
+  processes: keeping('PROCESS'),
+  'process-versions': undefined,
+  timers: keeping('TIMER'),
+  counters: undefined,
+  'banned-instances': undefined,
+  creations: keeping('PROCESS_INSTANCE_CREATION'),
+  'create-requests': completeCreate,
+  configuration: (row) => completeValue('PARTITION', row),
+  messages: keeping('MESSAGE'),
+  'message-subscriptions': keeping('MESSAGE_SUBSCRIPTION'),
+  'process-message-subscriptions': keeping('PROCESS_MESSAGE_SUBSCRIPTION'),
+  'message-start-subscriptions': keeping('MESSAGE_START_EVENT_SUBSCRIPTION'),
+  'message-start-locks': undefined,
+  'signal-subscriptions': keeping('SIGNAL_SUBSCRIPTION'),
+  'conditional-subscriptions': keeping('CONDITIONAL_SUBSCRIPTION'),
+  'signal-deliveries': keeping('SIGNAL'),
+  'handled-requests': undefined,
+  'message-deliveries': keeping('MESSAGE'),
+  'compensation-subscriptions': keeping('COMPENSATION_SUBSCRIPTION'),
+  'loop-outputs': undefined,
+  'settled-subscriptions': (row) => ({ askedPartitionId: 0, ...row }),
+  'open-subscriptions': undefined,
+  forms: keeping('FORM'),
+  decisions: keeping('DECISION'),
+  'decision-requirements': keeping('DECISION_REQUIREMENTS'),
+  'user-tasks': (row) => completeDraft(completeTask(row)),
+  'form-versions': undefined,
+  resources: keeping('RESOURCE'),
+  'resource-versions': undefined,
+  distributions: keeping('COMMAND_DISTRIBUTION'),
+  'sent-distributions': undefined,
+  'received-distributions': undefined,
+  requests: completeRequest,
+  'partition-additions': keeping('PARTITION_ADDITION'),
+  'batch-operations': keeping('BATCH_OPERATION'),
+  'batch-items': undefined,
+  routing: undefined,
+  'message-transfers': keeping('MESSAGE_TRANSFER'),
+  'taken-messages': undefined,
+  'start-lock-releases': keeping('MESSAGE_START_LOCK'),
+};
+
+/** Returns a row of the store with all members that this release expects. Whoever reads stored rows calls it. */
+export function completeRow<R extends object>(table: TableName, stored: R): R {
+  const complete = COMPLETIONS[table];
+  return complete === undefined ? stored : (complete(stored as Members) as R);
+}
