@@ -1,52 +1,56 @@
 /** The components that the health endpoints list, and which of them a broker needs to be ready. */
+import type { LocalClusterView } from './cluster-view.ts';
 import type { Exporting } from './exporting.ts';
 import type { MemberPartitions } from './member-partitions.ts';
-import type { ClusterView } from './shell/gateway/gateway-context.ts';
+import type { BrokerView } from './shell/gateway/gateway-context.ts';
 import { describeUnderReplicated, isBrokerDown, underReplicated } from './shell/gateway/wanted-replicas.ts';
 import type { Component } from './shell/management/page-request.ts';
-
-/** A partition without a leader for so long is reported. An election takes less. Milliseconds. */
-const LEADERLESS_MS = 5_000;
+import { DISK_FULL_WARNING } from './shell/partition/replica-health.ts';
 
 /** The parts of a broker whose health is reported. */
 export interface HealthSources {
   readonly phase: 'starting' | 'running' | 'stopping';
-  readonly cluster: ClusterView;
+  readonly cluster: LocalClusterView;
   readonly partitions: MemberPartitions;
   readonly exporting: Exporting | undefined;
 }
 
-export function healthComponents({ phase, cluster, partitions, exporting }: HealthSources): readonly Component[] {
+export function healthComponents(sources: HealthSources): readonly Component[] {
+  const { phase, cluster, partitions, exporting } = sources;
   const refusal = partitions.member?.peers.refusal;
+  const brokers = cluster.members();
   return [
     { name: 'gateway', healthy: phase === 'running', reason: `is ${phase}` },
     ...(refusal === undefined ? [] : [{ name: 'cluster', healthy: false, reason: refusal }]),
     // This broker is ready without the others.
-    ...(partitions.member?.otherBrokers() ?? []).map(({ nodeId, alive }) => ({
-      name: `broker ${nodeId}`,
-      healthy: alive,
-      isOptional: true,
-      reason: 'does not answer',
-    })),
-    ...partitions.localIds.map((id) => partitionComponent(partitions, id)),
-    ...missingLeaders(partitions),
+    ...brokers
+      .filter(({ nodeId }) => partitions.member !== undefined && String(nodeId) !== partitions.member.peers.id)
+      .map(({ nodeId, alive }) => ({ name: `broker ${nodeId}`, healthy: alive, isOptional: true, reason: 'does not answer' })),
+    ...ownReplicas(sources),
+    ...missingLeaders(sources),
     ...doubleLeaders(partitions),
-    ...missingReplicas(partitions, cluster),
+    ...missingReplicas(sources, brokers),
     ...(exporting?.components() ?? []),
   ];
 }
 
-function partitionComponent({ local }: MemberPartitions, id: number): Component {
-  const status = local.find((partition) => partition.id === id)?.status();
-  const name = `partition ${id}`;
-  return status === undefined
-    ? { name, healthy: false, reason: 'is recovering' }
-    : { name, healthy: status.health === 'healthy', isDead: status.health === 'dead', reason: status.reason };
+/** The replicas that this broker has, or should have. */
+function ownReplicas({ cluster, partitions: { local, localIds } }: HealthSources): readonly Component[] {
+  const problems = cluster.replicaProblems();
+  return [...new Set([...localIds, ...problems.keys()])].map((id) => {
+    const status = local.find((partition) => partition.id === id)?.status();
+    const name = `partition ${id}`;
+    const problem = problems.get(id);
+    if (status === undefined) return { name, healthy: false, reason: localIds.includes(id) ? 'is recovering' : (problem ?? '') };
+    const isLowOnDisk = status.reason === DISK_FULL_WARNING;
+    if (problem !== undefined && (status.health === 'healthy' || isLowOnDisk)) return { name, healthy: false, reason: problem };
+    return { name, healthy: status.health === 'healthy', isDead: status.health === 'dead', isLowOnDisk, reason: status.reason };
+  });
 }
 
 /** While one partition has a leader, the broker accepts some commands, so it is ready. */
-function missingLeaders({ usable, member }: MemberPartitions): readonly Component[] {
-  const leaderless = usable.all.filter(({ id }) => member !== undefined && member.topology.leaderlessMs(id) >= LEADERLESS_MS);
+function missingLeaders({ cluster, partitions: { usable } }: HealthSources): readonly Component[] {
+  const leaderless = usable.all.filter(({ id }) => cluster.isLeaderless(id));
   return leaderless.map(({ id }) => ({
     name: `leader of partition ${id}`,
     healthy: false,
@@ -64,12 +68,19 @@ function doubleLeaders({ localIds, member }: MemberPartitions): readonly Compone
 }
 
 /** Such a partition works, and may stop when one more broker fails. */
-function missingReplicas({ localIds }: MemberPartitions, { brokers, clusterSize, replicationFactor }: ClusterView): readonly Component[] {
-  const lacking = underReplicated(brokers(), replicationFactor).filter(({ id }) => localIds.includes(id));
-  return lacking.map((partition) => ({
-    name: `replicas of partition ${partition.id}`,
-    healthy: false,
-    isOptional: true,
-    reason: describeUnderReplicated(partition, isBrokerDown(brokers(), clusterSize)),
-  }));
+function missingReplicas({ cluster, partitions }: HealthSources, brokers: readonly BrokerView[]): readonly Component[] {
+  const lacking = underReplicated(brokers, cluster.replicationFactor);
+  const isDown = isBrokerDown(brokers, cluster.clusterSize);
+  return partitions.localIds.flatMap((id) => {
+    const idle = brokers.flatMap(({ nodeId, partitions: replicas }) =>
+      replicas.flatMap((replica) => (replica.id === id && replica.isFollowing === false ? nodeId : [])),
+    );
+    const reasons = [
+      ...lacking.flatMap((partition) => (partition.id === id ? describeUnderReplicated(partition, isDown) : [])),
+      ...(idle.length === 0 ? [] : [`the replica of broker ${idle.join(', ')} does not follow the leader: see 'millrace status'`]),
+    ];
+    return reasons.length === 0
+      ? []
+      : { name: `replicas of partition ${id}`, healthy: false, isOptional: true, reason: reasons.join('; ') };
+  });
 }

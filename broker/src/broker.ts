@@ -3,7 +3,7 @@
  * in reverse order.
  */
 import { healthComponents } from './broker-health.ts';
-import { clusterView } from './cluster-view.ts';
+import { LocalClusterView } from './cluster-view.ts';
 import { type Config, portOf } from './config.ts';
 import { isProblem } from './core/protocol/problem.ts';
 import { type DataFolder, openDataFolder } from './data-folder.ts';
@@ -15,7 +15,6 @@ import type { Access } from './shell/access/access.ts';
 import { EVERYBODY } from './shell/access/permissions.ts';
 import { BatchRunner } from './shell/gateway/batch-operations/batch-runner.ts';
 import { type Gateway, openGateway } from './shell/gateway/gateway.ts';
-import type { ClusterView } from './shell/gateway/gateway-context.ts';
 import { type Management, type ManagementOptions, openManagement } from './shell/management/management.ts';
 import type { ManagementView } from './shell/management/page-request.ts';
 import type { OpenPartition } from './shell/partition/open-options.ts';
@@ -103,6 +102,7 @@ class BrokerLifecycle {
   readonly #clock: ControlledClock | undefined;
   readonly #log: Logger;
   readonly #partitions: MemberPartitions;
+  readonly #cluster: LocalClusterView;
   #folder: DataFolder | undefined;
   /** Undefined: the broker does not ask who calls. */
   #access: Access | undefined;
@@ -134,6 +134,15 @@ class BrokerLifecycle {
       gatewayAddress: () => this.#gateway?.address ?? '',
       exporting: () => this.#exporting,
     });
+    this.#cluster = new LocalClusterView({
+      kind,
+      config,
+      timers: platform.timers,
+      partitions: this.#partitions,
+      exporting: () => this.#exporting,
+      gatewayAddress: () => this.#gateway?.address ?? '',
+      restAddress: () => this.#rest?.address ?? '',
+    });
   }
 
   async start(): Promise<Broker> {
@@ -150,6 +159,7 @@ class BrokerLifecycle {
       openManagement({ host, port, view: this.#view(), tls: this.#managementTls() }),
     );
     if (clusterSize > 1) await this.#bind('internal port', 'internalPort', () => this.#partitions.connect());
+    this.#cluster.watch();
     if (folder !== undefined) await this.#openData(folder);
     else if ((await this.#partitions.member?.knowsLeaders()) === false)
       this.#log.warn({}, 'not every partition has a leader yet; the gateway starts all the same');
@@ -202,6 +212,7 @@ class BrokerLifecycle {
     await Promise.all([this.#gateway?.close(), this.#rest?.close()]);
     await this.#partitions.endRequests();
     await this.#exporting?.close();
+    this.#cluster.close();
     await this.#partitions.close();
     await this.#management?.close();
     this.#folder?.release();
@@ -295,7 +306,7 @@ class BrokerLifecycle {
   #gatewayOptions(): Omit<Parameters<typeof openGateway>[0], 'host' | 'port'> {
     const { clock, timers } = this.#platform;
     return {
-      cluster: this.#cluster(),
+      cluster: this.#cluster,
       partitions: this.#partitions.usable,
       firstPartitionCount: this.#config.partitions,
       clock,
@@ -323,11 +334,12 @@ class BrokerLifecycle {
 
   #view(): ManagementView {
     return {
-      cluster: this.#cluster(),
+      cluster: this.#cluster,
+      groups: this.#cluster,
       components: () =>
         healthComponents({
           phase: this.#stopping !== undefined ? 'stopping' : this.#gateway === undefined ? 'starting' : 'running',
-          cluster: this.#cluster(),
+          cluster: this.#cluster,
           partitions: this.#partitions,
           exporting: this.#exporting,
         }),
@@ -343,16 +355,6 @@ class BrokerLifecycle {
       clockControl: this.#clock,
       access: this.#access,
     };
-  }
-
-  #cluster(): ClusterView {
-    return clusterView({
-      kind: this.#kind,
-      config: this.#config,
-      partitions: this.#partitions,
-      gatewayAddress: () => this.#gateway?.address ?? '',
-      restAddress: () => this.#rest?.address ?? '',
-    });
   }
 }
 

@@ -82,6 +82,11 @@ export class MemberPartitions {
     return [...this.#running.values()].map(({ partition }) => partition).sort((left, right) => left.id - right.id);
   }
 
+  /** The same with their groups, in any order. */
+  get replicas(): readonly RunningPartition[] {
+    return [...this.#running.values()];
+  }
+
   /** The running batch operations; undefined while another broker leads the deployment partition. */
   batchOperations(): BatchOperations | undefined {
     const first = this.#running.get(1);

@@ -1,9 +1,11 @@
 /** Commands for the cluster: its topology, its log, and the clock of test clusters. */
+
 import { GatewayService, Partition_PartitionBrokerHealth as Health, Partition_PartitionBrokerRole as Role } from '@millrace/proto/gateway';
 import { AdminService, ReplicaHealth, ReplicaRole } from '@millrace/proto/v1/admin';
 import { CommandsService } from '@millrace/proto/v1/commands';
 import { RecordsService, RecordType, type Record as WireRecord } from '@millrace/proto/v1/records';
 import { type Duration, parseDuration } from './duration.ts';
+import { type ExporterHealth, exporterFromWire } from './exporter-health.ts';
 import { type Batches, iterateStream } from './iterate-stream.ts';
 import type { CallOptions } from './options.ts';
 import { type PositionToken, tokensFromWire, tokensToWire } from './position-token.ts';
@@ -46,6 +48,8 @@ export interface Replica {
   readonly snapshotPosition: string;
   readonly firstPosition: string;
   readonly exporters: readonly { readonly name: string; readonly position: string }[];
+  /** Records of the leader's log that it has not stored; '0' for the leader. Undefined when no leader knows it. */
+  readonly behindRecords?: string | undefined;
 }
 
 /** The cluster as operators need to see it. */
@@ -66,6 +70,8 @@ export interface ClusterState {
     readonly version: string;
     readonly alive: boolean;
     readonly replicas: readonly Replica[];
+    /** Empty when the broker does not answer. */
+    readonly exporters?: readonly ExporterHealth[];
   }[];
   /** Messages that move to partitions that were added. Undefined if there are none. */
   readonly messageMove: MessageMove | undefined;
@@ -296,7 +302,11 @@ export function createClusterCommands(transport: Transport): ClusterCommands {
     async clusterState(request, options) {
       const message = { after: tokensToWire(request?.after ?? []) };
       const answer = await transport.unary(AdminService.getTopology, message, { idempotent: true }, options);
-      const brokers = answer.brokers.map((broker) => ({ ...broker, replicas: broker.replicas.map(replicaFromWire) }));
+      const brokers = answer.brokers.map((broker) => ({
+        ...broker,
+        replicas: broker.replicas.map(replicaFromWire),
+        exporters: broker.exporters.map(exporterFromWire),
+      }));
       return { ...answer, brokers, messageMove: answer.messageMove };
     },
     async stateHash({ partitionId, position, timeout }, options) {
@@ -361,6 +371,7 @@ function replicaFromWire(replica: {
   readonly snapshotPosition: bigint;
   readonly firstPosition: bigint;
   readonly exporters: readonly { readonly name: string; readonly position: bigint }[];
+  readonly behindRecords?: bigint | undefined;
 }): Replica {
   return {
     partitionId: replica.partitionId,
@@ -374,6 +385,7 @@ function replicaFromWire(replica: {
     snapshotPosition: replica.snapshotPosition.toString(),
     firstPosition: replica.firstPosition.toString(),
     exporters: replica.exporters.map(({ name, position }) => ({ name, position: position.toString() })),
+    behindRecords: replica.behindRecords?.toString(),
   };
 }
 

@@ -1,4 +1,5 @@
 /** The public API of @millrace/client. */
+
 export type { AuthOptions } from './auth.ts';
 export { type Client, createClient } from './client.ts';
 export type {
@@ -13,6 +14,7 @@ export type {
 export { type CommandSpan, type CommandTraceApi, type CommandTracingOptions, commandTracing } from './command-tracing.ts';
 export { type Duration, parseDuration } from './duration.ts';
 export { type ErrorCode, type ErrorDetails, MillraceError } from './errors.ts';
+export type { ExporterHealth } from './exporter-health.ts';
 export { failureBackoff } from './failure-backoff.ts';
 export type {
   AwaitResultRequest,

@@ -40,3 +40,8 @@ test('replicas that are never at the same position are not compared', async () =
   const found = await compare({ 0: ['7:a'], 1: ['9:b'], 2: ['9:b'] });
   expect([found.position, describeComparison(found)]).toEqual([undefined, expect.stringContaining('not compared')]);
 });
+
+test('a replica that stands still is named, and only moving ones are blamed on the load', async () => {
+  expect(describeComparison(await compare({ 0: ['7:a'], 1: ['9:b'], 2: ['9:b'] }))).toContain('broker 0 stands still');
+  expect(describeComparison(await compare({ 0: ['5:a', '7:b'], 1: ['6:c', '9:d'], 2: ['8:e', '9:d'] }))).toContain('fewer commands');
+});

@@ -19,6 +19,8 @@ export interface ReplicaComparison {
   readonly position: string | undefined;
   /** Brokers whose state is not that of the most others. */
   readonly differing: readonly number[];
+  /** If they were not compared: the brokers whose replica stayed at one position, behind another one. */
+  readonly standing?: readonly number[];
 }
 
 /**
@@ -34,17 +36,21 @@ export async function compareReplicas(
 ): Promise<ReplicaComparison> {
   // While commands arrive, the replicas are at the same position one after the other.
   const seen = new Map<string, Map<number, string>>();
+  const positions = new Map(nodeIds.map((nodeId) => [nodeId, new Set<number>()]));
   for (let look = 0; look < LOOKS_MAX; look++) {
     if (look > 0) await pause(LOOK_MS);
     const states = await Promise.all(nodeIds.map(async (nodeId) => ({ nodeId, ...(await ask(nodeId)) })));
     for (const { nodeId, position: token, hash } of states) {
       const position = token?.position ?? '0';
+      positions.get(nodeId)?.add(Number(position));
       const hashes = seen.get(position) ?? new Map<number, string>();
       seen.set(position, hashes.set(nodeId, hash));
       if (hashes.size === nodeIds.length) return { partitionId, position, differing: differingIn(nodeIds, hashes) };
     }
   }
-  return { partitionId, position: undefined, differing: [] };
+  const highest = Math.max(...[...positions.values()].flatMap((own) => [...own]));
+  const standing = [...positions].flatMap(([nodeId, own]) => (own.size === 1 && !own.has(highest) ? nodeId : []));
+  return { partitionId, position: undefined, differing: [], ...(standing.length > 0 && { standing }) };
 }
 
 function differingIn(nodeIds: readonly number[], hashes: ReadonlyMap<number, string>): readonly number[] {
@@ -75,12 +81,17 @@ export function compareCluster({ brokers }: ClusterState): Promise<readonly Repl
 }
 
 /** Says what was found, and what to do. */
-export function describeComparison({ partitionId, position, differing }: ReplicaComparison): string {
+export function describeComparison({ partitionId, position, differing, standing }: ReplicaComparison): string {
+  if (standing !== undefined)
+    return `partition ${partitionId}: not compared, because the replica of broker ${standing.join(', ')} stands still behind the others. Look at its log; if it does not recover, give it a new copy: ${newCopies(partitionId, standing)}`;
   if (position === undefined)
     return `partition ${partitionId}: not compared, because the replicas were never at the same position. Try again when fewer commands arrive`;
   if (differing.length === 0) return `partition ${partitionId}: all replicas are equal at position ${position}`;
-  const cures = differing.map(
-    (nodeId) => `millrace admin remove-replica ${partitionId} ${nodeId}, then add-replica ${partitionId} ${nodeId}`,
-  );
-  return `partition ${partitionId}: the state of broker ${differing.join(', ')} differs at position ${position}. Give it a new copy: ${cures.join('; ')}`;
+  return `partition ${partitionId}: the state of broker ${differing.join(', ')} differs at position ${position}. Give it a new copy: ${newCopies(partitionId, differing)}`;
+}
+
+function newCopies(partitionId: number, nodeIds: readonly number[]): string {
+  return nodeIds
+    .map((nodeId) => `millrace admin remove-replica ${partitionId} ${nodeId}, then add-replica ${partitionId} ${nodeId}`)
+    .join('; ');
 }

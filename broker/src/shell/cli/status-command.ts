@@ -4,13 +4,15 @@ import { describeUnderReplicated, isBrokerDown, underReplicated } from '../gatew
 import { UsageError } from './exit.ts';
 import { printTable } from './output.ts';
 import { compareCluster, describeComparison } from './replica-hashes.ts';
+import { describeExporters, describeMembers } from './status-faults.ts';
 
 const START_BROKERS = 'Start the brokers that are down; a broker with --processes starts its own ones again by itself';
 const NO_REPLICAS = "no replicas: 'millrace admin balance' spreads them";
 
 /**
- * Prints one line for each partition. Resolves with false when a partition has no healthy leader or several, or when its
- * replicas differ or could not be compared. A partition with fewer replicas than asked for works, and is only named.
+ * Prints one line for each replica, and what is wrong on standard error. Resolves with false when a partition has no healthy
+ * leader or several, when one of its members is dead, unhealthy or has no vote yet, when an exporter fails, or when replicas
+ * differ or could not be compared. A partition with fewer members than asked for works, and is only named.
  * Other gateways have no positions; for them, only the topology is printed.
  */
 export async function printStatus(
@@ -42,10 +44,10 @@ export async function printStatus(
     process.stderr.write(
       `without a healthy leader, so they do not work: partitions ${stopped.join(', ')}. ${state === undefined ? START_BROKERS : cureFor(state)}\n`,
     );
-  const doubled = state === undefined ? [] : describeDoubleLeaders(state);
-  for (const line of [...doubled, ...(state === undefined ? [] : describeMissingReplicas(state))]) process.stderr.write(`${line}\n`);
+  const faults = state === undefined ? [] : [...describeDoubleLeaders(state), ...describeMembers(state), ...describeExporters(state)];
+  for (const line of [...faults, ...(state === undefined ? [] : describeMissingReplicas(state))]) process.stderr.write(`${line}\n`);
   const areEqual = comparisons?.every(({ position, differing }) => position !== undefined && differing.length === 0) ?? true;
-  return stopped.length === 0 && doubled.length === 0 && areEqual;
+  return stopped.length === 0 && faults.length === 0 && areEqual;
 }
 
 /** What to do about partitions without a leader. */
@@ -92,18 +94,19 @@ function printState({ brokers }: Awaited<ReturnType<Client['clusterState']>>): v
   const rows = brokers.flatMap((broker) =>
     broker.replicas.map((replica) => [
       String(broker.nodeId),
-      broker.gatewayAddress,
+      broker.gatewayAddress || '-',
       String(replica.partitionId),
       replica.role,
       replica.term,
       replica.committedPosition,
       String(BigInt(replica.committedPosition) - BigInt(replica.processedPosition)),
       replica.snapshotPosition,
+      replica.behindRecords ?? '-',
       replica.healthReason === '' ? replica.health : `${replica.health}: ${replica.healthReason}`,
     ]),
   );
   const empty = brokers
     .filter(({ replicas }) => replicas.length === 0)
-    .map(({ nodeId, gatewayAddress }) => [String(nodeId), gatewayAddress, '-', '-', '-', '-', '-', '-', NO_REPLICAS]);
-  printTable(['NODE', 'GATEWAY', 'PARTITION', 'ROLE', 'TERM', 'COMMITTED', 'LAG', 'SNAPSHOT', 'HEALTH'], [...rows, ...empty]);
+    .map(({ nodeId, gatewayAddress }) => [String(nodeId), gatewayAddress, '-', '-', '-', '-', '-', '-', '-', NO_REPLICAS]);
+  printTable(['NODE', 'GATEWAY', 'PARTITION', 'ROLE', 'TERM', 'COMMITTED', 'LAG', 'SNAPSHOT', 'BEHIND', 'HEALTH'], [...rows, ...empty]);
 }

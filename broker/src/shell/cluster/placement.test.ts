@@ -39,7 +39,14 @@ let isHistoryCopied: boolean;
 let leading: Placement;
 let placed: Placement;
 
-const other = (id: number, isLearner = false): OtherReplica => ({ id, isLearner, isActive: true, hasFailed: false, lagRecords: 0 });
+const other = (id: number, isLearner = false): OtherReplica => ({
+  id,
+  isLearner,
+  isActive: true,
+  hasFailed: false,
+  lagRecords: 0,
+  storedPosition: 0,
+});
 const voters = (ids: readonly number[]): Members['configuration'] => ({
   voters: ids,
   outgoing: [],

@@ -232,7 +232,9 @@ export class Topology {
       this.#routedCount = Math.max(this.#routedCount, routedCount);
       this.#options.partitionsAdded(this.#partitionCount, this.#routedCount);
     }
-    if (id !== peers.id && known?.status !== status) log.info({ member: id, address, status }, 'a member has a new status');
+    if (id === peers.id || known?.status === status) return;
+    if (status === 'dead') log.warn({ member: id, address, status }, 'a member does not answer and counts as dead');
+    else log.info({ member: id, address, status }, 'a member has a new status');
   }
 }
 

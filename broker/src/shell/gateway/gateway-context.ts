@@ -53,7 +53,7 @@ export interface ClusterView {
   brokers(): readonly BrokerView[];
   /**
    * The same with all positions. Asks the other brokers; one that does not answer within a second
-   * is shown as in {@link brokers}.
+   * is shown as in {@link brokers}. Members of a partition whose address nobody knows are included.
    */
   askBrokers(): Promise<readonly BrokerView[]>;
   /** Messages that move to partitions that were added. Undefined if there are none. */
@@ -87,7 +87,13 @@ export interface ReplicaChanges {
 export type ChangeProblem = Problem & { readonly isGoingOn: boolean };
 
 /** A replica of a partition. Positions are missing if only gossip is known. */
-export type ReplicaView = Pick<PartitionStatus, 'id' | 'role' | 'term' | 'health' | 'reason'> & Partial<PartitionStatus>;
+export type ReplicaView = Pick<PartitionStatus, 'id' | 'role' | 'term' | 'health' | 'reason'> &
+  Partial<PartitionStatus> & {
+    /** Records of the leader's log that the replica has not stored. Undefined if no leader knows it. */
+    readonly behindRecords?: number | undefined;
+    /** Whether it stores what its leader sends. Undefined if that is not known. */
+    readonly isFollowing?: boolean | undefined;
+  };
 
 /** One broker of the cluster. */
 export interface BrokerView {
@@ -100,6 +106,18 @@ export interface BrokerView {
   readonly version: string;
   readonly alive: boolean;
   readonly partitions: readonly ReplicaView[];
+  /** Undefined unless the broker was asked and has answered. */
+  readonly exporters?: readonly ExporterView[] | undefined;
+}
+
+/** An exporter of one broker. See `ExporterStatus`. */
+export interface ExporterView {
+  readonly name: string;
+  readonly state: 'starting' | 'running' | 'failing' | 'paused';
+  readonly reason: string;
+  readonly failingMs?: number;
+  readonly deadLetters?: number;
+  readonly partitions: readonly { readonly partitionId: number; readonly position: number; readonly behindRecords: number }[];
 }
 
 /** A clock that tests move. A move returns a problem when the new time is not possible. */

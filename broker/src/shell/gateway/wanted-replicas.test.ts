@@ -51,3 +51,8 @@ test('the advice is to start brokers only if some are down', () => {
   expect(advice(true, false)).toContain('start the brokers');
   expect(advice(true)).toContain('start the brokers');
 });
+
+test('a dead voter beside its replacement does not raise the number of replicas, and one of five does not lower it', () => {
+  const withDead = (count: number) => brokersWith(count).map((broker, nodeId) => ({ ...broker, alive: nodeId > 0 }));
+  expect([4, 5].map((count) => wantedReplicas(withDead(count), 3))).toEqual([3, 5]);
+});

@@ -2,6 +2,7 @@
 
 /** A broker with its replicas. */
 interface PlacedReplicas {
+  readonly alive?: boolean;
   readonly partitions: readonly { readonly id: number; readonly role: string }[];
 }
 
@@ -18,7 +19,12 @@ export interface UnderReplicated {
  */
 export function wantedReplicas(brokers: readonly PlacedReplicas[], configured: number): number {
   const partitionsWith = new Map<number, number>();
-  for (const count of countReplicas(brokers).values()) partitionsWith.set(count, (partitionsWith.get(count) ?? 0) + 1);
+  const living = countReplicas(brokers.filter(({ alive }) => alive !== false));
+  for (const [id, voters] of countReplicas(brokers)) {
+    // An even number is no better than one less. With a dead voter, it is left from a replacement that has not ended.
+    const count = voters % 2 === 0 && living.get(id) !== voters ? voters - 1 : voters;
+    partitionsWith.set(count, (partitionsWith.get(count) ?? 0) + 1);
+  }
   const [usual = 0] = [...partitionsWith].sort(([left, ofLeft], [right, ofRight]) => ofRight - ofLeft || left - right)[0] ?? [];
   return Math.max(usual, configured);
 }

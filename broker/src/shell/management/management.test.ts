@@ -74,6 +74,21 @@ test('health says 200 or 503 and names the component', async () => {
   expect((await fetch(`${young.url}/health/ready`)).status).toBe(503);
 });
 
+test('a nearly full disk makes a broker unready, unless the probe allows it', async () => {
+  const { url } = await start({ components: () => [{ name: 'partition 1', healthy: false, isLowOnDisk: true, reason: 'nearly full' }] });
+  const statuses = ['', '?lowDisk=ok', '?lowDisk=yes'].map(async (query) => (await fetch(`${url}/health/ready${query}`)).status);
+  expect(await Promise.all(statuses)).toEqual([503, 200, 400]);
+});
+
+test('numbers of a partition that only grow are counters, and keep their old names as gauges', async () => {
+  const { url } = await start({ partitionMetrics: () => ({ commands: 7, syncMilliseconds: 1500, diskFull: 1 }) });
+  const text = await (await fetch(`${url}/metrics`)).text();
+  expect(text).toContain('# TYPE millrace_partition_commands_total counter');
+  for (const line of ['commands_total{partition="1"} 7', 'commands{partition="1"} 7', 'sync_seconds_total{partition="1"} 1.5'])
+    expect(text).toContain(`millrace_partition_${line}\n`);
+  expect(text).not.toContain('disk_full_total');
+});
+
 test('metrics have partitions that were opened after the first question, and none that were removed', async () => {
   const partitions: FakePartition[] = [];
   const { url } = await start({ partitions: () => partitions });

@@ -4,9 +4,9 @@
  */
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import { type GatewayMetrics, LATENCY_BOUNDS_MS } from '../gateway/gateway-metrics.ts';
-import { underReplicated } from '../gateway/wanted-replicas.ts';
 import type { PartitionStatus } from '../partition/partition.ts';
 import { statusName } from '../wire/status.ts';
+import { addGroupMetrics } from './group-metrics.ts';
 import type { ManagementView, PageRequest } from './page-request.ts';
 import { addExporterMetrics, addProcessMetrics } from './process-metrics.ts';
 
@@ -25,6 +25,7 @@ const created = new WeakMap<ManagementView, Metrics>();
 export async function answerMetrics({ response, view }: PageRequest): Promise<void> {
   let metrics = created.get(view);
   if (metrics === undefined) created.set(view, (metrics = { registry: createRegistry(view), counters: new Set() }));
+  await view.groups?.refresh();
   addCounters(metrics, view);
   const { registry } = metrics;
   const text = await registry.metrics();
@@ -37,6 +38,7 @@ function createRegistry(view: ManagementView): Registry {
   addDefaultMetrics(registry);
   addGateway(registry, view);
   addPartitions(registry, view);
+  addGroupMetrics(registry, view);
   addExporterMetrics(registry, view);
   addProcessMetrics(registry, view);
   return registry;
@@ -115,24 +117,22 @@ function addPartitions(registry: Registry, view: ManagementView): void {
         for (const partition of view.partitions()) this.set({ partition: String(partition.id) }, read(partition.status()));
       },
     });
-  new Gauge({
-    name: 'millrace_partition_missing_replicas',
-    help: 'Replicas that the partition lacks, compared with the number that was asked for',
-    labelNames: ['partition'],
-    registers: [registry],
-    collect() {
-      this.reset();
-      const { brokers, replicationFactor } = view.cluster;
-      const replicas = new Map(underReplicated(brokers(), replicationFactor).map((partition) => [partition.id, partition.replicas]));
-      for (const { id } of view.partitions())
-        this.set({ partition: String(id) }, replicationFactor - (replicas.get(id) ?? replicationFactor));
-    },
-  });
 }
+
+/** The numbers of a partition that only grow, as counters. Their gauges are deprecated, and stay for existing queries. */
+const totals: Readonly<Record<string, { readonly name: string; readonly help: string; readonly divisor?: number }>> = {
+  commands: { name: 'commands', help: 'Commands processed' },
+  commandsRefused: { name: 'commands_refused', help: 'Commands refused because of overload or a nearly full disk' },
+  batches: { name: 'batches', help: 'Batches appended to the log' },
+  records: { name: 'records', help: 'Records appended to the log' },
+  syncs: { name: 'syncs', help: 'Syncs of the log' },
+  syncMilliseconds: { name: 'sync_seconds', help: 'Time that syncs of the log have taken', divisor: 1000 },
+};
 
 /** Adds counters of partitions that are new. While a broker starts, and is asked already, there are none. */
 function addCounters({ registry, counters }: Metrics, view: ManagementView): void {
-  const names = view.partitions().flatMap(({ id }) => Object.keys(view.partitionMetrics(id)));
+  // A counter that begins at 0 lets `rate` see its first increase.
+  const names = [...Object.keys(totals), ...view.partitions().flatMap(({ id }) => Object.keys(view.partitionMetrics(id)))];
   for (const name of new Set(names)) {
     if (counters.has(name)) continue;
     counters.add(name);
@@ -144,6 +144,19 @@ function addCounters({ registry, counters }: Metrics, view: ManagementView): voi
       collect() {
         this.reset();
         for (const { id } of view.partitions()) this.set({ partition: String(id) }, view.partitionMetrics(id)[name] ?? 0);
+      },
+    });
+    const total = totals[name];
+    if (total === undefined) continue;
+    new Counter({
+      name: `millrace_partition_${total.name}_total`,
+      help: total.help,
+      labelNames: ['partition'],
+      registers: [registry],
+      collect() {
+        this.reset();
+        for (const { id } of view.partitions())
+          this.inc({ partition: String(id) }, (view.partitionMetrics(id)[name] ?? 0) / (total.divisor ?? 1));
       },
     });
   }

@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Problem } from '../../core/protocol/problem.ts';
 import type { Access } from '../access/access.ts';
 import type { ExporterChange, Exporters } from '../exporters/exporters.ts';
-import type { ClockControl, ClusterView } from '../gateway/gateway-context.ts';
+import type { BrokerView, ClockControl, ClusterView } from '../gateway/gateway-context.ts';
 import type { GatewayMetrics } from '../gateway/gateway-metrics.ts';
 import type { Partition } from '../partition/partition.ts';
 import type { Clock } from '../platform/clock.ts';
@@ -17,6 +17,8 @@ export interface Component {
   readonly isDead?: boolean;
   /** Whether the broker is ready without it. */
   readonly isOptional?: boolean;
+  /** Whether a nearly full disk is all that is wrong. */
+  readonly isLowOnDisk?: boolean;
   /** Why it is not healthy. Empty when it is. */
   readonly reason: string;
   /** Since when an exporter's target has everything. Null: since the first start. Undefined: nobody knows. */
@@ -30,9 +32,17 @@ interface ExportersView {
   readonly changes: { change(change: ExporterChange): Promise<boolean | Problem> };
 }
 
+/** The members of the partitions. See `LocalClusterView`. */
+interface GroupsView {
+  refresh(): Promise<void>;
+  leaders(): ReadonlyMap<number, boolean>;
+  members(): readonly BrokerView[];
+}
+
 /** The state of the broker as the pages see it. The functions return the current values. */
 export interface ManagementView {
   readonly cluster: ClusterView;
+  readonly groups?: GroupsView;
   /** The gateway and the partitions. */
   components(): readonly Component[];
   /** Whether all partitions have recovered and the gateway has been started. */

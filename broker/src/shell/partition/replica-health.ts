@@ -8,7 +8,7 @@ import type { OpenPartitionOptions } from './open-options.ts';
 import type { PartitionStatus } from './partition.ts';
 
 /** What operators read while the disk is nearly full. */
-const DISK_FULL_WARNING =
+export const DISK_FULL_WARNING =
   'the disk is nearly full: commands that create work are refused, and commands that end work are accepted. Free space, or let workers complete jobs';
 
 /** What operators read while a replica cannot follow the others. */

@@ -17,6 +17,8 @@ export interface OtherReplica {
   readonly hasFailed: boolean;
   /** Records that it does not have yet. */
   readonly lagRecords: number;
+  /** Last position that it has confirmed as durable. */
+  readonly storedPosition: number;
 }
 
 /** Whether the lead can be handed to a replica. */
@@ -58,6 +60,7 @@ export class Succession {
         isActive,
         hasFailed: this.#parts.hasFailed(id),
         lagRecords: Math.max(0, log.lastIndex - match),
+        storedPosition: match,
       }));
   }
 

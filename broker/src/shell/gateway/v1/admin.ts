@@ -10,6 +10,7 @@ import {
   type AddReplicaResponse,
   AdminService,
   type Broker,
+  ExporterState,
   type GetStateHashRequest,
   type GetStateHashResponse,
   type GetTopologyRequest,
@@ -25,7 +26,15 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import type { Partition } from '../../partition/partition.ts';
 import type { ServiceHost, UnaryHandler } from '../../wire/calls.ts';
 import { type Status, status } from '../../wire/status.ts';
-import type { BrokerView, ChangeProblem, ClusterView, GatewayContext, ReplicaChanges, ReplicaView } from '../gateway-context.ts';
+import type {
+  BrokerView,
+  ChangeProblem,
+  ClusterView,
+  ExporterView,
+  GatewayContext,
+  ReplicaChanges,
+  ReplicaView,
+} from '../gateway-context.ts';
 import { grpcError, type Refusal, refuse } from '../refusal.ts';
 import { positionToken } from './position-token.ts';
 
@@ -44,6 +53,12 @@ const healths = {
   healthy: ReplicaHealth.REPLICA_HEALTH_HEALTHY,
   unhealthy: ReplicaHealth.REPLICA_HEALTH_UNHEALTHY,
   dead: ReplicaHealth.REPLICA_HEALTH_DEAD,
+} as const;
+const exporterStates = {
+  starting: ExporterState.EXPORTER_STATE_STARTING,
+  running: ExporterState.EXPORTER_STATE_RUNNING,
+  failing: ExporterState.EXPORTER_STATE_FAILING,
+  paused: ExporterState.EXPORTER_STATE_PAUSED,
 } as const;
 
 export function addAdmin(server: ServiceHost, context: GatewayContext): void {
@@ -113,17 +128,25 @@ function getTopology({ cluster }: GatewayContext): UnaryHandler<GetTopologyReque
 }
 
 function brokerOf(broker: BrokerView, cluster: ClusterView): Broker {
+  const { exporters = [] } = broker;
   return {
     nodeId: broker.nodeId,
     gatewayAddress: broker.gatewayAddress,
-    internalAddress: `${broker.host}:${broker.internalPort}`,
+    internalAddress: broker.host === '' ? '' : `${broker.host}:${broker.internalPort}`,
     version: broker.version,
     alive: broker.alive,
-    replicas: broker.partitions.map((partition) => replicaOf(partition, cluster)),
+    replicas: broker.partitions.map((partition) => replicaOf(partition, exporters, cluster)),
+    exporters: exporters.map(({ name, state, reason, failingMs = 0, deadLetters = 0 }) => ({
+      name,
+      state: exporterStates[state],
+      reason,
+      failingMs: BigInt(Math.round(failingMs)),
+      deadLetters: BigInt(deadLetters),
+    })),
   };
 }
 
-function replicaOf(partition: ReplicaView, cluster: ClusterView): PartitionReplica {
+function replicaOf(partition: ReplicaView, exporters: readonly ExporterView[], cluster: ClusterView): PartitionReplica {
   return {
     partitionId: partitionNumber(cluster.clusterId, partition.id),
     role: roles[partition.role],
@@ -134,8 +157,11 @@ function replicaOf(partition: ReplicaView, cluster: ClusterView): PartitionRepli
     exportedPosition: BigInt(partition.exportedPosition ?? 0),
     snapshotPosition: BigInt(partition.snapshotPosition ?? 0),
     firstPosition: BigInt(partition.firstPosition ?? 0),
-    exporters: [],
+    exporters: exporters.flatMap(({ name, partitions }) =>
+      partitions.flatMap(({ partitionId, position }) => (partitionId === partition.id ? { name, position: BigInt(position) } : [])),
+    ),
     healthReason: partition.reason,
+    behindRecords: partition.behindRecords === undefined ? undefined : BigInt(partition.behindRecords),
   };
 }
 

@@ -1,0 +1,67 @@
+/** Whether this broker counts for a partition: it has the data and votes, so another broker may be stopped. */
+import { type Progress, SILENT_MS_MAX, STALLED_MS_MAX } from './follower-progress.ts';
+import type { GroupReport, ReportingReplica } from './group-reports.ts';
+
+/** Why a replica does not follow its leader. Undefined if it does, or if that is not known yet. */
+export function notFollowing({ state }: Progress): string | undefined {
+  if (state === 'silent') return `does not follow its leader: no answer for over ${SILENT_MS_MAX / 1000} s. Check its log and the network`;
+  if (state === 'stalled')
+    return `does not follow its leader: it lacks records and has stored none for over ${STALLED_MS_MAX / 1000} s. Check its log and its disk`;
+  return undefined;
+}
+
+export const LOST_REPLICA = 'has no open replica: the broker is starting, or has lost its data and waits for a new copy';
+const LEARNER = 'gets its data from the leader, and has no vote yet';
+const UNHEARD = 'has not reached the leader of the partition';
+
+/** What is known of one partition. */
+export interface PartitionFacts {
+  readonly replica: ReportingReplica | undefined;
+  readonly group: GroupReport | undefined;
+  /** Whether the partition has had no leader for longer than an election takes. */
+  readonly isLeaderless: boolean;
+}
+
+/** The readiness of this broker for one partition. */
+export class ReplicaReadiness {
+  readonly #nodeId: number;
+  /** What the leader had committed when the replica was first seen, or when it last stopped following. */
+  #target: { readonly replicaId: number; readonly position: number } | undefined;
+  #isCaughtUp = false;
+
+  constructor(nodeId: number) {
+    this.#nodeId = nodeId;
+  }
+
+  /** Returns why this broker does not count. Undefined if it does, or if it has no part in the partition. */
+  problem({ replica, group, isLeaderless }: PartitionFacts): string | undefined {
+    if (replica === undefined) {
+      if (group === undefined) return isLeaderless ? undefined : UNHEARD;
+      return group.members.some(({ nodeId }) => nodeId === this.#nodeId) ? LOST_REPLICA : undefined;
+    }
+    const { role } = replica.partition.status();
+    if (role === 'learner') return LEARNER;
+    if (role === 'leader') {
+      this.#isCaughtUp = true;
+      return undefined;
+    }
+    if (group?.leader !== undefined) return this.#followerProblem(replica, group);
+    // An election does not make a follower unready. Without any leader, it is as ready as it can be.
+    return this.#isCaughtUp || isLeaderless ? undefined : UNHEARD;
+  }
+
+  #followerProblem({ replicaId, partition }: ReportingReplica, group: GroupReport): string | undefined {
+    const { progress, isLearner } = group.members.find((member) => member.replicaId === replicaId) ?? {};
+    if (progress === undefined) return 'was removed from the partition, and its replica is not deleted yet';
+    if (isLearner === true) return LEARNER;
+    const problem = notFollowing(progress);
+    // The target stands still, so that a follower reaches it under load, too.
+    if (problem !== undefined || this.#target?.replicaId !== replicaId) this.#target = { replicaId, position: group.committedPosition };
+    if (problem !== undefined) this.#isCaughtUp = false;
+    if (problem !== undefined || this.#isCaughtUp) return problem;
+    // The leader may remember more than a disk has that was set back.
+    const lacking = this.#target.position - Math.min(progress.storedPosition, partition.status().lastPosition);
+    this.#isCaughtUp = lacking <= 0 && progress.state === 'following';
+    return this.#isCaughtUp ? undefined : `catches up with its leader: ${Math.max(0, lacking)} records to go`;
+  }
+}
