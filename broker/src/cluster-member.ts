@@ -6,6 +6,7 @@ import { isProblem, type Problem } from './core/protocol/problem.ts';
 import type { AnyCommand } from './core/protocol/record.ts';
 import { EVERYBODY } from './shell/access/permissions.ts';
 import { AdminTopic } from './shell/cluster/admin-topic.ts';
+import { ClockWatch } from './shell/cluster/clock-watch.ts';
 import { type ConnectedPeers, openPeers } from './shell/cluster/connected-peers.ts';
 import { type ClusterShape, replicasOf } from './shell/cluster/distribution.ts';
 import { FirstStart } from './shell/cluster/first-start.ts';
@@ -94,6 +95,8 @@ export class ClusterMember {
   readonly topology: Topology;
   /** Rare requests between brokers. */
   readonly admin: AdminTopic;
+  /** How the clocks and time zones of the brokers compare. */
+  readonly clocks: ClockWatch;
   readonly #parts: ClusterMemberParts;
   readonly #shape: ClusterShape;
   readonly #nodeId: number;
@@ -142,6 +145,7 @@ export class ClusterMember {
       partitionsAdded: parts.partitionsAdded,
       log,
     });
+    this.clocks = this.#watchClocks(config);
     this.#placement = new Placement({
       nodeId: this.#nodeId,
       partitionIds: () => parts.partitionIds(),
@@ -186,6 +190,21 @@ export class ClusterMember {
       log: parts.log,
     });
     return new ClusterMember(config, parts, peers);
+  }
+
+  #watchClocks({ clusterSize, timeZone, clock }: Config): ClockWatch {
+    const { platform, log } = this.#parts;
+    return new ClockWatch({
+      nodeId: this.#nodeId === NO_NODE ? undefined : this.#nodeId,
+      clusterSize,
+      timeZone,
+      isControlled: clock === 'controlled',
+      platform,
+      admin: this.admin,
+      peers: this.peers,
+      log,
+      others: () => this.otherBrokers(),
+    });
   }
 
   /** Resolves when a leader of each partition is known. Resolves with false when the time is over. */
@@ -253,6 +272,7 @@ export class ClusterMember {
       askForSnapshot: (from, request) => this.#raft.askForSnapshot(partitionId, from, request),
       hasFailed: (id) => this.topology.hasFailed(String(nodeIdOf(id)), partitionId),
       announceSilence: (silentMs) => this.peers.announceSilence(silentMs),
+      time: this.clocks,
     };
   }
 
@@ -324,6 +344,7 @@ export class ClusterMember {
   async close(): Promise<void> {
     this.#closing.abort();
     this.#placement.close();
+    this.clocks.close();
     this.#firstStart.close();
     await this.topology.leave();
     this.topology.close();

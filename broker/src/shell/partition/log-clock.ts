@@ -1,5 +1,5 @@
 /**
- * The clock of a partition's log. It never goes back. Records, due dates, leases and backoffs use
+ * The clock of a partition's log. It never goes back by itself. Records, due dates, leases and backoffs use
  * it.
  */
 import type { Clock } from '../platform/clock.ts';
@@ -10,6 +10,9 @@ import type { Clock } from '../platform/clock.ts';
  */
 const WARNING_MS_MIN = 1000;
 
+/** A system clock that jumps ahead by more causes a warning, in milliseconds. */
+const JUMP_WARNING_MS_MIN = 60_000;
+
 /**
  * Follows the system clock as long as that is not behind the newest record. After the system clock
  * was set back, the time continues from the newest record at the speed of the monotonic clock,
@@ -18,6 +21,8 @@ const WARNING_MS_MIN = 1000;
 export class LogClock {
   readonly #clock: Clock;
   readonly #onSetBack: (byMs: number) => void;
+  readonly #onJump: ((byMs: number) => void) | undefined;
+  #hasFollowed = false;
   #newestMs: number;
   /** Both clocks at the last moment when this clock followed the system clock. */
   #followedMs: number;
@@ -26,11 +31,12 @@ export class LogClock {
 
   /**
    * `newestRecordMs`: time stamp of the newest record, 0 for none. `onSetBack` is called once each
-   * time the system clock is found behind.
+   * time the system clock is found behind, `onJump` when it has jumped far ahead.
    */
-  constructor(clock: Clock, newestRecordMs: number, onSetBack: (byMs: number) => void) {
+  constructor(clock: Clock, newestRecordMs: number, onSetBack: (byMs: number) => void, onJump?: (byMs: number) => void) {
     this.#clock = clock;
     this.#onSetBack = onSetBack;
+    this.#onJump = onJump;
     this.#newestMs = newestRecordMs;
     this.#followedMs = newestRecordMs;
     this.#followedMonotonicMs = clock.monotonicMs();
@@ -41,6 +47,9 @@ export class LogClock {
     const systemMs = this.#clock.nowMs();
     const monotonicMs = this.#clock.monotonicMs();
     if (systemMs >= this.#newestMs) {
+      const jumpMs = systemMs - this.#followedMs - (monotonicMs - this.#followedMonotonicMs);
+      if (this.#hasFollowed && jumpMs >= JUMP_WARNING_MS_MIN) this.#onJump?.(Math.round(jumpMs));
+      this.#hasFollowed = true;
       this.#isFollowing = true;
       this.#newestMs = systemMs;
       this.#followedMs = systemMs;
@@ -53,6 +62,12 @@ export class LogClock {
     }
     this.#newestMs = Math.max(this.#newestMs, this.#followedMs + Math.floor(monotonicMs - this.#followedMonotonicMs));
     return this.#newestMs;
+  }
+
+  /** Goes back to the system clock. Only an operator decides that, because what waits keeps its due date. */
+  reset(): void {
+    this.#newestMs = 0;
+    this.#hasFollowed = false;
   }
 
   /** Returns a time that no record has yet. {@link nowMs} returns no earlier one after that. */

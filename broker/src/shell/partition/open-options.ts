@@ -4,12 +4,28 @@ import type { Problem } from '../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../core/protocol/record.ts';
 import type { MemberChange } from '../../core/raft/configuration.ts';
 import type { Packet } from '../../core/raft/types.ts';
+import type { Clock } from '../platform/clock.ts';
 import type { Logger } from '../platform/logger.ts';
 import type { Platform } from '../platform/platform.ts';
 import type { ExportSource } from './export-source.ts';
 import type { Partition } from './partition.ts';
 import type { Members } from './raft-file.ts';
 import type { OtherReplica } from './succession.ts';
+
+/** The time and the time zone that the brokers of a cluster agree on. */
+export interface ClusterTime {
+  /** The system clock, except that it is never far ahead of the majority. */
+  readonly clock: Clock;
+  readonly timeZone: string;
+  /** False in the first moments of a broker, until it knows the clocks of enough others. */
+  readonly isCompared: boolean;
+  /** Whether the majority agrees with the clock of this broker. */
+  readonly isConfirmed: boolean;
+  /** Whether a broker should not lead, because its clock or its time zone is not the majority's. */
+  isOutvoted(nodeId: number): boolean;
+  /** Calls the listener after each comparison, about once a second. Returns a function that removes the listener. */
+  onCompared(listener: () => void): () => void;
+}
 
 /** How this broker takes part in the replication of a partition. */
 export interface ReplicaOptions {
@@ -34,6 +50,8 @@ export interface ReplicaOptions {
   hasFailed(id: number): boolean;
   /** Tells all members of the cluster that this broker may say nothing for so long. */
   announceSilence?(silentMs: number): void;
+  /** Default: the clock and the time zone of this broker count. */
+  readonly time?: ClusterTime;
 }
 
 /** Settings and services of a partition. */
@@ -54,6 +72,8 @@ export interface OpenPartitionOptions {
   readonly platform: Platform;
   /** IANA name of the time zone for dates in processes. A change is written to the log. */
   readonly timeZone: string;
+  /** See `--reset-log-time`. Default false. */
+  readonly resetsLogTime?: boolean;
   /**
    * Size of a segment of the log, in bytes. Default: by the size of the disk and the number of
    * partitions.

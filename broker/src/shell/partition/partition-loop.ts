@@ -168,7 +168,7 @@ export class PartitionLoop {
   /**
    * Appends this command in front of the next one, so a partition without traffic writes nothing.
    */
-  configure(command: AnyCommand): void {
+  configure(command: AnyCommand | undefined): void {
     this.#configuration = command;
   }
 

@@ -103,13 +103,6 @@ export class ReplicaHealth {
     this.#options.log.error({ ...this.#facts, ...banned }, `a command failed because of a fault of the broker: ${reason}`);
   }
 
-  clockSetBack(byMs: number): void {
-    this.#options.log.warn(
-      { ...this.#facts, byMs },
-      'the system clock is behind the newest record of the log: timers continue from that record, so dates and `now()` are ahead of the system clock',
-    );
-  }
-
   #health(): Pick<PartitionStatus, 'health' | 'reason'> {
     if (this.#failure !== '') return { health: 'dead', reason: this.#failure };
     if (this.#storeProblem !== '') return { health: this.#isStoreFailed ? 'dead' : 'unhealthy', reason: this.#storeProblem };

@@ -15,8 +15,8 @@ import { Consensus } from './consensus.ts';
 import { type ExportSource, LogExportSource } from './export-source.ts';
 import { ForwardedCommands } from './forwarded-commands.ts';
 import { JobDispatch } from './job-dispatch.ts';
+import { LeaderTime } from './leader-time.ts';
 import type { ReplicaParts } from './log-and-state.ts';
-import { LogClock } from './log-clock.ts';
 import type { OpenPartitionOptions } from './open-options.ts';
 import type { Answer, Partition, PartitionStatus } from './partition.ts';
 import { PartitionLoop } from './partition-loop.ts';
@@ -50,7 +50,7 @@ export class Replica implements Partition, CommittedLog {
   readonly dispatch: JobDispatch;
   readonly #requests = new Requests();
   readonly #forwarded: ForwardedCommands;
-  readonly #stopClock: () => void;
+  readonly #time: LeaderTime;
   readonly #health: ReplicaHealth;
   readonly #receiver: SnapshotReceiver;
   readonly #contents: ReplicaContents;
@@ -92,7 +92,10 @@ export class Replica implements Partition, CommittedLog {
           this.#contents.machine.snapshot({ position: this.#lastPosition, timestampMs: options.platform.clock.nowMs() }),
         ),
     });
-    this.#stopClock = options.onClockMove?.(() => this.#loop?.checkDueDates()) ?? (() => {});
+    this.#time = new LeaderTime(options, {
+      clockMoved: () => this.#loop?.checkDueDates(),
+      compared: () => this.#timeCompared(),
+    });
   }
 
   /** Begins to take part in the group. Resolves when this replica leads, or follows a leader. */
@@ -242,7 +245,7 @@ export class Replica implements Partition, CommittedLog {
   /** Refuses new commands, answers committed ones, stores the state, and closes all files. */
   async close(): Promise<void> {
     this.#isClosing = true;
-    this.#stopClock();
+    this.#time.close();
     this.#health.disk.stop();
     const loop = this.#loop;
     await loop?.close();
@@ -302,6 +305,7 @@ export class Replica implements Partition, CommittedLog {
         group.send(packet.to, packet);
       },
       hasFailed: (id) => group.hasFailed(id),
+      time: group.time,
       announceSilence: (silentMs) => group.announceSilence?.(silentMs),
       roleChanged: () => this.#roleChanged(),
       apply: (entries) => this.#apply(entries),
@@ -343,6 +347,9 @@ export class Replica implements Partition, CommittedLog {
   /** Begins to process commands, once the state has everything that earlier leaders have committed. */
   #lead(): void {
     if (this.#loop !== undefined || this.#isClosing || this.#health.failure !== '' || !this.#consensus.mayProcess) return;
+    const { succession } = this.#consensus;
+    if (succession.mustYield) return this.#consensus.transferTo(succession.successors[0]?.id ?? 0);
+    if (!this.#time.isKnown) return;
     const backlog = this.#contents.machine.backlog();
     const { platform, metrics, log, isOnlyPartition } = this.#options;
     const loop = new PartitionLoop(
@@ -350,7 +357,7 @@ export class Replica implements Partition, CommittedLog {
         engine: this.#contents.machine.engine,
         pages: this.#contents.machine.pages,
         replication: this.#parts.replicate(this.#consensus),
-        clock: new LogClock(platform.clock, backlog.lastTimestampMs, (byMs) => this.#health.clockSetBack(byMs)),
+        clock: this.#time.begin(backlog.lastTimestampMs),
         random: platform.random,
         timers: platform.timers,
         pieces: new Pieces(platform.clock),
@@ -373,7 +380,7 @@ export class Replica implements Partition, CommittedLog {
       'this broker leads the partition',
     );
     loop.resume(unprocessed);
-    this.#configure(loop);
+    this.#time.align(loop, this.#contents.machine.engine);
     this.dispatch.resume();
     for (const resolve of this.#starting.splice(0)) resolve();
     this.#options.roleChanged?.();
@@ -389,6 +396,7 @@ export class Replica implements Partition, CommittedLog {
     this.#consensus.succession.setStanding(false);
     const appliedPosition = this.#consensus.committedPosition;
     const stopped = loop.depose();
+    this.#time.end();
     this.#options.log.info({ partition: this.id, term: this.#consensus.term }, 'another broker leads the partition');
     this.#contents.inTurn(async () => {
       await stopped;
@@ -400,11 +408,13 @@ export class Replica implements Partition, CommittedLog {
     });
   }
 
-  /** Settings of the engine are records of the log. A command is needed when they have changed. */
-  #configure(loop: PartitionLoop): void {
-    const { timeZone } = this.#options;
-    if (timeZone === this.state.partition.timeZone) return;
-    loop.configure({ valueType: 'PARTITION', intent: 'CONFIGURE', key: -1, value: { timeZone } });
+  /** The brokers have compared their clocks. That may decide who leads, and in which time zone. */
+  #timeCompared(): void {
+    const loop = this.#loop;
+    if (!this.#consensus.isLeader) return;
+    if (loop === undefined) this.#apply([]);
+    else if (loop.isOpen && this.#consensus.succession.mustYield) void this.handOver();
+    else this.#time.align(loop, this.#contents.machine.engine);
   }
 
   #execute(effect: Effect): void {

@@ -50,6 +50,7 @@ export class StateMachine {
   #processedPosition: number;
   #appliedPosition: number;
   #lastTimestampMs = 0;
+  #hasSeenCommand = false;
   /** It goes on across entries, because small ones may follow each other without a turn. */
   #recordsSinceLook = 0;
 
@@ -134,6 +135,7 @@ export class StateMachine {
     this.#from = processedPosition;
     this.#processedPosition = processedPosition;
     this.#appliedPosition = processedPosition;
+    this.#hasSeenCommand = false;
     this.#commands = [];
     this.#batches = new CompleteBatches();
   }
@@ -180,7 +182,9 @@ export class StateMachine {
 
   /** Returns what the record needs before it can be applied. */
   #applyRecord(record: AnyRecord): MissingRows | undefined {
-    this.#lastTimestampMs = Math.max(this.#lastTimestampMs, record.timestampMs);
+    // Not the highest one, because an operator can reset the time. An event has the time of its command.
+    this.#hasSeenCommand ||= record.recordType === 'COMMAND';
+    if (record.recordType === 'COMMAND' || !this.#hasSeenCommand) this.#lastTimestampMs = record.timestampMs;
     if (record.recordType === 'COMMAND') {
       if (record.position > this.#from) this.#commands.push(record);
     } else if (record.sourcePosition > this.#from) {

@@ -1,10 +1,17 @@
 /** Decides who leads next when that need not wait for an election time-out: the leader gives up, or its process has ended. */
 import type { Raft } from '../../core/raft/raft.ts';
+import type { ClusterTime } from './open-options.ts';
+import { nodeIdOf } from './replica-id.ts';
 
 /** After the process of the leader has ended, this replica tries so often to take its place, once a tick. */
 const TAKEOVER_TRIES = 8;
 /** An election that has begun meanwhile gets so many ticks: each vote waits for a disk. */
 const VOTING_TICKS = 6;
+/**
+ * A replica with a wrong clock stands for election after so many ticks without a leader: 3 s. It may be the only one
+ * with the newest entries. It then brings another one up to date, and hands over.
+ */
+const OUTVOTED_TICKS = 60;
 
 /** Another replica of the group, as the leader knows it. */
 export interface OtherReplica {
@@ -15,6 +22,8 @@ export interface OtherReplica {
   readonly isActive: boolean;
   /** It needs a restart. It may still store the log and vote, so Raft does not know it. */
   readonly hasFailed: boolean;
+  /** Its clock or its time zone is not the majority's. */
+  readonly isOutvoted?: boolean;
   /** Records that it does not have yet. */
   readonly lagRecords: number;
   /** Last position that it has confirmed as durable. */
@@ -22,8 +31,8 @@ export interface OtherReplica {
 }
 
 /** Whether the lead can be handed to a replica. */
-export function canLead({ isLearner, isActive, hasFailed }: OtherReplica): boolean {
-  return isActive && !isLearner && !hasFailed;
+export function canLead({ isLearner, isActive, hasFailed, isOutvoted }: OtherReplica): boolean {
+  return isActive && !isLearner && !hasFailed && isOutvoted !== true;
 }
 
 /** What the succession needs of its replica. */
@@ -32,6 +41,7 @@ export interface SuccessionParts {
   readonly priority: number;
   /** See {@link ReplicaOptions.hasFailed}. */
   hasFailed(id: number): boolean;
+  readonly time?: ClusterTime | undefined;
 }
 
 /** The succession as one replica sees it. Its caller carries out what Raft asks for afterwards. */
@@ -40,6 +50,8 @@ export class Succession {
   readonly #id: number;
   readonly #parts: SuccessionParts;
   #hasResigned = false;
+  #isLoaded = true;
+  #leaderlessTicks = 0;
   /** The replica whose process has ended, and the term that it led. */
   #takeover = { from: 0, term: 0, triesLeft: 0 };
 
@@ -59,6 +71,7 @@ export class Succession {
         isLearner,
         isActive,
         hasFailed: this.#parts.hasFailed(id),
+        isOutvoted: this.#isOutvoted(id),
         lagRecords: Math.max(0, log.lastIndex - match),
         storedPosition: match,
       }));
@@ -69,9 +82,15 @@ export class Succession {
     return this.others.filter(canLead).sort((a, b) => a.lagRecords - b.lagRecords);
   }
 
+  /** Whether this leader must hand over, because its time is wrong and another replica can lead. */
+  get mustYield(): boolean {
+    return this.#isOutvoted(this.#id) && this.successors.length > 0;
+  }
+
   /** While its state is loaded, a replica votes, and does not stand for election. */
   setStanding(mayStand: boolean): void {
-    this.#raft.node.mayStand = mayStand && !this.#hasResigned;
+    this.#isLoaded = mayStand;
+    this.#updateStanding();
   }
 
   /** This replica cannot process anything any more. It stores the log and votes, and another one must lead. */
@@ -89,9 +108,21 @@ export class Succession {
 
   /** Must be called after each tick of Raft. */
   tick(): void {
+    this.#leaderlessTicks = this.#raft.node.leader === 0 ? this.#leaderlessTicks + 1 : 0;
+    this.#updateStanding();
     // Again, until one of them has taken over.
     if (this.#hasResigned && this.#raft.node.transferTarget === 0) this.#giveUp();
     if (this.#takeover.triesLeft > 0) this.#takeOver();
+  }
+
+  #isOutvoted(id: number): boolean {
+    return this.#parts.time?.isOutvoted(nodeIdOf(id)) === true;
+  }
+
+  #updateStanding(): void {
+    const { node } = this.#raft;
+    const waitsForOthers = node.members.length > 1 && this.#isOutvoted(this.#id) && this.#leaderlessTicks < OUTVOTED_TICKS;
+    node.mayStand = this.#isLoaded && !this.#hasResigned && !waitsForOthers;
   }
 
   /** A replica whose store has failed can still process commands. That is better than a leader that cannot. */

@@ -1,0 +1,29 @@
+/**
+ * The latest time that the majority of the brokers has confirmed, for other threads. It is a time and not a flag, so a
+ * thread is safe in the moment between a jump of the system clock and the next comparison.
+ */
+import type { Clock } from './clock.ts';
+
+const UNCONFIRMED = -1n;
+
+/** The side that writes. It begins without a confirmed time. */
+export class TrustedTime {
+  /** Pass it to {@link trustedNowMs}, in any thread. */
+  readonly buffer = new SharedArrayBuffer(BigInt64Array.BYTES_PER_ELEMENT);
+  readonly #cell = new BigInt64Array(this.buffer).fill(UNCONFIRMED);
+
+  /** `atMs`: milliseconds since 1970. Undefined: the clock of this machine is not confirmed. */
+  set(atMs: number | undefined): void {
+    Atomics.store(this.#cell, 0, atMs === undefined ? UNCONFIRMED : BigInt(Math.floor(atMs)));
+  }
+}
+
+/**
+ * Returns the time by which data may be deleted, in milliseconds since 1970; undefined while nothing may be. Without a
+ * buffer, as on a single broker, it is that of `clock`.
+ */
+export function trustedNowMs(buffer: SharedArrayBuffer | undefined, clock: Clock): number | undefined {
+  if (buffer === undefined) return clock.nowMs();
+  const confirmed = Atomics.load(new BigInt64Array(buffer), 0);
+  return confirmed === UNCONFIRMED ? undefined : Math.min(clock.nowMs(), Number(confirmed));
+}
