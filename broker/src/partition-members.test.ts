@@ -1,6 +1,5 @@
 /** Status, readiness, metrics and `balance` go by the members of each partition. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Client, createClient } from '@millrace/client';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -91,11 +90,9 @@ test('a broker that has lost its disk is ready only when another one may stop', 
 });
 
 test('an exporter that fails on another broker is shown', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'millrace-failing-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  writeFileSync(join(folder, 'down'), '');
   const module = new URL('../../test/faults/noting-exporter.mjs', import.meta.url).pathname;
-  const cluster = await start(2, { exporter: [`broken:${module}?folder=${folder}`] });
+  const cluster = await start(2, { exporter: [`broken:${module}`] });
+  for (const node of [0, 1]) writeFileSync(join(cluster.dataFolder(node), 'exporters', 'broken', 'down'), '');
   const follower = cluster.brokers.find(({ partitions }) => partitions[0]?.status().role === 'follower');
   const client = connect(follower);
   await client.deploy([new URL('../../test/models/service-task.bpmn', import.meta.url).pathname]);
