@@ -40,7 +40,7 @@ const completions = new Map<ValueTypeName, Complete>();
 
 function completeValue(valueType: ValueTypeName, stored: Members): Members {
   let complete = completions.get(valueType);
-  if (complete === undefined) completions.set(valueType, (complete = completionOf(valueTypes[valueType].codec as Nesting)));
+  if (complete === undefined) completions.set(valueType, (complete = completionOf(valueTypes[valueType].codec)));
   return complete(stored);
 }
 
