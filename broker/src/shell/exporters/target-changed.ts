@@ -7,3 +7,8 @@
 export class TargetChanged extends Error {
   override readonly name = 'TargetChanged';
 }
+
+/** The target must not be used as it is, and nothing in it is changed. The broker asks again, as after any error. */
+export class TargetRefused extends Error {
+  override readonly name = 'TargetRefused';
+}

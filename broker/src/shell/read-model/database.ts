@@ -10,14 +10,20 @@ const CACHE_KIB = 16_384;
  * every few seconds: a page that changed often is then moved once.
  */
 const CHECKPOINT_PAGES = 16_384;
+/** Compiled statements that a connection keeps. Each shape of a filter makes another one; the oldest is dropped. */
+const STATEMENTS_MAX = 2_000;
 const NO_ROWS: readonly SqlRow[] = [];
 /** How long a connection waits for another one, in milliseconds. */
 const BUSY_MS = 10_000;
 
+/** Whether SQLite says that a file is damaged. One that is busy, full or cannot be read is not. */
+export function isDamage(error: unknown): boolean {
+  return error instanceof Error && 'code' in error && /^SQLITE_(CORRUPT|NOTADB)/.test(String(error.code));
+}
+
 /**
  * A connection. Everything happens at once, in the thread of the caller; the promises are those of
- * {@link Database}. Statements are compiled once and kept: their number is limited by the number of
- * different texts that the callers make.
+ * {@link Database}. Statements are compiled once and kept, up to {@link STATEMENTS_MAX}.
  */
 export class SqlDatabase implements Database {
   readonly dialect = sqliteDialect;
@@ -27,8 +33,13 @@ export class SqlDatabase implements Database {
   /** Opens a file, or creates it. */
   constructor(path: string) {
     this.#connection = new Libsql(path, { timeout: BUSY_MS });
-    this.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA cache_size = -${CACHE_KIB}; PRAGMA temp_store = MEMORY;
-      PRAGMA wal_autocheckpoint = ${CHECKPOINT_PAGES}`);
+    try {
+      this.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA cache_size = -${CACHE_KIB}; PRAGMA temp_store = MEMORY;
+        PRAGMA wal_autocheckpoint = ${CHECKPOINT_PAGES}`);
+    } catch (error) {
+      this.#connection.close();
+      throw error;
+    }
   }
 
   /** Executes statements without parameters. */
@@ -55,7 +66,8 @@ export class SqlDatabase implements Database {
       this.exec('COMMIT');
       return result;
     } catch (error) {
-      this.exec('ROLLBACK');
+      // After some errors, such as a full disk, SQLite has rolled back itself. A second ROLLBACK would hide the cause.
+      if (this.#connection.inTransaction) this.exec('ROLLBACK');
       throw error;
     }
   }
@@ -92,6 +104,7 @@ export class SqlDatabase implements Database {
     let statement = this.#statements.get(sql);
     if (statement === undefined) {
       statement = this.#connection.prepare(sql);
+      if (this.#statements.size >= STATEMENTS_MAX) this.#statements.delete(this.#statements.keys().next().value ?? '');
       this.#statements.set(sql, statement);
     }
     return statement;

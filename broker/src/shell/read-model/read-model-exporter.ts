@@ -1,9 +1,9 @@
 /** The read model as an exporter: it writes the records of each partition into a file, or into PostgreSQL. */
-import { rmSync } from 'node:fs';
-import type { Exporter, ExporterContext, ExporterLog } from '../exporters/exporter.ts';
+import type { Exporter, ExporterContext } from '../exporters/exporter.ts';
+import { TargetChanged, TargetRefused } from '../exporters/target-changed.ts';
 import { systemPlatform } from '../platform/platform.ts';
-import { databasePath, emptyDatabase, removeOlderDatabases } from './copy/database-files.ts';
-import { SqlDatabase } from './database.ts';
+import { emptyDatabase } from './copy/database-files.ts';
+import { openHistoryFile, setAsideIfDamaged } from './copy/history-file.ts';
 import { ReadModelWriter } from './read-model-writer.ts';
 import type { Retention } from './retention.ts';
 
@@ -19,18 +19,19 @@ const CHECKPOINT_MS = 5_000;
 const RETENTION_MS = 10_000;
 const SLICE_MS = 50;
 
-export function createExporter({ folder, options, log }: ExporterContext): Exporter {
+export function createExporter(context: ExporterContext): Exporter {
+  const { folder, options, log } = context;
   const retention: Retention = { keepMs: Number(options['keepMs']), keepBytes: Number(options['keepBytes']) };
   const { url } = options;
   const writers = new Map<number, ReadModelWriter>();
-  const stop = keepDeleting(writers, retention, log);
+  const stop = keepDeleting(writers, retention, context);
   let checkpointMs = 0;
   return {
     batch: { bytes: BATCH_BYTES, delayMs: DELAY_MS },
     async open({ partitionId, number }) {
       // A copy may take the place of the database that was open.
       await closeWriter(writers, partitionId);
-      const writer = url === undefined ? await openFile(folder, partitionId, number, log) : await openSchema(url, number);
+      const writer = url === undefined ? await openHistoryFile({ folder, partitionId, log }, number) : await openSchema(url, number);
       writers.set(partitionId, writer);
       // A file in the data folder belongs to its log.
       const knownRecord = url === undefined ? undefined : writer.knownRecord;
@@ -39,7 +40,14 @@ export function createExporter({ folder, options, log }: ExporterContext): Expor
     async export(batch) {
       const writer = writers.get(batch.partition.partitionId);
       if (writer === undefined) throw new Error(`Expected partition ${batch.partition.partitionId} to be open`);
-      await writer.write(batch);
+      try {
+        await writer.write(batch);
+      } catch (error) {
+        const { partitionId } = batch.partition;
+        if (!(await setAsideIfDamaged(error, writer.database, { folder, partitionId, log }))) throw error;
+        writers.delete(partitionId);
+        throw new TargetChanged(`the history is damaged: ${String(error)}`);
+      }
       const nowMs = systemPlatform.clock.monotonicMs();
       if (nowMs - checkpointMs > CHECKPOINT_MS) {
         checkpointMs = nowMs;
@@ -64,26 +72,6 @@ async function closeWriter(writers: Map<number, ReadModelWriter>, partitionId: n
   await writer?.close();
 }
 
-/** Opens a file of SQLite. One that cannot be used is deleted. The broker then sends the records or the state again. */
-async function openFile(folder: string, partitionId: number, partition: number, log: ExporterLog): Promise<ReadModelWriter> {
-  removeOlderDatabases(folder, partitionId);
-  const path = databasePath(folder, partitionId);
-  const isLost = (reason: string): void => log.warn(`${path} is built anew: ${reason}`);
-  try {
-    const database = new SqlDatabase(path);
-    const writer = await ReadModelWriter.open(database, partition);
-    if (writer !== undefined) return writer;
-    await database.close();
-    isLost('it is of another version of the broker, or of another partition');
-  } catch (error) {
-    isLost(String(error));
-  }
-  for (const suffix of ['', '-wal', '-shm']) rmSync(path + suffix, { force: true });
-  const writer = await ReadModelWriter.open(new SqlDatabase(path), partition);
-  if (writer === undefined) throw new Error(`Expected a new database at ${path}`);
-  return writer;
-}
-
 /** Opens a schema of PostgreSQL. Nothing there is deleted: other brokers use it, too. */
 async function openSchema(url: string, partition: number): Promise<ReadModelWriter> {
   const { openPool, PostgresDatabase, schemaOf } = await import('./postgres-database.ts');
@@ -93,7 +81,7 @@ async function openSchema(url: string, partition: number): Promise<ReadModelWrit
     await database.create();
     const writer = await ReadModelWriter.open(database, partition);
     if (writer !== undefined) return writer;
-    throw new Error(
+    throw new TargetRefused(
       `the schema '${schema}' is of a newer version of the broker: update this one, or name another database in --read-model`,
     );
   } catch (error) {
@@ -102,15 +90,18 @@ async function openSchema(url: string, partition: number): Promise<ReadModelWrit
   }
 }
 
-/** Deletes old instances from time to time, in slices. */
-function keepDeleting(writers: ReadonlyMap<number, ReadModelWriter>, retention: Retention, log: ExporterLog): () => void {
+/** Deletes old instances from time to time, in slices. Nothing is deleted by a clock that the other brokers do not confirm. */
+function keepDeleting(writers: ReadonlyMap<number, ReadModelWriter>, retention: Retention, context: ExporterContext): () => void {
+  const { log } = context;
   let isStopped = false;
   let cancel = (): void => undefined;
   const run = async (): Promise<void> => {
     let hasMore = false;
     try {
-      for (const writer of writers.values())
-        hasMore = (!isStopped && (await writer.deleteOld(retention, systemPlatform.clock.nowMs(), writers.size))) || hasMore;
+      for (const writer of writers.values()) {
+        const nowMs = context.trustedNowMs?.();
+        hasMore = (!isStopped && nowMs !== undefined && (await writer.deleteOld(retention, nowMs, writers.size))) || hasMore;
+      }
     } catch (error) {
       if (!isStopped)
         log.warn(`old instances cannot be deleted, and are tried again: ${error instanceof Error ? error.message : String(error)}`);

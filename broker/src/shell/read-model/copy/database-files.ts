@@ -2,7 +2,7 @@
  * The files of the read model. A copy of another broker's database gets the next number in its name. So
  * nobody must close the old file before the copy takes its place.
  */
-import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /** Number of the newest database of a partition; 0 for the first one, which has no number in its name. */
@@ -31,11 +31,29 @@ export function unfinishedCopyPath(folder: string, partitionId: number): string 
   return join(folder, `partition-${partitionId}.part`);
 }
 
-/** Deletes everything of a partition but its newest database. The writer must have closed the others. */
+/** The names of all databases of a partition, with their write-ahead logs. An operator's copies have other names. */
+function databaseFiles(folder: string, partitionId: number): readonly string[] {
+  const pattern = new RegExp(`^partition-${partitionId}(\\.\\d+)?\\.sqlite(-wal|-shm)?$`);
+  return readdirSync(folder).filter((name) => pattern.test(name));
+}
+
+/** Deletes the databases that the newest one of a partition has replaced, and an unfinished copy. The writer must have closed them. */
 export function removeOlderDatabases(folder: string, partitionId: number): void {
   const newest = fileName(partitionId, newestNumber(folder, partitionId));
-  for (const name of readdirSync(folder))
-    if (name.startsWith(`partition-${partitionId}.`) && !name.startsWith(newest)) rmSync(join(folder, name), { force: true });
+  for (const name of databaseFiles(folder, partitionId)) if (!name.startsWith(newest)) rmSync(join(folder, name), { force: true });
+  rmSync(unfinishedCopyPath(folder, partitionId), { force: true });
+}
+
+/** Moves the databases of a partition into a new folder, and returns that. An empty one takes their place. */
+export function setDatabaseAside(folder: string, partitionId: number): string {
+  const names = databaseFiles(folder, partitionId);
+  // Whoever still reads the old file learns from the name that there is a new one.
+  const next = nextDatabasePath(folder, partitionId);
+  mkdirSync(join(folder, 'damaged'), { recursive: true });
+  const aside = mkdtempSync(join(folder, 'damaged', `partition-${partitionId}-`));
+  for (const name of names) renameSync(join(folder, name), join(aside, name));
+  writeFileSync(next, '');
+  return aside;
 }
 
 /**
