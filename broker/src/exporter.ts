@@ -9,4 +9,4 @@ export type {
   ExporterModule,
   ExportResult,
 } from './shell/exporters/exporter.ts';
-export { type TestEvent, testBatch } from './shell/exporters/test-batch.ts';
+export { type TestBatch, type TestEvent, testBatch } from './shell/exporters/test-batch.ts';

@@ -1,9 +1,11 @@
 /** The exporters of a broker, the read model among them. */
 import { join } from 'node:path';
+import type { ClusterMember } from './cluster-member.ts';
 import type { Config } from './config.ts';
 import { partitionNumber } from './core/protocol/key.ts';
 import { isProblem, type Problem } from './core/protocol/problem.ts';
-import { ExporterChanges, type ExporterChangesParts } from './exporter-changes.ts';
+import { ExporterChanges } from './exporter-changes.ts';
+import { answerPositions, positionsOfOthers } from './exporter-positions.ts';
 import { CLOSE_MS_DEFAULT, type ExporterSpec, HOLD_BYTES_DEFAULT, READ_MODEL, readExporterSpec } from './shell/exporters/exporter-spec.ts';
 import type { ExporterStatus } from './shell/exporters/exporter-thread.ts';
 import { Exporters } from './shell/exporters/exporters.ts';
@@ -21,6 +23,11 @@ import { LocalAnswers } from './shell/read-model/local-answers.ts';
  * aborts the whole process. It takes long only while the disk hangs, and then the stop of the broker waits anyway.
  */
 const SQLITE_CLOSE_MS = 300_000;
+/**
+ * Longest call of the history in PostgreSQL, in milliseconds: an upgrade of its tables has many long statements. Each of them
+ * has a limit of its own, and so has each wait of SQLite, whose thread must never be ended.
+ */
+const POSTGRES_CALL_MS = 3_600_000;
 
 /** What the exporters need of the broker. */
 export interface ExportingParts {
@@ -28,7 +35,7 @@ export interface ExportingParts {
   readonly log: Logger;
   readonly version: string;
   /** Undefined for a single broker, as `others`. */
-  readonly member: ExporterChangesParts['member'];
+  readonly member: Pick<ClusterMember, 'admin' | 'otherBrokers'> | undefined;
   readonly others: OtherReplicas | undefined;
 }
 
@@ -51,8 +58,10 @@ export class Exporting {
       folder: join(config.dataDir, 'exporters'),
       clusterId: config.clusterId,
       brokerVersion: version,
+      trustedTime: undefined,
       platform,
       log,
+      positionsOfOthers: (name, partitionId) => positionsOfOthers(member, name, partitionId),
       exported: () => this.answers?.changed(),
       restore: async (partitionId, source, signal) => {
         const copied = this.#receiver?.receive({ partitionId, source, signal });
@@ -60,6 +69,7 @@ export class Exporting {
         return await this.answers.leaveToOthers(partitionNumber(config.clusterId, partitionId), copied);
       },
     });
+    answerPositions(member, this.exporters);
     this.changes = new ExporterChanges({ exporters: this.exporters, log, member });
     const exporter = this.exporters.get(READ_MODEL);
     if (exporter === undefined) return;
@@ -130,6 +140,7 @@ function specsOf({ exporter, readModel, keep }: Config): readonly ExporterSpec[]
     isForAllReplicas: !isShared,
     holdBytes: HOLD_BYTES_DEFAULT,
     closeMs: isShared ? CLOSE_MS_DEFAULT : SQLITE_CLOSE_MS,
+    callMs: isShared ? POSTGRES_CALL_MS : Number.POSITIVE_INFINITY,
     valueTypes: [],
     recordTypes: [],
     options,

@@ -25,7 +25,7 @@ export interface ExporterCommand {
 
 /** Asks a broker, which changes the exporter on all others, too. Prints its exporters then. */
 export async function runExporterCommand({ management, name, action, json }: ExporterCommand): Promise<void> {
-  if (name !== undefined && action === undefined) throw new UsageError(`missing: what to do with '${name}': pause, resume or drop`);
+  if (name !== undefined && action === undefined) throw new UsageError(`missing: what to do with '${name}': pause, resume, drop or skip`);
   if (/^:?\d+$/.test(management))
     throw new UsageError(`--management '${management}' has no host: use 127.0.0.1:${management.replace(':', '')}, for example`);
   const url = new URL('/exporters', management.includes('://') ? management : `http://${management}`);
@@ -45,10 +45,11 @@ export async function runExporterCommand({ management, name, action, json }: Exp
   else printTable(['EXPORTER', 'STATE', 'BEHIND', 'REASON'], answer.exporters.map(rowOf));
 }
 
-function rowOf({ name, state, reason, partitions }: ExporterStatus): readonly string[] {
+function rowOf({ name, state, reason, failingMs, deadLetters, partitions }: ExporterStatus): readonly string[] {
   const records = partitions.reduce((sum, { behindRecords }) => sum + behindRecords, 0);
   const behindMs = Math.max(0, ...partitions.map((partition) => partition.behindMs));
-  return [name, state, records === 0 ? '' : `${count(records, 'record')}, ${span(behindMs)}`, reason];
+  const notes = [failingMs > 0 ? `${reason} (for ${span(failingMs)})` : reason, deadLetters > 0 ? count(deadLetters, 'dead letter') : ''];
+  return [name, state, records === 0 ? '' : `${count(records, 'record')}, ${span(behindMs)}`, notes.filter(Boolean).join('; ')];
 }
 
 /** The variables are those of the client. */

@@ -15,7 +15,7 @@ export const BUILT_IN_OPTIONS = {
   elasticsearch: ['url', 'prefix'],
   kafka: ['brokers', 'topic', 'user', 'password', 'tls'],
 } as const;
-const COMMON_OPTIONS = ['values', 'types', 'start', 'hold'];
+const COMMON_OPTIONS = ['values', 'types', 'start', 'hold', 'callTimeout'];
 
 /** Name of the exporter that writes the read model. */
 export const READ_MODEL = 'read-model';
@@ -24,6 +24,9 @@ export const READ_MODEL = 'read-model';
 export const HOLD_BYTES_DEFAULT = 2 * 1024 ** 3;
 /** See {@link ExporterSpec.closeMs}. */
 export const CLOSE_MS_DEFAULT = 5_000;
+/** See {@link ExporterSpec.callMs}. */
+const CALL_MS_DEFAULT = 60_000;
+const UNITS_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 const UNITS: Readonly<Record<string, number>> = { KB: 1024, MB: 1024 ** 2, GB: 1024 ** 3, TB: 1024 ** 4 };
 
 /** One exporter as the user asked for it. */
@@ -45,6 +48,8 @@ export interface ExporterSpec {
   readonly holdBytes: number;
   /** Longest wait for the exporter when it closes, in milliseconds. Then its thread is ended. */
   readonly closeMs: number;
+  /** Longest time of one call of the exporter, in milliseconds. Then its thread is ended and started again. */
+  readonly callMs: number;
   /** Value types to export; all when empty. */
   readonly valueTypes: readonly string[];
   readonly recordTypes: readonly (typeof RECORD_TYPE_OPTIONS)[number][];
@@ -60,12 +65,15 @@ export function readExporterSpec(text: string): ExporterSpec | Problem {
   const {
     start = 'log',
     hold,
+    callTimeout,
     values = '',
     types = 'event',
     ...options
   } = Object.fromEntries(new URLSearchParams(query.replaceAll('+', '%2B')));
   const holdBytes = hold === undefined ? HOLD_BYTES_DEFAULT : readBytes(hold);
   if (holdBytes === undefined) return wrong(name, 'hold', hold, 'a size such as 500MB or 10GB');
+  const callMs = callTimeout === undefined ? CALL_MS_DEFAULT : readDurationMs(callTimeout);
+  if (callMs === undefined) return wrong(name, 'callTimeout', callTimeout, 'a time such as 30s or 10m');
   if (!isOneOf(STARTS, start)) return wrong(name, 'start', start, `one of ${STARTS.join(', ')}`);
   const wantedTypes = listOf(types);
   if (!wantedTypes.every((type) => isOneOf(RECORD_TYPE_OPTIONS, type)))
@@ -82,6 +90,7 @@ export function readExporterSpec(text: string): ExporterSpec | Problem {
     isForAllReplicas: false,
     holdBytes,
     closeMs: CLOSE_MS_DEFAULT,
+    callMs,
     valueTypes: wantedValues,
     recordTypes: wantedTypes,
     options,
@@ -102,6 +111,13 @@ function unknownOption(name: string, module: string, given: readonly string[]): 
 export function readBytes(text: string): number | undefined {
   const match = /^(\d{1,15})(KB|MB|GB|TB)$/i.exec(text.trim());
   const unit = UNITS[match?.[2]?.toUpperCase() ?? ''];
+  return match === null || unit === undefined ? undefined : Number(match[1]) * unit;
+}
+
+/** Reads a time such as `30s`, `10m`, `12h` or `30d`, in milliseconds; undefined if it is not valid, or zero. */
+export function readDurationMs(text: string): number | undefined {
+  const match = /^([1-9]\d{0,5})([smhd])$/.exec(text.trim());
+  const unit = UNITS_MS[match?.[2] ?? ''];
   return match === null || unit === undefined ? undefined : Number(match[1]) * unit;
 }
 

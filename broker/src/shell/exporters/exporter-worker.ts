@@ -2,10 +2,14 @@
 import { mkdirSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { parentPort, workerData } from 'node:worker_threads';
+import { systemPlatform } from '../platform/platform.ts';
 import type { Exporter, ExporterModule } from './exporter.ts';
 import { BUILT_IN_OPTIONS } from './exporter-spec.ts';
 import { batchSizeOf, PartitionExport } from './partition-export.ts';
-import type { FromThread, ThreadSettings, ToThread } from './thread-messages.ts';
+import type { FromExport, FromThread, ThreadSettings, ToThread } from './thread-messages.ts';
+
+/** Longest time to load a module and create its exporter, in milliseconds. The start of the broker waits for it. */
+const CREATE_MS_MAX = 120_000;
 
 /** The exporters of the broker itself. */
 const builtIns: Readonly<Record<string, () => Promise<ExporterModule>>> = {
@@ -47,7 +51,8 @@ async function load(): Promise<Exporter> {
   mkdirSync(folder, { recursive: true });
   const loaded = await (builtIns[module]?.() ?? importOwn(module));
   const write = (level: 'info' | 'warn') => (message: string) => send({ kind: 'log', level, message });
-  return loaded.createExporter({ name, options, folder, log: { info: write('info'), warn: write('warn') } });
+  const log = { info: write('info'), warn: write('warn') };
+  return loaded.createExporter({ name, options, folder, log, trustedNowMs: () => systemPlatform.clock.nowMs() });
 }
 
 async function close(exporter: Exporter): Promise<void> {
@@ -62,18 +67,24 @@ async function stop(partition: PartitionExport, { partitionId, isRemoved }: Extr
   if (isRemoved) await exporter.remove?.(partitionId);
 }
 
+const cancelLimit = systemPlatform.timers.schedule(CREATE_MS_MAX, () => {
+  throw new Error(`createExporter has not ended within ${CREATE_MS_MAX / 1_000} s: connect to the target in open or export, not there`);
+});
 const exporter = await load();
+cancelLimit();
 port.on('message', (message: ToThread) => {
   if (message.kind === 'close') return void close(exporter);
   if (message.kind === 'open') {
-    const { partition } = message;
-    partitions.set(partition.partitionId, new PartitionExport(exporter, partition, settings, send, stopping.get(partition.partitionId)));
+    const { partition, feedId } = message;
+    const tell = (news: FromExport): void => send({ ...news, feedId });
+    partitions.set(partition.partitionId, new PartitionExport(exporter, partition, settings, tell, stopping.get(partition.partitionId)));
     return;
   }
   const partition = partitions.get(message.partitionId);
   if (message.kind === 'detach') {
     partitions.delete(message.partitionId);
     if (partition !== undefined) stopping.set(message.partitionId, stop(partition, message));
-  } else partition?.add(message.records, message.snapshot);
+  } else if (message.kind === 'skip') partition?.skip();
+  else partition?.add(message.records, message.snapshot);
 });
 send({ kind: 'ready', batch: batchSizeOf(exporter) });

@@ -36,6 +36,11 @@ export interface ExporterContext {
   readonly folder: string;
   /** Writes to the log of the broker, with the name of the exporter. */
   readonly log: ExporterLog;
+  /**
+   * The time for decisions that cannot be undone, such as deleting old data, in milliseconds since 1970. Returns undefined
+   * while the other brokers do not confirm the clock of this one. The broker always passes it.
+   */
+  trustedNowMs?(): number | undefined;
 }
 
 /** Writes messages to the log of the broker. */
@@ -56,7 +61,8 @@ export interface Exporter {
   open?(partition: ExportedPartition): Promise<number | TargetPosition | undefined>;
   /**
    * Writes records to the target. When the promise resolves, the broker may delete them from the
-   * log. When it rejects, the broker waits and calls again with the same records.
+   * log. When it rejects, the broker waits and calls again with the same records. When it takes longer
+   * than the option `callTimeout`, the broker ends the thread and creates the exporter again.
    */
   export(batch: ExportBatch): Promise<ExportResult | void>;
   /** Deletes what the exporter has on this broker for a partition, because the broker has no replica of it any more. */
@@ -132,6 +138,11 @@ export interface ExportBatch {
   readonly snapshot: 'no' | 'part' | 'end';
   /** Returns the records that the options `values` and `types` select. */
   records(): Iterable<ExportedRecord>;
+  /**
+   * Gives up a record that the target will never take: writes it to the file `dead-letters.jsonl` in the folder of the
+   * exporter, and counts it in a metric. Not for a target that is down. Throws if the file cannot take it.
+   */
+  deadLetter(record: ExportedRecord, reason: string): void;
   /** All records in the binary form of the log, for exporters of the broker itself. */
   readonly packed: readonly PackedRecords[];
 }

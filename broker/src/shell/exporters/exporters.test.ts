@@ -116,7 +116,7 @@ test('an exporter that hangs delays no other, and is named', async () => {
     "export const createExporter = () => ({ export: () => Promise.reject(new Error('the target is down')) });",
   );
   const { log, warnings } = listenedLog();
-  const exporters = [`hanging:${hanging}`, `failing:${failing}`, `good:${writer(path)}`];
+  const exporters = [`hanging:${hanging}?callTimeout=1h`, `failing:${failing}?callTimeout=1h`, `good:${writer(path)}&callTimeout=1h`];
   const broker = await start('three', exporters, { platform: fastPlatform, log });
   await publish(broker, 5);
   await caughtUp(broker, 'good');
@@ -200,7 +200,7 @@ test('a paused exporter gets nothing until it is resumed', async () => {
 test('the log is held for an exporter up to a size, and what it misses is named', async () => {
   const { log, warnings } = listenedLog();
   const path = join(folder, 'late-lines');
-  const broker = await start('late', `late:${writer(path)}&hold=500KB`, {
+  const broker = await start('late', `late:${writer(path)}&hold=500KB&callTimeout=1h`, {
     platform: fastPlatform,
     log,
     openPartition: (options) => openPartition({ ...options, segmentBytes: 256 * 1024 }),
@@ -276,13 +276,15 @@ test('in a cluster, the leader exports, and its successor goes on', { timeout: 1
   await publish(first, 5);
   const lines = (): readonly string[] => readFileSync(path, 'utf8').trimEnd().split('\n');
   await expect.poll(() => lines().length, { timeout: 20_000 }).toBe(5);
-  // The other brokers learn every few seconds how far the leader is.
-  await new Promise((resolve) => setTimeout(resolve, 7_000));
   const others = cluster.brokers.filter((broker) => broker !== first);
   const states = async (): Promise<readonly unknown[]> =>
     await Promise.all(others.map(async (broker) => (await ask(broker, '/exporters')).exporters[0]?.state));
   await ask(first, '/exporters?name=lines&action=pause', 'POST');
   expect(await states()).toEqual(['paused', 'paused']);
+  // The other brokers learn every few seconds how far the leader is.
+  const stored = (node: number): number => Number(readFileSync(join(cluster.dataFolder(node), 'exporters/lines/position-1'), 'utf8'));
+  const last = Number(/^1-(\d+)/.exec(lines().at(-1) ?? '')?.[1]);
+  await expect.poll(() => Math.min(...[0, 1, 2].map(stored)), { timeout: 20_000 }).toBeGreaterThanOrEqual(last);
   await first.stop();
   await expect.poll(() => leader() !== undefined && leader() !== first, { timeout: 20_000 }).toBe(true);
   await publish(leader() as Broker, 5);

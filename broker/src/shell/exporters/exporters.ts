@@ -5,9 +5,10 @@ import type { ExportSource } from '../partition/export-source.ts';
 import type { ExportedPartition } from './exporter.ts';
 import type { ExporterSpec } from './exporter-spec.ts';
 import { type ExporterParts, type ExporterStatus, ExporterThread } from './exporter-thread.ts';
+import type { ThreadSettings } from './thread-messages.ts';
 
 /** What operators can do with an exporter. */
-export const EXPORTER_ACTIONS = ['pause', 'resume', 'drop'] as const;
+export const EXPORTER_ACTIONS = ['pause', 'resume', 'drop', 'skip'] as const;
 export type ExporterAction = (typeof EXPORTER_ACTIONS)[number];
 
 /** What an operator does with an exporter. */
@@ -28,6 +29,7 @@ export interface ExportersOptions extends ExporterParts {
   readonly folder: string;
   readonly clusterId: number;
   readonly brokerVersion: string;
+  readonly trustedTime: ThreadSettings['trustedTime'];
 }
 
 /** The exporters of a broker. Each works on its own, so a slow one delays no other. */
@@ -35,8 +37,10 @@ export class Exporters {
   #threads: readonly ExporterThread[];
 
   constructor(options: ExportersOptions) {
-    const { specs, folder, clusterId, brokerVersion } = options;
-    this.#threads = specs.map((spec) => new ExporterThread({ spec, folder: join(folder, spec.name), clusterId, brokerVersion }, options));
+    const { specs, folder, clusterId, brokerVersion, trustedTime } = options;
+    this.#threads = specs.map(
+      (spec) => new ExporterThread({ spec, folder: join(folder, spec.name), clusterId, brokerVersion, trustedTime }, options),
+    );
   }
 
   /** Starts all exporters. Resolves with a problem if one of them cannot be created. */
@@ -89,12 +93,13 @@ export class Exporters {
 
   /**
    * Pauses an exporter, resumes it, or drops it until the next start of the broker. A paused one
-   * holds the log, a dropped one does not. Returns false if there is none of this name.
+   * holds the log, a dropped one does not. `skip`: see `ExporterThread.skip`. Returns false if there is none of this name.
    */
   async act(name: string, action: ExporterAction): Promise<boolean> {
     const thread = this.get(name);
     if (thread === undefined) return false;
-    if (action !== 'drop') thread.pause(action === 'pause');
+    if (action === 'skip') thread.skip();
+    else if (action !== 'drop') thread.pause(action === 'pause');
     else {
       this.#threads = this.#threads.filter((one) => one !== thread);
       await thread.close();

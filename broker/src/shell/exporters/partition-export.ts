@@ -1,12 +1,12 @@
 /** Exports the records of one partition, in the thread of the exporter. */
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import type { PackedRecords } from '../partition/packed-records.ts';
 import { systemPlatform } from '../platform/platform.ts';
+import { writeDeadLetter } from './dead-letters.ts';
+import { errorText } from './error-text.ts';
 import { lastRecordOf, recordSelection, type SelectRecords } from './exported-records.ts';
-import type { BatchSize, ExportBatch, ExportedPartition, Exporter, ExportResult, TargetPosition } from './exporter.ts';
-import { TargetChanged } from './target-changed.ts';
-import type { FromThread, ThreadSettings } from './thread-messages.ts';
+import type { BatchSize, ExportBatch, ExportedPartition, ExportedRecord, Exporter, ExportResult } from './exporter.ts';
+import { TargetChanged, TargetRefused } from './target-changed.ts';
+import type { FromExport, ThreadSettings } from './thread-messages.ts';
 
 /** Records that an exporter gets at once if it does not say otherwise. */
 const BATCH_DEFAULT: BatchSize = { bytes: 1024 * 1024, delayMs: 0 };
@@ -27,14 +27,18 @@ interface Piece {
 export class PartitionExport {
   readonly #exporter: Exporter;
   readonly #partition: ExportedPartition;
-  readonly #send: (message: FromThread) => void;
+  readonly #folder: string;
+  readonly #send: (message: FromExport) => void;
   readonly #select: SelectRecords;
-  readonly #positionFile: string;
   readonly #running: Promise<void>;
+  /** Ids of the records of the present batch that are in the dead-letter file. */
+  readonly #deadLetters = new Set<string>();
   #queue: Piece[] = [];
+  /** What is left of the present batch; undefined between two. */
+  #batch: ExportBatch | undefined;
   #position = 0;
-  /** Whether the target knows its position itself. */
-  #targetKnows = false;
+  #isFailing = false;
+  #mustSkip = false;
   #isStopped = false;
   #wake: () => void = () => undefined;
 
@@ -42,19 +46,25 @@ export class PartitionExport {
     exporter: Exporter,
     partition: ExportedPartition,
     settings: ThreadSettings,
-    send: (message: FromThread) => void,
+    send: (message: FromExport) => void,
     earlier: Promise<void> | undefined,
   ) {
     this.#exporter = exporter;
     this.#partition = partition;
+    this.#folder = settings.folder;
     this.#send = send;
     this.#select = recordSelection(settings, partition);
-    this.#positionFile = join(settings.folder, `position-${partition.partitionId}`);
     this.#running = this.#run(earlier);
   }
 
   add(records: readonly PackedRecords[], snapshot: ExportBatch['snapshot']): void {
     for (const piece of records) this.#queue.push({ records: piece, snapshot });
+    this.#wake();
+  }
+
+  /** If a batch fails at present, the first record of it that fails alone becomes a dead letter. */
+  skip(): void {
+    this.#mustSkip = this.#isFailing && this.#batch !== undefined;
     this.#wake();
   }
 
@@ -68,21 +78,11 @@ export class PartitionExport {
   /** `earlier`: the last export of this partition, from the time before another broker has led it. */
   async #run(earlier: Promise<void> | undefined): Promise<void> {
     await earlier;
-    let known: number | TargetPosition | undefined;
-    const isOpen = await this.#repeat(async () => {
-      known = await this.#exporter.open?.(this.#partition);
-    });
-    if (!isOpen) return;
+    const opened = await this.#repeat('open', async () => ({ known: await this.#exporter.open?.(this.#partition) }));
+    if (opened === undefined) return;
+    const { known } = opened;
     const target = typeof known === 'object' ? known : { position: known, knownRecord: lastRecordOf(known) };
-    this.#targetKnows = target.position !== undefined;
-    this.#send({
-      kind: 'opened',
-      partitionId: this.#partition.partitionId,
-      isExact: this.#targetKnows,
-      completeSinceMs: undefined,
-      ...target,
-      position: target.position ?? this.#readPosition(),
-    });
+    this.#send({ kind: 'opened', partitionId: this.#partition.partitionId, completeSinceMs: undefined, ...target });
     while (!this.#isStopped) {
       if (this.#queue.length === 0) await this.#wait();
       else await this.#export(this.#take());
@@ -118,24 +118,27 @@ export class PartitionExport {
     const last = pieces.at(-1);
     if (last === undefined) return;
     const { lastPosition, term } = last.records;
-    const firstPosition = packed[0]?.firstPosition ?? lastPosition;
-    const batch: ExportBatch = {
+    const whole: ExportBatch = {
       partition: this.#partition,
-      firstPosition,
+      firstPosition: packed[0]?.firstPosition ?? lastPosition,
       lastPosition,
       term,
       snapshot: last.snapshot,
       packed,
       records: () => this.#select(packed, last.snapshot !== 'no'),
+      deadLetter: (record, reason) => this.#deadLetter(record, reason),
     };
-    let result: ExportResult = {};
-    const isDone = await this.#repeat(async () => {
-      result = (await this.#exporter.export(batch)) ?? {};
+    this.#batch = whole;
+    const result = await this.#repeat('export', async (): Promise<ExportResult> => {
+      if (this.#mustSkip) await this.#skipRecord(this.#batch ?? whole);
+      return (await this.#exporter.export(this.#batch ?? whole)) ?? {};
     });
-    if (!isDone) return;
+    this.#batch = undefined;
+    this.#mustSkip = false;
+    this.#deadLetters.clear();
+    if (result === undefined) return;
     // The parts of a snapshot have its position, which counts only with the last one.
     if (last.snapshot !== 'part') this.#position = lastPosition;
-    if (!this.#targetKnows && last.snapshot !== 'part') await this.#remember(lastPosition);
     this.#send({
       kind: 'exported',
       partitionId: this.#partition.partitionId,
@@ -146,49 +149,64 @@ export class PartitionExport {
     });
   }
 
-  /** Calls the exporter until it succeeds. Returns false if the thread was stopped before. */
-  async #repeat(run: () => Promise<void>): Promise<boolean> {
-    for (let pauseMs = RETRY_MS_MIN; !this.#isStopped; pauseMs = Math.min(pauseMs * 2, RETRY_MS_MAX)) {
+  /** Exports the records of a batch one by one until one fails, which becomes a dead letter. */
+  async #skipRecord(batch: ExportBatch): Promise<void> {
+    this.#mustSkip = false;
+    const records = [...batch.records()];
+    const isLog = batch.snapshot === 'no';
+    for (const [index, record] of records.entries()) {
+      if (this.#isStopped) return;
+      const rest = this.#batch ?? batch;
+      const isLast = index === records.length - 1;
+      const lastPosition = isLast ? batch.lastPosition : record.position;
+      this.#send({ kind: 'calling', partitionId: this.#partition.partitionId });
       try {
-        await run();
-        if (pauseMs > RETRY_MS_MIN) this.#send({ kind: 'trouble', reason: '' });
-        return true;
+        await this.#exporter.export({ ...rest, lastPosition, snapshot: isLog ? 'no' : 'part', records: () => [record] });
       } catch (error) {
+        if (error instanceof TargetChanged) throw error;
+        this.#deadLetter(record, `skipped by an operator: ${errorText(error)}`);
+        this.#batch = { ...rest, records: () => records.slice(index + 1) };
+        return;
+      }
+      this.#batch = { ...rest, firstPosition: isLog && !isLast ? lastPosition + 1 : lastPosition, records: () => records.slice(index + 1) };
+    }
+  }
+
+  #deadLetter(record: ExportedRecord, reason: string): void {
+    if (this.#deadLetters.has(record.id)) return;
+    writeDeadLetter(this.#folder, record, reason, systemPlatform.clock.nowMs());
+    this.#deadLetters.add(record.id);
+    this.#send({ kind: 'deadLetter', partitionId: this.#partition.partitionId, id: record.id, reason });
+  }
+
+  /** Calls the exporter until it succeeds. Returns undefined if the thread was stopped before. */
+  async #repeat<T extends object>(stage: 'open' | 'export', run: () => Promise<T>): Promise<T | undefined> {
+    const { partitionId } = this.#partition;
+    for (let pauseMs = RETRY_MS_MIN; !this.#isStopped; pauseMs = Math.min(pauseMs * 2, RETRY_MS_MAX)) {
+      if (this.#isFailing) this.#send({ kind: 'calling', partitionId });
+      try {
+        const result = await run();
+        this.#isFailing = false;
+        return result;
+      } catch (error) {
+        if (this.#isStopped) break;
         if (error instanceof TargetChanged) {
           this.#isStopped = true;
-          // It answers again.
-          if (pauseMs > RETRY_MS_MIN) this.#send({ kind: 'trouble', reason: '' });
-          this.#send({ kind: 'changed', partitionId: this.#partition.partitionId });
-          return false;
+          this.#send({ kind: 'changed', partitionId, reason: error.message });
+          break;
         }
-        this.#send({ kind: 'trouble', reason: error instanceof Error ? error.message : String(error) });
-        const endMs = systemPlatform.clock.monotonicMs() + pauseMs;
-        for (let leftMs = pauseMs; leftMs > 0 && !this.#isStopped; leftMs = endMs - systemPlatform.clock.monotonicMs())
-          await this.#wait(leftMs);
+        this.#isFailing = true;
+        this.#send({ kind: 'trouble', partitionId, stage, reason: errorText(error), isRefusal: error instanceof TargetRefused });
+        await this.#pause(pauseMs);
       }
     }
-    return false;
+    return undefined;
   }
 
-  /** The target has the records, so they are not exported again when this machine has no disk space. */
-  async #remember(position: number): Promise<void> {
-    try {
-      this.#writePosition(position);
-    } catch {
-      await this.#repeat(async () => this.#writePosition(position));
-    }
-  }
-
-  #readPosition(): number | undefined {
-    try {
-      return Number(readFileSync(this.#positionFile, 'utf8'));
-    } catch {
-      return undefined;
-    }
-  }
-
-  #writePosition(position: number): void {
-    writeFileSync(`${this.#positionFile}.part`, String(position));
-    renameSync(`${this.#positionFile}.part`, this.#positionFile);
+  async #pause(pauseMs: number): Promise<void> {
+    const { clock } = systemPlatform;
+    const endMs = clock.monotonicMs() + pauseMs;
+    for (let leftMs = pauseMs; leftMs > 0 && !this.#isStopped && !this.#mustSkip; leftMs = endMs - clock.monotonicMs())
+      await this.#wait(leftMs);
   }
 }

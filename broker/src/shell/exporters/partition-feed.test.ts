@@ -15,11 +15,14 @@ function openFeed(spec: string, source: ExportSource, sent: ToThread['kind'][], 
     partition: { partitionId: 1, number: 1, deploymentPartition: 1 },
     spec: readExporterSpec(spec) as FeedParts['spec'],
     batch: { bytes: 1, delayMs: 0 },
-    knownPosition: 0,
+    id: 1,
+    recall: () => Promise.resolve({ position: 0, start: 0 }),
     send: ({ kind }) => sent.push(kind),
     restore: () => Promise.resolve(false),
     interrupted: () => undefined,
     refused: () => undefined,
+    unreadable: () => undefined,
+    caughtUp: () => undefined,
     missed: () => undefined,
     exported: () => undefined,
     ...parts,
@@ -30,7 +33,6 @@ const emptyTarget = {
   kind: 'opened',
   partitionId: 1,
   position: undefined,
-  isExact: false,
   knownRecord: undefined,
   completeSinceMs: undefined,
 } as const;
@@ -88,15 +90,17 @@ test('a state that cannot be read ends the feed, and not the broker', async () =
   expect(reason).toContain('the store is closed');
 });
 
-test('records count as waiting while the target is copied from another broker', () => {
+test('records count as waiting while the target is copied from another broker', async () => {
   const source = { firstPosition: 3, isWhole: false, lastPosition: 5 } as ExportSource;
   let elapsedMs = 0;
+  let copies = 0;
   const feed = openFeed('late:kafka', source, [], {
     spec: { ...(readExporterSpec('late:kafka') as FeedParts['spec']), start: 'history' },
     clock: { ...systemPlatform.clock, monotonicMs: () => elapsedMs },
-    restore: () => new Promise(() => undefined),
+    restore: () => new Promise(() => copies++),
   });
   feed.opened(emptyTarget);
+  await expect.poll(() => copies).toBe(1);
   elapsedMs = 20_000;
   expect(feed.status()).toMatchObject({ behindRecords: 5, behindMs: 20_000 });
 });

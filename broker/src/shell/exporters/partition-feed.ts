@@ -7,12 +7,20 @@ import { turn } from '../platform/event-loop.ts';
 import type { Timers } from '../platform/timers.ts';
 import type { BatchSize, ExportedPartition, KnownRecord } from './exporter.ts';
 import type { ExporterSpec } from './exporter-spec.ts';
-import type { FromThread, ToThread } from './thread-messages.ts';
+import type { FromExport, ToThread } from './thread-messages.ts';
 
 /** Bytes that are on their way to the exporter. Further ones wait in the log. */
 const SENT_BYTES_MAX = 16 * 1024 * 1024;
 /** Pause after the log could not be read, in milliseconds. */
 const READ_RETRY_MS = 1_000;
+
+/** What the brokers remember of an exporter. */
+export interface Recalled {
+  /** The last exported record; 0 when none is known. */
+  readonly position: number;
+  /** For `start=now`: the position behind which a new exporter begins. */
+  readonly start: number;
+}
 
 /** What a feed needs. */
 export interface FeedParts {
@@ -20,8 +28,10 @@ export interface FeedParts {
   readonly source: ExportSource;
   readonly spec: ExporterSpec;
   readonly batch: BatchSize;
-  /** Position that an earlier leader had exported; 0 when none is known. */
-  readonly knownPosition: number;
+  /** Tells this feed from earlier ones of the partition. */
+  readonly id: number;
+  /** Resolves with how far this broker and the others know the exporter to be. Never rejects. */
+  recall(): Promise<Recalled>;
   readonly clock: Clock;
   readonly timers: Timers;
   send(message: ToThread, transfer?: readonly ArrayBuffer[]): void;
@@ -31,6 +41,10 @@ export interface FeedParts {
   interrupted(reason: string): void;
   /** The target belongs to other data, so nothing is exported. */
   refused(reason: string): void;
+  /** The log cannot be read at present. The feed tries again. */
+  unreadable(reason: string): void;
+  /** The target has everything. */
+  caughtUp(): void;
   /** Records were deleted from the log before they were exported. */
   missed(from: number, to: number): void;
   /** Records were exported. */
@@ -53,13 +67,15 @@ export interface FeedStatus {
 
 /** The feed of one partition to one exporter. */
 export class PartitionFeed {
+  readonly id: number;
   readonly #parts: FeedParts;
+  readonly #recalled: Promise<Recalled>;
   readonly #stopped = new AbortController();
   #position = 0;
   #durablePosition = 0;
   #missedRecords = 0;
   #completeSinceMs: number | undefined;
-  #refusal = '';
+  #isOpen = false;
   #sentBytes = 0;
   /** Records on their way, and when they were sent. */
   #sent: { readonly position: number; readonly atMs: number }[] = [];
@@ -72,14 +88,17 @@ export class PartitionFeed {
   #newSinceMs: number | undefined;
   /** Somebody waits for this position. */
   #hurryTo = 0;
+  #isBetweenCalls = false;
   #isPaused = false;
   #wake: () => void = () => undefined;
   #endDelay: () => void = () => undefined;
 
   constructor(parts: FeedParts) {
+    this.id = parts.id;
     this.#parts = parts;
+    this.#recalled = parts.recall();
     this.#workingSinceMs = parts.clock.monotonicMs();
-    parts.send({ kind: 'open', partition: parts.partition });
+    parts.send({ kind: 'open', partition: parts.partition, feedId: parts.id });
   }
 
   /** Position up to which the exporter does not need the log. */
@@ -112,9 +131,9 @@ export class PartitionFeed {
     };
   }
 
-  /** Why nothing is exported, although the target answers; empty if there is no reason. */
-  get refusal(): string {
-    return this.#refusal;
+  /** Whether {@link position} and {@link durablePosition} say where the exporter is. */
+  get isOpen(): boolean {
+    return this.#isOpen;
   }
 
   /** For how long the exporter has worked without a result, in milliseconds. */
@@ -122,20 +141,23 @@ export class PartitionFeed {
     return this.#workingSinceMs === undefined ? 0 : this.#parts.clock.monotonicMs() - this.#workingSinceMs;
   }
 
-  /** The exporter is ready for records behind a position. Undefined or 0: it has none yet. */
-  opened({ position = 0, isExact, knownRecord, completeSinceMs }: Extract<FromThread, { kind: 'opened' }>): void {
-    this.#position = isExact ? position : Math.max(position, this.#parts.knownPosition);
-    this.#durablePosition = this.#position;
-    this.#completeSinceMs = completeSinceMs;
-    this.#workingSinceMs = undefined;
-    const { signal } = this.#stopped;
-    void this.#runWith(knownRecord, signal).catch((error: unknown) => {
-      if (!signal.aborted) this.#parts.interrupted(String(error));
-    });
-    this.#parts.exported();
+  /** A call has failed, or the next attempt begins. The pause between them does not count as silence. */
+  setCalling(isCalling: boolean): void {
+    this.#workingSinceMs = isCalling ? this.#parts.clock.monotonicMs() : undefined;
+    this.#isBetweenCalls = !isCalling;
   }
 
-  exported({ position, durablePosition, completeSinceMs, bytes }: Extract<FromThread, { kind: 'exported' }>): void {
+  /** The exporter is ready for records. */
+  opened(target: Extract<FromExport, { kind: 'opened' }>): void {
+    this.#completeSinceMs = target.completeSinceMs;
+    this.#workingSinceMs = undefined;
+    const { signal } = this.#stopped;
+    void this.#runWith(target, signal).catch((error: unknown) => {
+      if (!signal.aborted) this.#parts.interrupted(String(error));
+    });
+  }
+
+  exported({ position, durablePosition, completeSinceMs, bytes }: Extract<FromExport, { kind: 'exported' }>): void {
     this.#position = Math.max(this.#position, position);
     this.#durablePosition = Math.max(this.#durablePosition, durablePosition);
     this.#completeSinceMs = completeSinceMs;
@@ -159,18 +181,26 @@ export class PartitionFeed {
 
   stop(): void {
     this.#stopped.abort();
+    this.#workingSinceMs = undefined;
     this.#wake();
     this.#endDelay();
   }
 
-  async #runWith(knownRecord: KnownRecord | undefined, signal: AbortSignal): Promise<void> {
-    if (knownRecord === undefined || (await this.#hasRecord(knownRecord, signal))) return await this.#run(signal);
+  async #runWith({ position, knownRecord }: Extract<FromExport, { kind: 'opened' }>, signal: AbortSignal): Promise<void> {
+    const { spec, refused, exported } = this.#parts;
+    const isOwn = knownRecord === undefined || (await this.#hasRecord(knownRecord, signal));
+    // A target that tells its position knows it best.
+    const mustRecall = position === undefined || (position === 0 && spec.start === 'now');
+    const recalled = mustRecall ? await this.#recalled : { position, start: 0 };
     if (signal.aborted) return;
     // The log is kept for a better target.
-    this.#position = 0;
-    this.#durablePosition = 0;
-    this.#refusal = 'the target has records of another cluster, or of data that is lost: use another target, or delete what it has';
-    this.#parts.refused(this.#refusal);
+    if (!isOwn)
+      return refused('the target has records of another cluster, or of data that is lost: use another target, or delete what it has');
+    this.#position = recalled.position > 0 ? recalled.position : recalled.start;
+    this.#durablePosition = this.#position;
+    this.#isOpen = true;
+    exported();
+    await this.#run(signal);
   }
 
   /** Whether the log has this record, as far as it still goes back to it. */
@@ -200,11 +230,13 @@ export class PartitionFeed {
       if (next < source.firstPosition || isProblem(read)) {
         this.#flush();
         reader.close();
+        if (next >= source.firstPosition && isProblem(read)) this.#parts.unreadable(read.problem);
         if (next >= source.firstPosition) await new Promise<void>((resolve) => timers.schedule(READ_RETRY_MS, resolve));
         else next = await this.#continueAfterGap(next, signal);
         reader = source.open(next);
       } else if (read === undefined) {
         this.#flush();
+        if (this.#sent.length === 0 && !signal.aborted) this.#parts.caughtUp();
         await reader.more(signal);
         await this.#delay(next);
       } else {
@@ -245,11 +277,7 @@ export class PartitionFeed {
   async #begin(signal: AbortSignal): Promise<number> {
     const { source, spec } = this.#parts;
     if (this.#position > 0) return this.#position + 1;
-    if (spec.start === 'now') {
-      this.#position = source.committedPosition;
-      return this.#position + 1;
-    }
-    if (spec.start === 'log') return source.firstPosition;
+    if (spec.start === 'log' || spec.start === 'now') return source.firstPosition;
     if (spec.start === 'history' && (source.isWhole || (await this.#isRestored(signal)))) return source.firstPosition;
     return await this.#sendSnapshot(signal);
   }
@@ -299,7 +327,7 @@ export class PartitionFeed {
     if (this.#stopped.signal.aborted) return;
     const atMs = this.#newSinceMs ?? clock.monotonicMs();
     this.#newSinceMs = undefined;
-    this.#workingSinceMs ??= clock.monotonicMs();
+    if (!this.#isBetweenCalls) this.#workingSinceMs ??= clock.monotonicMs();
     for (const { bytes, lastPosition } of records) {
       this.#sentBytes += bytes.length;
       this.#sent.push({ position: lastPosition, atMs });

@@ -5,7 +5,7 @@ import { encodeRecord } from '../../core/protocol/record-codec.ts';
 import { type ValueTypeName, valueTypes } from '../../core/protocol/value-types.ts';
 import { packEntries } from '../log/batch.ts';
 import { recordSelection } from './exported-records.ts';
-import type { ExportBatch } from './exporter.ts';
+import type { ExportBatch, ExportedRecord } from './exporter.ts';
 
 /** One event of a batch. What is missing has its initial value. */
 export interface TestEvent {
@@ -17,6 +17,12 @@ export interface TestEvent {
   readonly timestampMs?: number;
 }
 
+/** A batch that remembers what the exporter has done with it. */
+export interface TestBatch extends ExportBatch {
+  /** The calls of `deadLetter`. Nothing is written to a file. */
+  readonly deadLetters: readonly { readonly record: ExportedRecord; readonly reason: string }[];
+}
+
 /**
  * Returns a batch as the broker would pass it to an exporter. `firstPosition`: position of the first
  * event, by default 1. Pass a batch twice to see what the exporter does after a crash.
@@ -26,7 +32,7 @@ export interface TestEvent {
  * await exporter.export(testBatch([{ valueType: 'INCIDENT', intent: 'CREATED', value: { errorMessage: 'no' } }]));
  * ```
  */
-export function testBatch(events: readonly TestEvent[], firstPosition = 1): ExportBatch {
+export function testBatch(events: readonly TestEvent[], firstPosition = 1): TestBatch {
   const entries = events.map((event, index) => {
     const position = firstPosition + index;
     return { position, bytes: encodeRecord(recordOf(event, position)) };
@@ -35,7 +41,18 @@ export function testBatch(events: readonly TestEvent[], firstPosition = 1): Expo
   const packed = [{ firstPosition, lastPosition, term: 1, bytes: new Uint8Array(packEntries(entries).body), start: 0 }];
   const partition = { partitionId: 1, number: 1, deploymentPartition: 1 };
   const select = recordSelection({ spec: { recordTypes: ['event'], valueTypes: [] }, brokerVersion: 'test' }, partition);
-  return { partition, firstPosition, lastPosition, term: 1, snapshot: 'no', packed, records: () => select(packed, false) };
+  const deadLetters: TestBatch['deadLetters'][number][] = [];
+  return {
+    partition,
+    firstPosition,
+    lastPosition,
+    term: 1,
+    snapshot: 'no',
+    packed,
+    records: () => select(packed, false),
+    deadLetter: (record, reason) => void deadLetters.push({ record, reason }),
+    deadLetters,
+  };
 }
 
 function recordOf({ valueType, intent, value = {}, timestampMs = 0 }: TestEvent, position: number): AnyRecord {

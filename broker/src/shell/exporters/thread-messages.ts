@@ -1,5 +1,6 @@
 /** The messages between the broker and the thread of an exporter. */
 import type { PackedRecords } from '../partition/packed-records.ts';
+import type { Trouble } from './export-troubles.ts';
 import type { BatchSize, ExportedPartition, KnownRecord } from './exporter.ts';
 import type { ExporterSpec } from './exporter-spec.ts';
 
@@ -9,11 +10,15 @@ export interface ThreadSettings {
   readonly folder: string;
   readonly clusterId: number;
   readonly brokerVersion: string;
+  /** See `TrustedTime`. Undefined for a single broker, whose clock nobody can confirm. */
+  readonly trustedTime: SharedArrayBuffer | undefined;
 }
 
 export type ToThread =
-  /** Open a partition, and answer with its position. */
-  | { readonly kind: 'open'; readonly partition: ExportedPartition }
+  /** Open a partition, and answer with its position. `feedId`: see {@link FromThread}. */
+  | { readonly kind: 'open'; readonly partition: ExportedPartition; readonly feedId: number }
+  /** See `PartitionExport.skip`. */
+  | { readonly kind: 'skip'; readonly partitionId: number }
   | {
       readonly kind: 'records';
       readonly partitionId: number;
@@ -24,33 +29,36 @@ export type ToThread =
   | { readonly kind: 'detach'; readonly partitionId: number; readonly isRemoved: boolean }
   | { readonly kind: 'close' };
 
-export type FromThread =
-  /** The exporter was created. `batch`: how many records it wants at once. */
-  | { readonly kind: 'ready'; readonly batch: BatchSize }
-  /**
-   * `position` is undefined when neither the target nor the thread knows one. `isExact`: the target has said
-   * it, so nobody knows better.
-   */
+/** What the export of one partition says. */
+export type FromExport = { readonly partitionId: number } & (
   | {
       readonly kind: 'opened';
-      readonly partitionId: number;
+      /** Undefined when the target does not know how far it is. */
       readonly position: number | undefined;
-      readonly isExact: boolean;
       readonly knownRecord: KnownRecord | undefined;
       readonly completeSinceMs: number | undefined;
     }
   /** See `TargetChanged`. The thread exports no more of the partition. */
-  | { readonly kind: 'changed'; readonly partitionId: number }
+  | { readonly kind: 'changed'; readonly reason: string }
   /** Records with so many bytes were exported. */
   | {
       readonly kind: 'exported';
-      readonly partitionId: number;
       readonly position: number;
       readonly durablePosition: number;
       readonly completeSinceMs: number | undefined;
       readonly bytes: number;
     }
-  /** The target refuses; the thread tries again. Empty: it works again. */
-  | { readonly kind: 'trouble'; readonly reason: string }
+  /** A call has failed. After a pause the thread says `calling`, and tries again. */
+  | ({ readonly kind: 'trouble' } & Trouble)
+  | { readonly kind: 'calling' }
+  /** The record with this id is in the dead-letter file. */
+  | { readonly kind: 'deadLetter'; readonly id: string; readonly reason: string }
+);
+
+export type FromThread =
+  /** The exporter was created. `batch`: how many records it wants at once. */
+  | { readonly kind: 'ready'; readonly batch: BatchSize }
+  /** `feedId` tells a late message of an earlier export of the partition from those of the present one. */
+  | (FromExport & { readonly feedId: number })
   | { readonly kind: 'log'; readonly level: 'info' | 'warn'; readonly message: string }
   | { readonly kind: 'closed' };

@@ -83,7 +83,7 @@ class LineFiles {
     const names = readdirSync(folder)
       .filter((name) => name.startsWith(this.#prefix))
       .sort();
-    for (const name of names.filter((one) => one.endsWith('.part'))) rmSync(join(folder, name));
+    for (const name of names.filter((one) => /^partition-\d+-\d+\.jsonl\.part$/.test(one))) rmSync(join(folder, name));
     const last = names.findLast((name) => name.endsWith('.jsonl'));
     if (last === undefined) return;
     const path = join(folder, last);
