@@ -44,10 +44,10 @@ function compileArguments(args: Arguments, part: CompilePart): ArgumentsCode {
 }
 
 /** Code for `name(arguments)`. */
-export function compileCall(name: string, args: Arguments, declared: ReadonlySet<string>, part: CompilePart): Code {
+export function compileCall(name: string, args: Arguments, isDeclared: boolean, part: CompilePart): Code {
   const code = compileArguments(args, part);
   const builtin = asksForInput(name, args) ? isInputThere : compileBuiltin(name, code);
-  if (!declared.has(name)) return builtin ?? unknownFunction(name, code);
+  if (!isDeclared) return builtin ?? unknownFunction(name, code);
   const otherwise = builtin ?? unknownFunction(name, code);
   return (env) => {
     const own = env.find(name);

@@ -16,12 +16,14 @@ import { contextOf, type FeelValue, kindOf } from './value.ts';
  * are the types of the model.
  */
 export function compileNode(root: Node, functions: ReadonlySet<string>, types: NamedTypes): Code {
-  const declared = functions.size === 0 ? declaredNames(root) : new Set([...functions, ...declaredNames(root)]);
-  const part: CompilePart = (node) => compilePart(node, part, declared, types);
+  const own = declaredNames(root);
+  // The sets are not joined: `functions` has every name and id of a DMN file, and each cell is an expression.
+  const isDeclared = (name: string): boolean => own.has(name) || functions.has(name);
+  const part: CompilePart = (node) => compilePart(node, part, isDeclared, types);
   return part(root);
 }
 
-function compilePart(node: Node, part: CompilePart, declared: ReadonlySet<string>, types: NamedTypes): Code {
+function compilePart(node: Node, part: CompilePart, isDeclared: (name: string) => boolean, types: NamedTypes): Code {
   switch (node.type) {
     case 'literal': {
       const { value } = node;
@@ -65,7 +67,7 @@ function compilePart(node: Node, part: CompilePart, declared: ReadonlySet<string
     case 'function':
       return compileFunction(node, part, types);
     case 'call':
-      return compileCall(node.name, node.arguments, declared, part);
+      return compileCall(node.name, node.arguments, isDeclared(node.name), part);
     case 'invoke':
       return compileInvoke(part(node.target), node.arguments, part);
     case 'method':
