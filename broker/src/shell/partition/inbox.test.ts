@@ -1,7 +1,7 @@
 /** The order in which a partition takes the commands that wait. */
 import { expect, test } from 'vitest';
 import { valueTypes } from '../../core/protocol/value-types.ts';
-import { INBOX_WAIT_MS_MAX, Inbox } from './inbox.ts';
+import { FEW_COMMANDS, INBOX_WAIT_MS_MAX, Inbox } from './inbox.ts';
 
 const KIB = 1024;
 
@@ -141,4 +141,17 @@ test('a burst that did not fill the inbox is not refused, however long its parti
   for (const nowMs of [0, 1_000, 2_000]) inbox.take(1024 * KIB, nowMs);
   expect(inbox.isFull).toBe(true);
   expect(inbox.takeLate(10_000)).toEqual([]);
+});
+
+test.each([8, FEW_COMMANDS])('%i callers with one large command each are never refused on a host that stalls', (callers) => {
+  const inbox = new Inbox();
+  const command = { valueType: 'JOB', intent: 'COMPLETE', key: -1, value: valueTypes.JOB.codec.initial } as const;
+  for (let round = 0, nowMs = 0; round < 200; round++, nowMs += round % 5 === 0 ? 700 : 40) {
+    while (inbox.commands < callers) {
+      expect(inbox.refusal(200 * KIB, false)).toBeUndefined();
+      inbox.add({ command, requestId: 0, bytes: 200 * KIB, endsWork: false });
+    }
+    expect(inbox.takeLate(nowMs)).toEqual([]);
+    inbox.take(1024 * KIB, nowMs);
+  }
 });

@@ -44,6 +44,12 @@ const OVERLOAD_MS = 1_000;
  */
 const OVERLOAD_BYTES_MAX = 1.5 * BEGINNING_BYTES_MAX;
 
+/**
+ * So many commands that begin work may always wait, however long that takes. A few callers who each wait for their answer
+ * slow down with the broker, so on a busy host a refusal would only turn a slow call into a failed one.
+ */
+export const FEW_COMMANDS = 64;
+
 /** A command that waits to be appended. */
 export interface WaitingCommand {
   readonly command: AnyCommand;
@@ -100,10 +106,11 @@ export class Inbox {
     const bytesMax = INBOX_BYTES_MAX * factor;
     if (this.commands >= commandsMax) return `the inbox is full: ${this.commands} commands are waiting (limit ${commandsMax}); retry later`;
     if (this.#bytes + bytes > bytesMax) return `the inbox is full: ${this.#bytes} bytes are waiting (limit ${bytesMax}); retry later`;
-    if (this.#isOverloaded && !exempt && this.#beginningBytes >= OVERLOAD_BYTES_MAX)
+    if (exempt || this.#beginning.length < FEW_COMMANDS) return undefined;
+    if (this.#isOverloaded && this.#beginningBytes >= OVERLOAD_BYTES_MAX)
       return `the inbox is full: for more than ${OVERLOAD_MS} ms, more commands have come than the partition can do; retry later`;
     // With less than a batch, the next one empties the inbox. Then the pace could not be measured any more.
-    if (exempt || this.#bytes <= this.#batchBytes) return undefined;
+    if (this.#bytes <= this.#batchBytes) return undefined;
     const waitMs = WAIT_MARGIN * this.#pace.waitMs(this.#beginning.length);
     if (waitMs > INBOX_WAIT_MS_MAX)
       return `the inbox is full: the command could wait ${Math.round(waitMs)} ms (limit ${INBOX_WAIT_MS_MAX}); retry later`;
@@ -154,7 +161,7 @@ export class Inbox {
    * commands have filled the inbox: a burst that it has taken as a whole is done as a whole, however long that takes.
    */
   takeLate(nowMs: number): WaitingCommand[] {
-    if (!this.#wasFilled) return [];
+    if (!this.#wasFilled || this.#beginning.length <= FEW_COMMANDS) return [];
     const arrived = this.#passed.findLast(({ atMs }) => nowMs - atMs >= LATE_MS)?.arrived ?? 0;
     const kept = this.#beginning.findIndex(([number]) => number >= arrived);
     const late = this.#beginning.splice(0, kept < 0 ? this.#beginning.length : kept).map(([, waiting]) => waiting);
