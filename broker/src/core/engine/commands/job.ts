@@ -233,7 +233,12 @@ export function throwJobError(p: Processing, command: RecordOf<'JOB'>): Rejectio
   const caught = findErrorCatch(context, errorCode);
   if (caught === undefined) {
     p.answer(p.emit('JOB', 'ERROR_THROWN', command.key, { ...thrown, elementId: NO_CATCH_EVENT_FOUND }));
-    raiseIncident(context, failure('UNHANDLED_ERROR_EVENT', uncaughtErrorText(errorCode, errorMessage)), command.key, NO_CATCH_EVENT_FOUND);
+    raiseIncident(
+      context,
+      failure('UNHANDLED_ERROR_EVENT', uncaughtErrorText(context, errorCode, errorMessage)),
+      command.key,
+      NO_CATCH_EVENT_FOUND,
+    );
     return undefined;
   }
   p.answer(p.emit('JOB', 'ERROR_THROWN', command.key, thrown));

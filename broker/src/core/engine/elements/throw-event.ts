@@ -137,7 +137,7 @@ export const errorThrow: ThrowPart<Catch> = {
       throw new Error(`Expected element ${element.id} to have an error code, but it has none`);
     const code = stringOf(p, element.trigger.code, scopeOf(p, context.key));
     if (isProblem(code)) return code;
-    return findErrorCatch(context, code) ?? failure('UNHANDLED_ERROR_EVENT', uncaughtErrorText(code, ''));
+    return findErrorCatch(context, code) ?? failure('UNHANDLED_ERROR_EVENT', uncaughtErrorText(context, code, ''));
   },
   activated(_context, caught) {
     triggerEvent(caught.context, caught.event, '{}');

@@ -20,15 +20,21 @@ export interface Catch {
  * the process, as in Zeebe 8.6.
  */
 export function findErrorCatch(origin: ElementContext, code: string): Catch | undefined {
+  for (const context of errorScopesOf(origin)) {
+    const event = bestCatch(catchesOf(context), 'error', code);
+    if (event !== undefined) return { context, event };
+  }
+  return undefined;
+}
+
+/** The element instances that are open for an error of `origin`, the nearest first. */
+function* errorScopesOf(origin: ElementContext): Generator<ElementContext> {
   let context: ElementContext | undefined = origin;
   while (context !== undefined) {
     const instance: ElementInstanceRow = context.instance;
-    const isOpen = instance.state === 'ACTIVATED' && instance.interruptedBy === '';
-    const event: ExecutableElement | undefined = isOpen ? bestCatch(catchesOf(context), 'error', code) : undefined;
-    if (event !== undefined) return { context, event };
+    if (instance.state === 'ACTIVATED' && instance.interruptedBy === '') yield context;
     context = instance.interruptedBy === '' ? parentContext(context) : callerOf(context);
   }
-  return undefined;
 }
 
 /** The scope of an element instance, or the call activity of a called process. */
@@ -65,10 +71,18 @@ function codeOf(event: ExecutableElement): string | undefined {
   return event.trigger.code?.kind === 'text' ? event.trigger.code.text : undefined;
 }
 
-/** The text of the incident of an uncaught error. */
-export function uncaughtErrorText(code: string, message: string): string {
+/** Codes that the text of an incident lists, the nearest ones. */
+const LISTED_CODES_MAX = 50;
+
+/** The text of the incident of an uncaught error. It lists the codes that would be caught, as Zeebe 8.6 does. */
+export function uncaughtErrorText(origin: ElementContext, code: string, message: string): string {
+  const events = [...errorScopesOf(origin)].flatMap(catchesOf).filter((event) => event.trigger?.kind === 'error');
+  const codes = [...new Set(events.map(codeOf))];
+  const listed = codes.length > LISTED_CODES_MAX ? [...codes.slice(0, LISTED_CODES_MAX), '...'] : codes;
+  const available =
+    codes.length === 0 ? 'No error events are available in the scope.' : `Available error events are [${listed.join(', ')}]`;
   const said = message === '' ? '' : ` with message '${message}'`;
-  return `Expected to throw an error event with the code '${code}'${said}, but it was not caught. No error events are available in the scope.`;
+  return `Expected to throw an error event with the code '${code}'${said}, but it was not caught. ${available}`;
 }
 
 /**
