@@ -34,10 +34,10 @@ export function planMigration(
 ): MigrationPlan | Rejection {
   const source = root.p.models.process(root.instance.processDefinitionKey);
   const target = root.p.models.process(definition.value.processDefinitionKey);
-  const targets = new Map<string, ExecutableElement>([[source.id, target.root]]);
+  const targets = new Map<string, ExecutableElement>();
   const flows = new Map<string, SequenceFlow>();
   for (const { sourceElementId, targetElementId } of instructions) {
-    const element = target.elements.get(targetElementId);
+    const element = targetElementId === target.id ? target.root : target.elements.get(targetElementId);
     const flow = target.flows.get(targetElementId);
     const isFlow = source.flows.has(sourceElementId);
     if (targets.has(sourceElementId) || flows.has(sourceElementId))
@@ -46,7 +46,7 @@ export function planMigration(
         'INVALID_ARGUMENT',
         `the mapping instructions contain duplicate source element ids '[${sourceElementId}]'.`,
       );
-    if (!isFlow && !source.elements.has(sourceElementId))
+    if (!isFlow && sourceElementId !== source.id && !source.elements.has(sourceElementId))
       return refuseMigration(
         root,
         'INVALID_ARGUMENT',
@@ -61,6 +61,8 @@ export function planMigration(
     if (isFlow && flow !== undefined) flows.set(sourceElementId, flow);
     else if (element !== undefined) targets.set(sourceElementId, element);
   }
+  // The process needs no instruction, but modelling tools send one.
+  if (!targets.has(source.id)) targets.set(source.id, target.root);
   return { root, source, target, definition, targets, flows };
 }
 
