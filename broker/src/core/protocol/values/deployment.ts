@@ -1,8 +1,19 @@
 /** Records of what is deployed: deployments, processes, forms, other files, and their removal. */
-import { bytes, definitionKey, flag, int, list, shape, text } from '../field.ts';
+import { bytes, definitionKey, type Field, flag, int, list, shape, text } from '../field.ts';
 import { valueType } from '../value-type.ts';
 
-const processMetadata = shape({
+/**
+ * Describes one resource of a deployment. In JSON, Zeebe names `isDuplicate` `duplicate`; both names are written, because
+ * readers of our records may use either.
+ */
+function metadata<const F extends Record<string, Field<unknown>> & { readonly isDuplicate: Field<boolean> }>(
+  fields: F,
+): ReturnType<typeof shape<F>> {
+  const plain = shape(fields);
+  return { ...plain, json: (value, keys) => `${plain.json(value, keys).slice(0, -1)},"duplicate":${String(value.isDuplicate)}}` };
+}
+
+const processMetadata = metadata({
   bpmnProcessId: text(),
   version: int(-1),
   processDefinitionKey: definitionKey(),
@@ -13,7 +24,7 @@ const processMetadata = shape({
   deploymentKey: definitionKey(),
   versionTag: text(),
 });
-const decisionMetadata = shape({
+const decisionMetadata = metadata({
   decisionId: text(),
   decisionName: text(),
   version: int(-1),
@@ -25,7 +36,7 @@ const decisionMetadata = shape({
   deploymentKey: definitionKey(),
   versionTag: text(),
 });
-const decisionRequirementsMetadata = shape({
+const decisionRequirementsMetadata = metadata({
   decisionRequirementsId: text(),
   decisionRequirementsName: text(),
   decisionRequirementsVersion: int(-1),
@@ -36,7 +47,7 @@ const decisionRequirementsMetadata = shape({
   isDuplicate: flag(),
   tenantId: text('<default>'),
 });
-const formMetadata = shape({
+const formMetadata = metadata({
   formId: text(),
   version: int(-1),
   formKey: definitionKey(),
@@ -48,7 +59,7 @@ const formMetadata = shape({
   versionTag: text(),
 });
 
-const resourceMetadata = shape({
+const resourceMetadata = metadata({
   resourceId: text(),
   version: int(-1),
   resourceKey: definitionKey(),
