@@ -50,6 +50,9 @@ export interface Config {
   readonly multiTenancy: 'on' | 'off';
   readonly clock: 'system' | 'controlled';
   readonly timeZone: string;
+  /** Limits of one process instance. Undefined: by the size of the heap. */
+  readonly instanceVariablesMib: number | undefined;
+  readonly instanceElementsMax: number | undefined;
   readonly logLevel: LogLevel;
 }
 
@@ -331,6 +334,22 @@ export const configOptions: { readonly [K in keyof Config]: ConfigOption<Config[
     description: 'zone of now(), today(), cron expressions, months and days in timers',
     expected: 'a time zone such as Europe/Berlin, or an offset such as +01:00',
     parse: (given) => (isZoneId(given) || parseOffset(given) !== undefined ? given : undefined),
+  },
+  instanceVariablesMib: {
+    flag: 'instance-variables-mib',
+    argument: 'N',
+    defaultValue: undefined,
+    defaultText: '256, or less with a small heap',
+    description: 'limit of the variables of one process instance and those it calls, in MiB',
+    ...integer(1, 65_536),
+  },
+  instanceElementsMax: {
+    flag: 'instance-elements-max',
+    argument: 'N',
+    defaultValue: undefined,
+    defaultText: '250000, or less with a small heap',
+    description: 'limit of the active elements of one process instance and those it calls',
+    ...integer(100, 100_000_000),
   },
   logLevel: {
     flag: 'log-level',

@@ -2,6 +2,7 @@
  * The partitions of one member: its own replicas, and the way to those of the others. A broker and the
  * simulator use it in the same way.
  */
+
 import { ClusterMember } from './cluster-member.ts';
 import { type Config, PARTITIONS_MAX } from './config.ts';
 import type { BatchOperations } from './core/engine/state/batch-operations.ts';
@@ -12,6 +13,7 @@ import type { Exporting } from './exporting.ts';
 import { PartitionAdditions } from './shell/cluster/partition-additions.ts';
 import { type PartitionPlan, planOf } from './shell/cluster/partition-plan.ts';
 import { PartitionProxies } from './shell/cluster/partition-proxies.ts';
+import { instanceLimitsOf } from './shell/partition/instance-limits.ts';
 import type { OpenedPartition, OpenPartition } from './shell/partition/open-options.ts';
 import type { Partition } from './shell/partition/partition.ts';
 import { PartitionList } from './shell/partition/partition-list.ts';
@@ -206,6 +208,7 @@ export class MemberPartitions {
       directory: folder.partition(id),
       platform,
       timeZone,
+      instanceLimits: instanceLimitsOf(config),
       onClockMove: clock === undefined ? undefined : (listener) => clock.onMove(listener),
       // A command for a partition that is not open yet is lost. Its sender repeats it.
       send: (to, command) => (member === undefined ? this.#running.get(to)?.receive(command) : member.sendCommand(to, command)),

@@ -44,18 +44,9 @@ export function forgiven(zeebe: Trace, ours: Trace): Forgiven {
   const at = reasons.findIndex((reason) => reason !== '');
   const left = (trace: Trace): Trace => ({
     ...trace,
-    steps: trace.steps.slice(0, at < 0 ? undefined : at).map((step) => ({ ...step, ...answerOf(step), events: afterStepRules(step) })),
+    steps: trace.steps.slice(0, at < 0 ? undefined : at).map((step) => ({ ...step, events: afterStepRules(step) })),
   });
   return { zeebe: left(zeebe), ours: left(ours), cut: reasons[at] ?? '', at };
-}
-
-/**
- * An incident whose job has no retries left is there: ours says so, 8.6 says NOT_FOUND though its
- * own record has INVALID_STATE.
- */
-function answerOf({ status, message = '' }: TracedStep): Pick<TracedStep, 'status'> {
-  const isThere = status === 'FAILED_PRECONDITION' && /^Command 'RESOLVE' .* has no retries left/.test(message);
-  return { status: isThere ? 'NOT_FOUND' : status };
 }
 
 function cutBefore({ status, message = '' }: TracedStep, ours: TracedStep | undefined): string {

@@ -60,7 +60,6 @@ export const differenceGroups: readonly DifferenceGroup[] = [
         'Deploying the same files again never creates a new version',
         'It does if a process uses `bindingType="deployment"` and its files came in several deployments. This cures the incident of such a process',
       ],
-      ['Resolving the incident of a job without retries ends with NOT_FOUND', 'FAILED_PRECONDITION'],
       ['A timer cycle with a start date counts from the deployment', 'It counts from its start date'],
     ],
   },

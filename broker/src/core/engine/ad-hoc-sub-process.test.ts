@@ -5,6 +5,7 @@
 import { expect, test } from 'vitest';
 import type { AnyRecord } from '../protocol/record.ts';
 import { type Value, valueTypes } from '../protocol/value-types.ts';
+import { ACTIVATIONS_MAX } from './lifecycle/ad-hoc.ts';
 import { EngineCluster } from './testing/engine-cluster.suite.ts';
 
 const start =
@@ -131,7 +132,7 @@ test('an unknown element in the list is an incident', () => {
 test('elements begin by command, each with variables of its own', () => {
   const run = new Run(model('', '', `${tasks}<completionCondition>=false</completionCondition>`));
   expect(run.activate(['nothing'])?.rejectionType).toBe('NOT_FOUND');
-  expect(run.activate(['a', 'a'])?.rejectionType).toBe('INVALID_ARGUMENT');
+  expect(run.activate(Array(ACTIVATIONS_MAX + 1).fill('a'))?.rejectionType).toBe('INVALID_ARGUMENT');
   expect(run.activate(['a'])?.intent).toBe('ACTIVATED');
   expect(run.variable('for')).toBe('"a"');
   run.activate(['b'], true);
@@ -295,4 +296,22 @@ test('elements whose paths meet at a joining gateway go on behind it', () => {
   expect(run.variable('results')).toBe('[null,1]');
   expect(run.has('ELEMENT_COMPLETED', 'p')).toBe(true);
   expect(run.left()).toBe(0);
+});
+
+test.each([
+  ['alone', task('a')],
+  [
+    'in front of a join',
+    `${task('a')}${task('b')}<inclusiveGateway id="j"/><sequenceFlow id="aj" sourceRef="a" targetRef="j"/><sequenceFlow id="bj" sourceRef="b" targetRef="j"/>`,
+  ],
+])('a worker may start an element twice at once, each time with its own variables: %s', (_, inner) => {
+  const run = new Run(model('', '<zeebe:taskDefinition type="plan"/>', inner));
+  const activateElements = ['"Oslo"', '"Lima"'].map((city) => ({ elementId: 'a', variables: `{"city":${city}}` }));
+  run.job('COMPLETE', 'adHoc', { result: { ...valueTypes.JOB.codec.initial.result, activateElements } });
+  const cities = run.cluster.records.flatMap(({ record }) =>
+    record.valueType === 'VARIABLE' && record.value.name === 'city' ? [record.value] : [],
+  );
+  expect(cities.map(({ value }) => value)).toEqual(['"Oslo"', '"Lima"']);
+  expect(new Set(cities.map(({ scopeKey }) => scopeKey)).size).toBe(2);
+  expect(run.cluster.count('JOB', 'CREATED')).toBe(3);
 });

@@ -8,7 +8,7 @@ import { partitionOfMessage } from '../protocol/partition-of-message.ts';
 import type { AnyCommand, AnyRecord } from '../protocol/record.ts';
 import { redirectedTo } from '../protocol/redirection.ts';
 import { valueTypes } from '../protocol/value-types.ts';
-import { HANDLED_REQUEST_KEPT_MS } from './state/remote-requests.ts';
+import { ROUTING_SETTLE_MS } from './state/routing.ts';
 import { type Delivery, EngineCluster } from './testing/engine-cluster.suite.ts';
 
 const [FIRST, ALL] = [2, 5];
@@ -16,7 +16,7 @@ const TTL_MS = 30 * 86_400_000;
 /** Time after which every delayed message has arrived and has its answer. Seconds. */
 const SETTLED_S = 9_000;
 /** After this time the routing may change again. Seconds. */
-const BETWEEN_CHANGES_S = HANDLED_REQUEST_KEPT_MS / 1_000 + 100;
+const BETWEEN_CHANGES_S = ROUTING_SETTLE_MS / 1_000 + 100;
 /** Keys that move, and one that stays. */
 const MOVING = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'].filter((key) => partitionOfMessage(key, FIRST) !== partitionOfMessage(key, ALL));
 const [ONE = '', TWO = ''] = MOVING;

@@ -7,7 +7,6 @@ import { partitionOfMessage } from '../protocol/partition-of-message.ts';
 import { type AnyRecord, PROCESS_REQUESTS_MAX } from '../protocol/record.ts';
 import { valueTypes } from '../protocol/value-types.ts';
 import { AgeIndex } from './state/heap.ts';
-import { HANDLED_REQUEST_KEPT_MS } from './state/remote-requests.ts';
 import { REQUEST_KEPT_MS, Requests } from './state/requests.ts';
 import { Table } from './state/table.ts';
 import { TABLES } from './state/tables.ts';
@@ -86,16 +85,6 @@ test('no record is written to forget request ids while new ones come all the tim
     cluster.pass(1);
   }
   expect(cluster.count('REQUEST_BATCH', 'EXPIRED')).toBe(0);
-});
-
-test('requests of other partitions are forgotten after their time, too', () => {
-  const cluster = new EngineCluster(1);
-  const handled = cluster.engines[0]?.state.handledRequests;
-  handled?.add(7n, cluster.nowMs);
-  cluster.pass(HANDLED_REQUEST_KEPT_MS / 1_000);
-  expect(handled?.has(7n)).toBe(true);
-  cluster.pass(30);
-  expect(handled?.has(7n)).toBe(false);
 });
 
 test('a correlation is answered again with the instance that took the message, wherever that lives', () => {

@@ -7,10 +7,10 @@ import { partitionOfMessage } from '../protocol/partition-of-message.ts';
 import type { AnyRecord } from '../protocol/record.ts';
 import { redirectedTo } from '../protocol/redirection.ts';
 import { valueTypes } from '../protocol/value-types.ts';
-import { HANDLED_REQUEST_KEPT_MS } from './state/remote-requests.ts';
+import { ROUTING_SETTLE_MS } from './state/routing.ts';
 import { EngineCluster } from './testing/engine-cluster.suite.ts';
 
-const HOUR_SECONDS = HANDLED_REQUEST_KEPT_MS / 1_000;
+const HOUR_SECONDS = ROUTING_SETTLE_MS / 1_000;
 
 /** Creates an instance as a gateway does, and returns the partition that has answered, with the answer. */
 function create(cluster: EngineCluster, from: number, requestId: string): { readonly at: number; readonly answer: AnyRecord | undefined } {

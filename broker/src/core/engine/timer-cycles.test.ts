@@ -3,6 +3,7 @@
  * once, and start timers exist on one partition only.
  */
 import { expect, test } from 'vitest';
+import { valueTypes } from '../../core/protocol/value-types.ts';
 import { EngineCluster } from './testing/engine-cluster.suite.ts';
 
 function startTimer(cycle: string): Uint8Array {
@@ -67,7 +68,12 @@ test('cron expressions and days go by the zone that the partition is configured 
     return timer?.valueType === 'TIMER' ? new Date(timer.value.dueDate).toISOString() : '';
   };
   expect([due('0 0 9 * * *'), due('R/P1D')]).toEqual(['2026-03-29T09:00:00.000Z', '2026-03-29T12:00:00.000Z']);
-  cluster.run(1, { valueType: 'PARTITION', intent: 'CONFIGURE', key: -1, value: { timeZone: 'Europe/Berlin' } });
+  cluster.run(1, {
+    valueType: 'PARTITION',
+    intent: 'CONFIGURE',
+    key: -1,
+    value: valueTypes.PARTITION.codec.complete({ timeZone: 'Europe/Berlin' }),
+  });
   // The clocks are set forward that night.
   expect([due('0 0 9 * * * '), due('R1/P1D')]).toEqual(['2026-03-29T07:00:00.000Z', '2026-03-29T11:00:00.000Z']);
 });

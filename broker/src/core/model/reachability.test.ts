@@ -1,25 +1,27 @@
-/** The elements from which flows can be reached. */
+/** The elements that a token can reach. */
 import { describe, expect, it } from 'vitest';
 import { readBpmn } from './bpmn-model.ts';
-import type { SequenceFlow } from './executable.ts';
-import { reachingIds } from './reachability.ts';
+import type { ExecutableElement } from './executable.ts';
+import { reachableElements } from './reachability.ts';
 import { file, flow, path, serviceTask, tag, timer } from './testing/bpmn-xml.ts';
 
-function flowsOf(...content: readonly string[]): ReadonlyMap<string, SequenceFlow> {
+function elementsOf(...content: readonly string[]): ReadonlyMap<string, ExecutableElement> {
   const model = readBpmn(file(content));
   if ('problems' in model) throw new Error(JSON.stringify(model.problems));
-  return model.processes[0]?.flows ?? new Map();
+  return model.processes[0]?.elements ?? new Map();
 }
 
-function reaching(flows: ReadonlyMap<string, SequenceFlow>, id: string): readonly string[] {
-  const found = flows.get(id);
-  if (found === undefined) throw new Error(`no flow ${id}`);
-  return [...reachingIds(found)].sort();
+function reached(elements: ReadonlyMap<string, ExecutableElement>, starts: readonly string[], barrier = ''): readonly string[] {
+  const found = reachableElements(
+    starts.flatMap((id) => elements.get(id) ?? []),
+    elements.get(barrier),
+  );
+  return [...found].map(({ id }) => id).sort();
 }
 
 describe('reachability', () => {
-  it('goes against the flows, around loops, and not through the join itself', () => {
-    const flows = flowsOf(
+  it('follows the flows, around loops, and not through the barrier', () => {
+    const elements = elementsOf(
       tag('bpmn:startEvent', { id: 's' }),
       tag('bpmn:inclusiveGateway', { id: 'join', default: 'join-a' }),
       serviceTask('a'),
@@ -30,12 +32,13 @@ describe('reachability', () => {
       path('a', 'again', 'end'),
       flow('again', 'join', '=more'),
     );
-    expect(reaching(flows, 'again-join')).toEqual(['a', 'a-again', 'again', 'again-join', 'join-a']);
-    expect(reaching(flows, 's-join')).toEqual(['s', 's-join']);
+    expect(reached(elements, ['again', 'a'])).toEqual(['a', 'again', 'end', 'join']);
+    expect(reached(elements, ['again'], 'join')).toEqual(['again', 'end']);
+    expect(reached(elements, ['s', 'join'], 'join')).toEqual(['s']);
   });
 
-  it('goes from boundary events to their activities and from link catches to their throws', () => {
-    const flows = flowsOf(
+  it('goes from activities to their boundary events and from link throws to their catches', () => {
+    const elements = elementsOf(
       tag('bpmn:startEvent', { id: 's' }),
       serviceTask('a'),
       tag('bpmn:boundaryEvent', { id: 'late', attachedToRef: 'a' }, timer('timeDuration', 'PT1S')),
@@ -46,12 +49,6 @@ describe('reachability', () => {
       path('late', 'jump'),
       path('land', 'end'),
     );
-    expect(reaching(flows, 'land-end')).toEqual(['a', 'jump', 'land', 'land-end', 'late', 'late-jump', 's', 's-a']);
-  });
-
-  it('is computed once', () => {
-    const flows = flowsOf(tag('bpmn:startEvent', { id: 's' }), tag('bpmn:endEvent', { id: 'e' }), path('s', 'e'));
-    const found = flows.get('s-e');
-    expect(found !== undefined && reachingIds(found) === reachingIds(found)).toBe(true);
+    expect(reached(elements, ['s'])).toEqual(['a', 'end', 'jump', 'land', 'late', 's']);
   });
 });

@@ -17,8 +17,11 @@ const WIDE = 3;
 const ALONE = 4;
 /** A record of a batch, which may need earlier ones of that batch. */
 const IN_BATCH = 5;
-/** The newest form that this version reads and writes. */
-export const RECORD_FORMAT: number = IN_BATCH;
+/**
+ * The format that a data folder is marked with, so that an earlier release refuses it. It rises with a new form, and
+ * with new value types or fields: 6 has the forms of 5.
+ */
+export const RECORD_FORMAT = 6;
 
 /** Header bits: which optional parts follow. */
 const HAS_REJECTION = 1;

@@ -1,6 +1,7 @@
 /** Reads and follows the records of a partition that another member leads. */
 import { expect, test } from 'vitest';
 import type { AnyRecord } from '../../core/protocol/record.ts';
+import { valueTypes } from '../../core/protocol/value-types.ts';
 import { committedRecords } from '../gateway/committed-records.ts';
 import { FakePartition, recordOf } from '../gateway/testing/fake-partition.ts';
 import { SilentLeader } from '../partition/silent-leader.ts';
@@ -35,7 +36,7 @@ test('a reader that has everything waits for the next record, also behind entrie
   })();
   await group.scheduler.runFor(1_000);
   expect([found.length, requests]).toEqual([0, 2]);
-  const value = { timeZone: 'Europe/Berlin' };
+  const value = valueTypes.PARTITION.codec.complete({ timeZone: 'Europe/Berlin' });
   await group.settled(leader.submit({ valueType: 'PARTITION', intent: 'CONFIGURE', key: -1, value }));
   await group.scheduler.runFor(1_000);
   expect(found.map(({ intent }) => intent)).toEqual(['CONFIGURE', 'CONFIGURED']);
@@ -45,7 +46,12 @@ test('a reader that has everything waits for the next record, also behind entrie
 
 function partitionWith(...positions: readonly number[]): FakePartition {
   const partition = new FakePartition(1);
-  const command = { valueType: 'PARTITION', intent: 'CONFIGURE', key: -1, value: { timeZone: 'UTC' } } as const;
+  const command = {
+    valueType: 'PARTITION',
+    intent: 'CONFIGURE',
+    key: -1,
+    value: valueTypes.PARTITION.codec.complete({ timeZone: 'UTC' }),
+  } as const;
   partition.append(...positions.map((position) => ({ ...recordOf(command, 'EVENT', 'CONFIGURED', -1, {}), position })));
   return partition;
 }

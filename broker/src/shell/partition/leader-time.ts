@@ -1,6 +1,8 @@
 /** The time and the time zone by which a replica processes commands while it leads. */
+import { isDeepStrictEqual } from 'node:util';
 import type { Engine } from '../../core/engine/engine.ts';
 import type { AnyCommand } from '../../core/protocol/record.ts';
+import { partition as partitionSettings } from '../../core/protocol/values/partition.ts';
 import type { Clock } from '../platform/clock.ts';
 import { LogClock } from './log-clock.ts';
 import type { OpenPartitionOptions } from './open-options.ts';
@@ -59,13 +61,14 @@ export class LeaderTime {
     return this.#logClock;
   }
 
-  /** Brings the time zone and the time of the log in line with the broker's. Call it while the replica leads. */
+  /** Brings the settings and the time of the log in line with the broker's. Call it while the replica leads. */
   align(loop: PartitionLoop, engine: Engine): void {
     const { replica } = this.#options;
     const timeZone = replica?.time?.timeZone ?? this.#options.timeZone;
     // Settings of the engine are records of the log.
-    const configure: AnyCommand = { valueType: 'PARTITION', intent: 'CONFIGURE', key: -1, value: { timeZone } };
-    loop.configure(timeZone === engine.state.partition.timeZone ? undefined : configure);
+    const value = partitionSettings.codec.complete({ timeZone, ...this.#options.instanceLimits });
+    const configure: AnyCommand = { valueType: 'PARTITION', intent: 'CONFIGURE', key: -1, value };
+    loop.configure(isDeepStrictEqual(value, engine.state.partition.configuration) ? undefined : configure);
     if (this.#mayReset && replica?.time?.isConfirmed !== false) this.#reset(loop, engine, configure);
   }
 

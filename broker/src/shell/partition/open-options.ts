@@ -74,6 +74,8 @@ export interface OpenPartitionOptions {
   readonly timeZone: string;
   /** See `--reset-log-time`. Default false. */
   readonly resetsLogTime?: boolean;
+  /** Limits of one process instance. A change is written to the log. Default: the initial values of PARTITION. */
+  readonly instanceLimits?: { readonly instanceBytesMax: number; readonly instanceElementsMax: number };
   /**
    * Size of a segment of the log, in bytes. Default: by the size of the disk and the number of
    * partitions.

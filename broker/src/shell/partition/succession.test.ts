@@ -2,9 +2,15 @@
 import { expect, test, vi } from 'vitest';
 import { Engine } from '../../core/engine/engine.ts';
 import type { AnyCommand } from '../../core/protocol/record.ts';
+import { valueTypes } from '../../core/protocol/value-types.ts';
 import { ReplicaGroup } from './testing/replica-group.ts';
 
-const command: AnyCommand = { valueType: 'PARTITION', intent: 'CONFIGURE', key: -1, value: { timeZone: 'UTC' } };
+const command: AnyCommand = {
+  valueType: 'PARTITION',
+  intent: 'CONFIGURE',
+  key: -1,
+  value: valueTypes.PARTITION.codec.complete({ timeZone: 'UTC' }),
+};
 
 function planted(): never {
   throw new Error('planted');

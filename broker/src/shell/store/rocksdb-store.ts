@@ -43,9 +43,10 @@ const ROWS_PER_TURN = 2_048;
 const ROWS_PER_READ = 1000;
 /**
  * Format of keys and rows. A store with a higher format is refused. Since format 2, rows may omit
- * the names of their members. Since format 3, process instances that wait are pages.
+ * the names of their members. Since format 3, process instances that wait are pages. Format 4
+ * has further tables.
  */
-const STORE_FORMAT = 3;
+const STORE_FORMAT = 4;
 
 const POSITION_NAME = ' position';
 const FORMAT_NAME = ' format';

@@ -5,7 +5,7 @@
 import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
-import { activateElements, activationProblem, completeAdHocSubProcess } from '../lifecycle/ad-hoc.ts';
+import { ACTIVATIONS_MAX, activateElements, activationProblem, completeAdHocSubProcess } from '../lifecycle/ad-hoc.ts';
 import { contextOf, type ElementContext } from '../lifecycle/element-context.ts';
 import { continueScope } from '../lifecycle/scope.ts';
 import { terminatePresentChildren } from '../lifecycle/termination.ts';
@@ -25,7 +25,7 @@ function activate(p: Processing, command: Command): Rejection | undefined {
   if (isProblem(context)) return context;
   const ids = value.activateElements.map(({ elementId }) => elementId);
   const refused = activationProblem(context.element, ids);
-  if (refused !== undefined) return rejection(new Set(ids).size < ids.length ? 'INVALID_ARGUMENT' : 'NOT_FOUND', refused);
+  if (refused !== undefined) return rejection(ids.length > ACTIVATIONS_MAX ? 'INVALID_ARGUMENT' : 'NOT_FOUND', refused);
   p.answer(p.emit('AD_HOC_SUB_PROCESS_INSTRUCTION', 'ACTIVATED', context.key, value));
   // What is active is terminated first, so that the new elements are not terminated with it.
   if (value.cancelRemainingInstances) terminatePresentChildren(p, context.key);

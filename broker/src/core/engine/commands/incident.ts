@@ -3,9 +3,11 @@
  */
 import { wireKey } from '../../protocol/key.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
+import { NO_RETRIES_LEFT } from '../../protocol/values/incident.ts';
 import { retryAdHocJob } from '../lifecycle/ad-hoc.ts';
 import { contextOf } from '../lifecycle/element-context.ts';
 import { announceJob } from '../lifecycle/jobs.ts';
+import { queueNextBatch } from '../lifecycle/start.ts';
 import type { Processing, Processors } from '../processing.ts';
 
 export const incidentCommands: Processors<'INCIDENT'> = { RESOLVE: resolveIncident };
@@ -19,7 +21,7 @@ function resolveIncident(p: Processing, command: RecordOf<'INCIDENT'>): Rejectio
     const jobName = wireKey(p.config.partition, row.value.jobKey);
     return rejection(
       'INVALID_STATE',
-      `Expected to resolve incident with key '${name}', but job with key '${jobName}' has no retries left. Please update the job retries first and try again.`,
+      `Expected to resolve incident with key '${name}', but job with key '${jobName}' ${NO_RETRIES_LEFT}. Please update the job retries first and try again.`,
     );
   }
   p.answer(p.emit('INCIDENT', 'RESOLVED', command.key, row.value));
@@ -39,5 +41,6 @@ function repeatStep(p: Processing, elementInstanceKey: number): void {
   else if (context.instance.state === 'COMPLETING') p.followWhole('PROCESS_INSTANCE', 'COMPLETE_ELEMENT', context.key, context.value);
   else if (context.instance.state === 'TERMINATING') p.followWhole('PROCESS_INSTANCE', 'TERMINATE_ELEMENT', context.key, context.value);
   else if (context.instance.elementType === 'AD_HOC_SUB_PROCESS' && context.instance.state === 'ACTIVATED') retryAdHocJob(context);
+  else if (context.instance.elementType === 'MULTI_INSTANCE_BODY') queueNextBatch(context);
   else if (context.instance.state === 'ACTIVATED') p.followWhole('PROCESS_INSTANCE', 'COMPLETE_ELEMENT', context.key, context.value);
 }

@@ -79,7 +79,12 @@ function triggerCatch(p: Processing, subscriptionKey: number, variables: string)
 function sendToPartitions(p: Processing, key: number): void {
   const row = p.state.signals.deliveries.get(key);
   if (row === undefined) return;
-  const value = { ...row.value, sourceKey: wireKey(p.config.partition, key), deliverTo: [] };
+  const value = {
+    ...row.value,
+    sourceKey: wireKey(p.config.partition, key),
+    deliverTo: [],
+    firstUnacknowledged: p.state.firstUnacknowledged,
+  };
   for (const partitionId of row.value.deliverTo) p.send(partitionId, 'SIGNAL', 'BROADCAST', -1, value);
 }
 

@@ -2,6 +2,7 @@
 import { wireKey } from '../../protocol/key.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { contextOf } from '../lifecycle/element-context.ts';
+import { bytesProblem } from '../lifecycle/instance-limits.ts';
 import { updateVariables } from '../lifecycle/user-tasks.ts';
 import { setDocument } from '../lifecycle/variables.ts';
 import type { Processing, Processors } from '../processing.ts';
@@ -18,10 +19,14 @@ function updateDocument(p: Processing, command: RecordOf<'VARIABLE_DOCUMENT'>): 
       `Expected to update variables for element with key '${wireKey(p.config.partition, scopeKey)}', but no such element was found`,
     );
   }
+  const before = p.state.sizes.of(scope.processInstanceKey).bytes;
   const context = scope.userTaskKey < 0 ? undefined : contextOf(p, scopeKey);
   if (context !== undefined && updateVariables(context, command.value)) return undefined;
   const key = p.nextKey();
   setDocument(p, scope, command.value);
+  // An update that makes variables smaller is the cure, so it is never refused.
+  const tooLarge = p.state.sizes.of(scope.processInstanceKey).bytes > before ? bytesProblem(p, scope.processInstanceKey, 0) : undefined;
+  if (tooLarge !== undefined) return rejection('INVALID_STATE', tooLarge.problem);
   p.answer(p.emit('VARIABLE_DOCUMENT', 'UPDATED', key, command.value));
   return undefined;
 }

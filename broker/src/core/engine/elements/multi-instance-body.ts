@@ -9,7 +9,9 @@ import { documentOf } from '../../protocol/document.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { booleanOf, cachedListOf, evaluate, scopeOf } from '../expressions.ts';
 import type { ElementContext, Failure } from '../lifecycle/element-context.ts';
-import { queueActivation } from '../lifecycle/start.ts';
+import { raiseIncident, resolveIncidents } from '../lifecycle/incident.ts';
+import { sizeProblem } from '../lifecycle/instance-limits.ts';
+import { queueActivation, queueNextBatch } from '../lifecycle/start.ts';
 import { closeSubscriptions } from '../lifecycle/subscriptions.ts';
 import { queueChildTermination } from '../lifecycle/termination.ts';
 import { canKeepOutput, mergeVariables, setVariable, writeOutputs } from '../lifecycle/variables.ts';
@@ -68,6 +70,8 @@ export const multiInstanceBody: ElementBehavior<LoopPlan> = {
     if (row !== undefined) mergeVariables(p, instance, instance.flowScopeKey, documentOf([[outputCollection, row.value]]));
     return undefined;
   },
+  // A completion condition can end a loop that waits behind the incident of its size.
+  finishing: (context) => resolveIncidents(context.p, context.key),
 };
 
 function loopOf(context: ElementContext): MultiInstance {
@@ -89,22 +93,16 @@ function hasMore(body: ElementContext): boolean {
   return isProblem(items) || loopCounter < items.length;
 }
 
-/** Queues the next children of a parallel loop. */
+/** Queues the next children of a parallel loop. In an instance that is too large, the rest waits behind one incident. */
 export function queueChildren(body: ElementContext): void {
   const { p, instance } = body;
   if (instance.state !== 'ACTIVATED') return;
   const missing = (instance.loop?.size ?? 0) - instance.loopCounter;
-  for (let left = Math.min(missing, CHILDREN_BATCH_MAX); left > 0; left--) queueActivation(p, instance, body.element);
+  const count = Math.min(missing, CHILDREN_BATCH_MAX);
+  const tooLarge = count > 0 ? sizeProblem(p, instance.processInstanceKey, count) : undefined;
+  if (tooLarge !== undefined) return raiseIncident(body, tooLarge);
+  for (let left = count; left > 0; left--) queueActivation(p, instance, body.element);
   if (missing > CHILDREN_BATCH_MAX) queueNextBatch(body);
-}
-
-/** Queues the command that creates the next children of a parallel loop. */
-function queueNextBatch(body: ElementContext): void {
-  body.p.follow('PROCESS_INSTANCE_BATCH', 'ACTIVATE', -1, {
-    processInstanceKey: body.instance.processInstanceKey,
-    batchElementInstanceKey: body.key,
-    index: body.instance.loopCounter,
-  });
 }
 
 /** Writes the item, the output element and the counter as local variables of a child. */

@@ -10,7 +10,7 @@ export const messageEvents: Appliers<'MESSAGE'> = {
   PUBLISHED(state, record) {
     state.messages.table.put(record.key, { value: record.value, processIds: record.value.processIds });
     state.requests.remember(record);
-    if (record.value.sourceKey >= 0n) state.handledRequests.add(record.value.sourceKey, record.timestampMs);
+    if (record.value.sourceKey >= 0n) state.handledRequests.add(record.value);
   },
   EXPIRED: (state, record) => state.messages.table.delete(record.key),
   SENDING(state, record) {

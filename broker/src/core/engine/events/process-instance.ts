@@ -20,7 +20,8 @@ export const processInstanceEvents: Appliers<'PROCESS_INSTANCE'> = {
   ELEMENT_ACTIVATING: activating,
   ELEMENT_ACTIVATED(state, record) {
     enterPhase(state, record, 'ACTIVATED');
-    const { loopSize } = record.value;
+    const { loopSize, processInstanceKey } = record.value;
+    state.sizes.note(processInstanceKey);
     if (loopSize >= 0) state.elements.change(record.key, { loop: { completed: 0, terminated: 0, size: loopSize } });
   },
   ELEMENT_COMPLETING: (state, record) => enterPhase(state, record, 'COMPLETING'),
@@ -49,6 +50,7 @@ function activating(state: State, record: Record): void {
   if (value.flowScopeKey < 0 && value.parentElementInstanceKey >= 0) {
     state.elements.change(value.parentElementInstanceKey, { calledInstanceKey: record.key });
     state.creations.addCalled(record.key, value.bpmnProcessId, value.parentProcessInstanceKey);
+    if (value.callRootKey >= 0) state.sizes.addCalled(record.key, value.callRootKey);
   }
 }
 
@@ -109,6 +111,7 @@ function ended(state: State, record: Record): void {
     return;
   }
   state.creations.table.delete(record.key);
+  state.sizes.ended(record.key);
   state.partition.banned.delete(record.key);
   state.messageStarts.locks.delete(record.key);
   if (value.parentElementInstanceKey >= 0 && state.elements.get(value.parentElementInstanceKey) !== undefined) {

@@ -44,7 +44,7 @@ export const timerEvents: Appliers<'TIMER'> = {
 export const signalEvents: Appliers<'SIGNAL'> = {
   BROADCASTED(state, record) {
     const { sourceKey, deliverTo } = record.value;
-    if (sourceKey >= 0n) state.handledRequests.add(sourceKey, record.timestampMs);
+    if (sourceKey >= 0n) state.handledRequests.add(record.value);
     else if (deliverTo.length > 0)
       state.signals.deliveries.put(record.key, { value: record.value, sent: countAttempt(record.timestampMs, undefined) });
   },

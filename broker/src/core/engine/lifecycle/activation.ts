@@ -13,6 +13,7 @@ import type { ElementInstanceRow } from '../state/element-instances.ts';
 import { completeElement } from './completion.ts';
 import { contextOf, type ElementContext, type Failure, valueInScope } from './element-context.ts';
 import { raiseIncident } from './incident.ts';
+import { sizeProblem } from './instance-limits.ts';
 import { isJoinReady } from './joins.ts';
 import { createListenerJob, nextListener } from './listeners.ts';
 import { applyInputs } from './mappings.ts';
@@ -135,7 +136,9 @@ export function enterElement(p: Processing, scope: ElementInstanceRow, element: 
 /** Continues an activation: from the start, after a listener, or after an incident. */
 export function continueActivation(context: ElementContext): void {
   if (context.instance.listenersDone === 0) {
-    const refused = enterVariables(context);
+    // An end event makes the instance smaller.
+    const tooLarge = context.element.type === 'END_EVENT' ? undefined : sizeProblem(context.p, context.instance.processInstanceKey);
+    const refused = tooLarge ?? enterVariables(context);
     if (refused !== undefined) return raiseIncident(context, refused);
   }
   const listener = nextListener(context, 'start');

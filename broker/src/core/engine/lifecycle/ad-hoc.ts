@@ -3,6 +3,7 @@
  * its own. BPMN 2.0.2 section 10.3.5.
  */
 import type { ExecutableElement } from '../../model/executable.ts';
+import { reachableElements } from '../../model/reachability.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { JOINING_GATEWAYS } from '../../protocol/values/process-instance.ts';
 import type { Processing } from '../processing.ts';
@@ -17,6 +18,9 @@ import { setLocal, setVariable } from './variables.ts';
 
 /** End of the id of an inner instance. The id of the ad-hoc sub-process stands before it. */
 export const INNER_SUFFIX = '#innerInstance';
+
+/** Elements that one command may activate. An element may be named several times, so the model is no limit. */
+export const ACTIVATIONS_MAX = 1_000;
 
 /**
  * Sets the variable that tells workers which elements they can activate. A migration sets it again.
@@ -48,14 +52,13 @@ export interface ElementActivation {
  * ...".
  */
 export function activationProblem(adHoc: ExecutableElement, elementIds: readonly string[]): string | undefined {
+  if (elementIds.length > ACTIVATIONS_MAX)
+    return `Expected to activate at most ${ACTIVATIONS_MAX} elements of ad-hoc sub-process '${adHoc.id}' at once, but ${elementIds.length} are named`;
   const startable = new Set(adHoc.children.filter(isActivatable).map((element) => element.id));
-  const unknown = elementIds.filter((id) => !startable.has(id));
-  const [what, because] =
-    unknown.length > 0
-      ? [unknown, 'they do not exist in it, or a flow or a compensation activates them']
-      : [elementIds.filter((id, index) => elementIds.indexOf(id) !== index), 'they are named more than once'];
-  if (what.length === 0) return undefined;
-  return `Expected to activate elements ${what.map((id) => `'${id}'`).join(', ')} of ad-hoc sub-process '${adHoc.id}', but ${because}`;
+  const unknown = [...new Set(elementIds)].filter((id) => !startable.has(id));
+  if (unknown.length === 0) return undefined;
+  const names = unknown.map((id) => `'${id}'`).join(', ');
+  return `Expected to activate elements ${names} of ad-hoc sub-process '${adHoc.id}', but they do not exist in it, or a flow or a compensation activates them`;
 }
 
 function isActivatable(element: ExecutableElement): boolean {
@@ -80,13 +83,22 @@ interface Start {
   readonly variables: string;
 }
 
-/** The elements in groups: two are in the same one if a joining gateway can be reached from both. */
+/**
+ * The elements in groups: two are in the same one if a joining gateway can be reached from both. The second activation of
+ * an element meets only the second ones of others, so that it keeps its own variables.
+ */
 function groupsThatMeet({ children }: ExecutableElement, starts: readonly ElementActivation[]): readonly (readonly Start[])[] {
-  let groups: { readonly starts: readonly Start[]; readonly joins: ReadonlySet<ExecutableElement> }[] = [];
+  let groups: { readonly starts: readonly Start[]; readonly joins: ReadonlySet<string> }[] = [];
+  const rounds = new Map<string, number>();
   for (const { elementId, variables } of starts) {
     const element = children.find((child) => child.id === elementId);
     if (element === undefined) continue;
-    let joined = { starts: [{ element, variables }] as readonly Start[], joins: joinsAfter(element) };
+    const round = (rounds.get(elementId) ?? 0) + 1;
+    rounds.set(elementId, round);
+    let joined = {
+      starts: [{ element, variables }] as readonly Start[],
+      joins: new Set(joinsAfter(element).map(({ id }) => `${round} ${id}`)),
+    };
     const others: typeof groups = [];
     for (const group of groups) {
       if ([...group.joins].some((join) => joined.joins.has(join)))
@@ -99,14 +111,8 @@ function groupsThatMeet({ children }: ExecutableElement, starts: readonly Elemen
 }
 
 /** The joining gateways that can be reached from an element. */
-function joinsAfter(start: ExecutableElement): ReadonlySet<ExecutableElement> {
-  const reached = new Set([start]);
-  for (const element of reached) {
-    for (const flow of element.outgoing) reached.add(flow.target);
-    for (const event of element.boundaryEvents) reached.add(event);
-    if (element.trigger?.kind === 'link' && element.trigger.target !== undefined) reached.add(element.trigger.target);
-  }
-  return new Set([...reached].filter(({ type, incoming }) => JOINING_GATEWAYS.has(type) && incoming.length > 1));
+function joinsAfter(start: ExecutableElement): readonly ExecutableElement[] {
+  return [...reachableElements([start])].filter(({ type, incoming }) => JOINING_GATEWAYS.has(type) && incoming.length > 1);
 }
 
 function enterInnerInstance(context: ElementContext, ...documents: readonly string[]): ElementInstanceRow {

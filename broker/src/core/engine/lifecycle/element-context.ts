@@ -84,6 +84,7 @@ export function instanceValue(row: ElementInstanceRow): Value<'PROCESS_INSTANCE'
     targetElementId: '',
     loopSize: -1,
     loopOutput: '',
+    callRootKey: -1,
   };
 }
 
@@ -109,5 +110,6 @@ export function valueInScope(
     targetElementId,
     loopSize: -1,
     loopOutput: '',
+    callRootKey: -1,
   };
 }

@@ -11,6 +11,7 @@ import { isProblem } from '../../protocol/problem.ts';
 import { evaluateText, scopeOf } from '../expressions.ts';
 import type { Processing } from '../processing.ts';
 import { type ElementContext, type Failure, failure } from './element-context.ts';
+import { bytesProblem } from './instance-limits.ts';
 import { isInnerInstance } from './subscriptions.ts';
 import { takeTrigger } from './trigger.ts';
 import { mergeVariables, setLocal, setVariable } from './variables.ts';
@@ -35,6 +36,9 @@ export function applyInputs(context: ElementContext): Failure | undefined {
 export function applyOutputs(context: ElementContext, mapped: boolean, takesTrigger = true): Failure | undefined {
   const { p, element, instance } = context;
   const hasOutputs = mapped && element.outputs.length > 0 && instance.elementType !== 'MULTI_INSTANCE_BODY';
+  // The element's own variables are about to go, so its end may be what brings the instance below the limit.
+  const tooLarge = bytesProblem(p, instance.processInstanceKey, -p.state.variables.bytesOf(context.key));
+  if (tooLarge !== undefined && (hasOutputs || (p.state.triggers.first(context.key)?.variables ?? '{}') !== '{}')) return tooLarge;
   const trigger = takesTrigger ? takeTrigger(context) : undefined;
   if (trigger !== undefined && trigger.variables !== '{}') {
     if (hasOutputs) setLocal(p, instance, context.key, trigger.variables);

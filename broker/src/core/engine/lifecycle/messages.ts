@@ -144,10 +144,11 @@ export function publishFromElement(p: Processing, key: number, message: Partial<
 /**
  * Sends a message to another partition. It is sent again until it is acknowledged. After a change of the routing,
  * the former partition of the correlation key passes it on, because only that one knows whether it has had the
- * message before.
+ * message before. For the same reason, each repeat goes where the first attempt went.
  */
 export function sendMessage(p: Processing, key: number, message: Partial<Value<'MESSAGE'>>): void {
-  const { value } = p.emit('MESSAGE', 'SENDING', key, message);
-  const partitionId = partitionOfMessage(value.correlationKey, p.routing.previousCount);
-  p.send(partitionId, 'MESSAGE', 'PUBLISH', -1, { ...value, sourceKey: wireKey(p.config.partition, key) });
+  const askedPartitionId = message.askedPartitionId || partitionOfMessage(message.correlationKey ?? '', p.routing.previousCount);
+  const { value } = p.emit('MESSAGE', 'SENDING', key, { ...message, askedPartitionId });
+  const { firstUnacknowledged } = p.state;
+  p.send(askedPartitionId, 'MESSAGE', 'PUBLISH', -1, { ...value, sourceKey: wireKey(p.config.partition, key), firstUnacknowledged });
 }

@@ -40,6 +40,7 @@ export function startProcess(p: Processing, instance: NewInstance): void {
     processInstanceKey: instance.processInstanceKey,
     parentProcessInstanceKey: instance.parentProcessInstanceKey ?? -1,
     parentElementInstanceKey: instance.parentElementInstanceKey ?? -1,
+    callRootKey: instance.parentProcessInstanceKey === undefined ? -1 : p.state.sizes.rootOf(instance.parentProcessInstanceKey),
     tenantId: instance.tenantId,
   });
 }
@@ -163,4 +164,13 @@ export function activateStartEvent(scope: ElementContext): void {
   }
   const start = triggeredStart ?? element.startEvents.find((event) => event.eventType === 'NONE') ?? element.startEvents[0];
   if (start !== undefined) queueActivation(p, instance, start);
+}
+
+/** Queues the command that creates the next children of a parallel loop. */
+export function queueNextBatch(body: ElementContext): void {
+  body.p.follow('PROCESS_INSTANCE_BATCH', 'ACTIVATE', -1, {
+    processInstanceKey: body.instance.processInstanceKey,
+    batchElementInstanceKey: body.key,
+    index: body.instance.loopCounter,
+  });
 }

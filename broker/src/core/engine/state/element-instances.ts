@@ -3,6 +3,7 @@
  * arrived at their targets.
  */
 import type { ElementType, EventType } from '../../protocol/values/process-instance.ts';
+import { ArrivedFlows } from './arrived-flows.ts';
 import { GroupIndex } from './group-index.ts';
 import type { Residency } from './residency.ts';
 import { type Cell, Table } from './table.ts';
@@ -81,6 +82,7 @@ export class ElementInstances {
   readonly table: Table<number, ElementInstanceRow>;
   readonly flows: Table<number, TakenFlowsRow>;
   readonly #residency: Residency;
+  readonly #arrived = new ArrivedFlows();
   readonly #children = new GroupIndex<number, number>();
   /**
    * Running instances by process definition: a count, since a set of millions would stop everything
@@ -164,9 +166,9 @@ export class ElementInstances {
     return this.flows.get(scopeKey)?.flows ?? NOTHING;
   }
 
-  /** How often a flow of a scope was taken and not yet used up. */
-  takenCount(scopeKey: number, flowId: string): number {
-    return this.takenFlows(scopeKey).find((flow) => flow.flowId === flowId)?.count ?? 0;
+  /** Ids of the flows that wait at an element of a scope. The set is valid until the next call. */
+  arrivedFlows(scopeKey: number, targetId: string): ReadonlySet<string> {
+    return this.#arrived.at(this.takenFlows(scopeKey), targetId);
   }
 
   /** A flow was taken towards its target. */

@@ -1,5 +1,6 @@
 /** The state of the partition itself. */
 import type { Value } from '../../protocol/value-types.ts';
+import { partition } from '../../protocol/values/partition.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
@@ -7,8 +8,6 @@ import type { UndoLog } from './undo-log.ts';
 const CONFIGURATION = 'partition';
 /** Key of the only row of the additions. */
 const LAST = 'last';
-/** Zone of a partition whose log names none, as all before 0.2. */
-const DEFAULT_TIME_ZONE = 'UTC';
 
 interface CounterRow {
   readonly value: number;
@@ -40,20 +39,29 @@ export class PartitionState {
   #lastKey = 0;
   /** As in its row. */
   #committedKey = 0;
+  #settings = partition.codec.initial;
 
   constructor(undoLog: UndoLog) {
     this.counters = new Table('counters', undoLog);
     this.banned = new Table('banned-instances', undoLog);
     this.#configuration = new Table('configuration', undoLog);
     this.#additions = new Table('partition-additions', undoLog);
+    this.#configuration.watch((_key, _before, after) => {
+      this.#settings = after ?? partition.codec.initial;
+    });
     this.counters.watch((name, _before, after) => {
       if (name === 'lastKey') this.#lastKey = this.#committedKey = after?.value ?? 0;
     });
   }
 
+  /** The settings of the log. What it does not name has its initial value. */
+  get configuration(): Value<'PARTITION'> {
+    return this.#settings;
+  }
+
   /** IANA zone of `now()`, `today()`, cron expressions and calendar durations. */
   get timeZone(): string {
-    return this.#configuration.get(CONFIGURATION)?.timeZone ?? DEFAULT_TIME_ZONE;
+    return this.#settings.timeZone;
   }
 
   configure(value: Value<'PARTITION'>): void {

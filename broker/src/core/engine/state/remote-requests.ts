@@ -1,6 +1,8 @@
 /** Requests between partitions: those sent and not answered yet, and those received and handled. */
+import { counterOfKey, partitionOfKey, wireKey } from '../../protocol/key.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { AgeIndex, DueIndex } from './heap.ts';
+import { GroupIndex, indexBy } from './group-index.ts';
+import { DueIndex } from './heap.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
@@ -33,6 +35,9 @@ export function retryAtMs({ sentAtMs, retries }: SendAttempts): number {
   return sentAtMs + Math.min(SEND_RETRY_MAX_MS, SEND_RETRY_FIRST_MS * 2 ** Math.min(retries, 10));
 }
 
+/** The one group of an index that only sorts. */
+const ALL = 0;
+
 /** One message under way. */
 export interface MessageDeliveryRow {
   readonly value: Value<'MESSAGE'>;
@@ -46,10 +51,17 @@ export interface MessageDeliveryRow {
 export class MessageDeliveries {
   readonly table: Table<number, MessageDeliveryRow>;
   readonly unacknowledged: DueIndex<MessageDeliveryRow>;
+  readonly #keys: GroupIndex<number, number>;
 
   constructor(undoLog: UndoLog) {
     this.table = new Table('message-deliveries', undoLog);
     this.unacknowledged = new DueIndex(this.table, (row) => retryAtMs(row.sent));
+    this.#keys = indexBy(this.table, () => ALL);
+  }
+
+  /** The lowest key that is not acknowledged; infinite if all are. */
+  get firstKey(): number {
+    return this.#keys.first(ALL) ?? Number.POSITIVE_INFINITY;
   }
 }
 
@@ -63,42 +75,65 @@ export interface SignalDeliveryRow {
 export class Signals {
   readonly deliveries: Table<number, SignalDeliveryRow>;
   readonly unacknowledged: DueIndex<SignalDeliveryRow>;
+  readonly #keys: GroupIndex<number, number>;
 
   constructor(undoLog: UndoLog) {
     this.deliveries = new Table('signal-deliveries', undoLog);
     this.unacknowledged = new DueIndex(this.deliveries, (row) => retryAtMs(row.sent));
+    this.#keys = indexBy(this.deliveries, () => ALL);
+  }
+
+  /** The lowest key that is not acknowledged; infinite if all are. */
+  get firstKey(): number {
+    return this.#keys.first(ALL) ?? Number.POSITIVE_INFINITY;
   }
 }
 
-/**
- * How long a request is remembered; its sender repeats it every few minutes until it hears an
- * answer. Milliseconds.
- */
-export const HANDLED_REQUEST_KEPT_MS = 60 * 60_000;
-export interface HandledRequestRow {
-  readonly atMs: number;
-}
+/** Rows that one request removes. The following ones remove the rest. */
+const FORGOTTEN_AT_ONCE_MAX = 1_000;
+
+/** A signal or a message of another partition. */
+type RemoteRequest = Pick<Value<'SIGNAL' | 'MESSAGE'>, 'sourceKey' | 'firstUnacknowledged'>;
 
 /**
  * Requests of other partitions that were answered by doing something new: a repeat must not do it
- * again. By wire key of the thing that the sender passes on.
+ * again. A repeat can come after any time, so nothing is forgotten by time. Each request says up to which
+ * key its sender has all acknowledgements, and one number then stands for all requests before that key.
  */
 export class HandledRequests {
-  readonly table: Table<string, HandledRequestRow>;
-  readonly byAge: AgeIndex<HandledRequestRow>;
+  /** By wire key of the thing that the sender passes on. */
+  readonly table: Table<string, object>;
+  /** By the partition number of the sender. */
+  readonly #firstUnacknowledged: Table<number, { readonly counter: number }>;
+  readonly #countersBySender = new GroupIndex<number, number>();
 
   constructor(undoLog: UndoLog) {
     this.table = new Table('handled-requests', undoLog);
-    this.byAge = new AgeIndex(this.table, HANDLED_REQUEST_KEPT_MS);
+    this.#firstUnacknowledged = new Table('acknowledged-requests', undoLog);
+    this.table.watch((key, _before, after) => {
+      const sourceKey = BigInt(key);
+      if (after === undefined) this.#countersBySender.remove(partitionOfKey(sourceKey), counterOfKey(sourceKey));
+      else this.#countersBySender.add(partitionOfKey(sourceKey), counterOfKey(sourceKey));
+    });
   }
 
   has(sourceKey: bigint): boolean {
-    return this.table.has(String(sourceKey));
+    return counterOfKey(sourceKey) < this.#settledBefore(partitionOfKey(sourceKey)) || this.table.has(String(sourceKey));
   }
 
-  /** Remembers a request; some that are old enough are forgotten. */
-  add(sourceKey: bigint, atMs: number): void {
-    this.byAge.expireFew(atMs);
-    this.table.put(String(sourceKey), { atMs });
+  /** Remembers a request, and forgets those that its sender will not repeat. */
+  add({ sourceKey, firstUnacknowledged }: RemoteRequest): void {
+    const sender = partitionOfKey(sourceKey);
+    if (firstUnacknowledged > this.#settledBefore(sender)) this.#firstUnacknowledged.put(sender, { counter: firstUnacknowledged });
+    this.table.put(String(sourceKey), {});
+    for (let left = FORGOTTEN_AT_ONCE_MAX; left > 0; left--) {
+      const oldest = this.#countersBySender.first(sender);
+      if (oldest === undefined || oldest >= this.#settledBefore(sender)) return;
+      this.table.delete(String(wireKey(sender, oldest)));
+    }
+  }
+
+  #settledBefore(sender: number): number {
+    return this.#firstUnacknowledged.get(sender)?.counter ?? 0;
   }
 }

@@ -1,9 +1,11 @@
 /** Which partition a correlation key or a request id belongs to. */
 import type { Value } from '../../protocol/value-types.ts';
 import { DueIndex } from './heap.ts';
-import { HANDLED_REQUEST_KEPT_MS } from './remote-requests.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
+
+/** Time from the end of a change until it is settled: longer than request ids are remembered. Milliseconds. */
+export const ROUTING_SETTLE_MS = 60 * 60_000;
 
 /** Key of the only row. */
 const ROUTING = 0;
@@ -28,7 +30,7 @@ export class Routing {
   constructor(undoLog: UndoLog) {
     this.#table = new Table('routing', undoLog);
     this.settling = new DueIndex(this.#table, ({ completedAtMs }) =>
-      completedAtMs === undefined ? undefined : completedAtMs + HANDLED_REQUEST_KEPT_MS,
+      completedAtMs === undefined ? undefined : completedAtMs + ROUTING_SETTLE_MS,
     );
   }
 

@@ -7,6 +7,7 @@ import { Definitions } from './definitions.ts';
 import { Distributions } from './distributions.ts';
 import { ElementInstances } from './element-instances.ts';
 import { InstancePages } from './instance-pages.ts';
+import { InstanceSizes } from './instance-sizes.ts';
 import { Incidents, Jobs, UserTasks } from './jobs.ts';
 import {
   MessageStartSubscriptions,
@@ -50,6 +51,7 @@ export class State {
   readonly residency = new Residency();
   readonly elements = new ElementInstances(this.undoLog, this.residency);
   readonly variables = new Variables(this.undoLog, (scopeKey) => this.elements.require(scopeKey));
+  readonly sizes = new InstanceSizes(this.undoLog, this.elements, this.variables);
   readonly jobs = new Jobs(this.undoLog, this.residency, this.#isBanned);
   readonly userTasks = new UserTasks(this.undoLog, this.residency);
   readonly pages = new InstancePages(this.residency, this);
@@ -68,7 +70,7 @@ export class State {
   readonly handledRequests = new HandledRequests(this.undoLog);
   readonly requests = new Requests(this.undoLog);
   /** All requests that are remembered for a while. */
-  readonly requestAges = [this.requests.createsByAge, this.requests.byAge, this.handledRequests.byAge];
+  readonly requestAges = [this.requests.createsByAge, this.requests.byAge];
   readonly signals = new Signals(this.undoLog);
   readonly routing = new Routing(this.undoLog);
   readonly messageTransfers = new MessageTransfers(this.undoLog);
@@ -100,6 +102,11 @@ export class State {
 
   constructor(ownsDefinitions: boolean) {
     this.ownsDefinitions = ownsDefinitions;
+  }
+
+  /** The lowest key of a signal or a message that another partition has not acknowledged. Call it while there is one. */
+  get firstUnacknowledged(): number {
+    return Math.min(this.signals.firstKey, this.messageDeliveries.firstKey);
   }
 
   /** Every table by its number, for stores and digests. */

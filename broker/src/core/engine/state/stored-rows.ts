@@ -116,6 +116,8 @@ const COMPLETIONS: Readonly<Record<TableName, Complete | undefined>> = {
   'message-transfers': keeping('MESSAGE_TRANSFER'),
   'taken-messages': undefined,
   'start-lock-releases': keeping('MESSAGE_START_LOCK'),
+  'acknowledged-requests': undefined,
+  'called-instances': undefined,
 };
 
 /** Returns a row of the store with all members that this release expects. Whoever reads stored rows calls it. */

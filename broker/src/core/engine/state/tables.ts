@@ -52,6 +52,8 @@ export const TABLES = {
   'message-transfers': 58,
   'taken-messages': 59,
   'start-lock-releases': 60,
+  'acknowledged-requests': 70,
+  'called-instances': 71,
 } as const;
 
 export type TableName = keyof typeof TABLES;

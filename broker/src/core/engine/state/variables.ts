@@ -20,6 +20,8 @@ class ScopeVariables extends Map<string, VariableRow> {
   lastKey = -1;
   /** False after a step was undone that had removed some of them: they are back, but behind the others. */
   isSorted = true;
+  /** See {@link Variables.bytesOf}. */
+  bytes = 0;
 
   sort(): void {
     const rows = [...this.values()].sort((a, b) => a.key - b.key);
@@ -34,6 +36,7 @@ export class Variables {
   readonly table: Table<number, VariableRow>;
   readonly #requireScope: (scopeKey: number) => void;
   readonly #scopes = new PagedMap<number, ScopeVariables>();
+  #bytesChanged: (scopeKey: number, by: number) => void = () => {};
 
   /** `requireScope` stops the step if the variables of a scope are not in memory. */
   constructor(undoLog: UndoLog, requireScope: (scopeKey: number) => void) {
@@ -59,6 +62,16 @@ export class Variables {
     return this.#scopes.get(scopeKey)?.get(name);
   }
 
+  /** The size of the variables of a scope that are in memory: UTF-16 units of their names and values. */
+  bytesOf(scopeKey: number): number {
+    return this.#scopes.get(scopeKey)?.bytes ?? 0;
+  }
+
+  /** Sets the one function that is told each change of {@link bytesOf}. */
+  watchBytes(changed: (scopeKey: number, by: number) => void): void {
+    this.#bytesChanged = changed;
+  }
+
   put(row: VariableRow): void {
     this.#requireScope(row.scopeKey);
     this.table.put(row.key, row);
@@ -78,15 +91,23 @@ export class Variables {
       scope = new ScopeVariables();
       this.#scopes.set(row.scopeKey, scope);
     }
+    const replaced = scope.get(row.name);
     if (row.key > scope.lastKey) scope.lastKey = row.key;
-    else if (!scope.has(row.name)) scope.isSorted = false;
+    else if (replaced === undefined) scope.isSorted = false;
     scope.set(row.name, row);
+    this.#resize(scope, row.scopeKey, row.value.length - (replaced?.value.length ?? -row.name.length));
+  }
+
+  #resize(scope: ScopeVariables, scopeKey: number, by: number): void {
+    scope.bytes += by;
+    this.#bytesChanged(scopeKey, by);
   }
 
   #remove(row: VariableRow): void {
     const scope = this.#scopes.get(row.scopeKey);
     if (scope === undefined || scope.get(row.name)?.key !== row.key) return;
     scope.delete(row.name);
+    this.#resize(scope, row.scopeKey, -row.name.length - row.value.length);
     if (scope.size === 0) this.#scopes.delete(row.scopeKey);
   }
 }

@@ -58,3 +58,6 @@ export const error = valueType({
   intents: { CREATED: 0 },
   fields: { exceptionMessage: text(), stacktrace: text(), errorEventPosition: int(-1), processInstanceKey: key() },
 });
+
+/** Part of the rejection of an incident whose job needs retries first. */
+export const NO_RETRIES_LEFT = 'has no retries left';

@@ -5,8 +5,9 @@ import { valueType } from '../value-type.ts';
 /**
  * MESSAGE: a published message in the buffer of its correlation key's partition. Ours are the
  * intents from 100 on, `sourceKey` (a message that an element of another partition publishes here),
- * `requestId` (it can be repeated safely), and `processIds` (a message that was buffered on another
- * partition before: these processes have had it).
+ * `requestId` (it can be repeated safely), `processIds` (a message that was buffered on another
+ * partition before: these processes have had it), `firstUnacknowledged` (see SIGNAL), and
+ * `askedPartitionId` (where an element's message was sent first; 0 for none).
  */
 export const message = valueType({
   number: 10,
@@ -22,6 +23,8 @@ export const message = valueType({
     sourceKey: remoteKey(),
     requestId: text(),
     processIds: list(text()),
+    firstUnacknowledged: int(),
+    askedPartitionId: int(),
   },
 });
 

@@ -8,12 +8,13 @@ import { valueType } from '../value-type.ts';
 /**
  * PARTITION: what the engine of a partition goes by besides its commands. It stands in the log, so
  * that a replay and every replica see the same. `timeZone`: zone of `now()`, `today()`, cron
- * expressions and calendar durations; an IANA name.
+ * expressions and calendar durations; an IANA name. `instanceBytesMax` and `instanceElementsMax`: the
+ * limits of one process instance.
  */
 export const partition = valueType({
   number: 202,
   intents: { CONFIGURE: 0, CONFIGURED: 1 },
-  fields: { timeZone: text('UTC') },
+  fields: { timeZone: text('UTC'), instanceBytesMax: int(256 * 1024 * 1024), instanceElementsMax: int(250_000) },
 });
 
 /**

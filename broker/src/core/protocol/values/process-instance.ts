@@ -56,9 +56,10 @@ export type EventType = (typeof EVENT_TYPES)[number];
 
 /**
  * PROCESS_INSTANCE: the life of every element instance, the process itself included, and the
- * sequence flows taken. Three members are ours: `targetElementId`, where a taken flow leads;
- * `loopSize`, the children an activated loop will have; and `loopOutput`, what a completed child of
- * a wide loop adds to the collection, as JSON.
+ * sequence flows taken. Four members are ours: `targetElementId`, where a taken flow leads;
+ * `loopSize`, the children an activated loop will have; `loopOutput`, what a completed child of
+ * a wide loop adds to the collection, as JSON; and `callRootKey`, at the activation of a called process
+ * the instance to whose size it counts.
  */
 export const processInstance = valueType({
   number: 5,
@@ -94,6 +95,7 @@ export const processInstance = valueType({
     targetElementId: text(),
     loopSize: int(-1),
     loopOutput: text(),
+    callRootKey: key(),
   },
 });
 

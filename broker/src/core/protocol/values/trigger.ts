@@ -46,8 +46,9 @@ export const timer = valueType({
 /**
  * SIGNAL: a broadcast to every open catch of its name. Ours are the intents from 100 on,
  * `resumeAfter` (the last subscription that a long broadcast has reached), `sourceKey` (the signal
- * of another partition that this one passes on) and `deliverTo` (partitions that have not
- * acknowledged it; in an acknowledgement the one that does).
+ * of another partition that this one passes on), `deliverTo` (partitions that have not
+ * acknowledged it; in an acknowledgement the one that does), and `firstUnacknowledged` (the sender has
+ * an acknowledgement for all its signals and messages with a lower counter).
  */
 export const signal = valueType({
   number: 31,
@@ -59,6 +60,7 @@ export const signal = valueType({
     resumeAfter: key(),
     sourceKey: remoteKey(),
     deliverTo: list(int()),
+    firstUnacknowledged: int(),
   },
 });
 

@@ -2,14 +2,12 @@
 import type { ResolveIncidentRequest, ResolveIncidentResponse } from '@millrace/proto/gateway';
 import { counterOfKey } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
-import { incident } from '../../../core/protocol/values/incident.ts';
+import { incident, NO_RETRIES_LEFT } from '../../../core/protocol/values/incident.ts';
 import type { CommandRpc } from '../command-call.ts';
+import { rejected } from '../refusal.ts';
 import { operationReferenceOf } from '../request-fields.ts';
 
-/**
- * When the job has no retries left, the status is FAILED_PRECONDITION. Zeebe 8.6 says NOT_FOUND,
- * although the incident exists.
- */
+/** When the job has no retries left, the status is FAILED_PRECONDITION. REST and batch operations go by that. */
 export const resolveIncident: CommandRpc<ResolveIncidentRequest, ResolveIncidentResponse> = {
   name: 'ResolveIncident',
   prepare(request, { router }) {
@@ -21,4 +19,15 @@ export const resolveIncident: CommandRpc<ResolveIncidentRequest, ResolveIncident
     return { partition, command: { valueType: 'INCIDENT', intent: 'RESOLVE', key, value: incident.codec.initial, ...operation } };
   },
   respond: () => ({}),
+};
+
+/** The gRPC form. Zeebe 8.6 answers NOT_FOUND when the job has no retries left, although the incident exists. */
+export const resolveIncidentRpc: typeof resolveIncident = {
+  ...resolveIncident,
+  rejected: ({ intent, rejectionType, rejectionReason }) =>
+    rejected(
+      intent,
+      rejectionType === 'INVALID_STATE' && rejectionReason.includes(NO_RETRIES_LEFT) ? 'NOT_FOUND' : rejectionType,
+      rejectionReason,
+    ),
 };

@@ -21,7 +21,7 @@ import { failJob } from './fail-job.ts';
 import { migrateProcessInstance } from './migrate-process-instance.ts';
 import { modifyProcessInstance } from './modify-process-instance.ts';
 import { publishMessage } from './publish-message.ts';
-import { resolveIncident } from './resolve-incident.ts';
+import { resolveIncidentRpc } from './resolve-incident.ts';
 import { setVariables } from './set-variables.ts';
 import { streamActivatedJobs } from './stream-activated-jobs.ts';
 import { throwError } from './throw-error.ts';
@@ -53,7 +53,7 @@ export const rpcs: { readonly [Method in keyof GatewayHandlers]: (context: Gatew
   migrateProcessInstance: command(migrateProcessInstance),
   modifyProcessInstance: command(modifyProcessInstance),
   publishMessage: command(publishMessage),
-  resolveIncident: command(resolveIncident),
+  resolveIncident: command(resolveIncidentRpc),
   setVariables: command(setVariables),
   streamActivatedJobs,
   throwError: command(throwError),
