@@ -2,6 +2,7 @@
 import type { LocalClusterView } from './cluster-view.ts';
 import type { Exporting } from './exporting.ts';
 import type { MemberPartitions } from './member-partitions.ts';
+import type { SecurityFiles } from './security-files.ts';
 import type { BrokerView } from './shell/gateway/gateway-context.ts';
 import { describeUnderReplicated, isBrokerDown, underReplicated } from './shell/gateway/wanted-replicas.ts';
 import type { Component } from './shell/management/page-request.ts';
@@ -13,10 +14,11 @@ export interface HealthSources {
   readonly cluster: LocalClusterView;
   readonly partitions: MemberPartitions;
   readonly exporting: Exporting | undefined;
+  readonly security: SecurityFiles | undefined;
 }
 
 export function healthComponents(sources: HealthSources): readonly Component[] {
-  const { phase, cluster, partitions, exporting } = sources;
+  const { phase, cluster, partitions, exporting, security } = sources;
   const refusal = partitions.member?.peers.refusal;
   const brokers = cluster.members();
   return [
@@ -31,6 +33,7 @@ export function healthComponents(sources: HealthSources): readonly Component[] {
     ...doubleLeaders(partitions),
     ...missingReplicas(sources, brokers),
     ...(exporting?.components() ?? []),
+    ...(security?.components() ?? []),
   ];
 }
 

@@ -11,6 +11,7 @@ import { Exporting } from './exporting.ts';
 import { giveHistory, historyOfOthers } from './history-of-others.ts';
 import { MemberPartitions } from './member-partitions.ts';
 import { answerOthers, askOthers } from './questions-of-others.ts';
+import { SecurityFiles } from './security-files.ts';
 import type { Access } from './shell/access/access.ts';
 import { EVERYBODY } from './shell/access/permissions.ts';
 import { BatchRunner } from './shell/gateway/batch-operations/batch-runner.ts';
@@ -112,6 +113,7 @@ class BrokerLifecycle {
   #readModel: ReadModel | undefined;
   #batches: BatchRunner | undefined;
   #rest: Rest | undefined;
+  #security: SecurityFiles | undefined;
   #stopping: Promise<void> | undefined;
 
   constructor(
@@ -167,6 +169,8 @@ class BrokerLifecycle {
     this.#gateway = await this.#bind('gateway port', 'port', (port) => openGateway({ ...this.#gatewayOptions(), host, port }));
     this.#batches = this.#openBatches(this.#gateway);
     this.#rest = await this.#openRest(this.#gateway);
+    const platform = { clock: systemPlatform.clock, timers: this.#platform.timers };
+    this.#security = new SecurityFiles({ platform, log: this.#log, tls: this.#tls(), member: this.#partitions.member?.credentials });
     return {
       gatewayAddress: this.#gateway.address,
       managementAddress: this.#management.address,
@@ -213,6 +217,7 @@ class BrokerLifecycle {
     await this.#partitions.endRequests();
     await this.#exporting?.close();
     this.#cluster.close();
+    this.#security?.close();
     await this.#partitions.close();
     await this.#management?.close();
     this.#folder?.release();
@@ -336,12 +341,14 @@ class BrokerLifecycle {
     return {
       cluster: this.#cluster,
       groups: this.#cluster,
+      security: () => this.#security,
       components: () =>
         healthComponents({
           phase: this.#stopping !== undefined ? 'stopping' : this.#gateway === undefined ? 'starting' : 'running',
           cluster: this.#cluster,
           partitions: this.#partitions,
           exporting: this.#exporting,
+          security: this.#security,
         }),
       started: () => this.#gateway !== undefined,
       partitions: () => this.#partitions.local,

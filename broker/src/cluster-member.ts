@@ -1,10 +1,9 @@
 /** Connects a broker, or a gateway that runs alone, with the others of its cluster. */
-import { readFileSync } from 'node:fs';
 import { type Config, portOf } from './config.ts';
 import type { MemberProperties } from './core/membership/properties.ts';
 import { isProblem, type Problem } from './core/protocol/problem.ts';
 import type { AnyCommand } from './core/protocol/record.ts';
-import { EVERYBODY } from './shell/access/permissions.ts';
+import { MemberCredentials } from './member-credentials.ts';
 import { AdminTopic } from './shell/cluster/admin-topic.ts';
 import { ClockWatch } from './shell/cluster/clock-watch.ts';
 import { type ConnectedPeers, openPeers } from './shell/cluster/connected-peers.ts';
@@ -25,7 +24,7 @@ import type { PartitionList } from './shell/partition/partition-list.ts';
 import { DISKS_MAX, nodeIdOf, replicaIdOf } from './shell/partition/replica-id.ts';
 import { zoneRulesVersion } from './shell/platform/clock.ts';
 import type { Logger } from './shell/platform/logger.ts';
-import { type Credentials, parseAddress } from './shell/platform/network.ts';
+import { parseAddress } from './shell/platform/network.ts';
 import type { Platform } from './shell/platform/platform.ts';
 import { engineVersion } from './version.ts';
 
@@ -41,8 +40,6 @@ const FIRST_ANSWER_MS_MAX = 1_000;
 const ANSWER_LOOK_MS = 20;
 /** Node id of a gateway: that of no broker. */
 const NO_NODE = -1;
-/** Shortest secret of a cluster, in characters. Whoever receives a proof can try short ones. */
-const SECRET_CHARACTERS_MIN = 32;
 /** Random bytes in the id of a gateway. Any number of them can come and go. */
 const GATEWAY_ID_BYTES = 6;
 /** What a submission says about a command whose answer nobody awaits. */
@@ -92,6 +89,7 @@ interface LocalReplica extends RaftReplica, LeadingReplica {
 
 export class ClusterMember {
   readonly peers: ConnectedPeers;
+  readonly credentials: MemberCredentials;
   readonly topology: Topology;
   /** Rare requests between brokers. */
   readonly admin: AdminTopic;
@@ -106,12 +104,13 @@ export class ClusterMember {
   readonly #closing = new AbortController();
   readonly #replicas = new Map<number, LocalReplica>();
 
-  private constructor(config: Config, parts: ClusterMemberParts, peers: ConnectedPeers) {
+  private constructor(config: Config, parts: ClusterMemberParts, credentials: MemberCredentials, peers: ConnectedPeers) {
     const { platform, log } = parts;
     this.#parts = parts;
     this.#shape = { brokers: config.clusterSize, partitions: config.partitions, replicationFactor: config.replicationFactor };
     this.#nodeId = parts.kind === 'gateway' ? NO_NODE : config.nodeId;
     this.peers = peers;
+    this.credentials = credentials;
     this.#raft = new RaftPackets(peers);
     peers.onPacket('command', (_from, payload) => {
       const { partitionId, command } = decodeSubmission(payload);
@@ -171,6 +170,7 @@ export class ClusterMember {
    */
   static async open(config: Config, parts: ClusterMemberParts): Promise<ClusterMember> {
     const { clusterName, clusterId, partitions, advertiseHost, nodeId, host, internalHost } = config;
+    const credentials = new MemberCredentials(config, parts.platform.timers, parts.log);
     const peers = await openPeers({
       platform: parts.platform,
       id:
@@ -185,11 +185,11 @@ export class ClusterMember {
         'version of the time zone rules': zoneRulesVersion,
         [FIRST_PARTITIONS]: String(partitions),
       },
-      secret: readSecret(config),
-      credentials: readCredentials(config),
+      ...credentials.current,
       log: parts.log,
     });
-    return new ClusterMember(config, parts, peers);
+    credentials.renewIn(peers);
+    return new ClusterMember(config, parts, credentials, peers);
   }
 
   #watchClocks({ clusterSize, timeZone, clock }: Config): ClockWatch {
@@ -343,6 +343,7 @@ export class ClusterMember {
   /** Tells the others that this broker leaves, and ends all connections. */
   async close(): Promise<void> {
     this.#closing.abort();
+    this.credentials.close();
     this.#placement.close();
     this.clocks.close();
     this.#firstStart.close();
@@ -384,20 +385,4 @@ export class ClusterMember {
       routedCount: usable.routedCount,
     };
   }
-}
-
-/** The secret of the cluster, without blanks at its ends. */
-function readSecret({ clusterSecretFile }: Config): string | undefined {
-  if (clusterSecretFile === undefined || clusterSecretFile === EVERYBODY) return undefined;
-  const secret = readFileSync(clusterSecretFile, 'utf8').trim();
-  if (secret.length >= SECRET_CHARACTERS_MIN) return secret;
-  throw new Error(
-    `the secret in ${clusterSecretFile} has ${secret.length} characters: write at least ${SECRET_CHARACTERS_MIN} random ones, for example with \`openssl rand -hex 32\``,
-  );
-}
-
-function readCredentials({ internalTlsCertificate, internalTlsKey, internalTlsCa }: Config): Credentials | undefined {
-  if (internalTlsCertificate === undefined || internalTlsKey === undefined || internalTlsCa === undefined) return undefined;
-  const read = (path: string): string => readFileSync(path, 'utf8');
-  return { certificate: read(internalTlsCertificate), key: read(internalTlsKey), authority: read(internalTlsCa) };
 }

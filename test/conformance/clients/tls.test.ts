@@ -8,8 +8,8 @@ import { GatewayClient, TopologyRequest } from '@millrace/proto/gateway';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { Transport } from '../../../broker/src/shell/gateway/gateway.ts';
 import { type FakeGateway, failure, openFakeGateway, unary } from '../../../broker/src/shell/gateway/testing/fake-gateway.ts';
+import { RELOAD_INTERVAL_MS } from '../../../broker/src/shell/platform/reloaded-files.ts';
 import { systemTimers } from '../../../broker/src/shell/platform/timers.ts';
-import { RENEWAL_INTERVAL_MS } from '../../../broker/src/shell/wire/listener.ts';
 import { authority, clientCertificate, clientKey, serverCertificate, serverKey } from '../../../clients/typescript/test/certificates.ts';
 
 let folder: string;
@@ -77,7 +77,7 @@ test('a renewed certificate is used for new connections, one that is broken is n
   let look = (): void => undefined;
   const timers = {
     schedule(delayMs: number, run: () => void) {
-      if (delayMs === RENEWAL_INTERVAL_MS) look = run;
+      if (delayMs === RELOAD_INTERVAL_MS) look = run;
       return systemTimers.schedule(delayMs, run);
     },
   };

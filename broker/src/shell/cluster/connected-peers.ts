@@ -53,7 +53,7 @@ export async function openPeers(options: PeersOptions): Promise<ConnectedPeers> 
 }
 
 export class ConnectedPeers implements Peers {
-  readonly #options: PeersOptions;
+  #options: PeersOptions;
   readonly #listener: Listener;
   readonly #own: Omit<Hello, 'nonce'>;
   readonly #handlers: Handlers = { packets: new Map(), requests: new Map() };
@@ -183,6 +183,16 @@ export class ConnectedPeers implements Peers {
       this.#noteRefusal(end);
       if (end.kind === 'failed') this.#logOnce('', `a connection was refused: ${end.reason}`);
     });
+  }
+
+  /** Uses another secret or other certificates for new connections. Returns a function that ends those that are open now. */
+  renew(changed: Pick<PeersOptions, 'secret' | 'credentials'>): () => void {
+    this.#options = { ...this.#options, ...changed };
+    if (changed.credentials !== undefined) this.#listener.renew?.(changed.credentials);
+    const old = new WeakSet(this.#links.values());
+    return () => {
+      for (const link of [...this.#links.values()]) if (old.has(link)) this.#end(link, 'its secret or authority was replaced');
+    };
   }
 
   /** Ends all connections. */

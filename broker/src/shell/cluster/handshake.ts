@@ -33,7 +33,7 @@ export type HandshakeEnd =
 
 export interface HandshakeOptions {
   readonly own: Hello;
-  /** The secret of the cluster; empty for none. */
+  /** The secrets of the cluster, as `secretsIn` reads them; empty for none. */
   readonly secret: string;
   /** Whether this member has opened the connection. */
   readonly isDialer: boolean;

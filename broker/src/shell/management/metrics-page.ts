@@ -9,6 +9,7 @@ import { statusName } from '../wire/status.ts';
 import { addGroupMetrics } from './group-metrics.ts';
 import type { ManagementView, PageRequest } from './page-request.ts';
 import { addExporterMetrics, addProcessMetrics } from './process-metrics.ts';
+import { addSecurityMetrics } from './security-metrics.ts';
 
 /** The metrics of a broker, and the counters of partitions that are among them. */
 interface Metrics {
@@ -41,6 +42,7 @@ function createRegistry(view: ManagementView): Registry {
   addGroupMetrics(registry, view);
   addExporterMetrics(registry, view);
   addProcessMetrics(registry, view);
+  addSecurityMetrics(registry, view);
   return registry;
 }
 

@@ -6,6 +6,7 @@ import type { ExporterChange, Exporters } from '../exporters/exporters.ts';
 import type { BrokerView, ClockControl, ClusterView } from '../gateway/gateway-context.ts';
 import type { GatewayMetrics } from '../gateway/gateway-metrics.ts';
 import type { Partition } from '../partition/partition.ts';
+import type { Validity } from '../platform/certificate-files.ts';
 import type { Clock } from '../platform/clock.ts';
 import type { ReadModel } from '../read-model/questions.ts';
 
@@ -39,10 +40,20 @@ interface GroupsView {
   members(): readonly BrokerView[];
 }
 
+/** The files that guard the broker. */
+export interface SecurityView {
+  /** `use`: `clients` or `brokers`. */
+  certificates(): readonly (Validity & { readonly use: string })[];
+  /** The flags whose files are reloaded, each with the reason why its newest version is not in use. */
+  reloads(): readonly { readonly flag: string; readonly problem: string | undefined }[];
+}
+
 /** The state of the broker as the pages see it. The functions return the current values. */
 export interface ManagementView {
   readonly cluster: ClusterView;
   readonly groups?: GroupsView;
+  /** Undefined until the broker has started. */
+  security?(): SecurityView | undefined;
   /** The gateway and the partitions. */
   components(): readonly Component[];
   /** Whether all partitions have recovered and the gateway has been started. */

@@ -41,6 +41,8 @@ export interface Credentials {
 /** A listener. `address` has the true port, also after port 0. */
 export interface Listener {
   readonly address: NetworkAddress;
+  /** Uses other certificates for new connections. Only a listener with credentials has it. */
+  renew?(credentials: Credentials): void;
   /** Accepts no more connections. Those that are open stay open. */
   close(): Promise<void>;
 }

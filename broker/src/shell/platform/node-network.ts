@@ -48,7 +48,10 @@ function listenerOf(server: net.Server, host: string): Listener {
   const port = typeof bound === 'object' && bound !== null ? bound.port : 0;
   const address: NetworkAddress = { host, port };
   // The server counts as closed only when all connections have ended, which others decide.
-  return { address, close: async () => void server.close() };
+  const listener = { address, close: async () => void server.close() };
+  return server instanceof tls.Server
+    ? { ...listener, renew: (credentials) => server.setSecureContext(tlsOptions(credentials)) }
+    : listener;
 }
 
 /** A socket that carries whole messages. */

@@ -2,6 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import type { Logger } from './logger.ts';
 import { ReloadedFiles } from './reloaded-files.ts';
 
 function openNumber(text: string) {
@@ -19,7 +20,7 @@ function openNumber(text: string) {
     if (Number.isNaN(value)) throw new Error('write a number');
     return value;
   };
-  const log = { info: vi.fn(), warn: vi.fn(), error: vi.fn() };
+  const log = { info: vi.fn<Logger['warn']>(), warn: vi.fn<Logger['warn']>(), error: vi.fn<Logger['warn']>() };
   const reloaded = new ReloadedFiles({ subject: 'the number', files: [file], load, timers: { schedule }, log });
   const compare = async (): Promise<void> => {
     const runs = [...due];

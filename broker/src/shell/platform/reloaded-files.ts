@@ -26,7 +26,7 @@ type Contents = readonly (Buffer | undefined)[];
 /** Files that cannot be used never replace a value that works. */
 export class ReloadedFiles<Value> {
   readonly #options: ReloadedFilesOptions<Value>;
-  readonly #listeners: ((value: Value) => void)[] = [];
+  readonly #listeners: ((value: Value, before: Value) => void)[] = [];
   #value: Value;
   #contents: Contents;
   #problem: string | undefined;
@@ -51,8 +51,8 @@ export class ReloadedFiles<Value> {
     return this.#problem;
   }
 
-  /** Calls the listener with each new value. */
-  onChange(listener: (value: Value) => void): void {
+  /** Calls the listener with each new value, and the one that it replaces. */
+  onChange(listener: (value: Value, before: Value) => void): void {
     this.#listeners.push(listener);
   }
 
@@ -78,13 +78,14 @@ export class ReloadedFiles<Value> {
     const { subject, files, log } = this.#options;
     try {
       const value = this.#options.load();
-      for (const listener of this.#listeners) listener(value);
+      for (const listener of this.#listeners) listener(value, this.#value);
       this.#value = value;
       this.#problem = undefined;
       log?.info({ files }, `${subject} changed and was reloaded`);
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
-      if (reason !== this.#problem) log?.warn({ files, reason }, `${subject} changed and cannot be used; the previous version stays in use`);
+      if (reason !== this.#problem)
+        log?.warn({ files, reason }, `${subject} changed and cannot be used; the previous version stays in use`);
       this.#problem = reason;
     }
   }

@@ -1,9 +1,10 @@
 /** Accepts the connections of clients, with TLS if there is a certificate. */
-import { readFile } from 'node:fs/promises';
 import { createServer, type Server, type Socket } from 'node:net';
 import tls, { TLSSocket } from 'node:tls';
+import { type CertificateFiles, pathsOf, readCertificateFiles } from '../platform/certificate-files.ts';
 import type { Logger } from '../platform/logger.ts';
-import type { Cancel, Timers } from '../platform/timers.ts';
+import { ReloadedFiles } from '../platform/reloaded-files.ts';
+import type { Timers } from '../platform/timers.ts';
 import { CONNECTIONS_MAX, HEADERS_TIMEOUT_MS } from './limits.ts';
 
 /** Files in PEM format. */
@@ -22,8 +23,6 @@ export interface ListenerOptions {
   readonly log?: Logger | undefined;
 }
 
-/** Time between two looks at the files, ms. New connections then use a renewed certificate. */
-export const RENEWAL_INTERVAL_MS = 60_000;
 /** HTTP/2 allows only these ciphers with TLS 1.2 (RFC 9113, section 9.2.2). */
 const CIPHERS = 'TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:ECDHE+AESGCM:ECDHE+CHACHA20';
 
@@ -48,11 +47,11 @@ export async function createListener(options: ListenerOptions, accept: (socket: 
 export async function secureServer<S extends tls.Server>(
   create: (options: tls.TlsOptions) => S,
   files: TlsFiles,
-  { timers, log }: ListenerOptions,
+  options: ListenerOptions,
 ): Promise<S> {
-  let current = await readFiles(files);
+  const reloaded = reloadedTlsFiles(files, options);
   const server = create({
-    ...current,
+    ...reloaded.value.pem,
     ciphers: CIPHERS,
     minVersion: 'TLSv1.2',
     requestCert: files.clientAuthority !== undefined,
@@ -60,51 +59,18 @@ export async function secureServer<S extends tls.Server>(
     handshakeTimeout: HEADERS_TIMEOUT_MS,
     noDelay: true,
   });
-  const renew = async (): Promise<void> => {
-    try {
-      const found = await readFiles(files);
-      if (found.cert !== current.cert || found.key !== current.key || found.ca !== current.ca) {
-        server.setSecureContext({ ...found, ciphers: CIPHERS, minVersion: 'TLSv1.2' });
-        current = found;
-        log?.info({ file: files.certificate }, 'the certificate was renewed');
-      }
-    } catch (error) {
-      log?.warn({ reason: messageOf(error) }, 'the renewed certificate cannot be used; the old one stays');
-    }
-  };
-  let cancel: Cancel;
-  const wait = (): void => {
-    cancel = timers.schedule(RENEWAL_INTERVAL_MS, () => void renew().then(wait));
-  };
-  wait();
-  server.on('close', () => cancel());
+  reloaded.onChange(({ pem }) => server.setSecureContext({ ...pem, ciphers: CIPHERS, minVersion: 'TLSv1.2' }));
+  server.on('close', () => reloaded.close());
   return server;
 }
 
-/** Reads all files and checks that they fit together. */
-async function readFiles(files: TlsFiles): Promise<{ readonly cert: string; readonly key: string; readonly ca: string | undefined }> {
-  const read = async (file: string): Promise<string> => {
-    try {
-      return await readFile(file, 'utf8');
-    } catch (error) {
-      throw new Error(`cannot read ${file}: ${messageOf(error)}`, { cause: error });
-    }
-  };
-  const found = {
-    cert: await read(files.certificate),
-    key: await read(files.key),
-    ca: files.clientAuthority === undefined ? undefined : await read(files.clientAuthority),
-  };
-  try {
-    tls.createSecureContext(found);
-  } catch (error) {
-    throw new Error(`${files.certificate} and ${files.key} are no certificate and its key: ${messageOf(error)}`, { cause: error });
-  }
-  return found;
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+/** Throws when a file cannot be used. */
+export function reloadedTlsFiles(
+  { certificate, key, clientAuthority: authority }: TlsFiles,
+  { timers, log }: ListenerOptions,
+): ReloadedFiles<CertificateFiles> {
+  const paths = { certificate, key, authority };
+  return new ReloadedFiles({ subject: 'the certificate', files: pathsOf(paths), load: () => readCertificateFiles(paths), timers, log });
 }
 
 /** Returns whom the certificate of a client names. */
