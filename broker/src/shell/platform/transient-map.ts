@@ -4,7 +4,7 @@
  * The maps of V8 cost much there. When a map has no room left, it gets a new table, and the old table points to
  * the new one, for the sake of iterators. Once one of them is in the old generation, the chain keeps all later
  * tables alive until the next full garbage collection, with every entry that was deleted meanwhile. So each
- * short-lived object is copied twice, by several threads. See `findings/v8-maps-keep-what-was-deleted.sh`.
+ * short-lived object is copied twice, by several threads. Seen on Node 20.
  */
 
 /** Deleted entries after which the map is made anew, besides as many as it has. */

@@ -154,7 +154,7 @@ describe('repeating intervals', () => {
   it.each([
     ['R/2030-01-01T00:05:00Z/PT15M', '2030-03-01T00:00:00Z', '2030-03-01T00:05:00Z'],
     ['R/2020-01-31T09:00:00Z/P1M', '2030-02-10T00:00:00Z', '2030-02-28T09:00:00Z'],
-    // In UTC, this one starts on 28 February (findings/piso-does-the-work-of-the-first-on-the-29th.sh).
+    // In UTC, this one starts on 28 February.
     ['R/2026-03-01T00:00:00+01:00/P1M', '2026-03-02T00:00:00Z', '2026-03-31T23:00:00Z'],
     ['R/1970-01-01T00:00:00Z/P1D', '2030-02-10T00:00:00Z', '2030-02-11T00:00:00Z'],
     ['R/2026-01-02T10:00:00+01:00[Europe/Paris]/P1D', '2026-07-01T12:00:00Z', '2026-07-02T08:00:00Z'],

@@ -267,7 +267,7 @@ test('an order is the instance that nobody called, and an error that nobody caug
   await client.close();
 });
 
-// findings/pyzeebe-neither-completes-nor-fails-a-job.sh shows such a worker.
+// A worker of pyzeebe 4.7.0 does that when it cannot write its result as JSON.
 test('a job that workers take and never answer says so', { timeout: 60_000 }, async () => {
   const client = createClient({ address: broker.gatewayAddress, env: {} });
   await client.createInstance({ processId: 'child', businessId: 'H', variables: { order: 'H' } });

@@ -1,0 +1,40 @@
+/** Runs the examples of the guides on FEEL, DMN and forms in the engine. */
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { OnePartition } from '../../broker/src/core/engine/testing/one-partition.suite.ts';
+import { escaped } from '../../broker/src/core/model/testing/bpmn-xml.ts';
+
+const guide = (name: string): string => readFileSync(new URL(`../../docs/guide/${name}.md`, import.meta.url), 'utf8');
+const blocks = (name: string, language: string): string[] =>
+  [...guide(name).matchAll(new RegExp(`\`\`\`${language}\n(.*?)\`\`\``, 'gs'))].map(([, text = '']) => text);
+
+function run(element: string, variables: string, files: Readonly<Record<string, string>> = {}): OnePartition {
+  const partition = new OnePartition();
+  for (const [name, text] of Object.entries(files)) partition.deploy(name, text);
+  const flow = `<sequenceFlow id="f" sourceRef="s" targetRef="${/id="(\w+)"/.exec(element)?.[1]}"/>`;
+  const namespaces = 'xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:zeebe="http://camunda.org/schema/zeebe/1.0"';
+  const process = `<process id="p" isExecutable="true"><startEvent id="s"/>${element}${flow}</process>`;
+  partition.deploy('p.bpmn', `<definitions ${namespaces} id="d" targetNamespace="t">${process}</definitions>`);
+  partition.create({ bpmnProcessId: 'p', variables });
+  return partition;
+}
+
+test('the expressions have the results that the guide shows', () => {
+  const rows = [...guide('feel').matchAll(/^\| `(=.*?)` \| `(.*?)` \|/gm)];
+  expect(rows.length).toBeGreaterThan(5);
+  for (const [, expression = '', result] of rows) {
+    const script = `<zeebe:script expression="${escaped(expression)}" resultVariable="r"/>`;
+    const partition = run(`<scriptTask id="t"><extensionElements>${script}</extensionElements></scriptTask>`, '{}');
+    expect(partition.last('VARIABLE')?.value, expression).toMatchObject({ value: result });
+  }
+});
+
+test('the decision gives its discount to the task', () => {
+  const [dmn = '', task = ''] = blocks('dmn', 'xml');
+  expect(run(task, '{"total":120}', { 'discount.dmn': dmn }).last('VARIABLE')?.value).toMatchObject({ name: 'percent', value: '10' });
+});
+
+test('the user task starts with its form', () => {
+  const partition = run(blocks('forms', 'xml')[0] ?? '', '{}', { 'approval.form': blocks('forms', 'json')[0] ?? '' });
+  expect(partition.last('USER_TASK')?.value).toMatchObject({ candidateGroupsList: ['sales'], formKey: partition.last('FORM')?.key });
+});
