@@ -7,6 +7,7 @@ import { LocalClusterView } from './cluster-view.ts';
 import { type Config, portOf } from './config.ts';
 import { isProblem } from './core/protocol/problem.ts';
 import { type DataFolder, openDataFolder } from './data-folder.ts';
+import { completeParts, type OwnParts, type PublicPartition, publicPartition } from './deprecated.ts';
 import { Exporting } from './exporting.ts';
 import { giveHistory, historyOfOthers } from './history-of-others.ts';
 import { MemberPartitions } from './member-partitions.ts';
@@ -19,7 +20,6 @@ import { type Gateway, openGateway } from './shell/gateway/gateway.ts';
 import { type Management, type ManagementOptions, openManagement } from './shell/management/management.ts';
 import type { ManagementView } from './shell/management/page-request.ts';
 import type { OpenPartition } from './shell/partition/open-options.ts';
-import type { Partition } from './shell/partition/partition.ts';
 import { type ControlledClock, createControlledClock } from './shell/platform/controlled-clock.ts';
 import type { Logger } from './shell/platform/logger.ts';
 import { type Platform, systemPlatform } from './shell/platform/platform.ts';
@@ -37,7 +37,7 @@ export interface Broker {
   /** `host:port` of the REST API and the web page. */
   readonly restAddress: string;
   /** The partitions, for tests and tools in the same process. */
-  readonly partitions: readonly Partition[];
+  readonly partitions: readonly PublicPartition[];
   /** Answers questions about instances. Undefined with `--read-model off`. */
   readonly readModel: ReadModel | undefined;
   /**
@@ -48,10 +48,8 @@ export interface Broker {
 }
 
 /** Replacements for parts of the broker. Tests use them. */
-export interface BrokerParts {
-  readonly platform?: Platform;
+export interface BrokerParts extends OwnParts {
   readonly log?: Logger;
-  readonly openPartition?: OpenPartition;
 }
 
 /** The broker cannot start. The message is one line; all started parts have been stopped. */
@@ -116,11 +114,8 @@ class BrokerLifecycle {
   #security: SecurityFiles | undefined;
   #stopping: Promise<void> | undefined;
 
-  constructor(
-    config: Config,
-    { platform = systemPlatform, log = silent, openPartition: open = openPartition }: BrokerParts,
-    kind: 'broker' | 'gateway',
-  ) {
+  constructor(config: Config, { log = silent, ...parts }: BrokerParts, kind: 'broker' | 'gateway') {
+    const { platform = systemPlatform, openPartition: open = openPartition } = completeParts(parts);
     this.#config = config;
     this.#kind = kind;
     this.#clock = config.clock === 'controlled' ? createControlledClock(platform.clock) : undefined;
@@ -175,7 +170,7 @@ class BrokerLifecycle {
       gatewayAddress: this.#gateway.address,
       managementAddress: this.#management.address,
       restAddress: this.#rest.address,
-      partitions: this.#partitions.local,
+      partitions: this.#partitions.local.map(publicPartition),
       readModel: this.#readModel,
       stop: () => this.stop(),
     };

@@ -6,7 +6,7 @@ import { type Broker, startBroker } from './broker.ts';
 import { resolveConfig } from './config.ts';
 import { isProblem } from './core/protocol/problem.ts';
 import { recordJson, recordOrigin } from './core/protocol/record-json.ts';
-import type { OpenedPartition } from './shell/partition/open-options.ts';
+import type { OpenedPartition, OpenPartitionOptions } from './shell/partition/open-options.ts';
 import { openPartition } from './shell/partition/open-partition.ts';
 import type { JobDemand, JobSubscription, RecordReader } from './shell/partition/partition.ts';
 import { systemPlatform } from './shell/platform/platform.ts';
@@ -88,7 +88,7 @@ export async function startInProcessBroker({ partitions = 1, timeZone = 'UTC' }:
   const demands = new Demands();
   const broker = await startBroker(config, {
     platform: { ...systemPlatform, disk: createSimDisk() },
-    openPartition: async (options) => {
+    openPartition: async (options: OpenPartitionOptions) => {
       const inMemory = { ...options, segmentBytes: SEGMENT_BYTES };
       return observed(await openPartition(inMemory, () => Promise.resolve({ store: new MemoryStore() })), demands);
     },

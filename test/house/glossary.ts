@@ -6,11 +6,16 @@ import type { Finding, SourceFile } from './source-file.ts';
 
 const GLOSSARY = 'docs/glossary.md';
 const PEERS = 'test/bench/peers/';
+/** Files that keep or list deprecated names. */
+const KEPT_NAMES = /(^|\/)deprecated(\.test)?\.ts$|^api\/|^CHANGELOG\.md$/;
 const AVOIDED_HEADING = '## Words to avoid';
 
 /** Files with text of ours, without the one that tests this check, and those that speak with other engines in their words. */
 const isText = ({ path }: SourceFile): boolean =>
-  /\.(ts|mjs|md|proto|scenario)$/.test(path) && ![GLOSSARY, 'test/house/checkers.test.ts'].includes(path) && !path.startsWith(PEERS);
+  /\.(ts|mjs|md|proto|scenario)$/.test(path) &&
+  ![GLOSSARY, 'test/house/checkers.test.ts'].includes(path) &&
+  !path.startsWith(PEERS) &&
+  !KEPT_NAMES.test(path);
 
 /** Files in which the things of the glossary have their names. */
 const isProduct = ({ path }: SourceFile): boolean =>

@@ -3,6 +3,7 @@
  * calls the client.
  */
 import { type Client, createClient, type JobOutcome, MillraceError, type Written } from '@millrace/client';
+import { workersGatewayOf } from './deprecated.ts';
 import { messageOf } from './errors.ts';
 import {
   type CallLimits,
@@ -27,7 +28,7 @@ export interface Connection {
 /** Connects to a cluster: lazily, so it never fails here for a cluster that is down. */
 export function connect(options: ClusterOptions): Connection {
   const { gateway } = options;
-  if (gateway) return { gateway, addresses: [], close: () => gateway.close() };
+  if (gateway) return { gateway: workersGatewayOf(gateway), addresses: [], close: () => gateway.close() };
   if (options.client) return { gateway: gatewayOf(options.client), addresses: options.client.addresses, close: async () => {} };
   const { address, addresses } = options;
   const client = createClient({

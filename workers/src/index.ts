@@ -6,13 +6,27 @@ export type { ClusterRole } from './cluster.ts';
 export type { HealthState } from './cluster-health.ts';
 export type { ContextLease, JobContext } from './context.ts';
 export type { DemandLimit } from './demand-limit.ts';
+export {
+  type Answer,
+  type Answerable,
+  type BatchAnswer,
+  type ContextBehind,
+  type InterceptorHost,
+  type JobEnd,
+  type JobGateway,
+  type NothingMissing,
+  placed,
+  type Valve,
+  type WorkEvents,
+  type WorkStream,
+  type WorkStreamSubscription,
+} from './deprecated.ts';
 export type { DrainOptions, DrainReport } from './drain.ts';
 export { BpmnError, type BpmnErrorOptions, LeaseLost, NonRetryable, Retryable, type RetryableOptions } from './errors.ts';
 export {
   type CallLimits,
   GatewayError,
   type JobCommand,
-  type JobGateway,
   type JobStream,
   type JobStreamEvents,
   type JobStreamSubscription,

@@ -1,6 +1,7 @@
 /** What an interceptor is, and how interceptors and a handler become one function. */
 import type { JobContext } from './context.ts';
 import type { DemandLimit } from './demand-limit.ts';
+import { type DeprecatedInterceptorMembers, deprecatedMembersOf } from './deprecated.ts';
 import { LeaseLost } from './errors.ts';
 import type { Job } from './job.ts';
 import { isOutcome, type Outcome, outcome, outcomeOfError, outcomeOfValue } from './outcome.ts';
@@ -54,7 +55,7 @@ export type Layer = (typeof layers)[number];
  * const withCustomer: Interceptor<object, { customer: Customer }> = async (job, ctx, next) =>
  *   next({ ...ctx, customer: await loadCustomer(job) });
  */
-export interface Interceptor<Needs extends object = object, Adds extends object = object> {
+export interface Interceptor<Needs extends object = object, Adds extends object = object> extends DeprecatedInterceptorMembers {
   (job: Job, ctx: JobContext & Needs, next: (ctx: JobContext & Needs & Adds) => Promise<Outcome>): Promise<Outcome>;
   /** Makes the limit of a task's demand. */
   demandLimit?(task: TaskContext): DemandLimit;
@@ -63,7 +64,7 @@ export interface Interceptor<Needs extends object = object, Adds extends object 
 }
 
 /** Any interceptor, for lists of them. */
-export interface AnyInterceptor {
+export interface AnyInterceptor extends DeprecatedInterceptorMembers {
   (job: Job, ctx: never, next: (ctx: unknown) => Promise<Outcome>): Promise<Outcome>;
   /** Makes the limit of a task's demand. */
   demandLimit?(task: TaskContext): DemandLimit;
@@ -73,7 +74,7 @@ export interface AnyInterceptor {
 
 /** Gives an interceptor its layer. */
 export function atLayer<I extends AnyInterceptor>(layer: Layer, interceptor: I): I {
-  return Object.assign(interceptor, { layer });
+  return Object.assign(interceptor, { layer }, deprecatedMembersOf(interceptor));
 }
 
 const indexOf = ({ layer = 'user' }: AnyInterceptor) => layers.indexOf(layer);

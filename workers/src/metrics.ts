@@ -1,5 +1,6 @@
 /** Counts what a worker does. */
 import type { CreditPool, JobTypeCredits } from './credit-pool.ts';
+import type { DeprecatedCounts } from './deprecated.ts';
 import type { SettledKind } from './report.ts';
 
 /** Counts of one job type since the start. */
@@ -35,7 +36,7 @@ export interface TypeCredits {
 }
 
 /** A snapshot of a worker's counts. */
-export interface WorkerMetrics {
+export interface WorkerMetrics extends DeprecatedCounts {
   /** Credits at most, held, and asked for. */
   readonly max: number;
   readonly held: number;
@@ -73,5 +74,5 @@ export function snapshotOf(
     const jobType = jobTypes.get(type);
     return [type, { ...count, settled: { ...count.settled }, held: jobType?.held ?? 0, requested: jobType?.requested ?? 0 }] as const;
   });
-  return { max, held, requested, creditWaits: waits, types: Object.fromEntries(types) };
+  return { max, held, requested, asked: requested, creditWaits: waits, types: Object.fromEntries(types) };
 }

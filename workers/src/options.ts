@@ -1,8 +1,8 @@
 /** Every option of a worker, with its default. */
 import type { Client, ClientOptions, NamesOf } from '@millrace/client';
 import type { ClusterRole } from './cluster.ts';
+import type { JobGateway } from './deprecated.ts';
 import type { Duration } from './duration.ts';
-import type { JobGateway } from './gateway.ts';
 import type { AnyInterceptor } from './interceptor.ts';
 import type { Logger } from './log.ts';
 import type { Timing } from './timing.ts';

@@ -3,6 +3,7 @@ import { defer, map, type Observable, Subject, startWith } from 'rxjs';
 import type { Cluster, ClusterRole } from './cluster.ts';
 import type { HealthState } from './cluster-health.ts';
 import type { CreditPool } from './credit-pool.ts';
+import type { DeprecatedCounts } from './deprecated.ts';
 import type { SourceMode } from './sources/source.ts';
 import type { Task } from './task.ts';
 
@@ -32,7 +33,7 @@ export interface ClusterStatus {
 }
 
 /** State of a worker. */
-export interface WorkerStatus {
+export interface WorkerStatus extends DeprecatedCounts {
   readonly state: WorkerState;
   readonly clusters: readonly ClusterStatus[];
   /** Credits at most, held and asked for. */
@@ -67,6 +68,7 @@ export function createStatus(
     max: pool.max,
     held: pool.held,
     requested: pool.requested,
+    asked: pool.requested,
     clusters: clusters.map(({ id, role, health }) => ({
       id,
       role,

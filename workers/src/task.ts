@@ -3,6 +3,7 @@ import { checkNames, type NamesOf, type Schema } from '@millrace/client';
 import { checkNumber } from './check-number.ts';
 import type { JobContext } from './context.ts';
 import type { DemandLimit } from './demand-limit.ts';
+import { demandLimitOf } from './deprecated.ts';
 import { type Duration, durationMs } from './duration.ts';
 import { type Handler, settle } from './handler.ts';
 import { type AnyInterceptor, compose, type TaskContext, type Work } from './interceptor.ts';
@@ -136,7 +137,7 @@ export function createTask(
   const rate = options.rate === undefined ? undefined : readRate(options.rate);
   const host: TaskContext = { type, timing };
   const interceptors = [...defaults.use, ...(options.use ?? []), ...ownInterceptors(options, timing)];
-  const demandLimits = interceptors.flatMap((interceptor) => interceptor.demandLimit?.(host) ?? []);
+  const demandLimits = interceptors.flatMap((interceptor) => demandLimitOf(interceptor, host) ?? []);
   // The types were checked where the task was declared; from here on a handler is a function of a
   // job and a context.
   const run = handler as unknown as (job: Job, ctx: JobContext) => unknown;

@@ -9,6 +9,7 @@ import { withCallDefaults } from './call-defaults.ts';
 import { CallMetadata } from './call-metadata.ts';
 import { type ClusterCommands, createClusterCommands } from './cluster-commands.ts';
 import { Connections } from './connections.ts';
+import { type DeprecatedClientMembers, withDeprecatedMembers } from './deprecated.ts';
 import { type Duration, parseDuration } from './duration.ts';
 import { Endpoint } from './endpoint.ts';
 import { optionsFromEnvironment } from './environment.ts';
@@ -47,6 +48,7 @@ export interface Client
     JobSources,
     UserTaskCommands,
     ClusterCommands,
+    DeprecatedClientMembers,
     Questions {
   /** The gateways of the client, host:port. */
   readonly addresses: readonly string[];
@@ -170,7 +172,7 @@ function clientOver(
   rest: RestSettings,
   shared: Pick<Client, 'addresses' | 'close' | typeof Symbol.asyncDispose>,
 ): Client {
-  return {
+  return withDeprecatedMembers({
     ...shared,
     ...createQuestions(rest),
     ...withCheckedRequests({
@@ -188,7 +190,7 @@ function clientOver(
       checkNames('options of a call', defaults, CALL_OPTION_NAMES);
       return clientOver(withCallDefaults(transport, defaults), withQuestionDefaults(rest, defaults), shared);
     },
-  };
+  });
 }
 
 const CLOSE_OPTION_NAMES: NamesOf<CloseOptions> = { grace: true };

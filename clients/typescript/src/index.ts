@@ -12,6 +12,7 @@ export type {
   Topology,
 } from './cluster-commands.ts';
 export { type CommandSpan, type CommandTraceApi, type CommandTracingOptions, commandTracing } from './command-tracing.ts';
+export type { AwaitStep, Command, CommandName, CommandOf, CommandSettings } from './deprecated.ts';
 export { type Duration, parseDuration } from './duration.ts';
 export { type ErrorCode, type ErrorDetails, MillraceError } from './errors.ts';
 export type { ExporterHealth } from './exporter-health.ts';

@@ -112,7 +112,7 @@ test('the OpenTelemetry API takes figures and spans as it is', async () => {
   });
   let boundaries: readonly number[] = [];
   const createHistogram: ReturnType<MetricsApi['metrics']['getMeter']>['createHistogram'] = (_name, { advice }) => {
-    boundaries = advice.explicitBucketBoundaries;
+    boundaries = advice?.explicitBucketBoundaries ?? [];
     return instrument('took');
   };
   const api = { metrics: { getMeter: () => ({ createUpDownCounter: () => instrument('active'), createHistogram }) } };

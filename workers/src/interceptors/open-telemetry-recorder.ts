@@ -17,7 +17,7 @@ export interface MetricsApi {
       ): { add(value: number, attributes: Attributes): void };
       createHistogram(
         name: string,
-        options: { description: string; unit: string; advice: { explicitBucketBoundaries: number[] } },
+        options: { description: string; unit: string; advice?: { explicitBucketBoundaries: number[] } },
       ): { record(value: number, attributes: Attributes): void };
     };
   };

@@ -8,9 +8,18 @@ export type { TestRecord } from './broker/record.ts';
 export { createTestBroker, type IdleOptions, type TestBroker, type TestBrokerOptions } from './broker/test-broker.ts';
 export type { TestDuration } from './broker/test-duration.ts';
 export type { OpenUserTask } from './broker/waits.ts';
+export {
+  type Behaviour,
+  createMemoryGateway,
+  type ElementLife,
+  type IncidentLife,
+  type MemoryGateway,
+  type MemoryGatewayOptions,
+  type MessageLife,
+  type Span,
+} from './deprecated.ts';
 export { type RecordedGateway, recordedGateway } from './fault-gateway/recorded-gateway.ts';
 export type { Phase, Rpc, RpcBehavior, Script, ScriptJobs } from './fault-gateway/script.ts';
 export type { WireCall, WireLog } from './fault-gateway/wire-log.ts';
-export { createMemoryGateway, type MemoryGateway, type MemoryGatewayOptions } from './memory-gateway.ts';
 export { type RunHandlerOptions, runHandler, testJob } from './run-handler.ts';
 export { createVirtualTiming, type VirtualTiming } from './virtual-timing.ts';

@@ -129,6 +129,10 @@ export interface JobDemand {
    * if there are none now.
    */
   firstDelivery(): Promise<boolean>;
+  /** @deprecated Use `openCredits`. Only demands from `Broker.partitions` have it. */
+  readonly open?: number;
+  /** @deprecated Use `firstDelivery`. Only demands from `Broker.partitions` have it. */
+  probed?(): Promise<boolean>;
 }
 
 /** Reads committed records on request. */

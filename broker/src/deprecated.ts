@@ -1,0 +1,101 @@
+/** Deprecated names and shapes of @millrace/broker, as thin forms of what replaces them. */
+import { join } from 'node:path';
+import type { OpenedPartition, OpenPartition, OpenPartitionOptions } from './shell/partition/open-options.ts';
+import type { JobDemand, JobSubscription, Partition } from './shell/partition/partition.ts';
+import type { Disk } from './shell/platform/disk.ts';
+import { type Platform, systemPlatform } from './shell/platform/platform.ts';
+
+type Optional<T, Names extends keyof T> = Omit<T, Names> & Partial<Pick<T, Names>>;
+type OnlyRequired<T, Names extends keyof T> = Pick<T, Names> & Partial<Omit<T, Names>>;
+
+/** A platform of the caller's own. What it leaves out is derived from the rest, or is the machine's. */
+export interface OwnPlatform extends OnlyRequired<Omit<Platform, 'random' | 'disk'>, 'clock' | 'timers'> {
+  /** The source of all random numbers. */
+  readonly random: Optional<Platform['random'], 'bytes'>;
+  /** Where the log is written. */
+  readonly disk: Optional<Disk, 'removeInBackground' | 'removeDirectory'>;
+}
+
+/** What an `openPartition` of the caller's own is given. The broker sets the platform whole, and both counts. */
+export interface OwnPartitionOptions
+  extends OnlyRequired<Omit<OpenPartitionOptions, 'platform'>, 'id' | 'number' | 'clusterId' | 'directory' | 'send' | 'metrics' | 'log'> {
+  /** The platform of the broker. */
+  readonly platform: OwnPlatform;
+  /** @deprecated Use `firstPartitionCount`. */
+  readonly partitionCount?: number;
+}
+
+/** The parts of a broker that a caller may give in a deprecated shape. */
+export interface OwnParts {
+  /** Clock, random numbers, timers, disk and network. Default: the machine's. */
+  readonly platform?: OwnPlatform;
+  /** Opens each partition. Default: the broker's own log, store and engine. */
+  openPartition?(options: OwnPartitionOptions): Promise<OpenedPartition>;
+}
+
+/** A demand for jobs, with its deprecated members. */
+export interface PublicJobDemand extends JobDemand {
+  /** @deprecated Use `openCredits`. */
+  readonly open: number;
+  /** @deprecated Use `firstDelivery`. */
+  probed(): Promise<boolean>;
+}
+
+/** A partition as programs in the same process see it. */
+export interface PublicPartition extends Partition {
+  /** Opens a demand for the jobs of one type. It has no credits at first. */
+  openJobDemand(subscription: JobSubscription): PublicJobDemand;
+}
+
+/** The caller's parts as the broker uses them. */
+export function completeParts(parts: OwnParts): { readonly platform?: Platform; readonly openPartition?: OpenPartition } {
+  const open = parts.openPartition?.bind(parts);
+  return {
+    ...(parts.platform && { platform: completePlatform(parts.platform) }),
+    ...(open && { openPartition: (options) => open({ ...options, partitionCount: options.firstPartitionCount }) }),
+  };
+}
+
+function completePlatform(platform: OwnPlatform): Platform {
+  const { random, disk } = platform;
+  // Such a disk lists and removes files only, so folders stay.
+  const removeDirectory = (path: string): void => {
+    for (const name of disk.list(path)) disk.remove(join(path, name));
+  };
+  return {
+    ...systemPlatform,
+    ...platform,
+    random: withDefaults(random, { bytes: (count: number) => Uint8Array.from({ length: count }, () => random.uint32()) }),
+    disk: withDefaults(disk, { removeInBackground: async (path: string) => disk.remove(path), removeDirectory }),
+  };
+}
+
+/** The partition, whose demands for jobs also have their deprecated members. */
+export function publicPartition(partition: Partition): PublicPartition {
+  const openJobDemand = (subscription: JobSubscription): PublicJobDemand => {
+    const demand = partition.openJobDemand(subscription);
+    return overlaid(demand, {
+      get open() {
+        return demand.openCredits;
+      },
+      probed: () => demand.firstDelivery(),
+    });
+  };
+  return overlaid(partition, { openJobDemand });
+}
+
+function withDefaults<T extends object, Defaults extends object>(target: T, defaults: Defaults): T & Defaults {
+  const missing = Object.entries(defaults).filter(([name]) => !(name in target));
+  return (missing.length === 0 ? target : overlaid(target, Object.fromEntries(missing))) as T & Defaults;
+}
+
+/** A view of `target` with further members. Methods are bound, because the target may be a class with private members. */
+function overlaid<T extends object, More extends object>(target: T, more: More): More & T {
+  return new Proxy(target as More & T, {
+    get(_target, name) {
+      const owner = Object.hasOwn(more, name) ? more : target;
+      const member: unknown = Reflect.get(owner, name);
+      return typeof member === 'function' ? member.bind(owner) : member;
+    },
+  });
+}
