@@ -23,6 +23,7 @@ import type { OpenPartition } from './shell/partition/open-options.ts';
 import { type ControlledClock, createControlledClock } from './shell/platform/controlled-clock.ts';
 import type { Logger } from './shell/platform/logger.ts';
 import { type Platform, systemPlatform } from './shell/platform/platform.ts';
+import { explainSqliteFailure } from './shell/platform/system-requirements.ts';
 import { MergedReadModel } from './shell/read-model/merged-read-model.ts';
 import type { ReadModel } from './shell/read-model/questions.ts';
 import { openRest, type Rest } from './shell/rest/rest.ts';
@@ -299,7 +300,7 @@ class BrokerLifecycle {
     this.#exporting = exporting;
     const problems = await Promise.all([this.#exporting.start(), this.#partitions.open(folder)]);
     const problem = problems.find((found) => found !== undefined);
-    if (problem !== undefined) throw new StartError(problem.problem);
+    if (problem !== undefined) throw new StartError(explainSqliteFailure(problem.problem));
     await member?.isAccepted();
   }
 

@@ -4,6 +4,7 @@ import type { WriteBatch } from 'rocksdb-native';
 import type { RowChange } from '../../core/engine/state/table.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
 import { turn } from '../platform/event-loop.ts';
+import { explainRocksDbFailure } from '../platform/system-requirements.ts';
 import { BatchMemory } from './batch-memory.ts';
 import { type CopiedRow, copiedBytes, packRows, unpackRows } from './copied-rows.ts';
 import { openProblemKind } from './rocksdb-errors.ts';
@@ -82,7 +83,7 @@ async function openDatabase(directory: string): Promise<OpenDatabase | StoreProb
     database = new Database(directory, { writeBufferSize: WRITE_BUFFER_BYTES, maxBackgroundJobs: 2 });
   } catch (error) {
     const { cause } = error as { readonly cause?: unknown };
-    return { kind: 'unsupported', problem: `RocksDB cannot be loaded: ${String(cause ?? error)}` };
+    return { kind: 'unsupported', problem: `RocksDB cannot be loaded: ${explainRocksDbFailure(String(cause ?? error))}` };
   }
   try {
     await database.ready();
