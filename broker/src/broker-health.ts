@@ -20,10 +20,13 @@ export interface HealthSources {
 export function healthComponents(sources: HealthSources): readonly Component[] {
   const { phase, cluster, partitions, exporting, security } = sources;
   const refusal = partitions.member?.peers.refusal;
+  const clock = partitions.member?.clocks.status().problem;
   const brokers = cluster.members();
   return [
     { name: 'gateway', healthy: phase === 'running', reason: `is ${phase}` },
     ...(refusal === undefined ? [] : [{ name: 'cluster', healthy: false, reason: refusal }]),
+    // With a wrong clock it does not lead, but it has its data and votes.
+    ...(clock === undefined ? [] : [{ name: 'clock', healthy: clock === '', isOptional: true, reason: clock }]),
     // This broker is ready without the others.
     ...brokers
       .filter(({ nodeId }) => partitions.member !== undefined && String(nodeId) !== partitions.member.peers.id)

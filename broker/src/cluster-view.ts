@@ -105,6 +105,12 @@ export class LocalClusterView implements ClusterView {
     return new Map(usable.all.map((partition) => [partition.id, isLed(partition)]));
   }
 
+  /** The clock of this member minus that of the majority, in milliseconds. Undefined until they were compared. */
+  clockOffsetMs(): number | undefined {
+    const { member } = this.#parts.partitions;
+    return member === undefined ? 0 : member.clocks.status().offsetMs;
+  }
+
   /** Brings the members of the partitions up to date, as far as the other brokers answer at once. */
   async refresh(): Promise<void> {
     await this.#watch?.refresh(PROBE_WAIT_MS_MAX);
@@ -121,7 +127,10 @@ export class LocalClusterView implements ClusterView {
   async askBrokers(): Promise<readonly BrokerView[]> {
     const { member } = this.#parts.partitions;
     const [others = [], exporters] = await Promise.all([member?.askOtherBrokers(), this.#askExporters(), this.#watch?.refresh()]);
-    const all = [...this.#self(), ...others].map((broker) => ({ ...broker, exporters: exporters.get(broker.nodeId) }));
+    const all = [...this.#self(), ...others].map((broker) => {
+      const { offsetMs: clockOffsetMs, problem: clockProblem } = (broker.alive ? member?.clocks.status(broker.nodeId) : undefined) ?? {};
+      return { ...broker, exporters: exporters.get(broker.nodeId), clockOffsetMs, clockProblem };
+    });
     return withMembers(all, this.#groups());
   }
 

@@ -72,6 +72,8 @@ export interface ClusterState {
     readonly replicas: readonly Replica[];
     /** Empty when the broker does not answer. */
     readonly exporters?: readonly ExporterHealth[];
+    /** What is wrong with its clock or time zone; '' when nothing is. */
+    readonly clockProblem?: string;
   }[];
   /** Messages that move to partitions that were added. Undefined if there are none. */
   readonly messageMove: MessageMove | undefined;

@@ -4,14 +4,14 @@ import { describeUnderReplicated, isBrokerDown, underReplicated } from '../gatew
 import { UsageError } from './exit.ts';
 import { printTable } from './output.ts';
 import { compareCluster, describeComparison } from './replica-hashes.ts';
-import { describeExporters, describeMembers } from './status-faults.ts';
+import { describeClocks, describeExporters, describeMembers } from './status-faults.ts';
 
 const START_BROKERS = 'Start the brokers that are down; a broker with --processes starts its own ones again by itself';
 const NO_REPLICAS = "no replicas: 'millrace admin balance' spreads them";
 
 /**
  * Prints one line for each replica, and what is wrong on standard error. Resolves with false when a partition has no healthy
- * leader or several, when one of its members is dead, unhealthy or has no vote yet, when an exporter fails, or when replicas
+ * leader or several, when one of its members is dead, unhealthy or has no vote yet, when a clock is wrong or an exporter fails, or when replicas
  * differ or could not be compared. A partition with fewer members than asked for works, and is only named.
  * Other gateways have no positions; for them, only the topology is printed.
  */
@@ -44,7 +44,10 @@ export async function printStatus(
     process.stderr.write(
       `without a healthy leader, so they do not work: partitions ${stopped.join(', ')}. ${state === undefined ? START_BROKERS : cureFor(state)}\n`,
     );
-  const faults = state === undefined ? [] : [...describeDoubleLeaders(state), ...describeMembers(state), ...describeExporters(state)];
+  const faults =
+    state === undefined
+      ? []
+      : [...describeDoubleLeaders(state), ...describeMembers(state), ...describeClocks(state), ...describeExporters(state)];
   for (const line of [...faults, ...(state === undefined ? [] : describeMissingReplicas(state))]) process.stderr.write(`${line}\n`);
   const areEqual = comparisons?.every(({ position, differing }) => position !== undefined && differing.length === 0) ?? true;
   return stopped.length === 0 && faults.length === 0 && areEqual;

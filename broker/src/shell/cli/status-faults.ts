@@ -1,4 +1,4 @@
-/** What `millrace status` reports about members of partitions and about exporters: one line for each fault, with its cure. */
+/** What `millrace status` reports about members of partitions, clocks and exporters: one line for each fault, with its cure. */
 import type { ClusterState } from '@millrace/client';
 
 type Brokers = Pick<ClusterState, 'brokers'>;
@@ -16,6 +16,11 @@ export function describeMembers({ brokers }: Brokers): readonly string[] {
       return role === 'learner' ? `${replica} gets its data and has no vote yet${distance}. Stop no other broker meanwhile` : [];
     });
   });
+}
+
+/** Clocks and time zones that differ from those of the majority. */
+export function describeClocks({ brokers }: Brokers): readonly string[] {
+  return brokers.flatMap(({ clockProblem = '' }) => (clockProblem === '' ? [] : clockProblem));
 }
 
 /** Exporters that fail. */

@@ -108,6 +108,10 @@ export interface BrokerView {
   readonly partitions: readonly ReplicaView[];
   /** Undefined unless the broker was asked and has answered. */
   readonly exporters?: readonly ExporterView[] | undefined;
+  /** Its clock minus that of the majority, in milliseconds. Undefined if they were not compared. */
+  readonly clockOffsetMs?: number | undefined;
+  /** What is wrong with its clock or time zone. Empty or undefined when nothing is. */
+  readonly clockProblem?: string | undefined;
 }
 
 /** An exporter of one broker. See `ExporterStatus`. */
@@ -115,8 +119,8 @@ export interface ExporterView {
   readonly name: string;
   readonly state: 'starting' | 'running' | 'failing' | 'paused';
   readonly reason: string;
-  readonly failingMs?: number;
-  readonly deadLetters?: number;
+  readonly failingMs: number;
+  readonly deadLetters: number;
   readonly partitions: readonly { readonly partitionId: number; readonly position: number; readonly behindRecords: number }[];
 }
 

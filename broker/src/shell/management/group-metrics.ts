@@ -1,4 +1,4 @@
-/** Metrics of each partition as a group of replicas: whether it has a leader, and which members follow. */
+/** Metrics of the cluster as a group: whether each partition has a leader, which members follow, and how the clocks compare. */
 import { Gauge, type Registry } from 'prom-client';
 import type { ReplicaView } from '../gateway/gateway-context.ts';
 import type { ManagementView } from './page-request.ts';
@@ -13,6 +13,11 @@ interface GroupGauge {
 }
 
 const gauges: Readonly<Record<string, GroupGauge>> = {
+  clock_offset_seconds: {
+    help: 'The clock of this broker minus that of the majority of the brokers; NaN until they were compared',
+    labelNames: [],
+    samples: ({ groups }) => [[{}, (groups?.clockOffsetMs() ?? Number.NaN) / 1000]],
+  },
   partition_has_leader: {
     help: '1 when this broker knows a leader of the partition, whether it has a replica or not',
     labelNames: ['partition'],

@@ -38,6 +38,7 @@ interface GroupsView {
   refresh(): Promise<void>;
   leaders(): ReadonlyMap<number, boolean>;
   members(): readonly BrokerView[];
+  clockOffsetMs(): number | undefined;
 }
 
 /** The files that guard the broker. */

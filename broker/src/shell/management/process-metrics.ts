@@ -2,7 +2,7 @@
  * Metrics of what the processes do: active instances, open incidents and waiting jobs. They come from
  * the read model, so there are none without it.
  */
-import { Gauge, type Registry } from 'prom-client';
+import { Counter, Gauge, type Registry } from 'prom-client';
 import { isProblem } from '../../core/protocol/problem.ts';
 import type { Statistics } from '../read-model/questions.ts';
 import type { ManagementView } from './page-request.ts';
@@ -113,6 +113,41 @@ export function addExporterMetrics(registry: Registry, view: ManagementView): vo
       this.reset();
       for (const { name, state } of view.exporting()?.exporters.status() ?? [])
         this.set({ exporter: name }, state === 'running' || state === 'paused' ? 1 : 0);
+    },
+  });
+  new Gauge({
+    name: 'millrace_exporter_failing_seconds',
+    help: 'For how long the exporter has been failing; 0 while it works',
+    labelNames: ['exporter'],
+    registers: [registry],
+    collect() {
+      this.reset();
+      for (const { name, failingMs } of view.exporting()?.exporters.status() ?? []) this.set({ exporter: name }, failingMs / 1000);
+    },
+  });
+  addExporterCounters(registry, view);
+}
+
+function addExporterCounters(registry: Registry, view: ManagementView): void {
+  new Counter({
+    name: 'millrace_exporter_dead_letters_total',
+    help: 'Records that the target refused and that were written to the dead-letter file',
+    labelNames: ['exporter'],
+    registers: [registry],
+    collect() {
+      this.reset();
+      for (const { name, deadLetters } of view.exporting()?.exporters.status() ?? []) this.inc({ exporter: name }, deadLetters);
+    },
+  });
+  new Counter({
+    name: 'millrace_exporter_missed_records_total',
+    help: 'Records that were deleted from the log before they were exported',
+    labelNames: ['exporter', 'partition'],
+    registers: [registry],
+    collect() {
+      this.reset();
+      for (const { name, partitions } of view.exporting()?.exporters.status() ?? [])
+        for (const { partitionId, missedRecords } of partitions) this.inc({ exporter: name, partition: partitionId }, missedRecords);
     },
   });
 }

@@ -135,8 +135,9 @@ function brokerOf(broker: BrokerView, cluster: ClusterView): Broker {
     internalAddress: broker.host === '' ? '' : `${broker.host}:${broker.internalPort}`,
     version: broker.version,
     alive: broker.alive,
+    clockProblem: broker.clockProblem ?? '',
     replicas: broker.partitions.map((partition) => replicaOf(partition, exporters, cluster)),
-    exporters: exporters.map(({ name, state, reason, failingMs = 0, deadLetters = 0 }) => ({
+    exporters: exporters.map(({ name, state, reason, failingMs, deadLetters }) => ({
       name,
       state: exporterStates[state],
       reason,
