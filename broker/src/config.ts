@@ -6,6 +6,7 @@ import { type ConfigOption, integer, list, oneOf, text, withoutPasswords } from 
 import { problemOf } from './config-problem.ts';
 import { isZoneId, parseOffset } from './core/feel/zone.ts';
 import { EVERYBODY } from './shell/access/permissions.ts';
+import { isPostgresAddress } from './shell/exporters/postgres/address.ts';
 import { systemTimeZone } from './shell/platform/clock.ts';
 import { KEEP_DEFAULT, readKeep } from './shell/read-model/keep.ts';
 import type { Retention } from './shell/read-model/retention.ts';
@@ -80,7 +81,6 @@ export class ConfigError extends Error {
 }
 
 const HOST_AND_PORT = /^(\[[0-9a-fA-F:]+\]|[^\s:,]+):\d{1,5}$/;
-const READ_MODEL_PLACE = /^(sqlite|off|postgres(ql)?:\/\/\S+)$/;
 const EXPORTER = /^[A-Za-z0-9_-]+:[^\s?]+(\?.*)?$/;
 /** A comma between two exporters. Options have commas, too, such as those between `a:9092,b:9092`. */
 const BETWEEN_EXPORTERS = /,\s*(?=[A-Za-z0-9_-]+:(?!\d|\/\/))/;
@@ -255,7 +255,7 @@ export const configOptions: { readonly [K in keyof Config]: ConfigOption<Config[
     defaultValue: 'sqlite',
     description: 'history of instances, for questions; off: none',
     expected: 'sqlite, off, or postgres://user:password@host/database',
-    parse: (given) => (READ_MODEL_PLACE.test(given) && (!given.includes(':') || URL.canParse(given)) ? given : undefined),
+    parse: (given) => (given === 'sqlite' || given === 'off' || isPostgresAddress(given) ? given : undefined),
   },
   keep: {
     flag: 'keep',

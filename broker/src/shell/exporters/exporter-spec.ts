@@ -1,6 +1,7 @@
 /** Reads what `--exporter` says: `name:module?option=value&option=value`. */
 import type { Problem } from '../../core/protocol/problem.ts';
 import { valueTypes } from '../../core/protocol/value-types.ts';
+import { KEYWORDS, percentDecoded } from './postgres/address.ts';
 
 /** How an exporter begins when the target has no record yet, or when it missed some. */
 export const STARTS = ['log', 'now', 'snapshot'] as const;
@@ -81,7 +82,8 @@ export function readExporterSpec(text: string): ExporterSpec | Problem {
   const wantedValues = listOf(values);
   const unknown = wantedValues.find((type) => !(type in valueTypes));
   if (unknown !== undefined) return wrong(name, 'values', unknown, 'value types such as JOB,INCIDENT');
-  const problem = unknownOption(name, module, Object.keys(options));
+  const own = Object.hasOwn(BUILT_IN_OPTIONS, module) ? withUrlAsWritten(module, options, query) : options;
+  const problem = unknownOption(name, module, Object.keys(own));
   if (problem !== undefined) return problem;
   return {
     name,
@@ -93,8 +95,25 @@ export function readExporterSpec(text: string): ExporterSpec | Problem {
     callMs,
     valueTypes: wantedValues,
     recordTypes: wantedTypes,
-    options,
+    options: own,
   };
+}
+
+/**
+ * A URL has escapes of its own, and users paste it as it is: the `%2F` in a password must reach the client that way. The
+ * parameters of an address of PostgreSQL, which an `&` has made options, go back into it.
+ */
+function withUrlAsWritten(module: string, options: Readonly<Record<string, string>>, query: string): Readonly<Record<string, string>> {
+  const { url } = options;
+  if (url === undefined) return options;
+  const [, head, tail = ''] = /(?:^|&)url=(\w+:\/\/[^/&]*)([^&]*)/.exec(query) ?? [];
+  // A head with %252F was encoded once more for the sake of this option.
+  const written = head === undefined || /%25[0-9a-f]{2}/i.test(head) ? url : head + percentDecoded(tail);
+  const isParameter = (option: string): boolean => module === 'postgres' && written.includes('://') && Object.hasOwn(KEYWORDS, option);
+  const entries = Object.entries(options);
+  const parameters = entries.filter(([option]) => isParameter(option)).map(([option, value]) => `${option}=${encodeURIComponent(value)}`);
+  const whole = parameters.length === 0 ? written : `${written}${written.includes('?') ? '&' : '?'}${parameters.join('&')}`;
+  return { ...Object.fromEntries(entries.filter(([option]) => !isParameter(option))), url: whole };
 }
 
 /** A module of the user may have any option. */

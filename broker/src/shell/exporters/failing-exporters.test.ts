@@ -121,7 +121,7 @@ test('another leader after a restart of all neither skips records of start=now n
   // The follower stores what the leader has exported.
   const stored = (): readonly string[] =>
     others.map((node) => readFileSync(join(cluster.dataFolder(node), 'exporters/own/position-1'), 'utf8'));
-  const { lastPosition = 0 } = (await leaderOf(cluster)).partitions[0]?.status() ?? {};
+  const lastPosition = (await leaderOf(cluster)).partitions[0]?.status().lastPosition;
   await expect.poll(stored, WAIT).toEqual([String(lastPosition), String(lastPosition)]);
   await stopAll();
   await cluster.startAll();

@@ -1,25 +1,19 @@
 /** A database of the read model on PostgreSQL. Each partition has a schema of its own. */
 import { createHash } from 'node:crypto';
-import type { Duplex } from 'node:stream';
 import Postgres from 'pg';
-import { systemPlatform } from '../platform/platform.ts';
+import { codeOf, MISSING_TABLE, UNTRANSLATABLE_CHARACTER } from '../exporters/postgres/errors.ts';
+import { PostgresPool, WHILE_WRITING } from '../exporters/postgres/pool.ts';
+import { TargetChanged, TargetRefused } from '../exporters/target-changed.ts';
+import { asciiJson } from '../exporters/targets/postgres-json.ts';
 import { postgresDialect } from './postgres-dialect.ts';
-import { explained, isPooled } from './postgres-errors.ts';
 import { type Database, query, readable, type SqlRow, type SqlValue, type Statement, type Statements } from './statements.ts';
 
 /** The oldest version of the server that the statements were tried with. */
 const VERSION_MIN = 13;
-const CONNECT_MS_MAX = 10_000;
 /** Longest time of one statement, in milliseconds. */
 const ANSWER_MS_MAX = 300_000;
-/** A server that has been at a transaction for so long is asked whether it still answers, in milliseconds. */
-const LOOK_MS = 5_000;
-/** Longest wait for that answer, in milliseconds. Then the connection counts as lost. */
-const SIGN_MS_MAX = 5_000;
 /** A broker that stops in a transaction holds up its successor for so long, in milliseconds. */
 const STANDSTILL_MS_MAX = 5_000;
-/** Connections that are not used are closed after this time, in milliseconds. */
-const IDLE_MS_MAX = 60_000;
 /** Different statements that a connection keeps prepared. Further ones are prepared each time. */
 const PREPARED_MAX = 1_000;
 
@@ -29,6 +23,14 @@ const PREPARED_MAX = 1_000;
  */
 const BY_KEY = 'SET LOCAL enable_seqscan TO off; SET LOCAL enable_hashjoin TO off; SET LOCAL enable_mergejoin TO off';
 
+/**
+ * Codes for a prepared statement that is missing, or is there already. PgBouncer 1.18 with `pool_mode = transaction` gives
+ * each transaction another connection, and statements that a client has prepared stay where they were.
+ */
+const OF_A_POOLER: ReadonlySet<string> = new Set(['26000', '42P05']);
+/** Encodings that store every character. SQL_ASCII stores the bytes as they come. */
+const WHOLE_ENCODINGS: ReadonlySet<unknown> = new Set(['UTF8', 'SQL_ASCII']);
+
 const NO_ROWS: readonly SqlRow[] = [];
 
 /** Returns the schema of a partition, by the number in the upper bits of its keys. */
@@ -37,53 +39,54 @@ export function schemaOf(partition: number): string {
 }
 
 /** Opens up to so many connections, when they are needed. */
-export function openPool(url: string, connections: number): Postgres.Pool {
-  const options: Postgres.PoolConfig & { readonly pipeline: boolean } = {
-    connectionString: url,
-    application_name: 'millrace',
-    max: connections,
-    connectionTimeoutMillis: CONNECT_MS_MAX,
-    query_timeout: ANSWER_MS_MAX,
-    idleTimeoutMillis: IDLE_MS_MAX,
-    keepAlive: true,
-    types: { getTypeParser: parserOf },
-    // Statements are sent without waiting for the answers to those before.
-    pipeline: true,
-  };
-  const pool = new Postgres.Pool(options);
-  // A broken connection is replaced by the next transaction. The current one reports it.
-  pool.on('error', () => undefined);
-  pool.on('connect', (client) => client.on('error', () => undefined));
-  return pool;
+export function openPool(url: string, connections: number): PostgresPool {
+  // With `pipeline`, statements are sent without waiting for the answers to those before.
+  const driver = { max: connections, query_timeout: ANSWER_MS_MAX, types: { getTypeParser: parserOf }, pipeline: true };
+  return new PostgresPool(url, { source: '--read-model', driver });
 }
 
 export class PostgresDatabase implements Database {
   readonly dialect = postgresDialect;
-  readonly #pool: Postgres.Pool;
+  readonly #pool: PostgresPool;
   readonly #schema: string;
   /** Names of prepared statements by their texts. */
   readonly #prepared = new Map<string, string>();
   /** Behind a pooler, a statement that one transaction has prepared is missing in the next one. */
   #isPooled = false;
+  /** The last transaction had a character that the encoding of the database lacks. Its repetition writes escapes. */
+  #mustEscape = false;
 
-  constructor(pool: Postgres.Pool, schema: string) {
+  constructor(pool: PostgresPool, schema: string) {
     this.#pool = pool;
     this.#schema = schema;
   }
 
-  /** Creates the schema if it is not there. Rejects if the server is too old. */
+  /** Creates the schema if it is not there. Rejects if the server is too old, or a new history would not have UTF8. */
   create(): Promise<void> {
     return this.transaction(createSchema(this.#schema));
   }
 
-  transaction<T>(statements: Statements<T>): Promise<T> {
-    return this.#run(`BEGIN; SET LOCAL idle_in_transaction_session_timeout TO ${STANDSTILL_MS_MAX}; ${BY_KEY}`, statements, (text) =>
-      this.#nameOf(text),
-    );
+  async transaction<T>(statements: Statements<T>): Promise<T> {
+    const begin = `BEGIN; SET LOCAL idle_in_transaction_session_timeout TO ${STANDSTILL_MS_MAX}; ${WHILE_WRITING}; ${BY_KEY}`;
+    const isEscaped = this.#mustEscape;
+    try {
+      const result = await this.#run(begin, statements, (text, values) => {
+        const name = values.length === 0 ? undefined : this.#nameOf(text);
+        return {
+          values: isEscaped ? values.map((value) => (typeof value === 'string' ? asciiJson(value) : value)) : values,
+          ...(name && { name }),
+        };
+      });
+      if (isEscaped) this.#mustEscape = false;
+      return result;
+    } catch (error) {
+      this.#mustEscape ||= codeOf(error) === UNTRANSLATABLE_CHARACTER;
+      throw error;
+    }
   }
 
   read<T>(statements: Statements<T>): Promise<T> {
-    return this.#run('BEGIN READ ONLY', statements, () => undefined);
+    return this.#run('BEGIN READ ONLY', statements, (_text, values) => ({ values }));
   }
 
   /** PostgreSQL has done it with each transaction. */
@@ -95,60 +98,50 @@ export class PostgresDatabase implements Database {
     return this.#pool.end();
   }
 
-  async #run<T>(begin: string, statements: Statements<T>, nameOf: (text: string) => string | undefined): Promise<T> {
-    let client: Postgres.PoolClient | undefined;
-    let stopWatch = (): void => undefined;
+  /** `formOf`: how a statement is sent. */
+  async #run<T>(
+    opening: string,
+    statements: Statements<T>,
+    formOf: (text: string, values: SqlValue[]) => { readonly values: SqlValue[]; readonly name?: string },
+  ): Promise<T> {
     let failure: Error | undefined;
+    // All statements behind a wrong one fail, too. The first failure has the reason.
+    const noteFailure = (error: Error): void => {
+      failure ??= error;
+    };
     try {
-      const connection = (client = await this.#pool.connect());
-      stopWatch = this.#watch(connection);
-      const send = (text: string, parameters: readonly SqlValue[] = []): Promise<{ readonly rows: readonly SqlRow[] }> => {
-        const name = parameters.length === 0 ? undefined : nameOf(text);
-        const answer = connection.query<SqlRow>({ text: numbered(text), values: [...readable(parameters)], ...(name && { name }) });
-        // All statements behind a wrong one fail, too. The first failure has the reason.
-        answer.catch((error: Error) => {
-          failure ??= error;
-        });
-        return answer;
-      };
-      // To compile a statement takes longer than to run it.
-      void send(`${begin}; SET LOCAL jit TO off; SET LOCAL search_path TO ${this.#schema}`);
-      let next = statements.next();
-      while (next.done !== true) {
-        const { text, parameters, hasRows }: Statement = next.value;
-        const answer = send(text, parameters);
-        next = statements.next(hasRows ? (await answer).rows : NO_ROWS);
-      }
-      await send('COMMIT');
-      // A transaction in which something failed is not committed, and the server says so only before.
-      if (failure !== undefined) throw failure;
-      client.release();
-      return next.value;
+      return await this.#pool.use(async ({ client, begin }) => {
+        const send = (text: string, parameters: readonly SqlValue[] = []): Promise<{ readonly rows: readonly SqlRow[] }> => {
+          const answer = client.query<SqlRow>({ text: numbered(text), ...formOf(text, [...readable(parameters)]) });
+          answer.catch(noteFailure);
+          return answer;
+        };
+        // To compile a statement takes longer than to run it.
+        const settings = `SET LOCAL jit TO off; SET LOCAL statement_timeout TO ${ANSWER_MS_MAX}; SET LOCAL search_path TO ${this.#schema}`;
+        begin(`${opening}; ${settings}`).catch(noteFailure);
+        let next = statements.next();
+        while (next.done !== true) {
+          const { text, parameters, hasRows }: Statement = next.value;
+          const answer = send(text, parameters);
+          next = statements.next(hasRows ? (await answer).rows : NO_ROWS);
+        }
+        await send('COMMIT');
+        // A transaction in which something failed is not committed, and the server says so only before.
+        if (failure !== undefined) throw failure;
+        return next.value;
+      });
     } catch (error) {
-      // A connection in the middle of a transaction is not used again.
-      client?.release(true);
-      this.#isPooled ||= isPooled(failure ?? error);
-      throw explained(failure ?? error, this.#pool.options.connectionString);
-    } finally {
-      stopWatch();
+      throw this.#explained(failure ?? error);
     }
   }
 
-  /** Breaks a connection when the server does not answer any more. Returns the function that ends the watch. */
-  #watch(client: Postgres.PoolClient): () => void {
-    let isOver = false;
-    let cancel = (): void => undefined;
-    const look = async (): Promise<void> => {
-      const isThere = await isAnswering(this.#pool.options.connectionString);
-      if (isOver) return;
-      if (isThere) cancel = systemPlatform.timers.schedule(LOOK_MS, () => void look());
-      else streamOf(client).destroy();
-    };
-    cancel = systemPlatform.timers.schedule(LOOK_MS, () => void look());
-    return () => {
-      isOver = true;
-      cancel();
-    };
+  #explained(error: unknown): Error {
+    const code = codeOf(error);
+    if (code === MISSING_TABLE)
+      return new TargetChanged(`the database has no history at present (${String(error)}): the broker writes it again`);
+    if (!OF_A_POOLER.has(code)) return this.#pool.explained(error);
+    this.#isPooled = true;
+    return new Error('there is a pooler before PostgreSQL: the broker goes on without prepared statements', { cause: error });
   }
 
   /** The same name always means the same text, because others may have prepared it on the same connection. */
@@ -162,38 +155,18 @@ export class PostgresDatabase implements Database {
   }
 }
 
-/** The socket of a connection. The driver itself ends a connection only when it has all answers. */
-function streamOf(client: Postgres.PoolClient): Duplex {
-  return (client as unknown as { readonly connection: { readonly stream: Duplex } }).connection.stream;
-}
-
-/** Whether a server answers a new connection. A refusal is an answer, too. */
-async function isAnswering(connectionString: string | undefined): Promise<boolean> {
-  const client = new Postgres.Client({
-    ...(connectionString === undefined ? {} : { connectionString }),
-    connectionTimeoutMillis: SIGN_MS_MAX,
-    query_timeout: SIGN_MS_MAX,
-  });
-  client.on('error', () => undefined);
-  try {
-    await client.connect();
-    await client.query('SELECT 1');
-    return true;
-  } catch (error) {
-    return error instanceof Postgres.DatabaseError;
-  } finally {
-    void client.end().catch(() => undefined);
-  }
-}
-
 function* createSchema(schema: string): Statements<void> {
   const [found] = yield query(
     `SELECT current_setting('server_version_num')::integer / 10000 AS server, to_regnamespace(?) IS NOT NULL AS has_schema,
-      to_regclass(?) IS NOT NULL AS has_version`,
+      to_regclass(?) IS NOT NULL AS has_version, current_setting('server_encoding') AS encoding`,
     [schema, `${schema}.version`],
   );
   const server = Number(found?.['server']);
   if (server < VERSION_MIN) throw new Error(`PostgreSQL ${server} is too old for the read model: use ${VERSION_MIN} or later`);
+  if (found?.['has_version'] === 0 && !WHOLE_ENCODINGS.has(found['encoding']))
+    throw new TargetRefused(
+      `the database has the encoding ${String(found['encoding'])}, which lacks most characters: name one in --read-model that was created with ENCODING 'UTF8'`,
+    );
   if (found?.['has_schema'] === 0) yield query(`CREATE SCHEMA ${schema}`);
   if (found?.['has_version'] === 0) yield query('CREATE TABLE version AS SELECT CAST(0 AS BIGINT) AS version');
 }

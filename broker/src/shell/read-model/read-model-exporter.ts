@@ -1,5 +1,7 @@
 /** The read model as an exporter: it writes the records of each partition into a file, or into PostgreSQL. */
+import { isProblem } from '../../core/protocol/problem.ts';
 import type { Exporter, ExporterContext } from '../exporters/exporter.ts';
+import { readPostgresAddress } from '../exporters/postgres/address.ts';
 import { TargetChanged, TargetRefused } from '../exporters/target-changed.ts';
 import { systemPlatform } from '../platform/platform.ts';
 import { emptyDatabase } from './copy/database-files.ts';
@@ -23,6 +25,8 @@ export function createExporter(context: ExporterContext): Exporter {
   const { folder, options, log } = context;
   const retention: Retention = { keepMs: Number(options['keepMs']), keepBytes: Number(options['keepBytes']) };
   const { url } = options;
+  const address = url === undefined ? undefined : readPostgresAddress(url);
+  if (isProblem(address)) throw new Error(`--read-model cannot be used: ${address.problem}`);
   const writers = new Map<number, ReadModelWriter>();
   const stop = keepDeleting(writers, retention, context);
   let checkpointMs = 0;

@@ -1,56 +1,61 @@
 /**
  * Writes records into PostgreSQL. The position is written in the same transaction, so each record is
- * there once. Options: `url` (default: the environment variables of PostgreSQL, such as PGHOST) and
+ * there once. Options: `url` (any address that psql takes; default: the environment, such as PGHOST) and
  * `table` (default `millrace_records`).
  */
-import Postgres from 'pg';
-import type { ExportBatch, ExportedPartition, Exporter, ExporterContext } from '../exporter.ts';
+import type Postgres from 'pg';
+import type { ExportBatch, Exporter, ExporterContext, ExporterLog } from '../exporter.ts';
+import { codeOf, MISSING_TABLE } from '../postgres/errors.ts';
+import { PostgresPool, WHILE_WRITING } from '../postgres/pool.ts';
 import { TargetChanged } from '../target-changed.ts';
-import { storableJson } from './postgres-json.ts';
+import { insertRecords } from './postgres-rows.ts';
 
 const DELAY_MS = 200;
-const CONNECT_MS_MAX = 10_000;
 const TABLE = /^[a-z_][a-z0-9_]{0,50}$/;
+/** Longest time of one statement, and longest wait for a lock, in milliseconds. */
+const STATEMENT_MS_MAX = 45_000;
+const LOCK_MS_MAX = 20_000;
+/** A broker that stops in a transaction holds up its successor for so long, in milliseconds. */
+const STANDSTILL_MS_MAX = 10_000;
+/** With LOCAL, because a pooler gives the connection to others afterwards. */
+const BEGIN = `BEGIN; SET LOCAL statement_timeout TO ${STATEMENT_MS_MAX}; SET LOCAL lock_timeout TO ${LOCK_MS_MAX};
+  SET LOCAL idle_in_transaction_session_timeout TO ${STANDSTILL_MS_MAX}; ${WHILE_WRITING}`;
 
-export function createExporter({ name, options }: ExporterContext): Exporter {
-  const { url, table = 'millrace_records' } = options;
+export function createExporter({ name, options, log }: ExporterContext): Exporter {
+  const { url = '', table = 'millrace_records' } = options;
   if (!TABLE.test(table)) throw new Error(`option 'table' is '${table}': use small letters, digits and underscores`);
-  const pool = new Postgres.Pool({ ...(url === undefined ? {} : { connectionString: url }), connectionTimeoutMillis: CONNECT_MS_MAX });
-  // A broken connection is replaced by the next call, which reports it.
-  pool.on('error', () => undefined);
-  let prepared: Promise<unknown> | undefined;
+  const pool = new PostgresPool(url, { source: "option 'url'", driver: {} });
+  let prepared: Promise<void> | undefined;
   /** For each partition, the last position that this broker has written or found. */
   const written = new Map<number, number>();
   return {
     batch: { delayMs: DELAY_MS },
-    async open({ partitionId }: ExportedPartition) {
+    async open({ partitionId }) {
       try {
         // Partitions are opened at the same time, and PostgreSQL does not create a table twice at once.
-        await (prepared ??= pool.query(schemaOf(table)));
-        await pool.query(`INSERT INTO ${table}_positions VALUES ($1, $2, 0, 0) ON CONFLICT DO NOTHING`, [name, partitionId]);
-        const found = await pool.query<Known>(positionOf(table), [name, partitionId]);
-        const position = Number(found.rows[0]?.position ?? 0);
+        await (prepared ??= transaction(pool, (client) => prepare(client, table, log)));
+        const position = await transaction(pool, async (client) => {
+          await client.query(`INSERT INTO ${table}_positions VALUES ($1, $2, 0, 0) ON CONFLICT DO NOTHING`, [name, partitionId]);
+          return Number((await client.query<Known>(positionOf(table), [name, partitionId])).rows[0]?.position ?? 0);
+        });
         written.set(partitionId, position);
         return position;
       } catch (error) {
         // The database may be another one now.
         prepared = undefined;
-        throw error;
+        throw pool.explained(error);
       }
     },
     async export(batch) {
       const { partitionId } = batch.partition;
-      const client = await pool.connect();
+      const records = [...batch.records()];
       try {
-        await client.query('BEGIN');
-        await moveOn(client, { name, table, writtenBefore: written.get(partitionId) ?? 0 }, batch);
-        await insert(client, table, batch);
-        await client.query('COMMIT');
-        client.release();
+        await transaction(pool, async (client) => {
+          await moveOn(client, { name, table, writtenBefore: written.get(partitionId) ?? 0 }, batch);
+          await insertRecords({ client, table, batch }, records);
+        });
       } catch (error) {
-        // A connection in the middle of a transaction is not used again.
-        client.release(true);
-        if (!isMissingTable(error)) throw error;
+        if (codeOf(error) !== MISSING_TABLE) throw pool.explained(error);
         prepared = undefined;
         throw new TargetChanged(`the table '${table}' is gone: the broker writes it anew`);
       }
@@ -58,6 +63,29 @@ export function createExporter({ name, options }: ExporterContext): Exporter {
     },
     close: () => pool.end(),
   };
+}
+
+function transaction<T>(pool: PostgresPool, run: (client: Postgres.ClientBase) => Promise<T>): Promise<T> {
+  return pool.use(async ({ client, begin }) => {
+    await begin(BEGIN);
+    const result = await run(client);
+    await client.query('COMMIT');
+    return result;
+  });
+}
+
+/** Creates the tables if one is missing. Even CREATE TABLE IF NOT EXISTS needs the right to create. */
+async function prepare(client: Postgres.ClientBase, table: string, log: ExporterLog): Promise<void> {
+  const { rows } = await client.query<{ readonly exists: boolean; readonly encoding: string }>(
+    "SELECT to_regclass($1) IS NOT NULL AND to_regclass($2) IS NOT NULL AS exists, current_setting('server_encoding') AS encoding",
+    [table, `${table}_positions`],
+  );
+  const { exists = false, encoding = 'UTF8' } = rows[0] ?? {};
+  if (encoding !== 'UTF8')
+    log.warn(
+      `the database has the encoding ${encoding}, not UTF8: a record with a character that it lacks is stored with escapes such as \\u0141`,
+    );
+  if (!exists) await client.query(schemaOf(table));
 }
 
 function schemaOf(table: string): string {
@@ -76,12 +104,6 @@ interface Known {
 
 function positionOf(table: string): string {
   return `SELECT position, term FROM ${table}_positions WHERE exporter = $1 AND partition_id = $2`;
-}
-
-const MISSING_TABLE = '42P01';
-
-function isMissingTable(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && error.code === MISSING_TABLE;
 }
 
 /**
@@ -104,28 +126,5 @@ async function moveOn(
   await client.query(
     `UPDATE ${table}_positions SET position = $3, term = greatest(term, $4::bigint) WHERE exporter = $1 AND partition_id = $2`,
     [name, partitionId, lastPosition, term],
-  );
-}
-
-async function insert(client: Postgres.ClientBase, table: string, batch: ExportBatch): Promise<void> {
-  const records = [...batch.records()];
-  if (records.length === 0) return;
-  const column = <T>(read: (record: (typeof records)[number]) => T): T[] => records.map(read);
-  await client.query(
-    `INSERT INTO ${table} (partition_id, position, value_type, key, intent, record_type, time, record)
-     SELECT $1, position, value_type, key, intent, record_type, to_timestamp(time / 1000.0), record::jsonb FROM
-     unnest($2::bigint[], $3::text[], $4::numeric[], $5::text[], $6::text[], $7::float8[], $8::text[])
-       AS r (position, value_type, key, intent, record_type, time, record)
-     ON CONFLICT DO NOTHING`,
-    [
-      batch.partition.partitionId,
-      column(({ position }) => position),
-      column(({ valueType }) => valueType),
-      column(({ key }) => key),
-      column(({ intent }) => intent),
-      column(({ recordType }) => recordType),
-      column(({ timestampMs }) => timestampMs),
-      column(({ json }) => storableJson(json)),
-    ],
   );
 }

@@ -1,0 +1,73 @@
+/** Turns an address into the ways to connect, as the driver wants them. See "SSL Support" in the manual of PostgreSQL. */
+import { existsSync, readFileSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import { type ConnectionOptions, checkServerIdentity } from 'node:tls';
+import type Postgres from 'pg';
+import type { PostgresAddress, PostgresHost, Settings } from './address.ts';
+
+/** Longest wait for a connection if `connect_timeout` says nothing else, in milliseconds. */
+const CONNECT_MS_DEFAULT = 10_000;
+
+/** One server, with or without TLS. */
+export interface Way {
+  readonly host: PostgresHost;
+  readonly hasTls: boolean;
+}
+
+/** Returns them in the order in which they are tried. */
+export function waysOf({ hosts, settings }: PostgresAddress): readonly Way[] {
+  const mode = modeOf(settings);
+  const tries = mode === 'disable' ? [false] : mode === 'allow' ? [false, true] : mode === 'prefer' ? [true, false] : [true];
+  // A Unix socket has no TLS.
+  return hosts.flatMap((host) => (host.host.startsWith('/') ? [false] : tries).map((hasTls) => ({ host, hasTls })));
+}
+
+/** Reads the certificates, so a renewed one counts from the next call on. Throws if one cannot be read. */
+export function clientSettingsOf({ host, hasTls }: Way, settings: Settings): Postgres.ClientConfig {
+  const { user, password, dbname, options, application_name: name = 'millrace', sslnegotiation = 'postgres' } = settings;
+  const driver = {
+    host: host.host,
+    port: host.port,
+    ...(user !== undefined && { user }),
+    ...(password !== undefined && { password }),
+    ...(dbname !== undefined && { database: dbname }),
+    ...(options !== undefined && { options }),
+    application_name: name,
+    ssl: hasTls && tlsOf(host, settings),
+    sslnegotiation: hasTls ? sslnegotiation : 'postgres',
+    enableChannelBinding: hasTls && settings.channel_binding === 'require',
+    connectionTimeoutMillis: Number(settings.connect_timeout) > 0 ? Number(settings.connect_timeout) * 1_000 : CONNECT_MS_DEFAULT,
+    keepAlive: true,
+  };
+  return driver;
+}
+
+/** Whoever names a certificate does not want to fall back to plain text. */
+function modeOf({ sslmode, sslrootcert, sslcert }: Settings): string {
+  if (sslmode !== undefined) return sslmode;
+  return sslrootcert === 'system' ? 'verify-full' : (sslrootcert ?? sslcert) === undefined ? 'prefer' : 'require';
+}
+
+function tlsOf({ name }: PostgresHost, settings: Settings): ConnectionOptions {
+  const mode = modeOf(settings);
+  const ca = settings.sslrootcert === 'system' ? undefined : fileOf(settings.sslrootcert, 'root.crt');
+  const isVerified = mode.startsWith('verify') || settings.sslrootcert === 'system' || (ca !== undefined && mode !== 'no-verify');
+  // A public authority vouches for anybody, so without an own one the name must be right.
+  const isNameVerified = mode === 'verify-full' || ca === undefined;
+  return {
+    ca,
+    crl: fileOf(settings.sslcrl, 'root.crl'),
+    cert: fileOf(settings.sslcert, 'postgresql.crt'),
+    key: fileOf(settings.sslkey, 'postgresql.key'),
+    passphrase: settings.sslpassword,
+    rejectUnauthorized: isVerified,
+    checkServerIdentity: (_host, certificate) => (isNameVerified ? checkServerIdentity(name, certificate) : undefined),
+  };
+}
+
+/** Reads the file that the address names, or the one in the place where libpq looks. */
+function fileOf(path: string | undefined, defaultName: string): Buffer | undefined {
+  const usual = join(homedir(), '.postgresql', defaultName);
+  return path === undefined && !existsSync(usual) ? undefined : readFileSync(path ?? usual);
+}
