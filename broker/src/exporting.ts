@@ -35,7 +35,7 @@ export interface ExportingParts {
   readonly log: Logger;
   readonly version: string;
   /** Undefined for a single broker, as `others`. */
-  readonly member: Pick<ClusterMember, 'admin' | 'otherBrokers'> | undefined;
+  readonly member: Pick<ClusterMember, 'admin' | 'otherBrokers' | 'clocks'> | undefined;
   readonly others: OtherReplicas | undefined;
 }
 
@@ -58,7 +58,7 @@ export class Exporting {
       folder: join(config.dataDir, 'exporters'),
       clusterId: config.clusterId,
       brokerVersion: version,
-      trustedTime: undefined,
+      trustedTime: member?.clocks.trustedTime,
       platform,
       log,
       positionsOfOthers: (name, partitionId) => positionsOfOthers(member, name, partitionId),

@@ -3,6 +3,7 @@ import { mkdirSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { parentPort, workerData } from 'node:worker_threads';
 import { systemPlatform } from '../platform/platform.ts';
+import { trustedNowMs } from '../platform/trusted-time.ts';
 import type { Exporter, ExporterModule } from './exporter.ts';
 import { BUILT_IN_OPTIONS } from './exporter-spec.ts';
 import { batchSizeOf, PartitionExport } from './partition-export.ts';
@@ -46,13 +47,13 @@ async function importOwn(module: string): Promise<ExporterModule> {
 }
 
 async function load(): Promise<Exporter> {
-  const { spec, folder } = settings;
+  const { spec, folder, trustedTime } = settings;
   const { name, module, options } = spec;
   mkdirSync(folder, { recursive: true });
   const loaded = await (builtIns[module]?.() ?? importOwn(module));
   const write = (level: 'info' | 'warn') => (message: string) => send({ kind: 'log', level, message });
   const log = { info: write('info'), warn: write('warn') };
-  return loaded.createExporter({ name, options, folder, log, trustedNowMs: () => systemPlatform.clock.nowMs() });
+  return loaded.createExporter({ name, options, folder, log, trustedNowMs: () => trustedNowMs(trustedTime, systemPlatform.clock) });
 }
 
 async function close(exporter: Exporter): Promise<void> {
