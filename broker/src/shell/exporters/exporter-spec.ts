@@ -8,13 +8,14 @@ export const STARTS = ['log', 'now', 'snapshot'] as const;
 /** Types of records that an exporter can ask for. */
 export const RECORD_TYPE_OPTIONS = ['event', 'command', 'rejection'] as const;
 
+const SEARCH_OPTIONS = ['url', 'prefix', 'retention', 'shards', 'replicas', 'apiKey', 'ca', 'cert', 'key'] as const;
 /** The exporters that come with the broker, and the options of each. */
 export const BUILT_IN_OPTIONS = {
   'json-lines': ['folder', 'size'],
   postgres: ['url', 'table'],
-  opensearch: ['url', 'prefix'],
-  elasticsearch: ['url', 'prefix'],
-  kafka: ['brokers', 'topic', 'user', 'password', 'tls'],
+  opensearch: SEARCH_OPTIONS,
+  elasticsearch: SEARCH_OPTIONS,
+  kafka: ['brokers', 'topic', 'user', 'password', 'tls', 'mechanism', 'compression', 'ca', 'cert', 'key'],
 } as const;
 const COMMON_OPTIONS = ['values', 'types', 'start', 'hold', 'callTimeout'];
 

@@ -1,150 +1,123 @@
-/** Tests the topic of Kafka with a simulated server that refuses what a real one refuses. */
+/** Tests the topic of Kafka with a simulated server that refuses what a real one refuses. `npm run try-exporters` uses a real one. */
 import { expect, test } from 'vitest';
-import { type KafkaConnections, type KafkaMessage, KafkaTopic } from './kafka-topic.ts';
+import type { ExportBatch } from '../exporter.ts';
+import { type TestBatch, testBatch } from '../test-batch.ts';
+import { type KafkaClient, KafkaTopic } from './kafka-topic.ts';
 
-interface Request {
-  readonly compression: number;
-  readonly messages: readonly { readonly key: string; readonly value: string }[];
-}
+type Message = { readonly key: string | null; readonly value: string };
 
-/** Text that gzip halves, as a rule for this simulation. */
-const sizeOf = ({ messages, compression }: Request): number =>
-  messages.reduce((sum, { key, value }) => sum + key.length + value.length, 0) / (compression === 0 ? 1 : 2);
+const kafkaError = (apiId: string): Error => new AggregateError([Object.assign(new Error(apiId), { apiId })], 'Producing messages failed.');
 
 /**
- * Kafka 4.4.0, as far as the exporter uses it: a request above the limit of the topic is refused as a
- * whole, and to look for a topic or its offsets does not create it.
+ * Kafka 4.4.0, as far as the exporter uses it: a request above the limit of the topic is refused as a whole, and one
+ * with the sequence number of an earlier one of its producer is answered, but not stored.
  */
-class SimulatedKafka {
-  readonly limitBytes: number;
-  readonly requests: Request[] = [];
-  created = 0;
-  /** Whether the next request is stored, but its answer is lost. */
-  losesAnswer = false;
+class SimulatedKafka implements KafkaClient {
+  readonly messages: Message[] = [];
+  readonly compressions: string[] = [];
+  /** What happens to the next request: it is stored without an answer, or it stays on its way until {@link deliver}. */
+  next: 'answered' | 'unanswered' | 'delayed' = 'answered';
+  mayRead = true;
+  deliver: () => void = () => undefined;
+  readonly #limitBytes: number;
+  readonly #stored = new Set<string>();
+  #producer = 0;
+  #sequence = 0;
 
   constructor(limitBytes = 1_048_588) {
-    this.limitBytes = limitBytes;
+    this.#limitBytes = limitBytes;
   }
 
-  get keys(): readonly string[] {
-    return this.requests.flatMap(({ messages }) => messages.map(({ key }) => key));
+  get positions(): readonly number[] {
+    return this.messages.flatMap(({ key }) => (key?.startsWith('{') ? [(JSON.parse(key) as { position: number }).position] : []));
   }
 
-  connections(): KafkaConnections {
-    const nothing = (): Promise<void> => Promise.resolve();
-    const producer = { connect: nothing, disconnect: nothing, send: (request: Request) => this.#store(request) };
-    const admin = {
-      connect: nothing,
-      disconnect: nothing,
-      listTopics: () => Promise.resolve(this.created > 0 ? ['other', 'records'] : ['other']),
-      createTopics: () => Promise.resolve(++this.created > 0),
-      fetchTopicOffsets: () =>
-        this.created > 0
-          ? Promise.resolve([{ partition: 0, low: '0', high: String(this.keys.length) }])
-          : Promise.reject(new Error('This server does not host this topic-partition')),
-    };
-    return { producer: () => producer, admin: () => admin, consumer: () => this.#consumer() } as unknown as KafkaConnections;
-  }
+  open = async () => 1;
+  offsets = async () => ({ low: 0, high: this.messages.length });
+  close = () => undefined;
+  replaceProducer = () => void this.#producer++;
 
-  #store(request: Request): Promise<void> {
-    if (sizeOf(request) > this.limitBytes) {
-      const cause = Object.assign(new Error('too large'), { type: 'MESSAGE_TOO_LARGE' });
-      return Promise.reject(new Error('too large', { cause }));
-    }
-    this.requests.push(request);
-    if (!this.losesAnswer) return Promise.resolve();
-    this.losesAnswer = false;
-    return Promise.reject(new Error('the connection was closed'));
-  }
-
-  #consumer(): object {
-    let from = 0;
-    const nothing = (): Promise<void> => Promise.resolve();
-    const run = ({ eachMessage }: { eachMessage(one: object): Promise<void> }): Promise<void> => {
-      queueMicrotask(() => {
-        const all = this.requests.flatMap(({ messages }) => messages);
-        for (const [offset, message] of all.entries())
-          if (offset >= from) void eachMessage({ partition: 0, message: { ...message, offset } });
-      });
-      return Promise.resolve();
-    };
+  read: KafkaClient['read'] = async (_partition, offset) => {
+    if (!this.mayRead) throw kafkaError('TOPIC_AUTHORIZATION_FAILED');
+    const found = this.messages.slice(offset, offset + 10);
     return {
-      connect: nothing,
-      disconnect: nothing,
-      subscribe: nothing,
-      run,
-      seek: ({ offset }: { offset: string }) => void (from = Number(offset)),
+      messages: found.map(({ key, value }) => ({ key: key === null ? null : Buffer.from(key), value: Buffer.from(value) })),
+      next: offset + 10,
     };
-  }
+  };
+
+  send: KafkaClient['send'] = async (_partition, messages, compression) => {
+    // Compression halves a text, as a rule for this simulation.
+    const bytes = messages.reduce((sum, { key, value }) => sum + key.length + value.length, 0) / (compression === 'none' ? 1 : 2);
+    if (bytes > this.#limitBytes) throw kafkaError('MESSAGE_TOO_LARGE');
+    const number = `${this.#producer} ${this.#sequence}`;
+    const store = (): void => {
+      if (!this.#stored.has(number)) this.messages.push(...messages);
+      this.#stored.add(number);
+    };
+    const fate = this.next;
+    this.next = 'answered';
+    if (fate === 'delayed') this.deliver = store;
+    else store();
+    if (fate !== 'answered') throw new Error('the connection was closed');
+    this.compressions.push(compression);
+    this.#sequence++;
+  };
 }
 
-function messagesOf(count: number, bytes: number, first = 1): readonly KafkaMessage[] {
-  return Array.from({ length: count }, (_, index) => {
-    const position = first + index;
-    return { position, key: JSON.stringify({ partitionId: 1, position }), value: 'x'.repeat(bytes) };
-  });
+function batchOf(sizes: readonly number[], first = 1): TestBatch {
+  const events = sizes.map((bytes) => ({
+    valueType: 'MESSAGE',
+    intent: 'PUBLISHED',
+    value: { name: 'x'.repeat(bytes) },
+    timestampMs: 700,
+  }));
+  return testBatch(events, first);
 }
 
-async function openTopic(kafka: SimulatedKafka): Promise<KafkaTopic> {
-  const topic = new KafkaTopic(kafka.connections(), 'records');
-  await topic.open(1);
-  return topic;
-}
+const topicOn = (client: KafkaClient, partitionId = 1): KafkaTopic =>
+  new KafkaTopic({ client, partitionId, compression: 'none', log: { info: () => undefined, warn: () => undefined } });
+const upTo = (count: number): readonly number[] => Array.from({ length: count }, (_, index) => index + 1);
 
-const keysOf = (messages: readonly KafkaMessage[]): readonly string[] => messages.map(({ key }) => key);
+test.each([
+  [1_048_588, 50_000, 9],
+  [100_000, 10_000, 25],
+])('a topic that takes %d bytes gets many records in few requests, in their order', async (limit, bytes, requestsMax) => {
+  const kafka = new SimulatedKafka(limit);
+  await topicOn(kafka).send(batchOf(Array(100).fill(bytes)));
+  expect(kafka.positions).toEqual(upTo(100));
+  expect(kafka.compressions.length).toBeLessThanOrEqual(requestsMax);
+});
 
-test('a topic that is missing is created once', async () => {
+test('a record above the limit is compressed, and one that no request can have is a dead letter', async () => {
   const kafka = new SimulatedKafka();
-  await openTopic(kafka);
-  await openTopic(kafka);
-  expect(kafka.created).toBe(1);
+  const batch = batchOf([100, 2_000_000, 3_000_000, 100]);
+  await topicOn(kafka).send(batch);
+  expect(kafka.positions).toEqual([1, 2, 4]);
+  expect(kafka.compressions).toEqual(['none', 'gzip', 'none']);
+  expect(batch.deadLetters).toMatchObject([{ record: { position: 3 }, reason: expect.stringContaining('raise its max.message.bytes') }]);
 });
 
-test('many records are sent in requests that Kafka takes, in their order', async () => {
+test.each([
+  ['unanswered', 'no', true],
+  ['unanswered', 'no', false],
+  ['unanswered', 'part', true],
+  ['delayed', 'no', true],
+] as const)('a request that is %s is stored once (snapshot: %s, may read: %s)', async (fate, snapshot, mayRead) => {
+  const kafka = Object.assign(new SimulatedKafka(), { next: fate, mayRead });
+  const topic = topicOn(kafka);
+  const batch: ExportBatch = { ...batchOf([1, 1, 1]), snapshot };
+  await expect(topic.send(batch)).rejects.toThrow('closed');
+  await topic.send(batch);
+  kafka.deliver();
+  await topic.send(batchOf([1, 1, 1], 4));
+  expect(kafka.positions).toEqual(upTo(6));
+});
+
+test('a topic tells which record of which log it has last, also behind messages of others', async () => {
   const kafka = new SimulatedKafka();
-  const messages = messagesOf(100, 50_000);
-  await (await openTopic(kafka)).send(1, messages, false);
-  expect(kafka.keys).toEqual(keysOf(messages));
-  expect(kafka.requests.length).toBeLessThan(10);
-});
-
-test('a topic with a smaller limit gets smaller requests', async () => {
-  const kafka = new SimulatedKafka(100_000);
-  const messages = messagesOf(100, 10_000);
-  await (await openTopic(kafka)).send(1, messages, false);
-  expect(kafka.keys).toEqual(keysOf(messages));
-});
-
-test('a record above the limit is compressed', async () => {
-  const kafka = new SimulatedKafka();
-  const messages = [...messagesOf(2, 100), ...messagesOf(1, 2_000_000, 3), ...messagesOf(2, 100, 4)];
-  await (await openTopic(kafka)).send(1, messages, false);
-  expect(kafka.keys).toEqual(keysOf(messages));
-  expect(kafka.requests.map(({ compression }) => compression)).toEqual([0, 1, 0]);
-});
-
-test('a record that no request can have is named', async () => {
-  const topic = await openTopic(new SimulatedKafka());
-  await expect(topic.send(1, messagesOf(1, 3_000_000, 7), false)).rejects.toThrow(/"position":7.*raise its max.message.bytes/);
-});
-
-test('a request whose answer was lost is not sent again', async () => {
-  const kafka = new SimulatedKafka();
-  const topic = await openTopic(kafka);
-  const messages = messagesOf(3, 100);
-  kafka.losesAnswer = true;
-  await expect(topic.send(1, messages, false)).rejects.toThrow('closed');
-  await topic.send(1, messages, false);
-  await topic.send(1, messagesOf(1, 100, 4), false);
-  expect(kafka.keys).toEqual(keysOf(messagesOf(4, 100)));
-});
-
-test('a topic tells which record of which log it has last', async () => {
-  const kafka = new SimulatedKafka();
-  const [message] = messagesOf(1, 0, 5) as [KafkaMessage];
-  const value = '{"partitionId":1,"position":5,"sourceRecordPosition":4,"key":1,"timestamp":700}';
-  await (await openTopic(kafka)).send(1, [...messagesOf(4, 100), { ...message, value }], false);
-  const opened = new KafkaTopic(kafka.connections(), 'records');
-  expect(await opened.open(1)).toEqual({ position: 5, timestampMs: 700 });
-  expect(await opened.open(2)).toBeUndefined();
+  await topicOn(kafka).send(batchOf([1, 1, 1, 1, 1]));
+  for (let index = 0; index < 2_000; index++) kafka.messages.push({ key: index % 2 === 0 ? null : 'order-7', value: 'test' });
+  expect(await topicOn(kafka).open()).toEqual({ position: 5, timestampMs: 700 });
+  expect(await topicOn(kafka, 2).open()).toBeUndefined();
 });

@@ -1,164 +1,161 @@
 /**
- * A topic of Kafka, and what it has already.
+ * What a topic of Kafka has of one partition of the broker, and what it still needs.
  *
- * Kafka 4.4 refuses a request of more than 1 MB as a whole, however small its messages are, and the
- * administrative calls of kafkajs 2.2 do not create a topic. Simulated clusters are not so strict: that of
- * librdkafka 2.16 takes 3 MB.
+ * Kafka 4.4 refuses a request of more than 1 MB as a whole, however small its messages are. Simulated clusters are
+ * not so strict: that of librdkafka 2.16 takes 3 MB.
  */
-import { CompressionTypes, type Kafka, type Producer } from 'kafkajs';
 import { knownRecordIn, lastRecordOf } from '../exported-records.ts';
-import type { KnownRecord } from '../exporter.ts';
+import type { ExportBatch, ExportedRecord, ExporterLog, KnownRecord } from '../exporter.ts';
+import { isKafkaError } from './kafka-errors.ts';
+import type { Compression } from './kafka-settings.ts';
 
-/** Messages at the end of a partition that are searched for the last record of a partition. */
-const TAIL_MESSAGES = 1_000;
-/** Longest wait for the end of a partition, in milliseconds. */
-const TAIL_MS_MAX = 15_000;
+/** The end of a partition is searched for the last record in steps, up to so many messages from the end. */
+const TAIL_MESSAGES = [16, 256, 4_096, 65_536];
 /** Messages that are sent at once, in bytes. A topic takes 1,048,588 if its `max.message.bytes` says nothing else. */
 const REQUEST_BYTES_MAX = 1_000_000;
 /** What Kafka stores for a message besides key and value, in bytes. */
 const MESSAGE_HEAD_BYTES_MAX = 32;
+const OWN_KEY = /^\{"partitionId":(\d+),"position":(\d+)\}$/;
+/** Kafka has forgotten the producer, or counts its messages differently. */
+const OF_THE_PRODUCER = ['OUT_OF_ORDER_SEQUENCE_NUMBER', 'DUPLICATE_SEQUENCE_NUMBER', 'UNKNOWN_PRODUCER_ID', 'INVALID_PRODUCER_EPOCH'];
 
-/** What the exporter needs of the package. */
-export type KafkaConnections = Pick<Kafka, 'admin' | 'consumer' | 'producer'>;
+/** Anybody may have written it. */
+export interface StoredMessage {
+  readonly key: Buffer | null;
+  readonly value: Buffer | null;
+}
 
-export interface KafkaMessage {
-  readonly position: number;
-  readonly key: string;
-  readonly value: string;
+/** The requests for one topic. */
+export interface KafkaClient {
+  /** Creates the topic if it is missing. Resolves with the number of its partitions. */
+  open(): Promise<number>;
+  /** The first offset of a partition, and the one behind its last message. */
+  offsets(partition: number): Promise<{ readonly low: number; readonly high: number }>;
+  /** Reads some messages from about an offset on. `next`: where to go on. */
+  read(partition: number, offset: number): Promise<{ readonly messages: readonly StoredMessage[]; readonly next: number }>;
+  /** After an error, the next request has the same sequence number: Kafka takes it for a repetition, and stores one of both. */
+  send(partition: number, messages: readonly { readonly key: string; readonly value: string }[], compression: Compression): Promise<void>;
+  /** The next request is that of a new producer. */
+  replaceProducer(): void;
+  close(): void;
+}
+
+export interface KafkaTopicParts {
+  readonly client: KafkaClient;
+  readonly partitionId: number;
+  readonly compression: Compression;
+  readonly log: ExporterLog;
 }
 
 export class KafkaTopic {
-  readonly #kafka: KafkaConnections;
-  readonly #name: string;
-  readonly #producer: Producer;
-  /** For each partition of the broker, the last position in the topic. */
-  readonly #lastPositions = new Map<number, number>();
-  /** Partitions of the broker whose last request failed. The topic may have its messages all the same. */
-  readonly #unsure = new Set<number>();
-  #partitions = 0;
+  readonly #parts: KafkaTopicParts;
+  /** The partition of the topic. */
+  #partition = 0;
+  #lastPosition = 0;
+  /** Id of the last record that was sent. All records of a snapshot have one position. */
+  #lastId = '';
+  /** Names the last request if it failed. The topic may have its messages all the same, or get them later. */
+  #unanswered: string | undefined;
   #requestBytesMax = REQUEST_BYTES_MAX;
 
-  constructor(kafka: KafkaConnections, name: string) {
-    this.#kafka = kafka;
-    this.#name = name;
-    // One request at a time, so that a repeated one cannot overtake another.
-    this.#producer = kafka.producer({ maxInFlightRequests: 1, retry: { retries: 0 } });
+  constructor(parts: KafkaTopicParts) {
+    this.#parts = parts;
   }
 
-  /**
-   * Looks for what was sent and not remembered, because of a crash or of a request without an answer. Resolves with the
-   * last record in the topic; undefined if there is none near its end.
-   */
-  async open(partitionId: number): Promise<KnownRecord | undefined> {
-    await this.#producer.connect();
-    const offsets = await this.#offsets();
-    this.#partitions = offsets.length;
-    const partition = this.#partitionOf(partitionId);
-    const end = offsets.find((one) => one.partition === partition);
-    const isEmpty = end === undefined || Number(end.high) <= Number(end.low);
-    const found = isEmpty ? undefined : await this.#lastRecord(partitionId, partition, Number(end.low), Number(end.high));
-    const sent = this.#lastPositions.get(partitionId) ?? 0;
-    const last = found !== undefined && found.position >= sent ? found : lastRecordOf(sent);
-    this.#lastPositions.set(partitionId, last?.position ?? 0);
-    this.#unsure.delete(partitionId);
+  /** Resolves with the last record in the topic; undefined if there is none near its end. */
+  open(): Promise<KnownRecord | undefined> {
+    this.#lastId = '';
+    return this.#look();
+  }
+
+  /** Sends records in their order, without those that the topic has. */
+  async send(batch: ExportBatch): Promise<void> {
+    if (this.#unanswered !== undefined) await this.#look();
+    const records = [...batch.records()];
+    let rest =
+      batch.snapshot === 'no'
+        ? records.filter(({ position }) => position > this.#lastPosition)
+        : records.slice(records.findIndex(({ id }) => id === this.#lastId) + 1);
+    while (rest.length > 0) {
+      const count = await this.#sendFirst(batch, rest);
+      const last = rest[count - 1];
+      if (last !== undefined) [this.#lastPosition, this.#lastId] = [last.position, last.id];
+      rest = rest.slice(count);
+    }
+  }
+
+  close(): void {
+    this.#parts.client.close();
+  }
+
+  /** Looks for what was sent and not remembered, because of a crash or of a request without an answer. */
+  async #look(): Promise<KnownRecord | undefined> {
+    const { client, partitionId, log } = this.#parts;
+    this.#partition = (partitionId - 1) % (await client.open());
+    const found = await this.#lastRecord().catch((error: unknown) => {
+      if (!isKafkaError(error, 'TOPIC_AUTHORIZATION_FAILED')) throw error;
+      log.warn('the user may not read the topic, so the records of the last seconds may be sent again after a crash: allow it to read');
+      return undefined;
+    });
+    const last = found !== undefined && found.position >= this.#lastPosition ? found : lastRecordOf(this.#lastPosition);
+    this.#lastPosition = last?.position ?? 0;
     return last;
   }
 
-  /** Sends messages in their order, without those that the topic has. */
-  async send(partitionId: number, messages: readonly KafkaMessage[], isSnapshot: boolean): Promise<void> {
-    if (this.#unsure.has(partitionId)) await this.open(partitionId);
-    const last = this.#lastPositions.get(partitionId) ?? 0;
-    let rest = messages.filter(({ position }) => isSnapshot || position > last);
-    this.#unsure.add(partitionId);
-    while (rest.length > 0) rest = rest.slice(await this.#sendFirst(this.#partitionOf(partitionId), rest));
-    this.#unsure.delete(partitionId);
-    this.#lastPositions.set(partitionId, messages.at(-1)?.position ?? last);
-  }
-
-  async close(): Promise<void> {
-    await this.#producer.disconnect();
-  }
-
-  #partitionOf(partitionId: number): number {
-    return (partitionId - 1) % Math.max(1, this.#partitions);
-  }
-
-  /** Sends as many of the messages as one request may have, and returns their number; 0 if the topic takes less at once. */
-  async #sendFirst(partition: number, messages: readonly KafkaMessage[]): Promise<number> {
-    let bytes = 0;
-    let count = 0;
-    for (const { key, value } of messages) {
-      const size = Buffer.byteLength(value) + key.length + MESSAGE_HEAD_BYTES_MAX;
-      if (count > 0 && bytes + size > this.#requestBytesMax) break;
-      bytes += size;
-      count++;
-    }
-    // Only a message that is too large by itself is compressed: the limit counts what is sent.
-    const isCompressed = bytes > this.#requestBytesMax;
-    const compression = isCompressed ? CompressionTypes.GZIP : CompressionTypes.None;
-    try {
-      const sent = messages.slice(0, count).map(({ key, value }) => ({ key, value, partition }));
-      await this.#producer.send({ topic: this.#name, acks: -1, messages: sent, compression });
-      return count;
-    } catch (error) {
-      if (!isTooLarge(error)) throw error;
-      if (isCompressed) {
-        throw new Error(`record ${messages[0]?.key} has ${bytes} bytes, too many for topic '${this.#name}': raise its max.message.bytes`);
-      }
-      this.#requestBytesMax = Math.floor(bytes / 2);
-      return 0;
-    }
-  }
-
-  /** Returns where each partition of the topic begins and ends. Creates the topic if it is missing. */
-  async #offsets(): Promise<readonly { partition: number; low: string; high: string }[]> {
-    const admin = this.#kafka.admin();
-    try {
-      await admin.connect();
-      const isThere = (await admin.listTopics()).includes(this.#name);
-      // The numbers of partitions and of replicas are the defaults of the server.
-      if (!isThere) await admin.createTopics({ topics: [{ topic: this.#name }] });
-      return await admin.fetchTopicOffsets(this.#name);
-    } finally {
-      await admin.disconnect();
-    }
-  }
-
-  /** Reads the end of a partition of the topic. */
-  async #lastRecord(partitionId: number, partition: number, low: number, high: number): Promise<KnownRecord | undefined> {
-    const consumer = this.#kafka.consumer({ groupId: `millrace-${process.pid}-${partitionId}-${high}` });
+  async #lastRecord(): Promise<KnownRecord | undefined> {
+    const { client, partitionId } = this.#parts;
+    const { low, high } = await client.offsets(this.#partition);
     let last: KnownRecord | undefined;
-    try {
-      await consumer.connect();
-      await consumer.subscribe({ topic: this.#name });
-      await new Promise<void>((resolve, reject) => {
-        AbortSignal.timeout(TAIL_MS_MAX).addEventListener('abort', () =>
-          reject(new Error(`the end of topic ${this.#name} cannot be read`)),
-        );
-        consumer
-          .run({
-            autoCommit: false,
-            eachMessage({ partition: from, message }) {
-              if (from !== partition) return Promise.resolve();
-              const key = JSON.parse(String(message.key)) as { partitionId: number; position: number };
-              if (key.partitionId === partitionId && key.position >= (last?.position ?? 0))
-                last = knownRecordIn(String(message.value)) ?? lastRecordOf(key.position);
-              if (Number(message.offset) >= high - 1) resolve();
-              return Promise.resolve();
-            },
-          })
-          .catch(reject);
-        consumer.seek({ topic: this.#name, partition, offset: String(Math.max(low, high - TAIL_MESSAGES)) });
-      });
-      return last;
-    } finally {
-      await consumer.disconnect();
+    let end = high;
+    for (const distance of TAIL_MESSAGES) {
+      const start = Math.max(low, high - distance);
+      for (let offset = start; offset < end; ) {
+        const { messages, next } = await client.read(this.#partition, offset);
+        for (const { key, value } of messages) {
+          const [, owner, position] = OWN_KEY.exec(String(key)) ?? [];
+          if (Number(owner) === partitionId && Number(position) >= (last?.position ?? 0))
+            last = knownRecordIn(String(value)) ?? lastRecordOf(Number(position));
+        }
+        offset = Math.max(next, offset + 1);
+      }
+      if (last !== undefined) break;
+      end = start;
     }
+    return last;
   }
-}
 
-/** The package wraps the errors of servers. Theirs have the name that Kafka's protocol gives them. */
-function isTooLarge(error: unknown): boolean {
-  const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
-  return cause instanceof Error && 'type' in cause && cause.type === 'MESSAGE_TOO_LARGE';
+  /** Sends as many of the records as one request may have, and returns their number; 0 if the topic takes less at once. */
+  async #sendFirst(batch: ExportBatch, records: readonly ExportedRecord[]): Promise<number> {
+    const { client, partitionId } = this.#parts;
+    const messages: { readonly key: string; readonly value: string }[] = [];
+    let bytes = 0;
+    for (const { position, json: value } of records) {
+      const key = JSON.stringify({ partitionId, position });
+      const size = Buffer.byteLength(value) + key.length + MESSAGE_HEAD_BYTES_MAX;
+      if (messages.length > 0 && bytes + size > this.#requestBytesMax) break;
+      bytes += size;
+      messages.push({ key, value });
+    }
+    const first = records[0] as ExportedRecord;
+    const request = `${first.id} ${messages.length}`;
+    // Kafka would take other messages for a repetition, too, and drop them.
+    if (this.#unanswered !== undefined && this.#unanswered !== request) client.replaceProducer();
+    // The limit counts what is sent, so a message that is too large by itself may fit when it is compressed.
+    const isOversized = bytes > this.#requestBytesMax;
+    const compression = isOversized && this.#parts.compression === 'none' ? 'gzip' : this.#parts.compression;
+    this.#unanswered = request;
+    try {
+      await client.send(this.#partition, messages, compression);
+    } catch (error) {
+      if (isKafkaError(error, ...OF_THE_PRODUCER)) client.replaceProducer();
+      if (!isKafkaError(error, 'MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE')) throw error;
+      if (isOversized)
+        batch.deadLetter(first, `it has ${bytes} bytes, too many for the topic even when compressed: raise its max.message.bytes`);
+      else this.#requestBytesMax = Math.floor(bytes / 2);
+      this.#unanswered = undefined;
+      return isOversized ? 1 : 0;
+    }
+    this.#unanswered = undefined;
+    return messages.length;
+  }
 }

@@ -1,0 +1,29 @@
+/** Tells the errors of Kafka apart, and says what a user can do about them. */
+import { causesOf } from '../error-text.ts';
+
+/** By the names that Kafka's protocol gives its errors. */
+const CURES: Readonly<Record<string, string>> = {
+  SASL_AUTHENTICATION_FAILED: "correct the options 'user', 'password' and 'mechanism'",
+  UNSUPPORTED_SASL_MECHANISM: "name another one with the option 'mechanism'",
+  ILLEGAL_SASL_STATE: "this port wants no password: remove the option 'user', or name another port",
+  TOPIC_AUTHORIZATION_FAILED: 'allow the user to describe, write and read the topic, and to create it if it is missing',
+  NOT_ENOUGH_REPLICAS: 'start the brokers of Kafka that are down',
+};
+
+/** Whether one of these errors of the protocol is among the causes. The package wraps them several times. */
+export function isKafkaError(error: unknown, ...names: readonly string[]): boolean {
+  return causesOf(error).some((cause) => 'apiId' in cause && names.includes(String(cause.apiId)));
+}
+
+/** Returns an error that says the innermost cause, with the cure. */
+export function explainedKafkaError(error: unknown, brokers: readonly string[], topic: string): Error {
+  const cause: Error & { apiId?: string; serverErrorMessage?: string | null; code?: string } =
+    causesOf(error).at(-1) ?? new Error(String(error));
+  const { message, apiId, serverErrorMessage, code = '' } = cause;
+  const ofNetwork = /CERT|UNABLE_TO_VERIFY/.test(code)
+    ? "name the authority of its certificate with the option 'ca'"
+    : "see whether it runs, and whether it wants the options 'tls', 'cert' or 'user'";
+  const cure = apiId === undefined ? ofNetwork : CURES[apiId];
+  const reason = (serverErrorMessage ?? message).trim().replace(/\.$/, '');
+  return new Error(`Kafka at ${brokers.join(',')}, topic '${topic}': ${reason}${apiId ? ` (${apiId})` : ''}${cure ? `: ${cure}` : ''}`);
+}
