@@ -1,16 +1,22 @@
 /**
  * Writes records into OpenSearch or Elasticsearch. Indexes, aliases, ids and fields have the names of
  * Zeebe's exporter, so that dashboards for them work. Each record has an id, so a repeated one
- * replaces itself. Options: `url` (default http://127.0.0.1:9200, may contain a user and a password)
- * and `prefix` (default `zeebe-record`).
+ * replaces itself. The guide on exporters has the options.
  */
+import { systemPlatform } from '../../platform/platform.ts';
+import { errorText } from '../error-text.ts';
 import type { ExportedPartition, ExportedRecord, Exporter, ExporterContext } from '../exporter.ts';
+import { readDurationMs } from '../exporter-spec.ts';
+import { BULK_BYTES, BulkWriter, type Document } from './opensearch-bulk.ts';
+import { deleteOldIndexes, indexWordOf } from './opensearch-retention.ts';
+import { RefusedRequest, SearchServer } from './opensearch-server.ts';
 
-/** Size of a request, as that of Zeebe's exporter. It shrinks when the server, or a proxy before it, takes less. */
-const BATCH_BYTES = 5 * 1024 * 1024;
-const TOO_LARGE = 413;
 const DELAY_MS = 1_000;
-const REQUEST_MS_MAX = 30_000;
+/** Time between two looks for old indexes, in milliseconds. */
+const RETENTION_LOOK_MS = 3_600_000;
+const BAD_REQUEST = 400;
+/** One replica, and none on a single node: that would stay yellow, and count the missing shards against its limit. */
+const SETTINGS_DEFAULT = { auto_expand_replicas: '0-1' };
 /** Bits of the counter in `sequence`, as in keys. */
 const COUNTER_BITS = 51n;
 /** Longer texts are stored, but cannot be searched. */
@@ -35,26 +41,30 @@ const TEXTS = [
 /** Objects that can have any names. They have no fields of their own, because a server limits the number of those. */
 const OPEN_OBJECTS = ['variables', 'customHeaders', 'commandValue'];
 
-export function createExporter({ options }: ExporterContext): Exporter {
-  const { url = 'http://127.0.0.1:9200', prefix = 'zeebe-record' } = options;
-  const target = new SearchServer(url);
+export function createExporter(context: ExporterContext): Exporter {
+  const { prefix = 'zeebe-record' } = context.options;
+  const server = new SearchServer(context.options);
+  const writer = new BulkWriter(server);
+  const settings = settingsOf(context.options);
+  const deleteOld = retentionOf(context, server, prefix);
   /** Value types and versions that have their template. */
   const prepared = new Set<string>();
   return {
-    batch: { bytes: BATCH_BYTES, delayMs: DELAY_MS },
+    batch: { bytes: BULK_BYTES, delayMs: DELAY_MS },
     async export(batch) {
-      const texts: string[] = [];
+      const records = [...batch.records()];
+      // First, because a server without a free shard takes no record until old indexes are gone.
+      await deleteOld(records.at(-1));
+      const documents: Document[] = [];
       try {
-        for (const record of batch.records()) {
-          const family = `${prefix}_${nameOf(record)}_${record.brokerVersion}`;
-          if (!prepared.has(family)) {
-            const template = templateOf(family, `${prefix}-${nameOf(record)}`);
-            await target.request('PUT', `/_index_template/${family}`, JSON.stringify(template));
-            prepared.add(family);
-          }
-          texts.push(`${actionOf(family, record)}\n${documentOf(batch.partition, record)}\n`);
+        for (const record of records) {
+          const word = indexWordOf(record.valueType);
+          const family = `${prefix}_${word}_${record.brokerVersion}`;
+          if (!prepared.has(family)) await putTemplate(server, family, `${prefix}-${word}`, settings);
+          prepared.add(family);
+          documents.push({ record, action: actionOf(family, record), source: documentOf(batch.partition, record) });
         }
-        await target.store(texts);
+        await writer.store(documents, batch);
       } catch (error) {
         // When the server answers again, it may be an empty one.
         prepared.clear();
@@ -64,8 +74,50 @@ export function createExporter({ options }: ExporterContext): Exporter {
   };
 }
 
-function nameOf({ valueType }: Pick<ExportedRecord, 'valueType'>): string {
-  return valueType.toLowerCase().replaceAll('_', '-');
+/** The settings of new indexes that the options ask for. */
+function settingsOf({ shards, replicas }: ExporterContext['options']): object {
+  if (shards !== undefined && !/^[1-9]\d{0,2}$/.test(shards)) throw new Error(`option 'shards' is '${shards}': use a number from 1 to 999`);
+  if (replicas !== undefined && !/^\d{1,2}$/.test(replicas))
+    throw new Error(`option 'replicas' is '${replicas}': use a number from 0 to 99`);
+  return { ...(shards && { number_of_shards: Number(shards) }), ...(replicas && { number_of_replicas: Number(replicas) }) };
+}
+
+/** Returns the function that deletes old indexes from time to time. It never rejects: the export is more important. */
+function retentionOf(
+  context: ExporterContext,
+  server: SearchServer,
+  prefix: string,
+): (newest: ExportedRecord | undefined) => Promise<void> {
+  const { retention } = context.options;
+  if (retention === undefined) return () => Promise.resolve();
+  const keepMs = /[hd]$/.test(retention) ? readDurationMs(retention) : undefined;
+  if (keepMs === undefined) throw new Error(`option 'retention' is '${retention}': use a time such as 30d`);
+  const { clock } = systemPlatform;
+  let nextLookMs = Number.NEGATIVE_INFINITY;
+  return async (newest) => {
+    const nowMs = context.trustedNowMs?.();
+    if (newest === undefined || nowMs === undefined || clock.monotonicMs() < nextLookMs) return;
+    nextLookMs = clock.monotonicMs() + RETENTION_LOOK_MS;
+    try {
+      // The log and the clock must agree that an index is old.
+      if (await deleteOldIndexes(server, prefix, Math.min(nowMs, newest.timestampMs) - keepMs)) nextLookMs = clock.monotonicMs();
+    } catch (error) {
+      context.log.warn(`old indexes cannot be deleted, and are tried again in an hour: ${errorText(error)}`);
+    }
+  };
+}
+
+async function putTemplate(server: SearchServer, family: string, alias: string, settings: object): Promise<void> {
+  const put = (all: object): Promise<unknown> =>
+    server.request('PUT', `/_index_template/${family}`, JSON.stringify(templateOf(family, alias, all)));
+  if ('number_of_replicas' in settings) return void (await put(settings));
+  try {
+    await put({ ...SETTINGS_DEFAULT, ...settings });
+  } catch (error) {
+    // Managed services may decide on replicas themselves.
+    if (!(error instanceof RefusedRequest) || error.status !== BAD_REQUEST) throw error;
+    await put(settings);
+  }
 }
 
 /** `family`: begin of the names of all indexes with this value type and version. There is one for each day. */
@@ -79,7 +131,7 @@ function documentOf({ partitionId }: ExportedPartition, { json, position }: Expo
   return `${json.slice(0, -1)},"sequence":${(BigInt(partitionId) << COUNTER_BITS) + BigInt(position)}}`;
 }
 
-function templateOf(family: string, alias: string): object {
+function templateOf(family: string, alias: string, settings: object): object {
   const texts = TEXTS.map((name) => ({ [name]: { match: name, match_mapping_type: 'string', mapping: { type: 'text' } } }));
   const open = OPEN_OBJECTS.map((name) => ({
     [name]: { match: name, match_mapping_type: 'object', mapping: { type: 'object', enabled: false } },
@@ -89,6 +141,7 @@ function templateOf(family: string, alias: string): object {
     index_patterns: [`${family}_*`],
     priority: PRIORITY,
     template: {
+      settings,
       aliases: { [alias]: {} },
       mappings: {
         // A text that looks like a date would refuse the next one that does not.
@@ -101,75 +154,4 @@ function templateOf(family: string, alias: string): object {
       },
     },
   };
-}
-
-class RefusedRequest extends Error {
-  readonly status: number;
-
-  constructor(message: string, status: number) {
-    super(message);
-    this.status = status;
-  }
-}
-
-/** The HTTP interface that OpenSearch and Elasticsearch share. */
-class SearchServer {
-  readonly #url: URL;
-  readonly #headers: Record<string, string> = { 'content-type': 'application/json' };
-  #requestBytesMax = BATCH_BYTES;
-
-  constructor(url: string) {
-    this.#url = new URL(url);
-    const { username, password } = this.#url;
-    if (username === '') return;
-    const credentials = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`;
-    this.#headers['authorization'] = `Basic ${Buffer.from(credentials).toString('base64')}`;
-    this.#url.username = '';
-    this.#url.password = '';
-  }
-
-  async request(method: string, path: string, body: string): Promise<unknown> {
-    // A proxy may have the server below a path.
-    const response = await fetch(this.#url.href.replace(/\/$/, '') + path, {
-      method,
-      body,
-      headers: this.#headers,
-      signal: AbortSignal.timeout(REQUEST_MS_MAX),
-    });
-    if (response.ok) return response.json();
-    throw new RefusedRequest(`${this.#url.host} answered ${response.status}: ${(await response.text()).slice(0, 500)}`, response.status);
-  }
-
-  /** Stores records, with several requests if they are too large for one. Fails unless every record was stored. */
-  async store(records: readonly string[]): Promise<void> {
-    let rest = records;
-    while (rest.length > 0) rest = rest.slice(await this.#storeFirst(rest));
-  }
-
-  /** Stores as many of the records as one request may have, and returns their number; 0 if the server takes less at once. */
-  async #storeFirst(records: readonly string[]): Promise<number> {
-    let bytes = 0;
-    let count = 0;
-    for (const record of records) {
-      const size = Buffer.byteLength(record);
-      if (count > 0 && bytes + size > this.#requestBytesMax) break;
-      bytes += size;
-      count++;
-    }
-    try {
-      await this.#bulk(records.slice(0, count).join(''));
-      return count;
-    } catch (error) {
-      if (!(error instanceof RefusedRequest) || error.status !== TOO_LARGE || count === 1) throw error;
-      this.#requestBytesMax = Math.floor(bytes / 2);
-      return 0;
-    }
-  }
-
-  async #bulk(lines: string): Promise<void> {
-    const answer = (await this.request('POST', '/_bulk', lines)) as { errors: boolean; items: { index: { error?: { reason: string } } }[] };
-    if (!answer.errors) return;
-    const failed = answer.items.flatMap(({ index }) => (index.error === undefined ? [] : [index.error.reason]));
-    throw new Error(`${this.#url.host} refused ${failed.length} records: ${failed[0]}`);
-  }
 }
