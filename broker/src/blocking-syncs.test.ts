@@ -1,4 +1,4 @@
-/** Tests which brokers let a sync block their thread (decision 65). */
+/** Tests which brokers let a sync block their thread. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
  * Benchmark of the way of a command to another thread, and of its answer back: `npm run bench hand-over`. It is
- * what a partition in a thread of its own would add to each command (decision 13): writing and reading both, and
+ * what a partition in a thread of its own would add to each command: writing and reading both, and
  * two messages for all that go together. The processor time is that of both threads.
  *
  * Flags: `--together 1,16,128`, `--commands 100000`.

@@ -4,7 +4,7 @@
  *
  * Every record passes here several times. A loop over names would make each access one that the
  * machine cannot predict, shared by all shapes; a function written out for one shape reads and
- * makes objects of one form and costs a fifth (decision 25).
+ * makes objects of one form and costs a fifth.
  */
 import type { ByteReader, ByteWriter } from './bytes.ts';
 

@@ -7,8 +7,7 @@
 export const COUNTER_BITS = 51n;
 const COUNTER_MASK = (1n << COUNTER_BITS) - 1n;
 /**
- * Partitions of one cluster; the cluster id stands above them in the partition number (decision
- * D7).
+ * Partitions of one cluster; the cluster id stands above them in the partition number.
  */
 export const PARTITIONS_PER_CLUSTER = 64;
 

@@ -29,7 +29,7 @@ const SLOW_SYNC_WEIGHT = 4;
  * - `blocking`: on the thread. `test/bench/log.ts` on two cores, batches of 10 entries: 136 us of CPU
  *   and 0.24 ms a sync, in the background 248 us and 0.34 ms. But ordinary disks take 1 to 10 ms, in
  *   which the event loop stands still.
- * - `adaptive`: on the thread while the disk is fast, or while no other work waits for the thread (decision 65).
+ * - `adaptive`: on the thread while the disk is fast, or while no other work waits for the thread.
  */
 export type SyncMode = 'background' | 'blocking' | 'adaptive';
 

@@ -1,5 +1,5 @@
 /**
- * Events may wait for the next command, so that they need no sync of their own (decision 65). This is
+ * Events may wait for the next command, so that they need no sync of their own. This is
  * the limit of their wait.
  */
 import type { Cancel, Timers } from '../platform/timers.ts';

@@ -1,6 +1,5 @@
 /**
- * The inbox of a partition: commands that wait to be appended, limited by number, bytes and time
- * (decision 12).
+ * The inbox of a partition: commands that wait to be appended, limited by number, bytes and time.
  */
 import { type AnyCommand, variablesOf } from '../../core/protocol/record.ts';
 

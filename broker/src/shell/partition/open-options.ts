@@ -105,7 +105,7 @@ export interface OpenPartitionOptions {
   readonly replica?: ReplicaOptions | undefined;
   /**
    * Whether the broker has no other partition, and belongs to no cluster. Then a sync may block its thread, because all
-   * commands wait for it anyway (decision 65). Default: it has others.
+   * commands wait for it anyway. Default: it has others.
    */
   readonly isOnlyPartition?: (() => boolean) | undefined;
   /** Called when role, term or known leader of this replica have changed. */

@@ -48,7 +48,7 @@ export interface Partition {
 export interface SubmitOptions {
   /**
    * The command ends work (the outcome of a job, a cancellation), so it is accepted when the inbox
-   * or the disk is nearly full (decision 12).
+   * or the disk is nearly full.
    */
   readonly exempt?: boolean;
   /**

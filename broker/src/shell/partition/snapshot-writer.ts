@@ -1,6 +1,6 @@
 /**
  * Writes the state of a partition to the store in the background. Each batch has the changed rows
- * and the processed position, so the store is a snapshot at that position (decision 5). The log
+ * and the processed position, so the store is a snapshot at that position. The log
  * before the newest durable snapshot is deleted.
  */
 import type { PageChange } from '../../core/engine/state/instance-pages.ts';

@@ -2,7 +2,7 @@
 import { setFlagsFromString } from 'node:v8';
 
 /**
- * Makes V8 create all objects in the young generation, in every thread of this process (decision 84).
+ * Makes V8 create all objects in the young generation, in every thread of this process.
  *
  * If most objects from one place in the code have lived long, V8 creates all later ones in the old generation
  * ("pretenuring"). One burst is enough for that, because its requests wait in the inbox. From then on, only full

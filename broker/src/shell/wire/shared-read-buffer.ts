@@ -1,5 +1,5 @@
 /**
- * Lets all plain connections read into one buffer (decision 85). Otherwise Node creates a buffer for each read, and V8
+ * Lets all plain connections read into one buffer. Otherwise Node creates a buffer for each read, and V8
  * collects the whole heap when it has counted enough of their bytes.
  */
 import { Socket, type SocketConstructorOpts } from 'node:net';

@@ -1,6 +1,5 @@
 /**
- * A map that grows in pieces: no rehash of a million entries at once, no limit of 16.7 million
- * (decision D6).
+ * A map that grows in pieces: no rehash of a million entries at once, no limit of 16.7 million.
  */
 import { CounterMap } from './counter-map.ts';
 
