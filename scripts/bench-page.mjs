@@ -1,13 +1,15 @@
-/** Writes the page on performance and its charts from the stored results of `npm run bench suite`. */
+/** Writes the page of results, its charts and the table of the performance page from the stored results of `npm run bench suite`. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { escaped } from './bench-figures.mjs';
+import { withHeadlineTable } from './bench-headline.mjs';
 import { median } from './bench-pairs.mjs';
 import { BASE_COMMIT, opponentOf, runs, subjects } from './bench-runs.mjs';
 import { scalingChartOf } from './bench-scaling.mjs';
 import { root } from './run.mjs';
 
-export const RESULTS_FILE = 'docs/performance.json';
+export const RESULTS_FILE = 'test/bench/results.json';
+const PERFORMANCE_PAGE = 'docs/performance.md';
 /** The page says so if a run had fewer pairs. */
 const PAIRS_MIN = 5;
 /** A smaller ratio is written as 1/N. */
@@ -22,8 +24,9 @@ export function readResults() {
 export function filesOf(results) {
   const scaling = scalingChartOf(results);
   return {
-    'docs/performance.md': pageOf(results),
-    'docs/performance.svg': chartOf(results),
+    [PERFORMANCE_PAGE]: withHeadlineTable(readFileSync(join(root, PERFORMANCE_PAGE), 'utf8'), results),
+    'test/bench/results.md': pageOf(results),
+    'test/bench/results.svg': chartOf(results),
     ...(scaling && { 'docs/scaling.svg': scaling }),
   };
 }
@@ -97,10 +100,10 @@ function pageOf(results) {
   const bars = rowsOf(runs, results).filter(hasBar);
   const counts = ['met', 'missed', 'not measured'].map((one) => `${bars.filter(({ verdict }) => verdict === one).length} ${one}`);
   const runLines = runs.map((run) => runCellsOf(run, results[run.id]));
-  return `# Performance
+  return `# Results of the suite
 
-\`npm run bench suite\` writes this page from [its results](performance.json). Do not change it by hand. The page of
-[measurements](measurements.md) says where the time goes and what was tried, and has the figures of workers and of faults.
+\`npm run bench suite\` writes this page from [its results](results.json). Do not change it by hand. It guards against
+regressions; the figures for users are on the [performance](../../docs/performance.md) page.
 
 - An instance has one task and 460 bytes of variables, unless the row says otherwise.
 - "CPU" is processor time, summed over all threads. \`us\` is a microsecond.
@@ -112,7 +115,7 @@ function pageOf(results) {
 
 Of ${bars.length} bars: ${counts.join(', ')}.
 
-![Each figure as a multiple of its bar](performance.svg)
+![Each figure as a multiple of its bar](results.svg)
 
 ${tableOf(runs, results, hasBar)}
 
@@ -120,17 +123,9 @@ ${tableOf(runs, results, hasBar)}
 
 ${tableOf(runs, results, (row) => !hasBar(row))}
 
-## More partitions and more brokers
-
-![Instances in a second by partitions and brokers](scaling.svg)
-
-The chart is calculated from the runs \`processes\` and \`cluster\`: the cores, divided by the CPU of an instance. Larger sizes
-did not run. It assumes that clients spread their calls over all processes, and that the disk and the network are fast enough.
-
 ## Runs
 
-The letters name the twelve subjects that the suite covers. The minutes are for five pairs on two cores. How long a cluster
-pauses when its leader is killed is [measured with the faults](measurements.md#a-cluster-with-faults).
+The letters name the twelve subjects that the suite covers. The minutes are for five pairs on two cores.
 
 ${table(['ID', 'Subjects', 'Minutes', 'Benchmark', 'Measured'], runLines)}
 `;

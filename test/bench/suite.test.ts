@@ -11,7 +11,7 @@ const ratios = (...all: number[]): object => ({ values: all.map((one) => one * 4
 
 function rowOf(results: object, text: string): string | undefined {
   return filesOf(results)
-    ['docs/performance.md'].split('\n')
+    ['test/bench/results.md'].split('\n')
     .find((line) => line.startsWith(`| ${text}`));
 }
 
@@ -27,8 +27,8 @@ describe('the page on performance', () => {
     expect(rowOf(results, 'CPU per instance by Zeebe')).toContain('| 0.26 (104 and 400 us) | at most 0.25 | **missed** | 0.2, 0.3, 0.26 |');
     expect(rowOf(results, 'The same with the read model')).toContain('| at most 0.35 | met |');
     expect(rowOf(results, 'CPU per instance, one at a time')).toContain('| not measured |  | `npm run bench suite -- --only lone` |');
-    expect(filesOf(results)['docs/performance.md']).toContain('bars: 1 met, 1 missed,');
-    expect(filesOf(results)['docs/performance.svg']).toContain('missed: 0.26, at most 0.25');
+    expect(filesOf(results)['test/bench/results.md']).toContain('bars: 1 met, 1 missed,');
+    expect(filesOf(results)['test/bench/results.svg']).toContain('missed: 0.26, at most 0.25');
   });
 
   it('knows bars that must be reached, and bars of 0', () => {

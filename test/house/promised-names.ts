@@ -57,12 +57,9 @@ export function findUnlistedPages(files: readonly SourceFile[]): Finding[] {
     .map((name) => ({ path: managementServer, message: `${name} needs a row in ${managementPage}` }));
 }
 
-/**
- * Pages for people who use or build Millrace; pages in `test/` also name other programs, and
- * decisions name old measurements.
- */
+/** Pages for people who use or build Millrace; pages in `test/` also name other programs. */
 function isForReaders({ path }: SourceFile): boolean {
-  return path.endsWith('.md') && !path.startsWith('test/') && path !== 'docs/decisions.md';
+  return path.endsWith('.md') && !path.startsWith('test/');
 }
 
 function scripts(files: readonly SourceFile[]): ReadonlySet<string> {

@@ -1,5 +1,6 @@
 /**
- * Activates jobs for the workers that wait for them. Each job type has one queue, oldest job first. A worker that finds no job costs nothing until there is one.
+ * Activates jobs for the workers that wait for them. Each job type has one queue, oldest job first.
+ * A worker that finds no job costs nothing until there is one.
  */
 import type { AnyCommand, AnyRecord } from '../../core/protocol/record.ts';
 import { valueTypes } from '../../core/protocol/value-types.ts';

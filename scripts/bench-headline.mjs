@@ -1,0 +1,40 @@
+/** The table of the broker's figures on the performance page: absolute values from the stored results of the suite. */
+import { median } from './bench-pairs.mjs';
+
+const MARKED_TABLE = /(<!-- npm run bench suite writes this table -->\n)(?:\|.*\n)*/;
+
+/** Text, run, figure and unit of each row. `bases` takes the other side of a pair. */
+const ROWS = [
+  ['Instances per second, without exporters', 'exporter', 'files-rate', '', 'bases'],
+  ['CPU per instance, 64 at a time, without history', 'cpu', 'plain', 'µs'],
+  ['The same with the history in SQLite, which is the default', 'cpu', 'read-model', 'µs'],
+  ['The same without history, for broker, client and worker together', 'sdk', 'cpu', 'µs'],
+  ['CPU per instance of three brokers together', 'cluster', 'cpu', 'µs'],
+  ['CPU per instance with ten tasks', 'shapes', 'tasks', 'µs'],
+  ['CPU per instance with a message and a task', 'shapes', 'message', 'µs'],
+  ['CPU per instance with an exporter to files', 'exporter', 'files-cpu', 'µs'],
+  ['Latency from creation to end, one at a time, median', 'lone', 'time', 'ms'],
+  ['Latency from creation to job at half of the peak load, p99', 'latency', 'job', 'ms'],
+  ['Latency of an accepted creation at four times the peak load, p99', 'overload', 'wait', 'ms'],
+  ['Start after `kill -9` until the first job, with 100,000 waiting instances', 'restart', 'time', 'ms'],
+  ['The same with 1,000,000', 'restart-million', 'time', 'ms'],
+  ['Memory for each waiting instance after a start', 'restart', 'memory', 'bytes'],
+  ['Longest event-loop pause with 1,000,000 waiting instances', 'million', 'waiting-stop', 'ms'],
+  ['CPU per instance of Temporal with its PostgreSQL', 'temporal', 'cpu', 'µs', 'bases'],
+];
+
+/**
+ * Returns the page with its marked table written anew. Rows that were not measured are left out.
+ * @param {string} page
+ * @param {Record<string, { commit: string, figures: Record<string, Record<string, number[]>> }>} results
+ * @returns {string}
+ */
+export function withHeadlineTable(page, results) {
+  const lines = ROWS.flatMap(([text, run, figure, unit, side = 'values']) => {
+    const values = results[run]?.figures[figure]?.[side];
+    if (values === undefined) return [];
+    const amount = `${median(values).toLocaleString('en-US', { maximumSignificantDigits: 2 })} ${unit}`.trim();
+    return [`| ${text} | ${amount} | \`${run}\` |\n`];
+  });
+  return page.replace(MARKED_TABLE, (_all, mark) => `${mark}| What | Result | ID |\n|---|---|---|\n${lines.join('')}`);
+}
