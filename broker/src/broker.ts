@@ -156,7 +156,7 @@ class BrokerLifecycle {
     this.#management = await this.#bind('management port', 'managementPort', (port) =>
       openManagement({ host, port, view: this.#view(), tls: this.#managementTls() }),
     );
-    if (clusterSize > 1) await this.#bind('internal port', 'internalPort', () => this.#partitions.connect());
+    if (clusterSize > 1) await this.#bind('internal port', 'internalPort', () => this.#partitions.connect(folder));
     this.#cluster.watch();
     if (folder !== undefined) await this.#openData(folder);
     else if ((await this.#partitions.member?.knowsLeaders()) === false)

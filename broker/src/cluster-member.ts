@@ -3,9 +3,11 @@ import { type Config, portOf } from './config.ts';
 import type { MemberProperties } from './core/membership/properties.ts';
 import { isProblem, type Problem } from './core/protocol/problem.ts';
 import type { AnyCommand } from './core/protocol/record.ts';
+import { partitionFolder } from './data-folder.ts';
 import { MemberCredentials } from './member-credentials.ts';
 import { AdminTopic } from './shell/cluster/admin-topic.ts';
 import { ClockWatch } from './shell/cluster/clock-watch.ts';
+import { ClusterIdentity, type NamedReplica, type ProvenanceStore } from './shell/cluster/cluster-identity.ts';
 import { type ConnectedPeers, openPeers } from './shell/cluster/connected-peers.ts';
 import { type ClusterShape, replicasOf } from './shell/cluster/distribution.ts';
 import { FirstStart } from './shell/cluster/first-start.ts';
@@ -13,8 +15,9 @@ import { answerGroupChanges, type LeadingReplica } from './shell/cluster/group-c
 import { FIRST_PARTITIONS, PROTOCOL_VERSIONS } from './shell/cluster/hello.ts';
 import type { PartitionGroup } from './shell/cluster/partition-additions.ts';
 import type { PartitionPlan } from './shell/cluster/partition-plan.ts';
-import { Placement } from './shell/cluster/placement.ts';
+import { type PlacedReplica, Placement } from './shell/cluster/placement.ts';
 import { RaftPackets, type RaftReplica } from './shell/cluster/raft-packets.ts';
+import { SoleReplicas } from './shell/cluster/sole-replicas.ts';
 import { decodeSubmission, encodeSubmission } from './shell/cluster/submit-codec.ts';
 import { type KnownMember, Topology, type TopologyOptions } from './shell/cluster/topology.ts';
 import type { BrokerView, ReplicaChanges, ReplicaView } from './shell/gateway/gateway-context.ts';
@@ -67,6 +70,7 @@ export interface ClusterMemberParts {
   learnExported(partitionId: number, positions: Readonly<Record<string, number>>): void;
   /** Id of the data folder; see `DataFolder.id`. */
   folderId(): string;
+  readonly provenanceStore: ProvenanceStore;
   /** Ids of all partitions, with those that are being added. */
   partitionIds(): readonly number[];
   /** The partitions that clients can use, and what to do when another member knows of more. */
@@ -78,11 +82,13 @@ export interface ClusterMemberParts {
   openReplica(partitionId: number): Promise<void>;
   /** Closes a replica that was removed from its group, and deletes its data. */
   removeReplica(partitionId: number): Promise<void>;
+  /** Closes a replica that does not fit its group, and keeps its data. */
+  setReplicaAside(partitionId: number, reason: string): Promise<void>;
   disk(): MemberProperties['disk'];
 }
 
 /** A replica of this broker. */
-interface LocalReplica extends RaftReplica, LeadingReplica {
+interface LocalReplica extends RaftReplica, LeadingReplica, NamedReplica, Pick<PlacedReplica, 'lastLeader'> {
   /** Appends a command of another partition. Nobody waits for its answer. */
   receive(command: AnyCommand): void;
 }
@@ -95,6 +101,8 @@ export class ClusterMember {
   readonly admin: AdminTopic;
   /** How the clocks and time zones of the brokers compare. */
   readonly clocks: ClockWatch;
+  readonly identity: ClusterIdentity;
+  readonly soleReplicas: SoleReplicas;
   readonly #parts: ClusterMemberParts;
   readonly #shape: ClusterShape;
   readonly #nodeId: number;
@@ -125,17 +133,7 @@ export class ClusterMember {
       (partitionId) => this.#replicas.get(partitionId),
       (partitionId) => parts.exportedPositions(partitionId),
     );
-    this.#firstStart = new FirstStart({
-      admin: this.admin,
-      process: peers.process,
-      timers,
-      log,
-      shape: `${config.clusterSize} brokers, ${config.replicationFactor} replicas`,
-      others: () => this.#othersOfCluster(),
-      isRefused: () => peers.refusal !== undefined,
-      hasReplica: (id) => parts.hasReplica(id),
-      exists: (id) => parts.exists(id),
-    });
+    this.#firstStart = this.#createFirstStart(config);
     this.topology = new Topology({
       platform,
       peers,
@@ -145,6 +143,15 @@ export class ClusterMember {
       log,
     });
     this.clocks = this.#watchClocks(config);
+    this.identity = this.#keepIdentity();
+    this.soleReplicas = new SoleReplicas({
+      platform,
+      admin: this.admin,
+      folderOf: (id) => partitionFolder(config.dataDir, id),
+      others: () => this.#othersOfCluster(),
+      isRefused: () => peers.refusal !== undefined,
+      closing: this.#closing.signal,
+    });
     this.#placement = new Placement({
       nodeId: this.#nodeId,
       partitionIds: () => parts.partitionIds(),
@@ -160,6 +167,7 @@ export class ClusterMember {
       followPlan: (plan) => parts.followPlan(plan),
       open: (id) => parts.openReplica(id),
       remove: (id) => parts.removeReplica(id),
+      setAside: (id, reason) => parts.setReplicaAside(id, reason),
       allHaveLeaders: () => parts.founded(),
     });
   }
@@ -185,11 +193,45 @@ export class ClusterMember {
         'version of the time zone rules': zoneRulesVersion,
         [FIRST_PARTITIONS]: String(partitions),
       },
+      provenance: () => parts.provenanceStore.provenance,
       ...credentials.current,
       log: parts.log,
     });
     credentials.renewIn(peers);
     return new ClusterMember(config, parts, credentials, peers);
+  }
+
+  #createFirstStart({ clusterSize, replicationFactor }: Config): FirstStart {
+    const parts = this.#parts;
+    return new FirstStart({
+      admin: this.admin,
+      process: this.peers.process,
+      timers: parts.platform.timers,
+      log: parts.log,
+      shape: `${clusterSize} brokers, ${replicationFactor} replicas`,
+      others: () => this.#othersOfCluster(),
+      isRefused: () => this.peers.refusal !== undefined,
+      hasReplica: (id) => parts.hasReplica(id),
+      exists: (id) => parts.exists(id),
+      identity: () => this.identity.value,
+      proposal: this.#nodeId === 0 ? parts.folderId() : undefined,
+      found: (identity) => this.identity.adopt({ identity }),
+    });
+  }
+
+  #keepIdentity(): ClusterIdentity {
+    const { platform, log, provenanceStore } = this.#parts;
+    return new ClusterIdentity({
+      platform,
+      store: provenanceStore,
+      isGateway: this.#nodeId === NO_NODE,
+      clusterSize: this.#shape.brokers,
+      admin: this.admin,
+      peers: this.peers,
+      log,
+      replicas: this.#replicas,
+      others: () => this.otherBrokers().flatMap(({ nodeId, alive }) => (alive ? [String(nodeId)] : [])),
+    });
   }
 
   #watchClocks({ clusterSize, timeZone, clock }: Config): ClockWatch {
@@ -346,6 +388,7 @@ export class ClusterMember {
     this.credentials.close();
     this.#placement.close();
     this.clocks.close();
+    this.identity.close();
     this.#firstStart.close();
     await this.topology.leave();
     this.topology.close();

@@ -51,6 +51,7 @@ export interface Config {
   readonly multiTenancy: 'on' | 'off';
   readonly clock: 'system' | 'controlled';
   readonly timeZone: string;
+  readonly resetLogTime: 'on' | 'off';
   /** Limits of one process instance. Undefined: by the size of the heap. */
   readonly instanceVariablesMib: number | undefined;
   readonly instanceElementsMax: number | undefined;
@@ -350,6 +351,13 @@ export const configOptions: { readonly [K in keyof Config]: ConfigOption<Config[
     defaultText: '250000, or less with a small heap',
     description: 'limit of the active elements of one process instance and those it calls',
     ...integer(100, 100_000_000),
+  },
+  resetLogTime: {
+    flag: 'reset-log-time',
+    argument: 'on|off',
+    defaultValue: 'off',
+    description: 'on: a log whose time is ahead after a wrong clock goes back to the system clock',
+    ...oneOf(['on', 'off']),
   },
   logLevel: {
     flag: 'log-level',

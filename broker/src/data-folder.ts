@@ -2,10 +2,14 @@
  * Opens the data folder of a broker. A lock keeps other brokers out. The file `broker.json` says
  * which broker wrote the data, so that no other broker and no older version uses it.
  */
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { type Config, PARTITIONS_MAX } from './config.ts';
 import { isProblem, type Problem } from './core/protocol/problem.ts';
 import { RECORD_FORMAT } from './core/protocol/record-codec.ts';
+import type { ProvenanceStore } from './shell/cluster/cluster-identity.ts';
+import type { LogSamples } from './shell/cluster/provenance.ts';
+import { sampleLog } from './shell/partition/log-samples.ts';
+import { hasOthers, hasVoted, readRecord } from './shell/partition/raft-file.ts';
 import { type Disk, type DiskLock, diskErrorCode } from './shell/platform/disk.ts';
 import type { Platform } from './shell/platform/platform.ts';
 
@@ -19,8 +23,10 @@ const IDENTITY = 'broker.json';
 export const LOCK = 'lock';
 /** Folder that a removed partition has until it is deleted. */
 const REMOVED = 'removed-partition';
-/** Folder of the partitions whose data was damaged. It keeps the last damaged data of each. */
-const DAMAGED = 'damaged-partitions';
+/** Folders of the replicas that were set aside, by the cause. Only an operator deletes them. */
+const ASIDE = { damaged: 'damaged-partitions', outdated: 'set-aside' } as const;
+/** Partitions whose logs are sampled. The samples are in every hello, about 1 KB for each. */
+const SAMPLED_PARTITIONS_MAX = 16;
 /** Random bytes in the id of a folder. */
 const ID_BYTES = 8;
 
@@ -42,13 +48,16 @@ interface Identity {
    * ones. Missing in folders of earlier versions.
    */
   readonly isClusterFounded?: boolean;
+  /** See `Provenance`. */
+  readonly clusterIdentity?: string | undefined;
+  readonly logSamples?: LogSamples | undefined;
 }
 
 /** Earlier versions wrote no id of the folder. */
 type StoredIdentity = Omit<Identity, 'folderId'> & Partial<Identity>;
 
 /** A data folder that this broker has locked. */
-export interface DataFolder {
+export interface DataFolder extends ProvenanceStore {
   readonly path: string;
   /** A random text. It changes when the data of the broker is lost. */
   readonly id: string;
@@ -56,8 +65,8 @@ export interface DataFolder {
   partition(id: number): string;
   /** Deletes the folder of a partition. After a crash, the whole folder or nothing of it is there. */
   removePartition(id: number): Promise<void>;
-  /** Moves the folder of a partition to a place where no broker uses it, and resolves with that place. */
-  setPartitionAside(id: number): Promise<string>;
+  /** Moves the folder of a partition to a new place where no broker uses it, and resolves with that place. */
+  setPartitionAside(id: number, cause: keyof typeof ASIDE): Promise<string>;
   /** See `isClusterFounded` in `broker.json`. */
   readonly isClusterFounded: boolean;
   setClusterFounded(): Promise<void>;
@@ -83,7 +92,8 @@ export async function openDataFolder(
       return {
         problem: `data folder ${path} is in use by ${lock.by}: stop that broker, or start this one with another --data-dir and --port-offset`,
       };
-    const identity = await checkIdentity(disk, path, config, version, newId);
+    const checked = await checkIdentity(disk, path, config, version, newId);
+    const identity = isProblem(checked) ? checked : await withProvenance(disk, path, checked, config.clusterSize === 1);
     if (isProblem(identity)) {
       lock.release();
       return identity;
@@ -142,14 +152,35 @@ export function partitionFolder(dataDir: string, id: number): string {
 
 function partitionIdsIn(disk: Disk, path: string): readonly number[] {
   const ids = Array.from({ length: PARTITIONS_MAX }, (_, index) => index + 1);
-  // Earlier versions have left only the log.
-  return ids.filter((id) =>
-    [partitionFolder(path, id), join(partitionFolder(path, id), 'log')].some((folder) => disk.list(folder).length > 0),
-  );
+  return ids.filter((id) => hasFiles(disk, partitionFolder(path, id)));
+}
+
+/** Whether there is anything in the folder of a replica. Earlier versions have left only the log. */
+function hasFiles(disk: Disk, folder: string): boolean {
+  return [folder, join(folder, 'log')].some((inner) => disk.list(inner).length > 0);
 }
 
 function folderWith(disk: Disk, path: string, found: Identity, lock: DiskLock): DataFolder {
   let identity = found;
+  let written: Promise<void> = Promise.resolve();
+  let stored = found;
+  // One write after the other, because they share a file. After a failure the change is taken back.
+  const change = (changes: Partial<Identity>): Promise<void> => {
+    identity = { ...identity, ...changes };
+    const write = async (): Promise<void> => {
+      const next = { ...stored, ...changes };
+      await writeIdentity(disk, path, next).catch((error: unknown) => {
+        identity = stored;
+        throw error;
+      });
+      stored = next;
+      identity = { ...identity, ...changes };
+    };
+    written = written.then(write, write);
+    return written;
+  };
+  const setClusterFounded = (): Promise<void> =>
+    stored.isClusterFounded === true ? Promise.resolve() : change({ isClusterFounded: true });
   return {
     path,
     id: found.folderId,
@@ -161,28 +192,58 @@ function folderWith(disk: Disk, path: string, found: Identity, lock: DiskLock): 
       await disk.syncDirectory(path);
       disk.removeDirectory(removed);
     },
-    async setPartitionAside(id) {
-      const aside = join(path, DAMAGED, String(id));
-      disk.removeDirectory(aside);
-      disk.makeDirectory(join(path, DAMAGED));
-      disk.rename(partitionFolder(path, id), aside);
-      await disk.syncDirectory(path);
-      return aside;
+    async setPartitionAside(id, cause) {
+      // Without its data, this broker must not begin the partition anew.
+      await setClusterFounded();
+      return moveAside(disk, partitionFolder(path, id), join(path, ASIDE[cause], String(id)));
     },
+    get provenance() {
+      return { identity: identity.clusterIdentity, samples: identity.logSamples };
+    },
+    setProvenance: ({ identity: clusterIdentity, samples: logSamples }) => change({ clusterIdentity, logSamples }),
     get isClusterFounded() {
       return identity.isClusterFounded === true;
     },
-    async setClusterFounded() {
-      if (identity.isClusterFounded === true) return;
-      const before = identity;
-      identity = { ...before, isClusterFounded: true };
-      await writeIdentity(disk, path, identity).catch((error: unknown) => {
-        identity = before;
-        throw error;
-      });
-    },
+    setClusterFounded,
     release: () => lock.release(),
   };
+}
+
+/** Moves a folder to `name`, or to `name-2` and so on if earlier ones are there. */
+async function moveAside(disk: Disk, folder: string, name: string): Promise<string> {
+  let aside = name;
+  for (let number = 2; hasFiles(disk, aside); number++) aside = `${name}-${number}`;
+  disk.makeDirectory(dirname(aside));
+  disk.rename(folder, aside);
+  for (const changed of [dirname(dirname(aside)), dirname(aside), dirname(folder)]) await disk.syncDirectory(changed);
+  return aside;
+}
+
+/** Completes what the folder knows of its cluster, and refuses replicas of another one. */
+async function withProvenance(disk: Disk, path: string, found: Identity, isSingle: boolean): Promise<Identity | Problem> {
+  const replicas = partitionIdsIn(disk, path).map((id) => {
+    const folder = partitionFolder(path, id);
+    return { id, folder, identity: readRecord(disk, folder)?.members.configuration.identity };
+  });
+  // A broker that crashed may have the identity only in a log. A single broker needs nobody to agree.
+  const isAlone = isSingle && !replicas.some(({ folder }) => hasOthers(disk, folder) === true);
+  const logged = replicas.find(({ identity }) => identity !== undefined)?.identity;
+  const clusterIdentity = found.clusterIdentity ?? logged ?? (isAlone ? found.folderId : undefined);
+  const foreign = replicas.find(({ identity }) => identity !== undefined && identity !== clusterIdentity);
+  if (foreign !== undefined)
+    return {
+      problem: `${foreign.folder} belongs to another cluster: it has the cluster identity ${foreign.identity}, and the data folder has ${clusterIdentity}. Move it out of the data folder`,
+    };
+  // Releases without the Raft file have left only the log.
+  const used = replicas.filter(({ folder }) => hasVoted(disk, folder) || readRecord(disk, folder) === undefined);
+  const needsSamples = clusterIdentity === undefined && found.logSamples === undefined && used.length > 0;
+  if (clusterIdentity === found.clusterIdentity && !needsSamples) return found;
+  const samples = {};
+  for (const { id, folder } of needsSamples ? used.slice(0, SAMPLED_PARTITIONS_MAX) : [])
+    Object.assign(samples, await sampleLog(disk, folder, id));
+  const completed = { ...found, clusterIdentity, logSamples: needsSamples ? samples : found.logSamples };
+  await writeIdentity(disk, path, completed);
+  return completed;
 }
 
 async function checkIdentity(disk: Disk, path: string, config: Config, version: string, folderId: string): Promise<Identity | Problem> {
@@ -199,8 +260,10 @@ async function checkIdentity(disk: Disk, path: string, config: Config, version: 
   const found = disk.fileSize(file) === null ? null : readIdentity(disk, file);
   // A broker that the others have refused has left no data, and may come back with other options.
   if (found === null || (found !== undefined && found.isClusterFounded !== true && partitionIdsIn(disk, path).length === 0)) {
-    await writeIdentity(disk, path, mark);
-    return mark;
+    // The id stays: that of broker 0 is the identity of a new cluster, and others may have taken it already.
+    const renewed = { ...mark, folderId: found?.folderId ?? folderId };
+    await writeIdentity(disk, path, renewed);
+    return renewed;
   }
   if (found === undefined) return { problem: `${file} cannot be read: restore it from a backup, or use another data folder` };
   const { recordFormat = 0 } = found;

@@ -10,9 +10,11 @@ import { partitionNumber } from './core/protocol/key.ts';
 import { isProblem, type Problem } from './core/protocol/problem.ts';
 import { type DataFolder, partitionFolder } from './data-folder.ts';
 import type { Exporting } from './exporting.ts';
+import type { ProvenanceStore } from './shell/cluster/cluster-identity.ts';
 import { PartitionAdditions } from './shell/cluster/partition-additions.ts';
 import { type PartitionPlan, planOf } from './shell/cluster/partition-plan.ts';
 import { PartitionProxies } from './shell/cluster/partition-proxies.ts';
+import type { Provenance } from './shell/cluster/provenance.ts';
 import { instanceLimitsOf } from './shell/partition/instance-limits.ts';
 import type { OpenedPartition, OpenPartition } from './shell/partition/open-options.ts';
 import type { Partition } from './shell/partition/partition.ts';
@@ -105,8 +107,11 @@ export class MemberPartitions {
     return [...this.#metrics.values()].some((metrics) => metrics[name] === 1);
   }
 
-  /** Listens for the other members, and looks for them. Rejects if the port or the certificates cannot be used. */
-  async connect(): Promise<void> {
+  /**
+   * Listens for the other members, and looks for them. Rejects if the port or the certificates cannot be used. A gateway
+   * has no `folder`.
+   */
+  async connect(folder: DataFolder | undefined): Promise<void> {
     const { kind, config, platform, log, gatewayAddress, exporting } = this.#parts;
     const folderOf = (id: number): string => partitionFolder(config.dataDir, id);
     this.#member = await ClusterMember.open(config, {
@@ -117,11 +122,12 @@ export class MemberPartitions {
       gatewayAddress,
       statuses: () => this.local.map((partition) => partition.status()),
       hasReplica: (id) => hasReplica(platform.disk, folderOf(id)),
-      exists: (id) => this.#folder?.isClusterFounded === true || hasVoted(platform.disk, folderOf(id)),
+      exists: (id) => folder?.isClusterFounded === true || hasVoted(platform.disk, folderOf(id)),
       founded: () => this.#folder?.setClusterFounded() ?? Promise.resolve(),
       exportedPositions: (id) => exporting()?.exporters.durablePositions(id) ?? {},
       learnExported: (id, positions) => exporting()?.exporters.learn(id, positions),
-      folderId: () => this.#folder?.id ?? '',
+      folderId: () => folder?.id ?? '',
+      provenanceStore: folder ?? provenanceInMemory(),
       partitionIds: () => idsBetween(1, this.#plannedCount),
       usable: this.usable,
       partitionsAdded: (partitionCount, routedCount) => {
@@ -130,7 +136,8 @@ export class MemberPartitions {
       },
       followPlan: (plan) => this.#followPlan(plan),
       openReplica: (id) => this.#openReplica(id, []),
-      removeReplica: (id) => this.#removeReplica(id),
+      removeReplica: (id) => this.#closeReplica(id, (own) => own.removePartition(id)),
+      setReplicaAside: (id, reason) => this.#closeReplica(id, (own) => this.#setAside(id, own, reason)),
       disk: () => (this.#isCounted('replicationStopped') ? 'replicationStopped' : this.#isCounted('diskFull') ? 'commandsStopped' : 'ok'),
     });
     const { peers, topology } = this.#member;
@@ -159,20 +166,42 @@ export class MemberPartitions {
 
   /** Opens a replica. If its data is damaged and other brokers have the partition, it is replaced by a new copy. */
   async #openOrReplace(id: number, folder: DataFolder, firstNodes: readonly number[]): Promise<Problem | undefined> {
+    const outdated = await this.#member?.soleReplicas.outdatedReason(id);
+    if (outdated !== undefined) {
+      await this.#setAside(id, folder, outdated);
+      this.#localIds = this.#localIds.filter((localId) => localId !== id);
+      return undefined;
+    }
     const opened = await this.#open(id, folder, firstNodes);
     if (!isProblem(opened)) return undefined;
     const { config, log, platform } = this.#parts;
     if (opened.kind !== 'corrupt' || this.#member === undefined) return opened;
     if (!(hasOthers(platform.disk, folder.partition(id)) ?? config.replicationFactor > 1)) return opened;
-    // Without its data, this broker must not begin the partition anew.
-    await folder.setClusterFounded();
-    const aside = await folder.setPartitionAside(id);
+    const aside = await folder.setPartitionAside(id, 'damaged');
     this.#localIds = this.#localIds.filter((localId) => localId !== id);
     log.error(
       { partition: id, aside, reason: opened.problem },
       'the data of this replica is damaged and was moved aside; the replica gets a new copy from the others. Check the disk',
     );
     return undefined;
+  }
+
+  async #setAside(id: number, folder: DataFolder, reason: string): Promise<void> {
+    const aside = await folder.setPartitionAside(id, 'outdated');
+    this.#parts.log.error(
+      { partition: id, aside, reason },
+      'the data of this replica is an old copy, or does not fit the others, and was set aside; a replica that the partition needs gets a new copy',
+    );
+  }
+
+  /** The replica has found that its data does not fit. It is still a member, so a new one takes its place at once. */
+  async #replaceOutdated(id: number, reason: string): Promise<void> {
+    try {
+      await this.#closeReplica(id, (folder) => this.#setAside(id, folder, reason));
+      await this.#openReplica(id, []);
+    } catch (error) {
+      this.#parts.log.error({ partition: id }, `the data of this replica cannot be set aside: ${String(error)}. Check the disk`);
+    }
   }
 
   /** Gives the lead to other brokers before a planned stop. */
@@ -208,6 +237,8 @@ export class MemberPartitions {
       directory: folder.partition(id),
       platform,
       timeZone,
+      identity: folder.provenance.identity,
+      resetsLogTime: config.resetLogTime === 'on',
       instanceLimits: instanceLimitsOf(config),
       onClockMove: clock === undefined ? undefined : (listener) => clock.onMove(listener),
       // A command for a partition that is not open yet is lost. Its sender repeats it.
@@ -215,6 +246,7 @@ export class MemberPartitions {
       replica: member?.replicaOptions(id, firstNodes),
       isOnlyPartition: () => member === undefined && this.#running.size === 1,
       roleChanged: () => this.#roleChanged(id),
+      outdated: (reason) => void this.#replaceOutdated(id, reason),
       partitionsChanged: () => this.#partitionsChanged(),
       exportedPosition: () => exporting()?.neededAfter(id) ?? 0,
       metrics,
@@ -292,6 +324,8 @@ export class MemberPartitions {
 
   /** Opens a replica that this broker does not have yet, while it runs. */
   async #openReplica(id: number, firstNodes: readonly number[]): Promise<void> {
+    // Data without the identity of its cluster could be taken for that of another one.
+    if ((await this.#member?.identity.learn()) === false) return;
     // At the start, `open` is at work on all of `localIds`.
     if (this.#folder === undefined || this.#isStopping || this.#localIds.includes(id) || this.#changing.has(id)) return;
     this.#changing.add(id);
@@ -300,8 +334,8 @@ export class MemberPartitions {
     else this.#localIds = [...this.#localIds, id];
   }
 
-  /** Closes a replica and deletes its data. */
-  async #removeReplica(id: number): Promise<void> {
+  /** Closes a replica. `clear` takes its data out of the way. */
+  async #closeReplica(id: number, clear: (folder: DataFolder) => Promise<void>): Promise<void> {
     const removed = this.#running.get(id);
     if (this.#folder === undefined || removed === undefined || this.#isStopping) return;
     this.#localIds = this.#localIds.filter((localId) => localId !== id);
@@ -314,12 +348,22 @@ export class MemberPartitions {
     this.#changing.add(id);
     try {
       await removed.close();
-      await this.#folder.removePartition(id);
+      await clear(this.#folder);
     } finally {
       // After an error, the next look at the group goes on.
       this.#changing.delete(id);
     }
   }
+}
+
+function provenanceInMemory(): ProvenanceStore {
+  const store = {
+    provenance: {} as Provenance,
+    async setProvenance(provenance: Provenance): Promise<void> {
+      store.provenance = provenance;
+    },
+  };
+  return store;
 }
 
 function idsBetween(first: number, last: number): readonly number[] {

@@ -45,6 +45,9 @@ interface Machine {
   gateway: GatewayContext | undefined;
 }
 
+/** All that a machine has stored. */
+export type Volume = Pick<Machine, 'disk' | 'stores'>;
+
 export interface SimBrokersOptions {
   readonly brokers: number;
   /** Gateways without data. */
@@ -61,6 +64,11 @@ export class SimBrokers {
   readonly network: SimNetwork;
   /** What the brokers have logged, with the time and their node id. */
   readonly messages: string[] = [];
+  /** By member: how far its clock is off, in milliseconds, and its time zone. Both count from its next start on. */
+  readonly clockOffsets = new Map<number, number>();
+  readonly timeZones = new Map<number, string>();
+  /** Members that do not start. */
+  readonly switchedOff = new Set<number>();
   readonly #random: Random;
   readonly #options: SimBrokersOptions;
   readonly #machines: readonly Machine[];
@@ -87,6 +95,23 @@ export class SimBrokers {
   /** What the calls of clients get at a member. Undefined while it takes none. */
   gateway(member: number): GatewayContext | undefined {
     return this.#machine(member).gateway;
+  }
+
+  /** The process of a member. Undefined while it is down. */
+  process(member: number): { readonly partitions: MemberPartitions; readonly platform: SimPlatform } | undefined {
+    const { partitions, platform } = this.#machine(member);
+    return partitions && platform && { partitions, platform };
+  }
+
+  /** Takes a snapshot of the disk of a broker, as a hypervisor does. */
+  snapshot(node: number): Volume {
+    const { disk, stores } = this.#machine(node);
+    return { disk: disk.crash({ kind: 'all' }), stores: stores.crash((unflushed) => unflushed) };
+  }
+
+  /** Gives a broker that does not run another disk. */
+  mount(node: number, volume: Volume): void {
+    Object.assign(this.#machine(node), volume);
   }
 
   /** Whether messages are still on their way to partitions that were added. */
@@ -124,6 +149,7 @@ export class SimBrokers {
 
   /** Starts the process of a member. It becomes ready while virtual time passes. */
   start(member: number): void {
+    if (this.switchedOff.has(member)) return;
     const machine = this.#machine(member);
     const { stores } = machine;
     const platform = createSimPlatform(this.scheduler, createSeededRandom(this.#random.uint32()), {
@@ -131,7 +157,7 @@ export class SimBrokers {
       network: this.network.machine(hostOf(member)),
       clock: this.#options.areClocksWrong
         ? { offsetMs: this.#random.integer(CLOCK_OFFSET_MS_MAX), drift: this.#random.fraction() * CLOCK_DRIFT_MAX }
-        : {},
+        : { offsetMs: this.clockOffsets.get(member) ?? 0 },
     });
     machine.platform = platform;
     // A process that was killed while it opened a replica must not add that to those of the next process.
@@ -159,12 +185,12 @@ export class SimBrokers {
     });
     machine.partitions = partitions;
     const open = async (): Promise<void> => {
-      await partitions.connect();
-      if (machine.kind === 'broker') {
-        const folder = await openDataFolder(platform, config, 'simulated');
-        const problem = isProblem(folder) ? folder : await partitions.open(folder);
-        if (problem !== undefined) throw new Error(problem.problem);
-      }
+      const folder = machine.kind === 'broker' ? await openDataFolder(platform, config, 'simulated') : undefined;
+      if (isProblem(folder)) throw new Error(folder.problem);
+      if (!isAlive()) return;
+      await partitions.connect(folder);
+      const problem = folder && (await partitions.open(folder));
+      if (problem !== undefined) throw new Error(problem.problem);
       if (isAlive()) machine.gateway = this.#gatewayOf(platform, partitions);
     };
     // A broker whose disk fails cannot start. It is killed soon, and tries again.
@@ -265,7 +291,10 @@ export class SimBrokers {
     const size = { clusterSize: String(brokers), partitions: String(partitions), replicationFactor: String(replicationFactor) };
     const nodeId = String(member < brokers ? member : 0);
     const place = { host: hostOf(member), advertiseHost: hostOf(member), internalPort: '1', nodeId, dataDir: '/data' };
-    return resolveConfig({ flags: { ...size, ...place, contactPoints, timeZone: 'UTC', access: 'everybody' }, environment: {} });
+    return resolveConfig({
+      flags: { ...size, ...place, contactPoints, timeZone: this.timeZones.get(member) ?? 'UTC', access: 'everybody' },
+      environment: {},
+    });
   }
 }
 

@@ -1,10 +1,11 @@
 /**
  * Configuration changes as bytes, for the log: one byte for the format, one for the transition,
- * then nine bytes a member.
+ * then nine bytes a member. An identity has a format of its own, followed by its characters.
  */
 import type { ConfigChange, MemberChange } from './configuration.ts';
 
 const FORMAT = 1;
+const IDENTITY_FORMAT = 2;
 const HEADER_BYTES = 2;
 /** One byte for the kind, eight for the id. */
 const MEMBER_BYTES = 9;
@@ -12,7 +13,8 @@ const TRANSITIONS = ['auto', 'joint', 'jointExplicit'] as const;
 const KINDS = ['addVoter', 'addLearner', 'remove'] as const;
 
 /** The change as bytes. */
-export function encodeConfigChange({ transition, members }: ConfigChange): Uint8Array {
+export function encodeConfigChange({ transition, members, identity }: ConfigChange): Uint8Array {
+  if (identity !== undefined) return Uint8Array.of(IDENTITY_FORMAT, ...Array.from(identity, (letter) => letter.charCodeAt(0)));
   const bytes = new Uint8Array(HEADER_BYTES + members.length * MEMBER_BYTES);
   const view = new DataView(bytes.buffer);
   view.setUint8(0, FORMAT);
@@ -30,6 +32,7 @@ export function encodeConfigChange({ transition, members }: ConfigChange): Uint8
  * read must stop the partition.
  */
 export function decodeConfigChange(bytes: Uint8Array): ConfigChange {
+  if (bytes[0] === IDENTITY_FORMAT) return { transition: 'auto', members: [], identity: String.fromCharCode(...bytes.subarray(1)) };
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const count = (bytes.length - HEADER_BYTES) / MEMBER_BYTES;
   const transition = bytes.length >= HEADER_BYTES && view.getUint8(0) === FORMAT ? TRANSITIONS[view.getUint8(1)] : undefined;

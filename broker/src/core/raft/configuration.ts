@@ -15,6 +15,8 @@ export interface Configuration extends Voters {
   readonly nextLearners: readonly number[];
   /** The leader ends the joint configuration by itself. */
   readonly leavesByItself: boolean;
+  /** Names the cluster of the group, in ASCII. It never changes once it is set. */
+  readonly identity?: string;
 }
 
 /** A configuration without members: a node that waits until a leader adds it. */
@@ -35,6 +37,8 @@ export interface ConfigChange {
    */
   readonly transition: 'auto' | 'joint' | 'jointExplicit';
   readonly members: readonly MemberChange[];
+  /** With it, the change only gives an identity to a group that has none. */
+  readonly identity?: string;
 }
 
 /** The change that ends a joint configuration. */
@@ -62,6 +66,13 @@ export function membersOf({ voters, outgoing, learners }: Configuration): readon
 
 /** Applies a change; a string says why that cannot be. */
 export function changeConfiguration(before: Configuration, change: ConfigChange): Changed | string {
+  const identity = before.identity ?? change.identity;
+  const changed = change.identity === undefined ? changeMembers(before, change) : { configuration: before, removed: new Set<number>() };
+  if (typeof changed === 'string' || identity === undefined) return changed;
+  return { ...changed, configuration: { ...changed.configuration, identity } };
+}
+
+function changeMembers(before: Configuration, change: ConfigChange): Changed | string {
   if (change.transition === 'auto' && change.members.length === 0) return leaveJoint(before);
   if (change.transition !== 'auto' || change.members.length > 1)
     return enterJoint(before, change.members, change.transition !== 'jointExplicit');

@@ -1,4 +1,5 @@
 /** Elections: who stands, who votes, who wins (thesis 3.4, 9.6). */
+import { lacksEntry, termJump } from './history.ts';
 import type { RaftNode } from './node.ts';
 import { quorumVote } from './quorum.ts';
 import { lead } from './replication.ts';
@@ -39,7 +40,9 @@ function askForPreVotes(node: RaftNode): void {
 }
 
 function askForVotes(node: RaftNode, reason: CampaignReason): void {
-  node.becomeCandidate();
+  // Restored nodes would use a term again, and equal terms would no longer mean equal entries. A new group has none.
+  const mayRepeatTerm = (node.mayHaveForgotten || node.hasForgetfulVoter) && node.members.length > 1 && node.log.lastIndex > 1;
+  node.becomeCandidate(mayRepeatTerm ? termJump(node.settings.random) : 1);
   ask(node, 'vote', node.term, reason === 'transfer');
 }
 
@@ -97,18 +100,22 @@ export function receiveVoteRequest(node: RaftNode, kind: 'preVote' | 'vote', pac
  */
 export function voteResponse(node: RaftNode, kind: 'preVote' | 'vote', to: number): ReturnType<RaftNode['packet']> {
   const response = node.packet(responseTo(kind), to);
+  if (kind === 'preVote' && node.mayHaveForgotten) response.hint = 1;
   response.commit = node.log.committed;
   response.logTerm = node.log.termAt(node.log.committed);
   return response;
 }
 
 /** Counts an answer. */
-export function receiveVote(node: RaftNode, { kind, from, rejected, commit, logTerm }: Packet): void {
+export function receiveVote(node: RaftNode, { kind, from, rejected, commit, logTerm, hint }: Packet): void {
   // Where the logs agree, what is committed there is committed here.
   if (commit > node.log.committed && node.log.termAt(commit) === logTerm) node.log.commitTo(commit);
   if (node.role !== 'preCandidate' && node.role !== 'candidate') return;
   if (kind !== (node.role === 'preCandidate' ? 'preVoteResponse' : 'voteResponse')) return;
-  if (!node.votes.has(from)) node.votes.set(from, !rejected);
+  // A log from another life of the group can look newer, and lack what the voter has committed.
+  const isGranted = !rejected && !lacksEntry(node, commit, logTerm);
+  if (!node.votes.has(from)) node.votes.set(from, isGranted);
+  if (isGranted && hint > 0) node.hasForgetfulVoter = true;
   const result = quorumVote(node.configuration, (id) => node.votes.get(id));
   // With the commit index an answer may have told that this node is no voter any more.
   if (result === 'lost' || (result === 'won' && !mayStand(node))) node.becomeFollower(node.term, 0);

@@ -1,9 +1,11 @@
 /** The follower's side: takes what the leader sends, and promises only what will be durable. */
+import { mismatchOfHeartbeat, mismatchOfSnapshot, termToCompare } from './history.ts';
 import type { RaftNode } from './node.ts';
 import type { Packet, SnapshotState } from './types.ts';
 
 /** Notes who leads the term: a candidate gives up, a follower waits anew. */
 export function follow(node: RaftNode, leader: number): void {
+  node.lastLeader = leader;
   if (node.role !== 'follower') return node.becomeFollower(node.term, leader);
   node.electionElapsed = 0;
   node.leader = leader;
@@ -14,8 +16,9 @@ export function receiveAppend(node: RaftNode, { from, index, logTerm, entries, c
   const { log } = node;
   const response = node.packet('appendResponse', from);
   if (index < log.committed) {
-    // An old packet. What is committed is the same everywhere.
+    // An old packet. What is committed is the same everywhere, and the leader checks that.
     response.index = log.committed;
+    response.logTerm = termToCompare(node, log.committed);
   } else if (log.termAt(index) === logTerm) {
     const missing = log.missingOf(entries);
     if (missing.length > 0) log.append(missing);
@@ -34,7 +37,10 @@ export function receiveAppend(node: RaftNode, { from, index, logTerm, entries, c
 }
 
 /** Takes the commit index and answers. */
-export function receiveHeartbeat(node: RaftNode, { from, commit, read, hint }: Packet): void {
+export function receiveHeartbeat(node: RaftNode, packet: Packet): void {
+  const { from, commit, read, hint } = packet;
+  node.mismatch = mismatchOfHeartbeat(node, packet);
+  if (node.mismatch !== '') return;
   node.log.commitTo(commit);
   node.electionElapsed = -hint;
   const response = node.packet('heartbeatResponse', from);
@@ -44,9 +50,12 @@ export function receiveHeartbeat(node: RaftNode, { from, commit, read, hint }: P
 
 /** Takes a snapshot, unless the log has what it holds. */
 export function receiveSnapshot(node: RaftNode, from: number, snapshot: SnapshotState): void {
+  node.mismatch = mismatchOfSnapshot(node, snapshot);
+  if (node.mismatch !== '') return;
   const isRestored = restore(node, snapshot);
   const response = node.packet('appendResponse', from);
   response.index = isRestored ? node.log.lastIndex : node.log.committed;
+  response.logTerm = termToCompare(node, response.index);
   node.responses.push(response);
 }
 

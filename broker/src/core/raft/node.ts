@@ -22,6 +22,7 @@ const DEFAULTS = {
   recentBytesMax: 8 * MIB,
   appliesBeforeStored: false,
   tellsCommitsAtOnce: true,
+  checksHistory: false,
   preVote: true,
   checkQuorum: true,
   stepsDownOnRemoval: true,
@@ -42,6 +43,12 @@ export class RaftNode {
   role: Role = 'follower';
   /** 0 when no leader is known. */
   leader = 0;
+  /** The last leader that this node has followed or been since its start; 0 before the first. */
+  lastLeader = 0;
+  /** A node that has promised this one its vote may have forgotten terms. */
+  hasForgetfulVoter = false;
+  /** Why the data of this node does not fit its group; empty while it does. With a reason, it takes no part any more. */
+  mismatch = '';
   configuration: Configuration;
   /** All members, this node included, in ascending order of their ids. */
   members: readonly Progress[] = [];
@@ -122,12 +129,14 @@ export class RaftNode {
    */
   becomePreCandidate(): void {
     this.votes.clear();
+    this.hasForgetfulVoter = false;
     this.role = 'preCandidate';
     this.leader = 0;
   }
 
-  becomeCandidate(): void {
-    this.#reset(this.term + 1);
+  becomeCandidate(termStep: number): void {
+    this.#reset(this.term + termStep);
+    this.hasForgetfulVoter = false;
     this.role = 'candidate';
     this.vote = this.id;
   }
@@ -136,6 +145,7 @@ export class RaftNode {
     this.#reset(this.term);
     this.role = 'leader';
     this.leader = this.id;
+    this.lastLeader = this.id;
     const own = this.progressOf(this.id);
     own?.becomeReplicate();
     if (own) own.isActive = true;
@@ -149,6 +159,11 @@ export class RaftNode {
     let index = this.log.committed;
     if (this.role === 'leader') for (const { id, match } of this.members) if (id !== this.id && match < index) index = match;
     return index;
+  }
+
+  /** Whether its disk may be an old copy: no leader has told it the term since its start. */
+  get mayHaveForgotten(): boolean {
+    return this.settings.checksHistory && this.lastLeader === 0;
   }
 
   /** Whether this node may stand for election. */

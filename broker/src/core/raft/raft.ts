@@ -34,6 +34,7 @@ export class Raft {
 
   /** A span of time has passed; all nodes use about the same. */
   tick(): void {
+    if (this.node.mismatch !== '') return;
     if (this.node.role === 'leader') replication.tickAsLeader(this.node);
     else tickAsFollower(this.node);
   }
@@ -189,6 +190,7 @@ export class Raft {
 
   #step(packet: Packet): void {
     const { node } = this;
+    if (node.mismatch !== '') return;
     if (packet.term > node.term && !this.#takeNewerTerm(packet)) return;
     if (packet.term < node.term) return this.#answerOlderTerm(packet);
     switch (packet.kind) {

@@ -5,6 +5,7 @@
 
 import { encodeConfigChange } from './config-change.ts';
 import { type Changed, type ConfigChange, type Configuration, changeConfiguration, isJoint } from './configuration.ts';
+import { lacksEntry, termToCompare } from './history.ts';
 import type { RaftNode } from './node.ts';
 import type { Progress } from './progress.ts';
 import { quorumIndex, quorumVote } from './quorum.ts';
@@ -146,6 +147,7 @@ export function broadcastHeartbeat(node: RaftNode, silentTicks = 0): void {
     const packet = node.packet('heartbeat', member.id);
     // A member must not commit what it may not have.
     packet.commit = Math.min(member.match, node.log.committed);
+    packet.logTerm = termToCompare(node, packet.commit);
     packet.read = node.reads.newest;
     packet.hint = silentTicks;
     node.packets.push(packet);
@@ -158,6 +160,7 @@ export function receiveAsLeader(node: RaftNode, packet: Packet): void {
   const member = node.progressOf(packet.from);
   if (!member) return;
   if (packet.kind === 'appendResponse') {
+    if (!packet.rejected && lacksEntry(node, packet.index, packet.logTerm)) return rejectHistory(node, member);
     member.isActive = true;
     if (packet.rejected) receiveRejection(node, member, packet);
     else receiveAcknowledgement(node, member, packet.index);
@@ -169,6 +172,13 @@ export function receiveAsLeader(node: RaftNode, packet: Packet): void {
     node.reads.acknowledge(packet.from, packet.read);
     node.allowedReads.push(...node.reads.takeConfirmed(node.configuration));
   }
+}
+
+/** A member has committed what this leader does not have. If the packet gets lost, its next answer leads here again. */
+function rejectHistory(node: RaftNode, member: Progress): void {
+  const packet = node.packet('heartbeat', member.id);
+  packet.rejected = true;
+  node.packets.push(packet);
 }
 
 function receiveRejection(node: RaftNode, member: Progress, { index, hint, logTerm }: Packet): void {

@@ -97,16 +97,18 @@ export interface Packet {
   readonly index: number;
   /**
    * Term of the entry at `index`; in a rejected appendResponse the term at `hint`, in answers to
-   * vote requests the term at `commit`.
+   * vote requests the term at `commit`. In a heartbeat (at `commit`) and an accepting appendResponse it is 0
+   * without `checksHistory`.
    */
   readonly logTerm: number;
   readonly entries: readonly Entry[];
   /** Commit index of the sender; in a heartbeat, as far as the receiver has the entries. */
   readonly commit: number;
+  /** In a heartbeat: the receiver has committed what the leader does not have. */
   readonly rejected: boolean;
   /**
    * Rejected appendResponse: the highest index at which the logs may still agree. heartbeat: ticks in which the
-   * leader may say nothing.
+   * leader may say nothing. preVoteResponse: 1 if the sender may have forgotten terms; see `mayHaveForgotten`.
    */
   readonly hint: number;
   /** Votes: the leader wants it, so leases do not count. */
@@ -252,6 +254,8 @@ export interface RaftOptions {
    * at the next tick: half as many packets while entries keep coming. Default true, as in etcd.
    */
   readonly tellsCommitsAtOnce?: boolean;
+  /** Looks for nodes whose disk has gone back in time; see `history.ts`. Default false, as in etcd. */
+  readonly checksHistory?: boolean;
   /** Asks for pre-votes first (Raft thesis 9.6). Default true; off in tests only. */
   readonly preVote?: boolean;
   /**

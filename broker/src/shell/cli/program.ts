@@ -72,7 +72,16 @@ function isRefusedByClient(error: unknown): boolean {
 }
 
 /** Options of `millrace broker` that mean nothing to a gateway: it has no data and no partitions. */
-const BROKER_ONLY: ReadonlySet<string> = new Set(['data-dir', 'processes', 'node-id', 'exporter', 'read-model', 'keep', 'clock']);
+const BROKER_ONLY: ReadonlySet<string> = new Set([
+  'data-dir',
+  'processes',
+  'node-id',
+  'exporter',
+  'read-model',
+  'keep',
+  'clock',
+  'reset-log-time',
+]);
 
 function addServer(server: Command, kind: 'broker' | 'gateway', outcome: { code: number }): void {
   server.option('--config <file>', 'YAML file; its keys are these options without the leading dashes', process.env['MILLRACE_CONFIG']);

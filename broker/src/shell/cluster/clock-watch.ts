@@ -101,6 +101,10 @@ export class ClockWatch implements ClusterTime {
     return this.#zones.size * 2 > clusterSize || platform.clock.monotonicMs() - this.#startMs >= FIRST_READINGS_MS_MAX;
   }
 
+  get knowsOthers(): boolean {
+    return this.#parts.isControlled || this.#bases.size > 1;
+  }
+
   get isConfirmed(): boolean {
     const { nodeId, others, isControlled } = this.#parts;
     if (isControlled) return true;

@@ -4,9 +4,10 @@ import { addressText, type Connection, type Credentials, type Listener, type Net
 import type { Platform } from '../platform/platform.ts';
 import { Dialer, type DialProblem } from './dialer.ts';
 import { Handshake, type HandshakeEnd } from './handshake.ts';
-import { type Hello, PROTOCOL_VERSIONS } from './hello.ts';
+import { foreignBetween, type Hello, PROTOCOL_VERSIONS } from './hello.ts';
 import { type Handlers, Link, type PacketHandler, type RequestHandler, TICK_MS } from './link.ts';
 import type { Peers, RequestOptions, RequestProblem, Topic } from './peers.ts';
+import type { Provenance } from './provenance.ts';
 
 /** Most members that are connected, and most strangers that may be in a handshake. */
 const LINKS_MAX = 256;
@@ -33,6 +34,8 @@ export interface PeersOptions {
   readonly advertiseHost: string;
   /** See `Hello`. */
   readonly mustMatch: Readonly<Record<string, string>>;
+  /** See `Hello`. Call {@link ConnectedPeers.checkProvenance} when it has changed. */
+  readonly provenance?: () => Provenance;
   /** Members with another secret are refused. By default, there is none. */
   readonly secret?: string | undefined;
   /** With credentials, all connections use TLS, and each side checks the certificate of the other. */
@@ -169,6 +172,22 @@ export class ConnectedPeers implements Peers {
     return this.#links.size > 0;
   }
 
+  /**
+   * Ends the connections to members that turn out to belong to another cluster. `provenance`: what `member` has said
+   * since its hello. Returns whether that member is still connected.
+   */
+  checkProvenance(member = '', provenance: Provenance = {}): boolean {
+    for (const link of [...this.#links.values()]) {
+      const problem = foreignBetween(this.#current, link.hello.member === member ? { ...link.hello, provenance } : link.hello);
+      if (problem !== undefined) this.#end(link, problem);
+    }
+    return this.#links.has(member);
+  }
+
+  get #current(): Omit<Hello, 'nonce'> {
+    return { ...this.#own, provenance: this.#options.provenance?.() ?? {} };
+  }
+
   /** Tells where a member is. Without it, only members that have connected themselves are known. */
   setAddress(member: string, address: string): void {
     if (member !== this.id) remember(this.#addresses, member, address);
@@ -287,7 +306,7 @@ export class ConnectedPeers implements Peers {
     const { platform, secret = '' } = this.#options;
     let link: Link | undefined;
     const handshake = new Handshake(connection, {
-      own: { ...this.#own, nonce: Buffer.from(platform.random.bytes(NONCE_BYTES)).toString('hex') },
+      own: { ...this.#current, nonce: Buffer.from(platform.random.bytes(NONCE_BYTES)).toString('hex') },
       secret,
       isDialer,
       timers: platform.timers,
@@ -307,6 +326,9 @@ export class ConnectedPeers implements Peers {
 
   /** A connection that works stays, because requests are under way on it. */
   #judge(hello: Hello): ReturnType<ConstructorParameters<typeof Handshake>[1]['judge']> {
+    // This member may have learned its identity during the handshake.
+    const foreign = foreignBetween(this.#current, hello);
+    if (foreign !== undefined) return { problem: foreign };
     const known = this.#links.get(hello.member);
     if (known === undefined && this.#links.size >= LINKS_MAX) return { problem: `member ${this.id} is connected to ${LINKS_MAX} others` };
     if (known?.isLive !== true) return 'accepted';

@@ -49,6 +49,9 @@ class TestCluster {
       isRefused: () => peers.refusal !== undefined,
       hasReplica: () => hasReplica,
       exists: () => hasReplica,
+      identity: () => undefined,
+      proposal: node === 0 ? 'of broker 0' : undefined,
+      found: async (identity) => void lines.push(`founded: ${identity}`),
     });
     void firstStart.isFirstMember(1).then((isFirst) => {
       broker.isFirst = isFirst;

@@ -22,6 +22,9 @@ interface Answer {
   /** Whether the group of the partition existed before the process that has asked was started. */
   readonly exists: boolean;
   readonly process: string;
+  /** See {@link FirstStartOptions}. */
+  readonly identity: string | undefined;
+  readonly proposal: string | undefined;
 }
 
 export interface FirstStartOptions {
@@ -43,6 +46,12 @@ export interface FirstStartOptions {
    * cluster was complete once.
    */
   exists(partitionId: number): boolean;
+  /** The identity of the cluster, if this broker has it. */
+  identity(): string | undefined;
+  /** The identity for a new cluster. Only broker 0 has one, and the same after a restart. */
+  readonly proposal: string | undefined;
+  /** Makes the identity durable. A cluster is founded with it. */
+  found(identity: string | undefined): Promise<void>;
 }
 
 export class FirstStart {
@@ -75,6 +84,9 @@ export class FirstStart {
       if (known.length === others.length && differing === undefined) {
         this.#begun.add(partitionId);
         for (const answer of known) this.#founders.add(answer.process);
+        const all = [{ identity: this.#options.identity(), proposal: this.#options.proposal }, ...known];
+        const offered = [...all.map(({ identity }) => identity), ...all.map(({ proposal }) => proposal)];
+        await this.#options.found(offered.find((identity) => identity !== undefined));
         return true;
       }
       const missing = others.filter((_, index) => isProblem(answers[index]));
@@ -96,8 +108,8 @@ export class FirstStart {
   }
 
   #answer(partitionId: number, process: string): Answer | Problem {
-    const { process: own, shape, exists: doesExist } = this.#options;
+    const { process: own, shape, exists: doesExist, identity, proposal } = this.#options;
     const exists = !this.#founders.has(process) && (this.#begun.has(partitionId) || doesExist(partitionId));
-    return { exists, process: own, shape };
+    return { exists, process: own, shape, identity: identity(), proposal };
   }
 }

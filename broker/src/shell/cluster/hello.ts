@@ -1,5 +1,6 @@
 /** The first thing that members tell each other on a connection, and whether they fit together. */
 import { isProblem, type Problem } from '../../core/protocol/problem.ts';
+import { foreignProblem, isProvenance, type Provenance } from './provenance.ts';
 
 /** Lowest and highest version of the protocol between members that this version speaks. */
 export const PROTOCOL_VERSIONS = { min: 2, max: 2 } as const;
@@ -25,6 +26,8 @@ export interface Hello {
    * that both sides have are compared.
    */
   readonly mustMatch: Readonly<Record<string, string>>;
+  /** Which cluster its data belongs to. Default: it has none. */
+  readonly provenance?: Provenance;
 }
 
 export function encodeHello(hello: Hello): string {
@@ -35,13 +38,14 @@ export function encodeHello(hello: Hello): string {
 export function decodeHello(text: string): Hello | Problem {
   const found = parseObject(text);
   if (isProblem(found)) return found;
-  const { member, address, process, nonce = '', protocolMin, protocolMax, mustMatch } = found;
+  const { member, address, process, nonce = '', protocolMin, protocolMax, mustMatch, provenance } = found;
+  if (provenance !== undefined && !isProvenance(provenance)) return { problem: 'its hello has no valid cluster identity' };
   const isNamed = [member, address, process].every((value) => typeof value === 'string' && /^[\x21-\x7e]{1,255}$/.test(value));
   const isNonce = typeof nonce === 'string' && /^[0-9a-f]{0,64}$/.test(nonce);
   const isVersioned = [protocolMin, protocolMax].every((value) => Number.isSafeInteger(value));
   const isRecord = typeof mustMatch === 'object' && mustMatch !== null;
   if (isNamed && isNonce && isVersioned && isRecord && Object.values(mustMatch).every((value) => typeof value === 'string'))
-    return { member, address, process, nonce, protocolMin, protocolMax, mustMatch } as Hello;
+    return { member, address, process, nonce, protocolMin, protocolMax, mustMatch, ...(provenance && { provenance }) } as Hello;
   return { problem: 'its hello is not complete' };
 }
 
@@ -67,5 +71,11 @@ export function problemBetween(own: Hello, other: Hello): string | undefined {
     const cure = name === FIRST_PARTITIONS ? PARTITIONS_CURE : '';
     if (their !== value) return `${ours} has the ${name} '${value}', and ${theirs} has '${their}': they must be equal${cure}`;
   }
-  return undefined;
+  return foreignBetween(own, other);
+}
+
+/** Returns why two members belong to different clusters, or undefined. */
+export function foreignBetween(own: Omit<Hello, 'nonce'>, other: Hello): string | undefined {
+  const named = ({ member, address, provenance }: typeof own) => ({ ...provenance, name: `member ${member} (${address})` });
+  return foreignProblem(named(own), named(other));
 }

@@ -70,6 +70,7 @@ function placedReplica(members: Members, role = 'follower'): PlacedReplica {
     partition: { status: () => ({ role }) },
     members: () => members,
     others: () => [],
+    lastLeader: () => ({ id: replicaIdOf(0, 0), isRecent: false }),
     handOver: () => Promise.resolve(),
   };
 }
@@ -115,6 +116,10 @@ beforeEach(async () => {
       },
       async remove() {
         steps.push('delete');
+        replica = undefined;
+      },
+      async setAside() {
+        steps.push('set aside');
         replica = undefined;
       },
       allHaveLeaders: () => Promise.resolve(),

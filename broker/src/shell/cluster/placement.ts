@@ -4,9 +4,10 @@
  * of each partition, so there is no other list that could disagree.
  */
 import { isProblem, type Problem } from '../../core/protocol/problem.ts';
+import { membersOf } from '../../core/raft/configuration.ts';
 import type { Members } from '../partition/raft-file.ts';
 import { nodeIdOf } from '../partition/replica-id.ts';
-import { canLead, type OtherReplica } from '../partition/succession.ts';
+import { canLead, type LastLeader, type OtherReplica } from '../partition/succession.ts';
 import type { Clock } from '../platform/clock.ts';
 import type { Logger } from '../platform/logger.ts';
 import type { Timers } from '../platform/timers.ts';
@@ -25,6 +26,9 @@ const ANSWER_MS_MAX = 30_000;
 /** A replica can become the leader for a better balance when it lacks no more records than this. */
 const LEADER_LAG_RECORDS_MAX = 1_000;
 
+/** A leader that does not know the newest members is an old one, and gives up long before this time. Milliseconds. */
+const OLD_LEADER_MS_MAX = 10_000;
+
 /** Why a change is not in force. */
 interface ChangeProblem extends Problem {
   /** Whether the change goes on, and only takes longer. */
@@ -37,6 +41,7 @@ export interface PlacedReplica {
   readonly partition: { status(): { readonly role: string } };
   members(): Members;
   others(): readonly OtherReplica[];
+  lastLeader(): LastLeader;
   handOver(to?: number): Promise<void>;
 }
 
@@ -63,6 +68,8 @@ export interface PlacementParts {
   open(partitionId: number): Promise<void>;
   /** Closes a replica and deletes its data. */
   remove(partitionId: number): Promise<void>;
+  /** Closes a replica and keeps its data where no broker uses it. */
+  setAside(partitionId: number, reason: string): Promise<void>;
   /** Called once, when all partitions have had a leader at the same time. */
   allHaveLeaders(): Promise<void>;
 }
@@ -72,6 +79,8 @@ export class Placement {
   #isClosed = false;
   /** Whether all partitions have had a leader at the same time. */
   #hadLeaders = false;
+  /** Since when replicas that no leader reaches know newer members than their leader, by the monotonic clock. */
+  readonly #aheadSinceMs = new WeakMap<PlacedReplica, number>();
   #isWoken = false;
   #endPause: () => void = () => undefined;
 
@@ -218,7 +227,7 @@ export class Placement {
 
   /** Does the next step for one partition. False: more steps follow, or it is not known yet. */
   async #settle(partitionId: number): Promise<boolean> {
-    const { nodeId, log, replica, learnExported, followPlan, open, remove } = this.#parts;
+    const { nodeId, log, replica, learnExported, followPlan, open } = this.#parts;
     const group = await this.#ask<Group>(partitionId, 'group', 0);
     if (isProblem(group)) return false;
     const own = group.replicas.filter(({ id }) => nodeIdOf(id) === nodeId);
@@ -231,8 +240,7 @@ export class Placement {
       await open(partitionId);
       return false;
     }
-    const { index, configuration } = local.members();
-    const isNew = configuration.voters.length === 0;
+    const isNew = local.members().configuration.voters.length === 0;
     const isMember = own.some(({ id }) => id === local.replicaId);
     if (isMember && own.length === 1 && own[0]?.isLearner === false) return true;
     if (isNew || isMember) {
@@ -240,13 +248,29 @@ export class Placement {
       if (!isProblem(step) && step.isDone) log.info({ partition: partitionId }, 'the new replica has all data and votes');
       return false;
     }
-    // A leader has a group of its own. Which one stays is for an operator to decide: see `RivalLeaders`.
-    if (local.partition.status().role === 'leader') return true;
-    // A former leader may not know this replica yet. The log of the replica tells.
-    if (group.index < index) return false;
-    log.info({ partition: partitionId }, 'the replica of this broker was removed from the partition, and its data is deleted');
-    await remove(partitionId);
-    return true;
+    return this.#leave(partitionId, local, group);
+  }
+
+  /** Deals with a replica that its group does not list. Its data is deleted only if it has seen this group remove it. */
+  async #leave(partitionId: number, local: PlacedReplica, group: Group): Promise<boolean> {
+    const { log, clock, remove, setAside } = this.#parts;
+    const { index, configuration } = local.members();
+    const leader = local.lastLeader();
+    const hasFollowed = group.replicas.some(({ id }) => id === leader.id);
+    // It has a group of its own. Which one stays is for an operator to decide: see `RivalLeaders`.
+    if (local.partition.status().role === 'leader' || (leader.isRecent && !hasFollowed)) return true;
+    if (group.index < index) {
+      // A former leader may not know this replica yet. The log of the replica tells.
+      const sinceMs = this.#aheadSinceMs.get(local) ?? clock.monotonicMs();
+      this.#aheadSinceMs.set(local, sinceMs);
+      if (leader.id !== 0 || clock.monotonicMs() - sinceMs < OLD_LEADER_MS_MAX) return false;
+    } else if (hasFollowed || !membersOf(configuration).includes(local.replicaId)) {
+      log.info({ partition: partitionId }, 'the replica of this broker was removed from the partition, and its data is deleted');
+      await remove(partitionId);
+      return true;
+    }
+    await setAside(partitionId, 'its partition has gone on without it');
+    return false;
   }
 
   /** Hands all partitions of this broker to others that accept the work that it must refuse. */

@@ -63,6 +63,8 @@ export interface ConsensusParts extends SuccessionParts {
   install(snapshot: SnapshotState): Promise<Log | OpenPartitionProblem>;
   /** See {@link RaftWriterParts.waitsForSpace}. */
   waitsForSpace(isWaiting: boolean): void;
+  /** See {@link OpenPartitionOptions.outdated}. It follows {@link failed}. */
+  outdated(reason: string): void;
   /** The disk has failed. The replica says nothing more until a restart. */
   failed(reason: string): void;
 }
@@ -129,6 +131,7 @@ export class Consensus implements Replication {
         // The partition loop waits for each of its batches, and limits them.
         unappliedBytesMax: Number.POSITIVE_INFINITY,
         tellsCommitsAtOnce: false,
+        checksHistory: true,
         recentBytesMax: this.#keepsEntries ? RECENT_BYTES : 0,
       },
       { hardState, configuration: members.configuration, applied, compacted, lastIndex: log.lastPosition, terms },
@@ -212,6 +215,11 @@ export class Consensus implements Replication {
   receive(packet: Packet): void {
     if (this.#state !== 'open' || packet.to !== this.#id) return;
     this.#raft.step(packet);
+    const { mismatch } = this.#raft.node;
+    if (mismatch !== '') {
+      this.#fail({ kind: 'corrupt', problem: `the data of this replica does not fit its partition: ${mismatch}` });
+      return this.#parts.outdated(mismatch);
+    }
     this.#pump();
     this.#writer.sync();
   }

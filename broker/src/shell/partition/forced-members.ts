@@ -4,10 +4,12 @@
  */
 import { isProblem } from '../../core/protocol/problem.ts';
 import { type Configuration, EMPTY_CONFIGURATION } from '../../core/raft/configuration.ts';
+import { termJump } from '../../core/raft/history.ts';
 import { quorumVote } from '../../core/raft/quorum.ts';
 import type { LogProblem } from '../log/problem.ts';
 import { scanLog } from '../log/scan.ts';
 import type { Disk } from '../platform/disk.ts';
+import { systemPlatform } from '../platform/platform.ts';
 import type { OpenPartitionProblem } from './open-options.ts';
 import { folderOf, RaftFile, readRecord } from './raft-file.ts';
 import { nodeIdOf } from './replica-id.ts';
@@ -60,8 +62,12 @@ export async function makeOnlyMember(disk: Disk, directory: string, position: nu
   if (record === undefined) return { kind: 'corrupt', problem: `the file ${directory}/raft cannot be read` };
   const file = await RaftFile.open(disk, directory, record);
   if (isProblem(file)) return file;
+  const { identity } = record.members.configuration;
+  const configuration = { ...EMPTY_CONFIGURATION, voters: [record.id], ...(identity !== undefined && { identity }) };
+  // The lost replicas may have used the next terms for other entries.
+  const term = record.hardState.term + termJump((below) => systemPlatform.random.integer(below));
   // No earlier change of the members in the log has an effect any more.
-  await file.store({ members: { index: position, configuration: { ...EMPTY_CONFIGURATION, voters: [record.id] } } });
+  await file.store({ members: { index: position, configuration, isForced: true }, hardState: { ...record.hardState, term, vote: 0 } });
   file.close();
   return undefined;
 }

@@ -43,9 +43,10 @@ export class LeaderTime {
     Object.defineProperty(options.metrics, 'logTimeAheadSeconds', { get, enumerable: true, configurable: true });
   }
 
-  /** False until the broker has compared its clock with others. Nothing is processed before. */
-  get isKnown(): boolean {
-    return this.#options.replica?.time?.isCompared !== false;
+  /** False until the broker has compared its clock. Nothing is processed before. A sole replica may have nobody to ask. */
+  isKnown(isAlone: boolean): boolean {
+    const time = this.#options.replica?.time;
+    return time === undefined || (time.isCompared && (isAlone || time.knowsOthers));
   }
 
   /** Returns the clock for a new leader. `newestRecordMs`: see {@link LogClock}. */

@@ -89,7 +89,7 @@ function gapProblem(
   { replica }: OpenPartitionOptions,
   log: Log,
   { committedPosition }: StateStore,
-  { index }: Origin,
+  { index, generation }: Origin,
 ): OpenPartitionProblem | undefined {
   if (log.firstPosition > Math.max(committedPosition, index) + 1) {
     return {
@@ -98,7 +98,7 @@ function gapProblem(
     };
   }
   // The state of another replica may be newer than what this one has got of the log.
-  if (committedPosition <= log.lastPosition || replica !== undefined) return undefined;
+  if (committedPosition <= log.lastPosition || (replica !== undefined && generation > 0)) return undefined;
   return {
     kind: 'corrupt',
     problem: `the log ends at position ${log.lastPosition}, but the state is at ${committedPosition}: restore the data folder from a backup`,

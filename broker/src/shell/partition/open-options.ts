@@ -10,7 +10,7 @@ import type { Platform } from '../platform/platform.ts';
 import type { ExportSource } from './export-source.ts';
 import type { Partition } from './partition.ts';
 import type { Members } from './raft-file.ts';
-import type { OtherReplica } from './succession.ts';
+import type { LastLeader, OtherReplica } from './succession.ts';
 
 /** The time and the time zone that the brokers of a cluster agree on. */
 export interface ClusterTime {
@@ -19,6 +19,8 @@ export interface ClusterTime {
   readonly timeZone: string;
   /** False in the first moments of a broker, until it knows the clocks of enough others. */
   readonly isCompared: boolean;
+  /** Whether it knows the clock of any other broker. */
+  readonly knowsOthers: boolean;
   /** Whether the majority agrees with the clock of this broker. */
   readonly isConfirmed: boolean;
   /** Whether a broker should not lead, because its clock or its time zone is not the majority's. */
@@ -72,6 +74,8 @@ export interface OpenPartitionOptions {
   readonly platform: Platform;
   /** IANA name of the time zone for dates in processes. A change is written to the log. */
   readonly timeZone: string;
+  /** The identity of the cluster. A new partition begins with it. */
+  readonly identity?: string | undefined;
   /** See `--reset-log-time`. Default false. */
   readonly resetsLogTime?: boolean;
   /** Limits of one process instance. A change is written to the log. Default: the initial values of PARTITION. */
@@ -110,6 +114,8 @@ export interface OpenPartitionOptions {
   readonly isOnlyPartition?: (() => boolean) | undefined;
   /** Called when role, term or known leader of this replica have changed. */
   roleChanged?(): void;
+  /** The data of this replica is from the past of its group, or from another life of it. The replica has stopped. */
+  outdated?(reason: string): void;
   /** Called when this replica leads and {@link OpenedPartition.addition} has changed. */
   partitionsChanged?(): void;
   /** Counters of this partition. Each becomes the metric `millrace_partition_<snake_case>`. */
@@ -147,8 +153,12 @@ export type OpenedPartition =
       others(): readonly OtherReplica[];
       /** Hands leadership to another replica before a planned stop. See `Replica.handOver`. */
       handOver(to?: number): Promise<void>;
-      /** Adds, promotes or removes one replica. See `Replica.changeMember`. */
+      /** Adds, promotes or removes one replica. See `Replica.changeConfiguration`. */
       changeMember(change: MemberChange): Promise<Problem | undefined>;
+      /** Writes the identity of the cluster to a log that has none. It ends as a change of the members does. */
+      writeIdentity(identity: string): Promise<Problem | undefined>;
+      /** The last leader that this replica has heard since it was opened. */
+      lastLeader(): LastLeader;
       /** Refuses new commands, answers committed ones, stores the state, and closes all files. */
       close(): Promise<void>;
     }

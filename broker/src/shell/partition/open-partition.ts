@@ -1,5 +1,6 @@
 /** Opens the replica of a partition on this broker. */
 import { isProblem } from '../../core/protocol/problem.ts';
+import { EMPTY_CONFIGURATION } from '../../core/raft/configuration.ts';
 import { openRocksStore } from '../store/rocksdb-store.ts';
 import { engineConfigOf, type OpenStore, openLogAndState, type Replicate } from './log-and-state.ts';
 import type { OpenedPartition, OpenPartitionOptions, ReplicaOptions } from './open-options.ts';
@@ -26,7 +27,7 @@ export async function openPartition(
   replicate: Replicate = (sound) => sound,
 ): Promise<OpenedPartition> {
   const { platform, directory, replica: group = ALONE } = options;
-  const file = await RaftFile.open(platform.disk, directory, firstRecord(group));
+  const file = await RaftFile.open(platform.disk, directory, firstRecord(group, options.identity));
   if (isProblem(file)) return file;
   removeOtherFolders(options, file.record.origin.generation);
   const data = await openLogAndState(options, file.record.origin, openStore);
@@ -51,19 +52,21 @@ export async function openPartition(
     members: () => replica.members,
     others: () => replica.others,
     handOver: (to) => replica.handOver(to),
-    changeMember: (change) => replica.changeMember(change),
+    changeMember: (change) => replica.changeConfiguration({ transition: 'auto', members: [change] }),
+    writeIdentity: (identity) => replica.changeConfiguration({ transition: 'auto', members: [], identity }),
+    lastLeader: () => replica.lastLeader,
     close: () => replica.close(),
   };
 }
 
 /** A replica without first members has nothing: the leader must send it a snapshot. */
-function firstRecord({ id, firstMembers }: ReplicaOptions): RaftRecord {
+function firstRecord({ id, firstMembers }: ReplicaOptions, identity: string | undefined): RaftRecord {
   const origin = firstMembers.length === 0 ? { generation: 0, index: 0, term: 0 } : FIRST_ORIGIN;
   const voters = [...firstMembers].sort((left, right) => left - right);
   return {
     id,
     hardState: { term: 0, vote: 0, commit: 0, commitTerm: 0 },
-    members: { index: origin.index, configuration: { voters, outgoing: [], learners: [], nextLearners: [], leavesByItself: false } },
+    members: { index: origin.index, configuration: { ...EMPTY_CONFIGURATION, voters, ...(identity !== undefined && { identity }) } },
     origin,
   };
 }

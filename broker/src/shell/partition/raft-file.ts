@@ -12,16 +12,20 @@ import type { Disk } from '../platform/disk.ts';
 import type { OpenPartitionProblem } from './open-options.ts';
 
 const NAME = 'raft';
-const FORMAT = 1;
+/** Format 2 ends with a byte for `isForced`, and the identity. */
+const FORMAT = 2;
+const IDENTITY_BYTES_MAX = 32;
 const NUMBERS_BYTES = 4 + 9 * 8;
 
 /** Most members of a group, with the outgoing ones of a change: the record must fit into a slot. */
-export const MEMBERS_MAX = Math.floor((META_PAYLOAD_BYTES_MAX - NUMBERS_BYTES - 5) / 4);
+export const MEMBERS_MAX = Math.floor((META_PAYLOAD_BYTES_MAX - NUMBERS_BYTES - 6 - IDENTITY_BYTES_MAX) / 4);
 
 /** The members of a group, and the index of the entry that made them the members. */
 export interface Members {
   readonly index: number;
   readonly configuration: Configuration;
+  /** `millrace recover` has made them the members, not the log. */
+  readonly isForced?: true;
 }
 
 /**
@@ -139,10 +143,10 @@ export class RaftFile {
 }
 
 function encode({ id, hardState, members, origin }: RaftRecord): Buffer {
-  const { voters, outgoing, learners, nextLearners, leavesByItself } = members.configuration;
+  const { voters, outgoing, learners, nextLearners, leavesByItself, identity = '' } = members.configuration;
   const lists = [voters, outgoing, learners, nextLearners];
   const count = lists.reduce((sum, { length }) => sum + length, 0);
-  const bytes = Buffer.alloc(NUMBERS_BYTES + 1 + lists.length + count * 4);
+  const bytes = Buffer.alloc(NUMBERS_BYTES + 1 + lists.length + count * 4 + 1 + identity.length);
   let at = bytes.writeUInt32LE(FORMAT, 0);
   const { term, vote, commit, commitTerm } = hardState;
   for (const value of [term, vote, commit, commitTerm, members.index, origin.generation, origin.index, origin.term, id])
@@ -152,6 +156,7 @@ function encode({ id, hardState, members, origin }: RaftRecord): Buffer {
     at = bytes.writeUInt8(list.length, at);
     for (const id of list) at = bytes.writeUInt32LE(id, at);
   }
+  bytes.write(identity, bytes.writeUInt8(Number(members.isForced === true), at), 'latin1');
   return bytes;
 }
 
@@ -171,10 +176,12 @@ function decode(bytes: Buffer): RaftRecord | Problem {
     nextLearners: list(),
     leavesByItself: bytes.readUInt8(NUMBERS_BYTES) === 1,
   };
+  const isForced = bytes[at] === 1;
+  const identity = bytes.toString('latin1', at + 1);
   return {
     id: number(8),
     hardState: { term: number(0), vote: number(1), commit: number(2), commitTerm: number(3) },
-    members: { index: number(4), configuration },
+    members: { index: number(4), configuration: { ...configuration, ...(identity !== '' && { identity }) }, ...(isForced && { isForced }) },
     origin: { generation: number(5), index: number(6), term: number(7) },
   };
 }

@@ -106,8 +106,11 @@ export class RaftWriter {
     }
     const { file } = this.#parts;
     const known = file.record.hardState;
-    // The commit index alone is not worth a write: it is learned again from the others.
-    if (hardState === null || (hardState.term === known.term && hardState.vote === known.vote)) return undefined;
+    // The commit index is learned again from the others. Only the first one of each term is worth a write: by it,
+    // this replica tells a candidate from another life of the group after a crash.
+    if (hardState === null) return undefined;
+    const isNewTerm = hardState.commitTerm > known.commitTerm && file.record.members.configuration.voters.length > 1;
+    if (hardState.term === known.term && hardState.vote === known.vote && !isNewTerm) return undefined;
     try {
       file.write({ hardState });
     } catch (error) {

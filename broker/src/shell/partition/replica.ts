@@ -6,7 +6,7 @@ import type { State } from '../../core/engine/state/state.ts';
 import type { Effect } from '../../core/engine/step.ts';
 import type { Problem } from '../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../core/protocol/record.ts';
-import type { MemberChange } from '../../core/raft/configuration.ts';
+import type { ConfigChange } from '../../core/raft/configuration.ts';
 import type { Entry, Packet, Refusal } from '../../core/raft/types.ts';
 import type { Log } from '../log/log.ts';
 import { Pieces, turn } from '../platform/event-loop.ts';
@@ -28,7 +28,7 @@ import { Requests } from './requests.ts';
 import { SnapshotReceiver } from './snapshot-receiver.ts';
 import { SnapshotSender } from './snapshot-transfer.ts';
 import { stateDigest } from './state-digest.ts';
-import type { OtherReplica } from './succession.ts';
+import type { LastLeader, OtherReplica } from './succession.ts';
 
 /** See {@link OpenPartitionOptions.replica}. */
 const KEPT_LOG_BYTES = 64 * 1024 * 1024;
@@ -196,6 +196,10 @@ export class Replica implements Partition, CommittedLog {
     return this.#consensus.succession.others;
   }
 
+  get lastLeader(): LastLeader {
+    return this.#consensus.succession.lastLeader;
+  }
+
   /**
    * Hands leadership to the replica that is most up to date, so that a planned stop costs no election.
    * Callers get the answers to their commands before. Resolves when another replica leads, or when none
@@ -215,11 +219,11 @@ export class Replica implements Partition, CommittedLog {
   }
 
   /**
-   * Adds, promotes or removes one replica of the group. Resolves when the change is in force, or with the
+   * Adds, promotes or removes one replica, or sets the identity. Resolves when the change is in force, or with the
    * reason why it is not, or may not be. Several changes follow each other, so no joint configuration is
    * needed (Raft thesis 4.1).
    */
-  async changeMember(change: MemberChange): Promise<Problem | undefined> {
+  async changeConfiguration(change: ConfigChange): Promise<Problem | undefined> {
     const loop = this.#loop;
     if (loop === undefined) return { problem: this.#unavailable().reason };
     const before = this.#consensus.members.index;
@@ -228,7 +232,7 @@ export class Replica implements Partition, CommittedLog {
         // Whoever asked has looked at the members before this turn came.
         const refused: Refusal | null =
           this.#consensus.members.index === before
-            ? this.#consensus.proposeChange({ transition: 'auto', members: [change] })
+            ? this.#consensus.proposeChange(change)
             : { kind: 'changePending', reason: 'the members have changed meanwhile: look at them, and repeat the change' };
         resolve(refused);
         return refused === null;
@@ -312,6 +316,7 @@ export class Replica implements Partition, CommittedLog {
       snapshotToSend: () => this.#consensus.snapshotAt(this.#contents.store.committedPosition),
       install: (snapshot) => this.#contents.install(snapshot, () => this.#sender.close()),
       waitsForSpace: (isWaiting) => this.#health.replicationStopped(isWaiting),
+      outdated: (reason) => this.#options.outdated?.(reason),
       failed: (reason) => this.#failed(reason),
     });
   }
@@ -349,7 +354,7 @@ export class Replica implements Partition, CommittedLog {
     if (this.#loop !== undefined || this.#isClosing || this.#health.failure !== '' || !this.#consensus.mayProcess) return;
     const { succession } = this.#consensus;
     if (succession.mustYield) return this.#consensus.transferTo(succession.successors[0]?.id ?? 0);
-    if (!this.#time.isKnown) return;
+    if (!this.#time.isKnown(this.#consensus.isAlone)) return;
     const backlog = this.#contents.machine.backlog();
     const { platform, metrics, log, isOnlyPartition } = this.#options;
     const loop = new PartitionLoop(

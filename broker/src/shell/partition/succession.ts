@@ -1,4 +1,5 @@
 /** Decides who leads next when that need not wait for an election time-out: the leader gives up, or its process has ended. */
+import { isInLease } from '../../core/raft/election.ts';
 import type { Raft } from '../../core/raft/raft.ts';
 import type { ClusterTime } from './open-options.ts';
 import { nodeIdOf } from './replica-id.ts';
@@ -28,6 +29,14 @@ export interface OtherReplica {
   readonly lagRecords: number;
   /** Last position that it has confirmed as durable. */
   readonly storedPosition: number;
+}
+
+/** The last leader that a replica has heard. */
+export interface LastLeader {
+  /** 0: none. */
+  readonly id: number;
+  /** Whether that was within an election time-out. */
+  readonly isRecent: boolean;
 }
 
 /** Whether the lead can be handed to a replica. */
@@ -80,6 +89,10 @@ export class Succession {
   /** The other replicas that can lead now, the one with the most records first. */
   get successors(): readonly OtherReplica[] {
     return this.others.filter(canLead).sort((a, b) => a.lagRecords - b.lagRecords);
+  }
+
+  get lastLeader(): LastLeader {
+    return { id: this.#raft.node.lastLeader, isRecent: isInLease(this.#raft.node) };
   }
 
   /** Whether this leader must hand over, because its time is wrong and another replica can lead. */

@@ -37,6 +37,11 @@ export class SimStores {
         disk.removeDirectory(path);
         this.#remove(path);
       },
+      // Nobody opens a store that was moved away.
+      rename: (from, to) => {
+        disk.rename(from, to);
+        this.#remove(from);
+      },
     };
   }
 

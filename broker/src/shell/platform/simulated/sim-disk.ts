@@ -118,11 +118,13 @@ class SimulatedDisk implements SimDisk {
 
   rename: SimDisk['rename'] = (from, to) => {
     this.#begin('name', from);
-    this.#find(from);
+    const isMoved = (name: string): boolean => name === from || name.startsWith(`${from}/`);
+    if (![...this.#names.keys()].some(isMoved)) throw new DiskError('ENOENT', `open of ${from}`);
     this.#changeNames(directoryOf(to), (names) => {
-      const contents = names.get(from);
-      if (contents) names.set(to, contents);
-      names.delete(from);
+      for (const [name, contents] of [...names].filter(([candidate]) => isMoved(candidate))) {
+        names.delete(name);
+        names.set(to + name.slice(from.length), contents);
+      }
     });
   };
 

@@ -1,0 +1,48 @@
+/**
+ * Raft assumes that no disk goes back in time. Snapshots of machines, clones and restored copies break that: a node
+ * forgets what it has acknowledged, or has committed what its group never did. These checks find such a node. None of
+ * them applies in a group whose disks keep their promise. See README.md.
+ */
+import type { RaftNode } from './node.ts';
+import { NO_TERM } from './term-runs.ts';
+import type { Packet, SnapshotState } from './types.ts';
+
+/** A jump of the term is at least so long: longer than the elections between two copies of a cluster. */
+const TERM_JUMP_MIN = 1_000;
+/** Two jumps from the same term end in the same one with a chance of one in so many. */
+const TERM_JUMP_CHOICES = 1_000_000;
+
+/** Returns a distance to a term that no earlier life of the group is likely to have used. */
+export function termJump(random: (below: number) => number): number {
+  return TERM_JUMP_MIN + random(TERM_JUMP_CHOICES);
+}
+
+/** The term at an index, for another node to compare; 0 when nothing is to be compared. */
+export function termToCompare({ log, settings }: RaftNode, index: number): number {
+  return settings.checksHistory ? Math.max(0, log.termAt(index)) : 0;
+}
+
+/** Whether this log lacks an entry that another node has. Nothing is known of entries that are compacted. */
+export function lacksEntry({ log, settings }: RaftNode, index: number, term: number): boolean {
+  if (!settings.checksHistory) return false;
+  if (index > log.lastIndex) return true;
+  const own = log.termAt(index);
+  // Terms only grow along a log.
+  return term > 0 && (own === NO_TERM ? term > log.termAt(log.compacted) : own !== term);
+}
+
+/** Returns why this follower does not fit the leader that has sent a heartbeat; empty if it does. */
+export function mismatchOfHeartbeat(node: RaftNode, { commit, logTerm, rejected }: Packet): string {
+  const { committed, lastIndex } = node.log;
+  if (rejected) return `it has committed entries up to position ${committed} that its leader does not have`;
+  if (!lacksEntry(node, commit, logTerm)) return '';
+  return commit > lastIndex
+    ? `it has acknowledged position ${commit}, but its log ends at ${lastIndex}`
+    : `it has another entry at position ${commit} than its leader`;
+}
+
+/** The same for a snapshot that would replace the log. */
+export function mismatchOfSnapshot({ log, settings }: RaftNode, { index, term }: SnapshotState): string {
+  const isNewer = settings.checksHistory && index > log.committed && log.termAt(log.committed) > term;
+  return isNewer ? `it has committed entries up to position ${log.committed} of a term that its leader had not reached at ${index}` : '';
+}

@@ -1,0 +1,156 @@
+/**
+ * Gives this member the identity of its cluster, and writes it to the logs that lack it. A new cluster gets it at its
+ * first start (`first-start.ts`). For one of an earlier release the leader of partition 1 proposes it, and the first
+ * one that is committed counts: so all brokers get the same, whatever crashes.
+ */
+import { isProblem, type Problem } from '../../core/protocol/problem.ts';
+import type { Members } from '../partition/raft-file.ts';
+import type { Logger } from '../platform/logger.ts';
+import type { Platform } from '../platform/platform.ts';
+import type { AdminTopic } from './admin-topic.ts';
+import type { ConnectedPeers } from './connected-peers.ts';
+import { isUnnamed, type Provenance, UPGRADED } from './provenance.ts';
+
+/** Time between two looks while the identity is not known, and when it is. In milliseconds. */
+const SEARCH_MS = 100;
+const LOOK_MS = 1_000;
+/** Limit of the wait for an answer, in milliseconds. */
+const ANSWER_MS_MAX = 1_000;
+/** So long a member waits for most brokers to answer, before it believes fewer. In milliseconds. */
+const PATIENCE_MS = 2_000;
+/** Random bytes of an identity. */
+const IDENTITY_BYTES = 8;
+
+/** Where a member keeps its provenance: the data folder, or the memory of a gateway. */
+export interface ProvenanceStore {
+  readonly provenance: Provenance;
+  /** {@link provenance} changes at once. Resolves when it is durable. */
+  setProvenance(provenance: Provenance): Promise<void>;
+}
+
+/** A replica of this broker. */
+export interface NamedReplica {
+  readonly partition: { status(): { readonly role: string } };
+  members(): Members;
+  writeIdentity(identity: string): Promise<Problem | undefined>;
+}
+
+export interface ClusterIdentityParts {
+  readonly platform: Pick<Platform, 'clock' | 'random' | 'timers'>;
+  readonly store: ProvenanceStore;
+  readonly isGateway: boolean;
+  readonly clusterSize: number;
+  readonly admin: AdminTopic;
+  readonly peers: Pick<ConnectedPeers, 'checkProvenance'>;
+  readonly log: Logger;
+  /** By partition id. */
+  readonly replicas: ReadonlyMap<number, NamedReplica>;
+  /** Ids of the other brokers that are alive. */
+  others(): readonly string[];
+}
+
+interface Answer extends Provenance {
+  readonly isLeading: boolean;
+}
+
+export class ClusterIdentity {
+  readonly #parts: ClusterIdentityParts;
+  #stored: Promise<void> = Promise.resolve();
+  /** When a leader first named an identity that few brokers have, by the monotonic clock. */
+  #heardAtMs: number | undefined;
+  #cancel: () => void = () => undefined;
+  #isClosed = false;
+
+  constructor(parts: ClusterIdentityParts) {
+    this.#parts = parts;
+    parts.admin.answer('identity', async (from, provenance): Promise<Answer> => {
+      parts.peers.checkProvenance(from, provenance);
+      return { ...parts.store.provenance, isLeading: [...parts.replicas.values()].some(isLeading) };
+    });
+    this.#lookLater();
+  }
+
+  /** Undefined until this member has learned it. */
+  get value(): string | undefined {
+    return this.#parts.store.provenance.identity;
+  }
+
+  /** Takes an identity unless there is one. Resolves when it is durable. */
+  adopt({ identity, samples }: Provenance): Promise<void> {
+    const { store, log } = this.#parts;
+    if (this.value !== undefined) return this.#stored;
+    if (identity === undefined) return Promise.resolve();
+    this.#stored = store.setProvenance({ identity, samples: store.provenance.samples ?? samples });
+    log.info({ identity }, 'this member has the identity of its cluster');
+    // Connections were accepted while this member could have belonged to any cluster.
+    void this.#askOthers();
+    return this.#stored;
+  }
+
+  /** Resolves with whether the identity is known and durable. It asks the others if it must. */
+  async learn(): Promise<boolean> {
+    const logged = [...this.#parts.replicas.values()].map(identityOf).find((identity) => identity !== undefined);
+    if (this.value === undefined) await this.adopt(logged === undefined ? this.#choose(await this.#askOthers()) : { identity: logged });
+    if (this.value !== undefined) await this.#stored;
+    return this.value !== undefined;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#cancel();
+  }
+
+  #lookLater(): void {
+    const { platform, log } = this.#parts;
+    if (this.#isClosed) return;
+    this.#cancel = platform.timers.schedule(this.value === undefined ? SEARCH_MS : LOOK_MS, () => {
+      void this.#look()
+        .catch((error: unknown) => log.error({}, `the identity of the cluster cannot be stored, and is tried again: ${String(error)}`))
+        .then(() => this.#lookLater());
+    });
+  }
+
+  async #look(): Promise<void> {
+    const { store, isGateway, others, replicas, platform } = this.#parts;
+    // A gateway has no data, and may outlive its cluster.
+    if (isGateway && others().length === 0) return store.setProvenance({});
+    await this.learn();
+    for (const [id, replica] of [...replicas]) {
+      if (this.#isClosed || identityOf(replica) !== undefined || !isLeading(replica)) continue;
+      const draw = (): string => Buffer.from(platform.random.bytes(IDENTITY_BYTES)).toString('hex') + UPGRADED;
+      const identity = this.value ?? (id === 1 && isUnnamed(store.provenance) ? draw() : undefined);
+      // After a problem, the next look tries again.
+      if (identity !== undefined) await replica.writeIdentity(identity);
+    }
+  }
+
+  async #askOthers(): Promise<readonly Answer[]> {
+    const { admin, peers, store, others } = this.#parts;
+    const ask = async (member: string): Promise<readonly Answer[]> => {
+      const answer = await admin.ask<Answer>(member, 'identity', { ...store.provenance }, ANSWER_MS_MAX);
+      return isProblem(answer) || !peers.checkProvenance(member, answer) ? [] : [answer];
+    };
+    peers.checkProvenance();
+    return (await Promise.all(others().map(ask))).flat();
+  }
+
+  /** A foreign volume may answer first. So the identity of most brokers counts, and only if one of them leads. */
+  #choose(answers: readonly Answer[]): Provenance {
+    const { clusterSize, isGateway, platform } = this.#parts;
+    const count = ({ identity }: Answer): number => answers.filter((other) => other.identity === identity).length;
+    const named = answers.filter(({ identity }) => identity !== undefined);
+    const [best] = named.filter((answer) => answer.isLeading).sort((left, right) => count(right) - count(left));
+    if (best === undefined || named.some((other) => other.identity !== best.identity && count(other) >= count(best))) return {};
+    const nowMs = platform.clock.monotonicMs();
+    this.#heardAtMs ??= nowMs;
+    return count(best) * 2 > clusterSize - (isGateway ? 0 : 1) || nowMs - this.#heardAtMs >= PATIENCE_MS ? best : {};
+  }
+}
+
+function identityOf(replica: NamedReplica): string | undefined {
+  return replica.members().configuration.identity;
+}
+
+function isLeading({ partition }: NamedReplica): boolean {
+  return partition.status().role === 'leader';
+}

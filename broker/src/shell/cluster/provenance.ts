@@ -1,0 +1,54 @@
+/** Which cluster the data of a member belongs to, and whether two members have data of the same one. */
+
+/** The end of an identity that a cluster has got after its founding. Some of its data folders may not have it yet. */
+export const UPGRADED = '-upgraded';
+
+/**
+ * Checksums of some batches of the logs, by partition, position and term. In one cluster, equal position and term mean
+ * equal content (Raft thesis 3.5), so a difference proves another cluster.
+ */
+export type LogSamples = Readonly<Record<string, number>>;
+
+/** What a member knows of the cluster that its data belongs to. */
+export interface Provenance {
+  /** Undefined for a member without data that has not learned it yet, and for data from before identities. */
+  readonly identity?: string | undefined;
+  /** Only in a cluster that was founded without an identity. They stand in for it while a folder has none. */
+  readonly samples?: LogSamples | undefined;
+}
+
+/** Whether a member has data of a release that knew no identity. */
+export function isUnnamed({ identity, samples }: Provenance): boolean {
+  return identity === undefined && samples !== undefined;
+}
+
+/** Whether a value, which may be anything, is a provenance. */
+export function isProvenance(value: unknown): value is Provenance {
+  if (typeof value !== 'object' || value === null) return false;
+  const { identity, samples = {} } = value as Record<string, unknown>;
+  const isNamed = identity === undefined || (typeof identity === 'string' && /^[\x21-\x7e]{1,32}$/.test(identity));
+  return isNamed && typeof samples === 'object' && samples !== null && Object.values(samples).every(Number.isSafeInteger);
+}
+
+/** A member in a message, and its provenance. */
+export interface NamedProvenance extends Provenance {
+  readonly name: string;
+}
+
+/** Returns why two members belong to different clusters, or undefined. Both come to the same result. */
+export function foreignProblem(own: NamedProvenance, other: NamedProvenance): string | undefined {
+  if (!areForeign(own, other)) return undefined;
+  const describe = ({ name, identity }: NamedProvenance): string =>
+    identity === undefined
+      ? `${name} has data of an earlier release without a cluster identity`
+      : `${name} has the cluster identity ${identity}`;
+  return `a data folder belongs to another cluster: ${describe(own)}, and ${describe(other)}. Start the broker that has the wrong volume with its own data folder, or with an empty one`;
+}
+
+function areForeign(one: Provenance, other: Provenance): boolean {
+  if (one.identity !== undefined && other.identity !== undefined) return one.identity !== other.identity;
+  if (!isUnnamed(one) && !isUnnamed(other)) return false;
+  if ((one.identity ?? other.identity)?.endsWith(UPGRADED) === false) return true;
+  const theirs = new Map(Object.entries(other.samples ?? {}));
+  return Object.entries(one.samples ?? {}).some(([place, checksum]) => (theirs.get(place) ?? checksum) !== checksum);
+}
