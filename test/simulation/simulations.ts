@@ -5,6 +5,8 @@ import { plantedBugs as clusterBugs } from './brokers/planted-bugs.ts';
 import { runSeed as runBrokers, shortestRun } from './brokers/world.ts';
 import { plantedBugs as membershipBugs } from './membership/planted-bugs.ts';
 import { runSeed as runMembers } from './membership/world.ts';
+import { plantedBugs as operationBugs, runPlanted } from './operations/planted-bugs.ts';
+import { runSeed as runOperations } from './operations/world.ts';
 import { loadPlantedCore } from './planted-core.ts';
 import { withMember } from './planted-member.ts';
 import { plantedBugs as raftBugs } from './raft/planted-bugs.ts';
@@ -60,6 +62,11 @@ const simulations: Readonly<Record<string, Simulation>> = {
       name,
       plant: () => (seed) => withMember(member, () => runBrokers(seed, { knobs })),
     })),
+  },
+  operations: {
+    run: (seed) => runOperations(seed),
+    counts: ['commands', 'acknowledged', 'crashes'],
+    bugs: operationBugs.map((bug) => ({ name: bug.name, plant: () => (seed) => runPlanted(bug, seed) })),
   },
   membership: {
     run: (seed, isTold) => runMembers(seed, Membership, isTold),

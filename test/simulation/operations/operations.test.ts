@@ -1,0 +1,22 @@
+/** Runs clusters with foreign volumes, old copies and wrong clocks. The invariants hold, and each finds its planted bug. */
+import { describe, expect, it } from 'vitest';
+import { plantedBugs, runPlanted } from './planted-bugs.ts';
+import { runSeed, STORY_NAMES } from './world.ts';
+
+/** One of so many seeds must show a planted bug. Any change of the brokers moves the draws of a seed. */
+const PLANTED_SEEDS_MAX = 60;
+const timeout = 300_000;
+
+describe('a simulated cluster in operation', () => {
+  it.each(STORY_NAMES)('keeps all invariants: %s', { timeout }, async (name) => {
+    const { failure, acknowledged, story } = await runSeed(1, name);
+    expect(failure, story.slice(-20).join('\n')).toBe('');
+    expect(acknowledged).toBeGreaterThan(2);
+  });
+
+  it.each(plantedBugs)('breaks "$breaks" with the planted bug: $name', { timeout }, async (bug) => {
+    let failure = '';
+    for (let seed = bug.seed; failure === '' && seed < bug.seed + PLANTED_SEEDS_MAX; seed++) ({ failure } = await runPlanted(bug, seed));
+    expect(failure).toContain(bug.breaks);
+  });
+});

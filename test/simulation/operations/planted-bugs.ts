@@ -1,0 +1,185 @@
+/** Bugs that the stories must find, each by the invariant that is about it. */
+import { ClusterMember } from '../../../broker/src/cluster-member.ts';
+import { RaftNode } from '../../../broker/src/core/raft/node.ts';
+import { Raft } from '../../../broker/src/core/raft/raft.ts';
+import type { Packet } from '../../../broker/src/core/raft/types.ts';
+import type { DataFolder } from '../../../broker/src/data-folder.ts';
+import { MemberPartitions } from '../../../broker/src/member-partitions.ts';
+import { ClockWatch } from '../../../broker/src/shell/cluster/clock-watch.ts';
+import { ClusterIdentity } from '../../../broker/src/shell/cluster/cluster-identity.ts';
+import { SoleReplicas } from '../../../broker/src/shell/cluster/sole-replicas.ts';
+import { Replica } from '../../../broker/src/shell/partition/replica.ts';
+import { TrustedTime } from '../../../broker/src/shell/platform/trusted-time.ts';
+import { type PlantedMember, withMember } from '../planted-member.ts';
+import type { Invariant } from './site.ts';
+import type { StoryName } from './stories.ts';
+import { runSeed } from './world.ts';
+
+export interface PlantedOperationBug {
+  readonly name: string;
+  readonly story: StoryName;
+  readonly breaks: Invariant;
+  /** The search begins here. */
+  readonly seed: number;
+  readonly member: PlantedMember;
+}
+
+/** Runs a seed with a bug. A failure counts only if it is that of the bug's invariant. */
+export async function runPlanted({ member, story, breaks }: PlantedOperationBug, seed: number): ReturnType<typeof runSeed> {
+  const outcome = await withMember(member, () => runSeed(seed, story));
+  return outcome.failure.startsWith(`${breaks}:`) ? outcome : { ...outcome, failure: '' };
+}
+
+/** Replaces a method. `value` gets the sound one first, bound to the object. */
+function method<T extends object, K extends keyof T & string>(
+  prototype: T,
+  name: K,
+  value: T[K] extends (...args: infer A) => infer R ? (this: T, sound: T[K], ...args: A) => R : never,
+): PlantedMember {
+  const sound = prototype[name] as (...args: unknown[]) => unknown;
+  function planted(this: T, ...args: unknown[]): unknown {
+    return Reflect.apply(value, this, [sound.bind(this), ...args]);
+  }
+  return [prototype, name, { value: planted, configurable: true }];
+}
+
+function folderWith(folder: DataFolder, changes: Partial<DataFolder>): DataFolder {
+  return Object.assign(Object.create(folder) as DataFolder, changes);
+}
+
+function withoutSamples(folder: DataFolder): DataFolder {
+  const get = (): DataFolder['provenance'] => ({ ...folder.provenance, samples: folder.provenance.samples && {} });
+  return Object.create(folder, { provenance: { get } }) as DataFolder;
+}
+
+function ignoringCommit(packet: Packet): Packet {
+  return packet.kind === 'preVoteResponse' || packet.kind === 'voteResponse' ? { ...packet, commit: 0, logTerm: 0 } : packet;
+}
+
+let draws = 0;
+
+export const plantedBugs: readonly PlantedOperationBug[] = [
+  {
+    name: 'every installation gets the same identity',
+    story: 'foreignVolume',
+    breaks: 'foreign volume refused',
+    seed: 1,
+    member: method(MemberPartitions.prototype, 'connect', (sound, folder) => sound(folder && folderWith(folder, { id: 'same' }))),
+  },
+  {
+    name: 'folders of an earlier release are not compared',
+    story: 'foreignVolume',
+    breaks: 'foreign volume refused',
+    seed: 1,
+    member: method(MemberPartitions.prototype, 'connect', (sound, folder) => sound(folder && withoutSamples(folder))),
+  },
+  {
+    name: 'a leader takes the identity that it proposes before that is committed',
+    story: 'upgrade',
+    breaks: 'one identity',
+    seed: 1,
+    member: method(ClusterMember.prototype, 'attach', function (sound, id, replica) {
+      const writeIdentity = (identity: string) => this.identity.adopt({ identity }).then(() => replica.writeIdentity(identity));
+      sound(id, { ...replica, writeIdentity });
+    }),
+  },
+  {
+    name: 'each founder draws an identity',
+    story: 'founding',
+    breaks: 'one identity',
+    seed: 1,
+    member: method(ClusterIdentity.prototype, 'adopt', (sound, { identity }) => sound({ identity: identity && `drawn${++draws}` })),
+  },
+  {
+    name: 'only partition 1 gets the identity',
+    story: 'upgrade',
+    breaks: 'identity in every log',
+    seed: 1,
+    member: method(Replica.prototype, 'changeConfiguration', async function (sound, change) {
+      return change.identity !== undefined && this.id > 1 ? undefined : sound(change);
+    }),
+  },
+  {
+    name: 'a replica ignores that it has lost what it has acknowledged',
+    story: 'oldSnapshot',
+    breaks: 'every replica follows',
+    seed: 1,
+    member: method(Raft.prototype, 'step', function (sound, packet) {
+      return packet.kind === 'heartbeat' && packet.commit > this.node.log.lastIndex
+        ? sound({ ...packet, commit: 0, logTerm: 0 })
+        : sound(packet);
+    }),
+  },
+  {
+    name: 'outdated data is deleted',
+    story: 'oldSnapshot',
+    breaks: 'set aside is kept',
+    seed: 1,
+    member: method(MemberPartitions.prototype, 'open', (sound, folder) =>
+      sound(folderWith(folder, { setPartitionAside: (id) => folder.removePartition(id).then(() => '') })),
+    ),
+  },
+  {
+    name: 'a restored cluster uses its terms again',
+    story: 'restoreInTurn',
+    breaks: 'replicas equal',
+    seed: 1,
+    member: method(RaftNode.prototype, 'becomeCandidate', (sound) => sound(1)),
+  },
+  {
+    name: 'a candidate counts the votes of replicas whose committed entries it lacks',
+    story: 'restoreInTurn',
+    breaks: 'confirmed work stays',
+    seed: 1,
+    member: method(Raft.prototype, 'step', (sound, packet) => sound(ignoringCommit(packet))),
+  },
+  {
+    name: 'a sole replica leads without asking',
+    story: 'snapshotBeforeGrowth',
+    breaks: 'one leader',
+    seed: 1,
+    member: method(SoleReplicas.prototype, 'outdatedReason', async () => undefined),
+  },
+  {
+    name: 'a leader follows its clock until the next comparison',
+    story: 'wrongClock',
+    breaks: 'nothing due early',
+    seed: 1,
+    member: method(MemberPartitions.prototype, 'connect', async function (sound, folder) {
+      await sound(folder);
+      const { clocks } = this.member ?? {};
+      const nowMs = (): number => (clocks?.nowMs() ?? 0) + Math.max(0, clocks?.status().offsetMs ?? 0);
+      if (clocks !== undefined) Object.assign(clocks.clock, { nowMs });
+    }),
+  },
+  {
+    name: 'history is deleted by the own clock',
+    story: 'wrongClock',
+    breaks: 'nothing deleted early',
+    seed: 1,
+    member: method(TrustedTime.prototype, 'set', (sound) => sound(Number.MAX_SAFE_INTEGER)),
+  },
+  {
+    name: 'a broker with a wrong clock keeps the lead',
+    story: 'wrongClock',
+    breaks: 'wrong clock does not lead',
+    seed: 1,
+    member: method(ClockWatch.prototype, 'isOutvoted', () => false),
+  },
+  {
+    name: 'each leader uses its own time zone',
+    story: 'otherZones',
+    breaks: 'one time zone',
+    seed: 1,
+    member: [
+      ClockWatch.prototype,
+      'timeZone',
+      {
+        get(this: ClockWatch) {
+          return this.status().timeZone;
+        },
+        configurable: true,
+      },
+    ],
+  },
+];

@@ -1,0 +1,246 @@
+/** What operators, hypervisors and clocks do to a cluster. Each story ends with all brokers running. */
+import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
+import { RaftFile, readRecord } from '../../../broker/src/shell/partition/raft-file.ts';
+import type { Volume } from '../brokers/sim-brokers.ts';
+import { Broken, DAY_MS, type Site } from './site.ts';
+
+/** Virtual time of a storm, in milliseconds. */
+const STORM_MS = 3_000;
+/** Time in which all brokers learn who leads, and hand over what they must not lead, in milliseconds. */
+const SETTLE_MS = 6_000;
+/** Faults for the short time in which a cluster gets its identity. */
+const MANY_CRASHES = { killShare: 0.1, powerFailureShare: 0.01 };
+const FOLDER_FILE = '/data/broker.json';
+
+interface Story {
+  readonly replicas: number;
+  tell(site: Site): Promise<void>;
+}
+
+async function found(site: Site): Promise<void> {
+  site.start(...site.cluster.members);
+  await site.whole();
+  await site.confirmMore(5);
+}
+
+/** Rewrites a volume as the releases without a cluster identity have left it. */
+async function withoutIdentity(site: Site, volume: Volume): Promise<Volume> {
+  const { disk } = volume;
+  const { clusterIdentity: _, ...older } = JSON.parse(Buffer.from(disk.contents(FOLDER_FILE) ?? []).toString()) as Record<string, unknown>;
+  const file = disk.open(FOLDER_FILE, 'write');
+  file.truncate(0);
+  file.writeAt(Buffer.from(JSON.stringify(older)), 0);
+  file.syncNow();
+  for (const folder of site.partitionIds.map((id) => `/data/partitions/${id}`)) {
+    const record = readRecord(disk, folder);
+    const raft = record && (await site.settled(RaftFile.open(disk, folder, record)));
+    if (record === undefined || raft === undefined || isProblem(raft)) continue;
+    const { identity: _identity, ...configuration } = record.members.configuration;
+    await site.settled(raft.store({ members: { ...record.members, configuration } }));
+  }
+  return volume;
+}
+
+/** Stops all, and leaves folders without an identity. */
+async function goBackToOldRelease(site: Site): Promise<void> {
+  const { cluster } = site;
+  site.stop(...cluster.members);
+  site.forgetIdentity();
+  for (const node of cluster.nodes) cluster.mount(node, await withoutIdentity(site, cluster.snapshot(node)));
+}
+
+function allBut(site: Site, member: number): readonly number[] {
+  return site.cluster.members.filter((other) => other !== member);
+}
+
+/** Brokers die while the cluster is founded. */
+async function founding(site: Site): Promise<void> {
+  site.start(...site.cluster.members);
+  await site.storm(STORM_MS, MANY_CRASHES);
+  // A broker that dies between its promise and its first replica joins as a new one, which needs the other two.
+  await site.pass(SETTLE_MS);
+}
+
+/** Folders of an earlier release get their identity while brokers die, and one of them comes late. */
+async function upgrade(site: Site): Promise<void> {
+  await found(site);
+  await site.storm(STORM_MS);
+  await site.whole();
+  const late = site.anyHolder();
+  await goBackToOldRelease(site);
+  site.start(...allBut(site, late));
+  await site.storm(STORM_MS, MANY_CRASHES);
+  site.start(late);
+  await site.storm(STORM_MS, MANY_CRASHES);
+}
+
+/** The cluster is set up anew, and later one broker gets its former volume. Either may be from an earlier release. */
+async function foreignVolume(site: Site): Promise<void> {
+  const { cluster, random } = site;
+  await found(site);
+  await site.storm(STORM_MS);
+  await site.whole();
+  const node = site.anyHolder();
+  const earlier = [...site.confirmed];
+  const volume = random.integer(2) === 0 ? cluster.snapshot(node) : await withoutIdentity(site, cluster.snapshot(node));
+  site.stop(...cluster.nodes);
+  for (const emptied of cluster.nodes) cluster.replaceDisk(emptied);
+  site.forgetWork();
+  site.forgetIdentity();
+  // A gateway stays, and must find the new cluster.
+  site.start(...cluster.nodes);
+  await site.whole();
+  await site.confirmMore(5);
+  await site.whole();
+  if (random.integer(3) === 0) await goBackToOldRelease(site);
+  else site.stop(...cluster.members);
+  const own = cluster.snapshot(node);
+  cluster.mount(node, volume);
+  site.foreign.add(node);
+  site.start(...cluster.members);
+  await site.storm(STORM_MS);
+  const refusal = (): string => cluster.process(node)?.partitions.member?.peers.refusal ?? '';
+  await site.until(
+    () => refusal().includes('belongs to another cluster'),
+    'foreign volume refused',
+    () => `broker ${node} is accepted`,
+  );
+  site.stop(node);
+  site.foreign.delete(node);
+  if (random.integer(2) === 0) cluster.mount(node, own);
+  else cluster.replaceDisk(node);
+  site.start(node);
+  await site.whole();
+  const there = await site.checkConfirmed();
+  if (earlier.some((label) => there.has(label))) throw new Broken('foreign volume refused', 'the cluster has data of the earlier one');
+}
+
+/** One machine is set back to a snapshot, once or twice. The others have all that it has promised. */
+async function oldSnapshot(site: Site): Promise<void> {
+  const { cluster, random } = site;
+  await found(site);
+  const node = site.anyHolder();
+  const volumes = [cluster.snapshot(node), cluster.snapshot(node)].slice(random.integer(2));
+  for (const volume of volumes) {
+    await site.storm(STORM_MS);
+    await site.confirmMore(5);
+    await site.whole();
+    site.stop(node);
+    cluster.mount(node, volume);
+    // The folders that it has set aside go back, too.
+    cluster.messages.splice(0, Infinity, ...cluster.messages.map((line) => line.replace('is an old copy', 'was an old copy')));
+    site.start(node);
+    await site.work(random.integer(1_000));
+    await site.storm(STORM_MS);
+    await site.whole();
+  }
+}
+
+/** Copies of the brokers are taken one after another and restored together. One broker comes late. */
+async function restoreInTurn(site: Site): Promise<void> {
+  const { cluster, random } = site;
+  await found(site);
+  const order = cluster.nodes.map((node) => [random.fraction(), node] as const).sort(([left], [right]) => left - right);
+  const volumes = new Map<number, Volume>();
+  for (const [, node] of order) {
+    if (random.integer(2) === 0) {
+      const restarted = random.integer(2) === 0 ? cluster.members : site.leadersOf(1);
+      site.stop(...restarted);
+      await site.pass(random.integer(1_500));
+      site.start(...restarted);
+    }
+    await site.confirmMore(5);
+    await site.whole();
+    volumes.set(node, cluster.snapshot(node));
+  }
+  const holders = [...volumes.keys()].filter((node) => cluster.replicas(node).some(({ id }) => id === 1));
+  const late = (random.integer(4) === 0 ? holders[0] : holders.at(-1)) ?? 0;
+  site.stop(...cluster.members);
+  for (const [node, volume] of volumes) cluster.mount(node, volume);
+  site.forgetWork();
+  site.start(...allBut(site, late));
+  await site.confirmMore(1 + random.integer(20));
+  const restarted = random.integer(2) === 0 ? allBut(site, late) : [];
+  site.stop(...restarted);
+  site.start(late, ...restarted);
+  await site.storm(STORM_MS);
+  await site.pass(SETTLE_MS);
+}
+
+/** A partition grows from one replica to three. Its first broker is set back to the time when it was alone. */
+async function snapshotBeforeGrowth(site: Site): Promise<void> {
+  const { cluster } = site;
+  await found(site);
+  const volume = cluster.snapshot(0);
+  const changes = cluster.process(0)?.partitions.member?.replicaChanges;
+  for (const id of site.partitionIds)
+    for (const node of [0, 1, 2]) await site.settled(changes?.add(id, node) ?? Promise.resolve(undefined));
+  site.replicas = 3;
+  await site.confirmMore(5);
+  await site.whole();
+  site.stop(0);
+  cluster.mount(0, volume);
+  await site.pass(2_000);
+  site.start(0);
+  await site.work(STORM_MS, () => {
+    if (site.leadersOf(1).length > 1) throw new Broken('one leader', `brokers ${site.leadersOf(1).join(' and ')} lead partition 1`);
+  });
+  await site.storm(STORM_MS);
+}
+
+/** One clock is weeks off: it jumps while its broker leads, and stays so across restarts. Then it is corrected. */
+async function wrongClock(site: Site): Promise<void> {
+  const { cluster, random } = site;
+  await found(site);
+  await site.pass(2_000);
+  const node = random.integer(2) === 0 ? (site.leadersOf(1)[0] ?? 0) : site.anyHolder();
+  const byMs = (random.integer(3) === 0 ? -30 : 30) * DAY_MS;
+  cluster.tell(node, `THE CLOCK IS SET BY ${byMs} MS`);
+  cluster.clockOffsets.set(node, byMs);
+  cluster.stepClock(node, byMs);
+  await site.work(1_000);
+  await site.storm(2 * STORM_MS);
+  await site.work(SETTLE_MS);
+  await expectNoLead(site, node);
+  cluster.clockOffsets.delete(node);
+  cluster.stepClock(node, -byMs);
+  await site.storm(STORM_MS);
+}
+
+async function expectNoLead(site: Site, node: number): Promise<void> {
+  await site.whole();
+  if (site.partitionIds.some((id) => site.leadersOf(id).includes(node)))
+    throw new Broken('wrong clock does not lead', `broker ${node} leads`);
+}
+
+/** One broker has another time zone, or each has its own. */
+async function otherZones(site: Site): Promise<void> {
+  const { cluster, random } = site;
+  const zones = ['Asia/Tokyo', 'America/Los_Angeles', 'Europe/Berlin', 'Africa/Lagos', 'America/Lima'];
+  const hasMajority = random.integer(2) === 0;
+  for (const node of hasMajority ? [0] : cluster.nodes) cluster.timeZones.set(node, zones[node] ?? 'UTC');
+  await found(site);
+  await site.storm(STORM_MS);
+  // The zone is written with the next command of a partition.
+  await site.pass(SETTLE_MS);
+  await site.confirmMore(40);
+  if (hasMajority) await expectNoLead(site, 0);
+  await site.whole();
+  const used = cluster.nodes.flatMap(
+    (node) => cluster.process(node)?.partitions.replicas.map((own) => own.state().partition.timeZone) ?? [],
+  );
+  if (used.some((zone) => zone !== (hasMajority ? 'UTC' : zones[0]))) throw new Broken('one time zone', used.join(', '));
+}
+
+export const stories = {
+  founding: { replicas: 3, tell: founding },
+  upgrade: { replicas: 3, tell: upgrade },
+  foreignVolume: { replicas: 3, tell: foreignVolume },
+  oldSnapshot: { replicas: 3, tell: oldSnapshot },
+  restoreInTurn: { replicas: 3, tell: restoreInTurn },
+  snapshotBeforeGrowth: { replicas: 1, tell: snapshotBeforeGrowth },
+  wrongClock: { replicas: 3, tell: wrongClock },
+  otherZones: { replicas: 3, tell: otherZones },
+} satisfies Record<string, Story>;
+
+export type StoryName = keyof typeof stories;
