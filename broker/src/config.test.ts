@@ -19,6 +19,7 @@ const resolve = (flags: Record<string, string | string[]> = {}, environment: Rec
 test('defaults are those of the documentation', () => {
   expect(resolve()).toEqual({
     timeZone: Intl.DateTimeFormat().resolvedOptions().timeZone,
+    resetLogTime: 'off',
     dataDir: './data',
     processes: 1,
     host: '127.0.0.1',
