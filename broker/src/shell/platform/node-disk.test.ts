@@ -1,11 +1,14 @@
 /** The real disk, and its lock file in the face of holders that died. */
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import fs, { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { diskSuite } from './disk.suite.ts';
 import { nodeDisk } from './node-disk.ts';
+import { isLockedByOther } from './node-lock.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'millrace-disk-'));
 const makeHome = (): string => mkdtempSync(join(root, 'home-'));
@@ -47,6 +50,24 @@ describe('a lock file', () => {
   it('is taken when its holder died before it wrote its name', () => {
     const path = `${makeHome()}/lock`;
     writeFileSync(path, '');
+    const lock = nodeDisk.lock(path);
+    expect(lock.held).toBe(true);
+    if (lock.held) lock.release();
+  });
+
+  it('is not taken from a holder whose process cannot be seen, as in another container, until that one is killed', async () => {
+    const path = `${makeHome()}/lock`;
+    const library = createRequire(import.meta.url).resolve('fs-native-extensions');
+    const hold = `require(process.argv[1]).tryLock(fs.openSync(process.argv[2], 'r+')); console.log('held'); process.stdin.resume()`;
+    writeFileSync(path, '1 777 another-boot');
+    const holder = spawn(process.execPath, ['-e', hold, library, path]);
+    onTestFinished(() => void holder.kill('SIGKILL'));
+    await once(holder.stdout, 'data');
+    expect(nodeDisk.lock(path)).toEqual({ held: false, by: expect.stringContaining('process 1 of another container') });
+    expect([isLockedByOther(path), readFileSync(path, 'utf8')]).toEqual([true, '1 777 another-boot']);
+    holder.kill('SIGKILL');
+    await once(holder, 'close');
+    expect(isLockedByOther(path)).toBe(false);
     const lock = nodeDisk.lock(path);
     expect(lock.held).toBe(true);
     if (lock.held) lock.release();

@@ -1,79 +1,100 @@
 /**
- * Lock files. Node has no `flock`, so a lock file names its process. The lock is free when that
- * process no longer exists.
+ * Lock files. A lock of the operating system keeps others out, also those in another container, and ends with its process.
+ * The file names that process, too: for messages, for earlier releases that only look at the name, and for file systems
+ * without locks.
  */
 import fs from 'node:fs';
+import { createRequire } from 'node:module';
 import { type DiskLock, type DiskLockHeld, diskErrorCode } from './disk.ts';
 
-/** Limit of attempts. An attempt fails when another process takes the free lock first. */
+/** Limit of attempts. One fails when the holder removes the file just before it is locked here. */
 const LOCK_ATTEMPTS_MAX = 3;
-/**
- * A removal takes less than a millisecond. After this time, its process must have died. In
- * milliseconds.
- */
-const TAKE_OVER_MS_MAX = 10_000;
+/** The locked bytes; a length of 0 means all. Windows lets nobody read them, and macOS locks only whole files. */
+const [LOCKED_OFFSET, LOCKED_LENGTH] = process.platform === 'win32' ? [2 ** 30, 1] : [0, 0];
 
-/**
- * Paths of the locks that this process has. The file alone is not enough: a process id may have
- * been used before a restart.
- */
-const heldHere = new Set<string>();
+/** The part of fs-native-extensions that is used. It stays at 1.5.1 while Node 20 is supported, which 1.6.0 crashes. */
+interface FileLocks {
+  readonly tryLock: (descriptor: number, offset: number, length: number, options: { readonly shared: boolean }) => boolean;
+}
+
+const require = createRequire(import.meta.url);
 
 /**
  * Takes the lock file at a path, or says who has it. The file has the process id, the start time of
  * the process, and the boot id. So a process id that was used before does not count as the owner
- * (in a container it is always 1). Containers that share a folder do not see each other's
- * processes. There the lock of the state store keeps a second broker out.
+ * (in a container it is always 1).
  */
 export function takeLockFile(path: string): DiskLock | DiskLockHeld {
-  if (heldHere.has(path)) return { held: false, by: `this process (${process.pid}, lock file ${path})` };
-  const mine = holderOf(process.pid);
-  let holder = '';
   for (let attempt = 0; attempt < LOCK_ATTEMPTS_MAX; attempt++) {
-    if (createExclusively(path, mine)) return lockTaken(path);
-    holder = readIfThere(path);
-    if (isAlive(holder)) break;
-    removeStale(path, holder);
+    const descriptor = fs.openSync(path, fs.constants.O_RDWR | fs.constants.O_CREAT);
+    let lock: DiskLock | undefined;
+    try {
+      if (isInUse(path, descriptor, { shared: false })) break;
+      if (!isFileAt(path, descriptor)) continue;
+      fs.ftruncateSync(descriptor);
+      fs.writeSync(descriptor, holderOf(process.pid));
+      lock = lockTaken(path, descriptor);
+      return lock;
+    } finally {
+      if (lock === undefined) fs.closeSync(descriptor);
+    }
   }
-  return { held: false, by: `process ${holder.split(' ')[0] || 'unknown'} (lock file ${path})` };
+  return { held: false, by: `${describeHolder(readIfThere(path))} (lock file ${path})` };
 }
 
-/** Whether another process has the lock. It changes nothing. */
+/** Whether a process has the lock. It changes nothing. */
 export function isLockedByOther(path: string): boolean {
+  let descriptor: number;
+  try {
+    descriptor = fs.openSync(path, 'r');
+  } catch {
+    return false;
+  }
+  try {
+    return isInUse(path, descriptor, { shared: true });
+  } finally {
+    fs.closeSync(descriptor);
+  }
+}
+
+/** If nobody else has the lock of the operating system, the descriptor has it afterwards. */
+function isInUse(path: string, descriptor: number, options: { readonly shared: boolean }): boolean {
+  try {
+    // Loaded here, because it has no build for some systems on which tools and the broker for tests work.
+    const { tryLock } = require('fs-native-extensions') as FileLocks;
+    if (!tryLock(descriptor, LOCKED_OFFSET, LOCKED_LENGTH, options)) return true;
+  } catch {
+    // There are no such locks here, so the name in the file decides.
+  }
   return isAlive(readIfThere(path));
 }
 
-function lockTaken(path: string): DiskLock {
-  heldHere.add(path);
+function isFileAt(path: string, descriptor: number): boolean {
+  return fs.statSync(path, { bigint: true, throwIfNoEntry: false })?.ino === fs.fstatSync(descriptor, { bigint: true }).ino;
+}
+
+function lockTaken(path: string, descriptor: number): DiskLock {
+  let isHeld = true;
   return {
     held: true,
     release() {
-      if (heldHere.delete(path)) fs.rmSync(path, { force: true });
+      if (!isHeld) return;
+      isHeld = false;
+      try {
+        // While it is still locked: afterwards it could be the file of the next holder.
+        if (isFileAt(path, descriptor)) fs.rmSync(path, { force: true });
+      } finally {
+        fs.closeSync(descriptor);
+      }
     },
   };
 }
 
-/**
- * Removes the lock of a dead process. A second lock protects the removal: otherwise two processes
- * could remove each other's new lock.
- */
-function removeStale(path: string, holder: string): void {
-  const guard = `${path}.take-over`;
-  const guardFile = fs.statSync(guard, { throwIfNoEntry: false });
-  if (guardFile && Date.now() - guardFile.mtimeMs > TAKE_OVER_MS_MAX) fs.rmSync(guard, { force: true });
-  if (!createExclusively(guard, '')) return;
-  if (readIfThere(path) === holder) fs.rmSync(path, { force: true });
-  fs.rmSync(guard, { force: true });
-}
-
-function createExclusively(path: string, text: string): boolean {
-  try {
-    fs.writeFileSync(path, text, { flag: 'wx' });
-    return true;
-  } catch (error) {
-    if (diskErrorCode(error) === 'EEXIST') return false;
-    throw error;
-  }
+function describeHolder(holder: string): string {
+  const [processId = ''] = holder.split(' ');
+  if (holder === holderOf(process.pid)) return `this process, ${processId}`;
+  if (processId === '') return 'another process';
+  return isAlive(holder) ? `process ${processId}` : `process ${processId} of another container or machine`;
 }
 
 function isAlive(holder: string): boolean {
