@@ -1,5 +1,6 @@
 #!/bin/sh
-# Compares the files in this folder with the schemas of Kubernetes and of Compose. npm run check calls it.
+# Compares the files in this folder with the schemas of Kubernetes and of Compose, and tests the alerts with promtool.
+# npm run check calls it.
 set -e
 cd "$(dirname "$0")"
 command -v python3 >/dev/null || { echo "left out: python3 is not installed"; exit 0; }
@@ -15,6 +16,7 @@ done
 "$tools/bin/python" -c '
 import compose_spec, json, sys, yaml
 compose_spec.PyCompose.from_json(json.dumps(yaml.safe_load(sys.stdin))).validate()' <compose.yaml
+if docker compose version >/dev/null 2>&1; then docker compose -f compose.yaml --profile monitoring config --quiet; fi
 cache=$(cd "$tools/.." && pwd)
 promtool=$(command -v promtool || echo "$cache/prometheus/usr/bin/promtool")
 if ! [ -x "$promtool" ] && command -v apt-get >/dev/null; then
@@ -27,8 +29,9 @@ if ! [ -x "$promtool" ] && command -v apt-get >/dev/null; then
   ) >/dev/null 2>&1 || true
 fi
 if [ -x "$promtool" ]; then
-  "$promtool" check rules monitoring/alerts.yml
-  (cd monitoring && "$promtool" test rules alerts.test.yml)
+  # Debian builds promtool without Kubernetes, so it cannot read prometheus-kubernetes.yml.
+  "$promtool" check config monitoring/prometheus.yml
+  (cd monitoring && "$promtool" test rules alerts.test.yml recorded-faults.test.yml)
 else
   echo "left out: promtool is not installed (package prometheus)"
 fi

@@ -1,10 +1,13 @@
 # Three brokers on one machine, to try a cluster. In a clone: docker compose -f deploy/compose.yaml up
-# Clients connect to 127.0.0.1:26500, 26510 or 26520. For real use, run each broker on a machine of its own.
+# Clients connect to 127.0.0.1:26500, 26510 or 26520. The web page and the REST API are on 8080, 8090 and 8100.
+# With --profile monitoring before `up`, Prometheus and the alerts are on 127.0.0.1:9090.
+# For real use, run each broker on a machine of its own.
 name: millrace
 
 x-broker: &broker
+  # The service `secret` builds it. Several services that build one tag collide.
   image: millrace
-  build: ..
+  pull_policy: never
   restart: unless-stopped
   # The broker hands its partitions over and writes its state. That takes seconds.
   stop_grace_period: 30s
@@ -22,23 +25,29 @@ services:
   secret:
     image: millrace
     build: ..
+    pull_policy: build
     entrypoint: [sh, -c, 'test -s /data/cluster || node -p "crypto.randomBytes(32).toString(\"hex\")" > /data/cluster']
     volumes: [secret:/data]
   broker-0:
     <<: *broker
     environment: { <<: *cluster, MILLRACE_NODE_ID: "0", MILLRACE_ADVERTISE_HOST: broker-0 }
-    ports: ["127.0.0.1:26500:26500", "127.0.0.1:9600:9600"]
+    ports: ["127.0.0.1:26500:26500", "127.0.0.1:8080:8080", "127.0.0.1:9600:9600"]
     volumes: [data-0:/data, secret:/secret:ro]
   broker-1:
     <<: *broker
     environment: { <<: *cluster, MILLRACE_NODE_ID: "1", MILLRACE_ADVERTISE_HOST: broker-1 }
-    ports: ["127.0.0.1:26510:26500", "127.0.0.1:9610:9600"]
+    ports: ["127.0.0.1:26510:26500", "127.0.0.1:8090:8080", "127.0.0.1:9610:9600"]
     volumes: [data-1:/data, secret:/secret:ro]
   broker-2:
     <<: *broker
     environment: { <<: *cluster, MILLRACE_NODE_ID: "2", MILLRACE_ADVERTISE_HOST: broker-2 }
-    ports: ["127.0.0.1:26520:26500", "127.0.0.1:9620:9600"]
+    ports: ["127.0.0.1:26520:26500", "127.0.0.1:8100:8080", "127.0.0.1:9620:9600"]
     volumes: [data-2:/data, secret:/secret:ro]
+  prometheus:
+    image: prom/prometheus:v3.5.0
+    profiles: [monitoring]
+    ports: ["127.0.0.1:9090:9090"]
+    volumes: [./monitoring:/etc/prometheus:ro]
 
 volumes:
   secret:

@@ -1,7 +1,9 @@
 # A cluster of three brokers for Kubernetes 1.32 or newer. Set your image, make the secret that the brokers share, and apply:
 #   kubectl create secret generic millrace-cluster --from-literal=secret=$(openssl rand -hex 32)
 #   kubectl apply -f deploy/kubernetes/millrace.yaml
-# Clients connect to millrace:26500. docs/guide/cluster.md says how to choose the numbers.
+# Clients connect to millrace:26500. The web page and the REST API are on millrace:8080; from your machine:
+#   kubectl port-forward service/millrace 8080 26500
+# Every pod of the cluster can use both until you set MILLRACE_ACCESS. docs/guide/cluster.md says how to choose the numbers.
 apiVersion: v1
 kind: Service
 metadata:
@@ -9,10 +11,9 @@ metadata:
   labels: { app: millrace }
 spec:
   selector: { app: millrace }
-  # A broker whose disk is nearly full is not ready. Workers must reach it, because they free the disk.
-  publishNotReadyAddresses: true
   ports:
     - { name: grpc, port: 26500, targetPort: grpc, appProtocol: grpc }
+    - { name: rest, port: 8080, targetPort: rest }
 ---
 # Gives each broker a name. The brokers must find each other before they are ready.
 apiVersion: v1
@@ -28,7 +29,7 @@ spec:
     - { name: internal, port: 26502, targetPort: internal }
     - { name: management, port: 9600, targetPort: management }
 ---
-# With three replicas of each partition, one broker may be down at a time.
+# With three replicas of each partition, one broker may be down at a time. It counts as down until it has its data and votes.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -52,6 +53,7 @@ spec:
   ingress:
     - ports:
         - { port: grpc }
+        - { port: rest }
         - { port: management }
     - from:
         - podSelector:
@@ -107,9 +109,11 @@ spec:
               value: millrace-0.millrace-brokers:26502,millrace-1.millrace-brokers:26502,millrace-2.millrace-brokers:26502
           ports:
             - { name: grpc, containerPort: 26500 }
+            - { name: rest, containerPort: 8080 }
             - { name: internal, containerPort: 26502 }
             - { name: management, containerPort: 9600 }
           # A start reads the log again: minutes, if there is much of it.
+          # With MILLRACE_MANAGEMENT_TLS=on, add `scheme: HTTPS` to the three probes.
           startupProbe:
             httpGet: { path: /health/startup, port: management }
             periodSeconds: 5
@@ -119,14 +123,16 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+          # A broker whose disk is nearly full stays in the Service: workers must reach it, because they free the disk.
           readinessProbe:
-            httpGet: { path: /health/ready, port: management }
+            httpGet: { path: "/health/ready?lowDisk=ok", port: management }
             periodSeconds: 5
             timeoutSeconds: 5
           lifecycle:
-            # New connections go to other brokers first. Then the broker gets SIGTERM and hands its partitions over.
+            # A pod that ends leaves the Service at once, and this gives the proxies time to follow. Then the broker
+            # gets SIGTERM and hands its partitions over.
             preStop:
-              sleep: { seconds: 5 }
+              sleep: { seconds: 10 }
           resources:
             requests: { cpu: "1", memory: 1Gi }
             limits: { memory: 2Gi }
@@ -135,6 +141,7 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /data }
+            # Without subPath, so that a new secret reaches the running brokers.
             - { name: cluster-secret, mountPath: /etc/millrace, readOnly: true }
       volumes:
         - name: cluster-secret

@@ -41,3 +41,47 @@ tests:
             exp_annotations:
               summary: Exporter kafka of a is behind, or was paused
               description: It misses records when it is behind by more than its option hold.
+  # Faults that take too long to record. The others are in recorded-faults.test.yml.
+  - interval: 1m
+    input_series:
+      - series: 'millrace_replica_behind_records{partition="1", broker="1", instance="a"}'
+        values: 200000x20
+      - series: 'millrace_replica_behind_records{partition="1", broker="2", instance="a"}'
+        values: 900x20
+      - series: 'millrace_partition_log_time_ahead_seconds{partition="1", instance="a"}'
+        values: 3600x20
+      - series: 'millrace_exporter_dead_letters_total{exporter="kafka", instance="a"}'
+        values: 0x9 1x10
+      # A certificate for one day with a third of it left is about to be renewed, and is no reason for an alert.
+      - series: 'millrace_certificate_expiry_timestamp_seconds{use="brokers", file="short.pem", instance="a"}'
+        values: 28800x20
+      - series: 'millrace_certificate_lifetime_seconds{use="brokers", file="short.pem", instance="a"}'
+        values: 86400x20
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: MillraceReplicaBehind
+        exp_alerts:
+          - exp_labels: { severity: warning, partition: "1", broker: "1" }
+            exp_annotations:
+              summary: Broker 1 is 200000 records behind the leader of partition 1
+              description: Its disk or its network is too slow for the load.
+      - eval_time: 15m
+        alertname: MillraceLogTimeAhead
+        exp_alerts:
+          - exp_labels: { severity: warning, partition: "1" }
+            exp_annotations:
+              summary: The time of partition 1 is 1h 0m 0s ahead of the clocks
+              description: A leader had a wrong clock. See the broker flag --reset-log-time.
+      - eval_time: 8m
+        alertname: MillraceExporterDeadLetters
+        exp_alerts: []
+      - eval_time: 15m
+        alertname: MillraceExporterDeadLetters
+        exp_alerts:
+          - exp_labels: { severity: warning, exporter: kafka, instance: a }
+            exp_annotations:
+              summary: The target of exporter kafka has refused records
+              description: They are in the dead-letter file in the data folder of a.
+      - eval_time: 15m
+        alertname: MillraceCertificateExpires
+        exp_alerts: []

@@ -1,4 +1,5 @@
 # Alert rules for Prometheus. Add this file to `rule_files`, and change the limits to your needs.
+# The label `namespace` keeps several clusters in one Prometheus apart. If yours is another one, replace it.
 groups:
   - name: millrace
     rules:
@@ -8,6 +9,27 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Broker {{ $labels.instance }} does not answer
+      - alert: MillraceNoLeader
+        expr: max by (namespace, partition) (millrace_partition_has_leader or millrace_partition_leader) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Partition {{ $labels.partition }} has no leader, and accepts no commands
+          description: More than half of its brokers must run and reach each other. 'millrace status' says what to do.
+      - alert: MillraceReplicaNotFollowing
+        expr: min by (namespace, partition, broker) (millrace_replica_following) == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: Broker {{ $labels.broker }} does not follow the leader of partition {{ $labels.partition }}
+          description: The partition may stop when another broker fails. 'millrace status' says why.
+      - alert: MillraceReplicaBehind
+        expr: max by (namespace, partition, broker) (millrace_replica_behind_records) > 100000
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Broker {{ $labels.broker }} is {{ $value }} records behind the leader of partition {{ $labels.partition }}
+          description: Its disk or its network is too slow for the load.
       - alert: MillracePartitionUnhealthy
         expr: millrace_partition_healthy == 0
         for: 1m
@@ -16,12 +38,50 @@ groups:
           summary: Partition {{ $labels.partition }} of {{ $labels.instance }} is not healthy
           description: GET /health/ready on the management port says why.
       - alert: MillraceReplicasMissing
-        expr: max by (partition) (millrace_partition_missing_replicas) > 0
+        expr: max by (namespace, partition) (millrace_partition_missing_replicas) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: Partition {{ $labels.partition }} lacks {{ $value }} replicas, and may stop when a broker fails
           description: Start the brokers that are down, then run 'millrace admin balance'.
+      - alert: MillraceClockOffset
+        # From 5 s on, the broker does not lead.
+        expr: abs(millrace_clock_offset_seconds) > 2
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The clock of {{ $labels.instance }} is {{ $value | humanizeDuration }} away from those of the other brokers
+          description: Synchronize the clocks with NTP.
+      - alert: MillraceLogTimeAhead
+        expr: max by (namespace, partition) (millrace_partition_log_time_ahead_seconds) > 60
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The time of partition {{ $labels.partition }} is {{ $value | humanizeDuration }} ahead of the clocks
+          description: A leader had a wrong clock. See the broker flag --reset-log-time.
+      - alert: MillraceCertificateExpires
+        # In the last fifth of its life and at most 14 days before its end, so that short-lived certificates are quiet.
+        expr: >-
+          millrace_certificate_expiry_timestamp_seconds - time() > 0
+          < clamp_max(millrace_certificate_lifetime_seconds / 5, 14 * 86400)
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The certificate {{ $labels.file }} of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}
+          description: Renew it. The broker reloads the file without a restart.
+      - alert: MillraceCertificateExpired
+        expr: millrace_certificate_expiry_timestamp_seconds <= time()
+        labels: { severity: critical }
+        annotations:
+          summary: The certificate {{ $labels.file }} of {{ $labels.instance }} has expired, so new connections fail
+          description: Renew it. The broker reloads the file without a restart.
+      - alert: MillraceFileReloadFails
+        expr: millrace_file_reload_failed == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Broker {{ $labels.instance }} cannot use the changed file of --{{ $labels.flag }}, and keeps the previous one
+          description: Its log says why. It would not start with this file.
       - alert: MillraceIncidents
         expr: sum by (process, element, type) (millrace_incidents_open) > 0
         for: 5m
@@ -41,6 +101,13 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Exporter {{ $labels.exporter }} of {{ $labels.instance }} cannot export
+          description: "'millrace status' says why."
+      - alert: MillraceExporterDeadLetters
+        expr: increase(millrace_exporter_dead_letters_total[10m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: The target of exporter {{ $labels.exporter }} has refused records
+          description: They are in the dead-letter file in the data folder of {{ $labels.instance }}.
       - alert: MillraceExporterBehind
         expr: max by (instance, exporter) (millrace_exporter_behind_milliseconds) > 300000
         for: 5m
@@ -49,7 +116,7 @@ groups:
           summary: Exporter {{ $labels.exporter }} of {{ $labels.instance }} is behind, or was paused
           description: It misses records when it is behind by more than its option hold.
       - alert: MillraceExporterMissedRecords
-        expr: increase(millrace_exporter_missed_records[10m]) > 0
+        expr: increase(millrace_exporter_missed_records_total[10m]) > 0
         labels: { severity: critical }
         annotations:
           summary: Exporter {{ $labels.exporter }} has missed records, because it was too far behind
@@ -57,7 +124,7 @@ groups:
         # While all partitions are full, the gateway refuses creations itself, and no partition counts them.
         expr: >-
           sum by (instance) (rate(millrace_gateway_calls_total{code="RESOURCE_EXHAUSTED"}[5m])) > 0
-          or sum by (instance) (rate(millrace_partition_commands_refused[5m])) > 0
+          or sum by (instance) (rate(millrace_partition_commands_refused_total[5m])) > 0
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -1,0 +1,16 @@
+# Prometheus for the brokers of ../kubernetes/millrace.yaml. It finds their pods, also those that are not ready, and needs
+# the right to list and watch pods. With the Prometheus Operator, use pod-monitor.yaml instead.
+global:
+  scrape_interval: 15s
+  evaluation_interval: 15s
+rule_files: [alerts.yml]
+scrape_configs:
+  - job_name: millrace
+    kubernetes_sd_configs:
+      - role: pod
+        selectors:
+          - { role: pod, label: app=millrace }
+    relabel_configs:
+      - { source_labels: [__meta_kubernetes_pod_container_port_name], regex: management, action: keep }
+      - { source_labels: [__meta_kubernetes_namespace], target_label: namespace }
+      - { source_labels: [__meta_kubernetes_pod_name], target_label: instance }

@@ -1,0 +1,11 @@
+# Prometheus for the brokers of ../compose.yaml. For other machines, change the targets: the management port of each broker.
+# Keep the name of the job, because the alert MillraceBrokerDown and the dashboard use it.
+global:
+  scrape_interval: 15s
+  evaluation_interval: 15s
+rule_files: [alerts.yml]
+scrape_configs:
+  - job_name: millrace
+    # With --management-tls on: scheme: https, and tls_config: { ca_file: authority.pem }
+    static_configs:
+      - targets: [broker-0:9600, broker-1:9600, broker-2:9600]
