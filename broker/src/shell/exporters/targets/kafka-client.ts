@@ -1,8 +1,9 @@
-/** The requests that the exporter sends to Kafka, each with a time limit. Only this file knows the package. */
+/** The requests that the exporter sends to Kafka, each with a time limit. Only this file and `kafka-compression.ts` know the package. */
 import { isIP } from 'node:net';
-import { Admin, type Base, type BaseOptions, type ConnectionPool, Consumer, compressionsAlgorithms, Producer } from '@platformatic/kafka';
+import { Admin, type Base, type BaseOptions, type ConnectionPool, Consumer, NetworkError, Producer } from '@platformatic/kafka';
 import { systemPlatform } from '../../platform/platform.ts';
 import type { ExporterLog } from '../exporter.ts';
+import { completeCompressions } from './kafka-compression.ts';
 import { isKafkaError } from './kafka-errors.ts';
 import type { Compression, KafkaSettings } from './kafka-settings.ts';
 import type { KafkaClient, StoredMessage } from './kafka-topic.ts';
@@ -17,17 +18,6 @@ const FETCH_BYTES = 4 * 1024 * 1024;
 const FETCH_BY_ID = 13;
 const [EARLIEST, LATEST] = [-2n, -1n];
 const ALL_REPLICAS = -1;
-
-// The package takes Zstandard from Node, which has it since 22.15.
-if (!compressionsAlgorithms.zstd.available) {
-  const zstd = await (await import('@hpcc-js/wasm-zstd')).Zstd.load();
-  const bytesOf = compressionsAlgorithms.none.compressSync;
-  Object.assign(compressionsAlgorithms.zstd, {
-    available: true,
-    compressSync: (data: Buffer) => Buffer.from(zstd.compress(bytesOf(data))),
-    decompressSync: (data: Buffer) => Buffer.from(zstd.decompress(bytesOf(data))),
-  });
-}
 
 /** For one partition of the broker: a producer numbers its messages, so two partitions cannot share one. */
 export class KafkaConnections implements KafkaClient {
@@ -46,6 +36,7 @@ export class KafkaConnections implements KafkaClient {
 
   async open(): Promise<number> {
     const { topic } = this.#settings;
+    await completeCompressions();
     const reader = await this.#logIn();
     const count = async (): Promise<number> =>
       (await limited(reader, reader.metadata({ topics: [topic], forceUpdate: true }))).topics.get(topic)?.partitionsCount ?? 1;
@@ -182,7 +173,7 @@ async function limited<T>(client: Client, answer: Promise<T>): Promise<T> {
   let cancel = (): void => undefined;
   const late = new Promise<never>((_resolve, reject) => {
     cancel = systemPlatform.timers.schedule(ANSWER_MS_MAX, () => {
-      reject(new Error(`no answer within ${ANSWER_MS_MAX / 1_000} s`));
+      reject(new NetworkError(`no answer within ${ANSWER_MS_MAX / 1_000} s`));
       disconnect(client);
     });
   });

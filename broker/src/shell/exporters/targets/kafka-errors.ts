@@ -15,6 +15,13 @@ export function isKafkaError(error: unknown, ...names: readonly string[]): boole
   return causesOf(error).some((cause) => 'apiId' in cause && names.includes(String(cause.apiId)));
 }
 
+/** Whether an answer has come and could not be decoded, which a repetition does not change. */
+export function isUndecodable(error: unknown): boolean {
+  return !causesOf(error).some(
+    (cause) => 'code' in cause && /^PLT_KFK_(NETWORK|TIMEOUT|PROTOCOL|AUTHENTICATION|USER)/.test(String(cause.code)),
+  );
+}
+
 /** Returns an error that says the innermost cause, with the cure. */
 export function explainedKafkaError(error: unknown, brokers: readonly string[], topic: string): Error {
   const cause: Error & { apiId?: string; serverErrorMessage?: string | null; code?: string } =

@@ -6,7 +6,8 @@ import { type KafkaClient, KafkaTopic } from './kafka-topic.ts';
 
 type Message = { readonly key: string | null; readonly value: string };
 
-const kafkaError = (apiId: string): Error => new AggregateError([Object.assign(new Error(apiId), { apiId })], 'Producing messages failed.');
+const kafkaError = (apiId: string): Error =>
+  new AggregateError([Object.assign(new Error(apiId), { apiId, code: 'PLT_KFK_PROTOCOL' })], 'Producing messages failed.');
 
 /**
  * Kafka 4.4.0, as far as the exporter uses it: a request above the limit of the topic is refused as a whole, and one
@@ -112,6 +113,15 @@ test.each([
   kafka.deliver();
   await topic.send(batchOf([1, 1, 1], 4));
   expect(kafka.positions).toEqual(upTo(6));
+});
+
+test('messages that cannot be decoded do not stop the export, but a server that is not ready is asked again', async () => {
+  const kafka = new SimulatedKafka();
+  await topicOn(kafka).send(batchOf([1]));
+  kafka.read = () => Promise.reject(new RangeError('not a block'));
+  expect(await topicOn(kafka).open()).toBeUndefined();
+  kafka.read = () => Promise.reject(kafkaError('NOT_LEADER_OR_FOLLOWER'));
+  await expect(topicOn(kafka).open()).rejects.toThrow('Producing messages failed');
 });
 
 test('a topic tells which record of which log it has last, also behind messages of others', async () => {

@@ -6,7 +6,7 @@
  */
 import { knownRecordIn, lastRecordOf } from '../exported-records.ts';
 import type { ExportBatch, ExportedRecord, ExporterLog, KnownRecord } from '../exporter.ts';
-import { isKafkaError } from './kafka-errors.ts';
+import { isKafkaError, isUndecodable } from './kafka-errors.ts';
 import type { Compression } from './kafka-settings.ts';
 
 /** The end of a partition is searched for the last record in steps, up to so many messages from the end. */
@@ -93,8 +93,10 @@ export class KafkaTopic {
     const { client, partitionId, log } = this.#parts;
     this.#partition = (partitionId - 1) % (await client.open());
     const found = await this.#lastRecord().catch((error: unknown) => {
-      if (!isKafkaError(error, 'TOPIC_AUTHORIZATION_FAILED')) throw error;
-      log.warn('the user may not read the topic, so the records of the last seconds may be sent again after a crash: allow it to read');
+      const isForbidden = isKafkaError(error, 'TOPIC_AUTHORIZATION_FAILED');
+      if (!isForbidden && !isUndecodable(error)) throw error;
+      const reason = isForbidden ? 'allow the user to read it' : String(error);
+      log.warn(`the end of the topic cannot be read, so the records of the last seconds may be sent again after a crash: ${reason}`);
       return undefined;
     });
     const last = found !== undefined && found.position >= this.#lastPosition ? found : lastRecordOf(this.#lastPosition);
