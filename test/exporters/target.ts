@@ -9,6 +9,8 @@ export interface Target {
   readonly exporter: string;
   /** `partition-position` of all records, also of repeated ones. */
   recordIds(): Promise<readonly string[]>;
+  /** Further checks of this kind of server, by their names. Each throws if it fails. */
+  readonly cases?: Readonly<Record<string, () => Promise<void>>>;
   stop(): Promise<void>;
 }
 

@@ -1,6 +1,7 @@
 /**
  * Exports records to a real server while the broker is killed, and checks that each record arrived
- * once: `npm run try-exporters [-- NAME ...]`. Needs PostgreSQL, Java and Maven, each for its target.
+ * once; then tries TLS, passwords, compression and refused records: `npm run try-exporters [-- NAME ...]`.
+ * Needs PostgreSQL, Java and Maven, each for its target.
  * The environment variables KAFKA_LIBRARIES and OPENSEARCH_LIBRARIES name folders with the packages of Maven.
  */
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -8,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createClient } from '@millrace/client';
 import { type BrokerProcess, startBrokerProcess } from '../broker-process.ts';
+import { runCases } from './real-cases.ts';
 import { eventually, type StartTarget } from './target.ts';
 import { targets } from './targets.ts';
 
@@ -64,7 +66,7 @@ async function tryTarget(name: string, start: StartTarget): Promise<boolean> {
     const missing = expected.filter((id) => !new Set(found).has(id)).length;
     const repeated = found.length - new Set(found).size;
     console.log(`${name}: ${expected.length} events, ${missing} missing, ${repeated} twice, after ${ROUNDS} kills`);
-    return missing === 0 && repeated === 0 && found.length === expected.length;
+    return (await runCases(name, target.cases ?? {})) && missing === 0 && repeated === 0 && found.length === expected.length;
   } finally {
     await target.stop();
     rmSync(folder, { recursive: true, force: true });
