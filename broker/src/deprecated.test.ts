@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { completeParts, type OwnPartitionOptions, type OwnPlatform } from './deprecated.ts';
 import { resolveConfig, startBroker } from './index.ts';
-import type { OpenPartitionOptions } from './shell/partition/open-options.ts';
 import { openPartition } from './shell/partition/open-partition.ts';
 import { systemPlatform } from './shell/platform/platform.ts';
 
@@ -27,7 +26,7 @@ it('runs on a platform without a network, and has partitionCount, open and probe
   const counts: (number | undefined)[] = [];
   const broker = await startBroker(resolveConfig({ flags, environment: {} }), {
     platform,
-    openPartition(options: OpenPartitionOptions & OwnPartitionOptions) {
+    openPartition(options: OwnPartitionOptions) {
       counts.push(options.partitionCount);
       return openPartition(options);
     },

@@ -16,21 +16,19 @@ export interface OwnPlatform extends OnlyRequired<Omit<Platform, 'random' | 'dis
   readonly disk: Optional<Disk, 'removeInBackground' | 'removeDirectory'>;
 }
 
-/** What an `openPartition` of the caller's own is given. The broker sets the platform whole, and both counts. */
-export interface OwnPartitionOptions
-  extends OnlyRequired<Omit<OpenPartitionOptions, 'platform'>, 'id' | 'number' | 'clusterId' | 'directory' | 'send' | 'metrics' | 'log'> {
-  /** The platform of the broker. */
-  readonly platform: OwnPlatform;
+/** What the broker gives to an `openPartition` of the caller's own. */
+export interface OwnPartitionOptions extends OpenPartitionOptions {
   /** @deprecated Use `firstPartitionCount`. */
-  readonly partitionCount?: number;
+  readonly partitionCount: number;
 }
 
 /** The parts of a broker that a caller may give in a deprecated shape. */
 export interface OwnParts {
   /** Clock, random numbers, timers, disk and network. Default: the machine's. */
   readonly platform?: OwnPlatform;
-  /** Opens each partition. Default: the broker's own log, store and engine. */
-  openPartition?(options: OwnPartitionOptions): Promise<OpenedPartition>;
+  /** Opens each partition, and gets {@link OwnPartitionOptions}. Default: the broker's own log, store and engine. */
+  // No other type fits both programs that pass on all options and those that pass the deprecated ones.
+  readonly openPartition?: (options: any) => Promise<OpenedPartition>; // oxlint-disable-line typescript/no-explicit-any
 }
 
 /** A demand for jobs, with its deprecated members. */

@@ -14,7 +14,7 @@ test('a replica that was removed no longer counts as one without space', { timeo
     2,
     { replicationFactor: '2', partitions: '2', readModel: 'off' },
     {
-      openPartition: (options: Parameters<typeof openPartition>[0]) => {
+      openPartition: (options) => {
         if (full.test(options.directory)) Object.defineProperty(options.metrics, 'diskFull', { get: () => 1, set: () => {} });
         return openPartition(options);
       },

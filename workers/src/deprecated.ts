@@ -60,7 +60,7 @@ export interface DeprecatedCounts {
   readonly asked: number;
 }
 
-// biome-ignore lint/suspicious/noConfusingVoidType: a poll that calls back resolves with nothing.
+/** A poll that calls back resolves with nothing. */
 type Polled = Promise<readonly RawJob[] | void>;
 
 /**

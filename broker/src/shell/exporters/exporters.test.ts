@@ -203,7 +203,7 @@ test('the log is held for an exporter up to a size, and what it misses is named'
   const broker = await start('late', `late:${writer(path)}&hold=500KB&callTimeout=1h`, {
     platform: fastPlatform,
     log,
-    openPartition: (options: Parameters<typeof openPartition>[0]) => openPartition({ ...options, segmentBytes: 256 * 1024 }),
+    openPartition: (options) => openPartition({ ...options, segmentBytes: 256 * 1024 }),
   });
   await publish(broker, 1);
   await caughtUp(broker, 'late');

@@ -30,7 +30,7 @@ test('every member answers for all partitions', { timeout: 120_000 }, async () =
   const { brokers } = cluster;
   const partitions = brokers.flatMap((broker) => broker.partitions);
   expect(partitions.map(({ id }) => id)).toEqual([1, 2]);
-  const [first] = partitions as unknown as [Partition];
+  const [first] = partitions as [Partition];
   const resource = readFileSync(new URL('../../../../test/models/service-task.bpmn', import.meta.url));
   const resources = [{ resourceName: 'service-task.bpmn', resource }];
   await submit(first, { valueType: 'DEPLOYMENT', intent: 'CREATE', key: -1, value: valueTypes.DEPLOYMENT.codec.complete({ resources }) });
@@ -59,7 +59,7 @@ test('every member answers for all partitions', { timeout: 120_000 }, async () =
     expect(await readModel?.get('processInstances', '2251799813685300', now())).toMatchObject({ item: undefined });
   }
 
-  const [failed, done] = partitions as unknown as [Partition, Partition];
+  const [failed, done] = partitions as [Partition, Partition];
   const take = valueTypes.JOB_BATCH.codec.complete({ type: 'work', worker: 'w', timeout: 60_000, maxJobsToActivate: 1 });
   for (const partition of [failed, done]) {
     const batch = await submit(partition, { valueType: 'JOB_BATCH', intent: 'ACTIVATE', key: -1, value: take });

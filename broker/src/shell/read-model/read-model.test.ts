@@ -27,7 +27,7 @@ async function start(): Promise<void> {
   broker = await startBroker(config, { log: { info: () => {}, warn: (...a) => console.log(a), error: (...a) => console.log(a) } });
   if (broker.readModel === undefined) throw new Error('Expected a read model');
   readModel = broker.readModel;
-  [partition] = broker.partitions as unknown as readonly [Partition];
+  [partition] = broker.partitions as readonly [Partition];
 }
 beforeAll(start);
 afterAll(async () => {

@@ -17,7 +17,7 @@ async function restart(): Promise<void> {
   await broker?.stop();
   const flags = { dataDir, port: '0', managementPort: '0', restPort: '0' };
   broker = await startBroker(resolveConfig({ flags, environment: {} }), {
-    openPartition: (options: Parameters<typeof openPartition>[0]) => openPartition({ ...options, segmentBytes: 64 * 1024 }),
+    openPartition: (options) => openPartition({ ...options, segmentBytes: 64 * 1024 }),
   });
 }
 

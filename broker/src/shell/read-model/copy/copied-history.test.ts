@@ -42,7 +42,7 @@ test('a broker without data copies the history from another one', { timeout: 4 *
   const flags = { replicationFactor: '3', partitions: '1' };
   // The log is short, so a new replica gets the state of the others.
   cluster = await LocalCluster.start(3, flags, {
-    openPartition: (options: Parameters<typeof openPartition>[0]) =>
+    openPartition: (options) =>
       openPartition({ ...options, segmentBytes: 64 * 1024, replica: options.replica && { ...options.replica, keptLogBytes: 0 } }),
   });
   const resource = readFileSync(new URL('../../../../../test/models/none-events.bpmn', import.meta.url));
