@@ -8,7 +8,7 @@ export default defineConfig({
   resolve: { conditions: ['source'] },
   ssr: { resolve: { conditions: ['source', 'node', 'default'] } },
   test: {
-    include: ['{proto,broker,clients/typescript,workers,conformance,test,examples}/**/*.test.ts'],
+    include: ['{proto,bpmn,broker,clients/typescript,workers,conformance,test,examples}/**/*.test.ts'],
     exclude: ['**/node_modules/**', '**/dist/**'],
     testTimeout: 60_000,
     hookTimeout: 60_000,

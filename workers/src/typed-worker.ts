@@ -18,6 +18,9 @@ export type JobTypeList<J> = { readonly [T in keyof J]: { readonly headers: obje
 /** Variables of a job: the inputs its elements map, and whatever else there is. */
 export type InputsOf<F> = F extends { readonly inputs: infer I } ? I & Variables : Variables;
 
+/** What a handler returns: the outputs that the list declares, if it does. */
+type OutputsOf<F> = (F extends { readonly outputs: infer O } ? O : unknown) & object;
+
 /**
  * A job of a listed type. It has the headers of the list and no others, so that a misspelt one does
  * not compile.
@@ -44,17 +47,17 @@ export interface TypedWorkerBuilder<J, Open extends keyof J = keyof J, C extends
     interceptor: C extends Needs ? Interceptor<Needs, Adds> : never,
   ): TypedWorkerBuilder<J, Open, C & Adds>;
   /** Adds the task of a listed type that has none yet. */
-  task<T extends Open & string, V = InputsOf<J[T]>, O extends object = object>(
+  task<T extends Open & string, V = InputsOf<J[T]>, O extends OutputsOf<J[T]> = OutputsOf<J[T]>>(
     type: T,
     handler: TypedHandler<J[T], V, O, C>,
   ): TypedWorkerBuilder<J, Exclude<Open, T>, C>;
-  task<T extends Open & string, V = InputsOf<J[T]>, O extends object = object>(
+  task<T extends Open & string, V = InputsOf<J[T]>, O extends OutputsOf<J[T]> = OutputsOf<J[T]>>(
     type: T,
     options: TaskOptions<V, O>,
     handler: TypedHandler<J[T], V, O, C>,
   ): TypedWorkerBuilder<J, Exclude<Open, T>, C>;
   /** Adds a task whose handler gets many jobs at once. */
-  batch<T extends Open & string, V = InputsOf<J[T]>, O extends object = object>(
+  batch<T extends Open & string, V = InputsOf<J[T]>, O extends OutputsOf<J[T]> = OutputsOf<J[T]>>(
     type: T,
     options: BatchOptions<V, O>,
     handler: BatchHandler<V, O>,

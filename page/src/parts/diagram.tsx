@@ -5,9 +5,9 @@
 import type NavigatedViewer from 'bpmn-js/lib/Viewer';
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { diagramOf } from '../api.ts';
 import { later } from '../later.ts';
 import { count, t } from '../words.ts';
+import { drawableXmlOf } from './drawable.ts';
 
 /** What is shown at one element. */
 export interface ElementFigures {
@@ -77,7 +77,7 @@ async function open(container: HTMLElement, processDefinitionKey: string): Promi
   const [{ default: Viewer }, { default: moveCanvas }, xml] = await Promise.all([
     import('bpmn-js/lib/Viewer'),
     import('diagram-js/lib/navigation/movecanvas'),
-    diagramOf(processDefinitionKey),
+    drawableXmlOf(processDefinitionKey),
   ]);
   const viewer = new Viewer({ container, bpmnRenderer: COLOURS, additionalModules: [moveCanvas] } as ConstructorParameters<
     typeof Viewer

@@ -1,0 +1,184 @@
+/** Turns nested steps into the flat graph of BPMN: elements, joining gateways and sequence flows. */
+import type { Element, Path, Step } from './steps.ts';
+import { type Xml, xml, xmlText } from './xml.ts';
+
+/** The loose end of a path: the next element gets a sequence flow from here. */
+type Tail = Omit<Path, 'steps'> & { readonly from: string; readonly place?: number };
+
+const NAMESPACES = {
+  'xmlns:bpmn': 'http://www.omg.org/spec/BPMN/20100524/MODEL',
+  'xmlns:xsi': 'http://www.w3.org/2001/XMLSchema-instance',
+  'xmlns:zeebe': 'http://camunda.org/schema/zeebe/1.0',
+  // Camunda Modeler shows job types and mappings only for a file that names its platform.
+  'xmlns:modeler': 'http://camunda.org/schema/modeler/1.0',
+  'modeler:executionPlatform': 'Camunda Cloud',
+  'modeler:executionPlatformVersion': '8.6.0',
+  targetNamespace: 'http://bpmn.io/schema/bpmn',
+};
+
+/** Writes a process as BPMN without a diagram, and lists the definitions that it calls. */
+export function writeDefinitions(process: Element, start: Element, steps: readonly Step[]): { text: string; called: readonly object[] } {
+  const file = new Definitions(process.id, [process.id, start.id, ...idsOf(steps)]);
+  const content = new Scope(file).write(start, steps, 'end');
+  const attributes = { id: process.id, name: process.name, isExecutable: 'true' };
+  const id = file.freeId(`${process.id}-definitions`);
+  const root = xml('bpmn:definitions', { ...NAMESPACES, id }, xml('bpmn:process', attributes, ...content), ...file.roots.values());
+  return { text: `<?xml version="1.0" encoding="UTF-8"?>${xmlText(root)}`, called: [...file.called] };
+}
+
+function idsOf(steps: readonly Step[]): string[] {
+  return steps.flatMap(({ element, boundaries = [], body = [], paths = [], loop }) => [
+    element.id,
+    ...boundaries.flatMap((boundary) => [boundary.event.id, ...idsOf(boundary.steps)]),
+    ...idsOf([...body, ...paths.flatMap((path) => path.steps), ...(loop?.steps ?? [])]),
+  ]);
+}
+
+/** What all scopes of a file share: ids, messages and errors. */
+class Definitions {
+  readonly #ids = new Set<string>();
+  readonly roots = new Map<string, Xml>();
+  readonly called = new Set<object>();
+
+  constructor(processId: string, ids: readonly string[]) {
+    for (const id of ids) {
+      if (this.#ids.has(id))
+        throw new RangeError(
+          `Expected each id once in the process '${processId}', but '${id}' is used twice. The process and its start event 'start' count, too. To use a job type or message again, take another id and the option type or message`,
+        );
+      this.#ids.add(id);
+    }
+  }
+
+  /** An id for something that the user did not name. */
+  freeId(wanted: string): string {
+    let id = wanted;
+    for (let count = 2; this.#ids.has(id); count += 1) id = `${wanted}-${count}`;
+    this.#ids.add(id);
+    return id;
+  }
+
+  /** The event definition of an element that refers to a message or an error. */
+  eventDefinition({ id, message, error }: Element): Xml | undefined {
+    if (message !== undefined) {
+      const { name, correlationKey } = message;
+      const subscription = correlationKey && xml('bpmn:extensionElements', {}, xml('zeebe:subscription', { correlationKey }));
+      return xml('bpmn:messageEventDefinition', { messageRef: this.#root(`${id}-message`, xml('bpmn:message', { name }, subscription)) });
+    }
+    if (error === undefined) return undefined;
+    const errorRef = error.code && this.#root(`${id}-error`, xml('bpmn:error', { name: error.code, errorCode: error.code }));
+    return xml('bpmn:errorEventDefinition', { errorRef: errorRef || undefined });
+  }
+
+  #root(wantedId: string, root: Xml): string | undefined {
+    const key = xmlText(root);
+    if (!this.roots.has(key)) this.roots.set(key, { ...root, attributes: { id: this.freeId(wantedId), ...root.attributes } });
+    return this.roots.get(key)?.attributes['id'];
+  }
+}
+
+/** The content of a process or sub-process. */
+class Scope {
+  readonly #file: Definitions;
+  readonly #elements: { readonly element: Element; readonly content: readonly Xml[] }[] = [];
+  readonly #flows: Xml[] = [];
+  /** The default flow of each gateway that has one. */
+  readonly #defaults = new Map<string, string>();
+
+  constructor(file: Definitions) {
+    this.#file = file;
+  }
+
+  write(start: Element, steps: readonly Step[], endId: string): Xml[] {
+    this.#close(this.#sequence(this.#add(start, []), steps), endId);
+    const elements = this.#elements.map(({ element, content }) => {
+      const { tag, id, name, attributes, extensions, detail } = element;
+      return xml(
+        `bpmn:${tag}`,
+        { id, name: name || undefined, default: this.#defaults.get(id), ...attributes },
+        extensions && xml('bpmn:extensionElements', {}, ...extensions),
+        detail ?? this.#file.eventDefinition(element),
+        ...content,
+      );
+    });
+    return [...elements, ...this.#flows];
+  }
+
+  /** Returns the tail behind the steps; undefined when all their paths have ended. */
+  #sequence(first: Tail, steps: readonly Step[]): Tail | undefined {
+    let tail: Tail | undefined = first;
+    for (const step of steps) {
+      if (tail === undefined) throw new RangeError(`Expected a path to '${step.element.id}', but all paths before it have ended`);
+      if (step.paths) tail = this.#split(tail, step.element, step.paths);
+      else if (step.loop) tail = this.#loop(tail, step.element, step.loop);
+      else tail = this.#single(tail, step);
+    }
+    return tail;
+  }
+
+  #single(before: Tail, { element, boundaries = [], body, called }: Step): Tail | undefined {
+    const { id } = element;
+    if (called) this.#file.called.add(called);
+    const content = body && new Scope(this.#file).write(this.#unnamed('startEvent', `${id}-start`), body, `${id}-end`);
+    const tails: (Tail | undefined)[] = [this.#add(element, [before], content)];
+    if (element.tag === 'endEvent') return undefined;
+    for (const { event, isInterrupting, steps } of boundaries) {
+      const attributes = { attachedToRef: id, cancelActivity: isInterrupting ? undefined : 'false' };
+      const tail = this.#sequence(this.#add({ ...event, attributes }, []), steps);
+      if (isInterrupting) tails.push(tail);
+      else this.#close(tail, `${event.id}-end`);
+    }
+    return this.#join('exclusiveGateway', id, tails);
+  }
+
+  #split(before: Tail, gateway: Element, paths: readonly Path[]): Tail | undefined {
+    const { from } = this.#add(gateway, [before]);
+    // The layout puts the first way out in the main row. The default flow has no rank among the conditions, so it may go first.
+    const goesOn = ({ isDefault, steps }: Path) => isDefault === true && steps.at(-1)?.element.tag !== 'endEvent';
+    const isOnlyWayOn = paths.every((path) => path.isDefault || path.steps.at(-1)?.element.tag === 'endEvent');
+    const ordered = isOnlyWayOn ? paths.toSorted((a, b) => Number(goesOn(b)) - Number(goesOn(a))) : paths;
+    // A flow is written when its target is known. Its place is kept, because conditions are tried in the order of the file.
+    const tails = ordered.map(({ steps, ...path }) => this.#sequence(this.#placed({ ...path, from }), steps));
+    return this.#join(gateway.tag === 'eventBasedGateway' ? 'exclusiveGateway' : gateway.tag, gateway.id, tails);
+  }
+
+  #loop(before: Tail, gateway: Element, { until, steps }: NonNullable<Step['loop']>): Tail {
+    const again = this.#add(this.#unnamed('exclusiveGateway', `${gateway.id}-again`), [before]);
+    const tail = this.#sequence(again, steps);
+    if (tail === undefined || steps.length === 0)
+      throw new RangeError(`Expected the loop '${gateway.id}' to have steps that lead to its condition, but it has none`);
+    const { from } = this.#add(gateway, [tail]);
+    this.#connect({ from, isDefault: true }, again.from);
+    return { from, condition: until, name: until.slice(1).trim() };
+  }
+
+  #join(tag: string, id: string, all: readonly (Tail | undefined)[]): Tail | undefined {
+    const tails = all.filter((tail) => tail !== undefined);
+    return tails.length < 2 ? tails[0] : this.#add(this.#unnamed(tag, `${id}-join`), tails);
+  }
+
+  #close(tail: Tail | undefined, id: string): void {
+    if (tail !== undefined) this.#add(this.#unnamed('endEvent', id), [tail]);
+  }
+
+  #unnamed(tag: string, id: string): Element {
+    return { tag, id: this.#file.freeId(id), name: '' };
+  }
+
+  #add(element: Element, before: readonly Tail[], content: readonly Xml[] = []): Tail {
+    this.#elements.push({ element, content });
+    for (const tail of before) this.#connect(tail, element.id);
+    return { from: element.id };
+  }
+
+  #placed(tail: Tail): Tail {
+    return { ...tail, place: this.#flows.push(xml('bpmn:sequenceFlow')) - 1 };
+  }
+
+  #connect({ from, condition, isDefault, name, place = this.#flows.length }: Tail, to: string): void {
+    const id = this.#file.freeId(`${from}-to-${to}`);
+    if (isDefault) this.#defaults.set(from, id);
+    const expression = condition && xml('bpmn:conditionExpression', { 'xsi:type': 'bpmn:tFormalExpression' }, condition);
+    this.#flows[place] = xml('bpmn:sequenceFlow', { id, name: name || undefined, sourceRef: from, targetRef: to }, expression);
+  }
+}

@@ -1,0 +1,19 @@
+/** The public API of @millrace/bpmn. */
+export type { Activity, Branch, Conditions, Events, Flow } from './flow.ts';
+export { type LayoutOptions, layOut } from './layout.ts';
+export type {
+  CallOptions,
+  DecisionOptions,
+  Duration,
+  ElementOptions,
+  Expression,
+  ForEachOptions,
+  MessageOptions,
+  ProcessOptions,
+  ScriptOptions,
+  ServiceTaskOptions,
+  TimerOptions,
+  UserTaskOptions,
+} from './options.ts';
+export { defineProcess, type JobTypesOf, type ProcessDefinition, type Resource, type VariablesOf } from './process.ts';
+export { type VariableTypes, variables } from './variables.ts';

@@ -1,0 +1,98 @@
+/** The options of a process and of its elements. */
+import type { VariableTypes } from './variables.ts';
+
+/** The name of a variable of `V`, or a FEEL expression that begins with `=`. */
+export type Expression<V> = (keyof V & string) | `=${string}`;
+
+/** A number with a unit (`'90s'`, `'3d'`), ISO 8601 (`'P1M'`), or a FEEL expression that begins with `=`. */
+export type Duration = `${number}${'ms' | 's' | 'm' | 'h' | 'd'}` | `P${string}` | `=${string}`;
+
+/** What every element takes. */
+export interface ElementOptions {
+  /** The label in the diagram. Default: the id in words, so "Charge card" for `charge-card`. */
+  readonly name?: string;
+}
+
+/** The options of `defineProcess`. */
+export interface ProcessOptions<V> extends ElementOptions {
+  /** The variables that an instance starts with. */
+  readonly variables?: VariableTypes<V>;
+  /**
+   * What starts an instance: a message of this name, or a timer cycle (ISO 8601 such as `R/PT1H`, or cron). Default: a
+   * client, with `createInstance`.
+   */
+  readonly start?: { readonly message: string } | { readonly cycle: string };
+}
+
+/** The options of a service task. */
+export interface ServiceTaskOptions<Type, Outputs, Headers, Inputs> extends ElementOptions {
+  /** The job type. Default: the id of the task. */
+  readonly type?: Type;
+  /** The variables that the handler returns. */
+  readonly returns?: VariableTypes<Outputs>;
+  /** Attempts before an incident is raised. Default 3. */
+  readonly retries?: number;
+  /** Constant strings for the handler, in `job.headers`. */
+  readonly headers?: Headers;
+  /** Variables local to the task, each with its expression. */
+  readonly inputs?: Inputs;
+}
+
+/** The options of a user task. A value that begins with `=` is a FEEL expression. */
+export interface UserTaskOptions<Outputs> extends ElementOptions {
+  /** The user who gets the task. */
+  readonly assignee?: string;
+  /** The groups that may claim it, separated by commas. */
+  readonly candidateGroups?: string;
+  /** The id of a deployed form. */
+  readonly formId?: string;
+  /** The variables that the task is completed with. */
+  readonly returns?: VariableTypes<Outputs>;
+}
+
+/** The options of a script task. */
+export interface ScriptOptions<Result> extends ElementOptions {
+  /** A FEEL expression. */
+  readonly expression: string;
+  /** The variable that gets its value. */
+  readonly resultVariable: Result;
+}
+
+/** The options of a business rule task. */
+export interface DecisionOptions<Result> extends ElementOptions {
+  /** The id of a deployed DMN decision. Default: the id of the task. */
+  readonly decisionId?: string;
+  /** The variable that gets its output. */
+  readonly resultVariable: Result;
+}
+
+/** The options of a call activity. */
+export interface CallOptions<Outputs> extends ElementOptions {
+  /** The variables that the called process adds. */
+  readonly returns?: VariableTypes<Outputs>;
+}
+
+/** The options of an event that waits for a message. */
+export interface MessageOptions<V, Outputs> extends ElementOptions {
+  /** The name of the message. Default: the id of the event. */
+  readonly message?: string;
+  /** The value that a message must be published with. A string or a number. */
+  readonly correlationKey: Expression<V>;
+  /** The variables that the message brings. */
+  readonly returns?: VariableTypes<Outputs>;
+}
+
+/** The options of a timer: how long it waits, or until when (ISO 8601 with an offset, or `=` and FEEL). */
+export type TimerOptions = ElementOptions & ({ readonly duration: Duration } | { readonly date: string });
+
+/** The options of a multi-instance sub-process. */
+export interface ForEachOptions<Collection, Element, Output> extends ElementOptions {
+  /** The list to go through. */
+  readonly collection: Collection;
+  /** The variable that holds one item. */
+  readonly element: Element;
+  /** One item after the other. Default: all at once. */
+  readonly sequential?: boolean;
+  /** Collects the variable `element` of each pass in the list `collection`, in the order of the items. */
+  readonly output?: { readonly element: string; readonly collection: Output };
+}

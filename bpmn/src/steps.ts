@@ -1,0 +1,179 @@
+/** The steps of a process as plain values, made from the checked options of the builder. */
+import type {
+  DecisionOptions,
+  ElementOptions,
+  ForEachOptions,
+  MessageOptions,
+  ScriptOptions,
+  ServiceTaskOptions,
+  TimerOptions,
+  UserTaskOptions,
+} from './options.ts';
+import { type Xml, xml } from './xml.ts';
+
+/** One BPMN element. */
+export interface Element {
+  readonly tag: string;
+  readonly id: string;
+  /** Empty: no label. */
+  readonly name: string;
+  readonly attributes?: Xml['attributes'];
+  readonly extensions?: readonly (Xml | undefined)[];
+  /** An event definition that refers to nothing, or loop characteristics. */
+  readonly detail?: Xml;
+  readonly message?: { readonly name: string; readonly correlationKey?: string };
+  /** Without a code, a catch event takes every error. */
+  readonly error?: { readonly code: string | undefined };
+}
+
+/** One way out of a gateway. */
+export interface Path {
+  readonly condition?: string;
+  readonly isDefault?: boolean;
+  readonly name?: string;
+  readonly steps: readonly Step[];
+}
+
+/** A boundary event and what follows it. */
+export interface Boundary {
+  readonly event: Element;
+  readonly isInterrupting: boolean;
+  readonly steps: readonly Step[];
+}
+
+/** An element with all that belongs to it. */
+export interface Step {
+  readonly element: Element;
+  readonly boundaries?: readonly Boundary[];
+  /** The content of a sub-process. */
+  readonly body?: readonly Step[];
+  /** The ways out of a gateway. */
+  readonly paths?: readonly Path[];
+  /** What a gateway repeats until the condition holds. */
+  readonly loop?: { readonly until: string; readonly steps: readonly Step[] };
+  /** The definition that a call activity starts. */
+  readonly called?: object;
+}
+
+/** An XML name, in the ASCII subset that modelers accept. */
+const ID = /^[A-Za-z_][\w.-]*$/;
+
+/** Makes an element. Throws RangeError for an invalid id, and for an option that is not in `known`. */
+export function element(tag: string, id: string, options: ElementOptions, known: readonly string[] = []): Element {
+  if (typeof id !== 'string' || !ID.test(id))
+    throw new RangeError(
+      `Expected an id of letters, digits, '-', '_' and '.' that begins with a letter, but got ${JSON.stringify(id)}. Other text goes into the options name, type or message`,
+    );
+  const names = ['name', ...known];
+  const unknown = Object.keys(options).find((name) => !names.includes(name));
+  if (unknown !== undefined) throw new RangeError(`Expected the options of '${id}' to be among ${names.join(', ')}, but got '${unknown}'`);
+  const words = id
+    .replace(/([a-z\d])([A-Z])/g, '$1 $2')
+    .replace(/[-_.]+/g, ' ')
+    .trim();
+  return { tag, id, name: options.name ?? words.charAt(0).toUpperCase() + words.slice(1).toLowerCase() };
+}
+
+/** A FEEL expression as the broker reads it. Throws RangeError when it is missing. */
+export function feel(expression: string, what: string): string {
+  const text = required(expression, what).trim();
+  return text.startsWith('=') ? text : `=${text}`;
+}
+
+function required(value: unknown, what: string): string {
+  if (typeof value === 'string' && value.trim() !== '') return value;
+  throw new RangeError(`Expected ${what} as a string that is not blank, but got ${JSON.stringify(value) ?? typeof value}`);
+}
+
+type Strings = Readonly<Record<string, string>>;
+
+export function serviceTask(id: string, options: ServiceTaskOptions<string, unknown, Strings, Strings>): Element {
+  const task = element('serviceTask', id, options, ['type', 'returns', 'retries', 'headers', 'inputs']);
+  const { type = id, retries, headers = {}, inputs = {} } = options;
+  if (retries !== undefined && !(Number.isInteger(retries) && retries >= 1))
+    throw new RangeError(`Expected the retries of '${id}' to be a whole number from 1, but got ${retries}`);
+  const list = (tag: string, items: readonly Xml[]) => (items.length === 0 ? undefined : xml(tag, {}, ...items));
+  const mappings = Object.entries(inputs).map(([target, source]) =>
+    xml('zeebe:input', { source: feel(source, `the input '${target}' of '${id}'`), target }),
+  );
+  const constants = Object.entries(headers).map(([key, value]) => xml('zeebe:header', { key, value: String(value) }));
+  const definition = xml('zeebe:taskDefinition', { type: required(type, `the job type of '${id}'`), retries: retries?.toString() });
+  return { ...task, extensions: [definition, list('zeebe:ioMapping', mappings), list('zeebe:taskHeaders', constants)] };
+}
+
+export function userTask(id: string, options: UserTaskOptions<unknown>): Element {
+  const { assignee, candidateGroups, formId } = options;
+  const extensions = [
+    xml('zeebe:userTask'),
+    (assignee ?? candidateGroups) === undefined ? undefined : xml('zeebe:assignmentDefinition', { assignee, candidateGroups }),
+    formId === undefined ? undefined : xml('zeebe:formDefinition', { formId }),
+  ];
+  return { ...element('userTask', id, options, ['assignee', 'candidateGroups', 'formId', 'returns']), extensions };
+}
+
+export function scriptTask(id: string, options: ScriptOptions<string>): Element {
+  const task = element('scriptTask', id, options, ['expression', 'resultVariable']);
+  const expression = feel(options.expression, `the expression of '${id}'`);
+  const resultVariable = required(options.resultVariable, `the resultVariable of '${id}'`);
+  return { ...task, extensions: [xml('zeebe:script', { expression, resultVariable })] };
+}
+
+export function businessRuleTask(id: string, options: DecisionOptions<string>): Element {
+  const task = element('businessRuleTask', id, options, ['decisionId', 'resultVariable']);
+  const resultVariable = required(options.resultVariable, `the resultVariable of '${id}'`);
+  return { ...task, extensions: [xml('zeebe:calledDecision', { decisionId: options.decisionId ?? id, resultVariable })] };
+}
+
+export function callActivity(id: string, processId: string, options: ElementOptions): Element {
+  const called = { processId: required(processId, `the process that '${id}' calls`), propagateAllChildVariables: 'true' };
+  return { ...element('callActivity', id, options, ['returns']), extensions: [xml('zeebe:calledElement', called)] };
+}
+
+export function multiInstance(id: string, options: ForEachOptions<string, string, string>): Element {
+  const subProcess = element('subProcess', id, options, ['collection', 'element', 'sequential', 'output']);
+  const { output } = options;
+  const loop = xml('zeebe:loopCharacteristics', {
+    inputCollection: feel(options.collection, `the collection of '${id}'`),
+    inputElement: required(options.element, `the element of '${id}'`),
+    outputCollection: output && required(output.collection, `the output collection of '${id}'`),
+    outputElement: output && feel(output.element, `the output element of '${id}'`),
+  });
+  const isSequential = options.sequential ? 'true' : undefined;
+  return { ...subProcess, detail: xml('bpmn:multiInstanceLoopCharacteristics', { isSequential }, xml('bpmn:extensionElements', {}, loop)) };
+}
+
+export function messageEvent(
+  tag: string,
+  id: string,
+  options: Omit<MessageOptions<unknown, unknown>, 'correlationKey'> & { readonly correlationKey: string },
+): Element {
+  const event = element(tag, id, options, ['message', 'correlationKey', 'returns']);
+  const correlationKey = feel(options.correlationKey, `the correlationKey of '${id}'`);
+  return { ...event, message: { name: required(options.message ?? id, `the message of '${id}'`), correlationKey } };
+}
+
+export function timerEvent(tag: string, id: string, options: TimerOptions): Element {
+  const event = element(tag, id, options, ['duration', 'date']);
+  if ('duration' in options === 'date' in options) throw new RangeError(`Expected the timer '${id}' to have either a duration or a date`);
+  const detail =
+    'duration' in options
+      ? timerDefinition('timeDuration', isoDuration(id, options.duration))
+      : timerDefinition('timeDate', required(options.date, `the date of '${id}'`));
+  return { ...event, detail };
+}
+
+export function timerDefinition(kind: 'timeDuration' | 'timeDate' | 'timeCycle', value: string): Xml {
+  return xml('bpmn:timerEventDefinition', {}, xml(`bpmn:${kind}`, { 'xsi:type': 'bpmn:tFormalExpression' }, value));
+}
+
+const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
+
+function isoDuration(id: string, duration: string): string {
+  if (typeof duration === 'string' && /^[P=]/.test(duration)) return duration;
+  const [, amount = '', unit = ''] = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)$/.exec(String(duration)) ?? [];
+  const unitMs = UNIT_MS[unit];
+  if (unitMs === undefined)
+    throw new RangeError(`Expected the duration of '${id}' to be like '90s', '3d', 'P1M' or '=delay', but got ${JSON.stringify(duration)}`);
+  if (unit === 'ms' || amount.includes('.')) return `PT${Math.round(Number(amount) * unitMs) / 1_000}S`;
+  return unit === 'd' ? `P${amount}D` : `PT${amount}${unit.toUpperCase()}`;
+}
