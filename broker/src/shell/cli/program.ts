@@ -7,6 +7,7 @@ import { configOptions, environmentName } from '../../config.ts';
 import { brokerVersion } from '../../version.ts';
 import type { ClientCommand } from './client-command.ts';
 import { EXIT, UsageError } from './exit.ts';
+import { addProjectCommands } from './project/project-commands.ts';
 import type { CommandOptions, RpcCommand } from './rpc-command.ts';
 
 type Options = Readonly<Record<string, string | string[] | boolean | undefined>>;
@@ -22,6 +23,7 @@ export async function run(argv: readonly string[]): Promise<number> {
   addServer(program.command('broker').description('run a broker until SIGTERM or SIGINT'), 'broker', outcome);
   const summary = 'run a gateway for the brokers of a cluster, without data of its own';
   addServer(program.command('gateway').description(summary), 'gateway', outcome);
+  addProjectCommands(program, outcome);
   addLog(program, outcome);
   addRecover(program, outcome);
   addTypes(program, outcome);

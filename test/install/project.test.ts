@@ -1,0 +1,70 @@
+/** `millrace init` and `millrace dev`, as programs. `npm run try-init` also installs and tests the projects. */
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { promisify } from 'node:util';
+import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { top } from '../house/source-file.ts';
+
+const program = join(top, 'broker', 'bin', 'millrace.js');
+const folder = mkdtempSync(join(tmpdir(), 'millrace-project-'));
+const millrace = (...args: string[]) => promisify(execFile)(process.execPath, [program, ...args], { cwd: folder });
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+it('init writes a project that holds all it refers to', async () => {
+  const { stdout } = await millrace('init', 'My Shop', '--lang', 'go');
+  expect(stdout).toContain("cd 'My Shop'\n  npm install\n  go mod tidy");
+  const project = join(folder, 'My Shop');
+  expect(readFileSync(join(project, 'go.mod'), 'utf8')).toContain('module example.com/my-shop');
+  const { devDependencies } = JSON.parse(readFileSync(join(project, 'package.json'), 'utf8'));
+  const paths = [
+    ...Object.values<string>(devDependencies).map((one) => one.replace('file:', '')),
+    'sdk/go/go.mod',
+    'processes/order.bpmn',
+    '.gitignore',
+  ];
+  expect(paths.filter((path) => !existsSync(join(project, path)))).toEqual([]);
+});
+
+it('init overwrites nothing, and knows its languages', async () => {
+  mkdirSync(join(folder, 'taken'));
+  writeFileSync(join(folder, 'taken', 'README.md'), 'mine');
+  await expect(millrace('init', 'taken')).rejects.toMatchObject({ code: 2, stderr: expect.stringContaining('already has README.md') });
+  expect(readdirSync(join(folder, 'taken'))).toEqual(['README.md']);
+  await expect(millrace('init', 'new', '--lang', 'cobol')).rejects.toMatchObject({ code: 2, stderr: expect.stringContaining('python') });
+});
+
+it('dev deploys files and modules at each change, and goes on after a refusal', async () => {
+  const models = join(folder, 'models');
+  mkdirSync(join(models, 'node_modules'), { recursive: true });
+  writeFileSync(join(models, 'node_modules', 'foreign.bpmn'), 'no model');
+  const bpmn = readFileSync(join(top, 'examples', 'first-worker', 'order.bpmn'), 'utf8');
+  writeFileSync(join(models, 'order.bpmn'), bpmn);
+  const dev = spawn(process.execPath, [program, 'dev', '--port=0', '--rest-port=0', '--management-port=0'], { cwd: models });
+  onTestFinished(() => void dev.kill('SIGKILL'));
+  let output = '';
+  for (const stream of [dev.stdout, dev.stderr]) stream.on('data', (chunk) => (output += chunk));
+  const printed = (text: string) => expect.poll(() => output, { timeout: 40_000 }).toContain(text);
+
+  await printed('Deployed process order, version 1');
+  expect((await fetch(/Web page: (\S+)/.exec(output)?.[1] ?? '')).headers.get('content-type')).toContain('text/html');
+  writeFileSync(join(models, 'order.bpmn'), bpmn.slice(0, 500));
+  await printed('Not deployed');
+  writeFileSync(join(models, 'order.bpmn'), bpmn.replaceAll('charge-card', 'charge'));
+  await printed('Deployed process order, version 2');
+
+  const builder = pathToFileURL(join(top, 'bpmn', 'dist', 'index.js')).href;
+  const module = `import { defineProcess } from '${builder}'; import { id } from './id.mjs';
+    export default defineProcess(id, {}, (flow) => flow.serviceTask('pack'));`;
+  writeFileSync(join(models, 'id.mjs'), "export const id = 'not an id';");
+  writeFileSync(join(models, 'ship.process.mjs'), module);
+  await printed('ship.process.mjs: Expected an id');
+  writeFileSync(join(models, 'id.mjs'), "export const id = 'ship';");
+  await printed('Deployed process ship, version 1');
+
+  dev.kill('SIGINT');
+  expect(await once(dev, 'exit')).toEqual([0, null]);
+});
