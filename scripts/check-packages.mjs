@@ -7,12 +7,13 @@ import { join } from 'node:path';
 import { dualPackages } from './build-cjs.mjs';
 import { packAll } from './pack.mjs';
 import { root, run } from './run.mjs';
+import { setUp } from './set-up.mjs';
 
 /**
  * Unpacked size each may have, in kilobytes. Comments are in it, source maps too: they are what
  * people read in an editor.
  */
-const kilobytesMax = { proto: 2_700, 'clients/typescript': 1_300, workers: 1_900 };
+const kilobytesMax = { proto: 2_700, bpmn: 600, 'clients/typescript': 1_300, workers: 1_900 };
 /**
  * Everything an installation brings along, in kilobytes as npm leaves it on disk, and the files its
  * import loads. Time is told but not judged: it is the machine's.
@@ -20,6 +21,7 @@ const kilobytesMax = { proto: 2_700, 'clients/typescript': 1_300, workers: 1_900
 const installedKilobytesMax = { '@millrace/client': 15_500, '@millrace/worker': 21_600 };
 const modulesMax = { '@millrace/client': 160, '@millrace/worker': 450 };
 
+await setUp();
 const problems = [];
 const tool = (path, ...args) => ['node', `node_modules/${path}`, ...args];
 for (const packed of await packAll()) if (dualPackages.includes(packed.folder)) await checkPackage(packed);
@@ -50,6 +52,7 @@ async function checkPackage({ folder: name, file, bytes, unpackedBytes }) {
  */
 async function checkCommonJs() {
   const entries = [
+    '@millrace/bpmn',
     '@millrace/client',
     '@millrace/worker',
     '@millrace/worker/rx',

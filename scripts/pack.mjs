@@ -4,24 +4,20 @@
  */
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { buildCjs, dualPackages } from './build-cjs.mjs';
 import { inWords, root, run } from './run.mjs';
 import { setUp } from './set-up.mjs';
-
-/** Folders of all packages that people install, each after those it depends on. */
-export const publicPackages = ['proto', 'clients/typescript', 'workers', 'broker', 'conformance'];
+import { publicPackages } from './shipped-files.mjs';
 
 const target = join(root, 'dist', 'packages');
 
 /**
- * Packs all published packages from the compiled code. Throws when that fails.
+ * Packs all published packages of a built clone. Throws when that fails.
  * @returns {Promise<{ folder: string, file: string, bytes: number, unpackedBytes: number }[]>} in
  * the order of `publicPackages`
  */
 export async function packAll() {
   rmSync(target, { recursive: true, force: true });
   mkdirSync(target, { recursive: true });
-  for (const name of dualPackages) buildCjs(name);
   const paths = publicPackages.map((name) => `./${name}`);
   const { code, output } = await run(['npm', 'pack', ...paths, '--ignore-scripts', '--json', '--pack-destination', target]);
   if (code !== 0) throw new Error(`Expected npm to pack ${paths.join(', ')}, but it said:\n${output}`);

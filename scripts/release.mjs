@@ -5,9 +5,10 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { packAll, publicPackages } from './pack.mjs';
+import { packAll } from './pack.mjs';
 import { root, run } from './run.mjs';
 import { setUp } from './set-up.mjs';
+import { publicPackages } from './shipped-files.mjs';
 
 const isDryRun = process.argv.includes('--dry-run');
 const manifests = publicPackages.map((folder) => ({ folder, ...JSON.parse(readFileSync(join(root, folder, 'package.json'), 'utf8')) }));

@@ -6,12 +6,13 @@ import { join } from 'node:path';
 import { requireNode } from './check-node.mjs';
 import { clearStamp, fingerprint, isFresh, isInstalled, leaveStamp, listFiles } from './freshness.mjs';
 import { root, runStep } from './run.mjs';
+import { ship } from './shipped-files.mjs';
 
 /** How long one set-up waits for another in the same clone, in milliseconds. */
 const LOCK_WAIT_MAX_MS = 15 * 60_000;
 
 /** Folders whose TypeScript is compiled to their `dist`. The page is bundled instead; only `npm run check` looks at its types. */
-const compiledFolders = ['proto', 'broker', 'clients/typescript', 'workers', 'conformance'];
+const compiledFolders = ['proto', 'bpmn', 'broker', 'clients/typescript', 'workers', 'conformance'];
 
 /**
  * What brokers of a cluster must have in common: the engine, the forms of what they store and send, and the versions of the
@@ -33,7 +34,10 @@ export async function setUp({ compile = true } = {}) {
   requireNode();
   const release = await takeTurn();
   const isDone =
-    (await install()) && (await generate()) && nameEngine() && (!compile || ((await build()) && (await bundleStart()) && (await bundle())));
+    (await install()) &&
+    (await generate()) &&
+    nameEngine() &&
+    (!compile || ((await build()) && (await bundleStart()) && (await bundle()) && (await ship())));
   release();
   if (isDone) return;
   console.error('The set-up stopped here. Once the cause is gone, the same command goes on from this step.');
@@ -48,7 +52,7 @@ async function install() {
   if (isInstalled()) return true;
   // `npm ci` empties the upper folder only.
   for (const folder of compiledFolders) rmSync(join(root, folder, 'node_modules'), { recursive: true, force: true });
-  const command = ['npm', 'ci', '--ignore-scripts', '--no-audit', '--no-fund'];
+  const command = ['npm', 'ci', '--ignore-scripts', '--include=dev', '--no-audit', '--no-fund'];
   return runStep('installing packages from the npm registry (once; up to some minutes)', command);
 }
 
@@ -96,7 +100,7 @@ async function bundleStart() {
 
 /** Bundles the web page into the folder of the broker's package that the REST server sends files from. */
 async function bundle() {
-  const inputs = [...listFiles(['page'], (path) => /\.(tsx?|css|html|json)$/.test(path)), 'package-lock.json'];
+  const inputs = [...listFiles(['page', 'bpmn/src'], (path) => /\.(tsx?|css|html|json)$/.test(path)), 'package-lock.json'];
   if (isFresh('bundle', inputs, ['broker/page/index.html'])) return true;
   clearStamp('bundle');
   if (!(await runStep('bundling the web page', ['node', 'node_modules/vite/bin/vite.js', 'build', 'page']))) return false;

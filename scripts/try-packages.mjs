@@ -26,6 +26,7 @@ export async function trial() {
   await client.close();
   const failed = await runHandler(() => { readFileSync('/nowhere/at all'); return {}; });
   const seen = [MillraceError.is(error) && error.code, failed.kind, failed.kind === 'fail' && failed.message, typeof worker, typeof fromPoll];
+  seen.push((await defineProcess('p', {}, (flow) => flow.serviceTask('a')).toXml()).includes('BPMNShape'));
   return JSON.stringify(seen);
 }
 `;
@@ -35,9 +36,22 @@ const expected = JSON.stringify([
   "ENOENT: no such file or directory, open '/nowhere/at all'",
   'function',
   'function',
+  true,
 ]);
-const names = { client: '{ createClient, MillraceError }', worker: '{ worker }', rx: '{ fromPoll }', testing: '{ runHandler }' };
-const paths = { client: '@millrace/client', worker: '@millrace/worker', rx: '@millrace/worker/rx', testing: '@millrace/worker/testing' };
+const names = {
+  bpmn: '{ defineProcess }',
+  client: '{ createClient, MillraceError }',
+  worker: '{ worker }',
+  rx: '{ fromPoll }',
+  testing: '{ runHandler }',
+};
+const paths = {
+  bpmn: '@millrace/bpmn',
+  client: '@millrace/client',
+  worker: '@millrace/worker',
+  rx: '@millrace/worker/rx',
+  testing: '@millrace/worker/testing',
+};
 const imports = [
   "import { readFileSync } from 'node:fs';",
   ...Object.keys(names).map((one) => `import ${names[one]} from '${paths[one]}';`),

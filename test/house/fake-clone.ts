@@ -17,7 +17,7 @@ if (existsSync('slow')) {
   return;
 }
 if (existsSync('broken')) { console.log('error TS1: it is broken'); process.exit(2); }
-for (const folder of ['proto', 'broker', 'clients/typescript', 'workers', 'conformance']) mkdirSync(folder + '/dist', { recursive: true });
+for (const folder of ['proto', 'bpmn', 'broker', 'clients/typescript', 'workers', 'conformance']) mkdirSync(folder + '/dist', { recursive: true });
 appendFileSync('calls.txt', 'compile ');
 `;
 const generator = `
@@ -82,6 +82,7 @@ const files: Readonly<Record<string, string>> = {
   'vitest/package.json': JSON.stringify({ name: 'vitest', version: '1.0.0' }),
   'vitest/vitest.mjs': runner,
   'examples/start.mjs': example,
+  'scripts/shipped-files.mjs': 'export const ship = () => true;',
 };
 
 function packageName(folder: string): string {
