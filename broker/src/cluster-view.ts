@@ -3,7 +3,7 @@ import { type Config, portOf } from './config.ts';
 import { isProblem } from './core/protocol/problem.ts';
 import type { Exporting } from './exporting.ts';
 import type { MemberPartitions } from './member-partitions.ts';
-import { withMembers } from './partition-members.ts';
+import { withMembers, withProblems } from './partition-members.ts';
 import type { GroupReport } from './shell/cluster/group-reports.ts';
 import { GroupWatch } from './shell/cluster/group-watch.ts';
 import type { BrokerView, ClusterView, ExporterView } from './shell/gateway/gateway-context.ts';
@@ -53,10 +53,11 @@ export class LocalClusterView implements ClusterView {
     this.#watch = new GroupWatch({
       admin: member.admin,
       timers,
-      nodeId: this.nodeId,
+      nodeId: kind === 'gateway' ? -1 : this.nodeId,
       replicas: () => partitions.replicas,
       partitionIds: () => (kind === 'gateway' ? [] : partitions.usable.all.map(({ id }) => id)),
       isLeaderless: (id) => this.isLeaderless(id),
+      hasLeader: (id) => member.topology.leaderOf(id) !== undefined,
       others: () => member.otherBrokers().flatMap(({ nodeId, alive }) => (alive ? [nodeId] : [])),
     });
   }
@@ -76,6 +77,10 @@ export class LocalClusterView implements ClusterView {
 
   get replicationFactor(): number {
     return wantedReplicas(this.members(), this.#parts.config.replicationFactor);
+  }
+
+  get identity(): string | undefined {
+    return this.#parts.partitions.member?.identity.value;
   }
 
   get replicaChanges(): ClusterView['replicaChanges'] {
@@ -131,7 +136,7 @@ export class LocalClusterView implements ClusterView {
       const { offsetMs: clockOffsetMs, problem: clockProblem } = (broker.alive ? member?.clocks.status(broker.nodeId) : undefined) ?? {};
       return { ...broker, exporters: exporters.get(broker.nodeId), clockOffsetMs, clockProblem };
     });
-    return withMembers(all, this.#groups());
+    return withMembers(all, this.#groups()).map((broker) => withProblems(broker, this.#watch?.problemsOf(broker.nodeId)));
   }
 
   messageMove: ClusterView['messageMove'] = () => this.#parts.partitions.additions.messageMove();

@@ -20,6 +20,15 @@ export function withMembers(brokers: readonly BrokerView[], groups: Groups): rea
     .sort((left, right) => left.nodeId - right.nodeId);
 }
 
+/** Marks the followers for which their own broker is not ready. `problems`: the reasons, by partition. */
+export function withProblems(broker: BrokerView, problems: ReadonlyMap<number, string> | undefined): BrokerView {
+  const partitions = broker.partitions.map((replica): ReplicaView => {
+    const reason = replica.role === 'follower' && replica.health === 'healthy' ? problems?.get(replica.id) : undefined;
+    return reason === undefined ? replica : { ...replica, health: 'unhealthy', reason };
+  });
+  return { ...broker, partitions };
+}
+
 function replicasOf({ nodeId, alive, partitions }: BrokerView, groups: Groups): readonly ReplicaView[] {
   const ids = [...new Set([...partitions.map(({ id }) => id), ...groups.keys()])].sort((left, right) => left - right);
   return ids.flatMap((id): ReplicaView | readonly [] => {

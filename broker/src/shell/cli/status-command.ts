@@ -2,7 +2,7 @@
 import type { Client, ClusterState } from '@millrace/client';
 import { describeUnderReplicated, isBrokerDown, underReplicated } from '../gateway/wanted-replicas.ts';
 import { UsageError } from './exit.ts';
-import { printTable } from './output.ts';
+import { printError, printTable } from './output.ts';
 import { compareCluster, describeComparison } from './replica-hashes.ts';
 import { describeClocks, describeExporters, describeMembers } from './status-faults.ts';
 
@@ -48,7 +48,7 @@ export async function printStatus(
     state === undefined
       ? []
       : [...describeDoubleLeaders(state), ...describeMembers(state), ...describeClocks(state), ...describeExporters(state)];
-  for (const line of [...faults, ...(state === undefined ? [] : describeMissingReplicas(state))]) process.stderr.write(`${line}\n`);
+  for (const line of [...faults, ...(state === undefined ? [] : describeMissingReplicas(state))]) printError(line);
   const areEqual = comparisons?.every(({ position, differing }) => position !== undefined && differing.length === 0) ?? true;
   return stopped.length === 0 && faults.length === 0 && areEqual;
 }

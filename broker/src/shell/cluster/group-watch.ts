@@ -2,7 +2,7 @@
 import { isProblem } from '../../core/protocol/problem.ts';
 import type { Cancel, Timers } from '../platform/timers.ts';
 import type { AdminTopic } from './admin-topic.ts';
-import { SAMPLE_MS } from './follower-progress.ts';
+import { SAMPLE_MS, SILENT_MS_MAX } from './follower-progress.ts';
 import { bestReports, type GroupReport, LocalReports, type ReportingReplica } from './group-reports.ts';
 import { ReplicaReadiness } from './replica-readiness.ts';
 
@@ -16,18 +16,23 @@ const UNANSWERED_MAX = 3;
 export interface GroupWatchParts {
   readonly admin: Pick<AdminTopic, 'answer' | 'ask'>;
   readonly timers: Timers;
+  /** Of a gateway: that of no broker. */
   readonly nodeId: number;
   replicas(): readonly ReportingReplica[];
   /** Ids of the partitions that this broker may be a member of. */
   partitionIds(): readonly number[];
   /** See `PartitionFacts`. */
   isLeaderless(partitionId: number): boolean;
+  /** Whether gossip names a leader. Gossip also arrives by way of other members. */
+  hasLeader(partitionId: number): boolean;
   /** Node ids of the other brokers that are alive. */
   others(): readonly number[];
 }
 
 interface Answer {
   readonly groups: readonly GroupReport[];
+  /** See {@link GroupWatch.problems}. */
+  readonly problems: readonly (readonly [number, string])[];
 }
 
 export class GroupWatch {
@@ -37,13 +42,15 @@ export class GroupWatch {
   /** At most one question to each broker is under way, however many probes and scrapes arrive. */
   readonly #asking = new Map<number, Promise<void>>();
   readonly #readiness = new Map<number, ReplicaReadiness>();
+  /** For how long the leader of a partition has been known and has not reported, by the id of each such partition. */
+  #unreportedMs = new Map<number, number>();
   #sinceRoundMs = 0;
   #cancelTick: Cancel | undefined;
 
   constructor(parts: GroupWatchParts) {
     this.#parts = parts;
     this.#local = new LocalReports(parts.replicas);
-    parts.admin.answer('groupReports', async (): Promise<Answer> => ({ groups: this.#local.all() }));
+    parts.admin.answer('groupReports', async (): Promise<Answer> => ({ groups: this.#local.all(), problems: [...this.problems()] }));
     this.#tick();
   }
 
@@ -62,10 +69,16 @@ export class GroupWatch {
     for (const id of new Set([...partitionIds(), ...open.keys()])) {
       const readiness = this.#readiness.get(id) ?? new ReplicaReadiness(nodeId);
       this.#readiness.set(id, readiness);
-      const problem = readiness.problem({ replica: open.get(id), group: groups.get(id), isLeaderless: isLeaderless(id) });
+      const isCutOff = (this.#unreportedMs.get(id) ?? 0) >= SILENT_MS_MAX;
+      const problem = readiness.problem({ replica: open.get(id), group: groups.get(id), isLeaderless: isLeaderless(id), isCutOff });
       if (problem !== undefined) problems.set(id, problem);
     }
     return problems;
+  }
+
+  /** The same for any broker, as it has last told. */
+  problemsOf(nodeId: number): ReadonlyMap<number, string> {
+    return nodeId === this.#parts.nodeId ? this.problems() : new Map(this.#answers.get(nodeId)?.problems);
   }
 
   /** Asks all brokers now. Resolves when they have answered, or after `waitMsMax`; later answers still count. */
@@ -96,7 +109,11 @@ export class GroupWatch {
     this.#cancelTick = this.#parts.timers.schedule(SAMPLE_MS, () => this.#tick());
     this.#local.sample();
     this.#sinceRoundMs += SAMPLE_MS;
-    if (this.problems().size === 0 && this.#sinceRoundMs < ROUND_MS) return;
+    const groups = this.groups();
+    const unreported = this.#parts.partitionIds().filter((id) => this.#parts.hasLeader(id) && groups.get(id)?.leader === undefined);
+    this.#unreportedMs = new Map(unreported.map((id) => [id, (this.#unreportedMs.get(id) ?? 0) + SAMPLE_MS]));
+    const isInDoubt = unreported.length > 0 || [...this.#answers.values()].some(({ unanswered }) => unanswered > 0);
+    if (this.problems().size === 0 && !isInDoubt && this.#sinceRoundMs < ROUND_MS) return;
     this.#sinceRoundMs = 0;
     void this.refresh();
   }

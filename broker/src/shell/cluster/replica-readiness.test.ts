@@ -23,12 +23,12 @@ function led(committedPosition: number, storedPosition: number, state: Progress[
 
 function watching(): (replica: ReportingReplica | undefined, group: GroupReport | undefined, isLeaderless?: boolean) => string | undefined {
   const readiness = new ReplicaReadiness(NODE);
-  return (replica, group, isLeaderless = false) => readiness.problem({ replica, group, isLeaderless });
+  return (replica, group, isLeaderless = false) => readiness.problem({ replica, group, isLeaderless, isCutOff: false });
 }
 
 test('a broker with an empty disk is not ready until it has the data and votes', () => {
   const problem = watching();
-  expect(problem(undefined, undefined)).toContain('has not reached the leader');
+  expect(problem(undefined, undefined)).toContain('does not reach the leader');
   expect(problem(undefined, led(500, 500))).toBe(LOST_REPLICA);
   expect(problem(replicaAt(0, 'learner'), led(500, 0))).toContain('no vote');
   expect(problem(replicaAt(0, 'learner'), undefined, true)).toContain('no vote');
@@ -37,7 +37,7 @@ test('a broker with an empty disk is not ready until it has the data and votes',
 
 test('a follower that returns is ready when it has what was committed then, also under load and during an election', () => {
   const problem = watching();
-  expect(problem(replicaAt(100), undefined)).toContain('has not reached the leader');
+  expect(problem(replicaAt(100), undefined)).toContain('does not reach the leader');
   expect(problem(replicaAt(100), led(500, 100))).toContain('400 records to go');
   expect(problem(replicaAt(520), led(900, 520))).toBeUndefined();
   expect(problem(replicaAt(520), undefined)).toBeUndefined();
@@ -59,4 +59,10 @@ test('a partition of other brokers, or one without any leader, does not keep a b
   expect(watching()(undefined, { ...led(500, 500), members: [] })).toBeUndefined();
   expect(watching()(undefined, undefined, true)).toBeUndefined();
   expect(watching()(replicaAt(100), undefined, true)).toBeUndefined();
+});
+
+test('a broker stays ready when the only broker of another partition fails', () => {
+  const problem = watching();
+  expect(problem(undefined, { ...led(500, 500), members: [] })).toBeUndefined();
+  expect(problem(undefined, undefined)).toBeUndefined();
 });

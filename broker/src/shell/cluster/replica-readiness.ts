@@ -12,7 +12,7 @@ export function notFollowing({ state }: Progress): string | undefined {
 
 export const LOST_REPLICA = 'has no open replica: the broker is starting, or has lost its data and waits for a new copy';
 const LEARNER = 'gets its data from the leader, and has no vote yet';
-const UNHEARD = 'has not reached the leader of the partition';
+const UNHEARD = 'does not reach the leader of the partition';
 
 /** What is known of one partition. */
 export interface PartitionFacts {
@@ -20,24 +20,29 @@ export interface PartitionFacts {
   readonly group: GroupReport | undefined;
   /** Whether the partition has had no leader for longer than an election takes. */
   readonly isLeaderless: boolean;
+  /** Whether it has a leader that this broker has not reached for as long. */
+  readonly isCutOff: boolean;
 }
 
 /** The readiness of this broker for one partition. */
 export class ReplicaReadiness {
   readonly #nodeId: number;
-  /** What the leader had committed when the replica was first seen, or when it last stopped following. */
+  /** What the leader had committed when the replica was first seen, or when it last began to follow again. */
   #target: { readonly replicaId: number; readonly position: number } | undefined;
   #isCaughtUp = false;
+  /** Whether the members were once known, and this broker had no part. */
+  #isOutsider = false;
 
   constructor(nodeId: number) {
     this.#nodeId = nodeId;
   }
 
   /** Returns why this broker does not count. Undefined if it does, or if it has no part in the partition. */
-  problem({ replica, group, isLeaderless }: PartitionFacts): string | undefined {
+  problem({ replica, group, isLeaderless, isCutOff }: PartitionFacts): string | undefined {
     if (replica === undefined) {
-      if (group === undefined) return isLeaderless ? undefined : UNHEARD;
-      return group.members.some(({ nodeId }) => nodeId === this.#nodeId) ? LOST_REPLICA : undefined;
+      if (group === undefined) return isLeaderless || this.#isOutsider ? undefined : UNHEARD;
+      this.#isOutsider = group.members.every(({ nodeId }) => nodeId !== this.#nodeId);
+      return this.#isOutsider ? undefined : LOST_REPLICA;
     }
     const { role } = replica.partition.status();
     if (role === 'learner') return LEARNER;
@@ -46,8 +51,14 @@ export class ReplicaReadiness {
       return undefined;
     }
     if (group?.leader !== undefined) return this.#followerProblem(replica, group);
+    if (isCutOff) this.#lostTrack();
     // An election does not make a follower unready. Without any leader, it is as ready as it can be.
     return this.#isCaughtUp || isLeaderless ? undefined : UNHEARD;
+  }
+
+  #lostTrack(): void {
+    this.#isCaughtUp = false;
+    this.#target = undefined;
   }
 
   #followerProblem({ replicaId, partition }: ReportingReplica, group: GroupReport): string | undefined {
@@ -55,10 +66,10 @@ export class ReplicaReadiness {
     if (progress === undefined) return 'was removed from the partition, and its replica is not deleted yet';
     if (isLearner === true) return LEARNER;
     const problem = notFollowing(progress);
-    // The target stands still, so that a follower reaches it under load, too.
-    if (problem !== undefined || this.#target?.replicaId !== replicaId) this.#target = { replicaId, position: group.committedPosition };
-    if (problem !== undefined) this.#isCaughtUp = false;
+    if (problem !== undefined) this.#lostTrack();
     if (problem !== undefined || this.#isCaughtUp) return problem;
+    // The target stands still, so that a follower reaches it under load, too.
+    if (this.#target?.replicaId !== replicaId) this.#target = { replicaId, position: group.committedPosition };
     // The leader may remember more than a disk has that was set back.
     const lacking = this.#target.position - Math.min(progress.storedPosition, partition.status().lastPosition);
     this.#isCaughtUp = lacking <= 0 && progress.state === 'following';

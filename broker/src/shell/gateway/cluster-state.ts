@@ -3,7 +3,7 @@ import type { ClusterView } from './gateway-context.ts';
 
 /** Returns the cluster with all brokers, the positions of their replicas, and messages that move to added partitions. */
 export async function clusterState(cluster: ClusterView): Promise<object> {
-  const { clusterId, nodeId, clusterSize, partitionCount, replicationFactor, version } = cluster;
+  const { clusterId, identity, nodeId, clusterSize, partitionCount, replicationFactor, version } = cluster;
   const [brokers, messageMove] = await Promise.all([cluster.askBrokers(), cluster.messageMove()]);
-  return { clusterId, nodeId, clusterSize, partitionCount, replicationFactor, version, brokers, messageMove };
+  return { clusterId, identity, nodeId, clusterSize, partitionCount, replicationFactor, version, brokers, messageMove };
 }

@@ -43,6 +43,8 @@ export interface GatewayContext {
 export interface ClusterView {
   /** A number from 0 to 15. */
   readonly clusterId: number;
+  /** Made when the cluster was founded. Undefined for a single broker, and until it is known. */
+  readonly identity?: string | undefined;
   readonly nodeId: number;
   readonly clusterSize: number;
   readonly partitionCount: number;
