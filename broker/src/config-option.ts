@@ -28,9 +28,9 @@ export function integer(minimum: number, maximum: number): Pick<ConfigOption<num
   };
 }
 
-/** One of some words. */
+/** One of some words, in small or capital letters. */
 export function oneOf<const W extends readonly string[]>(words: W): Pick<ConfigOption<W[number]>, 'expected' | 'parse'> {
-  return { expected: `one of ${words.join(', ')}`, parse: (text) => words.find((word) => word === text) };
+  return { expected: `one of ${words.join(', ')}`, parse: (text) => words.find((word) => word.toLowerCase() === text.toLowerCase()) };
 }
 
 /** The password in an address, or in an option of an exporter. */

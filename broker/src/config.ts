@@ -1,13 +1,11 @@
 /** Defines all options of a broker, and reads them from flags, environment variables and a file. */
-import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import type * as Yaml from 'yaml';
 import { type ConfigOption, integer, list, oneOf, text, withoutPasswords } from './config-option.ts';
 import { problemOf } from './config-problem.ts';
 import { isZoneId, parseOffset } from './core/feel/zone.ts';
 import { EVERYBODY } from './shell/access/permissions.ts';
 import { isPostgresAddress } from './shell/exporters/postgres/address.ts';
 import { systemTimeZone } from './shell/platform/clock.ts';
+import { readYamlFile } from './shell/platform/text-file.ts';
 import { KEEP_DEFAULT, readKeep } from './shell/read-model/keep.ts';
 import type { Retention } from './shell/read-model/retention.ts';
 
@@ -446,19 +444,19 @@ function readFile(path: string | undefined): ReadonlyMap<string, RawValue> {
   if (path === undefined) return found;
   let parsed: unknown;
   try {
-    // Loaded only when there is a file, because it is a tenth of all modules at the start.
-    const { parse } = createRequire(import.meta.url)('yaml') as typeof Yaml;
-    parsed = parse(readFileSync(path, 'utf8'));
+    parsed = readYamlFile(path);
   } catch (error) {
-    const reason = error instanceof Error ? error.message.split('\n')[0] : String(error);
-    throw new ConfigError(`--config ${path} cannot be read: ${reason}`);
+    throw new ConfigError(`--config ${path} ${error instanceof Error ? error.message : String(error)}`);
   }
   if (parsed === null) return found;
   if (typeof parsed !== 'object' || Array.isArray(parsed)) throw new ConfigError(`--config ${path} must hold keys and values`);
   for (const [key, value] of Object.entries(parsed)) {
     const name = `'${key}' in ${path}`;
     if (configOptionOf(key) === undefined) throw new ConfigError(`unknown option ${name}`);
-    found.set(key, { key: name, values: (Array.isArray(value) ? value : [value]).map((one) => String(one ?? '')) });
+    const values = [value].flat().map((one: unknown) => one ?? '');
+    if (!values.every((one) => typeof one === 'string'))
+      throw new ConfigError(`${name} holds keys: write its value as one text, in quotes`);
+    found.set(key, { key: name, values });
   }
   return found;
 }

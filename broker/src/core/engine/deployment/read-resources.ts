@@ -9,6 +9,7 @@ import type { ExecutableProcess } from '../../model/executable.ts';
 import { type ModelProblem, problemText } from '../../model/problem.ts';
 import { readForm, resourceKind } from '../../model/resource.ts';
 import { isProblem } from '../../protocol/problem.ts';
+import { decodeText } from '../../protocol/text-encoding.ts';
 import type { Value } from '../../protocol/value-types.ts';
 
 /** One file of a deployment. */
@@ -46,8 +47,6 @@ export interface FoundResources {
 
 /** One warning as the deployment shows it. */
 export type Warning = Value<'DEPLOYMENT'>['warnings'][number];
-
-const decoder = new TextDecoder('utf-8');
 
 /** Reads all resources; an id may come once only in a deployment. */
 export function readResources(resources: readonly Resource[]): FoundResources {
@@ -101,7 +100,9 @@ function readResource(resource: Resource, found: Found): string | undefined {
   if (kind === 'bpmn') return readProcesses(resource, found);
   if (kind === 'dmn') return readDecisions(resource, found);
   const isForm = kind === 'form';
-  const file = readForm(decoder.decode(resource.resource), isForm ? 'a form' : 'a resource');
+  const text = decodeText(resource.resource);
+  if (isProblem(text)) return `'${resourceName}': Expected a file in UTF-8 or UTF-16, but it ${text.problem}`;
+  const file = readForm(text, isForm ? 'a form' : 'a resource');
   if (isProblem(file)) return `'${resourceName}': ${file.problem}`;
   (isForm ? found.forms : found.files).push({ resource, ...file });
   return undefined;

@@ -4,16 +4,13 @@
  * different versions, and a log must give the same result everywhere.
  */
 import { isProblem, type Problem } from '../../protocol/problem.ts';
+import { textOf, utf8, utf16 } from '../../protocol/text-encoding.ts';
 
 type Decode = (bytes: Uint8Array) => string | undefined;
 
 /** Longest start of a file in which the declaration is searched, in bytes. */
 const DECLARATION_BYTES_MAX = 200;
 
-/** Code units that are converted in one call. More arguments could use up the stack. */
-const UNITS_AT_ONCE = 8192;
-
-const strictUtf8 = new TextDecoder('utf-8', { fatal: true });
 const lenientUtf8 = new TextDecoder('utf-8');
 
 /** Windows-1252 from 0x80 to 0x9F. The five unused bytes become control characters. */
@@ -82,20 +79,6 @@ function declaredEncoding(bytes: Uint8Array): string {
   return /^<\?xml\s[^>]*?\sencoding\s*=\s*["']([^"'>]*)["']/.exec(start)?.[1] ?? '';
 }
 
-function utf8(bytes: Uint8Array): string | undefined {
-  try {
-    return strictUtf8.decode(bytes);
-  } catch {
-    return undefined;
-  }
-}
-
-/** `low` and `high` are the offsets of the lower and the upper byte of a code unit. */
-function utf16(bytes: Uint8Array, low: 0 | 1, high: 0 | 1): string | undefined {
-  if (bytes.length % 2 === 1) return undefined;
-  return textOf(bytes.length / 2, (index) => (bytes[index * 2 + low] ?? 0) | ((bytes[index * 2 + high] ?? 0) << 8));
-}
-
 function windows1252(bytes: Uint8Array): string {
   return textOf(bytes.length, (index) => {
     const byte = bytes[index] ?? 0;
@@ -105,12 +88,4 @@ function windows1252(bytes: Uint8Array): string {
 
 function latin9(bytes: Uint8Array): string {
   return textOf(bytes.length, (index) => LATIN_9.get(bytes[index] ?? 0)?.charCodeAt(0) ?? bytes[index] ?? 0);
-}
-
-function textOf(length: number, unit: (index: number) => number): string {
-  let text = '';
-  for (let from = 0; from < length; from += UNITS_AT_ONCE) {
-    text += String.fromCharCode(...Array.from({ length: Math.min(UNITS_AT_ONCE, length - from) }, (_, index) => unit(from + index)));
-  }
-  return text;
 }

@@ -1,4 +1,5 @@
 /** Questions about user tasks: their variables and forms. */
+import { decodeStoredText } from '../../../core/protocol/text-encoding.ts';
 import type { Filter } from '../../read-model/questions.ts';
 import { type Operation, type RestContext, type RestReply, type RestRequest, writeJson } from '../operation.ts';
 import { integer, key, object, text } from '../shape.ts';
@@ -64,7 +65,7 @@ export async function formReply(formKey: string | null, request: RestRequest, co
   if (formKey === null) return {};
   const { formId, version, tenantId } = await asker(request, context).get('forms', formKey);
   const { content } = await deployedFile(formKey, request, context);
-  return { body: writeJson({ formKey, formId, version, schema: Buffer.from(content).toString('utf8'), tenantId }) };
+  return { body: writeJson({ formKey, formId, version, schema: decodeStoredText(content), tenantId }) };
 }
 
 export const userTaskQuestions: readonly Operation[] = [
