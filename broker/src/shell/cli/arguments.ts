@@ -2,23 +2,52 @@
  * Reads the values of command-line options and arguments. Throws a {@link UsageError} when one is
  * not valid.
  */
+
 import { readFileSync } from 'node:fs';
+import { buffer } from 'node:stream/consumers';
 import { type Key, type KeyKind, key, parseJson } from '@millrace/client';
+import { isProblem } from '../../core/protocol/problem.ts';
+import { decodeText } from '../../core/protocol/text-encoding.ts';
+import { readTextFile } from '../platform/text-file.ts';
 import { UsageError } from './exit.ts';
+import { shellWord } from './terminal.ts';
 
 /**
- * Returns a JSON object. Integers keep all their digits. Returns undefined when the option was not
+ * Returns a JSON object, given as text or as `@FILE`. Integers keep all their digits. Returns undefined when the option was not
  * given.
  */
-export function jsonObject(text: string | undefined, option: string): object | undefined {
-  if (text === undefined) return undefined;
+export function jsonObject(given: string | undefined, option: string): object | undefined {
+  if (given === undefined) return undefined;
+  // Node reads arguments as UTF-8, and puts this character for every byte that is not.
+  if (given.includes('\ufffd'))
+    throw new UsageError(
+      `${option} has characters that did not arrive as UTF-8: change the encoding of the terminal, or use ${option} @FILE`,
+    );
+  const isFile = given.startsWith('@');
+  const text = isFile ? fileText(given.slice(1), option) : given;
+  let reason = '';
   try {
     const value = parseJson(text);
     if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value;
-  } catch {
-    // Reported below, like all other texts that are not a JSON object.
+  } catch (error) {
+    if (isFile && error instanceof Error) reason = `: ${error.message}`;
   }
-  throw new UsageError(`${option} '${text}' is not a JSON object such as {"total": 12}`);
+  throw new UsageError(`${option} '${given}' is not a JSON object such as {"total": 12}${reason}`);
+}
+
+function fileText(file: string, option: string): string {
+  try {
+    return readTextFile(file);
+  } catch (error) {
+    throw new UsageError(`${option}: the file ${file} ${error instanceof Error ? error.message : String(error)}`);
+  }
+}
+
+/** All text on standard input. */
+export async function standardInput(): Promise<string> {
+  const text = decodeText(await buffer(process.stdin));
+  if (isProblem(text)) throw new UsageError(`standard input ${text.problem}`);
+  return text;
 }
 
 /** The lowest key of any cluster. The upper bits of a key are the number of its partition, from 1. */
@@ -27,7 +56,9 @@ const KEY_MIN = 2n ** 51n;
 /** Returns a key. One that no cluster has is refused here, because the answer of the gateway would be about partition 0. */
 export function keyOf<K extends KeyKind>(text: string): Key<K> {
   if (!/^-?\d+$/.test(text))
-    throw new UsageError(`'${text}' is no key: keys have only digits. If it is a business id, \`millrace show ${text}\` tells the key`);
+    throw new UsageError(
+      `'${text}' is no key: keys have only digits. If it is a business id, \`millrace show ${shellWord(text)}\` tells the key`,
+    );
   const value = key<K>(text);
   if (BigInt(value) >= KEY_MIN) return value;
   throw new UsageError(`'${text}' is no key: keys have at least 16 digits. \`millrace instances\` and \`millrace show\` tell them`);

@@ -1,5 +1,7 @@
 /** Writes the facts of BPMN models as Go constants and types. */
+
 import { type JobFacts, type ProcessFacts, sorted } from './process-facts.ts';
+import { stringLiteral } from './source-text.ts';
 import { UniqueNames, wordsOf } from './unique-names.ts';
 
 /**
@@ -44,7 +46,7 @@ class Names {
 function constants(names: Names, prefix: string, meaning: string, texts: Iterable<string>): readonly string[] {
   return sorted(texts).flatMap((text) => {
     const name = names.take(text, prefix);
-    return ['', `// ${name} is ${meaning}.`, `const ${name} = ${JSON.stringify(text)}`];
+    return ['', `// ${name} is ${meaning}.`, `const ${name} = ${stringLiteral(text)}`];
   });
 }
 
@@ -62,7 +64,12 @@ function inputs(names: Names, type: string, job: JobFacts | undefined): readonly
     '',
     `// ${name} has the variables of the jobs at ${sorted(job.elements).join(', ')}.`,
     `type ${name} struct {`,
-    ...fields.map(({ input, field }) => `\t${field}${' '.repeat(width - Array.from(field).length)} any \`json:${JSON.stringify(input)}\``),
+    ...fields.map(({ input, field }) => `\t${field}${' '.repeat(width - Array.from(field).length)} any ${tagOf(input)}`),
     '}',
   ];
+}
+
+/** A raw string cannot hold a backtick. */
+function tagOf(input: string): string {
+  return `\`json:${stringLiteral(input).replaceAll('`', '\\u0060')}\``;
 }

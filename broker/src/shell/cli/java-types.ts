@@ -1,6 +1,8 @@
 /** Writes the facts of BPMN models as Java constants and records. */
+
 import { basename } from 'node:path';
 import { type JobFacts, type ProcessFacts, sorted } from './process-facts.ts';
+import { stringLiteral } from './source-text.ts';
 import { UniqueNames, wordsOf } from './unique-names.ts';
 
 const LINE_LENGTH_MAX = 100;
@@ -53,7 +55,7 @@ function constants(group: string, meaning: string, texts: Iterable<string>): rea
   const names = new UniqueNames();
   const lines = values.map((text) => {
     const name = names.take(beginsWithLetter(wordsOf(text).join('_').toUpperCase()));
-    return `    public static final String ${name} = ${JSON.stringify(text)};`;
+    return `    public static final String ${name} = ${stringLiteral(text)};`;
   });
   return ['', `  /** ${meaning} */`, `  public static final class ${group} {`, ...lines, '', `    private ${group}() {}`, '  }'];
 }
@@ -70,7 +72,7 @@ function inputs(names: UniqueNames, type: string, job: JobFacts | undefined): re
     const [first = '', ...rest] = wordsOf(input);
     const camel = beginsWithLetter(first.charAt(0).toLowerCase() + first.slice(1) + rest.map(capitalized).join(''), 'x');
     const component = componentNames.take(RESERVED.has(camel) ? `${camel}Value` : camel);
-    return `${component === input ? '' : `@JsonProperty(${JSON.stringify(input)}) `}Object ${component}`;
+    return `${component === input ? '' : `@JsonProperty(${stringLiteral(input)}) `}Object ${component}`;
   });
   const start = `  public record ${name}(`;
   const ways = [

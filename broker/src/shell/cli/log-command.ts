@@ -14,7 +14,7 @@ import { folderOf, generationOf } from '../partition/raft-file.ts';
 import { isLockedByOther } from '../platform/node-lock.ts';
 import { systemPlatform } from '../platform/platform.ts';
 import { UsageError } from './exit.ts';
-import { printError } from './output.ts';
+import { print, printError } from './output.ts';
 
 /** Selects the records to print. */
 export interface LogSelection {
@@ -44,7 +44,7 @@ export async function printLog(dataDir: string, selection: LogSelection, json: b
       directory,
       (batch) => {
         for (const record of complete.add(batch, lastEntryOf(batch.body)).flatMap(({ body }) => new BatchReader(body).rest())) {
-          if (wanted(record)) process.stdout.write(`${json ? recordJson(record, origin) : recordLine(record, origin)}\n`);
+          if (wanted(record)) print(json ? recordJson(record, origin) : recordLine(record, origin));
         }
       },
       selection.from ?? 0,
@@ -65,8 +65,8 @@ export async function printVerification(dataDir: string, partition: number | und
   for (const { directory, origin } of logsOf(dataDir, partition)) {
     const report = await verifyLog(systemPlatform.disk, directory);
     sound &&= report.refusal === undefined;
-    if (json) process.stdout.write(`${reportJson(origin.partitionId, report)}\n`);
-    else for (const line of reportLines(origin.partitionId, report)) process.stdout.write(`${line}\n`);
+    if (json) print(reportJson(origin.partitionId, report));
+    else for (const line of reportLines(origin.partitionId, report)) print(line);
   }
   return sound;
 }

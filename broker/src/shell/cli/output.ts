@@ -1,10 +1,12 @@
 /** Prints the results of commands: lines for people, or one JSON text for scripts. */
+
 import { stringifyJson } from '@millrace/client';
+import { printable, printableLines } from './terminal.ts';
 
 /** Prints a result on standard output: JSON with every digit, or `name: value` lines. */
 export function printResult(result: unknown, json: boolean): void {
-  if (json) process.stdout.write(`${stringifyJson(result ?? {}) ?? '{}'}\n`);
-  else if (result !== undefined) process.stdout.write(`${describe(withoutRepeated(result), '').join('\n')}\n`);
+  if (json) print(stringifyJson(result ?? {}) ?? '{}');
+  else if (result !== undefined) for (const line of describe(withoutRepeated(result), '')) print(line);
 }
 
 /**
@@ -18,16 +20,25 @@ function withoutRepeated(result: unknown): unknown {
 
 /** Prints a table. Each column is as wide as its widest cell. */
 export function printTable(head: readonly string[], rows: readonly (readonly string[])[]): void {
-  const widths = head.map((title, column) => Math.max(title.length, ...rows.map((row) => row[column]?.length ?? 0)));
-  for (const row of [head, ...rows])
-    process.stdout.write(
-      `${row.map((cell, column) => (column === row.length - 1 ? cell : cell.padEnd(widths[column] ?? 0))).join('  ')}\n`,
-    );
+  const lines = [head, ...rows].map((row) => row.map(printable));
+  const widths = head.map((_title, column) => Math.max(...lines.map((row) => row[column]?.length ?? 0)));
+  for (const row of lines)
+    print(row.map((cell, column) => (column === row.length - 1 ? cell : cell.padEnd(widths[column] ?? 0))).join('  '));
 }
 
-/** Prints one line on standard error. */
-export function printError(line: string): void {
-  process.stderr.write(`${line}\n`);
+/** Prints one line on standard output. Control characters in it, line breaks included, become escapes. */
+export function print(line: string): void {
+  process.stdout.write(`${printable(line)}\n`);
+}
+
+/** Prints the content of a file on standard output: as it is into a pipe, and without control characters on a terminal. */
+export function printDocument(text: string): void {
+  process.stdout.write(process.stdout.isTTY ? printableLines(text) : text);
+}
+
+/** Prints a message on standard error. Control characters other than line breaks become escapes. */
+export function printError(message: string): void {
+  process.stderr.write(`${printableLines(message)}\n`);
 }
 
 function describe(value: unknown, indent: string): string[] {

@@ -2,7 +2,9 @@
  * Collects from BPMN models what a program that works on them has to know: job types with their
  * headers and inputs, and names of processes, messages, signals and errors.
  */
+
 import type { ExecutableElement, ExecutableProcess, ModelText } from '../../core/model/executable.ts';
+import { commentText } from './source-text.ts';
 
 /** Names, and the elements that use them. */
 export type Names = ReadonlyMap<string, readonly string[]>;
@@ -49,7 +51,7 @@ export function factsOf(processes: readonly ExecutableProcess[]): ProcessFacts {
   const facts: Facts = { jobs: new Map(), processes: new Map(), messages: new Map(), signals: new Map(), errors: new Map(), open: [] };
   for (const process of processes) {
     add(facts.processes, process.id, process.name);
-    for (const element of process.elements.values()) collect(facts, element, `${process.id}/${element.id}`);
+    for (const element of process.elements.values()) collect(facts, element, commentText(`${process.id}/${element.id}`));
   }
   return facts;
 }

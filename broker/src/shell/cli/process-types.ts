@@ -2,12 +2,14 @@
  * Writes types from BPMN models in the language of the worker. The same models always give the same
  * text. A further language is a function in `writers`.
  */
+
 import type { ExecutableProcess } from '../../core/model/executable.ts';
 import { goTypes } from './go-types.ts';
 import { javaTypes } from './java-types.ts';
 import { factsOf, type ProcessFacts } from './process-facts.ts';
 import { pythonTypes } from './python-types.ts';
 import { rustTypes } from './rust-types.ts';
+import { commentText } from './source-text.ts';
 import { typescriptTypes } from './typescript-types.ts';
 
 const writers = {
@@ -33,5 +35,5 @@ export function processTypes(
   language: TypesLanguage = 'typescript',
   out?: string,
 ): string {
-  return writers[language](factsOf(processes), source, out);
+  return writers[language](factsOf(processes), commentText(source), out);
 }

@@ -9,6 +9,7 @@ import type { ClientCommand } from './client-command.ts';
 import { EXIT, UsageError } from './exit.ts';
 import { addProjectCommands } from './project/project-commands.ts';
 import type { CommandOptions, RpcCommand } from './rpc-command.ts';
+import { printableLines } from './terminal.ts';
 
 type Options = Readonly<Record<string, string | string[] | boolean | undefined>>;
 
@@ -63,7 +64,7 @@ async function loadClientCommands(argv: readonly string[]): Promise<ClientComman
 
 function exitCodeOf(error: unknown): number {
   if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.success : EXIT.usage;
-  process.stderr.write(`${(error instanceof Error ? error.message : String(error)).trim()}\n`);
+  process.stderr.write(`${printableLines((error instanceof Error ? error.message : String(error)).trim())}\n`);
   return error instanceof UsageError || isRefusedByClient(error) ? EXIT.usage : EXIT.failure;
 }
 
@@ -189,8 +190,8 @@ function addHashPassword(program: Command): void {
     .command('hash-password')
     .description('read a password on standard input, and print its hash for the file of --access')
     .action(async () => {
-      const [{ text }, { hashPassword }] = await Promise.all([import('node:stream/consumers'), import('../access/password.ts')]);
-      const password = (await text(process.stdin)).replace(/\r?\n$/, '');
+      const [{ standardInput }, { hashPassword }] = await Promise.all([import('./arguments.ts'), import('../access/password.ts')]);
+      const password = (await standardInput()).replace(/\r?\n$/, '');
       if (password === '') throw new UsageError('missing: a password on standard input');
       process.stdout.write(`${await hashPassword(password)}\n`);
     });

@@ -1,5 +1,7 @@
 /** Writes the facts of BPMN models as Python types. */
+
 import { type JobFacts, type Names, type ProcessFacts, sorted } from './process-facts.ts';
+import { stringLiteral } from './source-text.ts';
 import { UniqueNames, wordsOf } from './unique-names.ts';
 
 /** Returns a Python module. Its first line names `source`. */
@@ -31,10 +33,10 @@ function variables(jobs: ReadonlyMap<string, JobFacts>): readonly string[] {
     const name = className(type, classNames);
     const meaning = [`Variables of the job type ${type}, at ${sorted(elements).join(', ')}.`];
     if (headers.size > 0) meaning.push(`Headers: ${sorted(headers.keys()).join(', ')}.`);
-    const fields = sorted(inputs.keys()).map((input) => `${quoted(input)}: Any`);
+    const fields = sorted(inputs.keys()).map((input) => `${stringLiteral(input)}: Any`);
     // Only some elements of the type have this input.
     const isPartial = [...inputs.values()].some((count) => count < elements.length);
-    const variablesType = `TypedDict(${quoted(name)}, {${fields.join(', ')}}${isPartial ? ', total=False' : ''})`;
+    const variablesType = `TypedDict(${stringLiteral(name)}, {${fields.join(', ')}}${isPartial ? ', total=False' : ''})`;
     return [`${name} = ${fields.length === 0 ? 'dict[str, Any]' : variablesType}`, documentation(meaning.join(' ')), ''];
   });
 }
@@ -44,7 +46,7 @@ function names(name: string, meaning: string, values: Names): readonly string[] 
 }
 
 function literal(name: string, meaning: string, values: Iterable<string>): readonly string[] {
-  const texts = sorted(values).map(quoted);
+  const texts = sorted(values).map(stringLiteral);
   return texts.length === 0 ? [] : [`${name} = Literal[${texts.join(', ')}]`, documentation(meaning), ''];
 }
 
@@ -54,11 +56,6 @@ function className(type: string, names: UniqueNames): string {
   return names.take(`${words.join('')}Variables`.replace(/^(?=\p{N})/u, '_'));
 }
 
-/** JSON texts are Python texts, too. */
-function quoted(text: string): string {
-  return JSON.stringify(text);
-}
-
 function documentation(text: string): string {
-  return `"""${text.replaceAll('\\', '\\\\').replaceAll('"', "'")}"""`;
+  return `"""${stringLiteral(text.replaceAll('"', "'")).slice(1, -1)}"""`;
 }

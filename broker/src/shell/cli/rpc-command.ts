@@ -25,6 +25,8 @@ export interface RpcCommand {
   readonly options?: readonly (readonly [flags: string, meaning: string])[];
   /** Line to print when the RPC answers nothing; `key` is the first argument. */
   readonly success?: (key: string) => string;
+  /** What a person should know of a call that succeeded. It goes to standard error, so that scripts read the same output. */
+  remark?(client: Client, result: unknown, positional: readonly string[], options: CommandOptions): Promise<string | undefined>;
   /** Makes the call. Its answer is printed; of an async iterable, every item. */
   run(client: Client, positional: readonly string[], options: CommandOptions): Promise<unknown> | AsyncIterable<unknown>;
 }

@@ -1,11 +1,15 @@
 /** The commands that make one RPC each. They use the same client as applications. */
-import type { AwaitResultRequest, CreateInstanceRequest, Duration } from '@millrace/client';
+
+import type { AwaitResultRequest, CreateInstanceRequest, Duration, Written } from '@millrace/client';
 import { jsonObject, keyOf, pair, positiveNumber, wholeNumber } from './arguments.ts';
+import { deployableFiles } from './deployable-files.ts';
 import { UsageError } from './exit.ts';
+import { keyOfInstance } from './questions/instances.ts';
+import { undeliveredRemark } from './questions/undelivered.ts';
 import type { CommandOptions, RpcCommand } from './rpc-command.ts';
 
 const LEASE_DEFAULT = '60s';
-const VARIABLES = ['--variables <json>', 'a JSON object'] as const;
+const VARIABLES = ['--variables <json>', 'a JSON object, or @FILE with one'] as const;
 const FETCH = ['--fetch <names>', 'names of variables, separated by commas; default: all'] as const;
 const JOB_OPTIONS = [
   ['--worker <name>', 'name of the worker; default millrace'],
@@ -79,20 +83,20 @@ const instanceCommands: readonly RpcCommand[] = [
   {
     name: 'cancel-process-instance',
     alias: 'cancel',
-    description: 'cancel a running instance and everything in it',
+    description: 'cancel a running instance and everything in it; takes its key or business id',
     arguments: '<key>',
     success: (instance) => `process instance ${instance} cancelled`,
-    run: (client, [instance = '']) => client.cancelInstance({ processInstanceKey: keyOf(instance) }),
+    run: async (client, [instance = '']) => await client.cancelInstance({ processInstanceKey: await keyOfInstance(client, instance) }),
   },
   {
     name: 'set-variables',
-    description: 'merge variables into a scope of a running instance',
+    description: 'merge variables into a scope of a running instance; takes the key of the scope or a business id',
     arguments: '<element-instance-key>',
     options: [VARIABLES, ['--local', 'set them in this scope only']],
-    run: (client, [scope = ''], options) =>
-      client.setVariables({
-        elementInstanceKey: keyOf<'elementInstance'>(scope),
+    run: async (client, [scope = ''], options) =>
+      await client.setVariables({
         variables: required(variables(options), '--variables'),
+        elementInstanceKey: await keyOfInstance(client, scope),
         local: options.isSet('local'),
       }),
   },
@@ -105,9 +109,9 @@ const instanceCommands: readonly RpcCommand[] = [
       ['--activate <ids...>', 'elements to activate'],
       ['--terminate <keys...>', 'element instances to terminate'],
     ],
-    run: (client, [instance = ''], options) =>
-      client.modifyInstance({
-        processInstanceKey: keyOf(instance),
+    run: async (client, [instance = ''], options) =>
+      await client.modifyInstance({
+        processInstanceKey: await keyOfInstance(client, instance),
         activate: options.list('activate').map((elementId) => ({ elementId })),
         terminate: options.list('terminate').map((element) => ({ elementInstanceKey: keyOf<'elementInstance'>(element) })),
       }),
@@ -121,9 +125,9 @@ const instanceCommands: readonly RpcCommand[] = [
       ['--target <key>', 'key of the target process definition'],
       ['--mapping <pairs...>', 'source=target, one for each active element, and for each completed one that can be compensated'],
     ],
-    run: (client, [instance = ''], options) =>
-      client.migrateInstance({
-        processInstanceKey: keyOf(instance),
+    run: async (client, [instance = ''], options) =>
+      await client.migrateInstance({
+        processInstanceKey: await keyOfInstance(client, instance),
         targetProcessDefinitionKey: keyOf(required(options.text('target'), '--target')),
         mappings: options
           .list('mapping')
@@ -145,15 +149,15 @@ const resourceCommands: readonly RpcCommand[] = [
   {
     name: 'deploy-resource',
     alias: 'deploy',
-    description: 'deploy processes, decisions and forms, all or none',
+    description: 'deploy processes, decisions and forms, all or none; takes files and folders',
     arguments: '<files...>',
-    run: (client, files) => client.deploy(files),
+    run: (client, files) => client.deploy(deployableFiles(files)),
   },
   {
     name: 'deploy-process',
     description: 'deploy files; the older name of deploy-resource',
     arguments: '<files...>',
-    run: (client, files) => client.deploy(files),
+    run: (client, files) => client.deploy(deployableFiles(files)),
   },
   {
     name: 'delete-resource',
@@ -200,6 +204,13 @@ const messageCommands: readonly RpcCommand[] = [
         timeToLive: duration(options, 'ttl'),
         messageId: options.text('messageId'),
         variables: variables(options),
+      }),
+    remark: (client, result, [name = ''], options) =>
+      undeliveredRemark(client, {
+        name,
+        correlationKey: options.text('correlationKey') ?? '',
+        timeToLive: options.text('ttl'),
+        positions: (result as Written).positions,
       }),
   },
   {

@@ -6,7 +6,7 @@ import type { ExecutableProcess } from '../../core/model/executable.ts';
 import { problemText } from '../../core/model/problem.ts';
 import { fileBytes } from './arguments.ts';
 import { UsageError } from './exit.ts';
-import { printError } from './output.ts';
+import { printDocument, printError } from './output.ts';
 import { isTypesLanguage, processTypes } from './process-types.ts';
 
 /**
@@ -27,7 +27,7 @@ export function writeTypes(files: readonly string[], out: string | undefined, la
   }
   if (!sound) return false;
   const text = processTypes(processes, files.map((file) => basename(file)).join(' '), language, out);
-  if (out === undefined) process.stdout.write(text);
+  if (out === undefined) printDocument(text);
   else writeFileSync(out, text);
   return true;
 }

@@ -1,5 +1,7 @@
 /** Writes the facts of BPMN models as TypeScript types. */
+
 import { type JobFacts, type Names, type ProcessFacts, sorted } from './process-facts.ts';
+import { stringLiteral } from './source-text.ts';
 
 const NO_FACTS: JobFacts = { elements: [], headers: new Map(), inputs: new Map() };
 
@@ -51,8 +53,8 @@ function union(name: string, meaning: string, names: Names): readonly string[] {
 }
 
 function quoted(name: string): string {
-  const inner = JSON.stringify(name).slice(1, -1).replaceAll('\\"', '"').replaceAll("'", "\\'");
-  return `'${inner.replaceAll('\u2028', '\\u2028').replaceAll('\u2029', '\\u2029')}'`;
+  const inner = stringLiteral(name).slice(1, -1).replaceAll('\\"', '"').replaceAll("'", "\\'");
+  return `'${inner}'`;
 }
 
 function comment(text: string): string {

@@ -1,7 +1,7 @@
 /** Runs commands that need a client: opens it before and closes it after. */
 import { type Client, type ClientOptions, createClient, type Duration, MillraceError } from '@millrace/client';
 import { positiveNumber } from './arguments.ts';
-import { printResult } from './output.ts';
+import { print, printError, printResult } from './output.ts';
 import type { CommandOptions, RpcCommand } from './rpc-command.ts';
 import { runWorker } from './worker-command.ts';
 
@@ -52,7 +52,9 @@ export async function runRpc(
     }
     const result = await answer;
     if (json || command.success === undefined) printResult(result, json);
-    else process.stdout.write(`${command.success(positional[0] ?? '')}\n`);
+    else print(command.success(positional[0] ?? ''));
+    const remark = await command.remark?.(client, result, positional, options);
+    if (remark !== undefined) printError(remark);
   });
 }
 

@@ -2,9 +2,13 @@
  * `millrace worker`: runs a shell command for each job. The command gets the variables on standard
  * input and prints variables to standard output.
  */
+
 import { spawn } from 'node:child_process';
 import { type Client, type Duration, failureBackoff, type Job, MillraceError, parseJson } from '@millrace/client';
+import { isProblem } from '../../core/protocol/problem.ts';
+import { decodeStoredText, decodeText } from '../../core/protocol/text-encoding.ts';
 import { printError } from './output.ts';
+import { printable } from './terminal.ts';
 
 export interface WorkerSettings {
   readonly type: string;
@@ -78,12 +82,16 @@ async function fail(client: Client, job: Job, message: string): Promise<void> {
   const retries = job.retries - 1;
   const backoff = failureBackoff(retries);
   await client.failJob({ jobKey: job.key, retries, message, backoff });
-  printError(`job ${job.key} failed, and ${retries > 0 ? `is tried again after ${backoff}` : 'has no retries left'}: ${message}`);
+  printError(
+    `job ${job.key} failed, and ${retries > 0 ? `is tried again after ${backoff}` : 'has no retries left'}: ${printable(message)}`,
+  );
 }
 
 /** Returns the printed variables, or why there are none. No output means no variables. */
-function resultOf({ code, output, errors }: HandlerResult): { readonly variables: object } | { readonly problem: string } {
-  if (code !== 0) return { problem: errors.trim().slice(-MESSAGE_MAX) || `handler ended with ${code}` };
+function resultOf({ code, output: bytes, errors }: HandlerResult): { readonly variables: object } | { readonly problem: string } {
+  if (code !== 0) return { problem: decodeStoredText(errors).trim().slice(-MESSAGE_MAX) || `handler ended with ${code}` };
+  const output = decodeText(bytes);
+  if (isProblem(output)) return { problem: `the output of the handler ${output.problem}` };
   if (output.trim() === '') return { variables: {} };
   try {
     const variables = parseJson(output);
@@ -96,24 +104,30 @@ function resultOf({ code, output, errors }: HandlerResult): { readonly variables
 
 interface HandlerResult {
   readonly code: number;
-  readonly output: string;
-  readonly errors: string;
+  readonly output: Uint8Array;
+  readonly errors: Uint8Array;
 }
 
 function runHandler(handler: string, job: Job): Promise<HandlerResult> {
   return new Promise((resolve, reject) => {
     const environment = { MILLRACE_JOB_KEY: job.key, MILLRACE_JOB_TYPE: job.type, MILLRACE_PROCESS_INSTANCE_KEY: job.processInstanceKey };
     const child = spawn(handler, { shell: true, env: { ...process.env, ...environment } });
-    const texts = { output: '', errors: '' };
-    const keep = (name: keyof typeof texts) => (chunk: string) => {
-      if (texts[name].length < OUTPUT_BYTES_MAX) texts[name] += chunk;
-    };
-    child.stdout.setEncoding('utf8').on('data', keep('output'));
-    child.stderr.setEncoding('utf8').on('data', keep('errors'));
+    const [output, errors] = [collected(child.stdout), collected(child.stderr)];
     child.on('error', reject);
-    child.on('close', (code) => resolve({ code: code ?? 1, ...texts }));
+    child.on('close', (code) => resolve({ code: code ?? 1, output: Buffer.concat(output), errors: Buffer.concat(errors) }));
     // A command may end without reading its input.
     child.stdin.on('error', () => undefined);
     child.stdin.end(job.variablesJson);
   });
+}
+
+/** Returns a list that fills with the beginning of a stream. */
+function collected(stream: NodeJS.ReadableStream): readonly Buffer[] {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  stream.on('data', (chunk: Buffer) => {
+    if (size < OUTPUT_BYTES_MAX) chunks.push(chunk);
+    size += chunk.length;
+  });
+  return chunks;
 }

@@ -1,15 +1,18 @@
 /** `millrace incidents`: groups the open incidents by element and message. */
+
 import type { Client, Statistics } from '@millrace/client';
 import { ERROR_TYPES } from '../../../core/protocol/values/incident.ts';
 import { wholeNumber } from '../arguments.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
-import { printResult } from '../output.ts';
+import { print, printResult } from '../output.ts';
 import type { CommandOptions } from '../rpc-command.ts';
+import { printable, shellWord } from '../terminal.ts';
 import { messagesWith } from './error-filter.ts';
+import { acrossVersions } from './error-groups.ts';
 import { elementFilter } from './known-elements.ts';
 import { checkProcess } from './known-processes.ts';
 import { ofOwnTenant } from './own-tenant.ts';
-import { clockTime, count, freshness, print, printQuestionTable } from './text.ts';
+import { clockTime, count, freshness, printQuestionTable } from './text.ts';
 
 type Group = Statistics['errors']['item'];
 
@@ -68,8 +71,8 @@ async function optionsFor(client: Client, group: Group): Promise<string> {
   const text = line.slice(0, SUGGESTED_CHARACTERS_MAX);
   const found = text === '' ? [] : (await openErrors(client, { processDefinitionId, elementId, ...errorFilter(text) })).items;
   const isExact = totalOf(found) >= group.incidentCount && found.every((other) => other.errorHashCode === errorHashCode);
-  const error = isExact ? `--error '${text.replaceAll("'", `'\\''`)}'` : `--error-hash ${errorHashCode}`;
-  return `--process ${processDefinitionId} --at ${elementId} ${error}`;
+  const error = isExact && printable(text) === text ? `--error ${shellWord(text)}` : `--error-hash ${errorHashCode}`;
+  return `--process ${shellWord(processDefinitionId)} --at ${shellWord(elementId)} ${error}`;
 }
 
 /** Whether the step works again: an instance left it after the last incident. */
@@ -91,10 +94,10 @@ async function printRetrying(client: Client, process: string | undefined): Promi
 
 async function printIncidents({ client, options, json }: CommandCall): Promise<boolean> {
   const answer = await openErrors(client, await incidentFilter(client, options));
-  const groups = answer.items;
+  const groups = acrossVersions(answer.items);
   if (groups.length === 0) await checkProcess(client, options.text('process'));
   if (json) {
-    for (const group of groups) printResult(group, true);
+    for (const group of answer.items) printResult(group, true);
     return true;
   }
   const summary =

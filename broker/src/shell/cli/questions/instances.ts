@@ -1,20 +1,24 @@
 /** `millrace instances`: lists instances with where they stand and why. */
+
 import { type InstanceFilter, MillraceError, type ProcessInstance } from '@millrace/client';
-import { positiveNumber } from '../arguments.ts';
+import { keyOf, positiveNumber } from '../arguments.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
 import { UsageError } from '../exit.ts';
-import { printResult } from '../output.ts';
+import { print, printResult } from '../output.ts';
+import { printable, shellWord } from '../terminal.ts';
 import { messagesWith } from './error-filter.ts';
 import { firstPage } from './first-page.ts';
 import { elementFilter } from './known-elements.ts';
 import { checkProcess } from './known-processes.ts';
 import { ofOwnTenant } from './own-tenant.ts';
-import { clockTime, count, freshness, print, printQuestionTable } from './text.ts';
+import { clockTime, count, freshness, printQuestionTable } from './text.ts';
 import { findWaiting, stateWord } from './waiting.ts';
 
 const LIMIT_DEFAULT = 20;
 /** Most instances of one table. */
 const LIMIT_MAX = 10_000;
+/** Most keys that are named when a business id is not unique. */
+const KEYS_SHOWN = 5;
 
 /** The states that people ask for, as filters. They are those of the first column, and of the web page. */
 const STATES: Readonly<Record<string, InstanceFilter & { readonly hasRetriesLeft?: boolean }>> = {
@@ -34,8 +38,8 @@ async function filterOf({ client, options }: Pick<CommandCall, 'client' | 'optio
   const error = options.text('error');
   const variables = options.list('variable').map((text) => {
     const [name = '', ...value] = text.split('=');
-    if (value.length === 0) throw new UsageError(`--variable '${text}' is not of the form name=value, with the value as JSON`);
-    return { name, value: value.join('=') };
+    if (value.length === 0) throw new UsageError(`--variable '${text}' is not of the form name=value`);
+    return { name, value: asJson(value.join('=')) };
   });
   return {
     ...ofOwnTenant(client),
@@ -45,6 +49,16 @@ async function filterOf({ client, options }: Pick<CommandCall, 'client' | 'optio
     ...(error === undefined ? {} : { errorMessage: messagesWith(error) }),
     ...(variables.length === 0 ? {} : { variables }),
   };
+}
+
+/** `city=Bonn` means the string, as in the search of the web page. A shell has removed its quotes, if it had any. */
+function asJson(value: string): string {
+  try {
+    JSON.parse(value);
+    return value;
+  } catch {
+    return JSON.stringify(value);
+  }
 }
 
 async function printInstances({ client, options, json }: CommandCall): Promise<boolean> {
@@ -63,7 +77,12 @@ async function printInstances({ client, options, json }: CommandCall): Promise<b
   }
   const total = count(page.totalItems, 'instance', page.hasMoreTotalItems);
   print(`${total}, newest first${freshness(page)}`);
-  if (page.items.length === 0) return true;
+  if (page.items.length === 0) {
+    // `zip=53111` is a number, and does not find the string.
+    const scalar = options.list('variable').find((pair) => /^[^=]*=(-?\d[\d.]*|true|false|null)$/.test(pair));
+    if (scalar !== undefined) print(`If the value is a string: --variable ${shellWord(scalar.replace(/=(.*)/, '="$1"'))}`);
+    return true;
+  }
   const rows = page.items.map((instance) => {
     const found = waiting.get(instance.processInstanceKey);
     const since = found?.element?.startDate ?? instance.endDate ?? instance.startDate;
@@ -72,7 +91,7 @@ async function printInstances({ client, options, json }: CommandCall): Promise<b
   printQuestionTable(['STATE', 'INSTANCE', 'AT', 'SINCE', 'WHY'], rows);
   if (page.items.length < page.totalItems) {
     const process = options.text('process');
-    const byError = `millrace incidents${process === undefined ? '' : ` --process ${process}`}`;
+    const byError = `millrace incidents${process === undefined ? '' : ` --process ${shellWord(process)}`}`;
     print(`${page.items.length} of ${page.totalItems.toLocaleString('en-US')}. More: --limit N or --all; by error: ${byError}`);
   }
   return true;
@@ -81,6 +100,28 @@ async function printInstances({ client, options, json }: CommandCall): Promise<b
 /** The business id if there is one, else the key. Commands take both. */
 export function nameOf({ businessId, processInstanceKey }: ProcessInstance): string {
   return businessId ?? processInstanceKey;
+}
+
+/** The same as an argument of a suggested command. It is the key if the business id would not survive being copied. */
+export function argumentFor(instance: ProcessInstance): string {
+  const name = nameOf(instance);
+  return name.startsWith('-') || printable(name) !== name ? instance.processInstanceKey : shellWord(name);
+}
+
+/**
+ * Returns the key that a command which changes an instance is given, or that of the running instance with this business
+ * id. Rejects if there are several: the command would change one that was not meant.
+ */
+export async function keyOfInstance(client: CommandCall['client'], name: string): Promise<string> {
+  if (/^\d{16,}$/.test(name)) return keyOf(name);
+  if (name === '') throw new UsageError('missing: the key or business id of an instance');
+  const filter = { ...ofOwnTenant(client), businessId: name, state: 'ACTIVE', parentProcessInstanceKey: { $exists: false } } as const;
+  const { items, totalItems } = await firstPage(client.instances.search({ filter, pageSize: KEYS_SHOWN }));
+  const keys = items.map(({ processInstanceKey }) => processInstanceKey);
+  if (keys.length > 1)
+    throw new UsageError(`${totalItems} running instances have the business id '${name}': use a key, such as ${keys.join(', ')}`);
+  if (keys[0] !== undefined) return keys[0];
+  throw new UsageError(`'${name}' is no key, and no running instance has this business id: \`millrace instances\` lists them`);
 }
 
 /**
@@ -113,7 +154,7 @@ export const instancesCommand: ClientCommand = {
     ['--state <state>', `one of ${Object.keys(STATES).join(', ')}`],
     ['--at <element>', 'only instances that are at this element: its id or its name'],
     ['--error <text>', 'only instances with this text in the message of an incident'],
-    ['--variable <pairs...>', 'name=value, with the value as JSON'],
+    ['--variable <pairs...>', 'name=value; a value that is no JSON is a string'],
     ['--limit <n>', `most instances; default ${LIMIT_DEFAULT}`],
     ['--all', `up to ${LIMIT_MAX.toLocaleString('en-US')}`],
   ],

@@ -16,14 +16,14 @@ import { errorPattern } from '../../read-model/error-pattern.ts';
 import { positiveNumber } from '../arguments.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
 import { UsageError } from '../exit.ts';
-import { printError, printResult } from '../output.ts';
+import { print, printError, printResult } from '../output.ts';
 import { withClient } from '../with-client.ts';
 import { INCIDENT_OPTIONS, incidentFilter, noneMatches } from './incidents.ts';
 import { findInstance } from './instances.ts';
 import { checkProcess } from './known-processes.ts';
 import { haveNoLeader, leaderlessPartitions } from './leaderless.ts';
 import { ofOwnTenant } from './own-tenant.ts';
-import { count, print, printQuestionTable } from './text.ts';
+import { count, printQuestionTable } from './text.ts';
 import { findWaitingJobs, offerNow } from './waiting-jobs.ts';
 
 /** New tries that a failed job gets, as on the web page. */

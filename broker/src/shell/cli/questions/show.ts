@@ -1,12 +1,12 @@
 /** `millrace show`: where one instance stands, why it waits, what happened, and its variables. */
 import type { Client, ElementInstance, Incident, JobFailures, JobState, ProcessInstance, Variable } from '@millrace/client';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
-import { printResult } from '../output.ts';
+import { print, printResult } from '../output.ts';
 import { firstPage, ownItems } from './first-page.ts';
-import { findInstance, nameOf } from './instances.ts';
+import { argumentFor, findInstance, nameOf } from './instances.ts';
 import { takenPaths } from './taken-paths.ts';
-import { clockTime, count, freshness, print, printQuestionTable, span } from './text.ts';
-import { findWaiting, stateWord, type Waiting } from './waiting.ts';
+import { clockTime, count, freshness, printQuestionTable, span } from './text.ts';
+import { findWaiting, NAMELESS_WORKER, stateWord, type Waiting } from './waiting.ts';
 
 /** Variables that are shown without --variables. */
 const VARIABLES_SHOWN = 5;
@@ -63,14 +63,19 @@ async function explain(
   const failed = failures.find(({ jobKey }) => jobKey === incident.jobKey)?.failureCount ?? 0;
   const tries = failed === 0 ? '' : `failed ${count(failed, 'time')} and `;
   const reason = incident.errorType.endsWith('NO_RETRIES') ? ` The job ${tries}has no retries left.` : '';
-  const lines = [`Stopped ${place}.${reason}`, `Last error: ${incident.errorMessage}`];
+  const lines = [`Stopped ${place}.${reason}`, ...`Last error: ${incident.errorMessage}`.trimEnd().split(/\r?\n/).map(indentedAfterFirst)];
   const counts = await ownItems(client.statistics('elements', { processDefinitionKey: instance.processDefinitionKey }));
   const last = counts.find(({ elementId }) => elementId === element.elementId)?.lastCompletionTime ?? null;
   const works =
     last !== null && Date.parse(last) > Date.parse(incident.creationTime)
       ? `This step works again: it was last done at ${clockTime(last)}. `
       : '';
-  return [...lines, `${works}Try again: millrace retry ${nameOf(instance)}`];
+  return [...lines, `${works}Try again: millrace retry ${argumentFor(instance)}`];
+}
+
+/** A stack trace keeps its lines, and none of them can pass for a line of this command. */
+function indentedAfterFirst(line: string, index: number): string {
+  return index === 0 ? line : `  | ${line.replaceAll('\t', '  ')}`;
 }
 
 /** Says where the instance stands that an element has called. */
@@ -105,7 +110,7 @@ const ENDS: Readonly<Record<ElementInstance['state'], string>> = { ACTIVE: 'stil
 function remark({ state, elementId, elementInstanceKey }: ElementInstance, { jobs, failures, paths }: Details): string {
   const isHere = (item: { readonly elementInstanceKey: string }): boolean => item.elementInstanceKey === elementInstanceKey;
   const worker = jobs.find(isHere)?.worker ?? '';
-  const failed = failures.find(isHere)?.failedWorkers.map((name) => name || 'a worker without a name') ?? [];
+  const failed = failures.find(isHere)?.failedWorkers.map((name) => name || NAMELESS_WORKER) ?? [];
   const isLastFailed = state !== 'COMPLETED' && failed.includes(worker);
   const workers = [failed.length === 0 ? '' : `${failed.join(', ')} failed`, isLastFailed ? '' : worker];
   return [ENDS[state], ...workers, ...(paths.get(elementId) ?? [])].filter((part) => part !== '').join('; ');

@@ -1,5 +1,8 @@
 /** Writes counts, times and tables for people. */
+
 import type { SearchPage } from '@millrace/client';
+import { print } from '../output.ts';
+import { printable } from '../terminal.ts';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
@@ -43,7 +46,7 @@ export function span(ms: number): string {
  * whole. Columns named in `right` are aligned to the right.
  */
 export function printQuestionTable(head: readonly string[], rows: readonly (readonly string[])[], right: readonly string[] = []): void {
-  const clean = rows.map((row) => row.map((cell) => cell.replace(/\s+/g, ' ')));
+  const clean = rows.map((row) => row.map((cell) => printable(cell.replace(/\s+/g, ' '))));
   const widths = head.map((title, column) => Math.max(title.length, ...clean.map((row) => row[column]?.length ?? 0)));
   const limit = process.stdout.isTTY ? (process.stdout.columns ?? WIDTH_DEFAULT) : Number.POSITIVE_INFINITY;
   for (const row of [head, ...clean]) {
@@ -55,8 +58,4 @@ export function printQuestionTable(head: readonly string[], rows: readonly (read
     const line = cells.join('  ').trimEnd();
     print(line.length <= limit ? line : `${line.slice(0, limit - 1)}…`);
   }
-}
-
-export function print(line: string): void {
-  process.stdout.write(`${line}\n`);
 }

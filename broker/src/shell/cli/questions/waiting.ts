@@ -24,6 +24,11 @@ const CONTAINERS: ReadonlySet<string> = new Set([
   'MULTI_INSTANCE_BODY',
 ]);
 
+/** Selects the subscriptions that wait for their message. A migration leaves them open. */
+export const OPEN_SUBSCRIPTION: object = { messageSubscriptionState: { $in: ['CREATED', 'MIGRATED'] } };
+/** Workers need not give a name. */
+export const NAMELESS_WORKER = 'a worker without a name';
+
 /** Where an instance stands. */
 export interface Waiting {
   readonly element: ElementInstance | undefined;
@@ -56,9 +61,7 @@ export async function findWaiting(client: Client, instances: readonly ProcessIns
     itemsOf(client.jobs.search({ filter: { processInstanceKey, endTime: { $exists: false } }, pageSize: ITEMS_MAX })),
     ownItems(firstPage(client.jobFailures.search({ filter: { processInstanceKey, timeoutCount: { $gt: 0 } }, pageSize: ITEMS_MAX }))),
     itemsOf(client.userTasks.search({ filter: { processInstanceKey, completionDate: { $exists: false } }, pageSize: ITEMS_MAX })),
-    itemsOf(
-      client.messageSubscriptions.search({ filter: { processInstanceKey, messageSubscriptionState: 'CREATED' }, pageSize: ITEMS_MAX }),
-    ),
+    itemsOf(client.messageSubscriptions.search({ filter: { processInstanceKey, ...OPEN_SUBSCRIPTION }, pageSize: ITEMS_MAX })),
     ownItems(firstPage(client.timers.search({ filter: { processInstanceKey }, sort: [{ field: 'dueDate' }], pageSize: ITEMS_MAX }))),
   ]);
   const of = <T extends { readonly elementInstanceKey: string | null }>(
@@ -89,7 +92,7 @@ async function itemsOf<T>(result: SearchResult<T>): Promise<readonly T[]> {
 
 /** `timeouts`: how often the lease of the job has ended. */
 function reason({ element, incident, job, userTask, messages, timers }: Omit<Waiting, 'why'>, timeouts: number): string {
-  if (incident !== undefined) return incident.errorMessage;
+  if (incident !== undefined) return incident.errorMessage || incident.errorType;
   if (userTask !== undefined) return `waits for ${userTask.assignee ?? (userTask.candidateGroups.join(', ') || 'a person')}`;
   if (job !== undefined) return jobReason(job) + (timeouts === 0 ? '' : `; timed out ${count(timeouts, 'time')} without an answer`);
   if (element === undefined) return '';
@@ -104,7 +107,7 @@ function reason({ element, incident, job, userTask, messages, timers }: Omit<Wai
 }
 
 function jobReason({ type, state, worker, retries, errorMessage, deadline }: JobState): string {
-  if (state === 'FAILED') return `${errorMessage ?? 'failed'} (${retries} more ${retries === 1 ? 'try' : 'tries'})`;
-  if (deadline !== null && worker !== '') return `worker ${worker} has the job ${type} until ${clockTime(deadline)}`;
+  if (state === 'FAILED') return `${errorMessage || 'failed'} (${retries} more ${retries === 1 ? 'try' : 'tries'})`;
+  if (deadline !== null) return `${worker === '' ? NAMELESS_WORKER : `worker ${worker}`} has the job ${type} until ${clockTime(deadline)}`;
   return `waits for a worker that does ${type}`;
 }

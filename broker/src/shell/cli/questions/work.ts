@@ -1,10 +1,12 @@
 /** `millrace tasks`, `millrace jobs` and `millrace trace-job`: who has what to do. */
-import type { Client, LogRecord } from '@millrace/client';
+
+import type { Client, JobState, LogRecord } from '@millrace/client';
 import { keyOf, positiveNumber } from '../arguments.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
-import { printResult } from '../output.ts';
+import { print, printResult } from '../output.ts';
 import { firstPage } from './first-page.ts';
-import { clockTime, count, freshness, print, printQuestionTable, span } from './text.ts';
+import { clockTime, count, freshness, printQuestionTable, span } from './text.ts';
+import { NAMELESS_WORKER } from './waiting.ts';
 
 const LIMIT_DEFAULT = 20;
 /** Jobs of a type that are looked at for the names of its workers. */
@@ -45,14 +47,18 @@ const LONG_AGO_MS = 60_000;
 
 /** The workers that had the latest jobs of a type. Jobs that nobody has had are left out: there can be any number. */
 async function workersOf(client: Client, type: string): Promise<readonly string[]> {
-  const search = client.jobs.search({
-    filter: { type, worker: { $neq: '' } },
-    sort: [{ field: 'lastUpdateTime', order: 'DESC' }],
-    pageSize: JOBS_FOR_WORKERS,
-  });
+  const latest = async (filter: object): Promise<readonly JobState[]> => {
+    const sort = [{ field: 'lastUpdateTime', order: 'DESC' }] as const;
+    return (await firstPage(client.jobs.search({ filter: { type, ...filter }, sort, pageSize: JOBS_FOR_WORKERS }))).items;
+  };
+  const jobs = await Promise.all([
+    latest({ worker: { $neq: '' } }),
+    latest({ worker: '', deadline: { $exists: true } }),
+    latest({ worker: '', state: { $in: ['COMPLETED', 'FAILED', 'ERROR_THROWN', 'TIMED_OUT'] } }),
+  ]);
   const last = new Map<string, number>();
-  for (const { worker, lastUpdateTime } of (await firstPage(search)).items)
-    if (!last.has(worker)) last.set(worker, Date.now() - Date.parse(lastUpdateTime ?? ''));
+  for (const { worker, lastUpdateTime } of jobs.flat())
+    if (!last.has(worker || NAMELESS_WORKER)) last.set(worker || NAMELESS_WORKER, Date.now() - Date.parse(lastUpdateTime ?? ''));
   return [...last].map(([worker, agoMs]) => (agoMs >= LONG_AGO_MS ? `${worker} (${span(agoMs)} ago)` : worker));
 }
 
@@ -122,7 +128,7 @@ async function traceJob({ client, positional, json }: CommandCall): Promise<bool
   for await (const record of client.followRecords({ partitionIds: [partitionId], valueTypes: ['JOB', 'JOB_BATCH'] })) {
     if (!isAbout(record, job)) continue;
     if (json) {
-      process.stdout.write(`${record.json}\n`);
+      print(record.json);
       continue;
     }
     const what = STEPS[`${record.recordType} ${record.intent}`];
