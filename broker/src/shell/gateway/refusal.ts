@@ -7,13 +7,15 @@ import type { AnyRecord, RejectionType } from '../../core/protocol/record.ts';
 import type { Answer } from '../partition/partition.ts';
 import { type Status, status } from '../wire/status.ts';
 
-/**
- * Longest status text, in UTF-16 units. The text is sent in a header, and clients limit headers to
- * 8 to 16 KiB.
- */
+/** Longest text of a refusal, in UTF-16 units. */
 const DETAILS_MAX = 4096;
-/** Cutting a text can leave half of a surrogate pair at its end, which cannot be sent. */
-const LONE_SURROGATE = /[\ud800-\udbff]$/;
+/**
+ * Longest status text as it is sent, percent-encoded, in bytes. Clients limit all headers together to 8 KiB, and beyond
+ * that report RESOURCE_EXHAUSTED in place of the status.
+ */
+const ENCODED_DETAILS_BYTES_MAX = 6144;
+/** Half of a surrogate pair cannot be sent. Cutting a text can leave one. */
+const LONE_SURROGATE = /\p{Surrogate}/gu;
 
 /** Why a call is refused: the gRPC status that it ends with. */
 export interface Refusal extends Problem {
@@ -25,9 +27,22 @@ export function refuse(code: Status, problem: string): Refusal {
   return { code, problem: problem.length <= DETAILS_MAX ? problem : `${problem.slice(0, DETAILS_MAX).replace(LONE_SURROGATE, '')}...` };
 }
 
-/** A refusal in the form that grpc-js takes. */
+/** A refusal in the form that grpc-js takes. A text that is too long for a header is cut. */
 export function grpcError({ code, problem }: Refusal): { readonly code: Status; readonly details: string } {
-  return { code, details: problem };
+  return { code, details: withinHeader(problem.replace(LONE_SURROGATE, '\ufffd')) };
+}
+
+/** `encodeURI` is what grpc-js sends, and no shorter than the encoding of our own server. */
+function withinHeader(text: string): string {
+  if (encodeURI(text).length <= ENCODED_DETAILS_BYTES_MAX) return text;
+  let kept = '';
+  let bytes = '...'.length;
+  for (const character of text) {
+    bytes += encodeURI(character).length;
+    if (bytes > ENCODED_DETAILS_BYTES_MAX) break;
+    kept += character;
+  }
+  return `${kept}...`;
 }
 
 const codes: Readonly<Record<RejectionType, Status>> = {

@@ -1,7 +1,14 @@
 /** Writes pages of items as CSV (RFC 4180), for spreadsheets. */
 import type { RestReply } from '../operation.ts';
 
-const NEEDS_QUOTES = /[",\r\n]/;
+/** Spreadsheets in many countries split at semicolons, and some at tabs. */
+const NEEDS_QUOTES = /[",;\t\r\n]/;
+/**
+ * Where a spreadsheet would begin a formula: at the start of a cell, and where one that splits at semicolons or tabs
+ * sees such a start. Some take the full-width signs, too.
+ */
+const FORMULA_START = /^(?=[\t\r]|\s*[=+\-@＝＋－＠])|(?<=[;\t\r\n])(?=[ "]*[=+\-@＝＋－＠])/g;
+const NUMBER = /^-\d+(\.\d+)?(e[+-]?\d+)?$/i;
 /** Header of a CSV answer: the number of all matches. */
 const TOTAL_HEADER = 'millrace-total-items';
 /** Header of a CSV answer: the cursor for what comes behind this page. */
@@ -21,9 +28,10 @@ export function csvPage(
   };
 }
 
-/** A cell: empty for null, JSON for lists and objects. */
+/** A cell: empty for null, JSON for lists and objects. An apostrophe before a formula makes it text (OWASP, CSV injection). */
 function cellOf(value: unknown): string {
   if (value === null || value === undefined) return '';
-  const text = typeof value === 'string' ? value : JSON.stringify(value);
+  const given = typeof value === 'string' ? value : JSON.stringify(value);
+  const text = NUMBER.test(given) ? given : given.replace(FORMULA_START, "'");
   return NEEDS_QUOTES.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }
