@@ -5,7 +5,7 @@ import type { CollectionName, Item } from '../../broker/src/shell/read-model/col
 import type { Filter, Freshness, Page, Search, Statistics } from '../../broker/src/shell/read-model/questions.ts';
 import { noteAnswer, noteLost } from './connection.ts';
 import { longNumbersIn, parseWithAllDigits } from './long-numbers.ts';
-import { personHeader } from './person.ts';
+import { isSignedOut, personHeader } from './person.ts';
 import { t } from './words.ts';
 
 /** The cluster as the broker that served the page sees it. */
@@ -35,7 +35,10 @@ async function send(method: string, path: string, body: unknown, headers: Readon
   // The browser writes the type of a form itself, with its border between the parts.
   const type = isForm ? {} : { 'content-type': 'application/json' };
   try {
-    return await fetch(path, { method, headers: { ...type, ...headers }, ...content });
+    // A page of another site cannot send this header, so the broker can tell that the request is ours.
+    const response = await fetch(path, { method, headers: { ...type, ...headers, 'x-requested-with': 'millrace' }, ...content });
+    isSignedOut.value = response.status === 401;
+    return response;
   } catch {
     noteLost();
     throw new NoConnection(t('the broker does not answer'));
@@ -142,6 +145,12 @@ async function change(method: string, path: string, body: object | string): Prom
   }
   const text = await response.text();
   return text === '' ? {} : (JSON.parse(text) as Readonly<Record<string, unknown>>);
+}
+
+/** Ends the session here, and leads to the issuer, which ends its own. */
+export async function signOut(): Promise<void> {
+  const { location: next } = await change('POST', '/auth/sign-out', {});
+  location.assign(String(next));
 }
 
 /** Reads the answer to a question that has only an address. */

@@ -1,4 +1,5 @@
 /** Why instances stand still: incidents, grouped by their error, or by element when one outage has several texts. */
+import { acrossVersions, together } from '../../broker/src/shell/cli/questions/error-groups.ts';
 import { link, type Query } from './address.ts';
 import type { Filter, Statistics } from './api.ts';
 
@@ -23,48 +24,44 @@ export interface Cause
   > {
   /** The largest first. */
   readonly errors: readonly [ErrorGroup, ...ErrorGroup[]];
+  /** The versions of the process that have these incidents. */
+  readonly processDefinitionKeys: readonly string[];
   /** The address where it is chosen. */
   readonly address: string;
 }
 
 /** Returns the address of a cause. */
-export function causeAddress({ processDefinitionKey, elementId, errorHashCode, errorType }: ErrorGroup, by: Grouping = 'error'): string {
-  const place = [processDefinitionKey, elementId];
+export function causeAddress({ processDefinitionId, elementId, errorHashCode, errorType }: ErrorGroup, by: Grouping = 'error'): string {
+  const place = [processDefinitionId, elementId];
   return by === 'element'
     ? link('/incidents', { by, group: place.join(' ') })
     : link('/incidents', { group: [...place, errorType, errorHashCode].join(' ') });
 }
 
-/** Returns which cause an address chooses. */
-export function wantedCause({ by, group }: Query): string | undefined {
-  return group === undefined ? undefined : link('/incidents', { by, group });
+/** Returns which cause an address chooses. It may name a version of the process by its key. */
+export function wantedCause({ by, group }: Query, groups: readonly ErrorGroup[]): string | undefined {
+  if (group === undefined) return undefined;
+  const [process, ...rest] = group.split(' ');
+  const id = groups.find(({ processDefinitionKey }) => processDefinitionKey === process)?.processDefinitionId ?? process;
+  return link('/incidents', { by, group: [id, ...rest].join(' ') });
 }
 
-/** Groups the errors. The largest cause comes first. */
+/** Groups the errors of all versions of a process. The largest cause comes first. */
 export function causesOf(groups: readonly ErrorGroup[], by: Grouping): readonly Cause[] {
   return [...Map.groupBy(groups, (group) => causeAddress(group, by))]
-    .map(([address, errors]) => merged(address, errors as [ErrorGroup, ...ErrorGroup[]]))
+    .map(([address, found]) => ({
+      ...found.reduce(together),
+      errors: acrossVersions(found) as Cause['errors'],
+      processDefinitionKeys: [...new Set(found.map(({ processDefinitionKey }) => processDefinitionKey))],
+      address,
+    }))
     .sort((left, right) => right.incidentCount - left.incidentCount);
 }
 
-function merged(address: string, errors: readonly [ErrorGroup, ...ErrorGroup[]]): Cause {
-  const [first, ...others] = errors;
-  return others.reduce<Cause>(
-    (cause, group) => ({
-      ...cause,
-      incidentCount: cause.incidentCount + group.incidentCount,
-      processInstanceCount: cause.processInstanceCount + group.processInstanceCount,
-      firstCreationTime: cause.firstCreationTime < group.firstCreationTime ? cause.firstCreationTime : group.firstCreationTime,
-      lastCreationTime: cause.lastCreationTime > group.lastCreationTime ? cause.lastCreationTime : group.lastCreationTime,
-    }),
-    { ...first, errors, address },
-  );
-}
-
 /** Selects the open incidents of a cause. */
-export function incidentsOf({ processDefinitionKey, elementId, errors }: Cause): Filter<'incidents'> {
+export function incidentsOf({ processDefinitionKeys, elementId, errors }: Cause): Filter<'incidents'> {
   return {
-    processDefinitionKey,
+    processDefinitionKey: { $in: processDefinitionKeys },
     elementId,
     errorHashCode: { $in: errors.map(({ errorHashCode }) => errorHashCode) },
     errorType: { $in: errors.map(({ errorType }) => errorType) },

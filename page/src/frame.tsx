@@ -1,4 +1,5 @@
 /** What stands around every view: the names of the views, the search, and how old the answers are. */
+
 import { effect, signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
@@ -9,6 +10,7 @@ import { followKeys, showKeys } from './keys.ts';
 import { Dialog } from './parts/dialog.tsx';
 import { Leaderless } from './parts/leaderless.tsx';
 import { Runs } from './parts/runs.tsx';
+import { SessionEnded, SignOut } from './parts/session.tsx';
 import { useAnswer } from './use-answer.ts';
 import { Brokers } from './views/brokers.tsx';
 import { Incidents } from './views/incidents.tsx';
@@ -147,6 +149,7 @@ function Header(): JSX.Element {
         <button type="button" aria-label={t('Keys')} onClick={showKeys}>
           ?
         </button>
+        <SignOut />
       </span>
     </header>
   );
@@ -169,6 +172,7 @@ export function Frame(): JSX.Element {
         {t('Skip to content')}
       </a>
       <Header />
+      <SessionEnded />
       <Notice />
       <Runs />
       <main id="main" tabIndex={-1}>

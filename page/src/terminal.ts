@@ -10,10 +10,13 @@ function quoted(value: string): string {
   return PLAIN.test(value) ? value : `'${value.replaceAll("'", `'\\''`)}'`;
 }
 
-/** `millrace instances --process order`. Flags without a value are left out. */
+/**
+ * `millrace instances --process order`. Flags without a value are left out. There is no `npx`, which asks the npm registry
+ * wherever the broker is not installed.
+ */
 export function terminalCommand(words: readonly string[], flags: Query = {}): string {
   const given = Object.entries(flags).flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, value]));
-  return ['npx', 'millrace', ...words, ...given].map(quoted).join(' ');
+  return ['millrace', ...words, ...given].map(quoted).join(' ');
 }
 
 /** The longest part of an error that has no # for a number. */

@@ -44,7 +44,7 @@ test('the form of the next task does not take the place of one that is completed
   await page.getByRole('heading', { name: '2 tasks wait for a person' }).waitFor();
   await page.getByLabel('Note').fill('good customer');
   await page.getByRole('button', { name: 'Complete' }).click();
-  await page.getByText('The chosen task is not in this list any more.').waitFor();
+  await page.getByText('You completed Approve order.').waitFor();
   expect(await page.getByRole('button', { name: 'Complete' }).count()).toBe(0);
   await page.getByRole('row', { name: /Approve order/ }).click();
   await page.getByRole('button', { name: 'Complete' }).waitFor();

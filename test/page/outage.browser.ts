@@ -48,7 +48,7 @@ test('errors of one outage are repaired together, whatever their texts', async (
   const page = await operator.open('/incidents');
   await page.getByRole('link', { name: 'Element', exact: true }).click();
   await page.getByRole('row', { name: /connection refused.*service unavailable/s }).waitFor();
-  await page.getByText('npx millrace retry --process order --at charge-card').waitFor();
+  await page.getByText('millrace retry --process order --at charge-card').waitFor();
   await page.getByRole('button', { name: 'Retry all 2' }).click();
   for (let number = 1; number <= 2; number++) await operator.work('charge-card');
   await page.getByRole('heading', { name: 'There are no open incidents.' }).waitFor();

@@ -3,11 +3,11 @@ import { expect, test } from 'vitest';
 import { instancesCommand, searchText } from '../../page/src/terminal.ts';
 
 test.each([
-  [{}, 'npx millrace instances'],
-  [{ process: 'order', state: 'incident', at: 'charge-card' }, 'npx millrace instances --process order --state incident --at charge-card'],
-  [{ find: 'total=12' }, 'npx millrace instances --variable total=12'],
-  [{ find: "name=O'Neil" }, `npx millrace instances --variable 'name="O'\\''Neil"'`],
-  [{ find: 'order-17' }, 'npx millrace show order-17'],
+  [{}, 'millrace instances'],
+  [{ process: 'order', state: 'incident', at: 'charge-card' }, 'millrace instances --process order --state incident --at charge-card'],
+  [{ find: 'total=12' }, 'millrace instances --variable total=12'],
+  [{ find: "name=O'Neil" }, `millrace instances --variable 'name="O'\\''Neil"'`],
+  [{ find: 'order-17' }, 'millrace show order-17'],
   [{ find: 'order-17', state: 'running' }, undefined],
   [{ process: 'order', version: '2' }, undefined],
   [{ error: '4711' }, undefined],
@@ -17,5 +17,5 @@ test.each([
 
 test('an error with other numbers in each message is found by its longest part without one', () => {
   expect(searchText('order # is unknown to shop #')).toBe('is unknown to shop');
-  expect(instancesCommand({ error: '4711' }, 'the bank is down')).toBe(`npx millrace instances --error 'the bank is down'`);
+  expect(instancesCommand({ error: '4711' }, 'the bank is down')).toBe(`millrace instances --error 'the bank is down'`);
 });

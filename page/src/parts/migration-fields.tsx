@@ -87,7 +87,7 @@ export function MigrationFields(props: MigrationFieldsProps): JSX.Element {
         <select name="target" value={targetKey} onChange={({ currentTarget }) => choose(currentTarget.value)}>
           {definitions.map(({ processDefinitionKey, processDefinitionId, name, version }) => (
             <option key={processDefinitionKey} value={processDefinitionKey}>
-              {name ?? processDefinitionId} v{version}
+              {name === null || name === processDefinitionId ? processDefinitionId : `${name} (${processDefinitionId})`} v{version}
             </option>
           ))}
         </select>

@@ -97,7 +97,7 @@ function JsonForm({ isSending, complete }: Pick<DeployedFormProps, 'isSending' |
  * The form is loaded once: what the reader has typed must not change by itself. Without a connection it is loaded when
  * there is one again.
  */
-export function TaskForm({ task: { userTaskKey } }: { readonly task: Task }): JSX.Element {
+export function TaskForm({ task: { userTaskKey }, onCompleted }: { readonly task: Task; readonly onCompleted?: () => void }): JSX.Element {
   const [form, setForm] = useState<{ readonly schema: object | undefined; readonly data: FormVariables }>();
   const [problem, setProblem] = useState<string>();
   const [isSending, setSending] = useState(false);
@@ -113,6 +113,7 @@ export function TaskForm({ task: { userTaskKey } }: { readonly task: Task }): JS
     setSending(true);
     setProblem(undefined);
     completeUserTask(userTaskKey, json)
+      .then(onCompleted)
       .catch((error: unknown) => setProblem(String((error as Error).message)))
       .finally(() => setSending(false));
   };

@@ -12,7 +12,7 @@ import { SameCommand } from '../parts/command.tsx';
 import { Pending } from '../parts/pending.tsx';
 import { Mark } from '../parts/state.tsx';
 import { Row } from '../parts/table.tsx';
-import { searchText, terminalCommand } from '../terminal.ts';
+import { terminalCommand } from '../terminal.ts';
 import { useAnswer } from '../use-answer.ts';
 import { useKept } from '../use-chosen.ts';
 import { clock, count, t } from '../words.ts';
@@ -101,7 +101,7 @@ function CausePanel({ cause, elements }: { readonly cause: Cause; readonly eleme
         </p>
         <Offer cause={cause} element={element} />
       </section>
-      <SameCommand text={terminalCommand(['retry'], { process, at, error: only && searchText(errorText(only)) })} />
+      <SameCommand text={terminalCommand(['retry'], { process, at, 'error-hash': only && String(only.errorHashCode) })} />
     </aside>
   );
 }
@@ -158,7 +158,7 @@ export function Incidents({ query }: { readonly query: Query }): JSX.Element {
   const { value: groups, problem } = useAnswer('groups', () => statistics('errors', {}));
   const by: Grouping = query['by'] === 'element' ? 'element' : 'error';
   const causes = causesOf(groups ?? [], by);
-  const { item: chosen, isGone } = useKept(causes, ({ address }) => address, wantedCause(query), by);
+  const { item: chosen, isGone } = useKept(causes, ({ address }) => address, wantedCause(query, groups ?? []), by);
   const shown = isGone && chosen !== undefined ? [...causes, chosen] : causes;
   const elements = useElements(shown.map(({ processDefinitionKey }) => processDefinitionKey));
   if (groups === undefined) return <Pending problem={problem} />;

@@ -138,6 +138,8 @@ function indented(json: string): string {
 
 export function Variables({ details: { instance, variables, elements } }: Props): JSX.Element {
   const names = new Map(elements.map(({ elementInstanceKey, elementName }) => [elementInstanceKey, elementName]));
+  // The variables of a step that has ended are history.
+  const ended = new Set(elements.filter(({ state }) => state !== 'ACTIVE').map(({ elementInstanceKey }) => elementInstanceKey));
   return (
     <>
       {variables.length === 0 && <p class="dim">{t('It has no variables.')}</p>}
@@ -168,7 +170,7 @@ export function Variables({ details: { instance, variables, elements } }: Props)
                   </pre>
                 </td>
                 <td>
-                  {instance.state === 'ACTIVE' && (
+                  {instance.state === 'ACTIVE' && !ended.has(variable.scopeKey) && (
                     <ActionButton
                       class="plain"
                       aria-label={`${t('Edit…')} ${variable.name}`}
@@ -223,7 +225,7 @@ export function Jobs({ details: { jobs } }: Props): JSX.Element {
       </thead>
       <tbody>
         {jobs.map(({ jobKey, type, worker, state, retries, deadline, errorMessage, lastUpdateTime, creationTime }) => {
-          const word = t(state === 'CREATED' && deadline !== null ? 'a worker has it' : JOB_WORDS[state]);
+          const word = t(JOB_WORDS[state] === 'waits' && deadline !== null ? 'a worker has it' : JOB_WORDS[state]);
           const result = errorMessage === null || errorMessage === '' ? word : `${word}: ${errorMessage}`;
           return (
             <tr key={jobKey}>

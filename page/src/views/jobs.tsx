@@ -1,7 +1,7 @@
 /** Job types: how many jobs wait, for how long, and which workers were seen. */
 import type { JSX } from 'preact';
 import { link, type Query } from '../address.ts';
-import { type Statistics, search, statistics } from '../api.ts';
+import { type Filter, type Page, type Statistics, search, statistics } from '../api.ts';
 import { Command, SameCommand } from '../parts/command.tsx';
 import { Pending } from '../parts/pending.tsx';
 import { Row } from '../parts/table.tsx';
@@ -17,6 +17,9 @@ const OLDEST = 10;
 /** Jobs that are looked through for the workers of a type, the latest first. */
 const SEEN_MAX = 500;
 
+/** States that only a worker brings about. */
+const ANSWERED = ['COMPLETED', 'FAILED', 'ERROR_THROWN', 'TIMED_OUT'] as const;
+
 /** What the latest jobs of a type tell about one worker. */
 interface Worker {
   readonly name: string;
@@ -28,11 +31,15 @@ interface Worker {
 }
 
 async function workersOf(type: string): Promise<readonly Worker[]> {
-  const { items } = await search('jobs', {
-    filter: { type, worker: { $neq: '' } },
-    sort: [{ field: 'lastUpdateTime', order: 'DESC' }],
-    page: { limit: SEEN_MAX },
-  });
+  const latest = (filter: Filter<'jobs'>): Promise<Page<'jobs'>> =>
+    search('jobs', { filter: { type, ...filter }, sort: [{ field: 'lastUpdateTime', order: 'DESC' }], page: { limit: SEEN_MAX } });
+  // Workers need not give a name.
+  const pages = await Promise.all([
+    latest({ worker: { $neq: '' } }),
+    latest({ worker: '', deadline: { $exists: true }, state: { $notIn: ANSWERED } }),
+    latest({ worker: '', state: { $in: ANSWERED } }),
+  ]);
+  const items = pages.flatMap((page) => page.items);
   return [...Map.groupBy(items, ({ worker }) => worker)].map(([name, jobs]) => ({
     name,
     working: jobs.filter(({ endTime, deadline }) => endTime === null && deadline !== null && Date.parse(deadline) > Date.now()).length,
@@ -49,7 +56,7 @@ function Workers({ type }: { readonly type: string }): JSX.Element {
     return (
       <>
         <p class="warning">{t('No worker has taken a job of this type. Start one:')}</p>
-        <Command text={`npx millrace worker ${type} --handler ./your-program`} />
+        <Command text={terminalCommand(['worker', type], { handler: './your-program' })} />
       </>
     );
   return (
@@ -74,7 +81,7 @@ function Workers({ type }: { readonly type: string }): JSX.Element {
       <tbody>
         {value.map(({ name, working, completed, failed, lastSeen }) => (
           <tr key={name}>
-            <td title={name}>{name}</td>
+            <td title={name}>{name || t('without a name')}</td>
             <td class="number">{count(working)}</td>
             <td class="number">{count(completed)}</td>
             <td class="number">{count(failed)}</td>
@@ -115,7 +122,7 @@ function TypePanel({ type }: { readonly type: string }): JSX.Element {
                   <a href={link(`/instances/${processInstanceKey}`)}>{processInstanceKey}</a>
                 </td>
                 <td>{creationTime === null ? '' : clock(creationTime)}</td>
-                <td title={worker}>{deadline === null ? <span class="dim">{t('none')}</span> : worker}</td>
+                <td title={worker}>{deadline === null ? <span class="dim">{t('none')}</span> : worker || t('without a name')}</td>
               </tr>
             ))}
           </tbody>

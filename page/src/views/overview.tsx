@@ -1,6 +1,8 @@
 /** The first view: what needs a person, and which processes run. Its first line is an answer. */
+
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
+import { acrossVersions } from '../../../broker/src/shell/cli/questions/error-groups.ts';
 import { link } from '../address.ts';
 import { type Statistics, search, statistics } from '../api.ts';
 import { causeAddress, type ErrorGroup, errorText } from '../causes.ts';
@@ -61,7 +63,7 @@ async function situation(): Promise<Situation> {
     oldestCreationTime !== null && Date.now() - Date.parse(oldestCreationTime) > LONG_WAIT_MS;
   return {
     processes: processesOf(definitions),
-    incidents,
+    incidents: acrossVersions(incidents),
     jobs: jobs.filter(isLong),
     firstTask: task,
   };

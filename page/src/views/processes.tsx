@@ -103,8 +103,8 @@ export function NothingDeployed(): JSX.Element {
     <>
       <h1>{t('No process is deployed yet.')}</h1>
       <p>{t('Deploy one, then start an instance:')}</p>
-      <Command text="npx millrace deploy examples/first-worker/order.bpmn" />
-      <Command text={`npx millrace create order --variables '{"total": 12}'`} />
+      <Command text="millrace deploy examples/first-worker/order.bpmn" />
+      <Command text={`millrace create order --variables '{"total": 12}'`} />
       <p>
         <DeployButton />
       </p>

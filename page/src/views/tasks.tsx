@@ -1,5 +1,7 @@
 /** User tasks: who can do them, and the form that completes one. */
+
 import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
 import { assignUserTask } from '../actions.ts';
 import { go, link, type Query } from '../address.ts';
 import { type Filter, type Item, type Page, search } from '../api.ts';
@@ -42,7 +44,7 @@ function askToAssign({ userTaskKey, assignee, name, elementId }: Task): void {
   });
 }
 
-function TaskPanel({ task }: { readonly task: Task }): JSX.Element {
+function TaskPanel({ task, onCompleted }: { readonly task: Task; readonly onCompleted: () => void }): JSX.Element {
   const { name, elementId, processInstanceKey, processName, processDefinitionId, dueDate, instance } = task;
   const people = peopleOf(task);
   return (
@@ -63,7 +65,7 @@ function TaskPanel({ task }: { readonly task: Task }): JSX.Element {
         {dueDate !== null && <dt>{t('Due')}</dt>}
         {dueDate !== null && <dd class={Date.parse(dueDate) < Date.now() ? 'warning' : ''}>{clock(dueDate)}</dd>}
       </dl>
-      <TaskForm task={task} />
+      <TaskForm task={task} onCompleted={onCompleted} />
     </aside>
   );
 }
@@ -146,7 +148,9 @@ export function Tasks({ query }: { readonly query: Query }): JSX.Element {
   const { value, problem } = useAnswer(list, async () => ({ ...(await tasksOf(query)), list }));
   // After a change of the filters, the old answer stays for a moment.
   const { item: chosen, isGone } = useKept(value?.items ?? [], ({ userTaskKey }) => userTaskKey, query['task'], value?.list ?? list);
+  const [completed, setCompleted] = useState<string>();
   if (value === undefined) return <Pending problem={problem} />;
+  const done = chosen !== undefined && chosen.userTaskKey === completed ? (chosen.name ?? chosen.elementId) : undefined;
   return (
     <>
       <h1>{value.totalItems === 0 ? t('No task waits for a person.') : t('{n} tasks wait for a person', { n: value.totalItems })}</h1>
@@ -161,10 +165,14 @@ export function Tasks({ query }: { readonly query: Query }): JSX.Element {
           </div>
           {isGone || chosen === undefined ? (
             <aside class="panel" aria-label={t('Task')}>
-              <p role="status">{t('The chosen task is not in this list any more. Choose the next one.')}</p>
+              <p role="status">
+                {done === undefined
+                  ? t('The chosen task is not in this list any more. Choose the next one.')
+                  : t('You completed {task}. Choose the next task.', { task: done })}
+              </p>
             </aside>
           ) : (
-            <TaskPanel key={chosen.userTaskKey} task={chosen} />
+            <TaskPanel key={chosen.userTaskKey} task={chosen} onCompleted={() => setCompleted(chosen.userTaskKey)} />
           )}
         </div>
       )}

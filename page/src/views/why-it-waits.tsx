@@ -24,7 +24,7 @@ interface Waits {
 async function waitsOf(processInstanceKey: string): Promise<Waits> {
   const [tasks, messages, timers] = await Promise.all([
     search('userTasks', { filter: { processInstanceKey, state: 'CREATED' } }),
-    search('messageSubscriptions', { filter: { processInstanceKey, messageSubscriptionState: 'CREATED' } }),
+    search('messageSubscriptions', { filter: { processInstanceKey, messageSubscriptionState: { $in: ['CREATED', 'MIGRATED'] } } }),
     search('timers', { filter: { processInstanceKey } }),
   ]);
   return { tasks: tasks.items, messages: messages.items, timers: timers.items };
@@ -137,7 +137,10 @@ function jobText(job: Item<'jobs'>): string {
 function jobStateText({ state, type, deadline, retries, worker, errorMessage }: Item<'jobs'>): string {
   if (state === 'FAILED') return t('The job failed and is tried again, {n} tries left: {error}', { n: retries, error: errorMessage ?? '' });
   if (deadline !== null && Date.parse(deadline) > Date.now())
-    return t('The worker {worker} has the job {type} until {time}.', { worker, type, time: clock(deadline) });
+    return t(
+      worker === '' ? 'A worker without a name has the job {type} until {time}.' : 'The worker {worker} has the job {type} until {time}.',
+      { worker, type, time: clock(deadline) },
+    );
   if (state === 'TIMED_OUT') return t('The job {type} waits for a worker again.', { type });
   return t('No worker has taken the job {type} yet.', { type });
 }
