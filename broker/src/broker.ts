@@ -13,7 +13,7 @@ import { giveHistory, historyOfOthers } from './history-of-others.ts';
 import { MemberPartitions } from './member-partitions.ts';
 import { answerOthers, askOthers } from './questions-of-others.ts';
 import { SecurityFiles } from './security-files.ts';
-import type { Access } from './shell/access/access.ts';
+import type { FileAccess } from './shell/access/file-access.ts';
 import { EVERYBODY } from './shell/access/permissions.ts';
 import { BatchRunner } from './shell/gateway/batch-operations/batch-runner.ts';
 import { type Gateway, openGateway } from './shell/gateway/gateway.ts';
@@ -105,7 +105,7 @@ class BrokerLifecycle {
   readonly #cluster: LocalClusterView;
   #folder: DataFolder | undefined;
   /** Undefined: the broker does not ask who calls. */
-  #access: Access | undefined;
+  #access: FileAccess | undefined;
   #management: Management | undefined;
   #gateway: Gateway | undefined;
   #exporting: Exporting | undefined;
@@ -145,7 +145,7 @@ class BrokerLifecycle {
 
   async start(): Promise<Broker> {
     const { host, clusterSize } = this.#config;
-    this.#access = await openAccess(this.#config);
+    this.#access = await openAccess(this.#config, this.#platform, this.#log);
     if (!LOOPBACK.has(host)) this.#warnOfOthers();
     if (clusterSize > 1) this.#checkMembers();
     if (this.#kind === 'gateway' && clusterSize === 1)
@@ -208,6 +208,7 @@ class BrokerLifecycle {
 
   async #close(): Promise<void> {
     this.#batches?.stop();
+    this.#access?.close();
     await this.#partitions.handOver();
     await Promise.all([this.#gateway?.close(), this.#rest?.close()]);
     await this.#partitions.endRequests();
@@ -357,6 +358,7 @@ class BrokerLifecycle {
       clock: this.#platform.clock,
       clockControl: this.#clock,
       access: this.#access,
+      isMultiTenant: this.#config.multiTenancy === 'on',
     };
   }
 }
@@ -371,13 +373,12 @@ function isPortInUse(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'EADDRINUSE';
 }
 
-async function openAccess({ access }: Config): Promise<Access | undefined> {
+async function openAccess({ access }: Config, { timers }: Platform, log: Logger): Promise<FileAccess | undefined> {
   if (access === undefined || access === EVERYBODY) return undefined;
   // Loaded only when it is needed, because its libraries slow down the start.
-  const [{ Access }, { readAccessFile }] = await Promise.all([import('./shell/access/access.ts'), import('./shell/access/access-file.ts')]);
+  const { FileAccess } = await import('./shell/access/file-access.ts');
   try {
-    // A controlled clock would change when tokens expire.
-    return new Access(readAccessFile(access), systemPlatform.clock);
+    return new FileAccess(access, timers, log);
   } catch (error) {
     throw new SettingError(error instanceof Error ? error.message : String(error));
   }

@@ -1,7 +1,7 @@
 /** Reads the file of `--access`: who may connect, and what they may do. */
-import { readFileSync } from 'node:fs';
-import { parse } from 'yaml';
+import { dirname, resolve } from 'node:path';
 import { isTenantId } from '../gateway/request-fields.ts';
+import { readTextFile, readYamlFile } from '../platform/text-file.ts';
 import { isHash } from './password.ts';
 import { PERMISSIONS, type Permission } from './permissions.ts';
 
@@ -17,13 +17,32 @@ export interface AccessRule {
 /** Where bearer tokens come from (OpenID Connect). */
 export interface TokenSettings {
   readonly issuer: string;
-  readonly audience: string;
+  /** A token must be for one of these. */
+  readonly audience: readonly string[];
   /** Address of the public keys. Undefined: the issuer tells it. */
   readonly keys?: string | undefined;
-  /** The claim with the name of the caller. */
-  readonly name: string;
-  /** The claim with the groups of the caller. */
-  readonly groups: string;
+  /** Claims with the name of the caller. The first one that a token has counts. */
+  readonly name: readonly string[];
+  /** Claims with the name of a program, for tokens without {@link name}. Undefined: the usual ones, if the token is not a person's. */
+  readonly clientId?: readonly string[] | undefined;
+  /** Claims with the groups of the caller. All of them count. */
+  readonly groups: readonly string[];
+}
+
+/** How people sign in to the web page, at the issuer of the tokens. */
+export interface SignInSettings {
+  /** The origin at which people open the page. */
+  readonly url: string;
+  /** False if cookies cross a network without TLS. */
+  readonly isEncrypted: boolean;
+  readonly clientId: string;
+  /** Undefined: the broker is a public client. */
+  readonly clientSecret: string | undefined;
+  /** Encrypts the cookies. All brokers behind {@link url} need the same. */
+  readonly cookieSecret: string;
+  readonly scopes: readonly string[];
+  /** The files that the secrets were read from. */
+  readonly secretFiles: readonly string[];
 }
 
 /** The content of the file. */
@@ -31,6 +50,9 @@ export interface AccessSettings {
   /** Hashes of passwords, by name. `millrace hash-password` makes one. */
   readonly users: Readonly<Record<string, string>>;
   readonly tokens?: TokenSettings | undefined;
+  readonly signIn?: SignInSettings | undefined;
+  /** Whether a scrape without credentials gets the metrics of processes. Undefined: unless tenants or rules keep callers apart. */
+  readonly publicMetrics?: boolean | undefined;
   readonly rules: readonly AccessRule[];
 }
 
@@ -39,6 +61,11 @@ const OF_ALL_PROCESSES: ReadonlySet<Permission> = new Set(['work', 'deploy', 'ad
 /** The same for tenants. */
 const OF_ALL_TENANTS: ReadonlySet<Permission> = new Set(['administer']);
 
+/** Shortest secret for cookies, characters. */
+const COOKIE_SECRET_CHARACTERS_MIN = 32;
+const SCOPES_DEFAULT = ['profile', 'email'];
+const THIS_MACHINE = /^(127\.[\d.]+|\[::1\]|(.+\.)?localhost)$/;
+
 type Members = Readonly<Record<string, unknown>>;
 
 /** Reads the file. Throws an Error that names the place and the cure. */
@@ -46,16 +73,25 @@ export function readAccessFile(path: string): AccessSettings {
   const fault = (text: string): Error => new Error(`--access ${path}: ${text}`);
   let content: unknown;
   try {
-    content = parse(readFileSync(path, 'utf8'));
+    content = readYamlFile(path);
   } catch (error) {
-    throw fault(`cannot be read: ${String(error).split('\n')[0]}`);
+    throw fault(error instanceof Error ? error.message : String(error));
   }
   try {
-    const { users = {}, tokens, rules } = members(content, 'the file', ['users', 'tokens', 'rules']);
+    const { users, tokens, signIn, publicMetrics, rules } = members(content, 'the file', [
+      'users',
+      'tokens',
+      'signIn',
+      'publicMetrics',
+      'rules',
+    ]);
+    if (signIn !== undefined && tokens === undefined) throw new Error("'signIn' needs 'tokens', which names the issuer and the claims");
     if (!Array.isArray(rules) || rules.length === 0) throw new Error("'rules' is missing: without one, nobody may do anything");
     return {
-      users: Object.fromEntries(Object.entries(members(users, "'users'")).map(([name, hash]) => [name, passwordHash(name, hash)])),
+      users: Object.fromEntries(Object.entries(members(users ?? {}, "'users'")).map(([name, hash]) => [name, passwordHash(name, hash)])),
       tokens: tokens === undefined ? undefined : readTokens(tokens),
+      signIn: signIn === undefined ? undefined : readSignIn(signIn, dirname(path)),
+      publicMetrics: publicMetrics === undefined ? undefined : flag(publicMetrics, "'publicMetrics'"),
       rules: rules.map((rule, index) => readRule(rule, `rule ${index + 1}`)),
     };
   } catch (error) {
@@ -75,15 +111,88 @@ function passwordHash(name: string, hash: unknown): string {
   throw new Error(`the password of '${name}' is no hash, or not a whole one: make one with millrace hash-password`);
 }
 
+function flag(value: unknown, what: string): boolean {
+  if (typeof value === 'string' && /^(true|false)$/i.test(value)) return value.toLowerCase() === 'true';
+  throw new Error(`${what} must be true or false`);
+}
+
+function textIn(section: Members, key: string, what: string): string {
+  const found = section[key];
+  if (typeof found !== 'string' || found === '') throw new Error(`${what} needs '${key}' as a text`);
+  return found;
+}
+
+/** One text, or a list of them. Undefined if the key is absent. */
+function textsIn(section: Members, key: string, what: string): readonly string[] | undefined {
+  const found = section[key];
+  if (found === undefined || found === null) return undefined;
+  const all: readonly unknown[] = [found].flat();
+  if (all.length > 0 && all.every((item): item is string => typeof item === 'string')) return all;
+  throw new Error(`'${key}' of ${what} must be a text or a list of texts`);
+}
+
+function addressIn(section: Members, key: string, what: string): string {
+  const address = textIn(section, key, what);
+  if (/^https?:\/\//.test(address) && URL.canParse(address)) return address;
+  throw new Error(`'${key}' of ${what} is '${address}': use an address that begins with https:// or http://`);
+}
+
 function readTokens(value: unknown): TokenSettings {
-  const tokens = members(value, "'tokens'", ['issuer', 'audience', 'keys', 'name', 'groups']);
-  const text = (key: string, missing?: string): string => {
-    const found = tokens[key] ?? missing;
-    if (typeof found !== 'string') throw new Error(`'tokens' needs '${key}' as a text`);
-    return found;
+  const what = "'tokens'";
+  const tokens = members(value, what, ['issuer', 'audience', 'keys', 'name', 'clientId', 'groups']);
+  const keys = tokens['keys'] === undefined ? undefined : addressIn(tokens, 'keys', what);
+  return {
+    // With `keys`, the issuer is only compared, and may be any text.
+    issuer: (keys === undefined ? addressIn : textIn)(tokens, 'issuer', what),
+    audience: textsIn(tokens, 'audience', what) ?? [textIn(tokens, 'audience', what)],
+    keys,
+    name: textsIn(tokens, 'name', what) ?? ['sub'],
+    clientId: textsIn(tokens, 'clientId', what),
+    groups: textsIn(tokens, 'groups', what) ?? ['groups'],
   };
-  const keys = tokens['keys'] === undefined ? undefined : text('keys');
-  return { issuer: text('issuer'), audience: text('audience'), keys, name: text('name', 'sub'), groups: text('groups', 'groups') };
+}
+
+/** Paths of secrets are relative to `folder`. */
+function readSignIn(value: unknown, folder: string): SignInSettings {
+  const what = "'signIn'";
+  const signIn = members(value, what, [
+    'url',
+    'clientId',
+    'clientSecret',
+    'clientSecretFile',
+    'cookieSecret',
+    'cookieSecretFile',
+    'scopes',
+  ]);
+  const { origin, href, protocol, hostname } = new URL(addressIn(signIn, 'url', what));
+  if (href !== `${origin}/`) throw new Error(`'url' of ${what} has a path, but the page is served at the root: use ${origin}`);
+  const secretFiles: string[] = [];
+  const secret = (key: string): string | undefined => {
+    if (signIn[`${key}File`] === undefined) return signIn[key] === undefined ? undefined : textIn(signIn, key, what);
+    if (signIn[key] !== undefined) throw new Error(`${what} has both '${key}' and '${key}File': remove one`);
+    const file = resolve(folder, textIn(signIn, `${key}File`, what));
+    secretFiles.push(file);
+    try {
+      return readTextFile(file).trim();
+    } catch (error) {
+      throw new Error(`the '${key}File' ${file} ${error instanceof Error ? error.message : String(error)}`, { cause: error });
+    }
+  };
+  const cookieSecret = secret('cookieSecret') ?? '';
+  if (cookieSecret.length < COOKIE_SECRET_CHARACTERS_MIN)
+    throw new Error(
+      `${what} needs a 'cookieSecret' or 'cookieSecretFile' with at least ${COOKIE_SECRET_CHARACTERS_MIN} characters, the same on all brokers: make one with openssl rand -hex 32`,
+    );
+  const scopes = (textsIn(signIn, 'scopes', what) ?? SCOPES_DEFAULT).flatMap((scope) => scope.split(' '));
+  return {
+    url: origin,
+    isEncrypted: protocol === 'https:' || THIS_MACHINE.test(hostname),
+    clientId: textIn(signIn, 'clientId', what),
+    clientSecret: secret('clientSecret'),
+    cookieSecret,
+    scopes: [...new Set(['openid', ...scopes])],
+    secretFiles,
+  };
 }
 
 function readRule(value: unknown, what: string): AccessRule {

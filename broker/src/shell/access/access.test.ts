@@ -16,7 +16,7 @@ import { operations } from '../rest/api.ts';
 import { Access } from './access.ts';
 import { readAccessFile } from './access-file.ts';
 import { hashPassword } from './password.ts';
-import { permissionFor } from './permissions.ts';
+import { requirementsOf } from './permissions.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'millrace-access-'));
 const file = join(folder, 'access.yaml');
@@ -189,8 +189,9 @@ test('each command is in the log with the name of the caller, whatever a header 
 });
 
 test('only administrators may use what has no permission of its own', () => {
-  const changing = operations.filter(({ id }) => !/^(get|search)/.test(id));
-  expect(changing.filter(({ id }) => permissionFor(id) === 'administer').map(({ id }) => id)).toEqual(['pinClock', 'resetClock']);
+  const highest = operations.filter(({ id }) => requirementsOf(id).includes('administer'));
+  expect(highest.map(({ id }) => id)).toEqual(['pinClock', 'resetClock']);
+  expect([requirementsOf('getBackup'), requirementsOf('searchSecrets')]).toEqual([['administer'], ['administer']]);
 });
 
 test.each([
@@ -207,7 +208,7 @@ test.each([
 
 test('a token that cannot be checked is not called wrong: a client would throw it away', async () => {
   const rules = [{ who: ['*'], may: ['read'] }] as const;
-  const tokens = { issuer: 'http://127.0.0.1:1', audience: 'millrace', name: 'sub', groups: 'groups' };
+  const tokens = { issuer: 'http://127.0.0.1:1', audience: ['millrace'], name: ['sub'], groups: ['groups'] };
   const identify = (settings: object) =>
     new Access({ users: {}, rules, tokens: { ...tokens, ...settings } }, systemClock).identify({
       authorization: 'Bearer eyJhbGciOiJSUzI1NiJ9.eyJzdWIiOiJhZGEifQ.c2lnbmF0dXJl',

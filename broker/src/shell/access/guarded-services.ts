@@ -10,6 +10,9 @@ import type { Caller } from './caller.ts';
 /** Probes of load balancers and Kubernetes ask for the health without a name. */
 const OPEN_TO_ALL = /^\/grpc\.health\./;
 
+/** Ends a stream. Clients open it again, and are then checked by the new rules. */
+const RIGHTS_CHANGED = refuse(status.UNAVAILABLE, 'the access rules of the caller have changed; open the stream again');
+
 type Respond = (failure: Failure) => void;
 type Handler = (call: { readonly credentials: Credentials } & Partial<ResponseStream<unknown>>, respond?: Respond) => void;
 
@@ -51,6 +54,11 @@ function guard(handler: Handler, method: string, access: Access): Handler {
       const refusal = isProblem(found) ? found : found.refusal(method);
       if (refusal !== undefined) return refuseCall(refusal);
       callers.set(call, found as Caller);
+      if (respond === undefined)
+        call.once?.(
+          'cancelled',
+          access.watch(found as Caller, () => refuseCall(RIGHTS_CHANGED)),
+        );
       handler(call, respond);
     };
     const found = access.identify(call.credentials);

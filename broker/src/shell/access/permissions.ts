@@ -2,6 +2,7 @@
  * What a caller needs to be allowed to call each method of the gRPC services and each operation of the
  * REST API. The names are those of the contracts, with a small first letter.
  */
+import type { AnyCommand } from '../../core/protocol/record.ts';
 
 /** Value of `--access`: the broker does not ask who calls, whoever can reach it. */
 export const EVERYBODY = 'everybody';
@@ -10,11 +11,31 @@ export const EVERYBODY = 'everybody';
 export const PERMISSIONS = ['read', 'operate', 'work', 'deploy', 'administer'] as const;
 export type Permission = (typeof PERMISSIONS)[number];
 
-const METHODS: Readonly<Record<Permission | 'identify', readonly string[]>> = {
-  // Every caller who says who they are.
-  identify: ['topology', 'getTopology', 'getStatus', 'getLicense', 'getAuthentication', 'getOpenApi', 'cluster'],
-  // Everything else that begins with "get" or "search" needs it, too.
-  read: ['search', 'statistics', 'questions', 'changes', 'instanceRecords', 'evaluateExpression', 'serverReflectionInfo'],
+/** What a method can need: a permission, any rule at all, or only a name. */
+export type Requirement = Permission | 'anyRule' | 'identify';
+
+/** A method that is in several lists needs one of them. */
+const METHODS: Readonly<Record<Requirement, readonly string[]>> = {
+  identify: ['topology', 'getTopology', 'getStatus', 'getLicense', 'getAuthentication', 'getOpenApi'],
+  // `millrace status`, `retry` and the page show the brokers to whoever works with them.
+  anyRule: ['cluster'],
+  read: [
+    ...['webPage', 'search', 'statistics', 'questions', 'changes', 'evaluateExpression', 'serverReflectionInfo'],
+    ...['searchBatchOperations', 'getBatchOperation', 'searchBatchOperationItems'],
+    ...['searchProcessInstances', 'getProcessInstance', 'getProcessInstanceCallHierarchy', 'getProcessInstanceSequenceFlows'],
+    ...['searchElementInstances', 'getElementInstance', 'searchVariables', 'getVariable', 'searchJobs'],
+    ...['searchIncidents', 'getIncident', 'searchProcessInstanceIncidents', 'searchElementInstanceIncidents'],
+    ...['searchMessageSubscriptions', 'searchCorrelatedMessageSubscriptions'],
+    ...['searchUserTasks', 'getUserTask', 'searchUserTaskVariables', 'searchUserTaskEffectiveVariables', 'getUserTaskForm'],
+    ...['searchProcessDefinitions', 'getProcessDefinition', 'getProcessDefinitionXML', 'getStartProcessForm'],
+    ...['searchResources', 'getResource', 'getResourceContent', 'getResourceContentBinary', 'getFormByKey'],
+    ...['searchDecisionDefinitions', 'getDecisionDefinition', 'getDecisionDefinitionXML', 'searchDecisionInstances'],
+    ...['searchDecisionRequirements', 'getDecisionRequirements', 'getDecisionRequirementsXML', 'getDecisionInstance'],
+    ...['getProcessInstanceStatistics', 'getProcessInstanceStatisticsByError', 'getProcessInstanceStatisticsByDefinition'],
+    ...['getProcessDefinitionStatistics', 'getProcessDefinitionInstanceStatistics', 'getProcessDefinitionInstanceVersionStatistics'],
+    ...['getProcessDefinitionMessageSubscriptionStatistics', 'getGlobalJobStatistics', 'getJobTypeStatistics'],
+    ...['getJobWorkerStatistics', 'getJobTimeSeriesStatistics', 'getJobErrorStatistics'],
+  ],
   operate: [
     ...['createProcessInstance', 'createProcessInstanceWithResult', 'createProcessInstances', 'cancelProcessInstance'],
     ...['modifyProcessInstance', 'migrateProcessInstance', 'setVariables', 'createElementInstanceVariables', 'resolveIncident'],
@@ -24,13 +45,24 @@ const METHODS: Readonly<Record<Permission | 'identify', readonly string[]>> = {
     ...['modifyProcessInstancesBatchOperation', 'createBatchOperation', 'cancelBatchOperation'],
     ...['suspendBatchOperation', 'resumeBatchOperation'],
     ...['resolveProcessInstanceIncidents', 'deleteProcessInstance', 'deleteProcessInstancesBatchOperation'],
-    ...['activateAdHocElements', 'activateAdHocSubProcessActivities', 'updateJobRetries', 'updateJob'],
+    ...['activateAdHocElements', 'activateAdHocSubProcessActivities', 'updateJobRetries', 'updateJob', 'updateJobTimeout'],
   ],
-  work: ['activateJobs', 'streamActivatedJobs', 'work', 'completeJob', 'failJob', 'throwError', 'throwJobError', 'updateJobTimeout'],
+  work: [
+    'activateJobs',
+    'streamActivatedJobs',
+    'work',
+    'completeJob',
+    'failJob',
+    'throwError',
+    'throwJobError',
+    'updateJobTimeout',
+    'updateJob',
+  ],
   deploy: ['deployProcess', 'deployResource', 'createDeployment', 'deleteResource'],
   administer: [
     'getStateHash',
     'follow',
+    'instanceRecords',
     'pinClock',
     'advanceClock',
     'resetClock',
@@ -41,11 +73,19 @@ const METHODS: Readonly<Record<Permission | 'identify', readonly string[]>> = {
   ],
 };
 
-const byMethod: ReadonlyMap<string, Permission | 'identify'> = new Map(
-  Object.entries(METHODS).flatMap(([permission, names]) => names.map((name) => [name, permission as Permission] as const)),
-);
+const byMethod = new Map<string, readonly Requirement[]>();
+for (const [requirement, methods] of Object.entries(METHODS))
+  for (const method of methods) byMethod.set(method, [...(byMethod.get(method) ?? []), requirement as Requirement]);
 
-/** Returns the permission that a method needs. One that is not listed needs the highest. */
-export function permissionFor(method: string): Permission | 'identify' {
-  return byMethod.get(method) ?? (/^(get|search)[A-Z]/.test(method) ? 'read' : 'administer');
+const HIGHEST: readonly Requirement[] = ['administer'];
+
+/** Returns what lets a caller use a method; one of them is enough. A method that is not listed needs the highest. */
+export function requirementsOf(method: string): readonly Requirement[] {
+  return byMethod.get(method) ?? HIGHEST;
+}
+
+/** Returns the method whose permission a command needs. A worker may update the lease of a job, and nothing else of it. */
+export function methodFor(method: string, command: AnyCommand): string {
+  if (method !== 'updateJob' || command.valueType !== 'JOB') return method;
+  return command.value.changedAttributes.every((name) => name === 'timeout') ? 'updateJobTimeout' : 'updateJobRetries';
 }

@@ -9,6 +9,7 @@ import type { AnyCommand, AnyRecord } from '../../core/protocol/record.ts';
 import type { Caller } from '../access/caller.ts';
 import { limitedToTenants, refusalOfTarget } from '../access/command-limits.ts';
 import { callerOf } from '../access/guarded-services.ts';
+import { methodFor } from '../access/permissions.ts';
 import type { Answer, Partition } from '../partition/partition.ts';
 import type { Cancel } from '../platform/timers.ts';
 import type { Trailer, UnaryHandler } from '../wire/calls.ts';
@@ -154,12 +155,15 @@ class CommandCall<Request, Response> {
     if (prepared.abortOnTimeout === true) this.#abort = new AbortController();
     if (prepared.anyPartition === true) this.#triesLeft = this.#context.router.all.length;
     const { caller } = this.#caller;
-    const tenantIds = caller?.tenants(this.#method);
+    const method = caller === undefined ? '' : methodFor(this.#method, prepared.command);
+    const denied = caller?.refusal(method);
+    if (denied !== undefined) return this.#refuse(denied);
+    const tenantIds = caller?.tenants(method);
     if (tenantIds !== undefined) {
       const command = limitedToTenants(prepared.command, tenantIds, this.#rpc.name);
       return isProblem(command) ? this.#refuse(command) : this.#submit({ ...prepared, command }, prepared.partition);
     }
-    const limits = caller?.limits(this.#method);
+    const limits = caller?.limits(method);
     if (limits === undefined) return this.#submit(prepared, prepared.partition);
     void refusalOfTarget(prepared, limits, this.#context.readModel?.()).then((refusal) => {
       if (refusal === undefined) this.#submit(prepared, prepared.partition);
@@ -183,7 +187,7 @@ class CommandCall<Request, Response> {
 
   #send(prepared: RoutedCommand, partition: Partition): Promise<Answer> {
     const options = { exempt: prepared.exempt === true, waitsForLeader: this.#triesLeft <= 0, signal: this.#abort?.signal };
-    const { caller, actor = caller?.actor(this.#method) } = this.#caller;
+    const { caller, actor = caller?.actor(methodFor(this.#method, prepared.command)) } = this.#caller;
     const command = actor === undefined ? prepared.command : { ...prepared.command, actor };
     return partition.submit(command, options);
   }

@@ -1,20 +1,25 @@
 /** The management server: HTTP for operators, probes and tests. */
+
 import { createServer, type IncomingMessage, type RequestListener, type ServerResponse } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import { isProblem } from '../../core/protocol/problem.ts';
 import type { Caller } from '../access/caller.ts';
-import type { Refusal } from '../gateway/refusal.ts';
+import { type Refusal, refuse } from '../gateway/refusal.ts';
 import { listen } from '../platform/listen.ts';
 import { createSharedAbort } from '../platform/shared-abort.ts';
-import { ASK_FOR_PASSWORD, type RequestError, refusedRequest } from '../rest/problem-document.ts';
+import { challenges } from '../rest/challenges.ts';
+import { foreignPageProblem } from '../rest/foreign-page.ts';
+import { refusedRequest } from '../rest/problem-document.ts';
 import { urlOf } from '../rest/request-url.ts';
 import { certificateNameOf, type ListenerOptions, secureServer, type TlsFiles } from '../wire/listener.ts';
+import { status } from '../wire/status.ts';
 import { answerBanned } from './banned-page.ts';
 import { answerClock } from './clock-page.ts';
 import { answerCluster } from './cluster-page.ts';
 import { answerExporters, changeExporter } from './exporters-page.ts';
 import { answerHealth } from './health-page.ts';
 import { answerJson, type ManagementView, type PageRequest } from './page-request.ts';
+import { areProcessMetricsPublic, isScrapeName } from './public-metrics.ts';
 import { answerRecords } from './records-page.ts';
 
 /** A running management server. */
@@ -34,8 +39,9 @@ export interface ManagementOptions {
   readonly tls?: (Omit<ListenerOptions, 'tls'> & { readonly files: TlsFiles }) | undefined;
 }
 
-/** Probes and Prometheus ask without a name. These pages have no data of processes. */
-const OPEN_TO_ALL = /^\/($|health\/|metrics$)/;
+/** Probes ask without a name, and by any name of this machine. These pages have no data of processes. */
+const OPEN_TO_ALL = /^\/($|health\/)/;
+const METRICS = '/metrics';
 
 type Page = (request: PageRequest) => void | Promise<void>;
 
@@ -78,14 +84,27 @@ export async function openManagement({ host, port, view, tls }: ManagementOption
   };
 }
 
-/** Returns who asks for a page, or why they may not see it. Undefined: the broker does not ask who calls. */
-async function callerOf({ headers, socket }: IncomingMessage, { access }: ManagementView): Promise<Caller | Refusal | undefined> {
-  const found = await access?.identify({ authorization: headers.authorization, certificateName: certificateNameOf(socket) });
-  return isProblem<Refusal>(found) ? found : (found?.refusal('management') ?? found);
+/** Returns who asks for a page, or why they may not see it. Undefined: nobody needs to know. */
+async function callerOf(request: IncomingMessage, path: string, view: ManagementView): Promise<Caller | Refusal | undefined> {
+  if (OPEN_TO_ALL.test(path)) return undefined;
+  const foreign = foreignPageProblem(request, path === METRICS ? isScrapeName : undefined);
+  if (foreign !== undefined) return refuse(status.PERMISSION_DENIED, foreign);
+  const { authorization } = request.headers;
+  if (path === METRICS && (authorization === undefined || showsProcesses(undefined, view))) return undefined;
+  const found = await view.access?.identify({ authorization, certificateName: certificateNameOf(request.socket) });
+  return isProblem<Refusal>(found) || path === METRICS ? found : (found?.refusal('management') ?? found);
 }
 
-function refuse(response: ServerResponse, { httpStatus, message }: RequestError): void {
-  if (httpStatus === 401) response.setHeader('www-authenticate', ASK_FOR_PASSWORD);
+/** Metrics are about all tenants and processes, so a caller needs a rule without limits for those that name them. */
+function showsProcesses(caller: Caller | undefined, { access, isMultiTenant = false }: ManagementView): boolean {
+  if (access === undefined || areProcessMetricsPublic(access.settings, isMultiTenant)) return true;
+  return caller !== undefined && (caller.limits('statistics') === undefined || caller.limits('management') === undefined);
+}
+
+function sendRefusal(request: IncomingMessage, response: ServerResponse, refusal: Refusal, { access }: ManagementView): void {
+  const { httpStatus, message } = refusedRequest(refusal);
+  if (httpStatus === 401 && access !== undefined)
+    response.setHeader('www-authenticate', challenges(request, { ...access.settings, signIn: undefined }));
   answerJson(response, httpStatus, { error: message });
 }
 
@@ -101,10 +120,12 @@ function leadToWebPage({ request, response, view }: PageRequest): void {
 async function answerPage(request: IncomingMessage, response: ServerResponse, view: ManagementView, closing: AbortSignal): Promise<void> {
   const url = urlOf(request);
   const page = pages[`${request.method === 'HEAD' ? 'GET' : request.method} ${url.pathname}`];
+  response.setHeader('x-content-type-options', 'nosniff');
   try {
-    const caller = OPEN_TO_ALL.test(url.pathname) ? undefined : await callerOf(request, view);
-    if (isProblem<Refusal>(caller)) return refuse(response, refusedRequest(caller));
-    if (page !== undefined) return await page({ request, response, url, view, caller: caller?.name, closing });
+    const caller = await callerOf(request, url.pathname, view);
+    if (isProblem<Refusal>(caller)) return sendRefusal(request, response, caller, view);
+    if (page !== undefined)
+      return await page({ request, response, url, view, caller: caller?.name, showsProcesses: showsProcesses(caller, view), closing });
     const methods = Object.keys(pages).flatMap((key) => (key.endsWith(` ${url.pathname}`) ? [key.slice(0, key.indexOf(' '))] : []));
     if (methods.length === 0) return answerJson(response, 404, { error: `unknown page ${url.pathname}`, pages: Object.keys(pages) });
     response.setHeader('allow', methods.join(', '));

@@ -2,6 +2,7 @@
  * Shows the metrics of the broker in the text format of Prometheus. The parts of the broker keep
  * plain numbers, which are read with each request.
  */
+
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import { type GatewayMetrics, LATENCY_BOUNDS_MS } from '../gateway/gateway-metrics.ts';
 import type { PartitionStatus } from '../partition/partition.ts';
@@ -9,6 +10,7 @@ import { statusName } from '../wire/status.ts';
 import { addGroupMetrics } from './group-metrics.ts';
 import type { ManagementView, PageRequest } from './page-request.ts';
 import { addExporterMetrics, addProcessMetrics } from './process-metrics.ts';
+import { withoutProcessSamples } from './public-metrics.ts';
 import { addSecurityMetrics } from './security-metrics.ts';
 
 /** The metrics of a broker, and the counters of partitions that are among them. */
@@ -23,7 +25,7 @@ const created = new WeakMap<ManagementView, Metrics>();
  * Responds with all metrics. Their names begin with `millrace_`, except for the usual metrics of
  * the Node process.
  */
-export async function answerMetrics({ response, view }: PageRequest): Promise<void> {
+export async function answerMetrics({ response, view, showsProcesses }: PageRequest): Promise<void> {
   let metrics = created.get(view);
   if (metrics === undefined) created.set(view, (metrics = { registry: createRegistry(view), counters: new Set() }));
   await view.groups?.refresh();
@@ -31,7 +33,7 @@ export async function answerMetrics({ response, view }: PageRequest): Promise<vo
   const { registry } = metrics;
   const text = await registry.metrics();
   response.writeHead(200, { 'content-type': registry.contentType, 'cache-control': 'no-store' });
-  response.end(text + latencyText(view.gatewayMetrics()));
+  response.end((showsProcesses ? text : withoutProcessSamples(text)) + latencyText(view.gatewayMetrics()));
 }
 
 function createRegistry(view: ManagementView): Registry {

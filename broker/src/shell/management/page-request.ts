@@ -74,6 +74,7 @@ export interface ManagementView {
   readonly isRestEncrypted?: boolean;
   /** Asks who calls. Undefined: everybody may see everything. */
   readonly access?: Access | undefined;
+  readonly isMultiTenant?: boolean;
   readonly clock: Clock;
   /** Undefined unless the broker has a controlled clock. */
   readonly clockControl?: ClockControl | undefined;
@@ -87,6 +88,8 @@ export interface PageRequest {
   readonly view: ManagementView;
   /** Name of who asks. Undefined: the broker does not ask who calls, or the page is open to all. */
   readonly caller: string | undefined;
+  /** Whether metrics that name processes are for this caller. */
+  readonly showsProcesses: boolean;
   /** Aborts when the server is closed. */
   readonly closing: AbortSignal;
 }

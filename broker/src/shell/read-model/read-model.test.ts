@@ -226,7 +226,7 @@ test('the heat map counts what passed each element', async () => {
 });
 
 /** Items that belong to no process: everybody who may read sees them. */
-const COMMON: ReadonlySet<string> = new Set(['forms', 'resources', 'decisionDefinitions', 'decisionRequirements']);
+const COMMON: ReadonlySet<string> = new Set(['forms']);
 
 test.each(Object.keys(collections) as CollectionName[])(
   '%s: another tenant sees nothing, another process only what is common',

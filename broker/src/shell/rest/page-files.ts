@@ -54,7 +54,7 @@ export async function sendPageFile(request: IncomingMessage, response: ServerRes
   const sent = isCompressed ? await compressed(name, content) : content;
   response.writeHead(200, {
     ...HEADERS,
-    'cache-control': isForever ? 'public, max-age=31536000, immutable' : 'no-cache',
+    'cache-control': isForever ? (response.hasHeader('set-cookie') ? 'no-store' : 'public, max-age=31536000, immutable') : 'no-cache',
     'content-type': type,
     'content-length': sent.length,
     vary: name === INDEX ? 'accept' : 'accept-encoding',

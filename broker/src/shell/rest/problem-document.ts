@@ -3,9 +3,6 @@
 import type { Refusal } from '../gateway/refusal.ts';
 import { statusName } from '../wire/status.ts';
 
-/** Header `www-authenticate` of an answer 401: a browser then asks for a name and a password. */
-export const ASK_FOR_PASSWORD = 'Basic realm="Millrace", charset="UTF-8"';
-
 /** Ends a request with a problem document. The server catches it. */
 export class RequestError extends Error {
   override readonly name = 'RequestError';

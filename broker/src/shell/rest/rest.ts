@@ -6,18 +6,22 @@ import { isProblem } from '../../core/protocol/problem.ts';
 import type { Access } from '../access/access.ts';
 import type { Caller } from '../access/caller.ts';
 import { POSITION_HEADER } from '../gateway/command-call.ts';
-import { MESSAGE_BYTES_MAX } from '../gateway/job-messages.ts';
+import type { Refusal } from '../gateway/refusal.ts';
 import { SilentLeader } from '../partition/silent-leader.ts';
 import { listen } from '../platform/listen.ts';
 import type { Logger } from '../platform/logger.ts';
 import type { Freshness } from '../read-model/questions.ts';
+import { ByteBudget } from '../wire/byte-budget.ts';
 import { certificateNameOf, secureServer, type TlsFiles } from '../wire/listener.ts';
+import { challenges } from './challenges.ts';
 import { noteWrite, positionsFrom, writesOf } from './connection-writes.ts';
 import { foreignPageProblem } from './foreign-page.ts';
 import { type RestContext, type RestReply, type RestRequest } from './operation.ts';
 import { sendPageFile } from './page-files.ts';
-import { ASK_FOR_PASSWORD, problemDocument, RequestError, refusedRequest } from './problem-document.ts';
+import { problemDocument, RequestError, refusedRequest } from './problem-document.ts';
+import { asUtf8, bodyOf, INCOMPLETE_BODIES_BYTES_MAX } from './request-body.ts';
 import { urlOf } from './request-url.ts';
+import type { SignInRoutes } from './sign-in-routes.ts';
 
 /** Largest headers of a request, bytes. */
 const HEADER_BYTES_MAX = 16 * 1024;
@@ -30,13 +34,15 @@ const KEEP_ALIVE_MS = 65_000;
 /** Most open connections. */
 const CONNECTIONS_MAX = 10_000;
 
-/** Largest body of a request, bytes. It is the limit of the gRPC gateway, too. */
-const BODY_BYTES_MAX = MESSAGE_BYTES_MAX;
 /**
- * So much of a body that is too large is read all the same, bytes. A client sees the answer only when it has sent its
- * request; before, it sees a broken connection without a reason.
+ * Answers hold what users wrote, such as a script in a BPMN file, and have the origin of the page. A browser that opens one
+ * must run and load nothing.
  */
-const IGNORED_BYTES_MAX = 64 * 1024 * 1024;
+const INERT_HEADERS = {
+  'cache-control': 'no-store',
+  'content-security-policy': "sandbox; default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'",
+  'x-content-type-options': 'nosniff',
+} as const;
 /** Camunda's API, and the questions that only Millrace answers. */
 const API = /^\/(v2|millrace\/v1)\//;
 /** Server-sent events: one for every change of the read model. */
@@ -83,7 +89,8 @@ export async function openRest(options: RestOptions): Promise<Rest> {
     keepAliveTimeout: KEEP_ALIVE_MS,
     noDelay: true,
   };
-  const listener: RequestListener = (request, response) => void answer(request, response, options);
+  const served = { ...options, bodyBudget: new ByteBudget(INCOMPLETE_BODIES_BYTES_MAX) };
+  const listener: RequestListener = (request, response) => void answer(request, response, served);
   const { tls, gateway, log } = options;
   const server: Server =
     tls === undefined
@@ -106,31 +113,57 @@ export async function openRest(options: RestOptions): Promise<Rest> {
   };
 }
 
-async function answer(request: IncomingMessage, response: ServerResponse, options: RestOptions): Promise<void> {
+interface Served extends RestOptions {
+  readonly bodyBudget: ByteBudget;
+}
+
+async function answer(request: IncomingMessage, response: ServerResponse, options: Served): Promise<void> {
   const url = urlOf(request);
+  const { access } = options;
   try {
-    const caller = await callerOf(request, options.access);
-    if (!API.test(url.pathname)) return await sendPageFile(request, response, url);
-    // A page of another site must not send commands to a broker on the reader's machine.
-    const foreign = foreignPageProblem(request);
+    const signIn = access && (await signInOf(access, options.log));
+    if (signIn !== undefined && url.pathname.startsWith('/auth/')) return await signIn.answer(request, response, url);
+    const session = request.headers.authorization === undefined ? await signIn?.callerOf(request, response) : undefined;
+    const found = session ?? (await identify(request, access));
+    if (!API.test(url.pathname)) return await answerPage({ request, response, url }, found, signIn);
+    if (isProblem(found)) throw refusedRequest(found);
+    // A page of another site must not send commands to a broker on the reader's machine, or with the reader's cookie.
+    const foreign = foreignPageProblem(request, (hostname) => access?.settings.signIn?.url.includes(`//${hostname}:`) === true);
     if (foreign !== undefined) throw new RequestError(403, 'FORBIDDEN', foreign);
     if (url.pathname === CHANGES_PATH) {
-      check(caller, 'changes');
+      check(found, 'changes');
       return (await import('./changes.ts')).sendChanges(response, options);
     }
-    await answerOperation({ request, response, url, caller }, options);
+    await answerOperation({ request, response, url, caller: found }, options);
   } catch (error) {
     const thrown = error instanceof SilentLeader ? new RequestError(503, 'UNAVAILABLE', error.message) : error;
+    if (thrown instanceof RequestError && thrown.httpStatus === 401 && access !== undefined && !response.headersSent)
+      response.setHeader('www-authenticate', challenges(request, access.settings));
     sendProblem(response, thrown, url.pathname, options.log);
   }
 }
 
-/** Returns who makes a request. Throws a RequestError if that is not clear; the browser then asks for a password. */
-async function callerOf(request: IncomingMessage, access: Access | undefined): Promise<Caller | undefined> {
-  const { authorization } = request.headers;
-  const found = await access?.identify({ authorization, certificateName: certificateNameOf(request.socket) });
-  if (isProblem(found)) throw refusedRequest(found);
-  return found;
+/** Undefined: people do not sign in. The code for it is loaded when it is first needed. */
+async function signInOf(access: Access, log: Logger | undefined): Promise<SignInRoutes | undefined> {
+  const { signIn, tokens } = access.settings;
+  return signIn && tokens && (await import('./sign-in-routes.ts')).signInRoutes(access, signIn, tokens, log);
+}
+
+async function identify(request: IncomingMessage, access: Access | undefined): Promise<Caller | Refusal | undefined> {
+  return await access?.identify({ authorization: request.headers.authorization, certificateName: certificateNameOf(request.socket) });
+}
+
+async function answerPage(
+  { request, response, url }: Omit<Asked, 'caller'>,
+  found: Caller | Refusal | undefined,
+  signIn: SignInRoutes | undefined,
+): Promise<void> {
+  const refusal = isProblem(found) ? found : found?.refusal('webPage');
+  if (refusal === undefined) return await sendPageFile(request, response, url);
+  const isPerson = request.method === 'GET' && request.headers.authorization === undefined && request.headers.accept?.includes('text/html');
+  if (signIn === undefined || isPerson !== true) throw refusedRequest(refusal);
+  if (isProblem(found)) signIn.leadToSignIn(response, url);
+  else signIn.sendForbidden(response, refusal.problem);
 }
 
 function check(caller: Caller | undefined, method: string): void {
@@ -145,9 +178,9 @@ interface Asked {
   readonly caller: Caller | undefined;
 }
 
-async function answerOperation({ request, response, url, caller }: Asked, options: RestOptions): Promise<void> {
+async function answerOperation({ request, response, url, caller }: Asked, options: Served): Promise<void> {
   // Loaded with the first request, because most brokers of tests never get one.
-  const [{ findOperation }, body] = await Promise.all([import('./api.ts'), bodyOf(request)]);
+  const [{ findOperation }, body] = await Promise.all([import('./api.ts'), bodyOf(request, options.bodyBudget)]);
   const method = request.method === 'HEAD' ? 'GET' : (request.method ?? 'GET');
   const { operation, path } = findOperation(method, url.pathname);
   check(caller, operation.id);
@@ -164,7 +197,7 @@ async function answerOperation({ request, response, url, caller }: Asked, option
     written: writesOf(request.socket),
     answeredWith: (freshness) => tellFreshness(response, freshness),
   };
-  const reply = await operation.run(asked, body, options);
+  const reply = await operation.run(asked, operation.bodyType === undefined ? asUtf8(body) : body, options);
   noteWrite(request.socket, positionsFrom(reply.headers?.[POSITION_HEADER] ?? '') ?? []);
   send(response, reply);
 }
@@ -176,23 +209,9 @@ function tellFreshness(response: ServerResponse, { behindMs, completeSince }: Fr
   if (completeSince !== null) response.setHeader(COMPLETE_SINCE_HEADER, completeSince);
 }
 
-/** Reads the body. Throws a RequestError when it is too large. */
-async function bodyOf(request: IncomingMessage): Promise<Uint8Array> {
-  const parts: Buffer[] = [];
-  let size = 0;
-  for await (const part of request as AsyncIterable<Buffer>) {
-    size += part.length;
-    if (size <= BODY_BYTES_MAX) parts.push(part);
-    else parts.length = 0;
-    if (size > IGNORED_BYTES_MAX) break;
-  }
-  if (size > BODY_BYTES_MAX) throw new RequestError(413, 'CONTENT_TOO_LARGE', `the body has more than ${BODY_BYTES_MAX} bytes`);
-  return parts.length === 1 && parts[0] !== undefined ? parts[0] : Buffer.concat(parts);
-}
-
 function send(response: ServerResponse, { httpStatus, headers = {}, contentType = 'application/json', body, sent }: RestReply): void {
   const type = body === undefined ? {} : { 'content-type': contentType, 'content-length': Buffer.byteLength(body) };
-  response.writeHead(httpStatus ?? (body === undefined ? 204 : 200), { 'cache-control': 'no-store', ...headers, ...type });
+  response.writeHead(httpStatus ?? (body === undefined ? 204 : 200), { ...INERT_HEADERS, ...headers, ...type });
   if (sent !== undefined) response.on('finish', sent);
   response.end(body);
 }
@@ -205,6 +224,5 @@ function sendProblem(response: ServerResponse, thrown: unknown, path: string, lo
   const error = thrown instanceof RequestError ? thrown : new RequestError(500, 'INTERNAL', `internal error: ${String(thrown)}`);
   // The rest of a body that is too large is not read, so the connection cannot be used again.
   if (error.httpStatus === 413) response.setHeader('connection', 'close');
-  if (error.httpStatus === 401) response.setHeader('www-authenticate', ASK_FOR_PASSWORD);
   send(response, { httpStatus: error.httpStatus, contentType: 'application/problem+json', body: problemDocument(error, path) });
 }

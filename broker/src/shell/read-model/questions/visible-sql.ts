@@ -6,8 +6,8 @@ import type { Sql, SqlValue } from '../statements.ts';
 import { sources } from './columns.ts';
 import { joined } from './filter-sql.ts';
 
-/** Forms, decisions and resources belong to all processes. A process belongs to itself. */
-const DEPLOYED = "coalesce((SELECT p.process FROM definition p WHERE p.key = x.key), '')";
+/** Of the deployed files, a process belongs to itself, a form to all because their tasks need it, and others to none. */
+const DEPLOYED = "coalesce((SELECT p.process FROM definition p WHERE p.key = x.key), (SELECT '' FROM form m WHERE m.key = x.key))";
 
 /** SQL of the process that an item belongs to. Empty: it belongs to all; null: to none. */
 const processes: { readonly [C in CollectionName]: string } = {
@@ -24,8 +24,8 @@ const processes: { readonly [C in CollectionName]: string } = {
   timers: 'd.process',
   sequenceFlows: 'x.process',
   processDefinitions: 'x.process',
-  decisionDefinitions: "''",
-  decisionRequirements: "''",
+  decisionDefinitions: 'NULL',
+  decisionRequirements: 'NULL',
   decisionInstances: '(SELECT p.process FROM definition p WHERE p.key = x.definition)',
   batchOperations: 'x.process',
   batchOperationItems: 'o.process',

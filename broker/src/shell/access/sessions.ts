@@ -1,0 +1,158 @@
+/** The sessions of people who have signed in to the web page. */
+import { randomUUID } from 'node:crypto';
+import type { Clock } from '../platform/clock.ts';
+import type { AccessRule, SignInSettings, TokenSettings } from './access-file.ts';
+import { rulesOf } from './caller.ts';
+import { type Attempt, type Grant, OpenIdProvider, SignInError } from './openid-provider.ts';
+import { COOKIE_BYTES_MAX, SessionCookies } from './session-cookies.ts';
+import type { Identity } from './token-claims.ts';
+
+const SESSION_COOKIE = 'millrace-session';
+/** Longest session, ms. Then the browser goes to the issuer again, which may not even ask. */
+const SESSION_MS_MAX = 12 * 60 * 60_000;
+/** The issuer is asked this often whether a person is still signed in, ms. */
+const CONFIRM_MS = 5 * 60_000;
+/** The same while the issuer does not answer, ms. */
+const RETRY_MS = 60_000;
+/** A session ends when the issuer has not confirmed it for so long and does not answer, ms. */
+const UNCONFIRMED_MS_MAX = 60 * 60_000;
+/** Time for signing in at the issuer, seconds. */
+const ATTEMPT_S = 15 * 60;
+/** Most ended sessions, and most answers of the issuer, that are remembered. */
+const REMEMBERED_MAX = 10_000;
+
+/** The content of the cookie. Times are milliseconds since 1970. */
+interface Session extends Grant {
+  readonly id: string;
+  readonly endMs: number;
+  readonly confirmedMs: number;
+  readonly askAgainMs: number;
+}
+
+/** What a browser is told. */
+export interface Redirect {
+  readonly location: string;
+  /** Headers `set-cookie`. */
+  readonly cookies: readonly string[];
+}
+
+/** Who has a session, with the cookie that replaces theirs, if it has changed. */
+interface Resumed {
+  readonly identity: Identity | undefined;
+  readonly cookies: readonly string[];
+}
+
+export interface SessionsOptions {
+  readonly signIn: SignInSettings;
+  readonly tokens: TokenSettings;
+  readonly clock: Clock;
+  /** The rules that are in use. */
+  rules(): readonly AccessRule[];
+}
+
+export class Sessions {
+  readonly #options: SessionsOptions;
+  readonly #provider: OpenIdProvider;
+  readonly #cookies: SessionCookies;
+  /** Ids of the sessions that were signed out here. Other brokers learn it from the issuer. */
+  readonly #ended = new Map<string, true>();
+  /**
+   * The latest question to the issuer, by the id of the session. A page sends several requests with the old cookie, and
+   * some issuers take a refresh token only once.
+   */
+  readonly #confirmations = new Map<string, { readonly askedMs: number; readonly session: Promise<Session | undefined> }>();
+
+  constructor(options: SessionsOptions) {
+    this.#options = options;
+    this.#provider = new OpenIdProvider(options.signIn, options.tokens);
+    this.#cookies = new SessionCookies(options.signIn, options.tokens.issuer);
+  }
+
+  /** Leads to the issuer, which leads to `callback`, which leads to `next`. Rejects with a SignInError. */
+  async begin(callback: string, next: string): Promise<Redirect> {
+    const { location, attempt } = await this.#provider.begin(callback);
+    const name = attemptCookie(attempt.state);
+    const sealed = await this.#cookies.seal(name, { ...attempt, next }, this.#nowMs() + ATTEMPT_S * 1000);
+    return { location, cookies: [this.#cookies.header(name, sealed, ATTEMPT_S)] };
+  }
+
+  /** Starts the session of a browser that comes back from the issuer to `address`. Rejects with a SignInError. */
+  async finish(address: URL, cookieHeader: string | undefined): Promise<Redirect> {
+    const name = attemptCookie(address.searchParams.get('state') ?? '');
+    const attempt = await this.#cookies.open<Attempt & { readonly next: string }>(name, cookieHeader, this.#nowMs());
+    if (attempt === undefined)
+      throw new SignInError('it took too long, was begun in another browser, or this browser keeps no cookies', true);
+    const grant = await this.#provider.finish(address, attempt);
+    const nowMs = this.#nowMs();
+    const session = { ...grant, id: randomUUID(), endMs: nowMs + SESSION_MS_MAX, confirmedMs: nowMs, askAgainMs: nowMs + CONFIRM_MS };
+    return { location: attempt.next, cookies: [await this.#cookieOf(session), this.#cookies.removal(name)] };
+  }
+
+  /** Returns who a request comes from. */
+  async resume(cookieHeader: string | undefined): Promise<Resumed> {
+    const session = await this.#sessionIn(cookieHeader);
+    if (session?.refreshToken === undefined || session.askAgainMs > this.#nowMs()) return { identity: session, cookies: [] };
+    const confirmed = await this.#confirmed(session, session.refreshToken);
+    // The cookie is not removed: another broker may just have replaced it by a good one.
+    if (confirmed === undefined || this.#ended.has(session.id)) return { identity: undefined, cookies: [] };
+    return { identity: confirmed, cookies: [await this.#cookieOf(confirmed)] };
+  }
+
+  /** Ends the session of a browser, and leads through the issuer to `afterwards`. */
+  async end(cookieHeader: string | undefined, afterwards: string): Promise<Redirect> {
+    const session = await this.#sessionIn(cookieHeader);
+    if (session !== undefined) remember(this.#ended, session.id, true);
+    const atIssuer = await this.#provider.end(session ?? {}, afterwards).catch(() => undefined);
+    return { location: atIssuer ?? afterwards, cookies: [this.#cookies.removal(SESSION_COOKIE)] };
+  }
+
+  async #sessionIn(cookieHeader: string | undefined): Promise<Session | undefined> {
+    const session = await this.#cookies.open<Session>(SESSION_COOKIE, cookieHeader, this.#nowMs());
+    return session === undefined || this.#ended.has(session.id) ? undefined : session;
+  }
+
+  #confirmed(session: Session, refreshToken: string): Promise<Session | undefined> {
+    const latest = this.#confirmations.get(session.id);
+    if (latest !== undefined && this.#nowMs() - latest.askedMs < RETRY_MS) return latest.session;
+    const asked = this.#provider.refresh(session, refreshToken).then(
+      (grant) => ({ ...session, ...grant, confirmedMs: this.#nowMs(), askAgainMs: this.#nowMs() + CONFIRM_MS }),
+      (error: SignInError) =>
+        error.isRefused || this.#nowMs() - session.confirmedMs > UNCONFIRMED_MS_MAX
+          ? undefined
+          : { ...session, askAgainMs: this.#nowMs() + RETRY_MS },
+    );
+    remember(this.#confirmations, session.id, { askedMs: this.#nowMs(), session: asked });
+    return asked;
+  }
+
+  /** What does not fit is left out, the least needed first. */
+  async #cookieOf(whole: Session): Promise<string> {
+    const named = this.#options.rules().map((rule) => ({ ...rule, who: rule.who.filter((one) => one.startsWith('group:')) }));
+    const fewer = { ...whole, groups: whole.groups.filter((group) => rulesOf('', [group], named).length > 0) };
+    // Without a refresh token, the issuer cannot end the session, so it is short.
+    const unconfirmed = { refreshToken: undefined, endMs: Math.min(whole.endMs, whole.confirmedMs + UNCONFIRMED_MS_MAX) };
+    const forms = [whole, fewer, { ...fewer, idToken: undefined }, { ...fewer, idToken: undefined, ...unconfirmed }];
+    for (const form of forms) {
+      const session = form.refreshToken === undefined ? { ...form, ...unconfirmed } : form;
+      const sealed = await this.#cookies.seal(SESSION_COOKIE, session, session.endMs);
+      if (sealed.length <= COOKIE_BYTES_MAX) return this.#cookies.header(SESSION_COOKIE, sealed);
+    }
+    throw new SignInError(`the ${fewer.groups.length} groups of ${whole.name} that rules name do not fit into a cookie: name fewer`, true);
+  }
+
+  #nowMs(): number {
+    return this.#options.clock.nowMs();
+  }
+}
+
+/** Each attempt has a cookie of its own, so that several tabs can sign in at the same time. */
+function attemptCookie(state: string): string {
+  return `millrace-sign-in-${state.slice(0, 8)}`;
+}
+
+function remember<Value>(known: Map<string, Value>, id: string, value: Value): void {
+  known.delete(id);
+  const [oldest] = known.size >= REMEMBERED_MAX ? known.keys() : [];
+  if (oldest !== undefined) known.delete(oldest);
+  known.set(id, value);
+}
