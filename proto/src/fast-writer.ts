@@ -96,6 +96,11 @@ const writer = {
     else varint(value);
     return writer;
   },
+  double(value: number) {
+    reserve(8);
+    end = bytes.writeDoubleLE(value, end);
+    return writer;
+  },
   bool(value: boolean) {
     reserve(1);
     bytes[end++] = value ? 1 : 0;

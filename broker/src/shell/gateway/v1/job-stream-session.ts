@@ -15,14 +15,20 @@ import { callerOf } from '../../access/guarded-services.ts';
 import type { ActivatedJob, Partition } from '../../partition/partition.ts';
 import type { DuplexCall } from '../../wire/calls.ts';
 import { type Status, status } from '../../wire/status.ts';
+import { CreditPool } from '../credit-pool/credit-pool.ts';
 import type { GatewayContext } from '../gateway-context.ts';
+import { giveBack } from '../give-back.ts';
 import { jobSubscription } from '../job-request.ts';
 import { grpcError, type Refusal, refuse } from '../refusal.ts';
+import { SharedDemand, type SharedSubscription } from '../shared-demand.ts';
 import { StreamKeepalive } from '../stream-keepalive.ts';
+import { readMembership } from './job-stream-membership.ts';
 import { jobStreamMessage } from './job-stream-messages.ts';
 import { ACK_TIMEOUT_MS, CREDITS_MAX, JobStreamSubscription, type SubscriptionStream } from './job-stream-subscription.ts';
 import { OUTCOMES_MAX, settleOutcomes } from './outcomes.ts';
 
+/** The number by which messages address the pool in place of a subscription. */
+const POOL = 0;
 /** Most subscriptions on one stream. */
 const SUBSCRIPTIONS_MAX = 256;
 /** Most unsent bytes. Above it, no jobs are requested until half of them are sent. */
@@ -50,6 +56,8 @@ export class JobStreamSession implements SubscriptionStream {
   readonly #subscriptions = new Map<number, JobStreamSubscription>();
   readonly #startedMs: number;
   readonly #idle: StreamKeepalive;
+  /** Undefined until a subscription joins it. */
+  #pool: CreditPool | undefined;
   #unsentBytes = 0;
   #batches = 0;
   #paused = false;
@@ -115,11 +123,29 @@ export class JobStreamSession implements SubscriptionStream {
     const rules = { method: 'Work', blank: 'refused' } as const;
     const checked = this.#idRefusal(id) ?? jobSubscription({ ...request, timeout }, rules, this.context, this.#caller);
     if (isProblem(checked)) return this.#subscribed(id, false, checked);
-    const subscription = new JobStreamSubscription(id, checked, this);
+    const membership = request.pool === undefined ? undefined : readMembership(request.pool);
+    if (membership !== undefined && isProblem(membership)) return this.#subscribed(id, false, membership);
+    const openDemand = (deliver: SharedSubscription['deliver']) =>
+      membership === undefined
+        ? new SharedDemand(this.context.router.partitions, { ...checked, deliver })
+        : this.#openPool().join({ ...checked, deliver }, membership);
+    const subscription = new JobStreamSubscription(id, openDemand, this);
     this.#subscriptions.set(id, subscription);
     if (this.#paused) subscription.pause();
-    this.#subscribed(id, true);
-    if (!this.context.shuttingDown.aborted) subscription.grant(request.credits);
+    this.#subscribed(id, true, undefined, membership === undefined ? undefined : true);
+    if (this.context.shuttingDown.aborted) subscription.pause();
+    else subscription.grant(request.credits);
+  }
+
+  #openPool(): CreditPool {
+    const { router, timers, clock, metrics } = this.context;
+    this.#pool ??= new CreditPool({
+      partitions: router.partitions,
+      timers,
+      nowMs: () => clock.monotonicMs(),
+      giveBack: (partition, jobs) => giveBack(partition, jobs, metrics),
+    });
+    return this.#pool;
   }
 
   #idRefusal(id: number): Refusal | undefined {
@@ -129,12 +155,13 @@ export class JobStreamSession implements SubscriptionStream {
     return refuse(status.RESOURCE_EXHAUSTED, `too many subscriptions on one stream (limit ${SUBSCRIPTIONS_MAX}); open another stream`);
   }
 
-  #subscribed(subscription: number, active: boolean, refusal?: Refusal): void {
-    const answer = { subscription, active, code: refusal?.code ?? 0, message: refusal?.problem ?? '' };
+  #subscribed(subscription: number, active: boolean, refusal?: Refusal, pooled?: true): void {
+    const answer = { subscription, active, pooled, code: refusal?.code ?? 0, message: refusal?.problem ?? '' };
     this.send(jobStreamMessage({ subscribed: { ...answer, ackTimeoutMs: BigInt(ACK_TIMEOUT_MS), creditsMax: CREDITS_MAX } }));
   }
 
   #credit({ subscription: id, count }: Credit): void {
+    if (id === POOL && this.#pool !== undefined) return this.#creditPool(this.#pool, count);
     const subscription = this.#subscriptions.get(id);
     if (subscription === undefined)
       return this.#fail(refuse(status.INVALID_ARGUMENT, `credit for unknown subscription ${id}; subscribe first`));
@@ -143,6 +170,11 @@ export class JobStreamSession implements SubscriptionStream {
       void subscription
         .takeBack(-count)
         .then((taken) => this.send(jobStreamMessage({ creditReturned: { subscription: id, count: taken } })));
+  }
+
+  #creditPool(pool: CreditPool, count: number): void {
+    if (count > 0 && !this.context.shuttingDown.aborted) pool.request(Math.min(count, CREDITS_MAX - pool.open));
+    if (count < 0) this.send(jobStreamMessage({ creditReturned: { subscription: POOL, count: pool.takeBack(-count) } }));
   }
 
   #acknowledge({ subscription: id, sequence }: DeliveryAck): void {
@@ -219,6 +251,7 @@ export class JobStreamSession implements SubscriptionStream {
     this.#ended = true;
     this.#idle.stop();
     for (const subscription of this.#subscriptions.values()) subscription.abandon();
+    this.#pool?.close();
     this.context.metrics.open.jobStreams--;
     this.context.metrics.method('Work').ended(code, this.context.clock.monotonicMs() - this.#startedMs);
   }

@@ -8,7 +8,7 @@ import type { GatewayContext } from '../gateway-context.ts';
 import { giveBack } from '../give-back.ts';
 import { jobBytes } from '../job-bytes.ts';
 import { MESSAGE_BYTES_MAX } from '../job-messages.ts';
-import { SharedDemand, type SharedSubscription } from '../shared-demand.ts';
+import type { SharedDemand, SharedSubscription } from '../shared-demand.ts';
 import { jobBatchMessage } from './job-stream-messages.ts';
 
 /**
@@ -29,6 +29,9 @@ interface SentBatch {
   readonly dueMs: number;
 }
 
+/** Where the jobs of a subscription come from: its own demand, or its place in the stream's pool. */
+type Demand = Pick<SharedDemand, 'open' | 'request' | 'takeBack' | 'pause' | 'resume' | 'close'>;
+
 /** The part of a session that its subscriptions use. */
 export interface SubscriptionStream {
   readonly context: GatewayContext;
@@ -46,19 +49,16 @@ export interface SubscriptionStream {
 export class JobStreamSubscription {
   readonly #id: number;
   readonly #stream: SubscriptionStream;
-  readonly #demand: SharedDemand;
+  readonly #demand: Demand;
   readonly #unacknowledged: SentBatch[] = [];
   #sequence = 0;
   #ended = false;
   #cancelWatch: Cancel | undefined;
 
-  constructor(id: number, subscription: Omit<SharedSubscription, 'deliver'>, stream: SubscriptionStream) {
+  constructor(id: number, openDemand: (deliver: SharedSubscription['deliver']) => Demand, stream: SubscriptionStream) {
     this.#id = id;
     this.#stream = stream;
-    this.#demand = new SharedDemand(stream.context.router.partitions, {
-      ...subscription,
-      deliver: (partition, jobs) => this.#deliver(partition, jobs),
-    });
+    this.#demand = openDemand((partition, jobs) => this.#deliver(partition, jobs));
   }
 
   /** Adds credits, at most up to {@link CREDITS_MAX}. */
