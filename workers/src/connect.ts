@@ -68,7 +68,7 @@ export function gatewayOf(client: Client): JobGateway {
       return {
         closed: stream.closed.then((error) => (error ? gatewayErrorOf(error) : undefined)),
         subscribe: (subscription, onJobs) =>
-          translated(() => stream.subscribe({ ...requestOf(subscription), onJobs: (jobs) => onJobs(jobs) })),
+          translated(() => stream.subscribe({ ...requestOf(subscription), pool: subscription.pool, onJobs: (jobs) => onJobs(jobs) })),
         sendCommand: (jobKey, command) => stream.report(outcomeOf(jobKey, command)).then(nothing, rethrow),
         extendLease: (jobKey, leaseMs) => stream.report({ kind: 'extend', jobKey, lease: leaseMs }).then(nothing, rethrow),
         end: () => stream.end(),

@@ -16,6 +16,8 @@ export interface JobTypeCount {
 /** Counts of one source, in jobs. */
 export interface SourceCount {
   readonly jobType: JobTypeCount;
+  /** Its jobs are paid for by a pool at the broker when they arrive, so requesting them takes no credit. */
+  readonly isPooled: boolean;
   readonly demandLimits: readonly DemandLimit[];
   held: number;
   requested: number;
@@ -58,11 +60,12 @@ export class CreditCounts {
   /** The source requests jobs. Its demand limits reserve them. */
   request(source: SourceCount, jobs: number): void {
     const { jobType } = source;
-    check(jobs * jobType.weight <= this.free, 'more jobs were requested than credits are free');
+    const credits = source.isPooled ? 0 : jobs * jobType.weight;
+    check(credits <= this.free, 'more jobs were requested than credits are free');
     check(jobs <= this.roomOf(jobType), `job type ${jobType.name} requested more jobs than its max`);
     source.requested += jobs;
     jobType.requested += jobs;
-    this.#requested += jobs * jobType.weight;
+    this.#requested += credits;
     for (const limit of jobType.demandLimits) limit.reserve?.(jobs);
     for (const limit of source.demandLimits) limit.reserve?.(jobs);
   }
@@ -70,6 +73,12 @@ export class CreditCounts {
   /** Requested jobs have arrived. */
   receive(source: SourceCount, jobs: number): void {
     this.#removeRequested(source, jobs);
+    this.hold(source, jobs);
+  }
+
+  /** Jobs have arrived whose credits are free. */
+  hold(source: SourceCount, jobs: number): void {
+    check(jobs * source.jobType.weight <= this.free, 'more jobs arrived than credits are free');
     source.held += jobs;
     source.jobType.held += jobs;
     this.#held += jobs * source.jobType.weight;
@@ -97,6 +106,6 @@ export class CreditCounts {
     check(jobs >= 0 && jobs <= source.requested, 'more jobs arrived or were cancelled than were requested');
     source.requested -= jobs;
     source.jobType.requested -= jobs;
-    this.#requested -= jobs * source.jobType.weight;
+    if (!source.isPooled) this.#requested -= jobs * source.jobType.weight;
   }
 }

@@ -40,13 +40,15 @@ const LOW_PRIORITY_WAIT_MS_MAX = 10_000;
  */
 const STREAM_TURN_MS = 1_000;
 
-const isActive = ({ isClosed, jobType }: SourceDemand): boolean => !isClosed && !jobType.paused;
+const isActive = ({ isClosed, isPooled, jobType }: SourceDemand): boolean => !isClosed && !isPooled && !jobType.paused;
+const hasStreamCredits = ({ reclaim, isPooled, requested }: SourceDemand): boolean => reclaim !== undefined && !isPooled && requested > 0;
 const revokesCredits = (limit: DemandLimit): boolean => limit.revokesCredits?.() === true;
 
 /**
  * Distributes credits in rounds. A round starts after the present batch of input, so that credits
  * which come free together are shared together. Its order:
  * 1. Paused sources and those behind a revoking limit give back what their streams have.
+ *    Sources that a pool at the broker pays for get all that their limits allow.
  * 2. A source that has waited too long behind higher priorities gets one job.
  * 3. The others get their shares by priority, and inside one priority by deficit round robin.
  * 4. A source that still has nothing takes credits from streams that do not need them at once. When
@@ -106,9 +108,11 @@ export class CreditDistributor {
     this.#cancelTimer = undefined;
     if (this.#isClosed) return;
     for (const source of this.#sources) this.#revoke(source);
-    const waiting = [...this.#sources].filter(({ isWaiting }) => isWaiting);
-    if (waiting.length === 0) return;
-    for (const source of waiting) source.isHeldBack = false;
+    const asking = [...this.#sources].filter(({ isWaiting }) => isWaiting);
+    if (asking.length === 0) return;
+    for (const source of asking) source.isHeldBack = false;
+    for (const source of asking) if (source.isPooled) this.#grant(source, this.#allowanceOf(source));
+    const waiting = asking.filter(({ isPooled }) => !isPooled);
     if (this.#serveLongWaiting(waiting)) this.#serveByPriority(waiting);
     const hasNothing = (source: SourceDemand) => source.isWaiting && source.requested === 0 && this.#demandOf(source) >= 1;
     const isScarce = this.creditsNeeded > this.#counts.max;
@@ -119,7 +123,7 @@ export class CreditDistributor {
       if (isScarce && source.reclaim) this.#endTurnsFor(source, streams);
       else this.#reclaimFor(source);
     }
-    this.#scheduleNextRound(waiting, waiting.some(hasNothing));
+    this.#scheduleNextRound(asking, waiting.some(hasNothing));
   }
 
   /**
@@ -198,7 +202,7 @@ export class CreditDistributor {
     // take it from each other again and again.
     const requestedMin = source.reclaim === undefined ? 1 : 2;
     for (const other of this.#sources) {
-      if (other === source || !other.reclaim || other.requested < requestedMin) continue;
+      if (other === source || other.isPooled || !other.reclaim || other.requested < requestedMin) continue;
       if (isTypeFull && other.jobType !== jobType) continue;
       const wanted = Math.ceil((this.#demandOf(source) * jobType.weight) / other.jobType.weight);
       const jobs = Math.max(1, Math.min(wanted, Math.floor(other.requested / 2)));
@@ -211,7 +215,7 @@ export class CreditDistributor {
 
   /** Streams that have credits, the oldest turn first. */
   #streamsByTurn(): readonly SourceDemand[] {
-    const streams = [...this.#sources].filter(({ reclaim, requested }) => reclaim !== undefined && requested > 0);
+    const streams = [...this.#sources].filter(hasStreamCredits);
     return streams.sort((a, b) => a.turnStartedMs - b.turnStartedMs);
   }
 
@@ -242,8 +246,8 @@ export class CreditDistributor {
     let soonestMs = Number.POSITIVE_INFINITY;
     if (isTurnAwaited) {
       const nowMs = this.#timing.now();
-      for (const { reclaim, requested, turnStartedMs } of this.#sources)
-        if (reclaim !== undefined && requested > 0) soonestMs = Math.min(soonestMs, turnStartedMs + STREAM_TURN_MS - nowMs);
+      for (const source of this.#sources)
+        if (hasStreamCredits(source)) soonestMs = Math.min(soonestMs, source.turnStartedMs + STREAM_TURN_MS - nowMs);
     }
     for (const source of waiting) {
       if (!source.isWaiting || !source.isHeldBack) continue;

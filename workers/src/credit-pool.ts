@@ -40,6 +40,10 @@ export interface SourceOptions {
    * Those that come back later are reported by `cancelRequested`.
    */
   readonly reclaim?: (jobs: number) => number;
+  /** The credits of the pool at the broker that pays for this source's jobs. */
+  readonly pool?: SourceCredits;
+  /** With `pool`: the source requests nothing itself, and may be sent jobs for all credits of the pool. */
+  readonly isUnlimited?: boolean;
 }
 
 /** The credits of one job type. All figures in jobs. */
@@ -49,6 +53,8 @@ export interface JobTypeCredits {
   readonly weight: number;
   readonly held: number;
   readonly requested: number;
+  /** Jobs that may arrive: those requested, and those that pools at brokers could pay for. */
+  readonly expected: number;
   readonly paused: boolean;
   /** Stops all demand until `resume`. Streams give their credits back. */
   pause(): void;
@@ -75,6 +81,8 @@ export interface SourceCredits {
   withdraw(): void;
   /** Requested jobs have arrived. */
   received(jobs: number): void;
+  /** Jobs have arrived for credits that a pool at the broker has just given up. */
+  hold(jobs: number): void;
   /** Requested jobs will not arrive. */
   cancelRequested(jobs: number): void;
   /** Held jobs are settled. */
@@ -98,6 +106,8 @@ class PooledJobType implements JobTypeCredits, JobTypeCount {
   readonly priority: number;
   readonly demandLimits: readonly DemandLimit[];
   readonly #distributor: CreditDistributor;
+  /** The pools of its unlimited sources. */
+  readonly pools = new Map<SourceCredits, SourceCredits>();
   held = 0;
   requested = 0;
   paused = false;
@@ -110,6 +120,12 @@ class PooledJobType implements JobTypeCredits, JobTypeCount {
     this.priority = options.priority ?? 0;
     this.demandLimits = options.demandLimits ?? [];
     this.#distributor = distributor;
+  }
+
+  get expected(): number {
+    let jobs = this.requested;
+    for (const { requested } of this.pools.values()) jobs += Math.floor(requested / this.weight);
+    return jobs;
   }
 
   pause(): void {
@@ -138,6 +154,7 @@ class PooledSource implements SourceCredits, SourceDemand {
   readonly share: number;
   readonly demandLimits: readonly DemandLimit[];
   readonly reclaim: ((jobs: number) => number) | undefined;
+  readonly isPooled: boolean;
   readonly #pool: PoolParts;
   #resolve: ((jobs: number) => void) | undefined;
   held = 0;
@@ -159,6 +176,8 @@ class PooledSource implements SourceCredits, SourceDemand {
     this.reclaim = options.reclaim;
     this.window = options.reclaim ? Number.POSITIVE_INFINITY : 1;
     this.#pool = pool;
+    this.isPooled = options.pool !== undefined;
+    if (options.pool && options.isUnlimited) this.jobType.pools.set(this, options.pool);
   }
 
   get isScarce(): boolean {
@@ -179,7 +198,7 @@ class PooledSource implements SourceCredits, SourceDemand {
     if (distributor.isClosed || this.isClosed || limit < 1) return Promise.resolve(0);
     this.limit = limit;
     this.waitingSinceMs = timing.now();
-    if (counts.free < this.jobType.weight) this.#pool.onWait();
+    if (!this.isPooled && counts.free < this.jobType.weight) this.#pool.onWait();
     distributor.schedule();
     return new Promise((resolve) => {
       this.#resolve = resolve;
@@ -200,6 +219,10 @@ class PooledSource implements SourceCredits, SourceDemand {
     this.#pool.counts.receive(this, jobs);
   }
 
+  hold(jobs: number): void {
+    this.#pool.counts.hold(this, jobs);
+  }
+
   cancelRequested(jobs: number): void {
     this.#pool.counts.cancelRequested(this, jobs);
     this.#changed();
@@ -218,6 +241,7 @@ class PooledSource implements SourceCredits, SourceDemand {
 
   close(): void {
     this.isClosed = true;
+    this.jobType.pools.delete(this);
     this.withdraw();
     this.#changed();
   }

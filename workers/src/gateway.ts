@@ -1,5 +1,5 @@
 /** The interface between the worker and one cluster. It says nothing about the transport. */
-import type { Job as ClientJob, JobResult } from '@millrace/client';
+import type { Job as ClientJob, JobResult, PoolMembership } from '@millrace/client';
 import { messageOf } from './errors.ts';
 
 /** Names of the gRPC statuses. */
@@ -62,6 +62,8 @@ export interface Subscription {
   /** Names of the variables wanted; empty for all. */
   readonly fetch: readonly string[];
   readonly tenantIds: readonly string[];
+  /** On our job stream: joins the stream's credit pool, if the broker has pools. */
+  readonly pool?: PoolMembership;
 }
 
 /** A request for jobs by one poll. */
@@ -116,8 +118,13 @@ export interface JobStreamEvents {
   onDrain(graceMs: number): void;
 }
 
+/** The credits of a subscription, or of the pool of its stream. */
+export type StreamCredits = Pick<JobStreamSubscription, 'creditsMax' | 'addCredits' | 'takeCredits'>;
+
 /** A subscription on our job stream. */
 export interface JobStreamSubscription {
+  /** The pool that it has joined, the same object for the whole stream. */
+  readonly pool?: Pick<JobStreamSubscription, 'creditsMax' | 'addCredits' | 'takeCredits'> | undefined;
   /** Credits the broker keeps at most; more would be dropped. */
   readonly creditsMax: number;
   /** Allows the broker to send so many more jobs. */

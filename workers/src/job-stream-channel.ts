@@ -23,10 +23,9 @@ import { type Timing, within } from './timing.ts';
 
 /** What a subscription tells its source. */
 export interface JobStreamListener {
-  /** The broker accepts credits, at most so many at a time. It has none yet. */
-  onReady(creditsMax: number): void;
+  /** The subscription is open on the present stream. It has no credits yet. */
+  onReady(subscription: JobStreamSubscription): void;
   onJobs(jobs: readonly RawJob[]): void;
-  onCreditsReturned(jobs: number): void;
   /** The stream has ended, and its credits with it. `onReady` follows when it is open again. */
   onLost(): void;
   /** The broker refused the subscription. */
@@ -37,9 +36,6 @@ export interface JobStreamListener {
 
 /** A subscription of the channel. It outlives the streams that carry it. */
 export interface ChannelSubscription {
-  addCredits(jobs: number): void;
-  /** Asks for unused credits back. `onCreditsReturned` tells how many there were. */
-  takeCreditsBack(jobs: number): void;
   /** Subscribes again after a refusal. */
   retry(): void;
   /** Ends the subscription. Resolves when no job can arrive any more. */
@@ -105,10 +101,6 @@ export class JobStreamChannel {
     else if (this.#state === 'idle') void this.#keepOpen();
     else void this.#subscribe(subscription);
     return {
-      addCredits(jobs) {
-        if (jobs > 0) subscription.current?.addCredits(jobs);
-      },
-      takeCreditsBack: (jobs) => void takeCreditsBack(subscription, jobs),
       retry: () => void this.#subscribe(subscription),
       close: () => this.#unsubscribe(subscription),
     };
@@ -219,12 +211,22 @@ export class JobStreamChannel {
     if (!stream || subscription.isClosed || subscription.askedStream === stream || this.#state === 'ending') return;
     subscription.askedStream = stream;
     try {
-      const current = await stream.subscribe(subscription.request, (jobs) => subscription.listener.onJobs(jobs));
+      // A pool may have credits already, so jobs can arrive before this function goes on.
+      let early: RawJob[] | undefined = [];
+      const { request, listener } = subscription;
+      const current = await stream.subscribe(request, (jobs) => (early ? early.push(...jobs) : listener.onJobs(jobs)));
       this.#answered(stream);
-      if (this.#stream !== stream) return;
-      if (subscription.isClosed) return await current.unsubscribe();
-      subscription.current = current;
-      subscription.listener.onReady(current.creditsMax);
+      if (this.#stream === stream && subscription.isClosed) {
+        await current.unsubscribe();
+        // These jobs go back, and the worker never counted the credits that they used.
+        if (early.length > 0) current.pool?.addCredits(early.length * (request.pool?.weight ?? 1));
+      } else if (this.#stream === stream) {
+        subscription.current = current;
+        listener.onReady(current);
+      }
+      const jobs = early;
+      early = undefined;
+      if (jobs.length > 0) listener.onJobs(jobs);
     } catch (error) {
       if (this.#stream !== stream || subscription.isClosed) return;
       const refusal = asGatewayError(error);
@@ -272,16 +274,5 @@ export class JobStreamChannel {
       subscription.current = undefined;
       subscription.listener.onLost();
     }
-  }
-}
-
-async function takeCreditsBack(subscription: SubscriptionState, jobs: number): Promise<void> {
-  const { current } = subscription;
-  if (!current) return;
-  try {
-    const returned = await current.takeCredits(jobs);
-    if (subscription.current === current) subscription.listener.onCreditsReturned(returned);
-  } catch {
-    // The stream has ended: `onLost` takes back all credits.
   }
 }

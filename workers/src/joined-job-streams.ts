@@ -13,7 +13,7 @@ import {
 } from './gateway.ts';
 
 /** Subscriptions on one stream, at most: the limit of our broker. */
-const SUBSCRIPTIONS_MAX = 256;
+export const SUBSCRIPTIONS_MAX = 256;
 
 interface StreamWithCount {
   readonly opened: Promise<JobStream>;
@@ -51,6 +51,7 @@ export class JoinedJobStreams implements JobStream {
       const subscription = await (await stream.opened).subscribe(request, onJobs);
       return {
         creditsMax: subscription.creditsMax,
+        pool: subscription.pool,
         addCredits: (jobs) => subscription.addCredits(jobs),
         takeCredits: (jobs) => subscription.takeCredits(jobs),
         async unsubscribe() {

@@ -32,6 +32,7 @@ export interface TypeMetrics {
 /** Credits of one job type now, in jobs. */
 export interface TypeCredits {
   readonly held: number;
+  /** Jobs that may arrive. Types that share a pool at the broker each count its credits. */
   readonly requested: number;
 }
 
@@ -72,7 +73,7 @@ export function snapshotOf(
 ): WorkerMetrics {
   const types = [...counts].map(([type, count]) => {
     const jobType = jobTypes.get(type);
-    return [type, { ...count, settled: { ...count.settled }, held: jobType?.held ?? 0, requested: jobType?.requested ?? 0 }] as const;
+    return [type, { ...count, settled: { ...count.settled }, held: jobType?.held ?? 0, requested: jobType?.expected ?? 0 }] as const;
   });
   return { max, held, requested, asked: requested, creditWaits: waits, types: Object.fromEntries(types) };
 }

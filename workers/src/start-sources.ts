@@ -17,7 +17,8 @@ import { runAuto } from './sources/auto.ts';
 import { runJobStream } from './sources/job-stream.ts';
 import { runPoll } from './sources/poll.ts';
 import { runPush } from './sources/push.ts';
-import type { RunSource, SourceContext } from './sources/source.ts';
+import type { Pooling, RunSource, SourceContext } from './sources/source.ts';
+import { poolMemberships, StreamPools } from './sources/stream-pools.ts';
 import { standbyLimits } from './standby.ts';
 import type { StatusKeeper } from './status.ts';
 import type { Task } from './task.ts';
@@ -60,6 +61,8 @@ export function startSources(context: SourcesContext): RunningSources {
   const run = sources[options.source ?? workerDefaults.source];
   // This throws for a task that cannot run. No source may have started by then, for nobody could stop it.
   const credits = tasks.map((task) => ({ task, jobType: pool.addJobType({ ...task, name: task.type }) }));
+  const memberships = poolMemberships(tasks, clusters.length, pool.max);
+  const pooled = clusters.map((cluster) => ({ cluster, pools: streamPools(context, cluster, [...memberships.keys()]) }));
   const ended: Promise<void>[] = [];
   for (const { task, jobType } of credits) {
     for (const limit of task.demandLimits) limit.onChange?.(() => pool.recheck());
@@ -67,13 +70,29 @@ export function startSources(context: SourcesContext): RunningSources {
     const tenantSets = task.createTenantLimit && task.tenants.length > 0 ? task.tenants.map((tenant) => [tenant]) : [task.tenants];
     for (const tenantIds of tenantSets) {
       const tenantLimits = task.createTenantLimit ? [task.createTenantLimit()] : [];
-      for (const cluster of clusters) {
+      for (const { cluster, pools } of pooled) {
         const demandLimits = [...tenantLimits, ...standbyLimits(cluster, clusters)];
-        ended.push(keepRunning(run, sourceContext(context, task, jobType, cluster, { worker, tenantIds }, demandLimits), context, timing));
+        const membership = memberships.get(task);
+        const pooling: Pooling | undefined = membership && {
+          membership,
+          pools,
+          openCredits: (reclaim, credits) =>
+            pool.addSource({ jobType, demandLimits, reclaim, pool: credits, isUnlimited: !membership.limited }),
+        };
+        const source = sourceContext(context, task, jobType, cluster, { worker, tenantIds }, demandLimits);
+        ended.push(keepRunning(run, { ...source, pooling }, context, timing));
       }
     }
   }
   return { jobTypes: new Map(credits.map(({ task, jobType }) => [task.type, jobType])), ended: Promise.all(ended) };
+}
+
+/** To the worker's credits, a pool at a broker is one more stream, with the shares of all its members. */
+function streamPools({ pool, clusters }: SourcesContext, cluster: Cluster, members: readonly Task[]): StreamPools {
+  const share = members.reduce((sum, task) => sum + task.share, 0);
+  const jobType = pool.addJobType({ name: `pool of ${cluster.id}`, share, priority: members[0]?.priority ?? 0 });
+  const demandLimits = standbyLimits(cluster, clusters);
+  return new StreamPools((reclaim) => pool.addSource({ jobType, share: cluster.weight, demandLimits, reclaim }));
 }
 
 async function keepRunning(

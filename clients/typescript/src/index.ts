@@ -47,8 +47,10 @@ export type {
   JobOutcome,
   JobStream,
   JobStreamOptions,
+  JobStreamPool,
   JobSubscription,
   OutcomeReceipt,
+  PoolMembership,
   RevokeReason,
   SubscribeRequest,
 } from './job-stream-types.ts';

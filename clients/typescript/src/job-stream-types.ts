@@ -51,10 +51,27 @@ export interface OutcomeReceipt {
   readonly positions: readonly PositionToken[];
 }
 
+/** How a subscription uses the credit pool of its stream. */
+export interface PoolMembership {
+  /** Its part of the credits, relative to others of the same priority that have jobs waiting. Default: 1. */
+  readonly share?: number | undefined;
+  /** Higher priorities are served first; one that has waited for 10 s gets a job all the same. Default: 0. */
+  readonly priority?: number | undefined;
+  /** Credits of the pool that one job uses, a whole number. Default: 1. */
+  readonly weight?: number | undefined;
+  /** Each job also needs a credit of the subscription itself. Default: false. */
+  readonly limited?: boolean | undefined;
+}
+
+/** The credits that the pooled subscriptions of a stream share. They last until the stream ends. */
+export type JobStreamPool = Pick<JobSubscription, 'creditsMax' | 'addCredits' | 'takeCredits'>;
+
 /** Which jobs are wanted, and who receives them. */
 export interface SubscribeRequest<V extends object = Variables> extends JobRequest {
   /** Jobs that may be sent at first. Default: 0. */
   readonly credits?: number | undefined;
+  /** Joins the credit pool of the stream, if the gateway has pools: see {@link JobSubscription.pool}. */
+  readonly pool?: PoolMembership | undefined;
   /**
    * Receives jobs, oldest first. It must not throw. `waiting`: how many more jobs wait at the
    * gateway; 0 when that is unknown.
@@ -67,6 +84,11 @@ export interface JobSubscription {
   readonly type: string;
   /** Credits that the gateway keeps at most. It drops those beyond. */
   readonly creditsMax: number;
+  /**
+   * The pool that it has joined, the same object for the whole stream. Undefined when it did not ask for
+   * that, or the gateway has no pools: then it needs credits of its own.
+   */
+  readonly pool?: JobStreamPool | undefined;
   /** Allows the gateway to send this many jobs more. Each job uses one credit. */
   addCredits(count: number): void;
   /**

@@ -11,11 +11,12 @@ import {
   type JobsRevoked,
   type OutcomeResult,
   JobsRevoked_Reason as Reason,
+  type Subscribed,
   WorkRequest,
   type WorkResponse,
 } from '@millrace/proto/v1/job_stream';
 import { parseDuration } from './duration.ts';
-import { codeOf, MillraceError } from './errors.ts';
+import { codeOf, invalidArgument, MillraceError } from './errors.ts';
 import { jobFromWire } from './job.ts';
 import type {
   JobOutcome,
@@ -23,6 +24,7 @@ import type {
   JobStreamOptions,
   JobSubscription,
   OutcomeReceipt,
+  PoolMembership,
   RevokeReason,
   SubscribeRequest,
 } from './job-stream-types.ts';
@@ -32,6 +34,7 @@ import { GATEWAY_BYTES_MAX, refusalForSize } from './message-size.ts';
 import { bytesWhenLarge, OutcomeQueue } from './outcome-queue.ts';
 import { outcomeToWire } from './outcome-to-wire.ts';
 import { type PositionToken, tokensFromWire } from './position-token.ts';
+import { POOL, StreamPool } from './stream-pool.ts';
 import { StreamSubscription, type SubscriptionParts } from './stream-subscription.ts';
 import type { OpenStream, Transport } from './transport.ts';
 import type { Variables } from './variables.ts';
@@ -58,8 +61,10 @@ const SUBSCRIBE_FIELDS: NamesOf<SubscribeRequest> = {
   fetchVariables: true,
   tenantIds: true,
   credits: true,
+  pool: true,
   onJobs: true,
 };
+const POOL_FIELDS: NamesOf<PoolMembership> = { share: true, priority: true, weight: true, limited: true };
 
 /** Opens a job stream at one gateway. Rejects with UNAVAILABLE when no gateway is there. */
 export async function openJobStream(transport: Transport, options: JobStreamOptions): Promise<JobStream> {
@@ -82,6 +87,8 @@ class GrpcJobStream implements JobStream {
     if (!hasRoom) this.#stream.once('drain', () => this.#outcomes.resume());
     return hasRoom;
   });
+  /** Undefined until the gateway has taken a subscription into its pool. */
+  #pool: StreamPool | undefined;
   /** Number of the newest subscription, from 1. */
   #lastNumber = 0;
   /** `end` or `cancel` was called. */
@@ -117,6 +124,7 @@ class GrpcJobStream implements JobStream {
   async subscribe<V extends object = Variables>(request: SubscribeRequest<V>): Promise<JobSubscription> {
     if (this.#isClosed || this.#isEnding) throw this.#failure ?? brokenStream(this.address, 'it was ended');
     checkNames('fields of subscribe', request, SUBSCRIBE_FIELDS);
+    const pool = request.pool && membershipToWire(request.pool);
     const leaseMs = BigInt(parseDuration(request.lease));
     this.#lastNumber += 1;
     const number = this.#lastNumber;
@@ -138,6 +146,7 @@ class GrpcJobStream implements JobStream {
         fetchVariables: [...(request.fetchVariables ?? [])],
         leaseMs,
         credits: request.credits ?? 0,
+        pool,
       },
     });
     await subscription.opened;
@@ -195,13 +204,22 @@ class GrpcJobStream implements JobStream {
     else if (results !== undefined) {
       const positions = tokensFromWire(results.positions);
       this.#outcomes.settle(results.batch, (index) => receiptOf(this.address, results.results[index], positions));
-    } else if (subscribed !== undefined) {
-      this.#subscriptions.get(subscribed.subscription)?.update(subscribed);
-      if (!subscribed.active) this.#subscriptions.delete(subscribed.subscription);
-    } else if (creditReturned !== undefined) {
-      this.#subscriptions.get(creditReturned.subscription)?.creditsReturned(creditReturned.count);
+    } else if (subscribed !== undefined) this.#onSubscribed(subscribed);
+    else if (creditReturned !== undefined) {
+      const { subscription: number, count } = creditReturned;
+      (number === POOL ? this.#pool : this.#subscriptions.get(number))?.creditsReturned(count);
     } else if (revoked !== undefined) this.#onRevoked(revoked);
     else if (drain !== undefined) this.#options.onDrain?.(Number(drain.graceMs), drain.reason);
+  }
+
+  #onSubscribed(message: Subscribed): void {
+    const subscription = this.#subscriptions.get(message.subscription);
+    if (subscription !== undefined && message.pooled === true) {
+      this.#pool ??= new StreamPool(message.creditsMax, (request) => this.#send(request));
+      subscription.pool = this.#pool;
+    }
+    subscription?.update(message);
+    if (!message.active) this.#subscriptions.delete(message.subscription);
   }
 
   #onJobs({ subscription: number, sequence, jobs, waiting }: JobBatch): void {
@@ -232,8 +250,17 @@ class GrpcJobStream implements JobStream {
     this.#outcomes.fail(unknownResult(this.address, cause));
     for (const subscription of this.#subscriptions.values()) subscription.fail(cause);
     this.#subscriptions.clear();
+    this.#pool?.fail(cause);
     this.#resolveClosed(this.#failure);
   }
+}
+
+function membershipToWire(membership: PoolMembership) {
+  checkNames('fields of pool', membership, POOL_FIELDS);
+  const { share = 1, priority = 0, weight = 1, limited = false } = membership;
+  if (!Number.isInteger(weight) || weight < 1 || weight >= 2 ** 32)
+    throw invalidArgument(`Expected pool.weight to be a whole number of at least 1, but got ${weight}`);
+  return { share, priority, weight, limited };
 }
 
 /**

@@ -2,7 +2,7 @@
 import type { Subscribed, WorkRequest } from '@millrace/proto/v1/job_stream';
 import { codeOf, MillraceError } from './errors.ts';
 import type { Job } from './job.ts';
-import type { JobSubscription } from './job-stream-types.ts';
+import type { JobStreamPool, JobSubscription } from './job-stream-types.ts';
 
 interface CreditWaiter {
   readonly resolve: (count: number) => void;
@@ -35,6 +35,7 @@ export class StreamSubscription implements JobSubscription {
   readonly #creditWaiters: CreditWaiter[] = [];
   /** Calls of `unsubscribe` without an answer. */
   readonly #closeWaiters: (() => void)[] = [];
+  pool: JobStreamPool | undefined;
   #creditsMax = 0;
   #state: 'opening' | 'open' | 'closing' | 'closed' = 'opening';
 

@@ -13,6 +13,7 @@ const POLL_JOBS_MAX = 1_000;
 /** Polls until nothing is left, then from time to time and when it is told to. */
 export class BacklogPolls {
   readonly #context: SourceContext;
+  readonly #finishing = new AbortController();
   /** Aborted to end the wait before the next poll. */
   #rest = new AbortController();
   /** Settled by the next poll that succeeds. */
@@ -28,9 +29,16 @@ export class BacklogPolls {
     return this.#polled.promise;
   }
 
-  /** Runs until the source is stopped. */
+  /** Lets the poll that is under way end, and begins no other. */
+  finish(): void {
+    this.#finishing.abort();
+  }
+
+  /** Runs until it is finished or the source is stopped. */
   async run(): Promise<void> {
-    const { stop, timing, backlogPollMs } = this.#context;
+    const { timing, backlogPollMs } = this.#context;
+    const stop = this.#finishing.signal;
+    const forgetStop = closeOn(this.#context.stop, () => this.finish());
     const credits = this.#context.openCredits();
     const forget = closeOn(stop, () => {
       credits.close();
@@ -55,6 +63,7 @@ export class BacklogPolls {
       }
     } finally {
       this.#polled.resolve();
+      forgetStop();
       forget();
       credits.close();
     }

@@ -3,9 +3,9 @@
  * first and never more jobs than it has credits.
  */
 import { type Backoff, createBackoff } from '../backoff.ts';
-import type { SourceCredits } from '../credit-pool.ts';
-import type { GatewayError, RawJob } from '../gateway.ts';
+import type { GatewayError, JobStreamSubscription, RawJob, StreamCredits } from '../gateway.ts';
 import type { ChannelSubscription, JobStreamListener } from '../job-stream-channel.ts';
+import { CreditWindow } from './credit-window.ts';
 import { closeOn, type RunSource, type SourceContext, type SourceEnd } from './source.ts';
 
 /**
@@ -16,20 +16,15 @@ export const runJobStream: RunSource = (context) => new JobStreamSource(context)
 
 class JobStreamSource implements JobStreamListener {
   readonly #context: SourceContext;
-  readonly #credits: SourceCredits;
   readonly #subscription: ChannelSubscription;
   readonly #backoff: Backoff;
   readonly #ended: Promise<SourceEnd>;
   #end: (how: SourceEnd) => void = () => {};
-  /** Credits that the broker accepts at most; 0 while the stream is not open. */
-  #creditsMax = 0;
-  /** Credits that the broker has. */
-  #sentCredits = 0;
-  /** Those of them that it was asked to return. */
-  #returningCredits = 0;
+  /** The credits of the subscription. In a pool they only express the limits of the job type. */
+  #own: CreditWindow;
+  /** The pool of the present stream, if the subscription has joined it. */
+  #pool: { readonly broker: StreamCredits; readonly window: CreditWindow } | undefined;
   #isClosed = false;
-  /** Lets `#requestCredits` go on when the broker may have room for credits again. */
-  #wake = () => {};
 
   constructor(context: SourceContext) {
     this.#context = context;
@@ -37,8 +32,9 @@ class JobStreamSource implements JobStreamListener {
     this.#ended = new Promise((resolve) => {
       this.#end = resolve;
     });
-    this.#credits = context.openCredits((jobs) => this.#reclaim(jobs));
-    this.#subscription = context.cluster.channel.subscribe(context.subscription, this);
+    this.#own = new CreditWindow(context.openCredits);
+    const { subscription, pooling } = context;
+    this.#subscription = context.cluster.channel.subscribe(pooling ? { ...subscription, pool: pooling.membership } : subscription, this);
   }
 
   async run(): Promise<SourceEnd> {
@@ -47,45 +43,53 @@ class JobStreamSource implements JobStreamListener {
     // and are given back like all others.
     const forget = closeOn(stop, () => void this.#close().then(() => this.#end('stopped')));
     this.#context.onMode('job-stream', 'opening');
-    const requesting = this.#requestCredits();
     try {
       return await this.#ended;
     } finally {
       forget();
       await this.#close();
-      await requesting;
-      this.#cancelCredits(this.#sentCredits);
+      this.#loseCredits();
     }
   }
 
-  onReady(creditsMax: number): void {
-    this.#creditsMax = Math.max(1, creditsMax);
+  onReady(subscription: JobStreamSubscription): void {
+    const { pooling, onMode } = this.#context;
+    if (subscription.pool && pooling) {
+      const window = pooling.pools.join(subscription.pool);
+      this.#pool = { broker: subscription.pool, window };
+      this.#own.close();
+      this.#own = new CreditWindow((reclaim) => pooling.openCredits(reclaim, window.credits));
+    }
+    if (this.#usesOwnCredits) this.#own.open(subscription);
     this.#backoff.reset();
-    this.#context.onMode('job-stream', 'open');
-    this.#wake();
+    onMode('job-stream', 'open');
   }
 
   onJobs(jobs: readonly RawJob[]): void {
-    const expected = Math.min(jobs.length, this.#sentCredits);
-    this.#sentCredits -= expected;
-    this.#returningCredits = Math.min(this.#returningCredits, this.#sentCredits);
-    this.#credits.received(expected);
+    const own = this.#own;
+    const pool = this.#pool?.window;
+    const { weight } = own.credits.jobType;
+    let expected = this.#usesOwnCredits ? Math.min(jobs.length, own.sent) : jobs.length;
+    if (pool) {
+      expected = Math.min(expected, Math.floor(pool.sent / weight));
+      pool.cancel(expected * weight);
+    }
+    if (this.#usesOwnCredits) own.receive(expected);
+    else own.credits.hold(expected);
     for (const [index, job] of jobs.entries()) {
-      if (index < expected) this.#context.onJob(job, this.#credits);
+      if (index < expected) this.#context.onJob(job, own.credits);
       else this.#context.onSurplus(job);
     }
-    this.#wake();
-  }
-
-  onCreditsReturned(jobs: number): void {
-    this.#returningCredits = 0;
-    this.#cancelCredits(jobs);
   }
 
   onLost(): void {
-    this.#creditsMax = 0;
     this.#context.onMode('job-stream', 'lost');
-    this.#cancelCredits(this.#sentCredits);
+    const wasPooled = this.#pool !== undefined;
+    this.#loseCredits();
+    if (!wasPooled) return;
+    // The next stream may go to a broker without pools.
+    this.#own.close();
+    this.#own = new CreditWindow(this.#context.openCredits);
   }
 
   onRefused(error: GatewayError): void {
@@ -107,47 +111,19 @@ class JobStreamSource implements JobStreamListener {
     this.#end('unsupported');
   }
 
-  /** Asks the broker for credits that other sources need. It returns them later. */
-  #reclaim(jobs: number): number {
-    const credits = Math.min(jobs, this.#sentCredits - this.#returningCredits);
-    if (credits < 1) return 0;
-    this.#returningCredits += credits;
-    this.#subscription.takeCreditsBack(credits);
-    return 0;
+  get #usesOwnCredits(): boolean {
+    return this.#pool === undefined || this.#context.pooling?.membership.limited === true;
   }
 
-  #cancelCredits(jobs: number): void {
-    const credits = Math.min(jobs, this.#sentCredits);
-    this.#sentCredits -= credits;
-    this.#returningCredits = Math.min(this.#returningCredits, this.#sentCredits);
-    this.#credits.cancelRequested(credits);
-    this.#wake();
-  }
-
-  /** Sends the broker as many credits as it accepts, until the source is closed. */
-  async #requestCredits(): Promise<void> {
-    while (!this.#isClosed) {
-      const room = this.#creditsMax - this.#sentCredits;
-      if (room < 1) {
-        await new Promise<void>((resolve) => {
-          this.#wake = resolve;
-        });
-        continue;
-      }
-      const jobs = await this.#credits.request(room);
-      if (jobs === 0) break;
-      this.#sentCredits += jobs;
-      // The stream may have ended while this waited for credits.
-      if (this.#creditsMax > 0) this.#subscription.addCredits(jobs);
-      else this.#cancelCredits(jobs);
-    }
+  #loseCredits(): void {
+    this.#own.lose();
+    if (this.#pool) this.#context.pooling?.pools.leave(this.#pool.broker);
+    this.#pool = undefined;
   }
 
   #close(): Promise<void> {
     this.#isClosed = true;
-    this.#credits.close();
-    const closed = this.#subscription.close();
-    this.#wake();
-    return closed;
+    this.#own.close();
+    return this.#subscription.close();
   }
 }

@@ -14,15 +14,13 @@ const STABLE_MS_MIN = 1_000;
 
 /** Streams and polls until it is stopped, or until the broker says that it has no streams. */
 export const runPush: RunSource = async (context) => {
-  const end = new AbortController();
-  const forget = closeOn(context.stop, () => end.abort());
-  const backlog = new BacklogPolls({ ...context, stop: end.signal });
+  const backlog = new BacklogPolls(context);
   const polling = backlog.run();
   try {
     return await new PushSource(context, backlog).run();
   } finally {
-    end.abort();
-    forget();
+    // Cancelling the poll would strand the jobs that the gateway has activated for it.
+    backlog.finish();
     await polling;
   }
 };

@@ -2,19 +2,31 @@
  * What every source of jobs gets. A source requests jobs only for credits, and ends soon after
  * `stop`.
  */
+import type { PoolMembership } from '@millrace/client';
 import type { Cluster } from '../cluster.ts';
 import type { SourceCredits } from '../credit-pool.ts';
 import type { RawJob, Subscription } from '../gateway.ts';
 import type { Logger } from '../log.ts';
 import type { Timing } from '../timing.ts';
+import type { StreamPools } from './stream-pools.ts';
 
 /** How jobs come. */
 export type SourceMode = 'poll' | 'push' | 'job-stream';
+
+/** How a job type uses the credit pools of a cluster's job streams. */
+export interface Pooling {
+  readonly membership: PoolMembership;
+  readonly pools: StreamPools;
+  /** Like `openCredits` of the source, for jobs that the credits of this pool pay for. */
+  openCredits(reclaim: (jobs: number) => number, pool: SourceCredits): SourceCredits;
+}
 
 /** What a source works with. */
 export interface SourceContext {
   readonly cluster: Cluster;
   readonly subscription: Subscription;
+  /** Undefined when the job type keeps credits of its own on a job stream. */
+  readonly pooling?: Pooling | undefined;
   readonly timing: Timing;
   readonly log: Logger;
   /** Aborts when no more jobs are wanted. */

@@ -2,6 +2,7 @@
 import { type ServerDuplexStream, status, type UntypedServiceImplementation } from '@grpc/grpc-js';
 import { type Outcome, type OutcomeBatch, type Subscribe, type WorkRequest, WorkResponse } from '@millrace/proto/v1/job_stream';
 import { behaviorNow, type GatewayState, jobToWire, refusal } from './gateway-calls.ts';
+import type { JobStore, StoredJob } from './job-store.ts';
 import type { ScriptStatus } from './script.ts';
 
 interface Subscriber {
@@ -12,6 +13,7 @@ interface Subscriber {
 
 /** Credits the scripted gateway keeps at most. */
 const CREDITS_MAX = 1_000;
+const TERMS = { creditsMax: CREDITS_MAX, ackTimeoutMs: 5_000n };
 
 /** The handlers of the service. */
 export function jobStreamCalls(state: GatewayState): UntypedServiceImplementation {
@@ -20,9 +22,11 @@ export function jobStreamCalls(state: GatewayState): UntypedServiceImplementatio
 
 function work(state: GatewayState, call: ServerDuplexStream<WorkRequest, WorkResponse>): void {
   const { store, log } = state;
-  const { call: seen, end } = log.begin('Work', {});
+  const types: string[] = [];
+  const { call: seen, end } = log.begin('Work', { types });
   const behaviour = behaviorNow(state, 'Work');
   const subscribers = new Map<number, Subscriber>();
+  const pool = { credits: 0 };
   let timer: NodeJS.Timeout | undefined;
   let forget = () => {};
   const close = (name: ScriptStatus | 'OK') => {
@@ -45,10 +49,8 @@ function work(state: GatewayState, call: ServerDuplexStream<WorkRequest, WorkRes
 
   const deliver = () => {
     for (const [subscription, subscriber] of subscribers) {
-      if (subscriber.credits < 1 || seen.end) continue;
-      const jobs = store.lease(subscriber.request.type, subscriber.credits, Number(subscriber.request.leaseMs));
+      const jobs = seen.end ? [] : leaseFor(store, subscriber, pool);
       if (jobs.length === 0) continue;
-      subscriber.credits -= jobs.length;
       subscriber.sequence += 1n;
       seen.jobs += jobs.length;
       const wire = jobs.map((job) => jobToWire(job, subscriber.request.worker));
@@ -69,9 +71,11 @@ function work(state: GatewayState, call: ServerDuplexStream<WorkRequest, WorkRes
     if (frame.subscribe) {
       const { subscription, credits } = frame.subscribe;
       subscribers.set(subscription, { request: frame.subscribe, credits, sequence: 0n });
-      call.write(WorkResponse.fromPartial({ subscribed: { subscription, active: true, creditsMax: CREDITS_MAX, ackTimeoutMs: 5_000n } }));
+      types.push(frame.subscribe.type);
+      const pooled = frame.subscribe.pool && true;
+      call.write(WorkResponse.fromPartial({ subscribed: { subscription, active: true, pooled, ...TERMS } }));
     } else if (frame.credit) {
-      const subscriber = subscribers.get(frame.credit.subscription);
+      const subscriber = frame.credit.subscription === 0 ? pool : subscribers.get(frame.credit.subscription);
       if (!subscriber) return;
       const { subscription, count } = frame.credit;
       const back = count < 0 ? Math.min(-count, subscriber.credits) : 0;
@@ -87,6 +91,18 @@ function work(state: GatewayState, call: ServerDuplexStream<WorkRequest, WorkRes
   });
   call.on('end', () => close('OK'));
   forget = store.onAvailable(deliver);
+}
+
+/** Leases as many jobs as the credits allow. Subscriptions of the pool are served in their order, without shares. */
+function leaseFor(store: JobStore, subscriber: Subscriber, pool: { credits: number }): StoredJob[] {
+  const { type, leaseMs, pool: membership } = subscriber.request;
+  const weight = membership ? membership.weight || 1 : 0;
+  const usesOwn = membership?.limited ?? true;
+  const room = Math.min(usesOwn ? subscriber.credits : CREDITS_MAX, membership ? Math.floor(pool.credits / weight) : CREDITS_MAX);
+  const jobs = room < 1 ? [] : store.lease(type, room, Number(leaseMs));
+  if (usesOwn) subscriber.credits -= jobs.length;
+  pool.credits -= jobs.length * weight;
+  return jobs;
 }
 
 /** Records a refused completion. Returns its status. */

@@ -1,0 +1,64 @@
+/** The credit pools at one cluster, one for each job stream, and the job types that use them. */
+import type { PoolMembership } from '@millrace/client';
+import type { SourceCredits } from '../credit-pool.ts';
+import type { StreamCredits } from '../gateway.ts';
+import { SUBSCRIPTIONS_MAX } from '../joined-job-streams.ts';
+import type { Task } from '../task.ts';
+import { CreditWindow } from './credit-window.ts';
+
+/** Credits that a pool of our broker keeps at most. A heavier job could never be sent. */
+const POOL_CREDITS_MAX = 10_000;
+/** On the wire, a share of 0 means the default. */
+const SHARE_MIN = 0.01;
+
+/** Keeps a pool supplied with credits while it has members. */
+export class StreamPools {
+  readonly #pools = new Map<StreamCredits, { readonly window: CreditWindow; members: number }>();
+  readonly #openCredits: (reclaim: (count: number) => number) => SourceCredits;
+
+  constructor(openCredits: (reclaim: (count: number) => number) => SourceCredits) {
+    this.#openCredits = openCredits;
+  }
+
+  join(pool: StreamCredits): CreditWindow {
+    let entry = this.#pools.get(pool);
+    if (entry === undefined) {
+      entry = { window: new CreditWindow(this.#openCredits), members: 0 };
+      entry.window.open(pool);
+      this.#pools.set(pool, entry);
+    }
+    entry.members += 1;
+    return entry.window;
+  }
+
+  /** Must be called when no job of the member can arrive any more. */
+  leave(pool: StreamCredits): void {
+    const entry = this.#pools.get(pool);
+    if (entry === undefined || --entry.members > 0) return;
+    this.#pools.delete(pool);
+    // The broker would keep them for the next member. A stream that has ended has none.
+    pool.takeCredits(entry.window.sent).catch(() => {});
+    entry.window.close();
+    entry.window.lose();
+  }
+}
+
+/**
+ * Chooses the tasks that use a pool. A broker knows only its own pool, so what must hold among several
+ * sources stays with the worker: a limit that they share, priorities, and saving up for a heavy job.
+ */
+export function poolMemberships(tasks: readonly Task[], clusters: number, max: number): ReadonlyMap<Task, PoolMembership> {
+  const isLimited = (task: Task) =>
+    task.max < Math.floor(max / Math.floor(task.weight)) || task.demandLimits.length > 0 || task.createTenantLimit !== undefined;
+  const hasSeveralSources = (task: Task) => clusters > 1 || (task.createTenantLimit !== undefined && task.tenants.length > 1);
+  const members = tasks.filter((task) => task.weight <= POOL_CREDITS_MAX && !(isLimited(task) && hasSeveralSources(task)));
+  const isOnePool = clusters === 1 && members.length === tasks.length && tasks.length <= SUBSCRIPTIONS_MAX;
+  const areAlike = tasks.every(({ weight, priority }) => weight < 2 && priority === tasks[0]?.priority);
+  if (members.length < 2 || !(isOnePool || areAlike)) return new Map();
+  return new Map(
+    members.map((task) => [
+      task,
+      { share: Math.max(SHARE_MIN, task.share), priority: task.priority, weight: Math.floor(task.weight), limited: isLimited(task) },
+    ]),
+  );
+}
