@@ -5,22 +5,31 @@ import { BpmnError, Retryable, worker } from '@millrace/worker';
 const env = (name) => process.env[`MILLRACE_CONFORMANCE_${name}`];
 const source = process.argv[2] ?? 'auto';
 
-const running = worker({
+/** Half of an emoji. */
+const BAD_TEXT = 'cut \ud83d';
+
+function handle(job, ctx) {
+  const { do: wish, ms, value, fail } = job.variables;
+  if (wish === 'fail') throw new Retryable('asked to');
+  if (wish === 'error') throw new BpmnError('REFUSED');
+  if (wish === 'echo') return { value };
+  if (wish === 'bad-result') return { value: BAD_TEXT };
+  if (wish === 'bad-error') throw new Error(BAD_TEXT);
+  if (wish === 'crash') throw Object.create(null);
+  if (wish === 'future') return sleep(ms).then(() => (fail ? Promise.reject(new Error('asked to')) : { done: true }));
+  if (wish === 'sleep') return sleep(ms, { done: true }, { signal: ctx.signal });
+  if (wish === 'compute') for (const endMs = Date.now() + ms; Date.now() < endMs; );
+  return { done: true };
+}
+
+const builder = worker({
   address: env('ADDRESS'),
   max: Number(env('MAX')),
   lease: Number(env('LEASE_MS')),
   longPoll: Number(env('POLL_MS')),
   source,
-})
-  .task(env('TYPE'), async (job, ctx) => {
-    const { do: wish, ms, value } = job.variables;
-    if (wish === 'fail') throw new Retryable('asked to');
-    if (wish === 'error') throw new BpmnError('REFUSED');
-    if (wish === 'echo') return { value };
-    if (wish === 'sleep') await sleep(ms, undefined, { signal: ctx.signal });
-    if (wish === 'compute') for (const endMs = Date.now() + ms; Date.now() < endMs; );
-    return { done: true };
-  })
-  .run();
+});
+const types = [...(env('IDLE_TYPES') ?? '').split(',').filter(Boolean), env('TYPE')];
+const running = types.reduce((tasks, type) => tasks.task(type, handle), builder).run();
 
 process.once('SIGTERM', () => void running.drain({ deadline: '5s' }).then(() => process.exit(0)));

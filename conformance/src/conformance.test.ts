@@ -11,7 +11,8 @@ const here = fileURLToPath(new URL('../clients/', import.meta.url));
 /** Programs run what was built. */
 const program = (name: string) => `${process.execPath} ${here}${name}`;
 const isLong = process.env['MILLRACE_TEST_LONG'] === '1';
-const short = /^(outcome-|long-numbers|broken-json|capacity|completion-gone|each-once|token-slow|end-idle)/;
+const short =
+  /^(outcome-|long-numbers|broken-json|capacity|completion-gone|each-once|idle-types$|bad-text|handler-|decimal-|token-slow|end-idle)/;
 const chosen = scenarios.filter(({ name }) => isLong || short.test(name));
 
 test('names are unique, and there are at least 25', () => {
@@ -36,6 +37,19 @@ test.each([
   },
   isLong ? 600_000 : 120_000,
 );
+
+test('our worker awaits its first poll when the gateway turns out to have no push', async () => {
+  const late = scenarios.filter(({ name }) => name === 'late-first-poll');
+  expect(await runScenarios(late, { client: { command: program('millrace-worker.mjs') } })).toMatchObject([{ verdict: 'pass' }]);
+}, 60_000);
+
+test('a worker that completes every job alike fails the scenarios about odd handlers and values', async () => {
+  const code = `import { worker } from '@millrace/worker'; worker().task('work', () => ({ done: true })).run();`;
+  const odd = scenarios.filter(({ name }) => /^(bad-text|handler-|decimal-)/.test(name));
+  const client = { command: `${process.execPath} --input-type=module -e "${code}"`, directory: here };
+  const rows = await runScenarios(odd, { client, parallel: 2 });
+  expect(rows.map(({ verdict, figures }) => [verdict, figures === 'did not run'])).toEqual(Array(4).fill(['fail', false]));
+}, 60_000);
 
 test('a program that ends at once, and one that never asks for jobs, are told apart from good ones', async () => {
   const [row] = await runScenarios(

@@ -26,7 +26,11 @@ export interface WorkerSettings {
   readonly leaseMs?: number;
   /** How long a long poll waits, ms. Default: 2,000. */
   readonly pollMs?: number;
+  /** Job types without jobs, which the program registers before its main one. Default: none. */
+  readonly idleTypes?: readonly string[];
 }
+
+type FilledSettings = WorkerSettings & Required<Omit<WorkerSettings, 'idleTypes'>>;
 
 /** How the program ended after SIGTERM. */
 export interface ProgramExit {
@@ -71,7 +75,7 @@ export class Harness {
   readonly gateway: RecordedGateway;
   /** The token endpoint, in scenarios that have one. */
   readonly tokens: TokenEndpoint | undefined;
-  readonly settings: Required<WorkerSettings>;
+  readonly settings: FilledSettings;
   readonly #program: ChildProcess;
   readonly #exitCode: Promise<number>;
   /**
@@ -84,7 +88,7 @@ export class Harness {
   constructor(
     scenario: string,
     client: ClientProgram,
-    settings: Required<WorkerSettings>,
+    settings: FilledSettings,
     gateway: RecordedGateway,
     tokens: TokenEndpoint | undefined,
   ) {
@@ -173,12 +177,13 @@ export class Harness {
  * The environment of the program. The names that do not begin with MILLRACE are those that Zeebe's
  * clients read by themselves.
  */
-function environment(scenario: string, address: string, { max, leaseMs, pollMs }: Required<WorkerSettings>): Record<string, string> {
+function environment(scenario: string, address: string, { max, leaseMs, pollMs, idleTypes = [] }: FilledSettings): Record<string, string> {
   const [host = '', port = ''] = address.split(':');
   return {
     MILLRACE_CONFORMANCE_ADDRESS: address,
     MILLRACE_CONFORMANCE_SCENARIO: scenario,
     MILLRACE_CONFORMANCE_TYPE: JOB_TYPE,
+    MILLRACE_CONFORMANCE_IDLE_TYPES: idleTypes.join(','),
     MILLRACE_CONFORMANCE_MAX: String(max),
     MILLRACE_CONFORMANCE_LEASE_MS: String(leaseMs),
     MILLRACE_CONFORMANCE_POLL_MS: String(pollMs),

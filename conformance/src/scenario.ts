@@ -52,4 +52,12 @@ export const INSTRUCTIONS = {
   sleep: (ms: number) => `{"do":"sleep","ms":${ms}}`,
   /** Keep the thread busy for this time, then complete. */
   compute: (ms: number) => `{"do":"compute","ms":${ms}}`,
+  /** Complete with the variable `value`, a text that is no valid Unicode. */
+  badResult: '{"do":"bad-result"}',
+  /** Fail with a message that is no valid Unicode. */
+  badError: '{"do":"bad-error"}',
+  /** Leave the handler in the worst ordinary way of the language: a panic, an exit, a throw of what is no error. */
+  crash: '{"do":"crash"}',
+  /** Return a future that after this time gives { done: true }, or fails. */
+  future: (ms: number, fail: boolean) => `{"do":"future","ms":${ms},"fail":${fail}}`,
 } as const;

@@ -1,9 +1,16 @@
 /** The list of all scenarios. */
 import { failureScenarios } from './failure-scenarios.ts';
+import { isolationScenarios } from './isolation-scenarios.ts';
 import { jobScenarios } from './job-scenarios.ts';
 import type { Scenario } from './scenario.ts';
 import { shutdownScenarios } from './shutdown-scenarios.ts';
 import { tokenScenarios } from './token-scenarios.ts';
 
 /** All scenarios, in the order of the table of results. */
-export const scenarios: readonly Scenario[] = [...jobScenarios, ...failureScenarios, ...tokenScenarios, ...shutdownScenarios];
+export const scenarios: readonly Scenario[] = [
+  ...jobScenarios,
+  ...isolationScenarios,
+  ...failureScenarios,
+  ...tokenScenarios,
+  ...shutdownScenarios,
+];

@@ -11,6 +11,8 @@ export interface TokenBehaviour {
   readonly status?: number;
   /** Time until it answers, ms. Default: 0. */
   readonly delayMs?: number;
+  /** Answers 401 unless the secret comes by HTTP Basic, as RFC 6749, section 2.3.1, allows. Default: false. */
+  readonly onlyBasic?: boolean;
 }
 
 /** A running token endpoint. */
@@ -27,6 +29,7 @@ export interface TokenEndpoint {
 
 /** Header of calls with a token from the endpoint. */
 export const AUTHORIZATION = 'Bearer conformance';
+const BASIC = `Basic ${btoa('conformance:conformance')}`;
 /** Life of a token, longer than every scenario. */
 const TOKEN_LIFE_SECONDS = 3_600;
 
@@ -41,12 +44,13 @@ export async function startTokenEndpoint(first: TokenBehaviour): Promise<TokenEn
     requestedAtMs.push(performance.now() - startMs);
     concurrentMax = Math.max(concurrentMax, ++concurrent);
     request.resume();
-    const { status = 200, delayMs = 0 } = behaviour;
+    const isRefused = behaviour.onlyBasic === true && request.headers.authorization !== BASIC;
+    const { status = isRefused ? 401 : 200, delayMs = 0 } = behaviour;
     setTimeout(() => {
       concurrent -= 1;
       response.writeHead(status, { 'content-type': 'application/json' });
       const token = { access_token: AUTHORIZATION.slice('Bearer '.length), token_type: 'Bearer', expires_in: TOKEN_LIFE_SECONDS };
-      response.end(JSON.stringify(status === 200 ? token : { error: 'temporarily_unavailable' }));
+      response.end(JSON.stringify(status === 200 ? token : { error: isRefused ? 'invalid_client' : 'temporarily_unavailable' }));
     }, delayMs);
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));

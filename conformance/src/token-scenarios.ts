@@ -66,4 +66,24 @@ const failing: Scenario = {
 };
 
 /** The scenarios with a token endpoint. */
-export const tokenScenarios: readonly Scenario[] = [slow, failing];
+const basic: Scenario = {
+  name: 'token-basic',
+  shows: 'gets a token from an endpoint that takes the secret only by HTTP Basic, with two requests at most',
+  script: { jobs: JOBS, authorization: AUTHORIZATION },
+  tokens: { onlyBasic: true },
+  async judge(harness) {
+    const none = await firstToken(harness);
+    if (none) return none;
+    const isDone = await harness.waitUntil(() => harness.gateway.jobs.ended === 3, 8_000);
+    const requests = harness.tokens?.requestedAtMs.length ?? 0;
+    return {
+      faults: failedChecks(
+        [requests <= 2, `Expected at most 2 requests for a token, but there were ${requests}`],
+        [isDone, `Expected 3 jobs to be done, but ${harness.gateway.jobs.ended} were`],
+      ),
+      figures: `${requests} requests`,
+    };
+  },
+};
+
+export const tokenScenarios: readonly Scenario[] = [slow, failing, basic];
