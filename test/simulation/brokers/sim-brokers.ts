@@ -67,6 +67,8 @@ export class SimBrokers {
   /** By member: how far its clock is off, in milliseconds, and its time zone. Both count from its next start on. */
   readonly clockOffsets = new Map<number, number>();
   readonly timeZones = new Map<number, string>();
+  /** Whether brokers start with `--reset-log-time on`. */
+  resetsLogTime = false;
   /** Members that do not start. */
   readonly switchedOff = new Set<number>();
   readonly #random: Random;
@@ -292,7 +294,14 @@ export class SimBrokers {
     const nodeId = String(member < brokers ? member : 0);
     const place = { host: hostOf(member), advertiseHost: hostOf(member), internalPort: '1', nodeId, dataDir: '/data' };
     return resolveConfig({
-      flags: { ...size, ...place, contactPoints, timeZone: this.timeZones.get(member) ?? 'UTC', access: 'everybody' },
+      flags: {
+        ...size,
+        ...place,
+        contactPoints,
+        timeZone: this.timeZones.get(member) ?? 'UTC',
+        resetLogTime: this.resetsLogTime ? 'on' : 'off',
+        access: 'everybody',
+      },
       environment: {},
     });
   }

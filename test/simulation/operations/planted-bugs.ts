@@ -8,6 +8,7 @@ import { MemberPartitions } from '../../../broker/src/member-partitions.ts';
 import { ClockWatch } from '../../../broker/src/shell/cluster/clock-watch.ts';
 import { ClusterIdentity } from '../../../broker/src/shell/cluster/cluster-identity.ts';
 import { SoleReplicas } from '../../../broker/src/shell/cluster/sole-replicas.ts';
+import { LogClock } from '../../../broker/src/shell/partition/log-clock.ts';
 import { Replica } from '../../../broker/src/shell/partition/replica.ts';
 import { TrustedTime } from '../../../broker/src/shell/platform/trusted-time.ts';
 import { type PlantedMember, withMember } from '../planted-member.ts';
@@ -151,6 +152,13 @@ export const plantedBugs: readonly PlantedOperationBug[] = [
       const nowMs = (): number => (clocks?.nowMs() ?? 0) + Math.max(0, clocks?.status().offsetMs ?? 0);
       if (clocks !== undefined) Object.assign(clocks.clock, { nowMs });
     }),
+  },
+  {
+    name: 'the time of the log is not reset',
+    story: 'logTimeAhead',
+    breaks: 'nothing due early',
+    seed: 1,
+    member: method(LogClock.prototype, 'reset', () => undefined),
   },
   {
     name: 'history is deleted by the own clock',

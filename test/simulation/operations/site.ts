@@ -51,6 +51,8 @@ export class Site {
   readonly foreign = new Set<number>();
   /** Replicas that each partition must have. */
   replicas: number;
+  /** Whether most clocks are wrong, or were and have left the log ahead. */
+  isTimeWrong = false;
   commands = 0;
   crashes = 0;
   /** The identity under which work may have been done. */
@@ -222,7 +224,8 @@ export class Site {
     if (answer.kind !== 'record' || answer.record.recordType !== 'EVENT' || life !== this.#life) return;
     this.confirmed.add(label);
     const aheadMs = answer.record.timestampMs - this.#rightMs();
-    if (aheadMs > RIGHT_CLOCK_MS_MAX) this.#late ??= new Broken('nothing due early', `the time of the log is ${aheadMs} ms ahead`);
+    if (aheadMs > RIGHT_CLOCK_MS_MAX && !this.isTimeWrong)
+      this.#late ??= new Broken('nothing due early', `the time of the log is ${aheadMs} ms ahead`);
   }
 
   #rightMs(): number {
@@ -238,7 +241,8 @@ export class Site {
       const member = process?.partitions.member;
       if (process === undefined || member === undefined) continue;
       const aheadMs = (trustedNowMs(member.clocks.trustedTime, process.platform.clock) ?? 0) - this.#rightMs();
-      if (aheadMs > RIGHT_CLOCK_MS_MAX) throw new Broken('nothing deleted early', `broker ${node} deletes by a time ${aheadMs} ms ahead`);
+      if (aheadMs > RIGHT_CLOCK_MS_MAX && !this.isTimeWrong)
+        throw new Broken('nothing deleted early', `broker ${node} deletes by a time ${aheadMs} ms ahead`);
       const { value } = member.identity;
       this.#identity ??= value;
       if (value !== undefined && value !== this.#identity)

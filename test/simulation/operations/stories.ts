@@ -207,6 +207,25 @@ async function wrongClock(site: Site): Promise<void> {
   await site.storm(STORM_MS);
 }
 
+/** All clocks were a day ahead. An operator corrects them, and restarts with `--reset-log-time` and then without it. */
+async function logTimeAhead(site: Site): Promise<void> {
+  const { cluster } = site;
+  site.isTimeWrong = true;
+  for (const member of cluster.members) cluster.clockOffsets.set(member, DAY_MS);
+  await found(site);
+  await site.storm(STORM_MS);
+  cluster.clockOffsets.clear();
+  for (const resets of [true, false]) {
+    site.stop(...cluster.members);
+    cluster.resetsLogTime = resets;
+    site.isTimeWrong = resets;
+    site.start(...cluster.members);
+    await site.storm(STORM_MS);
+    await site.whole();
+    await site.pass(SETTLE_MS);
+  }
+}
+
 async function expectNoLead(site: Site, node: number): Promise<void> {
   await site.whole();
   if (site.partitionIds.some((id) => site.leadersOf(id).includes(node)))
@@ -240,6 +259,7 @@ export const stories = {
   restoreInTurn: { replicas: 3, tell: restoreInTurn },
   snapshotBeforeGrowth: { replicas: 1, tell: snapshotBeforeGrowth },
   wrongClock: { replicas: 3, tell: wrongClock },
+  logTimeAhead: { replicas: 3, tell: logTimeAhead },
   otherZones: { replicas: 3, tell: otherZones },
 } satisfies Record<string, Story>;
 

@@ -1,5 +1,5 @@
 /** The follower's side: takes what the leader sends, and promises only what will be durable. */
-import { mismatchOfHeartbeat, mismatchOfSnapshot, termToCompare } from './history.ts';
+import { isForgetfulHalf, mismatchOfHeartbeat, mismatchOfSnapshot, termToCompare } from './history.ts';
 import type { RaftNode } from './node.ts';
 import type { Packet, SnapshotState } from './types.ts';
 
@@ -39,6 +39,9 @@ export function receiveAppend(node: RaftNode, { from, index, logTerm, entries, c
 /** Takes the commit index and answers. */
 export function receiveHeartbeat(node: RaftNode, packet: Packet): void {
   const { from, commit, read, hint } = packet;
+  // Nobody could add a new replica without this one, and the other voter has all that is committed. Without an answer
+  // the leader steps down, and the next one sends the entries again.
+  if (isForgetfulHalf(node, packet)) return;
   node.mismatch = mismatchOfHeartbeat(node, packet);
   if (node.mismatch !== '') return;
   node.log.commitTo(commit);

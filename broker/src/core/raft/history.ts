@@ -17,6 +17,16 @@ export function termJump(random: (below: number) => number): number {
   return TERM_JUMP_MIN + random(TERM_JUMP_CHOICES);
 }
 
+/** Whether the group may have been restored between two terms. */
+export function hasJumped(earlierTerm: number, laterTerm: number): boolean {
+  return laterTerm - earlierTerm >= TERM_JUMP_MIN;
+}
+
+/** Whether a heartbeat shows that this node has lost entries, and is one of two voters. */
+export function isForgetfulHalf({ id, log, configuration, settings }: RaftNode, { commit }: Packet): boolean {
+  return settings.checksHistory && commit > log.lastIndex && configuration.voters.length === 2 && configuration.voters.includes(id);
+}
+
 /** The term at an index, for another node to compare; 0 when nothing is to be compared. */
 export function termToCompare({ log, settings }: RaftNode, index: number): number {
   return settings.checksHistory ? Math.max(0, log.termAt(index)) : 0;

@@ -66,6 +66,13 @@ class TestCluster {
 }
 
 describe('a broker without data', () => {
+  it('founds a cluster with the identity that broker 0 proposes', async () => {
+    const cluster = new TestCluster();
+    const brokers = [await cluster.start(2, false), await cluster.start(1, false), await cluster.start(0, false)];
+    await cluster.scheduler.runFor(5000);
+    for (const { lines } of brokers) expect(lines).toContain('founded: of broker 0');
+  });
+
   it('waits for all others in a new cluster, and then votes', async () => {
     const cluster = new TestCluster();
     const [zero, one] = [await cluster.start(0, false), await cluster.start(1, false)];

@@ -245,3 +245,14 @@ test('a replica that has failed gets no partition to lead', async () => {
   await scheduler.runFor(6_000);
   expect([...new Set(steps)]).toEqual([`hand over to ${replicaIdOf(2, 0)}`]);
 });
+
+test.each([
+  ['it was down when it was removed', 5, { id: 0, isRecent: false }, ['set aside']],
+  ['it knows members of another life of the partition', 50, { id: 0, isRecent: false }, ['set aside']],
+  ['it follows a leader of a second group', 5, { id: replicaIdOf(7, 0), isRecent: true }, []],
+])('a replica that its group does not list is not deleted when %s', async (_, ownIndex, lastLeader, expected) => {
+  replica = { ...placedReplica({ index: ownIndex, configuration: voters([1, newId]) }), lastLeader: () => lastLeader };
+  void placed.run();
+  await scheduler.runFor(20_000);
+  expect(steps).toEqual(expected);
+});

@@ -7,7 +7,7 @@ import type { OpenedPartition, OpenPartitionOptions, ReplicaOptions } from './op
 import { FIRST_POSITION } from './raft-entries.ts';
 import { type Origin, RaftFile, type RaftRecord } from './raft-file.ts';
 import { Replica } from './replica.ts';
-import { removeOtherFolders } from './snapshot-install.ts';
+import { lostRecordProblem, removeOtherFolders } from './snapshot-install.ts';
 
 /** The group of a partition that only this broker has. */
 const ALONE: ReplicaOptions = {
@@ -29,8 +29,10 @@ export async function openPartition(
   const { platform, directory, replica: group = ALONE } = options;
   const file = await RaftFile.open(platform.disk, directory, firstRecord(group, options.identity));
   if (isProblem(file)) return file;
-  removeOtherFolders(options, file.record.origin.generation);
-  const data = await openLogAndState(options, file.record.origin, openStore);
+  const { origin } = file.record;
+  const lost = lostRecordProblem(options, origin.generation);
+  if (lost === undefined) removeOtherFolders(options, origin.generation);
+  const data = lost ?? (await openLogAndState(options, origin, openStore));
   if (isProblem(data)) {
     file.close();
     return data;

@@ -10,7 +10,7 @@ import type { StateStore } from '../store/state-store.ts';
 import type { ReplicaParts } from './log-and-state.ts';
 import type { OpenPartitionOptions, OpenPartitionProblem } from './open-options.ts';
 import { entryOf } from './raft-entries.ts';
-import { installSnapshot, removeOtherFolders } from './snapshot-install.ts';
+import { installSnapshot, keepIfRestored, removeOtherFolders } from './snapshot-install.ts';
 import { SnapshotWriter, type SnapshotWriterParts } from './snapshot-writer.ts';
 import { StateMachine } from './state-machine.ts';
 
@@ -158,6 +158,7 @@ export class ReplicaContents {
     if (isProblem(data)) return data;
     await closeReaders();
     await this.close();
+    keepIfRestored(options, this.#log, replica.file.record.origin);
     removeOtherFolders(options, replica.file.record.origin.generation);
     this.#log = data.log;
     this.#store = data.store;

@@ -4,10 +4,13 @@
  * the new ones.
  */
 import { isProblem } from '../../core/protocol/problem.ts';
+import { hasJumped } from '../../core/raft/history.ts';
 import type { SnapshotState } from '../../core/raft/types.ts';
+import type { Log } from '../log/log.ts';
 import { type LogAndState, openLogAndState, type ReplicaParts } from './log-and-state.ts';
 import type { OpenPartitionOptions, OpenPartitionProblem } from './open-options.ts';
-import { folderOf } from './raft-file.ts';
+import { FIRST_POSITION } from './raft-entries.ts';
+import { folderOf, type Origin } from './raft-file.ts';
 
 /** Opens the folder that `SnapshotReceiver` has filled with a new log, and makes them the current ones. */
 export async function installSnapshot(
@@ -23,6 +26,33 @@ export async function installSnapshot(
   if (isProblem(data)) return data;
   await file.store({ origin, members: { index: configurationIndex, configuration } });
   return data;
+}
+
+/**
+ * Keeps log and state that a snapshot has replaced, if the group may have been restored since. They may hold work that
+ * nobody else has, and the leader no longer has the entries to compare them with. Their files must be closed.
+ */
+export function keepIfRestored({ id, platform, directory, log }: OpenPartitionOptions, former: Log, { generation, term }: Origin): void {
+  if (former.lastPosition < FIRST_POSITION || !hasJumped(former.lastTerm, term)) return;
+  const aside = `${directory}/set-aside-${generation}`;
+  try {
+    platform.disk.makeDirectory(aside);
+    for (const content of ['log', 'state'] as const)
+      platform.disk.rename(folderOf(directory, content, generation - 1), `${aside}/${content}`);
+    log.warn(
+      { partition: id, aside },
+      'the former data of this replica cannot be compared with the others and was set aside. Unless the cluster was restored from copies, delete it',
+    );
+  } catch (error) {
+    log.warn({ partition: id, aside }, `the former data of this replica cannot be set aside: ${String(error)}`);
+  }
+}
+
+/** Returns a problem if the Raft file names folders that a snapshot has replaced: it has lost its newest record. */
+export function lostRecordProblem({ platform, directory }: OpenPartitionOptions, current: number): OpenPartitionProblem | undefined {
+  const [named = '', newer = ''] = [current, current + 1].map((generation) => folderOf(directory, 'log', generation));
+  if (platform.disk.list(named).length > 0 || platform.disk.list(newer).length === 0) return undefined;
+  return { kind: 'corrupt', problem: `${directory}/raft is damaged: it names ${named}, but the log is in ${newer}` };
 }
 
 /**

@@ -5,6 +5,12 @@
 import type { Clock } from './clock.ts';
 
 const UNCONFIRMED = -1n;
+/** A single broker doubts a longer jump of its system clock, and for so long. In milliseconds. */
+const JUMP_MS_MIN = 60_000;
+const DOUBT_MS = 3_600_000;
+
+/** By clock: its system time minus its monotonic time, and when that was last so, by the monotonic time. */
+const steady = new WeakMap<Clock, { readonly baseMs: number; readonly atMs: number }>();
 
 /** The side that writes. It begins without a confirmed time. */
 export class TrustedTime {
@@ -20,10 +26,19 @@ export class TrustedTime {
 
 /**
  * Returns the time by which data may be deleted, in milliseconds since 1970; undefined while nothing may be. Without a
- * buffer, as on a single broker, it is that of `clock`.
+ * buffer, as on a single broker, it is that of `clock`, which must keep a jump ahead for an hour before that counts.
  */
 export function trustedNowMs(buffer: SharedArrayBuffer | undefined, clock: Clock): number | undefined {
-  if (buffer === undefined) return clock.nowMs();
+  if (buffer === undefined) return steadyNowMs(clock);
   const confirmed = Atomics.load(new BigInt64Array(buffer), 0);
   return confirmed === UNCONFIRMED ? undefined : Math.min(clock.nowMs(), Number(confirmed));
+}
+
+function steadyNowMs(clock: Clock): number {
+  const [nowMs, atMs] = [clock.nowMs(), clock.monotonicMs()];
+  const before = steady.get(clock);
+  if (before !== undefined && nowMs - atMs - before.baseMs >= JUMP_MS_MIN && atMs - before.atMs < DOUBT_MS)
+    return Math.floor(before.baseMs + atMs);
+  steady.set(clock, { baseMs: nowMs - atMs, atMs });
+  return nowMs;
 }

@@ -130,6 +130,13 @@ export class ReplicaGroup {
     return this.#machine(id).disk;
   }
 
+  /** Takes a snapshot of the machine of a replica. Returns a function that sets the machine back to it while it is down. */
+  snapshot(id: number): () => void {
+    const machine = this.#machine(id);
+    const copy = { disk: machine.disk.crash({ kind: 'all' }), stores: machine.stores.crash((unflushed) => unflushed) };
+    return () => void Object.assign(machine, copy);
+  }
+
   /** Replaces the disk of a replica by an empty one. */
   replaceDisk(id: number): void {
     const machine = this.#machine(id);

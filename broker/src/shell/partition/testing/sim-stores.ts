@@ -39,7 +39,8 @@ export class SimStores {
       },
       // Nobody opens a store that was moved away.
       rename: (from, to) => {
-        disk.rename(from, to);
+        // A store has no files on this disk.
+        if (!this.#stores.has(from)) disk.rename(from, to);
         this.#remove(from);
       },
     };
