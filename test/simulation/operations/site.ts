@@ -196,12 +196,14 @@ export class Site {
 
   /** Returns the labels of all messages that the leaders have. */
   async checkConfirmed(): Promise<ReadonlySet<string>> {
+    // Answers go on arriving while the states are read.
+    const confirmed = [...this.confirmed];
     const found = new Set<string>();
     for (const id of this.partitionIds)
       for (const { valueType, value } of await this.settled(this.cluster.state(id)))
         if (valueType === 'MESSAGE' && 'correlationKey' in value) found.add(value.correlationKey);
-    const lost = [...this.confirmed].filter((label) => !found.has(label));
-    if (lost.length > 0) throw new Broken('confirmed work stays', `${lost.length} of ${this.confirmed.size} messages are gone`);
+    const lost = confirmed.filter((label) => !found.has(label));
+    if (lost.length > 0) throw new Broken('confirmed work stays', `${lost.length} of ${confirmed.length} messages are gone`);
     return found;
   }
 
