@@ -8,5 +8,6 @@ export type {
   ExporterLog,
   ExporterModule,
   ExportResult,
+  ReplicaFate,
 } from './shell/exporters/exporter.ts';
 export { type TestBatch, type TestEvent, testBatch } from './shell/exporters/test-batch.ts';

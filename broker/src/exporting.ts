@@ -6,6 +6,7 @@ import { partitionNumber } from './core/protocol/key.ts';
 import { isProblem, type Problem } from './core/protocol/problem.ts';
 import { ExporterChanges } from './exporter-changes.ts';
 import { answerPositions, positionsOfOthers } from './exporter-positions.ts';
+import type { ReplicaFate } from './shell/exporters/exporter.ts';
 import { CLOSE_MS_DEFAULT, type ExporterSpec, HOLD_BYTES_DEFAULT, READ_MODEL, readExporterSpec } from './shell/exporters/exporter-spec.ts';
 import type { ExporterStatus } from './shell/exporters/exporter-thread.ts';
 import { Exporters } from './shell/exporters/exporters.ts';
@@ -94,8 +95,8 @@ export class Exporting {
   }
 
   /** Ends the export of a partition that this broker has no replica of any more. */
-  detach(partitionId: number): void {
-    this.exporters.detach(partitionId);
+  detach(partitionId: number, fate: ReplicaFate): void {
+    this.exporters.detach(partitionId, fate);
     this.answers?.detach(partitionNumber(this.#clusterId, partitionId));
   }
 

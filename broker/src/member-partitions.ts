@@ -136,8 +136,8 @@ export class MemberPartitions {
       },
       followPlan: (plan) => this.#followPlan(plan),
       openReplica: (id) => this.#openReplica(id, []),
-      removeReplica: (id) => this.#closeReplica(id, (own) => own.removePartition(id)),
-      setReplicaAside: (id, reason) => this.#closeReplica(id, (own) => this.#setAside(id, own, reason)),
+      removeReplica: (id) => this.#closeReplica(id, 'deleted', (own) => own.removePartition(id)),
+      setReplicaAside: (id, reason) => this.#closeReplica(id, 'setAside', (own) => this.#setAside(id, own, reason)),
       disk: () => (this.#isCounted('replicationStopped') ? 'replicationStopped' : this.#isCounted('diskFull') ? 'commandsStopped' : 'ok'),
     });
     const { peers, topology } = this.#member;
@@ -197,7 +197,7 @@ export class MemberPartitions {
   /** The replica has found that its data does not fit. It is still a member, so a new one takes its place at once. */
   async #replaceOutdated(id: number, reason: string): Promise<void> {
     try {
-      await this.#closeReplica(id, (folder) => this.#setAside(id, folder, reason));
+      await this.#closeReplica(id, 'setAside', (folder) => this.#setAside(id, folder, reason));
       await this.#openReplica(id, []);
     } catch (error) {
       this.#parts.log.error({ partition: id }, `the data of this replica cannot be set aside: ${String(error)}. Check the disk`);
@@ -335,7 +335,7 @@ export class MemberPartitions {
   }
 
   /** Closes a replica. `clear` takes its data out of the way. */
-  async #closeReplica(id: number, clear: (folder: DataFolder) => Promise<void>): Promise<void> {
+  async #closeReplica(id: number, fate: 'deleted' | 'setAside', clear: (folder: DataFolder) => Promise<void>): Promise<void> {
     const removed = this.#running.get(id);
     if (this.#folder === undefined || removed === undefined || this.#isStopping) return;
     this.#localIds = this.#localIds.filter((localId) => localId !== id);
@@ -344,7 +344,7 @@ export class MemberPartitions {
     this.#metrics.delete(id);
     this.#proxies?.detach(id);
     this.#member?.detach(id);
-    this.#parts.exporting()?.detach(id);
+    this.#parts.exporting()?.detach(id, fate);
     this.#changing.add(id);
     try {
       await removed.close();

@@ -273,7 +273,7 @@ function addExporter(admin: Command): void {
     .command('exporter')
     .description('show the exporters of a broker; pause, resume or drop one on all brokers')
     .argument('[name]', 'name of an exporter')
-    .argument('[action]', 'pause, resume or drop')
+    .argument('[action]', 'pause, resume, drop, or skip the record at which it keeps failing')
     .option('--management <address>', 'management port of a broker', '127.0.0.1:9600')
     .option('--json', 'print one line of JSON')
     .action(async (name: string | undefined, action: string | undefined, options: Options) => {

@@ -8,7 +8,7 @@ import { threadFile } from '../platform/thread-file.ts';
 import { deadLetterPath } from './dead-letters.ts';
 import { errorText } from './error-text.ts';
 import { ExportTroubles, type Failure, NO_PARTITION } from './export-troubles.ts';
-import type { BatchSize, ExportedPartition } from './exporter.ts';
+import type { BatchSize, ExportedPartition, ReplicaFate } from './exporter.ts';
 import { type FeedStatus, PartitionFeed, type Recalled } from './partition-feed.ts';
 import { StoredPositions } from './stored-positions.ts';
 import type { FromExport, FromThread, ThreadSettings, ToThread } from './thread-messages.ts';
@@ -133,7 +133,7 @@ export class ExporterThread {
     if (isLeading) this.#led.add(partitionId);
     else this.#led.delete(partitionId);
     if (this.settings.spec.isForAllReplicas) return;
-    if (!isLeading) return this.#leave(partitionId, false);
+    if (!isLeading) return this.#leave(partitionId);
     this.#askOthers(partitionId);
     if (this.#state === 'running') this.#feed(partitionId);
   }
@@ -151,8 +151,8 @@ export class ExporterThread {
   }
 
   /** Ends the export of a partition that this broker has no replica of any more. */
-  detach(partitionId: number): void {
-    this.#leave(partitionId, true);
+  detach(partitionId: number, fate: ReplicaFate): void {
+    this.#leave(partitionId, fate);
     this.#partitions.delete(partitionId);
     this.#led.delete(partitionId);
     this.#positions.forget(partitionId);
@@ -252,19 +252,19 @@ export class ExporterThread {
     return { position: this.#positions.position(partitionId) ?? 0, start: start ?? 0 };
   }
 
-  #leave(partitionId: number, isRemoved: boolean): void {
-    this.#endFeed(partitionId, isRemoved);
+  #leave(partitionId: number, fate?: ReplicaFate): void {
+    this.#endFeed(partitionId, fate);
     this.#troubles.forget(partitionId);
     this.#recalling.delete(partitionId);
     this.#changed.delete(partitionId);
   }
 
-  #endFeed(partitionId: number, isRemoved = false): void {
+  #endFeed(partitionId: number, fate?: ReplicaFate): void {
     const feed = this.#feeds.get(partitionId);
     if (feed === undefined) return;
     feed.stop();
     this.#feeds.delete(partitionId);
-    this.#send({ kind: 'detach', partitionId, isRemoved });
+    this.#send({ kind: 'detach', partitionId, fate });
   }
 
   /** The target has other records than this broker knew, so it is asked again what it has. */

@@ -63,9 +63,9 @@ async function close(exporter: Exporter): Promise<void> {
   port?.close();
 }
 
-async function stop(partition: PartitionExport, { partitionId, isRemoved }: Extract<ToThread, { kind: 'detach' }>): Promise<void> {
+async function stop(partition: PartitionExport, { partitionId, fate }: Extract<ToThread, { kind: 'detach' }>): Promise<void> {
   await partition.stop();
-  if (isRemoved) await exporter.remove?.(partitionId);
+  if (fate !== undefined) await exporter.remove?.(partitionId, fate);
 }
 
 const cancelLimit = systemPlatform.timers.schedule(CREATE_MS_MAX, () => {

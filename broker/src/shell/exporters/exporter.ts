@@ -65,11 +65,17 @@ export interface Exporter {
    * than the option `callTimeout`, the broker ends the thread and creates the exporter again.
    */
   export(batch: ExportBatch): Promise<ExportResult | void>;
-  /** Deletes what the exporter has on this broker for a partition, because the broker has no replica of it any more. */
-  remove?(partitionId: number): Promise<void>;
+  /**
+   * Deletes what the exporter has on this broker for a partition, because the broker has no replica of it any more.
+   * `fate` is `setAside` when the broker keeps the data of the replica for an operator; the exporter should do so, too.
+   */
+  remove?(partitionId: number, fate?: ReplicaFate): Promise<void>;
   /** Closes connections. */
   close?(): Promise<void>;
 }
+
+/** What has become of the data of a replica that a broker does not have any more. */
+export type ReplicaFate = 'deleted' | 'setAside';
 
 /** What a target has. */
 interface TargetHistory {

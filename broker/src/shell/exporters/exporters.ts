@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import type { Problem } from '../../core/protocol/problem.ts';
 import type { ExportSource } from '../partition/export-source.ts';
-import type { ExportedPartition } from './exporter.ts';
+import type { ExportedPartition, ReplicaFate } from './exporter.ts';
 import type { ExporterSpec } from './exporter-spec.ts';
 import { type ExporterParts, type ExporterStatus, ExporterThread } from './exporter-thread.ts';
 import type { ThreadSettings } from './thread-messages.ts';
@@ -55,8 +55,8 @@ export class Exporters {
   }
 
   /** Ends the export of a partition that this broker has no replica of any more. */
-  detach(partitionId: number): void {
-    for (const thread of this.#threads) thread.detach(partitionId);
+  detach(partitionId: number, fate: ReplicaFate): void {
+    for (const thread of this.#threads) thread.detach(partitionId, fate);
   }
 
   /** See `ExporterThread.setLeading`. */

@@ -119,12 +119,13 @@ test('another leader after a restart of all neither skips records of start=now n
   await publish(await leaderOf(cluster), 'three');
   await expect.poll(() => exported('cluster'), WAIT).toEqual(['one', 'two', 'three']);
   // The follower stores what the leader has exported.
-  const stored = (): readonly string[] =>
-    others.map((node) => readFileSync(join(cluster.dataFolder(node), 'exporters/own/position-1'), 'utf8'));
+  const positionOf = (node: number): string => readFileSync(join(cluster.dataFolder(node), 'exporters/own/position-1'), 'utf8');
   const lastPosition = (await leaderOf(cluster)).partitions[0]?.status().lastPosition;
-  await expect.poll(stored, WAIT).toEqual([String(lastPosition), String(lastPosition)]);
-  await stopAll();
-  await cluster.startAll();
+  await expect.poll(() => others.map(positionOf), WAIT).toEqual([String(lastPosition), String(lastPosition)]);
+  // The third broker comes back with an empty disk, and its new replica learns the position, too.
+  const third = [0, 1, 2].find((node) => !others.includes(node)) ?? 0;
+  await cluster.restart(third);
+  await expect.poll(() => Number(positionOf(third)), WAIT).toBeGreaterThanOrEqual(lastPosition ?? Number.NaN);
   await publish(await leaderOf(cluster), 'four');
   await expect.poll(() => exported('cluster'), WAIT).toEqual(['one', 'two', 'three', 'four']);
 });

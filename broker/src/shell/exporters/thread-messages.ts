@@ -1,7 +1,7 @@
 /** The messages between the broker and the thread of an exporter. */
 import type { PackedRecords } from '../partition/packed-records.ts';
 import type { Trouble } from './export-troubles.ts';
-import type { BatchSize, ExportedPartition, KnownRecord } from './exporter.ts';
+import type { BatchSize, ExportedPartition, KnownRecord, ReplicaFate } from './exporter.ts';
 import type { ExporterSpec } from './exporter-spec.ts';
 
 /** What a thread gets when it starts. */
@@ -25,8 +25,8 @@ export type ToThread =
       readonly records: readonly PackedRecords[];
       readonly snapshot: 'no' | 'part' | 'end';
     }
-  /** End the export of a partition. `isRemoved`: this broker has no replica of it any more. */
-  | { readonly kind: 'detach'; readonly partitionId: number; readonly isRemoved: boolean }
+  /** End the export of a partition. With a `fate`, this broker has no replica of it any more. */
+  | { readonly kind: 'detach'; readonly partitionId: number; readonly fate: ReplicaFate | undefined }
   | { readonly kind: 'close' };
 
 /** What the export of one partition says. */

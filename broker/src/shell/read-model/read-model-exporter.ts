@@ -4,7 +4,7 @@ import type { Exporter, ExporterContext } from '../exporters/exporter.ts';
 import { readPostgresAddress } from '../exporters/postgres/address.ts';
 import { TargetChanged, TargetRefused } from '../exporters/target-changed.ts';
 import { systemPlatform } from '../platform/platform.ts';
-import { emptyDatabase } from './copy/database-files.ts';
+import { emptyDatabase, setDatabaseAside } from './copy/database-files.ts';
 import { openHistoryFile, setAsideIfDamaged } from './copy/history-file.ts';
 import { ReadModelWriter } from './read-model-writer.ts';
 import type { Retention } from './retention.ts';
@@ -59,9 +59,13 @@ export function createExporter(context: ExporterContext): Exporter {
       }
       return { durablePosition: writer.durablePosition, completeSinceMs: writer.completeSinceMs };
     },
-    async remove(partitionId) {
+    async remove(partitionId, fate) {
       await closeWriter(writers, partitionId);
-      if (url === undefined) emptyDatabase(folder, partitionId);
+      if (url !== undefined) return;
+      if (fate !== 'setAside') return emptyDatabase(folder, partitionId);
+      log.warn(
+        `the history of partition ${partitionId} was moved to ${setDatabaseAside(folder, partitionId, 'outdated')}, like its replica`,
+      );
     },
     async close() {
       stop();

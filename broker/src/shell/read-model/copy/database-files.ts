@@ -45,12 +45,12 @@ export function removeOlderDatabases(folder: string, partitionId: number): void 
 }
 
 /** Moves the databases of a partition into a new folder, and returns that. An empty one takes their place. */
-export function setDatabaseAside(folder: string, partitionId: number): string {
+export function setDatabaseAside(folder: string, partitionId: number, reason: 'damaged' | 'outdated'): string {
   const names = databaseFiles(folder, partitionId);
   // Whoever still reads the old file learns from the name that there is a new one.
   const next = nextDatabasePath(folder, partitionId);
-  mkdirSync(join(folder, 'damaged'), { recursive: true });
-  const aside = mkdtempSync(join(folder, 'damaged', `partition-${partitionId}-`));
+  mkdirSync(join(folder, reason), { recursive: true });
+  const aside = mkdtempSync(join(folder, reason, `partition-${partitionId}-`));
   for (const name of names) renameSync(join(folder, name), join(aside, name));
   writeFileSync(next, '');
   return aside;

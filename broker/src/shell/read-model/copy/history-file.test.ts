@@ -6,8 +6,10 @@ import { afterAll, expect, test, vi } from 'vitest';
 import type { Exporter } from '../../exporters/exporter.ts';
 import { TargetChanged, TargetRefused } from '../../exporters/target-changed.ts';
 import { testBatch } from '../../exporters/test-batch.ts';
+import { systemPlatform } from '../../platform/platform.ts';
 import { SqlDatabase } from '../database.ts';
 import { createExporter } from '../read-model-exporter.ts';
+import { ReadModelWriter } from '../read-model-writer.ts';
 import { change, type Statements } from '../statements.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'millrace-history-file-'));
@@ -83,6 +85,43 @@ test('damage that only a write finds sets the file aside, too', async () => {
   await expect(exporter.export(testBatch([message], 2))).rejects.toThrow(TargetChanged);
   expect(filesAside(folder).some((name) => name.endsWith('partition-1.1.sqlite'))).toBe(true);
   expect(await exporter.open?.(partition)).toMatchObject({ position: 0 });
+  await exporter.close?.();
+});
+
+test('the history of a replica that is set aside is set aside with it', async () => {
+  const { exporter, folder } = await history();
+  await exporter.open?.(partition);
+  await exporter.remove?.(1, 'setAside');
+  expect(await exporter.open?.(partition)).toMatchObject({ position: 0 });
+  await exporter.close?.();
+  const [aside = ''] = readdirSync(join(folder, 'outdated'));
+  const kept = new SqlDatabase(join(folder, 'outdated', aside, 'partition-1.sqlite'));
+  expect(kept.all('SELECT name FROM message')).toEqual([{ name: 'paid' }]);
+  await kept.close();
+});
+
+test('old instances are deleted only by a time that the other brokers confirm', async () => {
+  const looks: (() => void)[] = [];
+  const schedule = vi.spyOn(systemPlatform.timers, 'schedule').mockImplementation((_delayMs, run) => {
+    looks.push(run);
+    return () => undefined;
+  });
+  const deleteOld = vi.spyOn(ReadModelWriter.prototype, 'deleteOld');
+  const times = [undefined, 7_000];
+  const log = { info: () => undefined, warn: () => undefined };
+  const options = { keepMs: '1', keepBytes: '1e12' };
+  const exporter = createExporter({
+    name: 'test',
+    options,
+    folder: mkdtempSync(join(root, 'clock')),
+    log,
+    trustedNowMs: () => times.shift(),
+  });
+  await exporter.open?.(partition);
+  looks.shift()?.();
+  looks.shift()?.();
+  schedule.mockRestore();
+  expect(deleteOld.mock.calls.map(([, nowMs]) => nowMs)).toEqual([7_000]);
   await exporter.close?.();
 });
 

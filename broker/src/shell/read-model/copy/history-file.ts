@@ -34,7 +34,7 @@ export async function openHistoryFile(place: HistoryPlace, partition: number): P
 export async function setAsideIfDamaged(error: unknown, database: Database | undefined, place: HistoryPlace): Promise<boolean> {
   if (!isDamage(error)) return false;
   await database?.close();
-  const aside = setDatabaseAside(place.folder, place.partitionId);
+  const aside = setDatabaseAside(place.folder, place.partitionId, 'damaged');
   place.log.warn(
     `the history of partition ${place.partitionId} is damaged (${String(error)}). It was moved to ${aside}, and is built anew`,
   );
