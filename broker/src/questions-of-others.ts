@@ -24,11 +24,21 @@ interface RemoteQuestion {
   readonly after: readonly { readonly partitionId: number; readonly position: string }[];
 }
 
+/** Why another broker has no answer. `isAbsent`: it does not keep this history. */
+interface Refused {
+  readonly refusal: QuestionProblem;
+  readonly isAbsent?: boolean;
+}
+
 /** Answers other brokers from the replicas of this one. */
 export function answerOthers(admin: AdminTopic, local: LocalAnswers): void {
   admin.answer('question', async (_from, facts) => {
     const { number, question, visible, timeoutMs, after } = facts as unknown as RemoteQuestion;
-    if (!local.has(number)) return { refusal: { kind: 'unavailable', problem: `this broker has no replica of partition ${number}` } };
+    if (!local.has(number))
+      return {
+        refusal: { kind: 'unavailable', problem: `this broker does not answer for partition ${number} at present` },
+        isAbsent: true,
+      };
     const positions = after.map(({ partitionId, position }) => ({ partitionId, position: BigInt(position) }));
     const answer = await local.ask([number], question, { visible, timeoutMs, after: positions });
     return isProblem<QuestionProblem>(answer) ? { refusal: answer } : { ...answer, answers: answer.answers.map(toJson) };
@@ -42,15 +52,19 @@ export function askOthers(admin: AdminTopic, topology: Pick<Topology, 'othersWit
     const positions = after.map(({ partitionId, position }) => ({ partitionId, position: String(position) }));
     const asked: RemoteQuestion = { number, question, visible, timeoutMs, after: positions };
     const waitMs = ANSWER_MS_MAX + (after.length === 0 ? 0 : (timeoutMs ?? ANSWER_MS_MAX));
-    let refusal: QuestionProblem = { kind: 'unavailable', problem: `no broker with partition ${id} can be reached at present` };
+    // The reason of a broker that has the history says more than silence, and silence more than a broker without it.
+    let refusal: QuestionProblem | undefined;
+    let silence: string | undefined;
     for (const broker of topology.othersWith(id)) {
-      const found = await admin.ask<PartialAnswer | { readonly refusal: QuestionProblem }>(broker, 'question', { ...asked }, waitMs);
-      if (isProblem(found)) refusal = { kind: 'unavailable', problem: `broker ${broker} does not answer: ${found.problem}` };
+      const found = await admin.ask<PartialAnswer | Refused>(broker, 'question', { ...asked }, waitMs);
+      if (isProblem(found)) silence ??= `broker ${broker} does not answer: ${found.problem}`;
       else if (!('refusal' in found)) return { ...found, answers: found.answers.map(fromJson) };
       else if (found.refusal.kind !== 'unavailable') return found.refusal;
-      else refusal = found.refusal;
+      else if (found.isAbsent !== true) refusal ??= found.refusal;
     }
-    return refusal;
+    return (
+      refusal ?? { kind: 'unavailable', problem: silence ?? `no broker has the history of partition ${id} at present: ask again later` }
+    );
   };
 }
 

@@ -58,7 +58,7 @@ export function addProcessMetrics(registry: Registry, view: ManagementView): voi
     new Gauge({
       name,
       help,
-      labelNames: [...LABELS[statistic]],
+      labelNames: [...(LABELS[statistic] ?? [])],
       registers: [registry],
       async collect() {
         // The leader of a partition counts it, so that the sum over all brokers is right.
@@ -73,14 +73,10 @@ export function addProcessMetrics(registry: Registry, view: ManagementView): voi
     });
 }
 
-const LABELS: { readonly [S in keyof Statistics]: readonly string[] } = {
+const LABELS: { readonly [S in keyof Statistics]?: readonly string[] } = {
   processInstances: ['process', 'version'],
   errors: ['process', 'element', 'type'],
   jobs: ['process', 'type'],
-  elements: [],
-  reachedElements: [],
-  retries: [],
-  callHierarchy: [],
 };
 
 /** Adds how far each exporter is. */

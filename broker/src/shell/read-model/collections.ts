@@ -39,6 +39,14 @@ export const USER_TASK_STATES = [
 export const BATCH_ITEM_STATES = ['ACTIVE', 'COMPLETED', 'FAILED', 'CANCELED'] as const;
 
 const tenantId = text;
+/** That of the instance. */
+const businessId = filterOnly(nullable(text));
+const batchOperationType = word(BATCH_OPERATION_TYPES, [
+  'DELETE_DECISION_DEFINITION',
+  'DELETE_DECISION_INSTANCE',
+  'DELETE_PROCESS_DEFINITION',
+  'UPDATE_VARIABLE',
+]);
 
 export const collections = {
   processInstances: {
@@ -54,7 +62,7 @@ export const collections = {
     rootProcessInstanceKey: key,
     startDate: date,
     endDate: nullable(date),
-    state: word(INSTANCE_STATES),
+    state: word(INSTANCE_STATES, ['SUSPENDED']),
     /** Whether the instance, or one that it called, has an open incident. */
     hasIncident: flag,
     tags: textList,
@@ -74,6 +82,11 @@ export const collections = {
     elementId: filterOnly(text),
     elementInstanceState: filterOnly(word(INSTANCE_STATES)),
     hasElementInstanceIncident: filterOnly(flag),
+    /** A batch operation that had the instance, or an incident of it, as an item. The two names mean the same. */
+    batchOperationKey: filterOnly(key),
+    batchOperationId: filterOnly(key),
+    /** Always null: instances cannot be suspended. */
+    suspendedDate: filterOnly(nullable(date)),
   },
   elementInstances: {
     elementInstanceKey: key,
@@ -84,7 +97,7 @@ export const collections = {
     elementId: text,
     /** The name in the diagram, or the id if there is none. */
     elementName: text,
-    type: word(ELEMENT_TYPES),
+    type: word(ELEMENT_TYPES, ['UNKNOWN']),
     state: word(INSTANCE_STATES),
     startDate: date,
     endDate: nullable(date),
@@ -114,15 +127,18 @@ export const collections = {
     elementId: text,
     elementInstanceKey: key,
     jobKey: nullable(key),
-    errorType: word(ERROR_TYPES),
+    errorType: word(ERROR_TYPES, ['UNSPECIFIED']),
     errorMessage: text,
-    state: word(['ACTIVE', 'RESOLVED']),
+    state: word(['ACTIVE', 'RESOLVED'], ['MIGRATED', 'PENDING', 'UNKNOWN']),
     creationTime: date,
     tenantId,
     /** Ours. */
     resolutionTime: nullable(date),
     /** Ours: the same for messages that differ only in their numbers. See the statistic `errors`. */
     errorHashCode: filterOnly(integer),
+    /** Ours: the incident is in this instance or element instance, or in something inside it or called by it. */
+    ancestorProcessInstanceKey: filterOnly(key),
+    ancestorElementInstanceKey: filterOnly(key),
   },
   jobs: {
     jobKey: key,
@@ -158,6 +174,7 @@ export const collections = {
     failedWorkers: textList,
     /** Ours: how often the lease ended before the worker had answered. */
     timeoutCount: integer,
+    businessId,
   },
   userTasks: {
     userTaskKey: key,
@@ -187,6 +204,7 @@ export const collections = {
     /** One of the groups or users. */
     candidateGroup: filterOnly(text),
     candidateUser: filterOnly(text),
+    businessId,
   },
   /** Published messages. Ours. */
   messages: {
@@ -215,6 +233,10 @@ export const collections = {
     elementId: text,
     elementInstanceKey: nullable(key),
     tenantId,
+    businessId,
+    messageSubscriptionType: filterOnly(word(['PROCESS_EVENT', 'START_EVENT'])),
+    processDefinitionName: filterOnly(nullable(text)),
+    processDefinitionVersion: filterOnly(integer),
   },
   /** Messages that reached a subscription: one item for each pair. */
   correlatedMessageSubscriptions: {
@@ -231,6 +253,7 @@ export const collections = {
     elementId: text,
     elementInstanceKey: nullable(key),
     tenantId,
+    businessId,
   },
   /** Commands that people gave, as far as the web page or a proxy said who it was. Ours. */
   actions: {
@@ -319,7 +342,7 @@ export const collections = {
     decisionDefinitionType: word(['DECISION_TABLE', 'LITERAL_EXPRESSION', 'UNSPECIFIED', 'UNKNOWN']),
     decisionRequirementsKey: key,
     rootDecisionDefinitionKey: key,
-    state: word(['EVALUATED', 'FAILED']),
+    state: word(['EVALUATED', 'FAILED'], ['UNSPECIFIED', 'UNKNOWN']),
     evaluationDate: date,
     evaluationFailure: nullable(text),
     /** JSON text. */
@@ -332,21 +355,22 @@ export const collections = {
     rootProcessInstanceKey: nullable(key),
     elementInstanceKey: nullable(key),
     tenantId,
+    businessId,
   },
   /** Actions with many items, such as "retry these incidents". */
   batchOperations: {
     batchOperationKey: key,
-    batchOperationType: word(BATCH_OPERATION_TYPES),
-    state: word(BATCH_OPERATION_STATES),
+    batchOperationType,
+    state: word(BATCH_OPERATION_STATES, ['FAILED', 'PARTIALLY_COMPLETED']),
     startDate: date,
     endDate: nullable(date),
-    actorType: nullable(word(['USER'])),
+    actorType: nullable(word(['USER'], ['ANONYMOUS', 'CLIENT', 'UNKNOWN'])),
     actorId: nullable(text),
     operationsTotalCount: integer,
     operationsCompletedCount: integer,
     operationsFailedCount: integer,
     /** The name that filters have for the type. */
-    operationType: filterOnly(word(BATCH_OPERATION_TYPES)),
+    operationType: filterOnly(batchOperationType),
     /** Ours: what is done with each item, as JSON. */
     plan: json,
     /** Ours. Null: the items belong to several processes. */
@@ -356,10 +380,10 @@ export const collections = {
     /** The incident or the process instance. */
     itemKey: key,
     batchOperationKey: key,
-    operationType: word(BATCH_OPERATION_TYPES),
+    operationType: batchOperationType,
     processInstanceKey: key,
     /** CANCELED: the operation was stopped before. */
-    state: word(BATCH_ITEM_STATES),
+    state: word(BATCH_ITEM_STATES, ['SKIPPED']),
     processedDate: nullable(date),
     /** Why the broker refused the command. */
     errorMessage: nullable(text),
@@ -367,6 +391,8 @@ export const collections = {
     itemIndex: integer,
   },
   forms: { formKey: key, formId: text, version: integer, versionTag: nullable(text), resourceName: text, tenantId },
+  /** Ours. User tasks keep their form when it is deleted. */
+  deletedForms: { formKey: key, formId: text, version: integer, tenantId },
   resources: { resourceKey: key, resourceId: text, version: integer, versionTag: nullable(text), resourceName: text, tenantId },
 } as const satisfies Record<string, Readonly<Record<string, ItemField<unknown>>>>;
 

@@ -38,8 +38,8 @@ export interface Dialect {
   items(list: string): string;
   /** Returns a table `f` with the lines of a text in `value`, and their numbers in `key`. */
   lines(text: string): string;
-  /** Returns a JSON value as number; null if it is none. */
-  number(json: string): string;
+  /** Returns a text that is compared by its bytes, whatever the language of the database is. */
+  bytewise(text: string): string;
   /** Returns the condition that a text has a pattern with `*`, `?` and backslashes. */
   like(text: string, pattern: string): Sql;
   /** Behind a column of ORDER BY that can be null: null is the smallest value. */

@@ -13,12 +13,14 @@ export interface ItemField<T> {
   readonly isFilterOnly: boolean;
   /** The possible values of a `word`. */
   readonly words: readonly string[];
+  /** Further words that filters may name, because Camunda's API has them. No item has one. */
+  readonly unusedWords: readonly string[];
   /** Carries the type; there is no value. */
   readonly type?: T;
 }
 
 function field<T>(kind: ItemField<T>['kind'], words: readonly string[] = []): ItemField<T> {
-  return { kind, isNullable: false, isFilterOnly: false, words };
+  return { kind, isNullable: false, isFilterOnly: false, words, unusedWords: [] };
 }
 
 export const key = field<string>('key');
@@ -31,8 +33,8 @@ export const textMap = field<Readonly<Record<string, string>>>('map');
 export const json = field<string>('json');
 
 /** One word of a list. */
-export function word<const W extends readonly string[]>(words: W): ItemField<W[number]> {
-  return field('word', words);
+export function word<const W extends readonly string[]>(words: W, unusedWords: readonly string[] = []): ItemField<W[number]> {
+  return { ...field<W[number]>('word', words), unusedWords };
 }
 
 /** A field that can be null. */

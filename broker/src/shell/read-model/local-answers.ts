@@ -120,7 +120,7 @@ export class LocalAnswers {
     if (late !== undefined) return late;
     const partitions = numbers.flatMap((number) => this.#partitions.get(number)?.numbers ?? []);
     const refusal = partitions.map(({ partitionId }) => this.#parts.exporter.refusal(partitionId)).find((reason) => reason !== '');
-    if (refusal !== undefined) return { kind: 'unavailable', problem: `there is no history: ${refusal}` };
+    if (refusal !== undefined) return { kind: 'unavailable', problem: `there is no history: ${refusal}`, isLasting: true };
     const { answers, completeSinceMs } = await this.#thread.ask({ partitions, question, visible: options.visible });
     return isProblem<QuestionProblem>(answers) ? answers : { answers, completeSinceMs, behindMs: this.behindMs };
   }

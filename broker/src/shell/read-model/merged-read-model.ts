@@ -5,9 +5,11 @@
 import { isProblem } from '../../core/protocol/problem.ts';
 import type { CollectionName } from './collections.ts';
 import type { LocalAnswers, PartialAnswer } from './local-answers.ts';
+import { withBatchInstances } from './questions/batch-filter.ts';
+import { oversizedFilter } from './questions/limits.ts';
 import { mergePages, mergeStatistics } from './questions/merge.ts';
 import { orderOf } from './questions/order.ts';
-import { rangeOf } from './questions/partition-questions.ts';
+import { type PlacedItem, rangeOf } from './questions/partition-questions.ts';
 import type { Answers, Question } from './questions/thread-messages.ts';
 import type { DeployedFile, Found, Freshness, Page, QuestionOptions, QuestionProblem, ReadModel, Search, Statistics } from './questions.ts';
 
@@ -17,6 +19,7 @@ const DEPLOYED: ReadonlySet<CollectionName> = new Set([
   'decisionDefinitions',
   'decisionRequirements',
   'forms',
+  'deletedForms',
   'resources',
 ]);
 
@@ -55,10 +58,20 @@ export class MergedReadModel implements ReadModel {
     const range = rangeOf(search.page);
     if (isProblem<QuestionProblem>(order)) return order;
     if (isProblem<QuestionProblem>(range)) return range;
-    const question: Question = { kind: 'search', collection, search: search as Search<CollectionName> };
+    const prepared = await this.#prepared(search.filter, collection === 'processInstances', options);
+    if (isProblem<QuestionProblem>(prepared)) return prepared;
+    const question: Question = {
+      kind: 'search',
+      collection,
+      search: { ...search, ...prepared } as Search<CollectionName>,
+      defersLarge: true,
+    };
     const pages = await this.#ask<'search'>(question, options, DEPLOYED.has(collection));
     if (isProblem<QuestionProblem>(pages)) return pages;
-    return mergePages<C>(pages, order, { ...range, isBackward: search.page?.before !== undefined }, this.freshness());
+    const page = mergePages(pages, order, { ...range, isBackward: search.page?.before !== undefined, mayShorten: search.mayShorten });
+    if (isProblem<QuestionProblem>(page)) return page;
+    const items = await this.#whole(collection, page.items, search.fullValues === true, options);
+    return isProblem<QuestionProblem>(items) ? items : { ...page, items: items as Page<C>['items'], ...this.freshness() };
   }
 
   async get<C extends CollectionName>(collection: C, key: string, options: QuestionOptions = {}): Promise<Found<C> | QuestionProblem> {
@@ -78,7 +91,9 @@ export class MergedReadModel implements ReadModel {
     about: Statistics[S]['about'],
     options: QuestionOptions = {},
   ): Promise<(Freshness & { readonly items: readonly Statistics[S]['item'][] }) | QuestionProblem> {
-    const found = await this.#ask<'statistics'>({ kind: 'statistics', name, about }, options, false);
+    const prepared = oversizedFilter(about) ?? ('filter' in about ? await this.#prepared(about.filter, name === 'elements', options) : {});
+    if (isProblem<QuestionProblem>(prepared)) return prepared;
+    const found = await this.#ask<'statistics'>({ kind: 'statistics', name, about: { ...about, ...prepared } }, options, false);
     if (isProblem<QuestionProblem>(found)) return found;
     const merged = mergeStatistics(name, found) as unknown as readonly Statistics[S]['item'][];
     const items =
@@ -94,6 +109,35 @@ export class MergedReadModel implements ReadModel {
 
   onChange(listener: () => void): () => void {
     return this.#parts.local?.onChange(listener) ?? (() => undefined);
+  }
+
+  /** Returns a filter as the partitions get it. */
+  async #prepared(filter: unknown, isOfInstances: boolean, options: QuestionOptions): Promise<object | QuestionProblem> {
+    const problem = oversizedFilter(filter);
+    if (problem !== undefined || !isOfInstances) return problem ?? {};
+    return await withBatchInstances(filter, async (batchOperationKey) => {
+      const found = await this.statistics('batchInstances', { batchOperationKey }, { ...options, partitions: undefined });
+      return isProblem<QuestionProblem>(found) ? found : found.items.map(({ processInstanceKey }) => processInstanceKey);
+    });
+  }
+
+  /** Reads the large items of a page. One that was deleted in the meantime is left out. */
+  async #whole(
+    collection: CollectionName,
+    placed: readonly PlacedItem[],
+    fullValues: boolean,
+    { visible, signal }: QuestionOptions,
+  ): Promise<readonly object[] | QuestionProblem> {
+    const large = placed.filter(({ item }) => item === undefined).map(({ place }) => place);
+    const read = new Map<string, PlacedItem['item']>();
+    for (const partition of new Set(large.map((place) => place.partition))) {
+      const keys = large.filter((place) => place.partition === partition).map(({ key }) => key);
+      const options = { visible, signal, partitions: [partition] };
+      const found = await this.#ask<'items'>({ kind: 'items', collection, keys, fullValues }, options, false);
+      if (isProblem<QuestionProblem>(found)) return found;
+      for (const { place, item } of found.flat()) read.set(`${partition} ${place.key}`, item);
+    }
+    return placed.map(({ item, place }) => item ?? read.get(`${place.partition} ${place.key}`)).filter((item) => item !== undefined);
   }
 
   async #ask<K extends keyof Answers>(

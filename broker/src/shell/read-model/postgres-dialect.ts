@@ -15,9 +15,6 @@ const TYPES: readonly (readonly [RegExp, string])[] = [
   [/ WITHOUT ROWID\b/g, ''],
 ];
 
-/** A JSON number that is not too large for `numeric`. */
-const NUMBER = "'^-?[0-9]{1,250}([.][0-9]{1,250})?([eE][+-]?[0-9]{1,3})?$'";
-
 /**
  * The size of files does not shrink when rows are deleted. So each table counts with the share of its pages
  * that live rows need. One without statistics does not count, so that nothing is deleted by mistake.
@@ -41,7 +38,7 @@ export const postgresDialect: Dialect = {
   indexOf: 'strpos',
   items: (list) => `json_array_elements_text(CAST(${list} AS json)) m (value)`,
   lines: (text) => `unnest(string_to_array(${text}, chr(10))) WITH ORDINALITY f (value, key)`,
-  number: (json) => `CASE WHEN ${json} ~ ${NUMBER} THEN CAST(${json} AS numeric) END`,
+  bytewise: (text) => `(${text}) COLLATE "C"`,
   like: (text, pattern) => ({ text: `CAST(${text} AS text) LIKE ?`, parameters: [likeOf(pattern)] }),
   nullOrder: (direction) => (direction === 'ASC' ? ' NULLS FIRST' : ' NULLS LAST'),
   *insert(table, { own, common, kept = [] }, rows) {

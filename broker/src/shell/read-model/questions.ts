@@ -85,6 +85,8 @@ export interface QuestionProblem extends Problem {
    * present; the question can be repeated.
    */
   readonly kind: 'invalid' | 'timeout' | 'unavailable';
+  /** Of `unavailable`: it stays so until an operator acts. */
+  readonly isLasting?: boolean;
 }
 
 /** How old an answer is, and how far back it goes. */
@@ -106,6 +108,8 @@ export interface Search<C extends CollectionName> {
   readonly page?: PageRequest | undefined;
   /** Whether to return values of variables in full. Default: a value is cut after 8,191 characters. */
   readonly fullValues?: boolean | undefined;
+  /** Whether a page of more than 16 MiB ends early, see {@link Page.isShortened}. Default: it is refused. */
+  readonly mayShorten?: boolean | undefined;
 }
 
 export interface Sort<C extends CollectionName> {
@@ -128,9 +132,12 @@ export interface PageRequest {
 
 /**
  * All conditions must be true. A value alone means `$eq`. With `$or`, at least one of its filters
- * must be true, too.
+ * must be true, too; with `$and`, all of them.
  */
-export type Filter<C extends CollectionName> = FieldFilters<C> & { readonly $or?: readonly FieldFilters<C>[] | undefined };
+export type Filter<C extends CollectionName> = FieldFilters<C> & {
+  readonly $or?: readonly Filter<C>[] | undefined;
+  readonly $and?: readonly Filter<C>[] | undefined;
+};
 
 type FieldFilters<C extends CollectionName> = {
   readonly [F in keyof Fields<C>]?: Condition<NonNullable<FieldType<Fields<C>[F]>>> | undefined;
@@ -147,8 +154,8 @@ type VariableFilters<C extends CollectionName> = C extends 'processInstances'
     : unknown;
 
 /**
- * A condition on a variable. `value` is compared with the JSON text: the text `a` is `"a"`. `$gt`,
- * `$gte`, `$lt` and `$lte` compare numbers.
+ * A condition on a variable. `value` is JSON text, and values are compared: `100.0` equals `100`. `$gt`,
+ * `$gte`, `$lt` and `$lte` compare numbers with numbers, and strings with strings.
  */
 export interface VariableFilter {
   readonly name: string;
@@ -191,6 +198,8 @@ export interface Page<C extends CollectionName> extends Freshness {
   /** Null when the page is empty. Base64. */
   readonly startCursor: string | null;
   readonly endCursor: string | null;
+  /** Whether the page has fewer items than its limit because of their size. The cursors lead to the others. */
+  readonly isShortened: boolean;
 }
 
 /** The answer of {@link ReadModel.get}. */
@@ -220,7 +229,7 @@ export interface Statistics {
       readonly active: number;
       readonly completed: number;
       readonly canceled: number;
-      /** Element instances with an open incident. */
+      /** Element instances with an open incident, also inside them or in an instance that they called. */
       readonly incidents: number;
       /** Sum of the times of all completed ones, in milliseconds. */
       readonly completedMs: number;
@@ -302,6 +311,61 @@ export interface Statistics {
       readonly failedAgain: number;
       /** Still at the step. */
       readonly waiting: number;
+    };
+  };
+  /** The instances that were items of some batch operations, or whose incidents were. */
+  readonly batchInstances: {
+    readonly about: { readonly batchOperationKey: Condition<string> };
+    readonly item: { readonly processInstanceKey: string };
+  };
+  /** Instances with an open incident, grouped by error and definition. See `errors` for what one error is. */
+  readonly instancesByError: {
+    readonly about: { readonly errorHashCode?: number | undefined };
+    readonly item: {
+      readonly errorHashCode: number;
+      /** The first of the messages, in the order of their characters. */
+      readonly errorMessage: string;
+      readonly processDefinitionId: string;
+      readonly processDefinitionKey: string;
+      readonly processDefinitionName: string;
+      readonly processDefinitionVersion: number;
+      readonly tenantId: string;
+      readonly activeInstancesWithErrorCount: number;
+    };
+  };
+  /** For each process definition: the subscriptions of its instances that wait for a message. */
+  readonly messageSubscriptions: {
+    readonly about: { readonly filter?: Filter<'messageSubscriptions'> | undefined };
+    readonly item: {
+      readonly processDefinitionId: string;
+      readonly processDefinitionKey: string;
+      readonly tenantId: string;
+      readonly processInstancesWithActiveSubscriptions: number;
+      readonly activeSubscriptions: number;
+    };
+  };
+  /** How often jobs were created, completed and failed between two dates, both included. A thrown error is a failure. */
+  readonly jobEvents: {
+    readonly about: {
+      readonly from: string;
+      readonly to: string;
+      /** On `type`. If grouped by `error`, on `errorCode` and `errorMessage`, too: then only failures count. */
+      readonly filter?: Filter<'jobs'> | undefined;
+      readonly by: readonly ('type' | 'worker' | 'error')[];
+      /** Groups by time, too: the length of an interval in milliseconds. */
+      readonly resolutionMs?: number | undefined;
+    };
+    /** What the items are not grouped by is empty. */
+    readonly item: {
+      readonly event: 'created' | 'completed' | 'failed';
+      readonly jobType: string;
+      readonly worker: string;
+      readonly errorCode: string;
+      readonly errorMessage: string;
+      /** The beginning of the interval. */
+      readonly time: string;
+      readonly count: number;
+      readonly lastTime: string;
     };
   };
   /** The instances from the one that nobody called down to this one. */

@@ -21,6 +21,8 @@ const INSTANCES_PER_SLICE = 200;
 const MESSAGES_PER_SLICE = 1000;
 /** Evaluated decisions that do not belong to an instance, the same. */
 const EVALUATIONS_PER_SLICE = 1000;
+/** Failures of jobs, the same. */
+const FAILURES_PER_SLICE = 1000;
 /** Items of batch operations, the same. */
 const BATCH_ITEMS_PER_SLICE = 1000;
 
@@ -37,7 +39,8 @@ export function* deleteSlice(dialect: Dialect, { keepMs, keepBytes }: Retention,
   yield change('DELETE FROM deed WHERE at < ?', [nowMs - keepMs]);
   const hasBatches = yield* deleteBatchItems(dialect, nowMs - keepMs);
   const hasInstances = yield* deleteInstances(dialect, until);
-  return hasMessages || hasEvaluations || hasBatches || hasInstances;
+  const hasFailures = yield* deleteJobFailures(dialect, until);
+  return hasFailures || hasMessages || hasEvaluations || hasBatches || hasInstances;
 }
 
 /** Deletes the oldest messages that have expired and were published before a time. */
@@ -57,6 +60,13 @@ function* deleteEvaluations(dialect: Dialect, until: number): Statements<boolean
     EVALUATIONS_PER_SLICE,
   ]);
   yield deleteRows(dialect, 'evaluation', 'key', keysOf(found));
+  return found.length > 0;
+}
+
+/** Deletes the oldest failures of jobs, also of running instances: a job can fail without end. */
+function* deleteJobFailures(dialect: Dialect, until: number): Statements<boolean> {
+  const found = yield query('SELECT key FROM job_failure WHERE at < ? ORDER BY at LIMIT ?', [until, FAILURES_PER_SLICE]);
+  yield deleteRows(dialect, 'job_failure', 'key', keysOf(found));
   return found.length > 0;
 }
 

@@ -5,12 +5,13 @@
  * Times are milliseconds since 1970. Words are stored as their place in the list of the field (see
  * `collections.ts`), so these lists only grow at their end.
  */
-import type { Dialect } from './dialect.ts';
+import type { Dialect, RowChange } from './dialect.ts';
+import { comparedForms } from './json-value.ts';
 import { change, query, type Statements } from './statements.ts';
 
 /**
  * Version of the tables in {@link SCHEMA}. {@link UPGRADES} bring them to the newest one. An older or newer
- * database is deleted, and built anew from the log and the state, without instances that ended before.
+ * database is refused and left as it is.
  */
 const FIRST_VERSION = 4;
 
@@ -121,7 +122,34 @@ ALTER TABLE job ADD COLUMN failed_workers TEXT;
   // Evaluations without an instance are deleted by their age.
   'CREATE INDEX evaluation_alone ON evaluation (evaluated) WHERE instance IS NULL;',
   'ALTER TABLE job ADD COLUMN timeouts INTEGER;',
+  // Of earlier failures, a job has only their number and the last one. Of a deleted form, only the file is left.
+  `
+ALTER TABLE variable ADD COLUMN plain TEXT;
+ALTER TABLE variable ADD COLUMN digest TEXT;
+ALTER TABLE message ADD COLUMN plain TEXT;
+ALTER TABLE message ADD COLUMN digest TEXT;
+ALTER TABLE evaluation ADD COLUMN plain TEXT;
+ALTER TABLE evaluation ADD COLUMN digest TEXT;
+CREATE INDEX variable_plain ON variable (name, substr(plain, 1, 64), instance, scope) WHERE plain IS NOT NULL;
+CREATE TABLE job_failure (key INTEGER PRIMARY KEY, instance INTEGER, definition INTEGER, type TEXT, worker TEXT, error_code TEXT,
+  error_message TEXT, failures INTEGER, at INTEGER);
+CREATE INDEX job_failure_of_instance ON job_failure (instance);
+CREATE INDEX job_failure_at ON job_failure (at);
+INSERT INTO job_failure SELECT -key, instance, definition, type, worker, error_code, error_message,
+  coalesce(failures, 0) + CASE WHEN error_code IS NULL THEN 0 ELSE 1 END, updated FROM job WHERE failures > 0 OR error_code IS NOT NULL;
+ALTER TABLE subscription ADD COLUMN consumed INTEGER;
+UPDATE subscription SET consumed = 1 WHERE state = 1;
+CREATE TABLE deleted_form (key INTEGER PRIMARY KEY, form TEXT, version INTEGER, tenant TEXT);
+INSERT INTO deleted_form SELECT key, '', 0, tenant FROM file WHERE key IN (SELECT form FROM user_task) AND key NOT IN (SELECT key FROM form);
+`,
 ];
+
+/** The version from which these columns have the forms of `json-value.ts` beside them. */
+const COMPARED_FORMS_VERSION = 11;
+const JSON_COLUMNS = { variable: 'value', message: 'variables', evaluation: 'result' };
+/** Rows whose sizes an upgrade reads at once, and bytes of their texts. */
+const UPGRADE_ROWS_MAX = 5_000;
+const UPGRADE_BYTES_MAX = 4 * 1024 * 1024;
 
 /** Tables whose rows belong to a process instance and are deleted with it. */
 export const TABLES_OF_INSTANCE = [
@@ -129,6 +157,7 @@ export const TABLES_OF_INSTANCE = [
   'variable',
   'incident',
   'job',
+  'job_failure',
   'user_task',
   'timer',
   'subscription',
@@ -148,8 +177,35 @@ export function* prepareSchema(dialect: Dialect): Statements<boolean> {
   if (version !== 0 && (version < FIRST_VERSION || version > newest)) return false;
   if (version === 0) yield* eachOf(dialect.definition(SCHEMA));
   for (const upgrade of UPGRADES.slice(Math.max(0, version - FIRST_VERSION))) yield* eachOf(dialect.definition(upgrade));
+  if (version !== 0 && version < COMPARED_FORMS_VERSION)
+    for (const [table, column] of Object.entries(JSON_COLUMNS)) yield* addComparedForms(dialect, table, column);
   yield change(dialect.setVersion(newest));
   return true;
+}
+
+/** Computes the forms of all rows of a table, in slices. */
+function* addComparedForms(dialect: Dialect, table: string, column: string): Statements<void> {
+  for (let after = -1; ; ) {
+    const sizes = yield query(`SELECT key, octet_length(${column}) AS bytes FROM ${table} WHERE key > ? ORDER BY key LIMIT ?`, [
+      after,
+      UPGRADE_ROWS_MAX,
+    ]);
+    if (sizes.length === 0) return;
+    let bytes = 0;
+    for (const row of sizes) {
+      bytes += Number(row['bytes']);
+      if (bytes < UPGRADE_BYTES_MAX && row !== sizes.at(-1)) continue;
+      const last = Number(row['key']);
+      const rows = yield query(`SELECT key, ${column} AS json FROM ${table} WHERE key > ? AND key <= ?`, [after, last]);
+      const changes = rows.flatMap(({ key, json }): RowChange[] => {
+        const { plain, digest } = comparedForms(String(json));
+        return plain === null && digest === null ? [] : [[Number(key), { plain, digest }]];
+      });
+      if (changes.length > 0) yield* dialect.update(table, changes);
+      after = last;
+      bytes = 0;
+    }
+  }
 }
 
 /** Yields the statements of a text. None of them contains a semicolon. */

@@ -19,8 +19,8 @@ export const sqliteDialect: Dialect = {
   indexOf: 'instr',
   items: (list) => `json_each(${list}) m`,
   lines: (text) => `json_each('["' || replace(${text}, char(10), '","') || '"]') f`,
-  number: (json) => `CASE WHEN json_type(${json}) IN ('integer', 'real') THEN CAST(${json} AS REAL) END`,
-  like: (text, pattern) => ({ text: `${text} GLOB ?`, parameters: [globOf(pattern)] }),
+  bytewise: (text) => text,
+  like: (text, pattern) => ({ text: `(${text}) GLOB ?`, parameters: [globOf(pattern)] }),
   nullOrder: () => '',
   insert(table, columns, rows) {
     let insertion = insertions.get(columns);

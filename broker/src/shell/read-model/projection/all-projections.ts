@@ -6,8 +6,8 @@ import type { PackedRecords } from '../../partition/packed-records.ts';
 import { batchOperations } from './batch-operations.ts';
 import { projectDeed } from './deeds.ts';
 import { decisionRequirements, decisions, evaluations, forms, processes, resources } from './definitions.ts';
-import { began, incidents, processInstanceCreations, processInstances, variables } from './instances.ts';
-import { jobBatches, jobs, timers, userTaskBegan, userTasks } from './jobs.ts';
+import { began, historyDeletions, incidents, processInstanceCreations, processInstances, variables } from './instances.ts';
+import { jobBatches, jobFailed, jobs, timers, userTaskBegan, userTasks } from './jobs.ts';
 import { messages, startSubscriptions, subscriptionBegan, subscriptions } from './messages.ts';
 import type { Project, Projection } from './projection.ts';
 import type { Tables } from './tables.ts';
@@ -17,7 +17,7 @@ const projections: { readonly [T in ValueTypeName]?: Projection<T> } = {
   PROCESS_INSTANCE_CREATION: processInstanceCreations,
   VARIABLE: variables,
   INCIDENT: incidents,
-  JOB: jobs,
+  JOB: { ...jobs, FAILED: both(jobs.FAILED, jobFailed), ERROR_THROWN: both(jobs.ERROR_THROWN, jobFailed) },
   JOB_BATCH: jobBatches,
   USER_TASK: userTasks,
   TIMER: timers,
@@ -31,6 +31,7 @@ const projections: { readonly [T in ValueTypeName]?: Projection<T> } = {
   RESOURCE: resources,
   DECISION_EVALUATION: evaluations,
   BATCH_OPERATION: batchOperations,
+  HISTORY_DELETION: historyDeletions,
 };
 
 /** Events of a snapshot that begin something which the log began with another event. */

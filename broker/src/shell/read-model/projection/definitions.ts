@@ -4,6 +4,7 @@ import { attribute, BPMN, bpmnChildren, extension, type XmlElement } from '../..
 import { readXml } from '../../../core/model/xml/xml-reader.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { collections } from '../collections.ts';
+import { comparedForms } from '../json-value.ts';
 import { change, put } from '../statements.ts';
 import { placeOf } from './jobs.ts';
 import type { Project, Projection } from './projection.ts';
@@ -92,7 +93,11 @@ export const forms: Projection<'FORM'> = {
     tables.add(put('form', KEY, { key, form, version, version_tag: textOrNull(versionTag), tenant }));
     writeFile(tables, key, value);
   },
-  DELETED: (tables, { key }) => tables.add(change('DELETE FROM form WHERE key = ?', [key])),
+  DELETED(tables, { key }) {
+    const keep = 'INSERT INTO deleted_form SELECT key, form, version, tenant FROM form WHERE key = ? ON CONFLICT DO NOTHING';
+    tables.add(change(keep, [key]));
+    tables.add(change('DELETE FROM form WHERE key = ?', [key]));
+  },
 };
 
 export const resources: Projection<'RESOURCE'> = {
@@ -132,6 +137,7 @@ function evaluated(
       evaluated: timestampMs,
       failure: hasFailed ? value.evaluationFailureMessage : null,
       result: decision.decisionOutput,
+      ...comparedForms(decision.decisionOutput),
       inputs: JSON.stringify(decision.evaluatedInputs),
       rules: JSON.stringify(decision.matchedRules),
       tenant: value.tenantId,

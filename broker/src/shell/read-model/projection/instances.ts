@@ -5,6 +5,8 @@ import { ERROR_TYPES } from '../../../core/protocol/values/incident.ts';
 import { ELEMENT_TYPES } from '../../../core/protocol/values/process-instance.ts';
 import { JOB_STATES } from '../collections.ts';
 import { errorPattern } from '../error-pattern.ts';
+import { comparedForms } from '../json-value.ts';
+import { TABLES_OF_INSTANCE } from '../schema.ts';
 import { change } from '../statements.ts';
 import { textHash } from '../text-hash.ts';
 import { instanceCreated } from './deeds.ts';
@@ -102,17 +104,32 @@ export const processInstanceCreations: Projection<'PROCESS_INSTANCE_CREATION'> =
   },
 };
 
+/** A finished instance, and all that it called. */
+const FINISHED_TREE = `WITH RECURSIVE tree (key) AS (SELECT key FROM instance WHERE key = ?1 AND state != ${ACTIVE}
+  UNION ALL SELECT c.key FROM tree JOIN instance c ON c.parent = tree.key) SELECT key FROM tree`;
+
+export const historyDeletions: Projection<'HISTORY_DELETION'> = {
+  DELETED(tables, { value: { processInstanceKey } }) {
+    for (const table of TABLES_OF_INSTANCE)
+      tables.add(change(`DELETE FROM ${table} WHERE instance IN (${FINISHED_TREE})`, [processInstanceKey]));
+    tables.add(change(`DELETE FROM instance WHERE key IN (${FINISHED_TREE})`, [processInstanceKey]));
+  },
+};
+
 export const variables: Projection<'VARIABLE'> = {
   CREATED(tables, { key, value }) {
+    const { plain, digest } = comparedForms(value.value);
     tables.variables.create(key, {
       key,
       instance: value.processInstanceKey,
       scope: value.scopeKey,
       name: value.name,
       value: value.value,
+      plain,
+      digest,
     });
   },
-  UPDATED: (tables, { key, value }) => tables.variables.change(key, { value: value.value }),
+  UPDATED: (tables, { key, value }) => tables.variables.change(key, { value: value.value, ...comparedForms(value.value) }),
 };
 
 /** Gives an incident the element of its element instance. */

@@ -2,6 +2,7 @@
 import type { RecordOf } from '../../../core/protocol/record.ts';
 import { JOB_KINDS, LISTENER_EVENT_TYPES } from '../../../core/protocol/values/job.ts';
 import { JOB_STATES, USER_TASK_STATES } from '../collections.ts';
+import { dateMs } from '../date-text.ts';
 import { change } from '../statements.ts';
 import type { Project, Projection } from './projection.ts';
 import { jsonOrNull, keyOrNull, type Place, type Tables, textOrNull } from './tables.ts';
@@ -27,6 +28,9 @@ export function placeOf(value: Owner): Place {
 
 /** Characters of the list of workers, from which on it gets no more: a job can fail without end. */
 const FAILED_WORKERS_LENGTH = 1_000;
+
+/** Characters of its message that each failure keeps. The job has the last one whole. */
+const FAILURE_MESSAGE_LENGTH = 500;
 
 /** Counts a failure, and adds the worker (as JSON) to the list if it is not there. */
 const ADD_FAILURE = `UPDATE job SET failures = coalesce(failures, 0) + 1, failed_workers = CASE
@@ -99,6 +103,21 @@ export const jobs: Projection<'JOB'> = {
   },
 };
 
+/** Notes a failure or a thrown error for the statistics. A snapshot does not say when they happened. */
+export function jobFailed(tables: Tables, { position, intent, value, timestampMs }: RecordOf<'JOB'>): void {
+  tables.jobFailures.create(position, {
+    key: position,
+    instance: value.processInstanceKey,
+    definition: value.processDefinitionKey,
+    type: value.type,
+    worker: value.worker,
+    error_code: intent === 'ERROR_THROWN' ? value.errorCode : null,
+    error_message: textOrNull(value.errorMessage.slice(0, FAILURE_MESSAGE_LENGTH)),
+    failures: 1,
+    at: timestampMs,
+  });
+}
+
 function jobEnded(tables: Tables, { key, value, timestampMs }: RecordOf<'JOB'>, state: JobState): void {
   tables.jobs.change(key, { state: JOB_STATES.indexOf(state), worker: value.worker, updated: timestampMs, ended: timestampMs });
 }
@@ -127,7 +146,6 @@ export const userTasks: Projection<'USER_TASK'> = {
   CANCELING: userTaskChanged('CANCELING'),
   ASSIGNED: userTaskChanged('CREATED'),
   UPDATED: userTaskChanged('CREATED'),
-  CORRECTED: (tables, { key, value }) => tables.userTasks.change(key, attributesOf(value)),
   ASSIGNMENT_DENIED: userTaskChanged('CREATED'),
   UPDATE_DENIED: userTaskChanged('CREATED'),
   COMPLETION_DENIED: userTaskChanged('CREATED'),
@@ -160,23 +178,15 @@ function attributesOf(value: RecordOf<'USER_TASK'>['value']) {
     groups: jsonOrNull(value.candidateGroupsList),
     users: jsonOrNull(value.candidateUsersList),
     priority: value.priority,
-    due: dateOrNull(value.dueDate),
-    follow_up: dateOrNull(value.followUpDate),
+    due: dateMs(value.dueDate) ?? null,
+    follow_up: dateMs(value.followUpDate) ?? null,
   };
 }
 
-function dateOrNull(text: string): number | null {
-  const atMs = Date.parse(text);
-  return Number.isNaN(atMs) ? null : atMs;
-}
-
-/** A transition that is not finished does not change the attributes yet. */
+/** A transition that is not finished does not change the attributes yet, and neither does a correction of it. */
 function userTaskChanged(next: (typeof USER_TASK_STATES)[number]): Project<'USER_TASK'> {
   const state = USER_TASK_STATES.indexOf(next);
-  return (tables, { key, value, intent }) => {
-    const isSettled = next === 'CREATED' && !intent.endsWith('DENIED');
-    tables.userTasks.change(key, isSettled ? { state, ...attributesOf(value) } : { state });
-  };
+  return (tables, { key, value }) => tables.userTasks.change(key, next === 'CREATED' ? { state, ...attributesOf(value) } : { state });
 }
 
 function userTaskEnded(next: 'COMPLETED' | 'CANCELED'): Project<'USER_TASK'> {

@@ -2,18 +2,22 @@
 import { wireKey } from '../../../core/protocol/key.ts';
 import type { RecordOf } from '../../../core/protocol/record.ts';
 import { collections } from '../collections.ts';
+import { comparedForms } from '../json-value.ts';
 import { placeOf } from './jobs.ts';
 import type { Project, Projection } from './projection.ts';
 import { type Tables, textOrNull } from './tables.ts';
 
 export const messages: Projection<'MESSAGE'> = {
   PUBLISHED(tables, { key, value, timestampMs }) {
+    const { plain, digest } = comparedForms(value.variables);
     tables.messages.create(key, {
       key,
       name: value.name,
       correlation: value.correlationKey,
       message_id: textOrNull(value.messageId),
       variables: value.variables,
+      plain,
+      digest,
       state: 0,
       published: timestampMs,
       deadline: value.deadline,
@@ -32,7 +36,11 @@ const STATES = collections.messageSubscriptions.messageSubscriptionState.words;
 export const subscriptions: Projection<'PROCESS_MESSAGE_SUBSCRIPTION'> = {
   CREATING: subscriptionBegan,
   CORRELATED(tables, { key, value, position, timestampMs }) {
-    tables.subscriptions.change(key, { state: STATES.indexOf('CORRELATED'), updated: timestampMs });
+    tables.subscriptions.change(key, {
+      state: STATES.indexOf('CORRELATED'),
+      updated: timestampMs,
+      consumed: value.interrupting ? 1 : null,
+    });
     tables.correlations.create(position, {
       key: position,
       ...placeOf({ ...value, processDefinitionKey: -1 }),

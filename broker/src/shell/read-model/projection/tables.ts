@@ -90,7 +90,7 @@ export class Tables {
     common: ['element', 'state', 'definition', 'type', 'incidents', 'incident'],
     kept: ['started'],
   });
-  readonly variables = new RowBuffer<Row>('variable', { own: ['key', 'instance', 'scope', 'value'], common: ['name'] });
+  readonly variables = new RowBuffer<Row>('variable', { own: ['key', 'instance', 'scope', 'value', 'plain', 'digest'], common: ['name'] });
   readonly incidents = placed('incident', ['type', 'message', 'hash', 'state', 'operation'], ['job', 'created', 'resolved'], ['created']);
   readonly jobs = placed(
     'job',
@@ -113,6 +113,10 @@ export class Tables {
     ['deadline', 'created', 'updated', 'ended'],
     ['created'],
   );
+  readonly jobFailures = new RowBuffer<Row>('job_failure', {
+    own: ['key', 'instance', 'error_message', 'at'],
+    common: ['definition', 'type', 'worker', 'error_code', 'failures'],
+  });
   readonly userTasks = placed(
     'user_task',
     ['state', 'groups', 'users', 'priority', 'form', 'external_form', 'headers'],
@@ -121,7 +125,7 @@ export class Tables {
   );
   readonly timers = placed('timer', ['repetitions'], ['due']);
   readonly messages = new RowBuffer<Row>('message', {
-    own: ['key', 'correlation', 'message_id', 'variables', 'published', 'deadline'],
+    own: ['key', 'correlation', 'message_id', 'variables', 'plain', 'digest', 'published', 'deadline'],
     common: ['name', 'state', 'tenant'],
     kept: ['published'],
   });
@@ -130,7 +134,7 @@ export class Tables {
   readonly evaluations = placed(
     'evaluation',
     ['place', 'decision', 'decision_id', 'name', 'version', 'type', 'requirements', 'root_decision', 'state', 'tenant'],
-    ['evaluation', 'evaluated', 'failure', 'result', 'inputs', 'rules'],
+    ['evaluation', 'evaluated', 'failure', 'result', 'plain', 'digest', 'inputs', 'rules'],
   );
   readonly batchOperations = new RowBuffer<Row>('batch_operation', {
     own: ['key', 'total', 'completed', 'failed', 'started', 'ended'],

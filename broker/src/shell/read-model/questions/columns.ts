@@ -11,7 +11,7 @@ export interface Source<C extends CollectionName> {
   /** A column that has the same order as the key, and indexes. */
   readonly time?: string;
   readonly tenant: string;
-  /** SQL of each field. Fields that only filters have are in `filter-sql.ts`. */
+  /** SQL of each field. Fields that only filters have are in {@link FILTER_COLUMNS} and `related-sql.ts`. */
   readonly columns: { readonly [F in keyof Fields<C> as Fields<C>[F] extends { readonly isFilterOnly: true } ? never : F]: string };
 }
 
@@ -30,6 +30,45 @@ export const REMOTE_KEYS: ReadonlySet<string> = new Set([
   'batchOperationItems.itemKey',
   'batchOperationItems.processInstanceKey',
 ]);
+
+/** Fields whose rows have the forms of `json-value.ts`, too. Other JSON is written by the broker, and compared as text. */
+export const JSON_FORMS: ReadonlySet<string> = new Set(['variables.value', 'messages.variables', 'decisionInstances.result']);
+/** Longer values of variables are cut in a search. */
+export const VALUE_CHARACTERS_MAX = 8_191;
+
+const businessId = 'i.business';
+
+/** SQL of fields that only filters have. */
+export const FILTER_COLUMNS: { readonly [C in CollectionName]?: Readonly<Record<string, string>> } = {
+  processInstances: {
+    hasRetriesLeft: 'EXISTS (SELECT 1 FROM job j WHERE j.instance = x.key AND j.retried = 1 AND j.ended IS NULL)',
+    suspendedDate: 'CAST(NULL AS BIGINT)',
+  },
+  incidents: { errorHashCode: 'x.hash' },
+  jobs: { businessId },
+  userTasks: { businessId },
+  messageSubscriptions: {
+    businessId,
+    messageSubscriptionType: 'CASE WHEN x.instance IS NULL THEN 1 ELSE 0 END',
+    processDefinitionName: 'd.name',
+    processDefinitionVersion: 'd.version',
+  },
+  correlatedMessageSubscriptions: { businessId },
+  processDefinitions: {
+    isLatestVersion: `(x.state = 0 AND
+      x.version = (SELECT max(version) FROM definition o WHERE o.process = x.process AND o.tenant = x.tenant AND o.state = 0))`,
+  },
+  decisionDefinitions: {
+    isLatestVersion: 'x.version = (SELECT max(version) FROM decision o WHERE o.decision = x.decision AND o.tenant = x.tenant)',
+  },
+  decisionInstances: { businessId },
+  batchOperations: { operationType: 'x.type' },
+};
+
+/** Returns the SQL of a field that items have. */
+export function columnOf(collection: CollectionName, name: string): string | undefined {
+  return (sources[collection].columns as Readonly<Record<string, string>>)[name];
+}
 
 /** Columns of items that belong to an element of a process instance. `x`: the table of the items. */
 const place = {
@@ -110,7 +149,7 @@ export const sources: { readonly [C in CollectionName]: Source<C> } = {
       variableKey: 'x.key',
       name: 'x.name',
       value: 'x.value',
-      isTruncated: 'FALSE',
+      isTruncated: `length(substr(x.value, 1, ${VALUE_CHARACTERS_MAX + 1})) > ${VALUE_CHARACTERS_MAX}`,
       scopeKey: 'x.scope',
       processInstanceKey: 'x.instance',
       rootProcessInstanceKey: 'coalesce(i.root, x.instance)',
@@ -220,7 +259,8 @@ export const sources: { readonly [C in CollectionName]: Source<C> } = {
       messageName: 'x.name',
       correlationKey: 'x.correlation',
       correlationTime: 'x.correlated',
-      partitionId: ':partition',
+      // A number alone would name a column in ORDER BY.
+      partitionId: 'CAST(:partition AS BIGINT)',
     },
   },
   actions: {
@@ -381,6 +421,12 @@ export const sources: { readonly [C in CollectionName]: Source<C> } = {
       resourceName: 'f.name',
       tenantId: 'x.tenant',
     },
+  },
+  deletedForms: {
+    from: 'deleted_form x',
+    key: 'x.key',
+    tenant: 'x.tenant',
+    columns: { formKey: 'x.key', formId: 'x.form', version: 'x.version', tenantId: 'x.tenant' },
   },
   resources: {
     from: 'resource x LEFT JOIN file f ON f.key = x.key',

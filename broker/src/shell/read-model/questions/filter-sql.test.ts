@@ -102,6 +102,13 @@ test.each([
   [{ processInstanceKey: [] }, 'use {"$in": [...]}'],
   [{ tags: { $in: ['vip'] } }, 'use a list of texts'],
   [{ startDate: { $gt: '5' } }, 'use a date'],
+  [{ startDate: { $gt: '2026-02-30' } }, 'use a date that exists'],
+  [{ startDate: { $gt: '2026-03-01T08:00:00Z[Europe/Nowhere]' } }, 'use a date'],
+  [{ startDate: { $like: '2026*' } }, 'use $gte and $lt'],
+  [{ businessId: { $gt: null } }, 'use a value'],
+  [{ businessId: { $in: [['a']] } }, 'use values'],
+  [{ constructor: 'a' }, 'no field'],
+  [{ variables: [{ name: 'total', value: { $gt: 'true' } }] }, 'use a number'],
   [{ processDefinitionVersion: '' }, 'use an integer'],
   [{ processDefinitionId: { $eq: { $like: 'o*' } } }, 'use a value'],
 ])('%j is refused', async (filter, reason) => {
@@ -119,6 +126,9 @@ test.each([
   // The dates of answers are in UTC, and some programs cut off the zone.
   [{ startDate: { $lte: '2026-03-01T08:00:00.011' } }, [10, 11]],
   [{ startDate: { $lte: '2026-03-01T10:00:00.010123+02:00' } }, [10]],
+  [{ startDate: { $lte: '2026-03-01T09:00:00.010+0100' } }, [10]],
+  [{ startDate: { $lte: '2026-03-01T09:00:00.011@Europe/Berlin' } }, [10, 11]],
+  [{ startDate: { $gte: '2026-03-01', $lt: '2026-03-01 08:01' } }, [10, 11, 12]],
 ])('%j selects %j', async (filter, keys) => {
   expect(await keysOf(filter)).toEqual(keys);
 });
@@ -139,7 +149,8 @@ test.each(Object.keys(collections) as CollectionName[])(
           const page = await search(collection, { sort, page: { limit: 1, after } });
           if (isProblem<QuestionProblem>(page)) throw new Error(page.problem);
           seen.push(...page.items.map(({ place: { key } }) => key));
-          after = mergePages([page], sorting, { limit: 1, from: 0, isBackward: false }, { behindMs: 0, completeSince: null }).endCursor;
+          const merged = mergePages([page], sorting, { limit: 1, from: 0, isBackward: false });
+          after = isProblem(merged) ? null : merged.endCursor;
         }
         const all = whole.items.map(({ place: { key } }) => key);
         if (JSON.stringify(seen) !== JSON.stringify(all)) wrong.push([field, order, seen, all]);

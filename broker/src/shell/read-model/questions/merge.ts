@@ -1,28 +1,51 @@
 /** Puts the answers of several partitions together. */
-import type { CollectionName } from '../collections.ts';
-import type { Freshness, Page, Statistics } from '../questions.ts';
+import type { Page, QuestionProblem, Statistics } from '../questions.ts';
 import { comparePlaces, cursorOf, type Order } from './order.ts';
-import { type PartialPage, TOTAL_MAX } from './partition-questions.ts';
+import { type PartialPage, type PlacedItem, TOTAL_MAX } from './partition-questions.ts';
+import { invalid } from './values.ts';
+
+/** The texts of all items of a page, in bytes. A single item may be larger. */
+export const PAGE_BYTES_MAX = 16 * 1024 * 1024;
+
+/** Which of the items in order are a page. */
+interface PageRange {
+  readonly limit: number;
+  readonly from: number;
+  readonly isBackward: boolean;
+  /** See `Search`. */
+  readonly mayShorten?: boolean | undefined;
+}
+
+/** A page whose large items are still to be read. */
+type PlacedPage = Pick<Page<never>, 'totalItems' | 'hasMoreTotalItems' | 'startCursor' | 'endCursor' | 'isShortened'> & {
+  readonly items: readonly PlacedItem[];
+};
 
 /** Returns the page of a search from the pages of its partitions. */
-export function mergePages<C extends CollectionName>(
-  pages: readonly PartialPage[],
-  order: Order,
-  { limit, from, isBackward }: { readonly limit: number; readonly from: number; readonly isBackward: boolean },
-  freshness: Freshness,
-): Page<C> {
-  const all = pages.flatMap(({ items }) => items).sort((left, right) => comparePlaces(order, left.place, right.place));
+export function mergePages(pages: readonly PartialPage[], order: Order, range: PageRange): PlacedPage | QuestionProblem {
+  const { limit, from, isBackward, mayShorten = false } = range;
+  const direction = isBackward ? -1 : 1;
   // A page before a cursor ends at the cursor.
-  const items = isBackward ? all.slice(Math.max(0, all.length - limit)) : all.slice(from, from + limit);
+  const all = pages.flatMap(({ items }) => items).sort((left, right) => direction * comparePlaces(order, left.place, right.place));
+  const wanted = all.slice(from, from + limit);
+  let bytes = 0;
+  const items = wanted.filter((one, index) => (bytes += one.bytes ?? 0) <= PAGE_BYTES_MAX || index === 0);
+  const isShortened = items.length < wanted.length;
+  // Clients take a page with fewer items than they asked for as the last one.
+  if (isShortened && !mayShorten)
+    return invalid(
+      `the page has more than ${PAGE_BYTES_MAX} bytes: use a page.limit of at most ${items.length}, or none to get as many items as fit`,
+    );
+  if (isBackward) items.reverse();
   const count = pages.reduce((sum, page) => sum + page.count, 0);
   const [first, last] = [items[0], items.at(-1)];
   return {
-    items: items.map(({ item }) => item) as unknown as Page<C>['items'],
+    items,
     totalItems: Math.min(count, TOTAL_MAX),
     hasMoreTotalItems: count > TOTAL_MAX || pages.some(({ hasMore }) => hasMore),
     startCursor: first === undefined ? null : cursorOf(order, first.place),
     endCursor: last === undefined ? null : cursorOf(order, last.place),
-    ...freshness,
+    isShortened,
   };
 }
 
@@ -44,6 +67,13 @@ const mergings: { readonly [S in keyof Statistics]: Merging } = {
   },
   jobs: { group: ['type', 'processDefinitionId', 'tenantId'], lowest: ['oldestCreationTime'] },
   retries: { group: [] },
+  batchInstances: { group: ['processInstanceKey'] },
+  instancesByError: {
+    group: ['errorHashCode', 'processDefinitionKey', 'processDefinitionVersion'],
+    lowest: ['errorMessage'],
+  },
+  messageSubscriptions: { group: ['processDefinitionKey'] },
+  jobEvents: { group: ['event', 'jobType', 'worker', 'time', 'errorCode', 'errorMessage'], highest: ['lastTime'] },
   callHierarchy: { group: ['processInstanceKey'] },
 };
 

@@ -4,12 +4,18 @@
  */
 import { type CollectionName, collections } from '../collections.ts';
 import type { Dialect } from '../dialect.ts';
-import type { ItemField } from '../field.ts';
 import type { QuestionProblem, Sort } from '../questions.ts';
 import type { Sql, SqlValue } from '../statements.ts';
-import { sources } from './columns.ts';
-import { joined } from './filter-sql.ts';
-import { invalid } from './values.ts';
+import { columnOf, DEFINITION_KEYS, FILTER_COLUMNS, REMOTE_KEYS, sources } from './columns.ts';
+import { joined } from './conditions.ts';
+import { ABOVE_ALL, invalid, type NamedField, namedField, paddedKey } from './values.ts';
+
+/** Fields that a search is sorted by. */
+const SORT_FIELDS_MAX = 32;
+/** Texts are sorted by so many characters: a cursor contains them. */
+const SORTED_CHARACTERS_MAX = 1_024;
+/** These are sorted whole, so that their indexes can give the order. */
+const INDEXED_TEXTS: readonly string[] = ['x.process', 'x.business', 'x.type'];
 
 /** What a search is sorted by. */
 export interface Order {
@@ -22,6 +28,8 @@ interface OrderColumn {
   readonly field: string;
   readonly sql: string;
   readonly isNullable: boolean;
+  /** Whether the value is the counter of a key, whose upper bits are the partition of the item. */
+  readonly isLocalKey: boolean;
   readonly isDescending: boolean;
 }
 
@@ -35,20 +43,37 @@ export interface Place {
 
 /** Returns the order of a search. */
 export function orderOf<C extends CollectionName>(collection: C, sort: readonly Sort<C>[] = []): Order | QuestionProblem {
-  const known = sources[collection].columns as Readonly<Record<string, string>>;
+  if (sort.length > SORT_FIELDS_MAX) return invalid(`sort has ${sort.length} fields: use at most ${SORT_FIELDS_MAX}`);
   const keyField = Object.keys(collections[collection])[0];
   const columns: OrderColumn[] = [];
   for (const { field, order } of sort) {
-    const sql = known[field];
+    const named = typeof field === 'string' ? namedField(collection, field) : undefined;
+    if (named === undefined)
+      return invalid(`${collection} cannot be sorted by ${typeof field === 'string' ? `'${field}'` : 'this'}: name a field`);
+    const sql = columnOf(collection, field) ?? FILTER_COLUMNS[collection]?.[field];
     const direction = order?.toUpperCase() ?? 'ASC';
     const isDescending = direction === 'DESC';
     if (!isDescending && direction !== 'ASC') return invalid(`the order of '${field}' is '${order}': use ASC or DESC`);
     if (sql === undefined) return invalid(`${collection} cannot be sorted by '${field}'`);
     if (field === keyField && sql === sources[collection].key) return { columns, isDescending };
-    const { isNullable } = (collections[collection] as Readonly<Record<string, ItemField<unknown>>>)[field] ?? { isNullable: true };
-    columns.push({ field, sql: `(${sql})`, isNullable, isDescending });
+    const { kind, isNullable } = named.field;
+    const isLocalKey = kind === 'key' && !DEFINITION_KEYS.has(field) && !REMOTE_KEYS.has(named.name);
+    // An empty list or map is stored as null.
+    columns.push({
+      field,
+      sql: sortedSql(named, sql),
+      isNullable: isNullable || kind === 'list' || kind === 'map',
+      isLocalKey,
+      isDescending,
+    });
   }
   return { columns, isDescending: columns[0]?.isDescending ?? false };
+}
+
+function sortedSql({ name, field }: NamedField, sql: string): string {
+  if (REMOTE_KEYS.has(name)) return paddedKey(sql);
+  const isText = ['text', 'json', 'list', 'map'].includes(field.kind);
+  return isText && !INDEXED_TEXTS.includes(sql) ? `substr(${sql}, 1, ${SORTED_CHARACTERS_MAX})` : `(${sql})`;
 }
 
 /**
@@ -78,8 +103,13 @@ export function beyondSql(collection: CollectionName, order: Order, place: Place
   const { time, key } = sources[collection];
   const alternatives: Sql[] = [];
   const equal: Sql[] = [];
-  for (const [index, { sql, isDescending }] of order.columns.entries()) {
+  const values = order.columns.map(({ isLocalKey }, index) => {
     const value = place.values[index] ?? null;
+    if (value === null || !isLocalKey || place.partition === partition) return value;
+    return place.partition < partition ? -1 : ABOVE_ALL;
+  });
+  for (const [index, { sql, isDescending }] of order.columns.entries()) {
+    const value = values[index] ?? null;
     alternatives.push(all([...equal, beyondValue(sql, value, isDescending !== isBackward)]));
     equal.push({ text: `${sql} IS NOT DISTINCT FROM ?`, parameters: [value] });
   }
@@ -90,12 +120,12 @@ export function beyondSql(collection: CollectionName, order: Order, place: Place
   );
   const [first] = order.columns;
   const bounds =
-    first !== undefined ? firstBound(first, place.values[0] ?? null, isBackward) : isSamePartition ? timeBound(time, place, isDown) : [];
-  return all([...bounds, joined('OR', alternatives) as Sql]);
+    first !== undefined ? firstBound(first, values[0] ?? null, isBackward) : isSamePartition ? timeBound(time, place, isDown) : [];
+  return all([...bounds, joined('OR', alternatives)]);
 }
 
 function all(conditions: readonly Sql[]): Sql {
-  return joined('AND', conditions) as Sql;
+  return joined('AND', conditions);
 }
 
 function constant(isTrue: boolean): Sql {
@@ -126,7 +156,9 @@ function beyondValue(sql: string, value: SqlValue, isDown: boolean): Sql {
 /** Compares places, for the answers of several partitions. */
 export function comparePlaces({ columns, isDescending }: Order, left: Place, right: Place): number {
   for (const [index, column] of columns.entries()) {
-    const difference = compareValues(left.values[index] ?? null, right.values[index] ?? null);
+    const [one = null, other = null] = [left.values[index], right.values[index]];
+    const arePartitionsFirst = column.isLocalKey && one !== null && other !== null;
+    const difference = (arePartitionsFirst ? left.partition - right.partition : 0) || compareValues(one, other);
     if (difference !== 0) return column.isDescending ? -difference : difference;
   }
   const difference = left.partition - right.partition || left.key - right.key;

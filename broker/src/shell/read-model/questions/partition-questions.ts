@@ -2,16 +2,18 @@
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { type CollectionName, collections } from '../collections.ts';
 import type { Dialect } from '../dialect.ts';
-import type { ItemField } from '../field.ts';
 import { COMPLETE_SINCE, readNumber } from '../meta.ts';
 import type { QuestionOptions, QuestionProblem, Search } from '../questions.ts';
-import { query, type Sql, type SqlRow, type SqlValue, type Statement, type Statements } from '../statements.ts';
-import { sources } from './columns.ts';
-import { type FilterSql, filterSql, frequentValues, joined, type LooseFilter } from './filter-sql.ts';
+import { query, type Sql, type SqlValue, type Statement, type Statements } from '../statements.ts';
+import { sources, VALUE_CHARACTERS_MAX } from './columns.ts';
+import { among, type FilterSql, joined, type LooseFilter } from './conditions.ts';
+import { filterSql } from './filter-sql.ts';
+import type { Condition } from './grouped-counts.ts';
 import { beyondSql, type Order, orderOf, orderSql, type Place, readCursor } from './order.ts';
-import { type Condition, statistics } from './statistics.ts';
+import { statistics } from './statistics.ts';
 import type { Answers, Question } from './thread-messages.ts';
-import { fromStored, invalid, type NamedField, type PartitionNumbers } from './values.ts';
+import { fromStored, invalid, namedField, type PartitionNumbers } from './values.ts';
+import { frequentValues } from './variable-sql.ts';
 import { visibleSql } from './visible-sql.ts';
 
 /** `totalItems` stops here. */
@@ -21,13 +23,18 @@ const COSTLY_TOTAL_MAX = 1_000;
 /** Most items of a page, and most that an offset can skip. */
 export const ITEMS_MAX = 10_000;
 const LIMIT_DEFAULT = 100;
-/** Longer values of variables are cut in a search. */
-const VALUE_CHARACTERS_MAX = 8_191;
+/** The items of a partition come with their places if they have at most their share of this, or at most this each; bytes. */
+const INLINE_BYTES_MAX = 1024 * 1024;
+const SMALL_ITEM_BYTES = 1024;
+const BY_KEY: Order = { columns: [], isDescending: false };
 
 /** An item with its place in the order. */
 export interface PlacedItem {
-  readonly item: Readonly<Record<string, unknown>>;
+  /** Absent if it is large: the question `items` gets it, when it is known to be on the page. */
+  readonly item?: Readonly<Record<string, unknown>>;
   readonly place: Place;
+  /** The size of its texts. Older brokers do not send it. */
+  readonly bytes?: number;
 }
 
 /** What one partition has for a page. */
@@ -36,6 +43,15 @@ export interface PartialPage {
   readonly count: number;
   /** Whether there are more matches than `count`. */
   readonly hasMore: boolean;
+}
+
+/** How rows are read. */
+interface Selection {
+  readonly isBackward?: boolean;
+  /** Whether long values of variables are cut. */
+  readonly isCut?: boolean;
+  /** Of larger items only the place and the size are read. Default: no limit. */
+  readonly itemBytesMax?: number | undefined;
 }
 
 /** The questions about one partition, as statements for its database. */
@@ -58,7 +74,8 @@ export class PartitionQuestions {
   }
 
   #answer(question: Question, visible: QuestionOptions['visible']): Statements<Answers[keyof Answers] | QuestionProblem> {
-    if (question.kind === 'search') return this.#search(question.collection, question.search, visible);
+    if (question.kind === 'search') return this.#search(question, visible);
+    if (question.kind === 'items') return this.#items(question, visible);
     if (question.kind === 'get') return this.#get(question.collection, question.key, visible);
     if (question.kind === 'file') return this.#deployedFile(question.key, visible);
     const condition: Condition = (collection, filter) => this.#condition(collection, filter, visible);
@@ -67,8 +84,7 @@ export class PartitionQuestions {
 
   /** Returns the first items behind the cursor of a search, and counts all matches. */
   *#search(
-    collection: CollectionName,
-    search: Search<CollectionName>,
+    { collection, search, defersLarge }: Extract<Question, { kind: 'search' }>,
     visible: QuestionOptions['visible'],
   ): Statements<PartialPage | QuestionProblem> {
     const order = orderOf(collection, search.sort);
@@ -82,21 +98,31 @@ export class PartitionQuestions {
     const place = cursor === undefined ? undefined : readCursor(order, cursor);
     if (isProblem<QuestionProblem>(place)) return place;
     const parts = place === undefined ? [filter] : [filter, beyondSql(collection, order, place, isBackward, this.#numbers.number)];
-    const isCut = search.fullValues !== true && collection === 'variables';
-    const items = yield* this.#select(collection, order, joined('AND', parts) as Sql, range.limit + range.from, { isBackward, isCut });
-    if (isCut) for (const { item } of items) cutValue(item);
+    const limit = range.limit + range.from;
+    // A power of two, because it is part of the statement, and statements are kept.
+    const itemBytesMax =
+      defersLarge === true ? Math.max(SMALL_ITEM_BYTES, 2 ** Math.floor(Math.log2(INLINE_BYTES_MAX / (limit + 1)))) : undefined;
+    const selection = { isBackward, isCut: search.fullValues !== true, itemBytesMax };
+    const items = yield* this.#select(collection, order, joined('AND', parts), limit, selection);
     return { items, ...(yield* this.#count(collection, filter)) };
   }
 
-  *#get(
-    collection: CollectionName,
-    key: string,
+  *#items(
+    { collection, keys, fullValues }: Extract<Question, { kind: 'items' }>,
     visible: QuestionOptions['visible'],
-  ): Statements<PlacedItem['item'] | QuestionProblem | undefined> {
+  ): Statements<Answers['items']> {
+    const parts = [
+      among(this.#dialect, sources[collection].key, keys),
+      ...(visible === undefined ? [] : [visibleSql(collection, visible)]),
+    ];
+    return yield* this.#select(collection, BY_KEY, joined('AND', parts), keys.length, { isCut: !fullValues });
+  }
+
+  *#get(collection: CollectionName, key: string, visible: QuestionOptions['visible']): Statements<PlacedItem['item'] | QuestionProblem> {
     const [keyField = ''] = Object.keys(collections[collection]);
     const filter = yield* this.#condition(collection, { [keyField]: key }, visible);
     if (isProblem<QuestionProblem>(filter)) return filter;
-    const [found] = yield* this.#select(collection, { columns: [], isDescending: false }, filter, 1);
+    const [found] = yield* this.#select(collection, BY_KEY, filter, 1);
     return found?.item;
   }
 
@@ -120,38 +146,30 @@ export class PartitionQuestions {
     return visible === undefined ? own : joined('AND', [own, visibleSql(collection, visible)]);
   }
 
-  /** `isCut`: values are needed only up to the length at which they are cut. A page of whole ones can be larger than the memory. */
-  *#select(
-    collection: CollectionName,
-    order: Order,
-    condition: Sql,
-    limit: number,
-    { isBackward = false, isCut = false } = {},
-  ): Statements<PlacedItem[]> {
-    const { from, key, columns } = sources[collection];
+  *#select(collection: CollectionName, order: Order, condition: Sql, limit: number, selection: Selection = {}): Statements<PlacedItem[]> {
+    const { from, key } = sources[collection];
+    const { isBackward = false, itemBytesMax = Number.POSITIVE_INFINITY } = selection;
     const selected = [
-      ...Object.entries(columns).map(
-        ([field, sql]) => `${isCut && field === 'value' ? `substr(${sql}, 1, ${VALUE_CHARACTERS_MAX + 1})` : sql} AS "${field}"`,
-      ),
+      ...selectedColumns(collection, selection),
       ...order.columns.map(({ sql }, index) => `${sql} AS order${index}`),
       `${key} AS place`,
     ];
-    const orderText = orderSql(this.#dialect, collection, order, isBackward, condition.text.includes(`${key} IN (`));
+    const hasKeys = condition.text.includes(`${key} IN (`);
+    const orderText = orderSql(this.#dialect, collection, order, isBackward, hasKeys);
     const text = `SELECT ${selected.join(', ')} FROM ${from} WHERE ${condition.text} ORDER BY ${orderText} LIMIT ?`;
     const rows = yield this.#query(text, [...condition.parameters, limit]);
-    return rows.map((row) => this.#item(collection, order, row));
-  }
-
-  #item(collection: CollectionName, order: Order, row: SqlRow): PlacedItem {
-    const fields = collections[collection] as Readonly<Record<string, ItemField<unknown>>>;
-    const item: Record<string, unknown> = {};
-    for (const name of Object.keys(sources[collection].columns)) {
-      const field = fields[name];
-      if (field !== undefined)
-        item[name] = fromStored({ name: `${collection}.${name}`, field } satisfies NamedField, row[name], this.#numbers);
-    }
-    const values = order.columns.map((_, index) => row[`order${index}`] ?? null);
-    return { item, place: { values, partition: this.#numbers.number, key: Number(row['place']) } };
+    const fields = Object.keys(sources[collection].columns).flatMap((name) => {
+      const field = namedField(collection, name);
+      return field === undefined ? [] : [[name, field] as const];
+    });
+    return rows.map((row) => {
+      const values = order.columns.map((_, index) => row[`order${index}`] ?? null);
+      const placed = { place: { values, partition: this.#numbers.number, key: Number(row['place']) }, bytes: Number(row['bytes']) };
+      if (placed.bytes > itemBytesMax) return placed;
+      const item: Record<string, unknown> = {};
+      for (const [name, field] of fields) item[name] = fromStored(field, row[name], this.#numbers);
+      return { ...placed, item };
+    });
   }
 
   *#count(collection: CollectionName, { text, parameters, keys }: FilterSql): Statements<Pick<PartialPage, 'count' | 'hasMore'>> {
@@ -174,6 +192,21 @@ export class PartitionQuestions {
   }
 }
 
+/** Returns the SQL of all fields of an item, and of its size as `bytes`. */
+function selectedColumns(collection: CollectionName, { isCut = false, itemBytesMax }: Selection): readonly string[] {
+  const ofVariables = isCut ? { value: `substr(x.value, 1, ${VALUE_CHARACTERS_MAX})` } : { isTruncated: 'FALSE' };
+  const columns: Readonly<Record<string, string>> = { ...sources[collection].columns, ...(collection === 'variables' && ofVariables) };
+  const sizes: string[] = [];
+  const selected = Object.entries(columns).map(([name, sql]) => {
+    if (!['text', 'json', 'list', 'map'].includes(namedField(collection, name)?.field.kind ?? '')) return `${sql} AS "${name}"`;
+    // Neither database reads a text to tell this length.
+    const size = `octet_length(${sql})`;
+    sizes.push(`coalesce(${size}, 0)`);
+    return `${itemBytesMax === undefined ? sql : `CASE WHEN ${size} <= ${itemBytesMax} THEN ${sql} END`} AS "${name}"`;
+  });
+  return [...selected, `${['0', ...sizes].join(' + ')} AS bytes`];
+}
+
 /**
  * Returns the tables that a condition is about. A join that is not needed costs nothing by itself, but it reads
  * a column that the index of the condition may lack, and then each row is read.
@@ -192,11 +225,4 @@ export function rangeOf(page: Search<CollectionName>['page']): { readonly limit:
   if ([from > 0, after !== undefined, before !== undefined].filter(Boolean).length > 1)
     return invalid('page has more than one of from, after and before: use one');
   return { limit, from };
-}
-
-function cutValue(item: Record<string, unknown>): void {
-  const value = String(item['value']);
-  if (value.length <= VALUE_CHARACTERS_MAX) return;
-  item['value'] = value.slice(0, VALUE_CHARACTERS_MAX);
-  item['isTruncated'] = true;
 }

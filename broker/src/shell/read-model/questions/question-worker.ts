@@ -1,5 +1,5 @@
 /** The program of the thread that answers questions. It only reads the databases. */
-import { existsSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { parentPort, workerData } from 'node:worker_threads';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { databasePath } from '../copy/database-files.ts';
@@ -19,8 +19,8 @@ const CONNECTIONS_MAX = 4;
 
 /** A partition with its database. */
 interface Opened {
-  /** Undefined with PostgreSQL. */
-  readonly path: string | undefined;
+  /** Tells a file from one that was built anew in its place. Undefined with PostgreSQL. */
+  readonly file: string | undefined;
   readonly database: Database;
   readonly questions: PartitionQuestions;
 }
@@ -38,10 +38,13 @@ async function postgresOpener(address: string): Promise<(number: number) => Data
 function open(numbers: PartitionNumbers): Opened | undefined {
   const known = partitions.get(numbers.partitionId);
   const path = openPostgres === undefined ? databasePath(folder, numbers.partitionId) : undefined;
-  if ((known !== undefined && known.path === path) || (path !== undefined && !existsSync(path))) return known;
+  const inode = path === undefined ? undefined : statSync(path, { throwIfNoEntry: false, bigint: true })?.ino;
+  const file = inode === undefined ? undefined : `${inode} ${path}`;
+  if ((known !== undefined && known.file === file) || (path !== undefined && file === undefined)) return known;
+  partitions.delete(numbers.partitionId);
   void known?.database.close();
   const database = openPostgres?.(numbers.number) ?? new SqlDatabase(path ?? '');
-  const opened = { path, database, questions: new PartitionQuestions(numbers, database.dialect) };
+  const opened = { file, database, questions: new PartitionQuestions(numbers, database.dialect) };
   partitions.set(numbers.partitionId, opened);
   return opened;
 }
@@ -68,8 +71,6 @@ async function receive(asked: Asked): Promise<void> {
   try {
     port?.postMessage(await answer(asked));
   } catch (error) {
-    // The database may have been built anew: open it again with the next question.
-    partitions.clear();
     const problem = `the read model cannot be read: ${error instanceof Error ? error.message : String(error)}`;
     port?.postMessage({ id: asked.id, answers: { kind: 'unavailable', problem }, completeSinceMs: undefined } satisfies Answered);
   }

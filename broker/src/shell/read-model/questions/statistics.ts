@@ -3,17 +3,13 @@ import { counterOfKey } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { ERROR_TYPES } from '../../../core/protocol/values/incident.ts';
 import { ELEMENT_TYPES } from '../../../core/protocol/values/process-instance.ts';
-import { type CollectionName, collections, JOB_STATES } from '../collections.ts';
+import { collections, JOB_STATES } from '../collections.ts';
 import { errorPattern } from '../error-pattern.ts';
 import type { QuestionProblem, Statistics } from '../questions.ts';
-import { query, type Sql, type SqlRow, type SqlValue, type Statements } from '../statements.ts';
+import { query, type SqlRow, type SqlValue } from '../statements.ts';
 import { sources } from './columns.ts';
-import type { LooseFilter } from './filter-sql.ts';
+import { batchInstances, type Condition, type Items, instancesByError, jobEvents, messageSubscriptions } from './grouped-counts.ts';
 import { fromStored, invalid, type PartitionNumbers } from './values.ts';
-
-/** Returns the condition of a filter, together with what the caller may see. */
-export type Condition = (collection: CollectionName, filter: LooseFilter | undefined) => Statements<Sql | QuestionProblem>;
-type Items<S extends keyof Statistics> = Statements<readonly Statistics[S]['item'][] | QuestionProblem>;
 
 /** Limits of groups in one answer. The largest groups come first. */
 const GROUPS_MAX = 1_000;
@@ -39,10 +35,25 @@ function textOf(value: SqlValue | undefined): string {
 /** For each statistic, the function that reads it from one database. */
 export const statistics: {
   readonly [S in keyof Statistics]: (numbers: PartitionNumbers, about: Statistics[S]['about'], condition: Condition) => Items<S>;
-} = { elements, reachedElements, processInstances, errors, jobs, retries, callHierarchy };
+} = {
+  elements,
+  reachedElements,
+  processInstances,
+  errors,
+  jobs,
+  retries,
+  callHierarchy,
+  batchInstances,
+  instancesByError,
+  messageSubscriptions,
+  jobEvents,
+};
+
+/** The element instance `e` has an incident, or something inside it has. */
+const HAS_INCIDENT = `(e.incident IS NOT NULL OR (e.incidents > 0 AND e.type != ${BODY}))`;
 
 const COUNTS = `${countOf('e.state = 0')} AS active, ${countOf('e.state = 1')} AS completed, ${countOf('e.state = 2')} AS canceled,
-  ${countOf('e.incident IS NOT NULL')} AS incidents, sum(CASE WHEN e.state = 1 THEN e.ended - e.started ELSE 0 END) AS took,
+  ${countOf(HAS_INCIDENT)} AS incidents, sum(CASE WHEN e.state = 1 THEN e.ended - e.started ELSE 0 END) AS took,
   max(CASE WHEN e.state = 1 THEN e.ended END) AS last`;
 
 function* elements(numbers: PartitionNumbers, about: Statistics['elements']['about'], condition: Condition): Items<'elements'> {
@@ -58,14 +69,13 @@ function* elements(numbers: PartitionNumbers, about: Statistics['elements']['abo
   if (!('processInstanceKey' in about) && about.filter === undefined) {
     const found = yield* condition('processDefinitions', { processDefinitionKey: about.processDefinitionKey });
     if (isProblem<QuestionProblem>(found)) return found;
-    const incidentCount =
-      'SELECT count(*) FROM element e WHERE e.definition = c.definition AND e.element = c.element AND e.state = 0 AND e.incident IS NOT NULL';
+    const incidentCount = `SELECT count(*) FROM element e WHERE e.definition = c.definition AND e.element = c.element AND e.state = 0 AND ${HAS_INCIDENT}`;
     const sql = `SELECT c.element, activated - completed - canceled AS active, completed, canceled, (${incidentCount}) AS incidents,
       completed_ms AS took, last_completed AS last FROM element_count c JOIN definition x ON x.key = c.definition WHERE ${found.text}
       ORDER BY c.element`;
     return (yield query(sql, found.parameters)).map(item);
   }
-  const filter = 'processInstanceKey' in about ? about : { ...about.filter, processDefinitionKey: about.processDefinitionKey };
+  const filter = 'processInstanceKey' in about ? about : { $and: [about.filter], processDefinitionKey: about.processDefinitionKey };
   const found = yield* condition('processInstances', filter);
   if (isProblem<QuestionProblem>(found)) return found;
   const sql = `SELECT e.element, ${COUNTS} FROM ${sources.processInstances.from} JOIN element e ON e.instance = x.key

@@ -6,7 +6,14 @@ import type { PartitionNumbers } from './values.ts';
 
 /** What to ask each partition. */
 export type Question =
-  | { readonly kind: 'search'; readonly collection: CollectionName; readonly search: Search<CollectionName> }
+  | {
+      readonly kind: 'search';
+      readonly collection: CollectionName;
+      readonly search: Search<CollectionName>;
+      /** Whether large items may be left out, see `PlacedItem`. Older brokers need them whole. */
+      readonly defersLarge?: boolean;
+    }
+  | { readonly kind: 'items'; readonly collection: CollectionName; readonly keys: readonly number[]; readonly fullValues: boolean }
   | { readonly kind: 'get'; readonly collection: CollectionName; readonly key: string }
   | { readonly kind: 'file'; readonly key: string }
   | { readonly kind: 'statistics'; readonly name: keyof Statistics; readonly about: Statistics[keyof Statistics]['about'] };
@@ -14,7 +21,8 @@ export type Question =
 /** What one partition answers, by the kind of the question. */
 export interface Answers {
   readonly search: PartialPage;
-  readonly get: PlacedItem['item'] | undefined;
+  readonly items: readonly PlacedItem[];
+  readonly get: PlacedItem['item'];
   readonly file: { readonly resourceName: string; readonly content: Uint8Array } | undefined;
   readonly statistics: readonly Readonly<Record<string, unknown>>[];
 }

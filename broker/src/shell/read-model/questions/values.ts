@@ -1,5 +1,7 @@
 /** Converts values between questions and answers on one side and the database on the other. */
 import { counterOfKey, partitionOfKey, wireKey } from '../../../core/protocol/key.ts';
+import { type CollectionName, collections } from '../collections.ts';
+import { dateMs } from '../date-text.ts';
 import type { ItemField } from '../field.ts';
 import type { QuestionProblem } from '../questions.ts';
 import type { SqlValue } from '../statements.ts';
@@ -23,18 +25,30 @@ export interface NamedField {
 }
 
 /** A counter above all others, for keys of partitions with higher numbers. */
-const ABOVE_ALL = Number.MAX_SAFE_INTEGER;
+export const ABOVE_ALL = Number.MAX_SAFE_INTEGER;
 const KEY_DIGITS = /^-?\d{1,19}$/;
+/** Most characters of a wrong value in a message. */
+const SHOWN_MAX = 80;
 const INTEGER = /^-?\d{1,16}$/;
-/** Without the year at the beginning, JavaScript takes almost any text for a date: "5" is a day in May. */
-const DATE = /^\d{4}-/;
-const DATE_WITHOUT_ZONE = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)?$/;
 
 export function invalid(problem: string): QuestionProblem {
   return { kind: 'invalid', problem };
 }
 
-function ownerOf({ name }: NamedField, numbers: PartitionNumbers): number {
+/** Returns a field of a collection; undefined if it has none with this name. */
+export function namedField(collection: CollectionName, name: string): NamedField | undefined {
+  const fields: Readonly<Record<string, ItemField<unknown>>> = collections[collection];
+  const field = Object.hasOwn(fields, name) ? fields[name] : undefined;
+  return field && { name: `${collection}.${name}`, field };
+}
+
+/** Returns SQL for a key that is stored as digits, with zeros in front: as text it has the order of the numbers. */
+export function paddedKey(sql: string): string {
+  return `substr('${'0'.repeat(19)}' || ${sql}, length(${sql}) + 1)`;
+}
+
+/** Returns the number of the partition that has made the keys of a field. */
+export function ownerOf({ name }: NamedField, numbers: PartitionNumbers): number {
   return DEFINITION_KEYS.has(name.slice(name.indexOf('.') + 1)) ? numbers.deploymentPartition : numbers.number;
 }
 
@@ -42,33 +56,32 @@ function ownerOf({ name }: NamedField, numbers: PartitionNumbers): number {
  * Returns the stored form of a value of a filter. A key of another partition is below or above all
  * that are stored.
  */
-export function toStored(field: NamedField, value: unknown, numbers: PartitionNumbers): SqlValue | QuestionProblem {
-  const { kind, words } = field.field;
+export function toStored(field: NamedField, value: unknown, numbers: PartitionNumbers): string | number | QuestionProblem {
+  const { kind, words, unusedWords } = field.field;
   const text = String(value);
-  if (kind === 'key' && !REMOTE_KEYS.has(field.name)) {
-    if (!KEY_DIGITS.test(text)) return invalid(`${field.name} is compared with '${text}': use a key in decimal digits`);
-    const difference = partitionOfKey(BigInt(text)) - ownerOf(field, numbers);
-    return difference === 0 ? counterOfKey(BigInt(text)) : difference < 0 ? -1 : ABOVE_ALL;
+  const wrong = (cure: string): QuestionProblem => invalid(`${field.name} is compared with '${text.slice(0, SHOWN_MAX)}': use ${cure}`);
+  switch (kind) {
+    case 'key':
+      return KEY_DIGITS.test(text) ? storedKey(field, BigInt(text), numbers) : wrong('a key in decimal digits');
+    case 'date':
+      return dateMs(text) ?? wrong('a date that exists, such as 2026-01-31T08:00:00Z');
+    case 'word': {
+      const index = words.indexOf(text.toUpperCase());
+      return index >= 0 || unusedWords.includes(text.toUpperCase()) ? index : wrong(`one of ${words.join(', ')}`);
+    }
+    case 'integer':
+      return INTEGER.test(text) && Number.isSafeInteger(Number(text)) ? Number(text) : wrong('an integer');
+    case 'flag':
+      return typeof value === 'boolean' ? Number(value) : wrong('true or false');
+    default:
+      return text;
   }
-  if (kind === 'date') {
-    const atMs = dateMs(text);
-    return Number.isNaN(atMs) ? invalid(`${field.name} is compared with '${text}': use a date such as 2026-01-31T08:00:00Z`) : atMs;
-  }
-  if (kind === 'word') {
-    const index = words.findIndex((word) => word === text.toUpperCase());
-    return index < 0 ? invalid(`${field.name} is compared with '${text}': use one of ${words.join(', ')}`) : index;
-  }
-  if (kind === 'integer')
-    return INTEGER.test(text) && Number.isSafeInteger(Number(text))
-      ? Number(text)
-      : invalid(`${field.name} is compared with '${text}': use an integer`);
-  return text;
 }
 
-/** Returns the milliseconds of a date; NaN if it is none. One without a zone is in UTC, like the dates of answers. */
-function dateMs(text: string): number {
-  if (!DATE.test(text)) return Number.NaN;
-  return Date.parse(DATE_WITHOUT_ZONE.test(text) ? `${text.replace(' ', 'T')}Z` : text);
+function storedKey(field: NamedField, key: bigint, numbers: PartitionNumbers): string | number {
+  if (REMOTE_KEYS.has(field.name)) return String(key < 0n ? 0n : key);
+  const difference = partitionOfKey(key) - ownerOf(field, numbers);
+  return difference === 0 ? counterOfKey(key) : difference < 0 ? -1 : ABOVE_ALL;
 }
 
 /** Returns the value of an item. */

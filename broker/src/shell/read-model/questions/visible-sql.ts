@@ -4,7 +4,7 @@ import type { CollectionName } from '../collections.ts';
 import type { VisiblePart } from '../questions.ts';
 import type { Sql, SqlValue } from '../statements.ts';
 import { sources } from './columns.ts';
-import { joined } from './filter-sql.ts';
+import { joined } from './conditions.ts';
 
 /** Of the deployed files, a process belongs to itself, a form to all because their tasks need it, and others to none. */
 const DEPLOYED = "coalesce((SELECT p.process FROM definition p WHERE p.key = x.key), (SELECT '' FROM form m WHERE m.key = x.key))";
@@ -30,6 +30,7 @@ const processes: { readonly [C in CollectionName]: string } = {
   batchOperations: 'x.process',
   batchOperationItems: 'o.process',
   forms: DEPLOYED,
+  deletedForms: DEPLOYED,
   resources: DEPLOYED,
 };
 
@@ -46,5 +47,5 @@ export function visibleSql(collection: CollectionName, parts: readonly VisiblePa
       ...(processIds === undefined ? [] : [among(processes[collection], ['', ...processIds])]),
     ]),
   );
-  return joined('OR', alternatives) as Sql;
+  return joined('OR', alternatives);
 }

@@ -5,6 +5,7 @@
 
 import { clusterState } from '../../gateway/cluster-state.ts';
 import { type CollectionName, collections } from '../../read-model/collections.ts';
+import { PAGE_BYTES_MAX } from '../../read-model/questions/merge.ts';
 import type { Statistics } from '../../read-model/questions.ts';
 import { type Operation, type RestContext, type RestRequest, writeJson } from '../operation.ts';
 import { invalidRequest, RequestError } from '../problem-document.ts';
@@ -20,6 +21,10 @@ const STATISTICS: Readonly<Record<keyof Statistics, true>> = {
   jobs: true,
   retries: true,
   callHierarchy: true,
+  batchInstances: true,
+  instancesByError: true,
+  messageSubscriptions: true,
+  jobEvents: true,
 };
 
 function knownName<T extends string>(name: string | undefined, known: Readonly<Record<T, unknown>>): T {
@@ -53,6 +58,25 @@ async function answerOf(question: unknown, request: RestRequest, context: RestCo
     if (!(error instanceof RequestError)) throw error;
     return { problem: { status: error.httpStatus, detail: error.message } };
   }
+}
+
+/** Questions of one request that are asked at the same time. Each answer can be a whole page. */
+const AT_ONCE = 5;
+
+/** Returns the JSON of all answers. Together they have the limit of one page. */
+async function allAnswers(questions: readonly unknown[], request: RestRequest, context: RestContext): Promise<string> {
+  const texts: string[] = [];
+  let length = 0;
+  for (let from = 0; from < questions.length; from += AT_ONCE) {
+    const answers = await Promise.all(questions.slice(from, from + AT_ONCE).map((question) => answerOf(question, request, context)));
+    for (const answer of answers) {
+      if (length > PAGE_BYTES_MAX) throw invalidRequest(`the answers have more than ${PAGE_BYTES_MAX} bytes: ask fewer questions at once`);
+      const text = writeJson(answer);
+      texts.push(text);
+      length += Buffer.byteLength(text);
+    }
+  }
+  return `{"answers":[${texts.join(',')}]}`;
 }
 
 export const ownQuestions: readonly Operation[] = [
@@ -98,7 +122,7 @@ export const ownQuestions: readonly Operation[] = [
       const { questions } = readJson(body);
       if (!Array.isArray(questions) || questions.length > QUESTIONS_MAX)
         throw invalidRequest(`'questions' is not a list with at most ${QUESTIONS_MAX} entries`);
-      return { body: writeJson({ answers: await Promise.all(questions.map((question) => answerOf(question, request, context))) }) };
+      return { body: await allAnswers(questions, request, context) };
     },
   },
 ];
