@@ -289,6 +289,58 @@ test('one call acts on many instances, and says how far it is', async () => {
   ]);
 });
 
+test('statistics count over all partitions, and an instance is repaired and deleted', async () => {
+  await deploy('models/service-task.bpmn', 'models/message-catch.bpmn');
+  await client.createProcessInstance({ processDefinitionId: 'message-catch', variables: { orderId: 'counted' } });
+  const create = async () => (await client.createProcessInstance({ processDefinitionId: 'service-task' })).processInstanceKey;
+  const keys = [await create(), await create()];
+  const jobs = await client.searchJobs(
+    { filter: { processInstanceKey: { $in: keys } } },
+    { consistency: { ...soon.consistency, predicate: ({ items }) => items.length === 2 } },
+  );
+  for (const { jobKey } of jobs.items) await client.failJob({ jobKey, retries: 0, errorMessage: 'the counter is closed' });
+  const both = { consistency: { ...soon.consistency, predicate: ({ items }: { items: readonly unknown[] }) => items.length === 2 } };
+  await client.searchIncidents({ filter: { processInstanceKey: { $in: keys } } }, both);
+
+  const error = (await client.getProcessInstanceStatisticsByError({}, soon)).items.find((one) => one.errorMessage.includes('counter'));
+  expect(error).toMatchObject({ activeInstancesWithErrorCount: 2 });
+  const byDefinition = await client.getProcessInstanceStatisticsByDefinition(
+    { filter: { errorHashCode: error?.errorHashCode ?? 0 } },
+    soon,
+  );
+  expect(byDefinition.items).toMatchObject([{ processDefinitionId: 'service-task', activeInstancesWithErrorCount: 2 }]);
+  const troubled = expect.objectContaining({ processDefinitionId: 'service-task', activeInstancesWithIncidentCount: 2 });
+  expect((await client.getProcessDefinitionInstanceStatistics({}, soon)).items).toContainEqual(troubled);
+  const versions = await client.getProcessDefinitionInstanceVersionStatistics({ filter: { processDefinitionId: 'service-task' } }, soon);
+  expect(versions.items).toContainEqual(troubled);
+  const waiting = await client.getProcessDefinitionMessageSubscriptionStatistics(
+    { filter: { correlationKey: { $in: ['8', 'counted'] } } },
+    soon,
+  );
+  expect(waiting.items).toMatchObject([{ activeSubscriptions: 1, processInstancesWithActiveSubscriptions: 1 }]);
+
+  const filter = { from: '2000-01-01T00:00:00Z', to: '2200-01-01T00:00:00Z', jobType: 'work' };
+  const { isIncomplete, ...all } = await client.getGlobalJobStatistics(filter, soon);
+  expect([isIncomplete, all.failed.count >= 2]).toEqual([false, true]);
+  expect((await client.getJobTypeStatistics({ filter }, soon)).items).toMatchObject([{ jobType: 'work', ...all }]);
+  expect((await client.getJobWorkerStatistics({ filter }, soon)).items).toContainEqual(expect.objectContaining({ worker: 'suite' }));
+  const series = await client.getJobTimeSeriesStatistics({ filter: { ...filter, resolution: 'PT1H' } }, soon);
+  expect(series.items.reduce((sum, { created }) => sum + created.count, 0)).toBe(all.created.count);
+  const errors = await client.getJobErrorStatistics({ filter: { ...filter, errorMessage: { $like: '*counter*' } } }, soon);
+  expect(errors.items).toMatchObject([{ errorCode: '', errorMessage: 'the counter is closed' }]);
+
+  for (const processInstanceKey of keys) {
+    expect(await client.resolveProcessInstanceIncidents({ processInstanceKey })).toMatchObject({ batchOperationType: 'RESOLVE_INCIDENT' });
+    await client.searchIncidents({ filter: { processInstanceKey: branded(processInstanceKey), state: 'RESOLVED' } }, soon);
+    await client.cancelProcessInstance({ processInstanceKey });
+  }
+  await client.searchProcessInstances({ filter: { processInstanceKey: { $in: keys }, state: 'TERMINATED' } }, both);
+  await client.deleteProcessInstance({ processInstanceKey: keys[0] ?? '' });
+  await client.deleteProcessInstancesBatchOperation({ filter: { processInstanceKey: branded(keys[1] ?? '') } });
+  const none = { consistency: { ...soon.consistency, predicate: ({ items }: { items: readonly unknown[] }) => items.length === 0 } };
+  await client.searchProcessInstances({ filter: { processInstanceKey: { $in: keys } } }, none);
+});
+
 /** The client has no method for them. */
 const UNKNOWN_TO_CLIENT = ['searchResources', 'getResourceContentBinary', 'getFormByKey', 'getOpenApi'];
 

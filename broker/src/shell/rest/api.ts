@@ -7,6 +7,7 @@ import { clusterOperations } from './operations/cluster.ts';
 import { deploymentOperations } from './operations/deployments.ts';
 import { elementCommands } from './operations/element-commands.ts';
 import { evaluations } from './operations/evaluation.ts';
+import { instanceDeletion } from './operations/instance-deletion.ts';
 import { jobCommands } from './operations/job-commands.ts';
 import { messageCommands } from './operations/message-commands.ts';
 import { processInstanceCommands } from './operations/process-instance-commands.ts';
@@ -20,6 +21,7 @@ export const operations: readonly Operation[] = [
   ...clusterOperations,
   ...deploymentOperations,
   ...processInstanceCommands,
+  instanceDeletion,
   ...batchOperations,
   ...jobCommands,
   ...messageCommands,

@@ -34,7 +34,7 @@ test('a batch operation survives its leader', { timeout: 4 * TIMEOUT_MS }, async
   for (let index = 0; index < INSTANCES; index++) await call(other, '/v2/process-instances', create);
   await expect.poll(() => count(other, { state: 'ACTIVE' }), { timeout: TIMEOUT_MS }).toBe(INSTANCES);
 
-  const { batchOperationKey } = await call(other, '/v2/process-instances/cancellation', JSON.stringify({ filter: {} }));
+  const { batchOperationKey } = await call(other, '/v2/process-instances/cancellation', JSON.stringify({ filter: { state: 'ACTIVE' } }));
   await expect.poll(() => count(other, { state: 'TERMINATED' }), { timeout: TIMEOUT_MS }).toBeGreaterThan(0);
   await leader.stop();
   await expect

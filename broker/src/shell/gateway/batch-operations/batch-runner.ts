@@ -5,18 +5,20 @@
 
 import type { BatchItems, BatchOperationRow, BatchOperations } from '../../../core/engine/state/batch-operations.ts';
 import { wireKey } from '../../../core/protocol/key.ts';
+import { isProblem } from '../../../core/protocol/problem.ts';
 import type { Cancel } from '../../platform/timers.ts';
 import { type Status, status } from '../../wire/status.ts';
 import type { GatewayContext } from '../gateway-context.ts';
-import type { Refusal } from '../refusal.ts';
 import { changeBatchState, writeBatch } from './batch-records.ts';
 import { type BatchPlan, itemCommands } from './item-commands.ts';
+import { errorOfRepeat } from './repeated-items.ts';
 
 /** Items that are worked on each second, for all operations together. */
 const ITEMS_PER_S = 50;
 /** Time between two steps, and between two looks for new operations, in milliseconds. */
 const STEP_MS = 500;
 const LOOK_MS = 1_000;
+const ITEMS_PER_STEP = (ITEMS_PER_S * STEP_MS) / 1_000;
 /** Operations that are worked on at the same time. Others wait for one of them to end. */
 const OPERATIONS_MAX = 10;
 /** An operation that has not got all its items after this time is stopped, in milliseconds: its gateway has ended. */
@@ -33,13 +35,19 @@ type BatchItem = BatchItems[number];
 
 export class BatchRunner {
   readonly #parts: BatchRunnerParts;
-  /** Operations that this broker has worked on since it leads. */
-  #known = new Set<number>();
+  /**
+   * For each operation, the places of items whose command may have taken effect without being noted. Undefined
+   * while another broker leads.
+   */
+  #uncertain: Map<number, Set<number>> | undefined;
+  /** When this broker started or last saw another one lead: only older operations can have been worked on. */
+  #notLeadingMs: number;
   #isStopped = false;
   #cancel: Cancel;
 
   constructor(parts: BatchRunnerParts) {
     this.#parts = parts;
+    this.#notLeadingMs = parts.gateway.clock.nowMs();
     this.#cancel = parts.gateway.timers.schedule(LOOK_MS, () => void this.#look());
   }
 
@@ -52,8 +60,10 @@ export class BatchRunner {
     const { clock, timers, log } = this.#parts.gateway;
     const startedMs = clock.monotonicMs();
     let isWorking = false;
-    if (this.#parts.operations() === undefined) this.#known = new Set();
-    else
+    if (this.#parts.operations() === undefined) {
+      this.#uncertain = undefined;
+      this.#notLeadingMs = clock.nowMs();
+    } else
       try {
         isWorking = await this.#step();
       } catch (error) {
@@ -68,51 +78,56 @@ export class BatchRunner {
   async #step(): Promise<boolean> {
     const { gateway, operations } = this.#parts;
     const all = [...(operations()?.table.entries() ?? [])];
+    const uncertain = (this.#uncertain ??= this.#takenOver(all));
+    for (const key of uncertain.keys()) if (operations()?.table.get(key) === undefined) uncertain.delete(key);
     const oldestMs = gateway.clock.nowMs() - ADDING_MS_MAX;
     for (const [key, { value, createdMs }] of all)
       if (value.state === 'CREATED' && createdMs < oldestMs) await changeBatchState(gateway, this.#wireKey(key), 'CANCELED');
     const active = all.filter(([, { value }]) => value.state === 'ACTIVE').slice(0, OPERATIONS_MAX);
-    const count = Math.max(1, Math.floor((ITEMS_PER_S * STEP_MS) / 1_000 / Math.max(1, active.length)));
-    for (const [key, { value }] of active) await this.#advance(key, value, count);
+    const count = Math.max(1, Math.floor(ITEMS_PER_STEP / Math.max(1, active.length)));
+    for (const [key, { value }] of active) {
+      const places = uncertain.get(key) ?? new Set();
+      uncertain.set(key, places);
+      await this.#advance(key, value, count, places);
+    }
     return active.length > 0;
   }
 
+  /** The former leader may have given the commands of one step without noting them. */
+  #takenOver(all: readonly (readonly [number, BatchOperationRow])[]): Map<number, Set<number>> {
+    const placesOf = (key: number): number[] => (this.#parts.operations()?.openItems(key, ITEMS_PER_STEP) ?? []).map(({ place }) => place);
+    return new Map(all.filter(([, { createdMs }]) => createdMs <= this.#notLeadingMs).map(([key]) => [key, new Set(placesOf(key))]));
+  }
+
   /** Works on the next items of an operation. */
-  async #advance(operationKey: number, operation: Operation, count: number): Promise<void> {
+  async #advance(operationKey: number, operation: Operation, count: number, uncertain: Set<number>): Promise<void> {
     const { gateway, operations } = this.#parts;
     const open = operations()?.openItems(operationKey, count);
     if (open === undefined) return;
     const key = this.#wireKey(operationKey);
     if (open.length === 0) return void (await changeBatchState(gateway, key, 'COMPLETED'));
-    const outcomes = await Promise.all(open.map((item) => this.#act(operationKey, operation, item)));
-    this.#known.add(operationKey);
+    const outcomes = await Promise.all(open.map((item) => this.#act(operationKey, operation, item, uncertain)));
     const items = outcomes.filter((outcome) => outcome !== undefined);
-    if (items.length > 0) await writeBatch(gateway, 'ADVANCE', { items }, { key });
+    if (items.length === 0 || isProblem(await writeBatch(gateway, 'ADVANCE', { items }, { key }))) return;
+    for (const { place } of items) uncertain.delete(place);
   }
 
   /**
    * Gives the command for one item, and returns the item with its error; an empty one means that it is done.
    * Undefined: it is tried again, because the broker could not take it.
    */
-  async #act(operationKey: number, { operationType, plan, startedBy }: Operation, item: BatchItem): Promise<BatchItem | undefined> {
-    const refusal = await itemCommands[operationType](item.itemKey, {
-      gateway: this.#parts.gateway,
-      plan: JSON.parse(plan) as BatchPlan,
-      actor: startedBy === '' ? undefined : startedBy,
-      operation: operationKey,
-      jobKey: item.jobKey,
-    });
-    return refusal !== undefined && TEMPORARY.has(refusal.code) ? undefined : { ...item, error: this.#errorOf(refusal, operationKey) };
-  }
-
-  /**
-   * The first items after a restart may be done already, because the last broker could not note it any
-   * more. What is gone then is done.
-   */
-  #errorOf(refusal: Refusal | undefined, operationKey: number): string {
-    if (refusal === undefined) return '';
-    if (this.#known.has(operationKey)) return refusal.problem;
-    return refusal.code === status.NOT_FOUND ? '' : `it may have been done before the broker was restarted: ${refusal.problem}`;
+  async #act(operationKey: number, operation: Operation, item: BatchItem, uncertain: Set<number>): Promise<BatchItem | undefined> {
+    const { gateway } = this.#parts;
+    const plan = JSON.parse(operation.plan) as BatchPlan;
+    const actor = operation.startedBy === '' ? undefined : operation.startedBy;
+    const call = { gateway, plan, actor, operation: operationKey, jobKey: item.jobKey };
+    const refusal = await itemCommands[operation.operationType](item.itemKey, call);
+    if (refusal === undefined || UNKNOWN_OUTCOME.has(refusal.code)) uncertain.add(item.place);
+    if (refusal === undefined) return { ...item, error: '' };
+    if (UNKNOWN_OUTCOME.has(refusal.code) || refusal.code === status.RESOURCE_EXHAUSTED) return undefined;
+    if (!uncertain.has(item.place)) return { ...item, error: refusal.problem };
+    const error = await errorOfRepeat(operation.operationType, item.itemKey, refusal, call);
+    return error === undefined ? undefined : { ...item, error };
   }
 
   #wireKey(key: number): bigint {
@@ -120,5 +135,5 @@ export class BatchRunner {
   }
 }
 
-/** Refusals that say nothing about the item. */
-const TEMPORARY: ReadonlySet<Status> = new Set([status.UNAVAILABLE, status.RESOURCE_EXHAUSTED, status.DEADLINE_EXCEEDED]);
+/** Refusals after which the command may still have taken effect. */
+const UNKNOWN_OUTCOME: ReadonlySet<Status> = new Set([status.UNAVAILABLE, status.DEADLINE_EXCEEDED]);

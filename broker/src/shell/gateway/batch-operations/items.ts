@@ -1,11 +1,10 @@
 /** Finds what an action with many items is done with. */
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { BATCH_ITEMS_MAX, type BatchOperationType } from '../../../core/protocol/values/batch-operation.ts';
-import type { CollectionName, Item } from '../../read-model/collections.ts';
+import type { Item } from '../../read-model/collections.ts';
 import type { Filter, QuestionOptions, QuestionProblem, ReadModel } from '../../read-model/questions.ts';
+import { allItems, both } from '../../read-model/whole-searches.ts';
 
-/** Items that are read with one question. */
-const PAGE = 5_000;
 /** Incidents are looked up by so many keys with one question. */
 const KEYS_PER_QUESTION = 5_000;
 
@@ -20,7 +19,7 @@ export interface BatchItem {
   readonly jobKey?: string | undefined;
 }
 
-/** Which items somebody has chosen. The two filters apply to running instances and open incidents. */
+/** Which items somebody has chosen. The two filters apply to open incidents and running instances; for a deletion, to finished ones. */
 export interface Choice {
   readonly instances?: Filter<'processInstances'> | undefined;
   /** Only for RESOLVE_INCIDENT, in place of instances. */
@@ -43,17 +42,19 @@ export async function chosenItems(
     const filters = inPieces(incidentKeys).map((some) => ({ incidentKey: { $in: some } }));
     return await openIncidents(readModel, filters, options);
   }
-  const running = await allOpen(readModel, 'processInstances', instances, options);
-  if (isProblem<QuestionProblem>(running)) return running;
+  const state = type === 'DELETE_PROCESS_INSTANCE' ? ({ $neq: 'ACTIVE' } as const) : 'ACTIVE';
+  const fixed: Filter<'processInstances'> = { state, ...(type === 'RESOLVE_INCIDENT' && { hasIncident: true }) };
+  const found = await all(readModel, 'processInstances', both(instances, fixed), options);
+  if (isProblem<QuestionProblem>(found)) return found;
   if (type !== 'RESOLVE_INCIDENT')
-    return running.map(({ processInstanceKey, processDefinitionId, tenantId }) => ({
+    return found.map(({ processInstanceKey, processDefinitionId, tenantId }) => ({
       itemKey: processInstanceKey,
       processInstanceKey,
       processDefinitionId,
       tenantId,
     }));
-  const keys = running.filter(({ hasIncident }) => hasIncident).map(({ processInstanceKey }) => processInstanceKey);
-  const filters = inPieces(keys).map((some) => ({ processInstanceKey: { $in: some } }));
+  const keys = found.map(({ processInstanceKey }) => processInstanceKey);
+  const filters = inPieces(keys).map((some) => ({ ancestorProcessInstanceKey: { $in: some } }));
   return await openIncidents(readModel, filters, options);
 }
 
@@ -64,20 +65,22 @@ function inPieces(keys: readonly string[]): readonly (readonly string[])[] {
 }
 
 async function openIncidents(readModel: ReadModel, filters: readonly Filter<'incidents'>[], options: QuestionOptions): Promise<Items> {
-  const items: BatchItem[] = [];
+  // Two filters can find the same incident: one by a caller, and one by the instance that it called.
+  const items = new Map<string, BatchItem>();
   for (const filter of filters) {
-    const found = await allOpen(readModel, 'incidents', filter, options);
+    const found = await all(readModel, 'incidents', both(filter, { state: 'ACTIVE' }), options);
     if (isProblem<QuestionProblem>(found)) return found;
     for (const { incidentKey, processInstanceKey, processDefinitionId, tenantId, errorType, jobKey } of found)
-      items.push({
+      items.set(incidentKey, {
         itemKey: incidentKey,
         processInstanceKey,
         processDefinitionId,
         tenantId,
         jobKey: errorType.endsWith('NO_RETRIES') ? (jobKey ?? undefined) : undefined,
       });
+    if (items.size > BATCH_ITEMS_MAX) return tooMany;
   }
-  return items.length > BATCH_ITEMS_MAX ? tooMany : items;
+  return [...items.values()];
 }
 
 const tooMany: QuestionProblem = {
@@ -85,31 +88,12 @@ const tooMany: QuestionProblem = {
   problem: `the filter matches more than ${BATCH_ITEMS_MAX} items: choose fewer, and the others later`,
 };
 
-/** Returns the running instances or the open incidents. A filter that names another state selects none of them. */
-async function allOpen<C extends 'processInstances' | 'incidents'>(
+async function all<C extends 'processInstances' | 'incidents'>(
   readModel: ReadModel,
   collection: C,
   filter: Filter<C>,
   options: QuestionOptions,
 ): Promise<readonly Item<C>[] | QuestionProblem> {
-  const found = await all(readModel, collection, { state: 'ACTIVE', ...filter }, options);
-  if (isProblem<QuestionProblem>(found)) return found;
-  return found.filter((item) => (item as { readonly state?: unknown }).state === 'ACTIVE');
-}
-
-async function all<C extends CollectionName>(
-  readModel: ReadModel,
-  collection: C,
-  filter: Filter<C>,
-  options: QuestionOptions,
-): Promise<readonly Item<C>[] | QuestionProblem> {
-  const found: Item<C>[] = [];
-  for (let after: string | undefined; ; ) {
-    const page = await readModel.search(collection, { filter, page: { limit: PAGE, after } }, options);
-    if (isProblem<QuestionProblem>(page)) return page;
-    found.push(...page.items);
-    if (page.items.length < PAGE || page.endCursor === null) return found;
-    if (found.length > BATCH_ITEMS_MAX) return tooMany;
-    after = page.endCursor;
-  }
+  const found = await allItems(readModel, collection, { filter }, BATCH_ITEMS_MAX + 1, options);
+  return !isProblem<QuestionProblem>(found) && found.length > BATCH_ITEMS_MAX ? tooMany : found;
 }

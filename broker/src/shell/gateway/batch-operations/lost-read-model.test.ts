@@ -47,7 +47,7 @@ test('a batch operation goes on without the read model', { timeout: 4 * TIMEOUT_
   await restart();
   await expect.poll(() => count('process-instances', { state: 'ACTIVE' }), { timeout: TIMEOUT_MS }).toBe(INSTANCES);
 
-  const { batchOperationKey } = await call('/process-instances/cancellation', JSON.stringify({ filter: {} }));
+  const { batchOperationKey } = await call('/process-instances/cancellation', JSON.stringify({ filter: { state: 'ACTIVE' } }));
   await expect
     .poll(() => count('batch-operation-items', { batchOperationKey, state: 'COMPLETED' }), { timeout: TIMEOUT_MS })
     .toBeGreaterThan(0);

@@ -6,34 +6,17 @@ import type { BatchPlan } from '../../gateway/batch-operations/item-commands.ts'
 import { type BatchItem, type Choice, chosenItems } from '../../gateway/batch-operations/items.ts';
 import { POSITION_HEADER } from '../../gateway/command-call.ts';
 import type { Refusal } from '../../gateway/refusal.ts';
-import type { Filter } from '../../read-model/questions.ts';
 import { actorOf, type Operation, type RestContext, type RestReply, type RestRequest, readBody, writeJson } from '../operation.ts';
 import { invalidRequest, RequestError, refusedRequest } from '../problem-document.ts';
-import { ask, read, readJson, search, searchOf } from '../questions/ask.ts';
+import { ask, read, search } from '../questions/ask.ts';
 import { get } from '../questions/get.ts';
 import { anything, document, flag, integer, key, list, object, optional, type Shape, text, word } from '../shape.ts';
+import { batchFilter } from './batch-filter.ts';
 import { operationReference } from './common-members.ts';
+import { changeableInstance } from './instance-deletion.ts';
 
 /** Items that are written with one record. */
 const ITEMS_PER_RECORD = 5_000;
-
-const encoder = new TextEncoder();
-
-/**
- * Reads a filter as a search has it. An empty list means "not asked" there. Here it would change everything when a
- * program has found nothing to change, so it is refused.
- */
-function filterOf<C extends 'processInstances' | 'incidents'>(json: string): Filter<C> {
-  const filter = searchOf<C>(readJson(encoder.encode(`{"filter":${json}}`))).filter as Filter<C>;
-  const empty = Object.entries(filter).find(([, condition]) => hasOnlyEmptyLists(condition))?.[0];
-  if (empty !== undefined) throw invalidRequest(`the list of '${empty}' in the filter is empty, which would select everything`);
-  return filter;
-}
-
-function hasOnlyEmptyLists(condition: unknown): boolean {
-  if (typeof condition !== 'object' || condition === null || Array.isArray(condition)) return false;
-  return Object.values(condition).every((value) => Array.isArray(value) && value.length === 0);
-}
 
 /** What somebody wants to do, and with what. */
 interface Wanted {
@@ -115,14 +98,19 @@ function forInstances<Body extends { readonly filter: string }>(
     answer: created.schema,
     run: async (request, bytes, context) => {
       const asked = readBody(body, bytes);
-      const wanted = { type, plan: planOf(asked), choice: { instances: filterOf<'processInstances'>(asked.filter) } };
-      const items = await itemsOf(wanted, described.id, request, context);
-      const record = await create(wanted, items, request, context);
-      const { batchOperationKey } = record;
-      return { headers: headersOf(record), body: writeJson({ batchOperationKey, batchOperationType: type }) };
+      const choice = { instances: batchFilter<'processInstances'>(asked.filter, request) };
+      return await begin({ type, plan: planOf(asked), choice }, described.id, request, context);
     },
   };
 }
+
+/** Begins an operation, and answers as Camunda's API does. */
+async function begin(wanted: Wanted, operation: string, request: RestRequest, context: RestContext): Promise<RestReply> {
+  const record = await create(wanted, await itemsOf(wanted, operation, request, context), request, context);
+  return { headers: headersOf(record), body: writeJson({ batchOperationKey: record.batchOperationKey, batchOperationType: wanted.type }) };
+}
+
+const RESOLVE_ALL = 'resolveProcessInstanceIncidents';
 
 const filter = { filter: document, operationReference };
 const mappingInstructions = list(object({ sourceElementId: text, targetElementId: text }));
@@ -168,6 +156,31 @@ export const batchOperations: readonly Operation[] = [
       summary: 'Tries the failed steps of all instances that match a filter again.',
     },
     'RESOLVE_INCIDENT',
+    object(filter),
+  ),
+  {
+    id: RESOLVE_ALL,
+    method: 'POST',
+    path: '/process-instances/{processInstanceKey}/incident-resolution',
+    summary: 'Tries the failed steps of an instance, and of all that it called, again.',
+    answer: created.schema,
+    run: async (request, _body, context) => {
+      const { processInstanceKey } = await changeableInstance(RESOLVE_ALL, request, context);
+      return await begin(
+        { type: 'RESOLVE_INCIDENT', plan: {}, choice: { instances: { processInstanceKey } } },
+        RESOLVE_ALL,
+        request,
+        context,
+      );
+    },
+  },
+  forInstances(
+    {
+      id: 'deleteProcessInstancesBatchOperation',
+      path: '/process-instances/deletion',
+      summary: 'Deletes all finished instances that match a filter from the history.',
+    },
+    'DELETE_PROCESS_INSTANCE',
     object(filter),
   ),
   forInstances(
@@ -272,9 +285,10 @@ export const ownBatchOperations: readonly Operation[] = [
         throw invalidRequest("use one of 'instances', 'incidents' and 'incidentKeys'");
       if (instances === undefined && type !== 'RESOLVE_INCIDENT')
         throw invalidRequest(`'incidents' and 'incidentKeys' are only for RESOLVE_INCIDENT, not for ${type}`);
+      if (limit !== undefined && limit < 0) throw invalidRequest(`'limit' is ${limit}: use a number from 0 on`);
       const choice = {
-        instances: instances === undefined ? undefined : filterOf<'processInstances'>(instances),
-        incidents: incidents === undefined ? undefined : filterOf<'incidents'>(incidents),
+        instances: instances === undefined ? undefined : batchFilter<'processInstances'>(instances, request),
+        incidents: incidents === undefined ? undefined : batchFilter<'incidents'>(incidents, request),
         incidentKeys: incidentKeys?.map(String),
       };
       const wanted = { type, choice, plan: JSON.parse(writeJson(plan)) as BatchPlan };

@@ -3,6 +3,7 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import { type CollectionName, collections, type Item } from '../../read-model/collections.ts';
 import type { ItemField } from '../../read-model/field.ts';
 import type { Filter, Freshness, Page, QuestionOptions, QuestionProblem, ReadModel, Search } from '../../read-model/questions.ts';
+import { allItems, both } from '../../read-model/whole-searches.ts';
 import { positionsFrom } from '../connection-writes.ts';
 import { type Operation, type RestContext, type RestRequest, writeJson } from '../operation.ts';
 import { invalidRequest, RequestError } from '../problem-document.ts';
@@ -31,6 +32,8 @@ export interface SearchOperation<C extends CollectionName> extends Pick<Operatio
 /** The read model with the options of one request. Throws a RequestError when there is no answer. */
 export interface Asker {
   search<S extends CollectionName>(collection: S, search: Search<S>): Promise<Page<S>>;
+  /** Returns all items that match, or the first ones if there are more than `max`. */
+  all<S extends CollectionName>(collection: S, search: Pick<Search<S>, 'filter' | 'fullValues'>, max: number): Promise<readonly Item<S>[]>;
   /** Throws NOT_FOUND when there is no item with this key. */
   get<S extends CollectionName>(collection: S, key: string): Promise<Item<S>>;
 }
@@ -80,6 +83,7 @@ function answered<T extends object>(answer: T | QuestionProblem): T {
   if (!isProblem<QuestionProblem>(answer)) return answer;
   if (answer.kind === 'invalid') throw invalidRequest(answer.problem);
   if (answer.kind === 'timeout') throw new RequestError(504, 'DEADLINE_EXCEEDED', answer.problem);
+  if (answer.isLasting === true) throw new RequestError(409, 'INVALID_STATE', answer.problem);
   throw new RequestError(503, 'RESOURCE_EXHAUSTED', answer.problem);
 }
 
@@ -87,6 +91,7 @@ function answered<T extends object>(answer: T | QuestionProblem): T {
 export function asker(request: RestRequest, context: RestContext): Asker {
   return {
     search: (collection, search) => ask(request, context, (readModel, options) => readModel.search(collection, search, options)),
+    all: (collection, search, max) => read(request, context, (readModel, options) => allItems(readModel, collection, search, max, options)),
     get: async (collection, key) => {
       const { item } = await ask(request, context, (readModel, options) => readModel.get(collection, key, options));
       if (item === undefined) throw new RequestError(404, 'NOT_FOUND', `there is no ${singular(collection)} with key ${key}`);
@@ -121,7 +126,7 @@ export function search<C extends CollectionName>(described: SearchOperation<C>):
       const asksCsv = request.header('accept')?.includes(CSV) === true;
       const given = searchOf<C>(readJson(bytes), asksCsv);
       const fixed = await condition?.(request.path, asking);
-      const filter = fixed === undefined ? given.filter : { ...given.filter, ...fixed };
+      const filter = fixed === undefined ? given.filter : both(given.filter, fixed);
       const page = await asking.search(collection, { ...given, filter, fullValues: request.query.get('truncateValues') === 'false' });
       const items = (await withNewerMembers(collection, page.items, asking)).map((item) => projected(item, names));
       return asksCsv ? csvPage(page, items, names) : { body: writePage(page, items) };
@@ -156,6 +161,9 @@ export function searchOf<C extends CollectionName>(body: Members, asksCsv = fals
   for (const name of Object.keys(body))
     if (!['filter', 'sort', 'page'].includes(name)) throw invalidRequest(`'${name}' is unknown: use filter, sort and page`);
   const page = membersOf(body['page'], "'page'");
+  const wrong = ['after', 'before'].find((name) => typeof (page[name] ?? '') !== 'string');
+  if (wrong !== undefined) throw invalidRequest(`page.${wrong} is no text: use a cursor of an earlier page`);
+  if (['limit', 'from'].some((name) => typeof (page[name] ?? 0) === 'object')) throw invalidRequest('page.limit or page.from is no number');
   const limit = page['limit'] ?? (asksCsv ? CSV_LIMIT : undefined);
   const sort = body['sort'] ?? [];
   if (!Array.isArray(sort)) throw invalidRequest("'sort' is not a list");
@@ -166,16 +174,25 @@ export function searchOf<C extends CollectionName>(body: Members, asksCsv = fals
       if (typeof (order ?? '') !== 'string') throw invalidRequest("the 'order' of a sort is no text: use ASC or DESC");
       return { field, order: order ?? undefined };
     }),
-    page: { ...withoutEmpty(page), limit },
+    page: { from: page['from'] ?? undefined, after: page['after'] ?? undefined, before: page['before'] ?? undefined, limit },
+    // Who names no size cannot take a short page for the last one.
+    mayShorten: limit === undefined && (page['from'] ?? 0) === 0,
   } as unknown as Search<C>;
 }
 
-/** Reads a JSON object. An absent body is an empty one. */
+/** A string, or a number. */
+const SCALARS = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+/** What a number has that a double may not hold. */
+const INEXACT = /[\d.]{16}|\d[eE][+-]?\d{3}/;
+
+/** Reads a JSON object. An absent body is an empty one. Long numbers, such as keys, become texts to keep their digits. */
 export function readJson(bytes: Uint8Array): Members {
   const text = decoder.decode(bytes);
   if (text.trim() === '') return {};
   try {
-    return membersOf(JSON.parse(text), 'the body');
+    const body = membersOf(JSON.parse(text), 'the body');
+    if (!INEXACT.test(text)) return body;
+    return JSON.parse(text.replace(SCALARS, (found) => (found.startsWith('"') || !INEXACT.test(found) ? found : `"${found}"`))) as Members;
   } catch (error) {
     if (error instanceof RequestError) throw error;
     throw invalidRequest(`the body is not valid JSON: ${error instanceof Error ? error.message : String(error)}`);

@@ -1,5 +1,5 @@
 /** Questions about what is deployed: process definitions with diagram, form and counts; other files. */
-import { attribute, bpmnChildren, extension } from '../../../core/model/xml/xml-element.ts';
+import { attribute, bpmnChildren, extension, extensions } from '../../../core/model/xml/xml-element.ts';
 import { readXml } from '../../../core/model/xml/xml-reader.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { type Operation, type RestContext, type RestReply, type RestRequest, writeJson } from '../operation.ts';
@@ -12,26 +12,42 @@ import { formAnswer, formReply } from './user-tasks.ts';
 /** Fields of process definitions that only Millrace has. */
 const OURS = ['deploymentTime'];
 
-/**
- * Returns the id of the form of a start event. Undefined if the process has none.
- */
-function startFormId(file: Uint8Array, processId: string): string | undefined {
+const EMBEDDED_FORM = 'camunda-forms:bpmn:';
+
+/** The form of a start event: a deployed one, or one in the BPMN file with its schema. */
+interface StartForm {
+  readonly formId: string;
+  readonly versionTag?: string | undefined;
+  readonly schema?: string | undefined;
+}
+
+/** Returns undefined if the process has none. */
+function startFormOf(file: Uint8Array, processId: string): StartForm | undefined {
   const definitions = readXml(file);
   if (isProblem(definitions)) return undefined;
   const process = bpmnChildren(definitions, 'process').find((found) => attribute(found, 'id') === processId);
-  const forms = (process === undefined ? [] : bpmnChildren(process, 'startEvent')).map((start) => extension(start, 'formDefinition'));
-  const form = forms.find((found) => found !== undefined);
-  return form === undefined ? undefined : attribute(form, 'formId');
+  if (process === undefined) return undefined;
+  const [form] = bpmnChildren(process, 'startEvent').flatMap((start) => extension(start, 'formDefinition') ?? []);
+  if (form === undefined) return undefined;
+  const formId = attribute(form, 'formId');
+  if (formId !== '')
+    return { formId, versionTag: attribute(form, 'bindingType') === 'versionTag' ? attribute(form, 'versionTag') : undefined };
+  const embedded = extensions(process, 'userTaskForm').find((one) => EMBEDDED_FORM + attribute(one, 'id') === attribute(form, 'formKey'));
+  return embedded && { formId: attribute(embedded, 'id'), schema: embedded.text };
 }
 
-/** Answers with the latest version of the form, or with 204. */
+/** Answers with the latest version of the form, or with 204. An embedded form has the key and the version of its process. */
 async function startForm(request: RestRequest, context: RestContext): Promise<RestReply> {
   const { processDefinitionKey = '' } = request.path;
   const asking = asker(request, context);
-  const { hasStartForm, processDefinitionId } = await asking.get('processDefinitions', processDefinitionKey);
+  const { hasStartForm, processDefinitionId, version, tenantId } = await asking.get('processDefinitions', processDefinitionKey);
   if (!hasStartForm) return {};
-  const formId = startFormId((await deployedFile(processDefinitionKey, request, context)).content, processDefinitionId);
-  const forms = await asking.search('forms', { filter: { formId }, sort: [{ field: 'version', order: 'DESC' }], page: { limit: 1 } });
+  const form = startFormOf((await deployedFile(processDefinitionKey, request, context)).content, processDefinitionId);
+  if (form === undefined) return {};
+  const { formId, versionTag, schema } = form;
+  if (schema !== undefined) return { body: writeJson({ formKey: processDefinitionKey, formId, version, schema, tenantId }) };
+  const filter = { formId, versionTag, tenantId };
+  const forms = await asking.search('forms', { filter, sort: [{ field: 'version', order: 'DESC' }], page: { limit: 1 } });
   return await formReply(forms.items[0]?.formKey ?? null, request, context);
 }
 

@@ -13,22 +13,10 @@ const OURS = {
   jobs: ['tags', 'failureCount', 'failedWorkers', 'timeoutCount'],
 } as const;
 
-/** Most instances whose incidents are searched together. */
-const CALLED_INSTANCES_MAX = 1000;
-
 /** Selects the incidents of an instance and of all instances that it called. */
 async function incidentsBelow(processInstanceKey: string, ask: Asker): Promise<Filter<'incidents'>> {
-  const { rootProcessInstanceKey } = await ask.get('processInstances', processInstanceKey);
-  if (rootProcessInstanceKey === processInstanceKey) return { rootProcessInstanceKey };
-  const found = [processInstanceKey];
-  let callers = found;
-  while (callers.length > 0 && found.length < CALLED_INSTANCES_MAX) {
-    const filter = { parentProcessInstanceKey: { $in: callers } };
-    const called = await ask.search('processInstances', { filter, page: { limit: CALLED_INSTANCES_MAX - found.length } });
-    callers = called.items.map((instance) => instance.processInstanceKey);
-    found.push(...callers);
-  }
-  return { processInstanceKey: { $in: found } };
+  await ask.get('processInstances', processInstanceKey);
+  return { ancestorProcessInstanceKey: processInstanceKey };
 }
 
 const sequenceFlow = object({
@@ -145,10 +133,10 @@ export const instanceQuestions: readonly Operation[] = [
   search({
     id: 'searchElementInstanceIncidents',
     path: '/element-instances/{elementInstanceKey}/incidents/search',
-    summary: 'Searches the incidents of an element instance.',
+    summary: 'Searches the incidents of an element instance, of the elements inside it and of the instances that they called.',
     collection: 'incidents',
     without: OURS.incidents,
-    condition: ({ elementInstanceKey }) => ({ elementInstanceKey }),
+    condition: ({ elementInstanceKey }) => ({ ancestorElementInstanceKey: elementInstanceKey }),
   }),
   search({ id: 'searchVariables', path: '/variables/search', summary: 'Searches variables.', collection: 'variables' }),
   get({

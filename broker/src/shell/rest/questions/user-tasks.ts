@@ -29,8 +29,8 @@ export async function visibleValues(scopeKey: string, ask: Asker): Promise<Reado
   const scopes = items[0] === undefined ? [scopeKey] : await scopesOf(scopeKey, items[0].processInstanceKey, ask);
   const values = new Map<string, string>();
   for (const scope of scopes) {
-    const found = await ask.search('variables', { filter: { scopeKey: scope }, page: { limit: VARIABLES_MAX }, fullValues: true });
-    for (const { name, value } of found.items) if (!values.has(name)) values.set(name, value);
+    const found = await ask.all('variables', { filter: { scopeKey: scope }, fullValues: true }, VARIABLES_MAX);
+    for (const { name, value } of found) if (!values.has(name)) values.set(name, value);
   }
   return values;
 }
@@ -47,7 +47,7 @@ async function effectiveVariables(userTaskKey: string, ask: Asker): Promise<Filt
   const scopes = await scopesOf(elementInstanceKey, processInstanceKey, ask);
   const keys = new Map<string, string>();
   for (const scopeKey of scopes) {
-    const { items } = await ask.search('variables', { filter: { scopeKey }, page: { limit: VARIABLES_MAX } });
+    const items = await ask.all('variables', { filter: { scopeKey } }, VARIABLES_MAX);
     for (const { name, variableKey } of items) if (!keys.has(name)) keys.set(name, variableKey);
   }
   return { variableKey: keys.size === 0 ? NO_KEY : { $in: [...keys.values()] } };
@@ -60,10 +60,15 @@ const NO_KEY = '0';
 
 export const formAnswer = object({ formKey: key, formId: text, version: integer, schema: text, tenantId: text });
 
-/** Answers with a form, or with 204 if there is none. */
-export async function formReply(formKey: string | null, request: RestRequest, context: RestContext): Promise<RestReply> {
+/** Answers with a form, or with 204 if there is none. `collection`: where it is. */
+export async function formReply(
+  formKey: string | null,
+  request: RestRequest,
+  context: RestContext,
+  collection: 'forms' | 'deletedForms' = 'forms',
+): Promise<RestReply> {
   if (formKey === null) return {};
-  const { formId, version, tenantId } = await asker(request, context).get('forms', formKey);
+  const { formId, version, tenantId } = await asker(request, context).get(collection, formKey);
   const { content } = await deployedFile(formKey, request, context);
   return { body: writeJson({ formKey, formId, version, schema: decodeStoredText(content), tenantId }) };
 }
@@ -97,8 +102,10 @@ export const userTaskQuestions: readonly Operation[] = [
     summary: 'Returns the form of a user task, or 204 if it has none.',
     answer: formAnswer.schema,
     run: async (request, _body, context) => {
-      const { formKey } = await asker(request, context).get('userTasks', request.path['userTaskKey'] ?? '');
-      return formReply(formKey, request, context);
+      const ask = asker(request, context);
+      const { formKey } = await ask.get('userTasks', request.path['userTaskKey'] ?? '');
+      const isDeleted = formKey !== null && (await ask.search('deletedForms', { filter: { formKey } })).items.length > 0;
+      return formReply(formKey, request, context, isDeleted ? 'deletedForms' : 'forms');
     },
   },
 ];
