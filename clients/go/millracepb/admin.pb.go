@@ -24,6 +24,67 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// States of an exporter.
+type ExporterState int32
+
+const (
+	// Unknown.
+	ExporterState_EXPORTER_STATE_UNSPECIFIED ExporterState = 0
+	// It is being created.
+	ExporterState_EXPORTER_STATE_STARTING ExporterState = 1
+	// It exports.
+	ExporterState_EXPORTER_STATE_RUNNING ExporterState = 2
+	// Its target refuses records or does not answer. It keeps trying.
+	ExporterState_EXPORTER_STATE_FAILING ExporterState = 3
+	// An operator has paused it.
+	ExporterState_EXPORTER_STATE_PAUSED ExporterState = 4
+)
+
+// Enum value maps for ExporterState.
+var (
+	ExporterState_name = map[int32]string{
+		0: "EXPORTER_STATE_UNSPECIFIED",
+		1: "EXPORTER_STATE_STARTING",
+		2: "EXPORTER_STATE_RUNNING",
+		3: "EXPORTER_STATE_FAILING",
+		4: "EXPORTER_STATE_PAUSED",
+	}
+	ExporterState_value = map[string]int32{
+		"EXPORTER_STATE_UNSPECIFIED": 0,
+		"EXPORTER_STATE_STARTING":    1,
+		"EXPORTER_STATE_RUNNING":     2,
+		"EXPORTER_STATE_FAILING":     3,
+		"EXPORTER_STATE_PAUSED":      4,
+	}
+)
+
+func (x ExporterState) Enum() *ExporterState {
+	p := new(ExporterState)
+	*p = x
+	return p
+}
+
+func (x ExporterState) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (ExporterState) Descriptor() protoreflect.EnumDescriptor {
+	return file_millrace_v1_admin_proto_enumTypes[0].Descriptor()
+}
+
+func (ExporterState) Type() protoreflect.EnumType {
+	return &file_millrace_v1_admin_proto_enumTypes[0]
+}
+
+func (x ExporterState) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use ExporterState.Descriptor instead.
+func (ExporterState) EnumDescriptor() ([]byte, []int) {
+	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{0}
+}
+
 // Roles in the replication of a partition.
 type ReplicaRole int32
 
@@ -73,11 +134,11 @@ func (x ReplicaRole) String() string {
 }
 
 func (ReplicaRole) Descriptor() protoreflect.EnumDescriptor {
-	return file_millrace_v1_admin_proto_enumTypes[0].Descriptor()
+	return file_millrace_v1_admin_proto_enumTypes[1].Descriptor()
 }
 
 func (ReplicaRole) Type() protoreflect.EnumType {
-	return &file_millrace_v1_admin_proto_enumTypes[0]
+	return &file_millrace_v1_admin_proto_enumTypes[1]
 }
 
 func (x ReplicaRole) Number() protoreflect.EnumNumber {
@@ -86,7 +147,7 @@ func (x ReplicaRole) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ReplicaRole.Descriptor instead.
 func (ReplicaRole) EnumDescriptor() ([]byte, []int) {
-	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{0}
+	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{1}
 }
 
 // Health of a replica.
@@ -130,11 +191,11 @@ func (x ReplicaHealth) String() string {
 }
 
 func (ReplicaHealth) Descriptor() protoreflect.EnumDescriptor {
-	return file_millrace_v1_admin_proto_enumTypes[1].Descriptor()
+	return file_millrace_v1_admin_proto_enumTypes[2].Descriptor()
 }
 
 func (ReplicaHealth) Type() protoreflect.EnumType {
-	return &file_millrace_v1_admin_proto_enumTypes[1]
+	return &file_millrace_v1_admin_proto_enumTypes[2]
 }
 
 func (x ReplicaHealth) Number() protoreflect.EnumNumber {
@@ -143,7 +204,7 @@ func (x ReplicaHealth) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ReplicaHealth.Descriptor instead.
 func (ReplicaHealth) EnumDescriptor() ([]byte, []int) {
-	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{1}
+	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{2}
 }
 
 // Asks for the topology.
@@ -205,7 +266,7 @@ type GetTopologyResponse struct {
 	PartitionCount int32 `protobuf:"varint,4,opt,name=partition_count,json=partitionCount,proto3" json:"partition_count,omitempty"`
 	// Number of replicas of each partition.
 	ReplicationFactor int32 `protobuf:"varint,5,opt,name=replication_factor,json=replicationFactor,proto3" json:"replication_factor,omitempty"`
-	// The brokers that are known.
+	// The brokers that are alive or belong to a partition, also dead ones.
 	Brokers []*Broker `protobuf:"bytes,6,rep,name=brokers,proto3" json:"brokers,omitempty"`
 	// Version of the broker that answers.
 	Version string `protobuf:"bytes,7,opt,name=version,proto3" json:"version,omitempty"`
@@ -382,14 +443,16 @@ type Broker struct {
 	NodeId int32 `protobuf:"varint,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
 	// Address of its gateway, host:port; empty when it has none.
 	GatewayAddress string `protobuf:"bytes,2,opt,name=gateway_address,json=gatewayAddress,proto3" json:"gateway_address,omitempty"`
-	// Address for other brokers, host:port.
+	// Address for other brokers, host:port; empty for a dead member that no running broker has heard of.
 	InternalAddress string `protobuf:"bytes,3,opt,name=internal_address,json=internalAddress,proto3" json:"internal_address,omitempty"`
 	// Version of the software.
 	Version string `protobuf:"bytes,4,opt,name=version,proto3" json:"version,omitempty"`
 	// Whether it answers other brokers.
 	Alive bool `protobuf:"varint,5,opt,name=alive,proto3" json:"alive,omitempty"`
 	// Its replicas.
-	Replicas      []*PartitionReplica `protobuf:"bytes,6,rep,name=replicas,proto3" json:"replicas,omitempty"`
+	Replicas []*PartitionReplica `protobuf:"bytes,6,rep,name=replicas,proto3" json:"replicas,omitempty"`
+	// Its exporters; empty when it does not answer.
+	Exporters     []*ExporterHealth `protobuf:"bytes,7,rep,name=exporters,proto3" json:"exporters,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -466,6 +529,95 @@ func (x *Broker) GetReplicas() []*PartitionReplica {
 	return nil
 }
 
+func (x *Broker) GetExporters() []*ExporterHealth {
+	if x != nil {
+		return x.Exporters
+	}
+	return nil
+}
+
+// An exporter of one broker.
+type ExporterHealth struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Name of the exporter in the configuration.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// What it does.
+	State ExporterState `protobuf:"varint,2,opt,name=state,proto3,enum=millrace.v1.ExporterState" json:"state,omitempty"`
+	// Why it is failing; empty when it is not.
+	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	// For how long it has been failing, ms; 0 when it is not.
+	FailingMs int64 `protobuf:"varint,4,opt,name=failing_ms,json=failingMs,proto3" json:"failing_ms,omitempty"`
+	// Records that it has written to its dead-letter file since the start of the broker.
+	DeadLetters   int64 `protobuf:"varint,5,opt,name=dead_letters,json=deadLetters,proto3" json:"dead_letters,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExporterHealth) Reset() {
+	*x = ExporterHealth{}
+	mi := &file_millrace_v1_admin_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExporterHealth) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExporterHealth) ProtoMessage() {}
+
+func (x *ExporterHealth) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_admin_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExporterHealth.ProtoReflect.Descriptor instead.
+func (*ExporterHealth) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *ExporterHealth) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ExporterHealth) GetState() ExporterState {
+	if x != nil {
+		return x.State
+	}
+	return ExporterState_EXPORTER_STATE_UNSPECIFIED
+}
+
+func (x *ExporterHealth) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *ExporterHealth) GetFailingMs() int64 {
+	if x != nil {
+		return x.FailingMs
+	}
+	return 0
+}
+
+func (x *ExporterHealth) GetDeadLetters() int64 {
+	if x != nil {
+		return x.DeadLetters
+	}
+	return 0
+}
+
 // The replica of a partition on one broker.
 type PartitionReplica struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -487,17 +639,19 @@ type PartitionReplica struct {
 	SnapshotPosition int64 `protobuf:"varint,8,opt,name=snapshot_position,json=snapshotPosition,proto3" json:"snapshot_position,omitempty"`
 	// First position in the log.
 	FirstPosition int64 `protobuf:"varint,9,opt,name=first_position,json=firstPosition,proto3" json:"first_position,omitempty"`
-	// Positions of the exporters.
+	// Positions of the exporters that export this partition on this broker.
 	Exporters []*ExporterPosition `protobuf:"bytes,10,rep,name=exporters,proto3" json:"exporters,omitempty"`
 	// Why the replica is not healthy; empty when it is.
-	HealthReason  string `protobuf:"bytes,11,opt,name=health_reason,json=healthReason,proto3" json:"health_reason,omitempty"`
+	HealthReason string `protobuf:"bytes,11,opt,name=health_reason,json=healthReason,proto3" json:"health_reason,omitempty"`
+	// Records of the leader's log that it has not stored; 0 for the leader. Absent when no leader knows it.
+	BehindRecords *int64 `protobuf:"varint,12,opt,name=behind_records,json=behindRecords,proto3,oneof" json:"behind_records,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PartitionReplica) Reset() {
 	*x = PartitionReplica{}
-	mi := &file_millrace_v1_admin_proto_msgTypes[4]
+	mi := &file_millrace_v1_admin_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -509,7 +663,7 @@ func (x *PartitionReplica) String() string {
 func (*PartitionReplica) ProtoMessage() {}
 
 func (x *PartitionReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_admin_proto_msgTypes[4]
+	mi := &file_millrace_v1_admin_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -522,7 +676,7 @@ func (x *PartitionReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionReplica.ProtoReflect.Descriptor instead.
 func (*PartitionReplica) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{4}
+	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *PartitionReplica) GetPartitionId() int32 {
@@ -602,6 +756,13 @@ func (x *PartitionReplica) GetHealthReason() string {
 	return ""
 }
 
+func (x *PartitionReplica) GetBehindRecords() int64 {
+	if x != nil && x.BehindRecords != nil {
+		return *x.BehindRecords
+	}
+	return 0
+}
+
 // The position of an exporter.
 type ExporterPosition struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -615,7 +776,7 @@ type ExporterPosition struct {
 
 func (x *ExporterPosition) Reset() {
 	*x = ExporterPosition{}
-	mi := &file_millrace_v1_admin_proto_msgTypes[5]
+	mi := &file_millrace_v1_admin_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -627,7 +788,7 @@ func (x *ExporterPosition) String() string {
 func (*ExporterPosition) ProtoMessage() {}
 
 func (x *ExporterPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_admin_proto_msgTypes[5]
+	mi := &file_millrace_v1_admin_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -640,7 +801,7 @@ func (x *ExporterPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExporterPosition.ProtoReflect.Descriptor instead.
 func (*ExporterPosition) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{5}
+	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ExporterPosition) GetName() string {
@@ -670,7 +831,7 @@ type AddReplicaRequest struct {
 
 func (x *AddReplicaRequest) Reset() {
 	*x = AddReplicaRequest{}
-	mi := &file_millrace_v1_admin_proto_msgTypes[6]
+	mi := &file_millrace_v1_admin_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -682,7 +843,7 @@ func (x *AddReplicaRequest) String() string {
 func (*AddReplicaRequest) ProtoMessage() {}
 
 func (x *AddReplicaRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_admin_proto_msgTypes[6]
+	mi := &file_millrace_v1_admin_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -695,7 +856,7 @@ func (x *AddReplicaRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddReplicaRequest.ProtoReflect.Descriptor instead.
 func (*AddReplicaRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{6}
+	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *AddReplicaRequest) GetPartitionId() int32 {
@@ -721,7 +882,7 @@ type AddReplicaResponse struct {
 
 func (x *AddReplicaResponse) Reset() {
 	*x = AddReplicaResponse{}
-	mi := &file_millrace_v1_admin_proto_msgTypes[7]
+	mi := &file_millrace_v1_admin_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -733,7 +894,7 @@ func (x *AddReplicaResponse) String() string {
 func (*AddReplicaResponse) ProtoMessage() {}
 
 func (x *AddReplicaResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_admin_proto_msgTypes[7]
+	mi := &file_millrace_v1_admin_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -746,7 +907,7 @@ func (x *AddReplicaResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddReplicaResponse.ProtoReflect.Descriptor instead.
 func (*AddReplicaResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{7}
+	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{8}
 }
 
 // Names the partition and the broker.
@@ -765,7 +926,7 @@ type RemoveReplicaRequest struct {
 
 func (x *RemoveReplicaRequest) Reset() {
 	*x = RemoveReplicaRequest{}
-	mi := &file_millrace_v1_admin_proto_msgTypes[8]
+	mi := &file_millrace_v1_admin_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -777,7 +938,7 @@ func (x *RemoveReplicaRequest) String() string {
 func (*RemoveReplicaRequest) ProtoMessage() {}
 
 func (x *RemoveReplicaRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_admin_proto_msgTypes[8]
+	mi := &file_millrace_v1_admin_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -790,7 +951,7 @@ func (x *RemoveReplicaRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveReplicaRequest.ProtoReflect.Descriptor instead.
 func (*RemoveReplicaRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{8}
+	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RemoveReplicaRequest) GetPartitionId() int32 {
@@ -823,7 +984,7 @@ type RemoveReplicaResponse struct {
 
 func (x *RemoveReplicaResponse) Reset() {
 	*x = RemoveReplicaResponse{}
-	mi := &file_millrace_v1_admin_proto_msgTypes[9]
+	mi := &file_millrace_v1_admin_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -835,7 +996,7 @@ func (x *RemoveReplicaResponse) String() string {
 func (*RemoveReplicaResponse) ProtoMessage() {}
 
 func (x *RemoveReplicaResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_admin_proto_msgTypes[9]
+	mi := &file_millrace_v1_admin_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -848,7 +1009,7 @@ func (x *RemoveReplicaResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveReplicaResponse.ProtoReflect.Descriptor instead.
 func (*RemoveReplicaResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{9}
+	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{10}
 }
 
 // Says how many partitions there shall be.
@@ -864,7 +1025,7 @@ type AddPartitionsRequest struct {
 
 func (x *AddPartitionsRequest) Reset() {
 	*x = AddPartitionsRequest{}
-	mi := &file_millrace_v1_admin_proto_msgTypes[10]
+	mi := &file_millrace_v1_admin_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -876,7 +1037,7 @@ func (x *AddPartitionsRequest) String() string {
 func (*AddPartitionsRequest) ProtoMessage() {}
 
 func (x *AddPartitionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_admin_proto_msgTypes[10]
+	mi := &file_millrace_v1_admin_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -889,7 +1050,7 @@ func (x *AddPartitionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddPartitionsRequest.ProtoReflect.Descriptor instead.
 func (*AddPartitionsRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{10}
+	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *AddPartitionsRequest) GetPartitionCount() int32 {
@@ -917,7 +1078,7 @@ type AddPartitionsResponse struct {
 
 func (x *AddPartitionsResponse) Reset() {
 	*x = AddPartitionsResponse{}
-	mi := &file_millrace_v1_admin_proto_msgTypes[11]
+	mi := &file_millrace_v1_admin_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -929,7 +1090,7 @@ func (x *AddPartitionsResponse) String() string {
 func (*AddPartitionsResponse) ProtoMessage() {}
 
 func (x *AddPartitionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_admin_proto_msgTypes[11]
+	mi := &file_millrace_v1_admin_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -942,7 +1103,7 @@ func (x *AddPartitionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddPartitionsResponse.ProtoReflect.Descriptor instead.
 func (*AddPartitionsResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{11}
+	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *AddPartitionsResponse) GetAdded() []*AddedPartition {
@@ -965,7 +1126,7 @@ type AddedPartition struct {
 
 func (x *AddedPartition) Reset() {
 	*x = AddedPartition{}
-	mi := &file_millrace_v1_admin_proto_msgTypes[12]
+	mi := &file_millrace_v1_admin_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -977,7 +1138,7 @@ func (x *AddedPartition) String() string {
 func (*AddedPartition) ProtoMessage() {}
 
 func (x *AddedPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_admin_proto_msgTypes[12]
+	mi := &file_millrace_v1_admin_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -990,7 +1151,7 @@ func (x *AddedPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddedPartition.ProtoReflect.Descriptor instead.
 func (*AddedPartition) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{12}
+	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *AddedPartition) GetPartitionId() int32 {
@@ -1022,7 +1183,7 @@ type GetStateHashRequest struct {
 
 func (x *GetStateHashRequest) Reset() {
 	*x = GetStateHashRequest{}
-	mi := &file_millrace_v1_admin_proto_msgTypes[13]
+	mi := &file_millrace_v1_admin_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1034,7 +1195,7 @@ func (x *GetStateHashRequest) String() string {
 func (*GetStateHashRequest) ProtoMessage() {}
 
 func (x *GetStateHashRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_admin_proto_msgTypes[13]
+	mi := &file_millrace_v1_admin_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1047,7 +1208,7 @@ func (x *GetStateHashRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStateHashRequest.ProtoReflect.Descriptor instead.
 func (*GetStateHashRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{13}
+	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *GetStateHashRequest) GetPartitionId() int32 {
@@ -1086,7 +1247,7 @@ type GetStateHashResponse struct {
 
 func (x *GetStateHashResponse) Reset() {
 	*x = GetStateHashResponse{}
-	mi := &file_millrace_v1_admin_proto_msgTypes[14]
+	mi := &file_millrace_v1_admin_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1098,7 +1259,7 @@ func (x *GetStateHashResponse) String() string {
 func (*GetStateHashResponse) ProtoMessage() {}
 
 func (x *GetStateHashResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_admin_proto_msgTypes[14]
+	mi := &file_millrace_v1_admin_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1111,7 +1272,7 @@ func (x *GetStateHashResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStateHashResponse.ProtoReflect.Descriptor instead.
 func (*GetStateHashResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{14}
+	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *GetStateHashResponse) GetPosition() *PositionToken {
@@ -1156,14 +1317,22 @@ const file_millrace_v1_admin_proto_rawDesc = "" +
 	"\vMessageMove\x12'\n" +
 	"\x0fpartition_count\x18\x01 \x01(\x05R\x0epartitionCount\x12\x18\n" +
 	"\asenders\x18\x02 \x01(\x05R\asenders\x12\x12\n" +
-	"\x04done\x18\x03 \x01(\x05R\x04done\"\xe0\x01\n" +
+	"\x04done\x18\x03 \x01(\x05R\x04done\"\x9b\x02\n" +
 	"\x06Broker\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\x05R\x06nodeId\x12'\n" +
 	"\x0fgateway_address\x18\x02 \x01(\tR\x0egatewayAddress\x12)\n" +
 	"\x10internal_address\x18\x03 \x01(\tR\x0finternalAddress\x12\x18\n" +
 	"\aversion\x18\x04 \x01(\tR\aversion\x12\x14\n" +
 	"\x05alive\x18\x05 \x01(\bR\x05alive\x129\n" +
-	"\breplicas\x18\x06 \x03(\v2\x1d.millrace.v1.PartitionReplicaR\breplicas\"\xec\x03\n" +
+	"\breplicas\x18\x06 \x03(\v2\x1d.millrace.v1.PartitionReplicaR\breplicas\x129\n" +
+	"\texporters\x18\a \x03(\v2\x1b.millrace.v1.ExporterHealthR\texporters\"\xb0\x01\n" +
+	"\x0eExporterHealth\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x120\n" +
+	"\x05state\x18\x02 \x01(\x0e2\x1a.millrace.v1.ExporterStateR\x05state\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x1d\n" +
+	"\n" +
+	"failing_ms\x18\x04 \x01(\x03R\tfailingMs\x12!\n" +
+	"\fdead_letters\x18\x05 \x01(\x03R\vdeadLetters\"\xab\x04\n" +
 	"\x10PartitionReplica\x12!\n" +
 	"\fpartition_id\x18\x01 \x01(\x05R\vpartitionId\x12,\n" +
 	"\x04role\x18\x02 \x01(\x0e2\x18.millrace.v1.ReplicaRoleR\x04role\x122\n" +
@@ -1176,7 +1345,9 @@ const file_millrace_v1_admin_proto_rawDesc = "" +
 	"\x0efirst_position\x18\t \x01(\x03R\rfirstPosition\x12;\n" +
 	"\texporters\x18\n" +
 	" \x03(\v2\x1d.millrace.v1.ExporterPositionR\texporters\x12#\n" +
-	"\rhealth_reason\x18\v \x01(\tR\fhealthReason\"B\n" +
+	"\rhealth_reason\x18\v \x01(\tR\fhealthReason\x12*\n" +
+	"\x0ebehind_records\x18\f \x01(\x03H\x00R\rbehindRecords\x88\x01\x01B\x11\n" +
+	"\x0f_behind_records\"B\n" +
 	"\x10ExporterPosition\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bposition\x18\x02 \x01(\x03R\bposition\"O\n" +
@@ -1206,7 +1377,13 @@ const file_millrace_v1_admin_proto_rawDesc = "" +
 	"\x14GetStateHashResponse\x126\n" +
 	"\bposition\x18\x01 \x01(\v2\x1a.millrace.v1.PositionTokenR\bposition\x12\x12\n" +
 	"\x04hash\x18\x02 \x01(\tR\x04hash\x12\x17\n" +
-	"\anode_id\x18\x03 \x01(\x05R\x06nodeId*\xb0\x01\n" +
+	"\anode_id\x18\x03 \x01(\x05R\x06nodeId*\x9f\x01\n" +
+	"\rExporterState\x12\x1e\n" +
+	"\x1aEXPORTER_STATE_UNSPECIFIED\x10\x00\x12\x1b\n" +
+	"\x17EXPORTER_STATE_STARTING\x10\x01\x12\x1a\n" +
+	"\x16EXPORTER_STATE_RUNNING\x10\x02\x12\x1a\n" +
+	"\x16EXPORTER_STATE_FAILING\x10\x03\x12\x19\n" +
+	"\x15EXPORTER_STATE_PAUSED\x10\x04*\xb0\x01\n" +
 	"\vReplicaRole\x12\x1c\n" +
 	"\x18REPLICA_ROLE_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13REPLICA_ROLE_LEADER\x10\x01\x12\x19\n" +
@@ -1241,53 +1418,57 @@ func file_millrace_v1_admin_proto_rawDescGZIP() []byte {
 	return file_millrace_v1_admin_proto_rawDescData
 }
 
-var file_millrace_v1_admin_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_millrace_v1_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_millrace_v1_admin_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_millrace_v1_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_millrace_v1_admin_proto_goTypes = []any{
-	(ReplicaRole)(0),              // 0: millrace.v1.ReplicaRole
-	(ReplicaHealth)(0),            // 1: millrace.v1.ReplicaHealth
-	(*GetTopologyRequest)(nil),    // 2: millrace.v1.GetTopologyRequest
-	(*GetTopologyResponse)(nil),   // 3: millrace.v1.GetTopologyResponse
-	(*MessageMove)(nil),           // 4: millrace.v1.MessageMove
-	(*Broker)(nil),                // 5: millrace.v1.Broker
-	(*PartitionReplica)(nil),      // 6: millrace.v1.PartitionReplica
-	(*ExporterPosition)(nil),      // 7: millrace.v1.ExporterPosition
-	(*AddReplicaRequest)(nil),     // 8: millrace.v1.AddReplicaRequest
-	(*AddReplicaResponse)(nil),    // 9: millrace.v1.AddReplicaResponse
-	(*RemoveReplicaRequest)(nil),  // 10: millrace.v1.RemoveReplicaRequest
-	(*RemoveReplicaResponse)(nil), // 11: millrace.v1.RemoveReplicaResponse
-	(*AddPartitionsRequest)(nil),  // 12: millrace.v1.AddPartitionsRequest
-	(*AddPartitionsResponse)(nil), // 13: millrace.v1.AddPartitionsResponse
-	(*AddedPartition)(nil),        // 14: millrace.v1.AddedPartition
-	(*GetStateHashRequest)(nil),   // 15: millrace.v1.GetStateHashRequest
-	(*GetStateHashResponse)(nil),  // 16: millrace.v1.GetStateHashResponse
-	(*PositionToken)(nil),         // 17: millrace.v1.PositionToken
+	(ExporterState)(0),            // 0: millrace.v1.ExporterState
+	(ReplicaRole)(0),              // 1: millrace.v1.ReplicaRole
+	(ReplicaHealth)(0),            // 2: millrace.v1.ReplicaHealth
+	(*GetTopologyRequest)(nil),    // 3: millrace.v1.GetTopologyRequest
+	(*GetTopologyResponse)(nil),   // 4: millrace.v1.GetTopologyResponse
+	(*MessageMove)(nil),           // 5: millrace.v1.MessageMove
+	(*Broker)(nil),                // 6: millrace.v1.Broker
+	(*ExporterHealth)(nil),        // 7: millrace.v1.ExporterHealth
+	(*PartitionReplica)(nil),      // 8: millrace.v1.PartitionReplica
+	(*ExporterPosition)(nil),      // 9: millrace.v1.ExporterPosition
+	(*AddReplicaRequest)(nil),     // 10: millrace.v1.AddReplicaRequest
+	(*AddReplicaResponse)(nil),    // 11: millrace.v1.AddReplicaResponse
+	(*RemoveReplicaRequest)(nil),  // 12: millrace.v1.RemoveReplicaRequest
+	(*RemoveReplicaResponse)(nil), // 13: millrace.v1.RemoveReplicaResponse
+	(*AddPartitionsRequest)(nil),  // 14: millrace.v1.AddPartitionsRequest
+	(*AddPartitionsResponse)(nil), // 15: millrace.v1.AddPartitionsResponse
+	(*AddedPartition)(nil),        // 16: millrace.v1.AddedPartition
+	(*GetStateHashRequest)(nil),   // 17: millrace.v1.GetStateHashRequest
+	(*GetStateHashResponse)(nil),  // 18: millrace.v1.GetStateHashResponse
+	(*PositionToken)(nil),         // 19: millrace.v1.PositionToken
 }
 var file_millrace_v1_admin_proto_depIdxs = []int32{
-	17, // 0: millrace.v1.GetTopologyRequest.after:type_name -> millrace.v1.PositionToken
-	5,  // 1: millrace.v1.GetTopologyResponse.brokers:type_name -> millrace.v1.Broker
-	4,  // 2: millrace.v1.GetTopologyResponse.message_move:type_name -> millrace.v1.MessageMove
-	6,  // 3: millrace.v1.Broker.replicas:type_name -> millrace.v1.PartitionReplica
-	0,  // 4: millrace.v1.PartitionReplica.role:type_name -> millrace.v1.ReplicaRole
-	1,  // 5: millrace.v1.PartitionReplica.health:type_name -> millrace.v1.ReplicaHealth
-	7,  // 6: millrace.v1.PartitionReplica.exporters:type_name -> millrace.v1.ExporterPosition
-	14, // 7: millrace.v1.AddPartitionsResponse.added:type_name -> millrace.v1.AddedPartition
-	17, // 8: millrace.v1.GetStateHashResponse.position:type_name -> millrace.v1.PositionToken
-	2,  // 9: millrace.v1.Admin.GetTopology:input_type -> millrace.v1.GetTopologyRequest
-	15, // 10: millrace.v1.Admin.GetStateHash:input_type -> millrace.v1.GetStateHashRequest
-	8,  // 11: millrace.v1.Admin.AddReplica:input_type -> millrace.v1.AddReplicaRequest
-	10, // 12: millrace.v1.Admin.RemoveReplica:input_type -> millrace.v1.RemoveReplicaRequest
-	12, // 13: millrace.v1.Admin.AddPartitions:input_type -> millrace.v1.AddPartitionsRequest
-	3,  // 14: millrace.v1.Admin.GetTopology:output_type -> millrace.v1.GetTopologyResponse
-	16, // 15: millrace.v1.Admin.GetStateHash:output_type -> millrace.v1.GetStateHashResponse
-	9,  // 16: millrace.v1.Admin.AddReplica:output_type -> millrace.v1.AddReplicaResponse
-	11, // 17: millrace.v1.Admin.RemoveReplica:output_type -> millrace.v1.RemoveReplicaResponse
-	13, // 18: millrace.v1.Admin.AddPartitions:output_type -> millrace.v1.AddPartitionsResponse
-	14, // [14:19] is the sub-list for method output_type
-	9,  // [9:14] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	19, // 0: millrace.v1.GetTopologyRequest.after:type_name -> millrace.v1.PositionToken
+	6,  // 1: millrace.v1.GetTopologyResponse.brokers:type_name -> millrace.v1.Broker
+	5,  // 2: millrace.v1.GetTopologyResponse.message_move:type_name -> millrace.v1.MessageMove
+	8,  // 3: millrace.v1.Broker.replicas:type_name -> millrace.v1.PartitionReplica
+	7,  // 4: millrace.v1.Broker.exporters:type_name -> millrace.v1.ExporterHealth
+	0,  // 5: millrace.v1.ExporterHealth.state:type_name -> millrace.v1.ExporterState
+	1,  // 6: millrace.v1.PartitionReplica.role:type_name -> millrace.v1.ReplicaRole
+	2,  // 7: millrace.v1.PartitionReplica.health:type_name -> millrace.v1.ReplicaHealth
+	9,  // 8: millrace.v1.PartitionReplica.exporters:type_name -> millrace.v1.ExporterPosition
+	16, // 9: millrace.v1.AddPartitionsResponse.added:type_name -> millrace.v1.AddedPartition
+	19, // 10: millrace.v1.GetStateHashResponse.position:type_name -> millrace.v1.PositionToken
+	3,  // 11: millrace.v1.Admin.GetTopology:input_type -> millrace.v1.GetTopologyRequest
+	17, // 12: millrace.v1.Admin.GetStateHash:input_type -> millrace.v1.GetStateHashRequest
+	10, // 13: millrace.v1.Admin.AddReplica:input_type -> millrace.v1.AddReplicaRequest
+	12, // 14: millrace.v1.Admin.RemoveReplica:input_type -> millrace.v1.RemoveReplicaRequest
+	14, // 15: millrace.v1.Admin.AddPartitions:input_type -> millrace.v1.AddPartitionsRequest
+	4,  // 16: millrace.v1.Admin.GetTopology:output_type -> millrace.v1.GetTopologyResponse
+	18, // 17: millrace.v1.Admin.GetStateHash:output_type -> millrace.v1.GetStateHashResponse
+	11, // 18: millrace.v1.Admin.AddReplica:output_type -> millrace.v1.AddReplicaResponse
+	13, // 19: millrace.v1.Admin.RemoveReplica:output_type -> millrace.v1.RemoveReplicaResponse
+	15, // 20: millrace.v1.Admin.AddPartitions:output_type -> millrace.v1.AddPartitionsResponse
+	16, // [16:21] is the sub-list for method output_type
+	11, // [11:16] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_millrace_v1_admin_proto_init() }
@@ -1296,6 +1477,7 @@ func file_millrace_v1_admin_proto_init() {
 		return
 	}
 	file_millrace_v1_position_proto_init()
+	file_millrace_v1_admin_proto_msgTypes[5].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: registry.Types,
@@ -1303,8 +1485,8 @@ func file_millrace_v1_admin_proto_init() {
 			FileRegistry:  registry.Files,
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_millrace_v1_admin_proto_rawDesc), len(file_millrace_v1_admin_proto_rawDesc)),
-			NumEnums:      2,
-			NumMessages:   15,
+			NumEnums:      3,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -80,7 +80,7 @@ func (x JobsRevoked_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use JobsRevoked_Reason.Descriptor instead.
 func (JobsRevoked_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{18, 0}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{19, 0}
 }
 
 // A message from the worker.
@@ -398,7 +398,10 @@ type Subscribe struct {
 	// 1.
 	LeaseMs int64 `protobuf:"varint,7,opt,name=lease_ms,json=leaseMs,proto3" json:"lease_ms,omitempty"`
 	// Credits at the start, `credits_max` at most. Default: 0.
-	Credits       uint32 `protobuf:"varint,8,opt,name=credits,proto3" json:"credits,omitempty"`
+	Credits uint32 `protobuf:"varint,8,opt,name=credits,proto3" json:"credits,omitempty"`
+	// Joins the pool of the stream. A server without pools ignores it; see `Subscribed.pooled`.
+	// Default: the subscription has only credits of its own.
+	Pool          *PoolMembership `protobuf:"bytes,9,opt,name=pool,proto3,oneof" json:"pool,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -489,10 +492,94 @@ func (x *Subscribe) GetCredits() uint32 {
 	return 0
 }
 
-// Changes the credits of a subscription.
+func (x *Subscribe) GetPool() *PoolMembership {
+	if x != nil {
+		return x.Pool
+	}
+	return nil
+}
+
+// How a subscription uses the pool of its stream.
+type PoolMembership struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Its part of the credits, relative to the other subscriptions of the same priority that have
+	// jobs waiting. Default (0): 1. INVALID_ARGUMENT when it is negative or not finite.
+	Share float64 `protobuf:"fixed64,1,opt,name=share,proto3" json:"share,omitempty"`
+	// Higher priorities are served first. A subscription that has waited for 10 s gets one job all
+	// the same. Default: 0. INVALID_ARGUMENT when it is not a number.
+	Priority float64 `protobuf:"fixed64,2,opt,name=priority,proto3" json:"priority,omitempty"`
+	// Credits of the pool that one job uses. Default (0): 1. INVALID_ARGUMENT above `credits_max`.
+	Weight uint32 `protobuf:"varint,3,opt,name=weight,proto3" json:"weight,omitempty"`
+	// true: each job also uses one credit of the subscription, which is how a client limits one job
+	// type. false: the credits of the subscription are ignored.
+	Limited       bool `protobuf:"varint,4,opt,name=limited,proto3" json:"limited,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PoolMembership) Reset() {
+	*x = PoolMembership{}
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PoolMembership) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PoolMembership) ProtoMessage() {}
+
+func (x *PoolMembership) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PoolMembership.ProtoReflect.Descriptor instead.
+func (*PoolMembership) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *PoolMembership) GetShare() float64 {
+	if x != nil {
+		return x.Share
+	}
+	return 0
+}
+
+func (x *PoolMembership) GetPriority() float64 {
+	if x != nil {
+		return x.Priority
+	}
+	return 0
+}
+
+func (x *PoolMembership) GetWeight() uint32 {
+	if x != nil {
+		return x.Weight
+	}
+	return 0
+}
+
+func (x *PoolMembership) GetLimited() bool {
+	if x != nil {
+		return x.Limited
+	}
+	return false
+}
+
+// Changes the credits of a subscription, or of the pool.
 type Credit struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Number of the subscription.
+	// Number of the subscription. 0: the pool, once a Subscribed message has said `pooled`. The pool
+	// keeps its credits until the stream ends, also when it has no subscriptions.
 	Subscription uint32 `protobuf:"varint,1,opt,name=subscription,proto3" json:"subscription,omitempty"`
 	// Above 0: adds credits; those beyond `credits_max` are dropped. Below 0: takes back that many
 	// credits, or as many as are unused; one CreditReturned message answers it. 0 changes nothing.
@@ -503,7 +590,7 @@ type Credit struct {
 
 func (x *Credit) Reset() {
 	*x = Credit{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[3]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -515,7 +602,7 @@ func (x *Credit) String() string {
 func (*Credit) ProtoMessage() {}
 
 func (x *Credit) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[3]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -528,7 +615,7 @@ func (x *Credit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credit.ProtoReflect.Descriptor instead.
 func (*Credit) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{3}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Credit) GetSubscription() uint32 {
@@ -558,7 +645,7 @@ type DeliveryAck struct {
 
 func (x *DeliveryAck) Reset() {
 	*x = DeliveryAck{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[4]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -570,7 +657,7 @@ func (x *DeliveryAck) String() string {
 func (*DeliveryAck) ProtoMessage() {}
 
 func (x *DeliveryAck) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[4]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -583,7 +670,7 @@ func (x *DeliveryAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliveryAck.ProtoReflect.Descriptor instead.
 func (*DeliveryAck) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{4}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *DeliveryAck) GetSubscription() uint32 {
@@ -614,7 +701,7 @@ type OutcomeBatch struct {
 
 func (x *OutcomeBatch) Reset() {
 	*x = OutcomeBatch{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[5]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -626,7 +713,7 @@ func (x *OutcomeBatch) String() string {
 func (*OutcomeBatch) ProtoMessage() {}
 
 func (x *OutcomeBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[5]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -639,7 +726,7 @@ func (x *OutcomeBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomeBatch.ProtoReflect.Descriptor instead.
 func (*OutcomeBatch) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{5}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *OutcomeBatch) GetBatch() uint64 {
@@ -681,7 +768,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[6]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -693,7 +780,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[6]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -706,7 +793,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{6}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Outcome) GetJobKey() int64 {
@@ -828,7 +915,7 @@ type CompleteOutcome struct {
 
 func (x *CompleteOutcome) Reset() {
 	*x = CompleteOutcome{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[7]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -840,7 +927,7 @@ func (x *CompleteOutcome) String() string {
 func (*CompleteOutcome) ProtoMessage() {}
 
 func (x *CompleteOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[7]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -853,7 +940,7 @@ func (x *CompleteOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompleteOutcome.ProtoReflect.Descriptor instead.
 func (*CompleteOutcome) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{7}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *CompleteOutcome) GetVariables() string {
@@ -887,7 +974,7 @@ type FailOutcome struct {
 
 func (x *FailOutcome) Reset() {
 	*x = FailOutcome{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[8]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -899,7 +986,7 @@ func (x *FailOutcome) String() string {
 func (*FailOutcome) ProtoMessage() {}
 
 func (x *FailOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[8]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -912,7 +999,7 @@ func (x *FailOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailOutcome.ProtoReflect.Descriptor instead.
 func (*FailOutcome) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{8}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *FailOutcome) GetRetries() int32 {
@@ -958,7 +1045,7 @@ type ThrowErrorOutcome struct {
 
 func (x *ThrowErrorOutcome) Reset() {
 	*x = ThrowErrorOutcome{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[9]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -970,7 +1057,7 @@ func (x *ThrowErrorOutcome) String() string {
 func (*ThrowErrorOutcome) ProtoMessage() {}
 
 func (x *ThrowErrorOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[9]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -983,7 +1070,7 @@ func (x *ThrowErrorOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ThrowErrorOutcome.ProtoReflect.Descriptor instead.
 func (*ThrowErrorOutcome) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{9}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ThrowErrorOutcome) GetCode() string {
@@ -1017,7 +1104,7 @@ type GiveBackOutcome struct {
 
 func (x *GiveBackOutcome) Reset() {
 	*x = GiveBackOutcome{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[10]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1029,7 +1116,7 @@ func (x *GiveBackOutcome) String() string {
 func (*GiveBackOutcome) ProtoMessage() {}
 
 func (x *GiveBackOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[10]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1042,7 +1129,7 @@ func (x *GiveBackOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GiveBackOutcome.ProtoReflect.Descriptor instead.
 func (*GiveBackOutcome) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{10}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{11}
 }
 
 // Extends the lease. FAILED_PRECONDITION when the job has none.
@@ -1056,7 +1143,7 @@ type ExtendLeaseOutcome struct {
 
 func (x *ExtendLeaseOutcome) Reset() {
 	*x = ExtendLeaseOutcome{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[11]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1068,7 +1155,7 @@ func (x *ExtendLeaseOutcome) String() string {
 func (*ExtendLeaseOutcome) ProtoMessage() {}
 
 func (x *ExtendLeaseOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[11]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1081,7 +1168,7 @@ func (x *ExtendLeaseOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendLeaseOutcome.ProtoReflect.Descriptor instead.
 func (*ExtendLeaseOutcome) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{11}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ExtendLeaseOutcome) GetLeaseMs() int64 {
@@ -1103,7 +1190,7 @@ type Unsubscribe struct {
 
 func (x *Unsubscribe) Reset() {
 	*x = Unsubscribe{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[12]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1115,7 +1202,7 @@ func (x *Unsubscribe) String() string {
 func (*Unsubscribe) ProtoMessage() {}
 
 func (x *Unsubscribe) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[12]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1128,7 +1215,7 @@ func (x *Unsubscribe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unsubscribe.ProtoReflect.Descriptor instead.
 func (*Unsubscribe) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{12}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Unsubscribe) GetSubscription() uint32 {
@@ -1152,14 +1239,17 @@ type Subscribed struct {
 	// Time in which a batch must be acknowledged, ms. 0: batches need no acknowledgement.
 	AckTimeoutMs int64 `protobuf:"varint,5,opt,name=ack_timeout_ms,json=ackTimeoutMs,proto3" json:"ack_timeout_ms,omitempty"`
 	// Credits that the server keeps for this subscription at most.
-	CreditsMax    uint32 `protobuf:"varint,6,opt,name=credits_max,json=creditsMax,proto3" json:"credits_max,omitempty"`
+	CreditsMax uint32 `protobuf:"varint,6,opt,name=credits_max,json=creditsMax,proto3" json:"credits_max,omitempty"`
+	// true: the subscription has joined the pool, which also keeps `credits_max` at most. Otherwise
+	// it has only credits of its own.
+	Pooled        *bool `protobuf:"varint,7,opt,name=pooled,proto3,oneof" json:"pooled,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Subscribed) Reset() {
 	*x = Subscribed{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[13]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1171,7 +1261,7 @@ func (x *Subscribed) String() string {
 func (*Subscribed) ProtoMessage() {}
 
 func (x *Subscribed) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[13]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1184,7 +1274,7 @@ func (x *Subscribed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscribed.ProtoReflect.Descriptor instead.
 func (*Subscribed) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{13}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Subscribed) GetSubscription() uint32 {
@@ -1229,6 +1319,13 @@ func (x *Subscribed) GetCreditsMax() uint32 {
 	return 0
 }
 
+func (x *Subscribed) GetPooled() bool {
+	if x != nil && x.Pooled != nil {
+		return *x.Pooled
+	}
+	return false
+}
+
 // Jobs for the worker, oldest first. Each has used one credit.
 type JobBatch struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1246,7 +1343,7 @@ type JobBatch struct {
 
 func (x *JobBatch) Reset() {
 	*x = JobBatch{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[14]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1258,7 +1355,7 @@ func (x *JobBatch) String() string {
 func (*JobBatch) ProtoMessage() {}
 
 func (x *JobBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[14]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1271,7 +1368,7 @@ func (x *JobBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobBatch.ProtoReflect.Descriptor instead.
 func (*JobBatch) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{14}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *JobBatch) GetSubscription() uint32 {
@@ -1317,7 +1414,7 @@ type ResultBatch struct {
 
 func (x *ResultBatch) Reset() {
 	*x = ResultBatch{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[15]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1329,7 +1426,7 @@ func (x *ResultBatch) String() string {
 func (*ResultBatch) ProtoMessage() {}
 
 func (x *ResultBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[15]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1342,7 +1439,7 @@ func (x *ResultBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultBatch.ProtoReflect.Descriptor instead.
 func (*ResultBatch) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{15}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ResultBatch) GetBatch() uint64 {
@@ -1386,7 +1483,7 @@ type OutcomeResult struct {
 
 func (x *OutcomeResult) Reset() {
 	*x = OutcomeResult{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[16]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1398,7 +1495,7 @@ func (x *OutcomeResult) String() string {
 func (*OutcomeResult) ProtoMessage() {}
 
 func (x *OutcomeResult) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[16]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1411,7 +1508,7 @@ func (x *OutcomeResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomeResult.ProtoReflect.Descriptor instead.
 func (*OutcomeResult) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{16}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *OutcomeResult) GetJobKey() int64 {
@@ -1445,7 +1542,7 @@ func (x *OutcomeResult) GetDeadlineMs() int64 {
 // Credits that the server gave back.
 type CreditReturned struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Number of the subscription.
+	// Number of the subscription; 0 for the pool.
 	Subscription uint32 `protobuf:"varint,1,opt,name=subscription,proto3" json:"subscription,omitempty"`
 	// Number of unused credits, from 0 to the number that was asked for.
 	Count         uint32 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
@@ -1455,7 +1552,7 @@ type CreditReturned struct {
 
 func (x *CreditReturned) Reset() {
 	*x = CreditReturned{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[17]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1467,7 +1564,7 @@ func (x *CreditReturned) String() string {
 func (*CreditReturned) ProtoMessage() {}
 
 func (x *CreditReturned) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[17]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1480,7 +1577,7 @@ func (x *CreditReturned) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreditReturned.ProtoReflect.Descriptor instead.
 func (*CreditReturned) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{17}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CreditReturned) GetSubscription() uint32 {
@@ -1511,7 +1608,7 @@ type JobsRevoked struct {
 
 func (x *JobsRevoked) Reset() {
 	*x = JobsRevoked{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[18]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1523,7 +1620,7 @@ func (x *JobsRevoked) String() string {
 func (*JobsRevoked) ProtoMessage() {}
 
 func (x *JobsRevoked) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[18]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1536,7 +1633,7 @@ func (x *JobsRevoked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobsRevoked.ProtoReflect.Descriptor instead.
 func (*JobsRevoked) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{18}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *JobsRevoked) GetJobKeys() []int64 {
@@ -1567,7 +1664,7 @@ type DrainNotice struct {
 
 func (x *DrainNotice) Reset() {
 	*x = DrainNotice{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[19]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1579,7 +1676,7 @@ func (x *DrainNotice) String() string {
 func (*DrainNotice) ProtoMessage() {}
 
 func (x *DrainNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[19]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1592,7 +1689,7 @@ func (x *DrainNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNotice.ProtoReflect.Descriptor instead.
 func (*DrainNotice) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{19}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *DrainNotice) GetGraceMs() int64 {
@@ -1630,7 +1727,7 @@ const file_millrace_v1_job_stream_proto_rawDesc = "" +
 	"\x0fcredit_returned\x18\x04 \x01(\v2\x1b.millrace.v1.CreditReturnedH\x00R\x0ecreditReturned\x124\n" +
 	"\arevoked\x18\x05 \x01(\v2\x18.millrace.v1.JobsRevokedH\x00R\arevoked\x120\n" +
 	"\x05drain\x18\x06 \x01(\v2\x18.millrace.v1.DrainNoticeH\x00R\x05drainB\a\n" +
-	"\x05frame\"\x9d\x02\n" +
+	"\x05frame\"\xdc\x02\n" +
 	"\tSubscribe\x12\"\n" +
 	"\fsubscription\x18\x01 \x01(\rR\fsubscription\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x16\n" +
@@ -1640,7 +1737,14 @@ const file_millrace_v1_job_stream_proto_rawDesc = "" +
 	"\rtenant_filter\x18\x05 \x01(\x0e2\x1e.gateway_protocol.TenantFilterR\ftenantFilter\x12'\n" +
 	"\x0ffetch_variables\x18\x06 \x03(\tR\x0efetchVariables\x12\x19\n" +
 	"\blease_ms\x18\a \x01(\x03R\aleaseMs\x12\x18\n" +
-	"\acredits\x18\b \x01(\rR\acredits\"B\n" +
+	"\acredits\x18\b \x01(\rR\acredits\x124\n" +
+	"\x04pool\x18\t \x01(\v2\x1b.millrace.v1.PoolMembershipH\x00R\x04pool\x88\x01\x01B\a\n" +
+	"\x05_pool\"t\n" +
+	"\x0ePoolMembership\x12\x14\n" +
+	"\x05share\x18\x01 \x01(\x01R\x05share\x12\x1a\n" +
+	"\bpriority\x18\x02 \x01(\x01R\bpriority\x12\x16\n" +
+	"\x06weight\x18\x03 \x01(\rR\x06weight\x12\x18\n" +
+	"\alimited\x18\x04 \x01(\bR\alimited\"B\n" +
 	"\x06Credit\x12\"\n" +
 	"\fsubscription\x18\x01 \x01(\rR\fsubscription\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\x05R\x05count\"M\n" +
@@ -1679,7 +1783,7 @@ const file_millrace_v1_job_stream_proto_rawDesc = "" +
 	"\x12ExtendLeaseOutcome\x12\x19\n" +
 	"\blease_ms\x18\x01 \x01(\x03R\aleaseMs\"1\n" +
 	"\vUnsubscribe\x12\"\n" +
-	"\fsubscription\x18\x01 \x01(\rR\fsubscription\"\xbd\x01\n" +
+	"\fsubscription\x18\x01 \x01(\rR\fsubscription\"\xe5\x01\n" +
 	"\n" +
 	"Subscribed\x12\"\n" +
 	"\fsubscription\x18\x01 \x01(\rR\fsubscription\x12\x16\n" +
@@ -1688,7 +1792,9 @@ const file_millrace_v1_job_stream_proto_rawDesc = "" +
 	"\amessage\x18\x04 \x01(\tR\amessage\x12$\n" +
 	"\x0eack_timeout_ms\x18\x05 \x01(\x03R\fackTimeoutMs\x12\x1f\n" +
 	"\vcredits_max\x18\x06 \x01(\rR\n" +
-	"creditsMax\"\x98\x01\n" +
+	"creditsMax\x12\x1b\n" +
+	"\x06pooled\x18\a \x01(\bH\x00R\x06pooled\x88\x01\x01B\t\n" +
+	"\a_pooled\"\x98\x01\n" +
 	"\bJobBatch\x12\"\n" +
 	"\fsubscription\x18\x01 \x01(\rR\fsubscription\x12\x1a\n" +
 	"\bsequence\x18\x02 \x01(\x04R\bsequence\x122\n" +
@@ -1735,65 +1841,67 @@ func file_millrace_v1_job_stream_proto_rawDescGZIP() []byte {
 }
 
 var file_millrace_v1_job_stream_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_millrace_v1_job_stream_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_millrace_v1_job_stream_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_millrace_v1_job_stream_proto_goTypes = []any{
 	(JobsRevoked_Reason)(0),        // 0: millrace.v1.JobsRevoked.Reason
 	(*WorkRequest)(nil),            // 1: millrace.v1.WorkRequest
 	(*WorkResponse)(nil),           // 2: millrace.v1.WorkResponse
 	(*Subscribe)(nil),              // 3: millrace.v1.Subscribe
-	(*Credit)(nil),                 // 4: millrace.v1.Credit
-	(*DeliveryAck)(nil),            // 5: millrace.v1.DeliveryAck
-	(*OutcomeBatch)(nil),           // 6: millrace.v1.OutcomeBatch
-	(*Outcome)(nil),                // 7: millrace.v1.Outcome
-	(*CompleteOutcome)(nil),        // 8: millrace.v1.CompleteOutcome
-	(*FailOutcome)(nil),            // 9: millrace.v1.FailOutcome
-	(*ThrowErrorOutcome)(nil),      // 10: millrace.v1.ThrowErrorOutcome
-	(*GiveBackOutcome)(nil),        // 11: millrace.v1.GiveBackOutcome
-	(*ExtendLeaseOutcome)(nil),     // 12: millrace.v1.ExtendLeaseOutcome
-	(*Unsubscribe)(nil),            // 13: millrace.v1.Unsubscribe
-	(*Subscribed)(nil),             // 14: millrace.v1.Subscribed
-	(*JobBatch)(nil),               // 15: millrace.v1.JobBatch
-	(*ResultBatch)(nil),            // 16: millrace.v1.ResultBatch
-	(*OutcomeResult)(nil),          // 17: millrace.v1.OutcomeResult
-	(*CreditReturned)(nil),         // 18: millrace.v1.CreditReturned
-	(*JobsRevoked)(nil),            // 19: millrace.v1.JobsRevoked
-	(*DrainNotice)(nil),            // 20: millrace.v1.DrainNotice
-	(gatewaypb.TenantFilter)(0),    // 21: gateway_protocol.TenantFilter
-	(*gatewaypb.JobResult)(nil),    // 22: gateway_protocol.JobResult
-	(*gatewaypb.ActivatedJob)(nil), // 23: gateway_protocol.ActivatedJob
-	(*PositionToken)(nil),          // 24: millrace.v1.PositionToken
+	(*PoolMembership)(nil),         // 4: millrace.v1.PoolMembership
+	(*Credit)(nil),                 // 5: millrace.v1.Credit
+	(*DeliveryAck)(nil),            // 6: millrace.v1.DeliveryAck
+	(*OutcomeBatch)(nil),           // 7: millrace.v1.OutcomeBatch
+	(*Outcome)(nil),                // 8: millrace.v1.Outcome
+	(*CompleteOutcome)(nil),        // 9: millrace.v1.CompleteOutcome
+	(*FailOutcome)(nil),            // 10: millrace.v1.FailOutcome
+	(*ThrowErrorOutcome)(nil),      // 11: millrace.v1.ThrowErrorOutcome
+	(*GiveBackOutcome)(nil),        // 12: millrace.v1.GiveBackOutcome
+	(*ExtendLeaseOutcome)(nil),     // 13: millrace.v1.ExtendLeaseOutcome
+	(*Unsubscribe)(nil),            // 14: millrace.v1.Unsubscribe
+	(*Subscribed)(nil),             // 15: millrace.v1.Subscribed
+	(*JobBatch)(nil),               // 16: millrace.v1.JobBatch
+	(*ResultBatch)(nil),            // 17: millrace.v1.ResultBatch
+	(*OutcomeResult)(nil),          // 18: millrace.v1.OutcomeResult
+	(*CreditReturned)(nil),         // 19: millrace.v1.CreditReturned
+	(*JobsRevoked)(nil),            // 20: millrace.v1.JobsRevoked
+	(*DrainNotice)(nil),            // 21: millrace.v1.DrainNotice
+	(gatewaypb.TenantFilter)(0),    // 22: gateway_protocol.TenantFilter
+	(*gatewaypb.JobResult)(nil),    // 23: gateway_protocol.JobResult
+	(*gatewaypb.ActivatedJob)(nil), // 24: gateway_protocol.ActivatedJob
+	(*PositionToken)(nil),          // 25: millrace.v1.PositionToken
 }
 var file_millrace_v1_job_stream_proto_depIdxs = []int32{
 	3,  // 0: millrace.v1.WorkRequest.subscribe:type_name -> millrace.v1.Subscribe
-	4,  // 1: millrace.v1.WorkRequest.credit:type_name -> millrace.v1.Credit
-	5,  // 2: millrace.v1.WorkRequest.delivery_ack:type_name -> millrace.v1.DeliveryAck
-	6,  // 3: millrace.v1.WorkRequest.outcomes:type_name -> millrace.v1.OutcomeBatch
-	13, // 4: millrace.v1.WorkRequest.unsubscribe:type_name -> millrace.v1.Unsubscribe
-	14, // 5: millrace.v1.WorkResponse.subscribed:type_name -> millrace.v1.Subscribed
-	15, // 6: millrace.v1.WorkResponse.jobs:type_name -> millrace.v1.JobBatch
-	16, // 7: millrace.v1.WorkResponse.results:type_name -> millrace.v1.ResultBatch
-	18, // 8: millrace.v1.WorkResponse.credit_returned:type_name -> millrace.v1.CreditReturned
-	19, // 9: millrace.v1.WorkResponse.revoked:type_name -> millrace.v1.JobsRevoked
-	20, // 10: millrace.v1.WorkResponse.drain:type_name -> millrace.v1.DrainNotice
-	21, // 11: millrace.v1.Subscribe.tenant_filter:type_name -> gateway_protocol.TenantFilter
-	7,  // 12: millrace.v1.OutcomeBatch.outcomes:type_name -> millrace.v1.Outcome
-	8,  // 13: millrace.v1.Outcome.complete:type_name -> millrace.v1.CompleteOutcome
-	9,  // 14: millrace.v1.Outcome.fail:type_name -> millrace.v1.FailOutcome
-	10, // 15: millrace.v1.Outcome.throw_error:type_name -> millrace.v1.ThrowErrorOutcome
-	11, // 16: millrace.v1.Outcome.give_back:type_name -> millrace.v1.GiveBackOutcome
-	12, // 17: millrace.v1.Outcome.extend_lease:type_name -> millrace.v1.ExtendLeaseOutcome
-	22, // 18: millrace.v1.CompleteOutcome.result:type_name -> gateway_protocol.JobResult
-	23, // 19: millrace.v1.JobBatch.jobs:type_name -> gateway_protocol.ActivatedJob
-	17, // 20: millrace.v1.ResultBatch.results:type_name -> millrace.v1.OutcomeResult
-	24, // 21: millrace.v1.ResultBatch.positions:type_name -> millrace.v1.PositionToken
-	0,  // 22: millrace.v1.JobsRevoked.reason:type_name -> millrace.v1.JobsRevoked.Reason
-	1,  // 23: millrace.v1.JobStream.Work:input_type -> millrace.v1.WorkRequest
-	2,  // 24: millrace.v1.JobStream.Work:output_type -> millrace.v1.WorkResponse
-	24, // [24:25] is the sub-list for method output_type
-	23, // [23:24] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	5,  // 1: millrace.v1.WorkRequest.credit:type_name -> millrace.v1.Credit
+	6,  // 2: millrace.v1.WorkRequest.delivery_ack:type_name -> millrace.v1.DeliveryAck
+	7,  // 3: millrace.v1.WorkRequest.outcomes:type_name -> millrace.v1.OutcomeBatch
+	14, // 4: millrace.v1.WorkRequest.unsubscribe:type_name -> millrace.v1.Unsubscribe
+	15, // 5: millrace.v1.WorkResponse.subscribed:type_name -> millrace.v1.Subscribed
+	16, // 6: millrace.v1.WorkResponse.jobs:type_name -> millrace.v1.JobBatch
+	17, // 7: millrace.v1.WorkResponse.results:type_name -> millrace.v1.ResultBatch
+	19, // 8: millrace.v1.WorkResponse.credit_returned:type_name -> millrace.v1.CreditReturned
+	20, // 9: millrace.v1.WorkResponse.revoked:type_name -> millrace.v1.JobsRevoked
+	21, // 10: millrace.v1.WorkResponse.drain:type_name -> millrace.v1.DrainNotice
+	22, // 11: millrace.v1.Subscribe.tenant_filter:type_name -> gateway_protocol.TenantFilter
+	4,  // 12: millrace.v1.Subscribe.pool:type_name -> millrace.v1.PoolMembership
+	8,  // 13: millrace.v1.OutcomeBatch.outcomes:type_name -> millrace.v1.Outcome
+	9,  // 14: millrace.v1.Outcome.complete:type_name -> millrace.v1.CompleteOutcome
+	10, // 15: millrace.v1.Outcome.fail:type_name -> millrace.v1.FailOutcome
+	11, // 16: millrace.v1.Outcome.throw_error:type_name -> millrace.v1.ThrowErrorOutcome
+	12, // 17: millrace.v1.Outcome.give_back:type_name -> millrace.v1.GiveBackOutcome
+	13, // 18: millrace.v1.Outcome.extend_lease:type_name -> millrace.v1.ExtendLeaseOutcome
+	23, // 19: millrace.v1.CompleteOutcome.result:type_name -> gateway_protocol.JobResult
+	24, // 20: millrace.v1.JobBatch.jobs:type_name -> gateway_protocol.ActivatedJob
+	18, // 21: millrace.v1.ResultBatch.results:type_name -> millrace.v1.OutcomeResult
+	25, // 22: millrace.v1.ResultBatch.positions:type_name -> millrace.v1.PositionToken
+	0,  // 23: millrace.v1.JobsRevoked.reason:type_name -> millrace.v1.JobsRevoked.Reason
+	1,  // 24: millrace.v1.JobStream.Work:input_type -> millrace.v1.WorkRequest
+	2,  // 25: millrace.v1.JobStream.Work:output_type -> millrace.v1.WorkResponse
+	25, // [25:26] is the sub-list for method output_type
+	24, // [24:25] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_millrace_v1_job_stream_proto_init() }
@@ -1817,14 +1925,16 @@ func file_millrace_v1_job_stream_proto_init() {
 		(*WorkResponse_Revoked)(nil),
 		(*WorkResponse_Drain)(nil),
 	}
-	file_millrace_v1_job_stream_proto_msgTypes[6].OneofWrappers = []any{
+	file_millrace_v1_job_stream_proto_msgTypes[2].OneofWrappers = []any{}
+	file_millrace_v1_job_stream_proto_msgTypes[7].OneofWrappers = []any{
 		(*Outcome_Complete)(nil),
 		(*Outcome_Fail)(nil),
 		(*Outcome_ThrowError)(nil),
 		(*Outcome_GiveBack)(nil),
 		(*Outcome_ExtendLease)(nil),
 	}
-	file_millrace_v1_job_stream_proto_msgTypes[7].OneofWrappers = []any{}
+	file_millrace_v1_job_stream_proto_msgTypes[8].OneofWrappers = []any{}
+	file_millrace_v1_job_stream_proto_msgTypes[14].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: registry.Types,
@@ -1833,7 +1943,7 @@ func file_millrace_v1_job_stream_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_millrace_v1_job_stream_proto_rawDesc), len(file_millrace_v1_job_stream_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   20,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -37,6 +37,9 @@ type JobStreamClient interface {
 	// a credit for every result therefore never holds more jobs than it allowed at first. The oldest
 	// jobs are sent first; polls and streams of the gateway service take jobs from the same queue.
 	//
+	// Pool: subscriptions that set `pool` share the credits of the stream's pool, so a job type
+	// without jobs ties up none. The pool is addressed as subscription 0.
+	//
 	// Delivery: the client acknowledges each batch. The server takes back a batch that is not
 	// acknowledged within `ack_timeout_ms`; the retries of its jobs do not change. After the
 	// acknowledgement, the job stays with the client until its outcome or the end of its lease.
@@ -84,6 +87,9 @@ type JobStreamServer interface {
 	// Credits: each job uses one credit, and the server sends no job without one. A client that adds
 	// a credit for every result therefore never holds more jobs than it allowed at first. The oldest
 	// jobs are sent first; polls and streams of the gateway service take jobs from the same queue.
+	//
+	// Pool: subscriptions that set `pool` share the credits of the stream's pool, so a job type
+	// without jobs ties up none. The pool is addressed as subscription 0.
 	//
 	// Delivery: the client acknowledges each batch. The server takes back a batch that is not
 	// acknowledged within `ack_timeout_ms`; the retries of its jobs do not change. After the

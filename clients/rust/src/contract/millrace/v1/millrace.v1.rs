@@ -36,7 +36,7 @@ pub struct GetTopologyResponse {
     /// Number of replicas of each partition.
     #[prost(int32, tag="5")]
     pub replication_factor: i32,
-    /// The brokers that are known.
+    /// The brokers that are alive or belong to a partition, also dead ones.
     #[prost(message, repeated, tag="6")]
     pub brokers: ::prost::alloc::vec::Vec<Broker>,
     /// Version of the broker that answers.
@@ -72,7 +72,7 @@ pub struct Broker {
     /// Address of its gateway, host:port; empty when it has none.
     #[prost(string, tag="2")]
     pub gateway_address: ::prost::alloc::string::String,
-    /// Address for other brokers, host:port.
+    /// Address for other brokers, host:port; empty for a dead member that no running broker has heard of.
     #[prost(string, tag="3")]
     pub internal_address: ::prost::alloc::string::String,
     /// Version of the software.
@@ -84,6 +84,28 @@ pub struct Broker {
     /// Its replicas.
     #[prost(message, repeated, tag="6")]
     pub replicas: ::prost::alloc::vec::Vec<PartitionReplica>,
+    /// Its exporters; empty when it does not answer.
+    #[prost(message, repeated, tag="7")]
+    pub exporters: ::prost::alloc::vec::Vec<ExporterHealth>,
+}
+/// An exporter of one broker.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ExporterHealth {
+    /// Name of the exporter in the configuration.
+    #[prost(string, tag="1")]
+    pub name: ::prost::alloc::string::String,
+    /// What it does.
+    #[prost(enumeration="ExporterState", tag="2")]
+    pub state: i32,
+    /// Why it is failing; empty when it is not.
+    #[prost(string, tag="3")]
+    pub reason: ::prost::alloc::string::String,
+    /// For how long it has been failing, ms; 0 when it is not.
+    #[prost(int64, tag="4")]
+    pub failing_ms: i64,
+    /// Records that it has written to its dead-letter file since the start of the broker.
+    #[prost(int64, tag="5")]
+    pub dead_letters: i64,
 }
 /// The replica of a partition on one broker.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -115,12 +137,15 @@ pub struct PartitionReplica {
     /// First position in the log.
     #[prost(int64, tag="9")]
     pub first_position: i64,
-    /// Positions of the exporters.
+    /// Positions of the exporters that export this partition on this broker.
     #[prost(message, repeated, tag="10")]
     pub exporters: ::prost::alloc::vec::Vec<ExporterPosition>,
     /// Why the replica is not healthy; empty when it is.
     #[prost(string, tag="11")]
     pub health_reason: ::prost::alloc::string::String,
+    /// Records of the leader's log that it has not stored; 0 for the leader. Absent when no leader knows it.
+    #[prost(int64, optional, tag="12")]
+    pub behind_records: ::core::option::Option<i64>,
 }
 /// The position of an exporter.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -216,6 +241,47 @@ pub struct GetStateHashResponse {
     /// Id of the broker with the replica.
     #[prost(int32, tag="3")]
     pub node_id: i32,
+}
+/// States of an exporter.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum ExporterState {
+    /// Unknown.
+    Unspecified = 0,
+    /// It is being created.
+    Starting = 1,
+    /// It exports.
+    Running = 2,
+    /// Its target refuses records or does not answer. It keeps trying.
+    Failing = 3,
+    /// An operator has paused it.
+    Paused = 4,
+}
+impl ExporterState {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "EXPORTER_STATE_UNSPECIFIED",
+            Self::Starting => "EXPORTER_STATE_STARTING",
+            Self::Running => "EXPORTER_STATE_RUNNING",
+            Self::Failing => "EXPORTER_STATE_FAILING",
+            Self::Paused => "EXPORTER_STATE_PAUSED",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "EXPORTER_STATE_UNSPECIFIED" => Some(Self::Unspecified),
+            "EXPORTER_STATE_STARTING" => Some(Self::Starting),
+            "EXPORTER_STATE_RUNNING" => Some(Self::Running),
+            "EXPORTER_STATE_FAILING" => Some(Self::Failing),
+            "EXPORTER_STATE_PAUSED" => Some(Self::Paused),
+            _ => None,
+        }
+    }
 }
 /// Roles in the replication of a partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
@@ -726,7 +792,7 @@ pub mod work_response {
     }
 }
 /// Asks for jobs of one type. One Subscribed message answers it.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Subscribe {
     /// Number that the client chooses, unique within the stream and not 0.
     #[prost(uint32, tag="1")]
@@ -754,11 +820,35 @@ pub struct Subscribe {
     /// Credits at the start, `credits_max` at most. Default: 0.
     #[prost(uint32, tag="8")]
     pub credits: u32,
+    /// Joins the pool of the stream. A server without pools ignores it; see `Subscribed.pooled`.
+    /// Default: the subscription has only credits of its own.
+    #[prost(message, optional, tag="9")]
+    pub pool: ::core::option::Option<PoolMembership>,
 }
-/// Changes the credits of a subscription.
+/// How a subscription uses the pool of its stream.
+#[derive(Clone, Copy, PartialEq, ::prost::Message)]
+pub struct PoolMembership {
+    /// Its part of the credits, relative to the other subscriptions of the same priority that have
+    /// jobs waiting. Default (0): 1. INVALID_ARGUMENT when it is negative or not finite.
+    #[prost(double, tag="1")]
+    pub share: f64,
+    /// Higher priorities are served first. A subscription that has waited for 10 s gets one job all
+    /// the same. Default: 0. INVALID_ARGUMENT when it is not a number.
+    #[prost(double, tag="2")]
+    pub priority: f64,
+    /// Credits of the pool that one job uses. Default (0): 1. INVALID_ARGUMENT above `credits_max`.
+    #[prost(uint32, tag="3")]
+    pub weight: u32,
+    /// true: each job also uses one credit of the subscription, which is how a client limits one job
+    /// type. false: the credits of the subscription are ignored.
+    #[prost(bool, tag="4")]
+    pub limited: bool,
+}
+/// Changes the credits of a subscription, or of the pool.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Credit {
-    /// Number of the subscription.
+    /// Number of the subscription. 0: the pool, once a Subscribed message has said `pooled`. The pool
+    /// keeps its credits until the stream ends, also when it has no subscriptions.
     #[prost(uint32, tag="1")]
     pub subscription: u32,
     /// Above 0: adds credits; those beyond `credits_max` are dropped. Below 0: takes back that many
@@ -905,6 +995,10 @@ pub struct Subscribed {
     /// Credits that the server keeps for this subscription at most.
     #[prost(uint32, tag="6")]
     pub credits_max: u32,
+    /// true: the subscription has joined the pool, which also keeps `credits_max` at most. Otherwise
+    /// it has only credits of its own.
+    #[prost(bool, optional, tag="7")]
+    pub pooled: ::core::option::Option<bool>,
 }
 /// Jobs for the worker, oldest first. Each has used one credit.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -957,7 +1051,7 @@ pub struct OutcomeResult {
 /// Credits that the server gave back.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct CreditReturned {
-    /// Number of the subscription.
+    /// Number of the subscription; 0 for the pool.
     #[prost(uint32, tag="1")]
     pub subscription: u32,
     /// Number of unused credits, from 0 to the number that was asked for.

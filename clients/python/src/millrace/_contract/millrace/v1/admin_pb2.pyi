@@ -7,6 +7,14 @@ from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Map
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
+class ExporterState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+    EXPORTER_STATE_UNSPECIFIED: _ClassVar[ExporterState]
+    EXPORTER_STATE_STARTING: _ClassVar[ExporterState]
+    EXPORTER_STATE_RUNNING: _ClassVar[ExporterState]
+    EXPORTER_STATE_FAILING: _ClassVar[ExporterState]
+    EXPORTER_STATE_PAUSED: _ClassVar[ExporterState]
+
 class ReplicaRole(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = ()
     REPLICA_ROLE_UNSPECIFIED: _ClassVar[ReplicaRole]
@@ -22,6 +30,11 @@ class ReplicaHealth(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     REPLICA_HEALTH_HEALTHY: _ClassVar[ReplicaHealth]
     REPLICA_HEALTH_UNHEALTHY: _ClassVar[ReplicaHealth]
     REPLICA_HEALTH_DEAD: _ClassVar[ReplicaHealth]
+EXPORTER_STATE_UNSPECIFIED: ExporterState
+EXPORTER_STATE_STARTING: ExporterState
+EXPORTER_STATE_RUNNING: ExporterState
+EXPORTER_STATE_FAILING: ExporterState
+EXPORTER_STATE_PAUSED: ExporterState
 REPLICA_ROLE_UNSPECIFIED: ReplicaRole
 REPLICA_ROLE_LEADER: ReplicaRole
 REPLICA_ROLE_FOLLOWER: ReplicaRole
@@ -72,23 +85,39 @@ class MessageMove(_message.Message):
     def __init__(self, partition_count: _Optional[int] = ..., senders: _Optional[int] = ..., done: _Optional[int] = ...) -> None: ...
 
 class Broker(_message.Message):
-    __slots__ = ("node_id", "gateway_address", "internal_address", "version", "alive", "replicas")
+    __slots__ = ("node_id", "gateway_address", "internal_address", "version", "alive", "replicas", "exporters")
     NODE_ID_FIELD_NUMBER: _ClassVar[int]
     GATEWAY_ADDRESS_FIELD_NUMBER: _ClassVar[int]
     INTERNAL_ADDRESS_FIELD_NUMBER: _ClassVar[int]
     VERSION_FIELD_NUMBER: _ClassVar[int]
     ALIVE_FIELD_NUMBER: _ClassVar[int]
     REPLICAS_FIELD_NUMBER: _ClassVar[int]
+    EXPORTERS_FIELD_NUMBER: _ClassVar[int]
     node_id: int
     gateway_address: str
     internal_address: str
     version: str
     alive: bool
     replicas: _containers.RepeatedCompositeFieldContainer[PartitionReplica]
-    def __init__(self, node_id: _Optional[int] = ..., gateway_address: _Optional[str] = ..., internal_address: _Optional[str] = ..., version: _Optional[str] = ..., alive: bool = ..., replicas: _Optional[_Iterable[_Union[PartitionReplica, _Mapping]]] = ...) -> None: ...
+    exporters: _containers.RepeatedCompositeFieldContainer[ExporterHealth]
+    def __init__(self, node_id: _Optional[int] = ..., gateway_address: _Optional[str] = ..., internal_address: _Optional[str] = ..., version: _Optional[str] = ..., alive: bool = ..., replicas: _Optional[_Iterable[_Union[PartitionReplica, _Mapping]]] = ..., exporters: _Optional[_Iterable[_Union[ExporterHealth, _Mapping]]] = ...) -> None: ...
+
+class ExporterHealth(_message.Message):
+    __slots__ = ("name", "state", "reason", "failing_ms", "dead_letters")
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    STATE_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    FAILING_MS_FIELD_NUMBER: _ClassVar[int]
+    DEAD_LETTERS_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    state: ExporterState
+    reason: str
+    failing_ms: int
+    dead_letters: int
+    def __init__(self, name: _Optional[str] = ..., state: _Optional[_Union[ExporterState, str]] = ..., reason: _Optional[str] = ..., failing_ms: _Optional[int] = ..., dead_letters: _Optional[int] = ...) -> None: ...
 
 class PartitionReplica(_message.Message):
-    __slots__ = ("partition_id", "role", "health", "term", "committed_position", "processed_position", "exported_position", "snapshot_position", "first_position", "exporters", "health_reason")
+    __slots__ = ("partition_id", "role", "health", "term", "committed_position", "processed_position", "exported_position", "snapshot_position", "first_position", "exporters", "health_reason", "behind_records")
     PARTITION_ID_FIELD_NUMBER: _ClassVar[int]
     ROLE_FIELD_NUMBER: _ClassVar[int]
     HEALTH_FIELD_NUMBER: _ClassVar[int]
@@ -100,6 +129,7 @@ class PartitionReplica(_message.Message):
     FIRST_POSITION_FIELD_NUMBER: _ClassVar[int]
     EXPORTERS_FIELD_NUMBER: _ClassVar[int]
     HEALTH_REASON_FIELD_NUMBER: _ClassVar[int]
+    BEHIND_RECORDS_FIELD_NUMBER: _ClassVar[int]
     partition_id: int
     role: ReplicaRole
     health: ReplicaHealth
@@ -111,7 +141,8 @@ class PartitionReplica(_message.Message):
     first_position: int
     exporters: _containers.RepeatedCompositeFieldContainer[ExporterPosition]
     health_reason: str
-    def __init__(self, partition_id: _Optional[int] = ..., role: _Optional[_Union[ReplicaRole, str]] = ..., health: _Optional[_Union[ReplicaHealth, str]] = ..., term: _Optional[int] = ..., committed_position: _Optional[int] = ..., processed_position: _Optional[int] = ..., exported_position: _Optional[int] = ..., snapshot_position: _Optional[int] = ..., first_position: _Optional[int] = ..., exporters: _Optional[_Iterable[_Union[ExporterPosition, _Mapping]]] = ..., health_reason: _Optional[str] = ...) -> None: ...
+    behind_records: int
+    def __init__(self, partition_id: _Optional[int] = ..., role: _Optional[_Union[ReplicaRole, str]] = ..., health: _Optional[_Union[ReplicaHealth, str]] = ..., term: _Optional[int] = ..., committed_position: _Optional[int] = ..., processed_position: _Optional[int] = ..., exported_position: _Optional[int] = ..., snapshot_position: _Optional[int] = ..., first_position: _Optional[int] = ..., exporters: _Optional[_Iterable[_Union[ExporterPosition, _Mapping]]] = ..., health_reason: _Optional[str] = ..., behind_records: _Optional[int] = ...) -> None: ...
 
 class ExporterPosition(_message.Message):
     __slots__ = ("name", "position")

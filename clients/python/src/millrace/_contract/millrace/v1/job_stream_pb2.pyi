@@ -39,7 +39,7 @@ class WorkResponse(_message.Message):
     def __init__(self, subscribed: _Optional[_Union[Subscribed, _Mapping]] = ..., jobs: _Optional[_Union[JobBatch, _Mapping]] = ..., results: _Optional[_Union[ResultBatch, _Mapping]] = ..., credit_returned: _Optional[_Union[CreditReturned, _Mapping]] = ..., revoked: _Optional[_Union[JobsRevoked, _Mapping]] = ..., drain: _Optional[_Union[DrainNotice, _Mapping]] = ...) -> None: ...
 
 class Subscribe(_message.Message):
-    __slots__ = ("subscription", "type", "worker", "tenant_ids", "tenant_filter", "fetch_variables", "lease_ms", "credits")
+    __slots__ = ("subscription", "type", "worker", "tenant_ids", "tenant_filter", "fetch_variables", "lease_ms", "credits", "pool")
     SUBSCRIPTION_FIELD_NUMBER: _ClassVar[int]
     TYPE_FIELD_NUMBER: _ClassVar[int]
     WORKER_FIELD_NUMBER: _ClassVar[int]
@@ -48,6 +48,7 @@ class Subscribe(_message.Message):
     FETCH_VARIABLES_FIELD_NUMBER: _ClassVar[int]
     LEASE_MS_FIELD_NUMBER: _ClassVar[int]
     CREDITS_FIELD_NUMBER: _ClassVar[int]
+    POOL_FIELD_NUMBER: _ClassVar[int]
     subscription: int
     type: str
     worker: str
@@ -56,7 +57,20 @@ class Subscribe(_message.Message):
     fetch_variables: _containers.RepeatedScalarFieldContainer[str]
     lease_ms: int
     credits: int
-    def __init__(self, subscription: _Optional[int] = ..., type: _Optional[str] = ..., worker: _Optional[str] = ..., tenant_ids: _Optional[_Iterable[str]] = ..., tenant_filter: _Optional[_Union[_gateway_pb2.TenantFilter, str]] = ..., fetch_variables: _Optional[_Iterable[str]] = ..., lease_ms: _Optional[int] = ..., credits: _Optional[int] = ...) -> None: ...
+    pool: PoolMembership
+    def __init__(self, subscription: _Optional[int] = ..., type: _Optional[str] = ..., worker: _Optional[str] = ..., tenant_ids: _Optional[_Iterable[str]] = ..., tenant_filter: _Optional[_Union[_gateway_pb2.TenantFilter, str]] = ..., fetch_variables: _Optional[_Iterable[str]] = ..., lease_ms: _Optional[int] = ..., credits: _Optional[int] = ..., pool: _Optional[_Union[PoolMembership, _Mapping]] = ...) -> None: ...
+
+class PoolMembership(_message.Message):
+    __slots__ = ("share", "priority", "weight", "limited")
+    SHARE_FIELD_NUMBER: _ClassVar[int]
+    PRIORITY_FIELD_NUMBER: _ClassVar[int]
+    WEIGHT_FIELD_NUMBER: _ClassVar[int]
+    LIMITED_FIELD_NUMBER: _ClassVar[int]
+    share: float
+    priority: float
+    weight: int
+    limited: bool
+    def __init__(self, share: _Optional[float] = ..., priority: _Optional[float] = ..., weight: _Optional[int] = ..., limited: bool = ...) -> None: ...
 
 class Credit(_message.Message):
     __slots__ = ("subscription", "count")
@@ -147,20 +161,22 @@ class Unsubscribe(_message.Message):
     def __init__(self, subscription: _Optional[int] = ...) -> None: ...
 
 class Subscribed(_message.Message):
-    __slots__ = ("subscription", "active", "code", "message", "ack_timeout_ms", "credits_max")
+    __slots__ = ("subscription", "active", "code", "message", "ack_timeout_ms", "credits_max", "pooled")
     SUBSCRIPTION_FIELD_NUMBER: _ClassVar[int]
     ACTIVE_FIELD_NUMBER: _ClassVar[int]
     CODE_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_FIELD_NUMBER: _ClassVar[int]
     ACK_TIMEOUT_MS_FIELD_NUMBER: _ClassVar[int]
     CREDITS_MAX_FIELD_NUMBER: _ClassVar[int]
+    POOLED_FIELD_NUMBER: _ClassVar[int]
     subscription: int
     active: bool
     code: int
     message: str
     ack_timeout_ms: int
     credits_max: int
-    def __init__(self, subscription: _Optional[int] = ..., active: bool = ..., code: _Optional[int] = ..., message: _Optional[str] = ..., ack_timeout_ms: _Optional[int] = ..., credits_max: _Optional[int] = ...) -> None: ...
+    pooled: bool
+    def __init__(self, subscription: _Optional[int] = ..., active: bool = ..., code: _Optional[int] = ..., message: _Optional[str] = ..., ack_timeout_ms: _Optional[int] = ..., credits_max: _Optional[int] = ..., pooled: bool = ...) -> None: ...
 
 class JobBatch(_message.Message):
     __slots__ = ("subscription", "sequence", "jobs", "waiting")
