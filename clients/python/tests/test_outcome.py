@@ -25,7 +25,9 @@ def test_a_mapping_completes_the_job() -> None:
     assert of_result(None).variables == ""
 
 
-@pytest.mark.parametrize("result", [5, [1], "text", {"price": Decimal(1)}, {"price": float("nan")}])
+@pytest.mark.parametrize(
+    "result", [5, [1], "text", {"price": Decimal("NaN")}, {"price": float("nan")}]
+)
 def test_what_is_no_json_object_fails_the_job_for_good(result: Any) -> None:
     failure = of_result(result)
     assert isinstance(failure, Failed)

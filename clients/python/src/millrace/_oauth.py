@@ -3,14 +3,24 @@
 from __future__ import annotations
 
 import asyncio
+import base64
+import http.client
 import json
+import ssl
 import time
 import urllib.error
 import urllib.parse
 import urllib.request
 from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, Literal
 
-from millrace.errors import MillraceError
+from millrace.errors import MillraceError, invalid_argument
+
+if TYPE_CHECKING:
+    from pathlib import Path
+
+ClientAuth = Literal["post", "basic"]
+"""How the client secret is sent: in the form, or by HTTP Basic (RFC 6749, section 2.3.1)."""
 
 _REFRESH_AHEAD_MAX = 30.0
 """How long before its end a token is replaced, in seconds; half of its life at most."""
@@ -20,6 +30,8 @@ _TOKEN_LIFE_DEFAULT = 300.0
 """Life of a token without `expires_in`, in seconds."""
 _FAILURE_MEMORY_MAX = 10.0
 """Longest time for which calls are refused after the endpoint failed, in seconds."""
+_CLIENT_REFUSED = frozenset({400, 401})
+"""Statuses with which an endpoint refuses the way in which the secret was sent."""
 _TIMEOUT = 10.0
 """How long the endpoint may take to answer, in seconds."""
 
@@ -46,14 +58,35 @@ class OAuth:
         *,
         audience: str | None = None,
         scope: str | None = None,
+        resource: str | None = None,
+        client_auth: ClientAuth | None = None,
+        ca: str | Path | None = None,
     ) -> None:
+        """Name a token endpoint and the credentials for it.
+
+        Args:
+            url: the token endpoint.
+            client_id: the name of this program.
+            client_secret: its secret.
+            audience: the service that the token is for. Default: not sent.
+            scope: permissions, separated by spaces. Default: not sent.
+            resource: the resource indicator of RFC 8707. Default: not sent.
+            client_auth: how the secret is sent. Default: `post`, then `basic` if the endpoint
+                answers 400 or 401; the one that worked is kept.
+            ca: PEM file with certificate authorities to trust beside those of the system.
+
+        """
+        if client_auth not in {None, "post", "basic"}:
+            raise invalid_argument(f"Expected client_auth to be post or basic, not {client_auth!r}")
         form = {
             "grant_type": "client_credentials",
-            "client_id": client_id,
-            "client_secret": client_secret,
             "audience": audience,
             "scope": scope,
+            "resource": resource,
         }
+        self._credentials = {"client_id": client_id, "client_secret": client_secret}
+        self._client_auth = client_auth
+        self._tls = None if ca is None else _trusting(ca)
         self._url = url
         self._form = {name: value for name, value in form.items() if value is not None}
         self._token: _Token | None = None
@@ -109,21 +142,15 @@ class OAuth:
 
     def _fetch(self) -> _Token:
         """Ask the endpoint. Runs in a thread."""
-        request = urllib.request.Request(
-            self._url,
-            data=urllib.parse.urlencode(self._form).encode(),
-            headers={"accept": "application/json"},
-        )
         try:
-            with urllib.request.urlopen(request, timeout=_TIMEOUT) as response:
-                answer = json.load(response)
+            answer = self._ask()
         except urllib.error.HTTPError as error:
             is_transient = error.code == 429 or error.code >= 500
             raise _failure(
                 f"it answered {error.code}: {error.read(200).decode(errors='replace')}",
                 is_transient=is_transient,
             ) from error
-        except (OSError, ValueError) as error:
+        except (OSError, ValueError, http.client.HTTPException) as error:
             raise _failure(str(error), is_transient=True) from error
         token = answer.get("access_token") if isinstance(answer, dict) else None
         if not isinstance(token, str) or token == "":
@@ -132,6 +159,47 @@ class OAuth:
         now = time.monotonic()
         refresh_at = now + life - min(_REFRESH_AHEAD_MAX, life / 2)
         return _Token(f"Bearer {token}", now, refresh_at, now + life)
+
+    def _ask(self) -> Any:
+        if self._client_auth is not None:
+            return self._post(self._client_auth)
+        try:
+            return self._post("post")
+        except urllib.error.HTTPError as first:
+            if first.code not in _CLIENT_REFUSED:
+                raise
+            try:
+                return self._post("basic")
+            except urllib.error.HTTPError as second:
+                # A 400 names a fault beside the credentials, such as the scope.
+                if first.code == 400 and second.code in _CLIENT_REFUSED:
+                    raise first from None
+                raise
+
+    def _post(self, client_auth: ClientAuth) -> Any:
+        form = self._form if client_auth == "basic" else {**self._form, **self._credentials}
+        request = urllib.request.Request(
+            self._url,
+            data=urllib.parse.urlencode(form).encode(),
+            headers={"accept": "application/json"},
+        )
+        if client_auth == "basic":
+            pair = ":".join(map(urllib.parse.quote_plus, self._credentials.values()))
+            header = f"Basic {base64.b64encode(pair.encode()).decode()}"
+            request.add_unredirected_header("authorization", header)
+        with urllib.request.urlopen(request, timeout=_TIMEOUT, context=self._tls) as response:
+            answer = json.load(response)
+        self._client_auth = client_auth
+        return answer
+
+
+def _trusting(ca: str | Path) -> ssl.SSLContext:
+    context = ssl.create_default_context()
+    try:
+        context.load_verify_locations(ca)
+    except OSError as error:
+        raise invalid_argument(f"Expected PEM certificates in {ca}, but {error}") from error
+    return context
 
 
 def _failure(problem: str, *, is_transient: bool) -> MillraceError:

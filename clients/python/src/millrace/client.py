@@ -21,6 +21,7 @@ if TYPE_CHECKING:
     import grpc
 
     from millrace._oauth import OAuth
+    from millrace._values import Record
 
 Variables = dict[str, Any]
 """Variables of a process, by name."""
@@ -180,7 +181,7 @@ class Client:
     async def create_instance(
         self,
         process_id: str,
-        variables: Mapping[str, Any] | None = None,
+        variables: Record | None = None,
         *,
         version: int = -1,
         tenant_id: str | None = None,
@@ -217,7 +218,7 @@ class Client:
     async def run_instance(
         self,
         process_id: str,
-        variables: Mapping[str, Any] | None = None,
+        variables: Record | None = None,
         *,
         version: int = -1,
         tenant_id: str | None = None,
@@ -250,7 +251,7 @@ class Client:
         await self._connection.call(_CANCEL, request, is_idempotent=True)
 
     async def set_variables(
-        self, element_instance_key: int, variables: Mapping[str, Any], *, local: bool = False
+        self, element_instance_key: int, variables: Record, *, local: bool = False
     ) -> None:
         """Set variables of a process instance or of one of its elements.
 
@@ -261,13 +262,13 @@ class Client:
             variables=dump_variables(variables),
             local=local,
         )
-        await self._connection.call(_SET_VARIABLES, request, is_idempotent=True)
+        await self._connection.call(SET_VARIABLES, request, is_idempotent=True)
 
     async def publish_message(
         self,
         name: str,
         correlation_key: str = "",
-        variables: Mapping[str, Any] | None = None,
+        variables: Record | None = None,
         *,
         time_to_live: Duration = 0,
         message_id: str = "",
@@ -293,7 +294,7 @@ class Client:
     async def broadcast_signal(
         self,
         name: str,
-        variables: Mapping[str, Any] | None = None,
+        variables: Record | None = None,
         *,
         tenant_id: str | None = None,
     ) -> int:
@@ -308,7 +309,7 @@ class Client:
     async def evaluate_decision(
         self,
         decision_id: str,
-        variables: Mapping[str, Any] | None = None,
+        variables: Record | None = None,
         *,
         tenant_id: str | None = None,
     ) -> Any:
@@ -336,7 +337,7 @@ class Client:
         request = pb.UpdateJobRetriesRequest(jobKey=job_key, retries=retries)
         await self._connection.call(_UPDATE_RETRIES, request, is_idempotent=True)
 
-    async def complete_job(self, job_key: int, variables: Mapping[str, Any] | None = None) -> None:
+    async def complete_job(self, job_key: int, variables: Record | None = None) -> None:
         """Complete a job that a handler has left to another program."""
         request = pb.CompleteJobRequest(jobKey=job_key, variables=dump_variables(variables))
         await self._connection.call(COMPLETE_JOB, request, is_idempotent=True)
@@ -352,7 +353,7 @@ class Client:
     def _creation(
         self,
         process_id: str,
-        variables: Mapping[str, Any] | None,
+        variables: Record | None,
         version: int,
         tenant_id: str | None,
     ) -> pb.CreateProcessInstanceRequest:
@@ -428,7 +429,7 @@ _CANCEL = Method(
     pb.CancelProcessInstanceRequest,
     pb.CancelProcessInstanceResponse,
 )
-_SET_VARIABLES = Method(
+SET_VARIABLES = Method(
     pb, "Gateway", "SetVariables", pb.SetVariablesRequest, pb.SetVariablesResponse
 )
 _PUBLISH = Method(

@@ -11,6 +11,7 @@ if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
 
     from millrace._contract.gateway.gateway_pb2 import ActivatedJob
+    from millrace._values import Record
 
 V = TypeVar("V", bound="Mapping[str, Any]")
 
@@ -29,6 +30,9 @@ class Lease(Protocol):
     async def extend(self, duration: float) -> None:
         """Let the lease end in `duration` seconds."""
 
+    def progress(self, variables: object) -> None:
+        """Save a checkpoint."""
+
 
 class Job(Generic[V]):
     """A job that this worker holds.
@@ -40,7 +44,8 @@ class Job(Generic[V]):
     __slots__ = ("_lease", "_wire", "attempt", "headers", "variables")
 
     variables: V
-    """The variables that were fetched. Whole numbers have all their digits."""
+    """The variables that were fetched. Numbers keep all their digits: `Decimal(str(number))`
+    is exact."""
     headers: Mapping[str, str]
     """Task headers in the model."""
     attempt: int
@@ -131,6 +136,14 @@ class Job(Generic[V]):
     async def extend_lease(self, duration: Duration) -> None:
         """Let the lease end in `duration`. The worker renews it by itself while a handler runs."""
         await self._lease.extend(seconds(duration))
+
+    def progress(self, variables: Record) -> None:
+        """Save a checkpoint: variables local to the element, which the next attempt finds.
+
+        It returns at once and may be called from any thread. Checkpoints are written in order and
+        before the outcome. A failure is logged as `worker-progress-failed`, and not raised.
+        """
+        self._lease.progress(variables)
 
     def __repr__(self) -> str:
         return f"<Job {self.key} {self.type!r} of {self.process_id!r}>"

@@ -5,19 +5,32 @@ from __future__ import annotations
 import time
 from typing import TYPE_CHECKING, Any
 
+import grpc
 from opentelemetry import metrics, propagate, trace
 
+from millrace._json import dump_variables, load_variables
+from millrace._worker.outcome import text_of
 from millrace.errors import BpmnError
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Callable, Mapping
 
     from millrace.job import Job
     from millrace.worker import CallNext, Interceptor, Result
 
 _CLUSTER = "default"
 _TRACE_VARIABLE = "_trace"
-"""The variable of a process that has the context of its trace. The TypeScript client sets it."""
+"""The variable of a process that has the context of its trace. `command_tracing` sets it."""
+_CARRYING_METHODS = frozenset(
+    {
+        "CreateProcessInstance",
+        "CreateProcessInstanceWithResult",
+        "PublishMessage",
+        "CorrelateMessage",
+        "BroadcastSignal",
+    }
+)
+"""Commands whose variables get the trace, because they start or continue instances."""
 
 _BOUNDARIES_SECONDS = (0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300)
 """Bucket boundaries of durations. Those of the SDK are for milliseconds: only one is below 5."""
@@ -75,8 +88,68 @@ def tracing(provider: trace.TracerProvider | None = None) -> Interceptor:
             "millrace.job.attempt": job.attempt,
         }
         with tracer.start_as_current_span(
-            f"job {job.type}", parent, trace.SpanKind.CONSUMER, attributes
-        ):
-            return await call_next(job)
+            f"job {job.type}",
+            parent,
+            trace.SpanKind.CONSUMER,
+            attributes,
+            set_status_on_exception=False,
+        ) as current:
+            try:
+                result = await call_next(job)
+            except BpmnError:
+                current.set_attribute("millrace.job.outcome", "error")
+                raise
+            except BaseException as error:
+                current.set_attribute("millrace.job.outcome", "fail")
+                current.set_attribute("error.type", type(error).__qualname__)
+                current.set_status(trace.StatusCode.ERROR, text_of(error))
+                raise
+            current.set_attribute("millrace.job.outcome", "complete")
+            return result
 
     return span
+
+
+def command_tracing(provider: trace.TracerProvider | None = None) -> grpc.aio.ClientInterceptor:
+    """Create a client span for each attempt of a command, and pass the trace on.
+
+    Commands that start or continue instances carry it to the workers in the variable `_trace`.
+
+    Client(interceptors=[command_tracing()])
+    """
+    return _CommandTracing(trace.get_tracer("millrace", tracer_provider=provider))
+
+
+class _CommandTracing(grpc.aio.UnaryUnaryClientInterceptor):
+    def __init__(self, tracer: trace.Tracer) -> None:
+        self._tracer = tracer
+
+    async def intercept_unary_unary(
+        self, continuation: Callable[..., Any], client_call_details: Any, request: Any
+    ) -> Any:
+        path = client_call_details.method
+        method = (path.decode() if isinstance(path, bytes) else path).lstrip("/")
+        attributes = {"rpc.system.name": "grpc", "rpc.method": method}
+        with self._tracer.start_as_current_span(
+            method, kind=trace.SpanKind.CLIENT, attributes=attributes
+        ) as span:
+            carrier: dict[str, str] = {}
+            propagate.inject(carrier)
+            metadata = grpc.aio.Metadata(*(client_call_details.metadata or ()), *carrier.items())
+            if carrier and method.rpartition("/")[2] in _CARRYING_METHODS:
+                _add_trace(request, carrier)
+            call = await continuation(client_call_details._replace(metadata=metadata), request)
+            status = (await call.code()).name
+            span.set_attribute("rpc.response.status_code", status)
+            if status != "OK":
+                span.set_attribute("error.type", status)
+                span.set_status(trace.StatusCode.ERROR, await call.details())
+            return call
+
+
+def _add_trace(request: Any, carrier: Mapping[str, str]) -> None:
+    inner = (getattr(request, name, None) for name in ("request", "instance", "message"))
+    message: Any = next((one for one in inner if hasattr(one, "variables")), request)
+    variables = load_variables(message.variables)
+    if _TRACE_VARIABLE not in variables:
+        message.variables = dump_variables({**variables, _TRACE_VARIABLE: carrier})

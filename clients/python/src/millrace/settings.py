@@ -7,10 +7,11 @@ import re
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
+from typing import cast
 
 import grpc
 
-from millrace._oauth import OAuth
+from millrace._oauth import ClientAuth, OAuth
 from millrace._time import parse_duration
 from millrace.errors import invalid_argument
 
@@ -18,6 +19,8 @@ Authorization = Callable[[], Awaitable[str]]
 """Returns the value of the `authorization` header. It is called before each call."""
 
 _GATEWAY_PORT = 26500
+_CAMUNDA_AUDIENCE = "zeebe.camunda.io"
+"""What Camunda's clients send when their variables name no audience."""
 _SCHEMES = {"grpc": False, "http": False, "grpcs": True, "https": True}
 
 
@@ -67,6 +70,7 @@ class Settings:
     tenant_id: str
     deadline: float
     keepalive: float
+    worker_tenant_ids: tuple[str, ...] = ()
 
 
 def read_settings(
@@ -85,15 +89,14 @@ def read_settings(
     text = address or env.address() or "127.0.0.1"
     gateways = tuple(_gateway(part, tls, wanted) for part in text.split(","))
     limit = env.first("MILLRACE_DEADLINE")
-    keepalive = env.first("MILLRACE_KEEPALIVE", "ZEEBE_KEEP_ALIVE")
+    keepalive = env.first("MILLRACE_KEEPALIVE", "ZEEBE_KEEP_ALIVE", "CAMUNDA_KEEP_ALIVE")
     return Settings(
         gateways=gateways,
         authorization=_fixed(auth) if isinstance(auth, str) else auth,
-        tenant_id=tenant_id
-        or env.first("MILLRACE_TENANT_ID", "ZEEBE_TENANT_ID", "CAMUNDA_TENANT_ID")
-        or "",
+        tenant_id=tenant_id or env.tenant_id() or "",
         deadline=deadline or (parse_duration(limit) if limit else 10.0),
         keepalive=max(30.0, parse_duration(keepalive) if keepalive else 45.0),
+        worker_tenant_ids=env.worker_tenant_ids(),
     )
 
 
@@ -161,6 +164,31 @@ class _Environment:
             return f"{host}:{self.first('ZEEBE_PORT') or _GATEWAY_PORT}"
         return address
 
+    def tenant_id(self) -> str | None:
+        return self.first(
+            "MILLRACE_TENANT_ID",
+            "ZEEBE_TENANT_ID",
+            "CAMUNDA_TENANT_ID",
+            "CAMUNDA_DEFAULT_TENANT_ID",
+            "ZEEBE_DEFAULT_TENANT_ID",
+        )
+
+    def worker_tenant_ids(self) -> tuple[str, ...]:
+        text = self.first(
+            "MILLRACE_WORKER_TENANT_IDS",
+            "CAMUNDA_DEFAULT_JOB_WORKER_TENANT_IDS",
+            "ZEEBE_DEFAULT_JOB_WORKER_TENANT_IDS",
+        )
+        return tuple(part.strip() for part in (text or "").split(",") if part.strip())
+
+    def _ca(self) -> str | None:
+        return self.first(
+            "MILLRACE_TLS_CA",
+            "ZEEBE_CA_CERTIFICATE_PATH",
+            "CAMUNDA_CUSTOM_ROOT_CERT_PATH",
+            "CAMUNDA_CA_CERTIFICATE_PATH",
+        )
+
     def authorization(self) -> str | OAuth | None:
         strategy = (self.first("MILLRACE_AUTH", "CAMUNDA_AUTH_STRATEGY") or "").lower()
         if strategy == "none":
@@ -181,7 +209,10 @@ class _Environment:
 
     def _oauth(self, *, is_required: bool) -> OAuth | None:
         url = self.first(
-            "MILLRACE_OAUTH_URL", "CAMUNDA_OAUTH_URL", "ZEEBE_AUTHORIZATION_SERVER_URL"
+            "MILLRACE_OAUTH_URL",
+            "CAMUNDA_OAUTH_URL",
+            "ZEEBE_AUTHORIZATION_SERVER_URL",
+            "CAMUNDA_AUTHORIZATION_SERVER_URL",
         )
         client = self.first("MILLRACE_CLIENT_ID", "ZEEBE_CLIENT_ID", "CAMUNDA_CLIENT_ID")
         secret = self.first(
@@ -201,7 +232,26 @@ class _Environment:
             "CAMUNDA_TOKEN_AUDIENCE",
         )
         scope = self.first("MILLRACE_OAUTH_SCOPE", "ZEEBE_TOKEN_SCOPE", "CAMUNDA_TOKEN_SCOPE")
-        return OAuth(url, client, secret, audience=audience, scope=scope)
+        if audience is None and self.first("MILLRACE_OAUTH_URL") is None:
+            audience = _CAMUNDA_AUDIENCE
+        resource = self.first(
+            "MILLRACE_OAUTH_RESOURCE", "ZEEBE_TOKEN_RESOURCE", "CAMUNDA_TOKEN_RESOURCE"
+        )
+        method = (self.first("MILLRACE_OAUTH_CLIENT_AUTH") or "").lower()
+        if method not in {"", "post", "basic"}:
+            raise invalid_argument(
+                f"Expected MILLRACE_OAUTH_CLIENT_AUTH to be post or basic, but got {method!r}"
+            )
+        return OAuth(
+            url,
+            client,
+            secret,
+            audience=audience,
+            scope=scope,
+            resource=resource,
+            client_auth=cast("ClientAuth | None", method or None),
+            ca=self._ca() if url.lower().startswith("https:") else None,
+        )
 
     def tls(self, *, is_oauth: bool) -> bool | TLS:
         is_secure = self.flag("MILLRACE_TLS")
@@ -215,9 +265,7 @@ class _Environment:
         if is_secure is False:
             return False
         tls = TLS(
-            ca=self.first(
-                "MILLRACE_TLS_CA", "ZEEBE_CA_CERTIFICATE_PATH", "CAMUNDA_CUSTOM_ROOT_CERT_PATH"
-            ),
+            ca=self._ca(),
             cert=self.first(
                 "MILLRACE_TLS_CERT",
                 "ZEEBE_CLIENT_SSL_CERT_CHAIN_PATH",
@@ -228,7 +276,9 @@ class _Environment:
                 "ZEEBE_CLIENT_SSL_PRIVATE_KEY_PATH",
                 "CAMUNDA_CUSTOM_PRIVATE_KEY_PATH",
             ),
-            server_name=self.first("MILLRACE_TLS_SERVER_NAME", "ZEEBE_OVERRIDE_AUTHORITY"),
+            server_name=self.first(
+                "MILLRACE_TLS_SERVER_NAME", "ZEEBE_OVERRIDE_AUTHORITY", "CAMUNDA_OVERRIDE_AUTHORITY"
+            ),
         )
         if tls != TLS():
             return tls

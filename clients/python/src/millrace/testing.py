@@ -59,6 +59,9 @@ class _FixedLease:
     async def extend(self, duration: float) -> None:
         """Do nothing."""
 
+    def progress(self, variables: object) -> None:
+        """Do nothing."""
+
 
 def make_job(
     variables: Mapping[str, Any] | None = None,

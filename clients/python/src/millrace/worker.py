@@ -5,9 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import functools
-import inspect
 import os
-import signal
 import socket
 import sys
 from collections.abc import Awaitable, Callable, Mapping
@@ -17,20 +15,22 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from millrace._time import Duration, seconds
 from millrace._worker.context import SourceContext
 from millrace._worker.credit import CreditPool, JobTypeCredits
+from millrace._worker.handlers import awaited, with_timeout
 from millrace._worker.health import Health
 from millrace._worker.held import JobType
 from millrace._worker.log import FailureLimit
 from millrace._worker.metrics import TypeMetrics, WorkerMetrics
 from millrace._worker.outcome import default_backoff
 from millrace._worker.runner import Runner
+from millrace._worker.signals import on_signals
 from millrace._worker.sources import Source, run_sources
-from millrace._worker.threads import in_thread
 from millrace.client import Client
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from millrace.job import Job
+    from millrace.settings import Settings
 
 Result = Mapping[str, Any] | None
 """What a handler returns: variables for the process, or nothing."""
@@ -115,7 +115,8 @@ class Worker:
             backlog_poll: how often the worker polls for jobs that Zeebe's stream leaves out.
             drain_timeout: how long running handlers have when the worker stops.
             name: written into each lease. Default: host name and process id.
-            tenant_ids: tenants whose jobs are wanted. Default: the tenant of the client.
+            tenant_ids: tenants whose jobs are wanted. Default: `MILLRACE_WORKER_TENANT_IDS`, else
+                the tenant of the client.
 
         """
         if max_jobs < 1:
@@ -152,7 +153,8 @@ class Worker:
     ) -> Callable[[H], H]:
         """Register the handler of a job type. The function itself does not change.
 
-        An `async` function runs in the event loop, any other in a thread.
+        An `async` function runs in the event loop, any other in a thread. A coroutine or future
+        that it returns is awaited. It may return a mapping, a dataclass, a Pydantic model or None.
 
         Args:
             job_type: the type of the task definition in the diagram.
@@ -219,7 +221,7 @@ class Worker:
         """
         stopped = asyncio.Event()
         async with self:
-            with _on_signals(stopped.set):
+            with on_signals(stopped.set):
                 await stopped.wait()
             return await self.drain()
 
@@ -268,7 +270,7 @@ class _RunningWorker:
         health = Health()
         self._runner = Runner(connection, health)
         self._job_types = [
-            _job_type(worker, name, task, self._pool, connection.settings.tenant_id)
+            _job_type(worker, name, task, self._pool, connection.settings)
             for name, task in worker._tasks.items()
         ]
         self._context = SourceContext(
@@ -322,16 +324,17 @@ class _RunningWorker:
         return tuple(LeftJob(held.job_type.name, held.wire.key) for held in left)
 
 
-def _job_type(worker: Worker, name: str, task: _Task, pool: CreditPool, tenant_id: str) -> JobType:
-    handler = task.handler
-    if not inspect.iscoroutinefunction(inspect.unwrap(handler)):
-        handler = in_thread(handler)
+def _job_type(
+    worker: Worker, name: str, task: _Task, pool: CreditPool, settings: Settings
+) -> JobType:
+    handler = awaited(task.handler)
     if task.timeout is not None:
-        handler = _with_timeout(handler, seconds(task.timeout))
+        handler = with_timeout(handler, seconds(task.timeout))
     for interceptor in reversed([*worker._interceptors, *task.interceptors]):
         handler = functools.partial(_intercept, interceptor, handler)
     backoff = task.backoff
-    tenant_ids = worker._tenant_ids or ((tenant_id,) if tenant_id else ())
+    of_client = (settings.tenant_id,) if settings.tenant_id else ()
+    tenant_ids = worker._tenant_ids or settings.worker_tenant_ids or of_client
     return JobType(
         name=name,
         handler=handler,
@@ -353,34 +356,3 @@ def _job_type(worker: Worker, name: str, task: _Task, pool: CreditPool, tenant_i
 
 def _intercept(interceptor: Interceptor, call_next: CallNext, job: Job[Any]) -> Awaitable[Result]:
     return interceptor(job, call_next)
-
-
-def _with_timeout(handler: CallNext, limit: float) -> CallNext:
-    async def limited(job: Job[Any]) -> Result:
-        try:
-            return await asyncio.wait_for(handler(job), limit)
-        except asyncio.TimeoutError as error:
-            raise TimeoutError(f"The handler took longer than {limit} s") from error
-
-    return limited
-
-
-@contextlib.contextmanager
-def _on_signals(stop: Callable[[], None]) -> Any:
-    """Call `stop` at the first SIGTERM or SIGINT. A second one ends the process as usual."""
-    loop = asyncio.get_running_loop()
-    signals = (signal.SIGTERM, signal.SIGINT)
-    before = {number: signal.getsignal(number) for number in signals}
-
-    def handle(*_: object) -> None:
-        for number, handler in before.items():
-            signal.signal(number, handler)
-        loop.call_soon_threadsafe(stop)
-
-    for number in signals:
-        signal.signal(number, handle)
-    try:
-        yield
-    finally:
-        for number, handler in before.items():
-            signal.signal(number, handler)

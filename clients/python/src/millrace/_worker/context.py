@@ -56,7 +56,7 @@ class SourceContext:
 
     def deliver(self, job_type: JobType, demand: Demand, jobs: Sequence[ActivatedJob]) -> None:
         """Begin the jobs that have a credit, and give back the others."""
-        expected = demand.receive(len(jobs))
+        expected = demand.receive(len(jobs), job_type.credits)
         if expected == len(jobs):
             self.runner.deliver(job_type, jobs)
         else:

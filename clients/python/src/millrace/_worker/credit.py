@@ -21,6 +21,7 @@ class JobTypeCredits:
         self.max = maximum
         self.held = 0
         self.requested = 0
+        self.on_release: Callable[[], None] | None = None
 
     @property
     def room(self) -> int:
@@ -32,6 +33,8 @@ class JobTypeCredits:
         self.held -= jobs
         self.pool.held -= jobs
         self.pool.schedule()
+        if self.on_release is not None:
+            self.on_release()
 
 
 class Demand:
@@ -83,11 +86,14 @@ class Demand:
         if self._granted is not None and not self._granted.done():
             self._granted.set_result(jobs)
 
-    def receive(self, jobs: int) -> int:
-        """Hold the credits of jobs that have arrived. Return how many of them have one."""
+    def receive(self, jobs: int, holder: JobTypeCredits | None = None) -> int:
+        """Hold the credits of jobs that have arrived. Return how many of them have one.
+
+        `holder`: their job type, when the source serves several.
+        """
         received = min(jobs, self.requested)
         self._remove(received)
-        self.credits.held += received
+        (holder or self.credits).held += received
         self.credits.pool.held += received
         return received
 

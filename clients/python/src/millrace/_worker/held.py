@@ -12,6 +12,7 @@ if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
     from millrace._contract.gateway.gateway_pb2 import ActivatedJob
+    from millrace._worker.checkpoints import Checkpoints
     from millrace._worker.credit import JobTypeCredits
     from millrace._worker.log import FailureLimit
     from millrace._worker.metrics import TypeMetrics
@@ -53,6 +54,7 @@ class HeldJob:
     __slots__ = (
         "arrived",
         "attempt",
+        "checkpoints",
         "deadline",
         "has_leaked",
         "is_renewing",
@@ -81,6 +83,7 @@ class HeldJob:
         self.lost: LostReason | None = None
         self.task: asyncio.Task[None] | None = None
         self.outcome: Outcome | None = None
+        self.checkpoints: Checkpoints | None = None
         self.reported = 0.0
         self.redelivery: ActivatedJob | None = None
         self.renews = job_type.renews
@@ -104,6 +107,10 @@ class HeldJob:
     async def extend(self, duration: float) -> None:
         """Let the lease end in `duration` seconds."""
         await self.runner.extend(self, duration)
+
+    def progress(self, variables: object) -> None:
+        """Save a checkpoint. Any thread may call this."""
+        self.runner.progress(self, variables)
 
     def answered(self, code: str, reason: str) -> None:
         """Take the answer of the job stream to the outcome."""

@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING
 from millrace._contract.millrace.v1 import job_stream_pb2 as pb
 from millrace._time import Backoff
 from millrace._worker.context import OPEN_FOR_LONG, STABLE_MIN, together
-from millrace._worker.credit import Demand
 from millrace._worker.log import event
 from millrace._worker.stream import WORK, JobStream
+from millrace._worker.stream_credits import StreamCredits, StreamPool, Window
 from millrace.errors import MillraceError
 
 if TYPE_CHECKING:
@@ -92,7 +92,8 @@ async def _run_stream(
     context: SourceContext, stream: JobStream, job_types: Sequence[JobType]
 ) -> MillraceError | None:
     """Fetch jobs until the stream ends. After the stop, it still carries outcomes."""
-    subscriptions = [_Subscription(context, stream, job_type) for job_type in job_types]
+    pool = StreamPool(stream, job_types[0].credits.pool) if len(job_types) > 1 else None
+    subscriptions = [_Subscription(context, stream, job_type, pool) for job_type in job_types]
 
     def close() -> None:
         for subscription in subscriptions:
@@ -114,6 +115,7 @@ class _Subscription:
         context: SourceContext,
         stream: JobStream,
         job_type: JobType,
+        pool: StreamPool | None = None,
         *,
         is_probe: bool = False,
     ) -> None:
@@ -124,27 +126,33 @@ class _Subscription:
             fetch_variables=job_type.fetch,
             tenant_ids=job_type.tenant_ids,
         )
+        if pool is not None:
+            self.request.pool.limited = job_type.credits.max < job_type.credits.pool.max
         self.was_open = False
         self._is_probe = is_probe
         self._context = context
         self._stream = stream
         self._job_type = job_type
-        self._demand = Demand(job_type.credits, self._take_back)
+        self._pool = pool
         self._backoff = Backoff()
-        self._credits_max = 0
-        self._has_room = asyncio.Event()
-        self._requesting: asyncio.Task[None] | None = None
+        self._credits: StreamCredits | None = None
+        self._window: Window | None = None
         self._number = stream.subscribe(self)
 
-    def opened(self, credits_max: int) -> None:
+    def opened(self, answer: pb.Subscribed) -> None:
         self.was_open = True
         self._context.health.succeeded()
         if self._is_probe:
             self._stream.end()
         elif not self._context.stop.is_set:
-            self._credits_max = credits_max
             self._backoff.reset()
-            self._requesting = asyncio.create_task(self._request())
+            own = (self._stream, self._number, self._job_type.credits, answer.credits_max)
+            if self._pool is None or not answer.pooled:
+                self._pool = None
+                self._credits = StreamCredits(*own)
+            else:
+                self._credits = self._pool.join(answer.credits_max)
+                self._window = Window(*own) if self.request.pool.limited else None
 
     def refused(self, error: MillraceError) -> None:
         if self._is_probe:
@@ -161,38 +169,33 @@ class _Subscription:
         asyncio.get_running_loop().call_later(self._backoff.next(), self._subscribe_again)
 
     def deliver(self, jobs: Sequence[ActivatedJob]) -> None:
-        self._context.deliver(self._job_type, self._demand, jobs)
-        self._has_room.set()
+        if self._credits is None:
+            self._context.runner.give_back(self._job_type, jobs)
+            return
+        self._context.deliver(self._job_type, self._credits.demand, jobs)
+        self._credits.used()
+        if self._window is not None:
+            self._window.used(len(jobs))
 
     def credits_returned(self, count: int) -> None:
-        self._demand.cancel(count)
+        if self._credits is not None:
+            self._credits.returned(count)
 
     def closed(self) -> None:
-        if self._requesting is not None:
-            self._requesting.cancel()
-        self._demand.remove()
+        if self._window is not None:
+            self._window.close()
+        if self._credits is not None:
+            (self._pool or self._credits).leave()
 
     def close(self) -> None:
         """Ask for no more jobs. Those that are on their way still arrive."""
-        self._demand.close()
+        if self._window is not None:
+            self._window.close()
+        if self._credits is not None:
+            self._credits.demand.close()
         if self.was_open:
             self._stream.unsubscribe(self._number)
-
-    def _take_back(self, jobs: int) -> None:
-        self._stream.take_credits(self._number, jobs)
 
     def _subscribe_again(self) -> None:
         if not self._context.stop.is_set and self._stream.is_open:
             self._number = self._stream.subscribe(self)
-
-    async def _request(self) -> None:
-        """Send the broker all credits that become free."""
-        while True:
-            room = self._credits_max - self._demand.requested
-            if room < 1:
-                self._has_room.clear()
-                await self._has_room.wait()
-            elif jobs := await self._demand.take(room):
-                self._stream.add_credits(self._number, jobs)
-            else:
-                return

@@ -2,22 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, ClassVar, Protocol
 
 from millrace._connection import Method
 from millrace._contract.gateway import gateway_pb2 as gateway
+from millrace._contract.millrace.v1 import job_stream_pb2 as pb
 from millrace._json import dump_variables
 from millrace._time import milliseconds
+from millrace._values import is_record
 from millrace.client import COMPLETE_JOB
 from millrace.errors import BpmnError, MillraceError, RetryableError
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Mapping
 
     from millrace._connection import Connection
     from millrace._contract.gateway.gateway_pb2 import ActivatedJob
-    from millrace._contract.millrace.v1 import job_stream_pb2 as pb
     from millrace._time import Duration
 
     BackoffPolicy = Callable[[int], Duration]
@@ -43,6 +43,8 @@ _CAUSES_MAX = 5
 
 
 def _shortened(message: str) -> str:
+    """Cut a message to what a broker keeps, and escape characters that have no UTF-8."""
+    message = message.encode(errors="backslashreplace").decode()
     if len(message) <= _MESSAGE_MAX:
         return message
     note = f"... (cut: it has {len(message)} characters)"
@@ -56,6 +58,8 @@ class Outcome(Protocol):
     """The metric that counts it."""
     variables: str
     """JSON text."""
+    size: int
+    """Characters of all its texts."""
 
     def write(self, message: pb.Outcome) -> None:
         """Write it into a message of the job stream, which has the key of the job."""
@@ -67,11 +71,12 @@ class Outcome(Protocol):
 class Completed:
     """The job is completed."""
 
-    __slots__ = ("variables",)
+    __slots__ = ("size", "variables")
     metric: ClassVar[str] = "completed"
 
     def __init__(self, variables: str) -> None:
         self.variables = variables
+        self.size = len(variables)
 
     def write(self, message: pb.Outcome) -> None:
         message.complete.variables = self.variables
@@ -92,12 +97,13 @@ class Failed:
         retries: int = 0,
         backoff: Duration = 0,
         variables: Mapping[str, Any] | None = None,
-        cause: Exception | None = None,
+        cause: BaseException | None = None,
     ) -> None:
         self.message = _shortened(message)
         self.retries = retries
         self.backoff_ms = milliseconds(backoff) if retries > 0 else 0
         self.variables = dump_variables(variables)
+        self.size = len(self.variables) + len(self.message)
         self.cause = cause
 
     def write(self, message: pb.Outcome) -> None:
@@ -125,6 +131,7 @@ class ErrorThrown:
         self.code = error.code
         self.message = _shortened(str(error))
         self.variables = dump_variables(error.variables)
+        self.size = len(self.variables) + len(self.message) + len(self.code)
 
     def write(self, message: pb.Outcome) -> None:
         message.throw_error.code = self.code
@@ -145,6 +152,7 @@ class GivenBack:
 
     metric: ClassVar[str] = "given_back"
     variables = ""
+    size = 0
 
     def write(self, message: pb.Outcome) -> None:
         message.give_back.SetInParent()
@@ -161,9 +169,11 @@ class Extended:
 
     metric: ClassVar[str] = "renewals"
     variables = ""
+    size = 0
 
     def __init__(self, lease: float) -> None:
         self.lease_ms = milliseconds(lease)
+        _checked(self)
 
     def write(self, message: pb.Outcome) -> None:
         message.extend_lease.lease_ms = self.lease_ms
@@ -171,6 +181,12 @@ class Extended:
     def call(self, job: ActivatedJob) -> tuple[Method[Any, Any], Any]:
         request = gateway.UpdateJobTimeoutRequest(jobKey=job.key, timeout=self.lease_ms)
         return _UPDATE_TIMEOUT, request
+
+
+def _checked(outcome: Outcome) -> Outcome:
+    """Raise here what would be raised in the stream that all jobs share, such as an overflow."""
+    outcome.write(pb.Outcome())
+    return outcome
 
 
 def without_variables(outcome: Outcome, reason: str) -> Failed | None:
@@ -197,7 +213,7 @@ def default_backoff(retries_left: int) -> float:
 
 def of_result(result: object) -> Outcome:
     """Return the outcome of what a handler returned."""
-    if result is not None and type(result) is not dict and not isinstance(result, Mapping):
+    if result is not None and type(result) is not dict and not is_record(result):
         kind = type(result).__name__
         return Failed(
             f"Expected the handler to return a mapping of variables, but it returned {kind}"
@@ -228,11 +244,11 @@ def _own_text(error: BaseException) -> str:
     return f"{name}: {text}" if isinstance(error, KeyError) else text or name
 
 
-def of_error(error: Exception, retries: int, backoff: BackoffPolicy) -> Outcome:
+def of_error(error: BaseException, retries: int, backoff: BackoffPolicy) -> Outcome:
     """Return the outcome of what a handler raised. `retries`: those that the job has."""
     try:
         if isinstance(error, BpmnError):
-            return ErrorThrown(error)
+            return _checked(ErrorThrown(error))
         left = max(0, retries - 1)
         wait: Duration | None = None
         variables = None
@@ -241,11 +257,12 @@ def of_error(error: Exception, retries: int, backoff: BackoffPolicy) -> Outcome:
             wait, variables = error.backoff, error.variables
         if wait is None and left > 0:
             wait = backoff(left)
-        return Failed(
+        failed = Failed(
             text_of(error), retries=left, backoff=wait or 0, variables=variables, cause=error
         )
+        return _checked(failed)
     except Exception as fault:
-        return Failed(f"{error!r} could not be reported: {fault}", cause=error)
+        return Failed(f"{type(error).__name__} could not be reported: {fault}", cause=error)
 
 
 async def send(

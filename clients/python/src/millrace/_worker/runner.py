@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import logging
 import sys
+import threading
 from typing import TYPE_CHECKING, Any
 
-from millrace._json import load_variables
+from millrace._json import dump_variables, load_variables
 from millrace._time import Backoff
+from millrace._worker import checkpoints
 from millrace._worker.health import UNREACHED_WAIT_MAX
 from millrace._worker.held import HeldJob, Phase
 from millrace._worker.log import event
@@ -80,6 +83,7 @@ class Runner:
         self.unconfirmed: list[HeldJob] = []
         """Jobs whose outcome the broker has not confirmed since the drain began."""
         self._loop = asyncio.get_running_loop()
+        self._thread = threading.get_ident()
         self._connection = connection
         self._health = health
         self._turns = Turns()
@@ -166,6 +170,26 @@ class Runner:
         await self._send(held.wire, Extended(duration), limit)
         held.set_lease(asked, duration)
 
+    def progress(self, held: HeldJob, variables: object) -> None:
+        """Save a checkpoint of a job. Any thread may call this."""
+        try:
+            text = dump_variables(variables)
+        except MillraceError as error:
+            checkpoints.log_failure(held, error)
+            return
+
+        def add() -> None:
+            if held.phase is Phase.WORKING:
+                held.checkpoints = held.checkpoints or checkpoints.Checkpoints(
+                    self._connection, held
+                )
+                held.checkpoints.add(text)
+
+        if threading.get_ident() == self._thread:
+            add()
+        elif not self._loop.is_closed():
+            self._loop.call_soon_threadsafe(add)
+
     def answered(self, held: HeldJob, code: str, reason: str) -> None:
         """Take the first answer to an outcome that was sent over the job stream."""
         if held.reported == 0.0:
@@ -184,6 +208,10 @@ class Runner:
 
     async def _run(self, held: HeldJob) -> None:
         held.outcome = outcome = await self._work(held)
+        if held.checkpoints is not None:
+            # The next attempt must find them. The loss of the job cancels this wait.
+            with contextlib.suppress(asyncio.CancelledError):
+                await held.checkpoints.written()
         held.phase = Phase.REPORTING
         if outcome is None or held.lost == "gone":
             return self._finish(held, "gone", f"the lease is lost: {held.lost}")
@@ -224,12 +252,14 @@ class Runner:
                 return GivenBack()
             cause = "its lease ended" if held.lost == "ended" else "something in it was cancelled"
             return self._failure(held, RuntimeError(f"The handler did not end, because {cause}"))
-        except Exception as error:
+        except (KeyboardInterrupt, GeneratorExit):
+            raise
+        except BaseException as error:
             return self._failure(held, error)
         finally:
             job_type.metrics.handler_seconds += self._loop.time() - began
 
-    def _failure(self, held: HeldJob, error: Exception) -> Outcome:
+    def _failure(self, held: HeldJob, error: BaseException) -> Outcome:
         has_chosen = isinstance(error, RetryableError) and error.retries is not None
         outcome = of_error(error, held.wire.retries, held.job_type.backoff)
         if isinstance(outcome, Failed) and held.lost == "closing" and not has_chosen:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import logging
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, Protocol
 
@@ -10,6 +11,8 @@ import grpc
 
 from millrace._connection import Method
 from millrace._contract.millrace.v1 import job_stream_pb2 as pb
+from millrace._worker.log import event
+from millrace._worker.stream_credits import POOL
 from millrace.errors import MillraceError, code_name, from_rpc
 
 if TYPE_CHECKING:
@@ -35,7 +38,7 @@ _END_MAX = 1.0
 _OUTCOMES_MAX = 1_000
 """Outcomes in one batch; the limit of the contract."""
 _CHARACTERS_MAX = 500_000
-"""Characters of variables after which a batch is sent: a gateway takes messages up to 4 MB.
+"""Characters of outcomes after which a batch is sent: a gateway takes messages up to 4 MB.
 
 An outcome with more is a call of its own: when that is too large, the stream goes on.
 """
@@ -46,8 +49,8 @@ class Subscriber(Protocol):
 
     request: pb.Subscribe
 
-    def opened(self, credits_max: int) -> None:
-        """Send credits: the broker accepts them, at most so many at a time."""
+    def opened(self, answer: pb.Subscribed) -> None:
+        """Send credits: the broker accepts them."""
 
     def refused(self, error: MillraceError) -> None:
         """Take the refusal of the subscription."""
@@ -72,6 +75,8 @@ class JobStream:
         """Whether any message came."""
         self.is_silent = False
         """The stream was given up because no message came."""
+        self.pool_returned: Callable[[int], None] | None = None
+        """Takes unused credits that the pool of the stream gives back."""
         self._call = call
         self._revoked = revoked
         self._subscribers: dict[int, Subscriber] = {}
@@ -85,6 +90,7 @@ class JobStream:
         self._last_number = 0
         self._wake = asyncio.Event()
         self._is_ending = False
+        self._is_cancelled = False
 
     async def run(self) -> MillraceError | None:
         """Work until the stream ends. Return the error that ended it."""
@@ -96,6 +102,10 @@ class JobStream:
             error = failure
         except grpc.aio.AioRpcError as failure:
             error = from_rpc(failure)
+        except asyncio.CancelledError:
+            if not self._is_cancelled:
+                raise
+            error = MillraceError("CANCELLED", "The worker ended the job stream")
         finally:
             self.is_open = False
             writing.cancel()
@@ -131,7 +141,7 @@ class JobStream:
     @staticmethod
     def takes(outcome: Outcome) -> bool:
         """Whether the outcome is small enough for a stream."""
-        return len(outcome.variables) <= _CHARACTERS_MAX
+        return outcome.size <= _CHARACTERS_MAX
 
     def report(self, job_key: int, outcome: Outcome, answered: Answered) -> None:
         """Send an outcome. Outcomes of the same moment share a batch."""
@@ -149,6 +159,7 @@ class JobStream:
 
     def cancel(self) -> None:
         """End the stream at once."""
+        self._is_cancelled = True
         self._call.cancel()
 
     def _send(self, request: pb.WorkRequest) -> None:
@@ -186,6 +197,8 @@ class JobStream:
             returned = message.credit_returned
             if (subscriber := self._subscribers.get(returned.subscription)) is not None:
                 subscriber.credits_returned(returned.count)
+            elif returned.subscription == POOL and self.pool_returned is not None:
+                self.pool_returned(returned.count)
         elif kind == "revoked":
             self._revoked(message.revoked.job_keys)
         elif kind == "drain":
@@ -212,7 +225,7 @@ class JobStream:
 
     def _subscribed(self, answer: pb.Subscribed) -> None:
         if answer.active:
-            self._subscribers[answer.subscription].opened(answer.credits_max)
+            self._subscribers[answer.subscription].opened(answer)
             return
         subscriber = self._subscribers.pop(answer.subscription, None)
         if subscriber is None:
@@ -233,6 +246,10 @@ class JobStream:
             await self._call.done_writing()
         except (grpc.aio.AioRpcError, asyncio.InvalidStateError):
             return  # The reader learns why the stream has ended.
+        except Exception as error:
+            # A stream without a writer would stay open and answer no job.
+            event(logging.ERROR, "worker-source-crashed", "job stream crashed", error=error)
+            self.cancel()
 
     def _next_requests(self) -> list[pb.WorkRequest]:
         """Collect everything that waits to be sent."""
@@ -259,7 +276,7 @@ class JobStream:
         answered: list[Answered] = []
         characters = 0
         for job_key, outcome, callback in self._outcomes[:_OUTCOMES_MAX]:
-            characters += len(outcome.variables)
+            characters += outcome.size
             if answered and characters > _CHARACTERS_MAX:
                 break
             message = batch.outcomes.add()

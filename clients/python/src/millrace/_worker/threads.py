@@ -34,19 +34,27 @@ def in_thread(function: Callable[..., Any]) -> Callable[..., Awaitable[Any]]:
             error: BaseException | None = None
             try:
                 value = context.run(function, *arguments)
-            except StopIteration as stop:
-                error = RuntimeError(f"The handler raised {stop!r}")  # No future can hold it.
+            except (StopIteration, KeyboardInterrupt) as stop:
+                # No future can hold the first, and the second would end the event loop.
+                error = RuntimeError(f"The handler raised {stop!r}")
             except BaseException as raised:
                 error = raised
             if not loop.is_closed():
                 loop.call_soon_threadsafe(settle, value, error)
 
         threading.Thread(target=run, name="millrace-handler", daemon=True).start()
+        cancelled: asyncio.CancelledError | None = None
         while True:
             try:
-                return await asyncio.shield(result)
-            except asyncio.CancelledError:
+                value = await asyncio.shield(result)
+            except asyncio.CancelledError as error:
                 if result.done():
                     raise
+                cancelled = error
+                continue
+            if cancelled is not None and asyncio.iscoroutine(value):
+                value.close()  # Its work has not begun, and is not wanted any more.
+                raise cancelled
+            return value
 
     return call

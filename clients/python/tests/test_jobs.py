@@ -1,0 +1,227 @@
+"""One job never harms another: odd handlers, odd values, idle job types, checkpoints, traces."""
+
+from __future__ import annotations
+
+import asyncio
+import concurrent.futures
+import functools
+import subprocess
+import sys
+from decimal import Decimal
+from typing import TYPE_CHECKING, Any
+
+import pytest
+import pytest_asyncio
+from conftest import ROOT
+from opentelemetry.sdk.trace import TracerProvider
+from opentelemetry.sdk.trace.export import SimpleSpanProcessor
+from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
+
+from millrace import BpmnError, Client, Job, MillraceError, RetryableError, Worker
+from millrace._worker.handlers import awaited, with_timeout
+from millrace.opentelemetry import command_tracing, tracing
+from millrace.testing import make_job
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from millrace.testing import TestBroker
+
+pytestmark = pytest.mark.asyncio(loop_scope="module")
+
+HALF_AN_EMOJI = "Ann \ud83d"
+
+
+@pytest_asyncio.fixture(scope="module", loop_scope="module")
+async def client(broker: TestBroker) -> Client:
+    """Deploy a process whose job type is the variable `type`."""
+    model = (ROOT / "examples/first-worker/order.bpmn").read_bytes()
+    await broker.client.deploy(("any.bpmn", model.replace(b'"charge-card"', b'"=type"')))
+    return broker.client
+
+
+async def run(client: Client, job_type: str, **variables: object) -> dict[str, Any]:
+    done = await client.run_instance("order", {"type": job_type, **variables}, timeout=30)
+    return done.variables
+
+
+async def until(condition: Callable[[], object]) -> None:
+    async def poll() -> None:
+        while not condition():
+            await asyncio.sleep(0.01)
+
+    await asyncio.wait_for(poll(), 30)
+
+
+def raising(error: BaseException) -> Callable[[Job[Any]], None]:
+    def handler(_: Job[Any]) -> None:
+        raise error
+
+    return handler
+
+
+async def exit_in_the_loop(_: Job[Any]) -> None:
+    sys.exit(2)
+
+
+FAILING = {
+    "exit": raising(SystemExit(2)),
+    "exit-in-loop": exit_in_the_loop,
+    "interrupt": raising(KeyboardInterrupt()),
+    "base-exception": raising(BaseException("odd")),
+    "odd-message": raising(ValueError(HALF_AN_EMOJI)),
+    "odd-code": raising(BpmnError(HALF_AN_EMOJI)),
+    "many-retries": raising(RetryableError("again", retries=2**40)),
+}
+
+
+@pytest.mark.parametrize("timeout", [None, 600])
+@pytest.mark.parametrize("kind", FAILING)
+async def test_a_handler_fails_only_its_job(client: Client, kind: str, timeout: int | None) -> None:
+    name = f"{kind}-{timeout}"
+    worker = Worker(client)
+    worker.task(name, timeout=timeout)(FAILING[kind])
+    worker.task("other")(lambda _: {"done": True})
+    async with worker:
+        await client.create_instance("order", {"type": name})
+        await until(lambda: worker.metrics().types[name].failed == 1)
+        assert (await run(client, "other"))["done"]
+
+
+async def test_values_pass_through_a_handler_unchanged(client: Client) -> None:
+    value = [HALF_AN_EMOJI, 2**53 + 1, Decimal("1234567890.123456789012")]
+    worker = Worker(client)
+    worker.task("echo")(lambda job: {"copy": job.variables["value"]})
+    async with worker:
+        text, whole, decimal = (await run(client, "echo", value=value))["copy"]
+    assert [text, whole, Decimal(str(decimal))] == value
+
+
+class Charge:
+    """A handler that is an object."""
+
+    async def __call__(self, _: Job[Any]) -> dict[str, bool]:
+        """Charge."""
+        return {"done": True}
+
+
+def off_loop(function: Callable[[Job[Any]], object]) -> Callable[[Job[Any]], object]:
+    @functools.wraps(function)
+    async def wrapper(job: Job[Any]) -> object:
+        return await asyncio.to_thread(function, job)
+
+    return wrapper
+
+
+def in_executor(_: Job[Any]) -> concurrent.futures.Future[dict[str, bool]]:
+    with concurrent.futures.ThreadPoolExecutor() as executor:
+        return executor.submit(dict, done=True)
+
+
+@pytest.mark.parametrize(
+    "handler",
+    [
+        Charge(),
+        lambda job: asyncio.sleep(0, {"done": job.retries > 0}),
+        off_loop(lambda _: {"done": True}),
+        in_executor,
+    ],
+    ids=["object", "lambda", "decorated", "future"],
+)
+async def test_what_can_be_awaited_is_awaited(handler: Callable[..., object]) -> None:
+    assert await awaited(handler)(make_job()) == {"done": True}
+
+
+async def test_a_time_out_of_the_handler_is_not_that_of_the_task() -> None:
+    own = asyncio.TimeoutError("the bank")
+    with pytest.raises(asyncio.TimeoutError, match="the bank"):
+        await with_timeout(awaited(raising(own)), 600)(make_job())
+    with pytest.raises(TimeoutError, match="took longer"):
+        await with_timeout(lambda _: asyncio.Event().wait(), 0.01)(make_job())
+
+
+async def test_a_forked_child_ends_at_sigterm() -> None:
+    program = """
+import asyncio, os, signal
+from millrace._worker.signals import on_signals
+async def main():
+    with on_signals(lambda: None):
+        if (child := os.fork()) == 0:
+            signal.raise_signal(signal.SIGTERM)
+            os._exit(0)
+        print(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]))
+asyncio.run(main())
+"""
+    assert subprocess.check_output([sys.executable, "-c", program], text=True) == "-15\n"
+
+
+@pytest.mark.parametrize("max_jobs", [1, 32])
+async def test_idle_job_types_tie_up_no_credit(client: Client, max_jobs: int) -> None:
+    worker = Worker(client, max_jobs=max_jobs)
+    for number in range(13):
+        worker.task(f"idle-{number}")(lambda _: {"done": True})
+    async with worker:
+        assert (await run(client, "idle-12"))["done"]
+        await until(lambda: worker.metrics().requested == max_jobs)
+        assert [one.requested for one in worker.metrics().types.values()] == [0] * 13
+
+
+async def test_a_job_type_keeps_to_its_own_max(client: Client) -> None:
+    worker, may_end, held = Worker(client, max_jobs=8), asyncio.Event(), []
+    worker.task("other")(lambda _: None)
+
+    @worker.task("limited", max_jobs=2)
+    async def limited(_: Job[Any]) -> None:
+        held.append(worker.metrics().types["limited"].held)
+        await may_end.wait()
+
+    async with worker:
+        for _ in range(6):
+            await client.create_instance("order", {"type": "limited"})
+        await run(client, "other")
+        may_end.set()
+        await until(lambda: worker.metrics().types["limited"].completed == 6)
+        assert (max(held), worker.metrics().types["limited"].surplus) == (2, 0)
+
+
+@pytest.mark.parametrize("is_in_thread", [False, True])
+async def test_the_next_attempt_finds_the_checkpoint(client: Client, is_in_thread: bool) -> None:
+    def count(job: Job[Any]) -> dict[str, object]:
+        if job.retries < 3:
+            return {"found": [job.variables.get("first"), job.variables.get("page")]}
+        job.progress({"first": True, "refused": object()})
+        job.progress({"first": True})
+        for page in range(50):
+            job.progress({"page": page})
+        raise RetryableError("the disk is full", backoff=0)
+
+    async def count_in_loop(job: Job[Any]) -> dict[str, object]:
+        return count(job)
+
+    worker = Worker(client)
+    worker.task("count")(count if is_in_thread else count_in_loop)
+    async with worker:
+        assert await run(client, "count") == {"type": "count", "found": [True, 49]}
+
+
+async def test_one_trace_has_the_command_and_the_job(broker: TestBroker, client: Client) -> None:
+    spans, provider = InMemorySpanExporter(), TracerProvider()
+    provider.add_span_processor(SimpleSpanProcessor(spans))
+    worker = Worker(client)
+    worker.interceptor(tracing(provider))
+    worker.task("traced")(lambda _: None)
+    async with worker, Client(broker.address, interceptors=[command_tracing(provider)]) as traced:
+        await run(traced, "traced")
+        with pytest.raises(MillraceError, match="NOT_FOUND"):
+            await traced.create_instance("missing", request_id="once")
+    job, command, refused = spans.get_finished_spans()
+    assert job.parent is not None
+    assert job.parent.span_id == command.context.span_id
+    assert (job.attributes or {})["millrace.job.outcome"] == "complete"
+    assert command.name == "gateway_protocol.Gateway/CreateProcessInstanceWithResult"
+    assert refused.attributes == {
+        "rpc.system.name": "grpc",
+        "rpc.method": "millrace.v1.Commands/CreateProcessInstance",
+        "rpc.response.status_code": "NOT_FOUND",
+        "error.type": "NOT_FOUND",
+    }
