@@ -3,13 +3,7 @@ package millrace
 import (
 	"context"
 	"encoding/base64"
-	"encoding/json"
-	"errors"
-	"io"
 	"net/http"
-	"net/url"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
 )
@@ -46,6 +40,11 @@ type OAuthConfig struct {
 	Scope string
 	// HTTPClient asks the endpoint. Default: one that waits for 10 s.
 	HTTPClient *http.Client
+	// Resource is the resource indicator of RFC 8707. Default: not sent.
+	Resource string
+	// ClientAuth is how the secret is sent. Default: in the form, then by Basic if the endpoint answers
+	// 400 or 401; the way that worked is kept.
+	ClientAuth ClientAuth
 }
 
 const (
@@ -60,15 +59,13 @@ const (
 	// doubles with each further one, up to tokenFailureMemoryMax.
 	tokenFailureMemory    = time.Second
 	tokenFailureMemoryMax = 10 * time.Second
-	// tokenAnswerMax is the longest answer of the endpoint that is read, in bytes.
-	tokenAnswerMax = 1 << 20
 )
 
 // OAuth gets tokens with OAuth 2.0 client credentials (RFC 6749, section 4.4). All calls share one
 // token, which is fetched by one request at a time.
 func OAuth(config OAuthConfig) Auth {
 	if config.HTTPClient == nil {
-		config.HTTPClient = &http.Client{Timeout: 10 * time.Second}
+		config.HTTPClient = &http.Client{Timeout: tokenTimeout}
 	}
 	return &oauth{config: config}
 }
@@ -148,60 +145,6 @@ func (o *oauth) renew() {
 	o.err = err
 	o.refusedUntil = time.Now().Add(min(tokenFailureMemory<<o.failures, tokenFailureMemoryMax))
 	o.failures = min(o.failures+1, 10)
-}
-
-func (o *oauth) fetch() (token, error) {
-	form := url.Values{"grant_type": {"client_credentials"}, "client_id": {o.config.ClientID}, "client_secret": {o.config.ClientSecret}}
-	if o.config.Audience != "" {
-		form.Set("audience", o.config.Audience)
-	}
-	if o.config.Scope != "" {
-		form.Set("scope", o.config.Scope)
-	}
-	answer, err := o.config.HTTPClient.PostForm(o.config.URL, form)
-	if err != nil {
-		// The URL of the error would contain nothing secret, but its text repeats what is known.
-		if short := (*url.Error)(nil); errors.As(err, &short) {
-			err = short.Err
-		}
-		return token{}, tokenError(Unavailable, "expected the token endpoint to answer, but "+err.Error(), err)
-	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(answer.Body, tokenAnswerMax))
-	if err != nil {
-		return token{}, tokenError(Unavailable, "expected the token endpoint to answer, but "+err.Error(), err)
-	}
-	if answer.StatusCode != http.StatusOK {
-		code := Unauthenticated
-		if answer.StatusCode == http.StatusTooManyRequests || answer.StatusCode >= 500 {
-			code = Unavailable
-		}
-		shown := strings.ToValidUTF8(string(text[:min(len(text), 200)]), "")
-		return token{}, tokenError(code, "expected the token endpoint to give a token, but it answered "+strconv.Itoa(answer.StatusCode)+": "+shown, nil)
-	}
-	return readToken(text)
-}
-
-func readToken(text []byte) (token, error) {
-	var content struct {
-		AccessToken string `json:"access_token"`
-		// Some endpoints send a text.
-		ExpiresIn json.RawMessage `json:"expires_in"`
-	}
-	if err := json.Unmarshal(text, &content); err != nil || content.AccessToken == "" {
-		return token{}, tokenError(Unauthenticated, "expected the token endpoint to answer with access_token, but it did not", err)
-	}
-	life := tokenLife
-	if seconds, err := strconv.ParseFloat(strings.Trim(string(content.ExpiresIn), `"`), 64); err == nil && seconds > 0 {
-		life = time.Duration(seconds * float64(time.Second))
-	}
-	now := time.Now()
-	return token{
-		header:    "Bearer " + content.AccessToken,
-		fetchedAt: now,
-		refreshAt: now.Add(life - min(tokenRefreshAhead, life/2)),
-		endsAt:    now.Add(life),
-	}, nil
 }
 
 func tokenError(code Code, reason string, cause error) *Error {

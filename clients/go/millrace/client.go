@@ -76,6 +76,15 @@ func (c *Client) Addresses() []string {
 // TenantID returns the tenant of calls that name none; empty for the default tenant.
 func (c *Client) TenantID() string { return c.connection.options.TenantID }
 
+// WorkerTenantIDs returns the tenants of a worker that names none: those of MILLRACE_WORKER_TENANT_IDS,
+// else the tenant of the client. It is empty for the default tenant.
+func (c *Client) WorkerTenantIDs() []string {
+	if ids := workerTenantsFromEnvironment(); len(ids) > 0 || c.TenantID() == "" {
+		return ids
+	}
+	return []string{c.TenantID()}
+}
+
 func (c *Client) tenant(id string) string {
 	if id == "" {
 		return c.connection.options.TenantID

@@ -17,12 +17,12 @@ func (o *Options) fillFromEnvironment() error {
 		o.Addresses = addressesFromEnvironment()
 	}
 	if o.TenantID == "" {
-		o.TenantID = firstSet("MILLRACE_TENANT_ID", "ZEEBE_TENANT_ID", "CAMUNDA_TENANT_ID")
+		o.TenantID = firstSet("MILLRACE_TENANT_ID", "ZEEBE_TENANT_ID", "CAMUNDA_TENANT_ID", "CAMUNDA_DEFAULT_TENANT_ID", "ZEEBE_DEFAULT_TENANT_ID")
 	}
 	if err := fillDuration(&o.Timeout, 10*time.Second, "MILLRACE_DEADLINE"); err != nil {
 		return err
 	}
-	if err := fillDuration(&o.KeepAlive, 45*time.Second, "MILLRACE_KEEPALIVE", "ZEEBE_KEEP_ALIVE"); err != nil {
+	if err := fillDuration(&o.KeepAlive, 45*time.Second, "MILLRACE_KEEPALIVE", "ZEEBE_KEEP_ALIVE", "CAMUNDA_KEEP_ALIVE"); err != nil {
 		return err
 	}
 	if o.Auth == nil {
@@ -54,11 +54,13 @@ func addressesFromEnvironment() []string {
 
 func authFromEnvironment() (Auth, error) {
 	oauth := OAuthConfig{
-		URL:          firstSet("MILLRACE_OAUTH_URL", "CAMUNDA_OAUTH_URL", "ZEEBE_AUTHORIZATION_SERVER_URL"),
+		URL:          firstSet("MILLRACE_OAUTH_URL", "CAMUNDA_OAUTH_URL", "ZEEBE_AUTHORIZATION_SERVER_URL", "CAMUNDA_AUTHORIZATION_SERVER_URL"),
 		ClientID:     firstSet("MILLRACE_CLIENT_ID", "ZEEBE_CLIENT_ID", "CAMUNDA_CLIENT_ID"),
 		ClientSecret: firstSet("MILLRACE_CLIENT_SECRET", "ZEEBE_CLIENT_SECRET", "CAMUNDA_CLIENT_SECRET"),
 		Audience:     firstSet("MILLRACE_OAUTH_AUDIENCE", "CAMUNDA_ZEEBE_OAUTH_AUDIENCE", "ZEEBE_TOKEN_AUDIENCE", "CAMUNDA_TOKEN_AUDIENCE"),
 		Scope:        firstSet("MILLRACE_OAUTH_SCOPE", "ZEEBE_TOKEN_SCOPE", "CAMUNDA_TOKEN_SCOPE"),
+		Resource:     firstSet("MILLRACE_OAUTH_RESOURCE", "ZEEBE_TOKEN_RESOURCE", "CAMUNDA_TOKEN_RESOURCE"),
+		ClientAuth:   ClientAuth(strings.ToLower(firstSet("MILLRACE_OAUTH_CLIENT_AUTH"))),
 	}
 	complete := oauth.URL != "" && oauth.ClientID != "" && oauth.ClientSecret != ""
 	switch strategy := strings.ToLower(firstSet("MILLRACE_AUTH", "CAMUNDA_AUTH_STRATEGY")); strategy {
@@ -66,7 +68,7 @@ func authFromEnvironment() (Auth, error) {
 		if !complete {
 			return NoAuth(), nil
 		}
-		return OAuth(oauth), nil
+		return completeOAuth(oauth)
 	case "none":
 		return NoAuth(), nil
 	case "basic":
@@ -86,10 +88,45 @@ func authFromEnvironment() (Auth, error) {
 		if !complete {
 			return nil, invalid("expected MILLRACE_OAUTH_URL, MILLRACE_CLIENT_ID and MILLRACE_CLIENT_SECRET for oauth, but one of them is missing")
 		}
-		return OAuth(oauth), nil
+		return completeOAuth(oauth)
 	default:
 		return nil, invalid("expected MILLRACE_AUTH or CAMUNDA_AUTH_STRATEGY to be none, basic, bearer or oauth, but got %q", strategy)
 	}
+}
+
+// camundaAudience is what Camunda's clients send when their variables name no audience.
+const camundaAudience = "zeebe.camunda.io"
+
+// completeOAuth checks what the environment says about OAuth, and adds its defaults.
+func completeOAuth(config OAuthConfig) (Auth, error) {
+	if config.ClientAuth != "" && config.ClientAuth != ClientAuthPost && config.ClientAuth != ClientAuthBasic {
+		return nil, invalid("expected MILLRACE_OAUTH_CLIENT_AUTH to be post or basic, but got %q", config.ClientAuth)
+	}
+	if config.Audience == "" && firstSet("MILLRACE_OAUTH_URL") == "" {
+		config.Audience = camundaAudience
+	}
+	if path := authoritiesFromEnvironment(); path != "" && strings.HasPrefix(strings.ToLower(config.URL), "https:") {
+		client, err := clientTrusting(path)
+		if err != nil {
+			return nil, err
+		}
+		config.HTTPClient = client
+	}
+	return OAuth(config), nil
+}
+
+func authoritiesFromEnvironment() string {
+	return firstSet("MILLRACE_TLS_CA", "ZEEBE_CA_CERTIFICATE_PATH", "CAMUNDA_CUSTOM_ROOT_CERT_PATH", "CAMUNDA_CA_CERTIFICATE_PATH")
+}
+
+func workerTenantsFromEnvironment() (ids []string) {
+	list := firstSet("MILLRACE_WORKER_TENANT_IDS", "CAMUNDA_DEFAULT_JOB_WORKER_TENANT_IDS", "ZEEBE_DEFAULT_JOB_WORKER_TENANT_IDS")
+	for id := range strings.SplitSeq(list, ",") {
+		if id = strings.TrimSpace(id); id != "" {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }
 
 // tlsFromEnvironment returns nil for plain text. isSecret: the calls carry an OAuth token, which
@@ -99,10 +136,10 @@ func tlsFromEnvironment(isSecret bool) (*tls.Config, error) {
 	if err != nil || (isSet && !wanted) {
 		return nil, err
 	}
-	authorities := firstSet("MILLRACE_TLS_CA", "ZEEBE_CA_CERTIFICATE_PATH", "CAMUNDA_CUSTOM_ROOT_CERT_PATH")
+	authorities := authoritiesFromEnvironment()
 	certificate := firstSet("MILLRACE_TLS_CERT", "ZEEBE_CLIENT_SSL_CERT_CHAIN_PATH", "CAMUNDA_CUSTOM_CERT_CHAIN_PATH")
 	key := firstSet("MILLRACE_TLS_KEY", "ZEEBE_CLIENT_SSL_PRIVATE_KEY_PATH", "CAMUNDA_CUSTOM_PRIVATE_KEY_PATH")
-	serverName := firstSet("MILLRACE_TLS_SERVER_NAME", "ZEEBE_OVERRIDE_AUTHORITY")
+	serverName := firstSet("MILLRACE_TLS_SERVER_NAME", "ZEEBE_OVERRIDE_AUTHORITY", "CAMUNDA_OVERRIDE_AUTHORITY")
 	if !wanted && !isSecret && authorities+certificate+key+serverName == "" {
 		return nil, nil
 	}

@@ -118,14 +118,21 @@ func (c *credits) hasRequested() bool {
 
 // receive turns requested credits into held ones. It returns how many there were: further jobs have
 // arrived without a credit.
-func (c *credits) receive(jobs int) int {
+func (c *credits) receive(jobs int) int { return c.receiveFor(c.task, jobs) }
+
+// receiveFor does the same for a source that serves several job types.
+func (c *credits) receiveFor(t *task, jobs int) int {
 	c.pool.mu.Lock()
 	defer c.pool.mu.Unlock()
+	if t.window != nil {
+		t.window.open = max(0, t.window.open-jobs)
+	}
 	jobs = min(jobs, c.requested)
 	c.requested -= jobs
 	c.returning = min(c.returning, c.requested)
 	c.task.requested -= jobs
-	c.task.held += jobs
+	t.held += jobs
+	c.pool.refillWindow(t)
 	c.pool.requested -= jobs
 	c.pool.held += jobs
 	c.pool.distribute()
@@ -172,6 +179,7 @@ func (p *pool) release(t *task, jobs int) {
 	defer p.mu.Unlock()
 	t.held -= jobs
 	p.held -= jobs
+	p.refillWindow(t)
 	p.distribute()
 }
 

@@ -98,6 +98,7 @@ func guarded(handler Handler) Handler {
 				err = fmt.Errorf("panic: %v\n%s", reason, debug.Stack())
 			}
 		}()
-		return handler(ctx, job)
+		result, err = handler(ctx, job)
+		return result, explainNil(err)
 	}
 }

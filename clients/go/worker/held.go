@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"sync"
 	"time"
 
 	"millrace.dev/clients/go/gatewaypb"
@@ -46,6 +47,8 @@ type heldJob struct {
 	lost error
 	// cancel aborts the handler; nil before it has begun.
 	cancel context.CancelCauseFunc
+	// progress is locked while a checkpoint is written, and before the session.
+	progress sync.Mutex
 }
 
 // beginLease sets the lease to end so long after this time.

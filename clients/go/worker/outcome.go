@@ -40,8 +40,13 @@ func extended(key int64, lease time.Duration) *outcome {
 // messageMax is the length of an error message that a broker keeps, in bytes.
 const messageMax = 10_000
 
+// validText replaces bytes that are no UTF-8. gRPC refuses to send them, and would end the stream that
+// all jobs share.
+func validText(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }
+
 // shortened cuts a message to what a broker keeps.
 func shortened(message string) string {
+	message = validText(message)
 	if len(message) <= messageMax {
 		return message
 	}
@@ -80,7 +85,7 @@ func (t *task) outcomeOf(job *gatewaypb.ActivatedJob, result any, err error) *ou
 			return t.failureOf(job, Permanent(err))
 		}
 		return &outcome{JobKey: job.Key, Kind: &millracepb.Outcome_ThrowError{
-			ThrowError: &millracepb.ThrowErrorOutcome{Code: bpmn.Code, Message: shortened(bpmn.Message), Variables: text},
+			ThrowError: &millracepb.ThrowErrorOutcome{Code: validText(bpmn.Code), Message: shortened(bpmn.Message), Variables: text},
 		}}
 	}
 	return t.failureOf(job, err)

@@ -63,8 +63,12 @@ type session struct {
 
 // receive begins jobs that have arrived. Those without a credit are given back.
 func (s *session) receive(jobs []*gatewaypb.ActivatedJob, source *credits, arrivedAt time.Time) {
-	t := source.task
-	taken := source.receive(len(jobs))
+	s.receiveFor(source.task, jobs, source, arrivedAt)
+}
+
+// receiveFor does the same for a source that serves several job types.
+func (s *session) receiveFor(t *task, jobs []*gatewaypb.ActivatedJob, source *credits, arrivedAt time.Time) {
+	taken := source.receiveFor(t, len(jobs))
 	t.metrics.received.Add(int64(taken))
 	for _, wire := range jobs[:taken] {
 		s.begin(wire, t, arrivedAt)
@@ -123,8 +127,8 @@ func (s *session) wakeRunner() {
 
 // runJobs runs one job after another, until the session has ended.
 func (s *session) runJobs() {
+	// The unlock is not deferred: a handler can end the goroutine while the session is not locked.
 	s.mu.Lock()
-	defer s.mu.Unlock()
 	for s.commands.Err() == nil {
 		s.isWaking = false
 		for len(s.waiting) > 0 {
@@ -138,6 +142,7 @@ func (s *session) runJobs() {
 		s.idleRunners++
 		s.hasJob.Wait()
 	}
+	s.mu.Unlock()
 }
 
 // giveBack returns a job that nobody requested.
@@ -150,13 +155,15 @@ func (s *session) giveBack(wire *gatewaypb.ActivatedJob, t *task) {
 	}
 }
 
-// run calls the handler and reports its outcome.
-func (s *session) run(held *heldJob) {
-	end, cause := s.work(held)
+// conclude reports the outcome of a handler that has ended.
+func (s *session) conclude(held *heldJob, end *outcome, cause error) {
 	s.working.Add(-1)
+	// A checkpoint that is under way is written first.
+	held.progress.Lock()
 	now := time.Now()
 	s.mu.Lock()
 	held.isReporting = true
+	held.progress.Unlock()
 	endsAt, lost := held.endsAt, held.lost
 	if held.cancel != nil {
 		held.cancel(context.Canceled)

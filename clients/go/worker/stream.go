@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"runtime"
+	"slices"
 	"sync"
 	"time"
 
@@ -42,15 +43,19 @@ type subscription struct {
 	credits *credits
 	backoff backoff
 	// stream and the credits to send belong to the mutex of the jobStream.
-	stream *openStream
-	change int32
+	stream  *openStream
+	changes creditChanges
 }
 
 // jobStream keeps a stream open for up to 256 job types.
 type jobStream struct {
 	session       *session
 	subscriptions []*subscription
-	mu            sync.Mutex
+	// pooled stands for the pool of the stream, with a task for all job types; nil with one job type.
+	pooled *subscription
+	// accounts are the subscriptions and pooled.
+	accounts []*subscription
+	mu       sync.Mutex
 	// silent is the number of streams in a row on which no message came.
 	silent int
 	// hasAnswered: the broker has answered on a stream at some time, so it knows job streams.
@@ -61,31 +66,23 @@ func newJobStream(s *session, tasks []*task) *jobStream {
 	j := &jobStream{session: s}
 	for index, t := range tasks {
 		one := &subscription{number: uint32(index + 1), task: t}
-		one.credits = s.pool.open(t, func(jobs int) { j.addCredits(one, jobs) }, func(jobs int) int {
-			j.addCredits(one, -jobs)
-			return 0
-		})
 		j.subscriptions = append(j.subscriptions, one)
+	}
+	j.accounts = slices.Clone(j.subscriptions)
+	if len(tasks) > 1 {
+		j.pooled = &subscription{number: poolNumber, task: &task{max: s.pool.max}}
+		j.accounts = append(j.accounts, j.pooled)
+	}
+	for _, one := range j.accounts {
+		j.openCredits(one)
 	}
 	return j
 }
 
 func (j *jobStream) close() {
-	for _, one := range j.subscriptions {
+	for _, one := range j.accounts {
 		one.credits.close()
 	}
-}
-
-// addCredits tells the broker how many jobs it may send. The pool is locked.
-func (j *jobStream) addCredits(one *subscription, jobs int) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	if one.stream == nil {
-		// The stream has just ended, and its credits come back with it.
-		return
-	}
-	one.change += int32(jobs)
-	one.stream.wake()
 }
 
 // run opens streams until the worker stops, and returns nil then. It returns an error when the broker
@@ -95,7 +92,7 @@ func (j *jobStream) run(onOpen func()) error {
 	var waits backoff
 	for s.health.acquire(s.demand) {
 		openedAt := time.Now()
-		stream := &openStream{source: j, onOpen: onOpen, waiting: map[uint64][]*pendingOutcome{}, unacknowledged: map[uint32]uint64{}, wakeUp: make(chan struct{}, 1)}
+		stream := &openStream{source: j, onOpen: onOpen, members: map[*subscription]bool{}, waiting: map[uint64][]*pendingOutcome{}, unacknowledged: map[uint32]uint64{}, wakeUp: make(chan struct{}, 1)}
 		err := stream.run()
 		if s.demand.Err() != nil {
 			return nil
@@ -141,6 +138,8 @@ type openStream struct {
 	cancel context.CancelFunc
 	// wakeUp has one element when there is something to send.
 	wakeUp chan struct{}
+	// members are the subscriptions that the broker has pooled. Only the reader uses them.
+	members map[*subscription]bool
 
 	mu      sync.Mutex
 	isOpen  bool
@@ -229,6 +228,7 @@ func (o *openStream) subscribe(one *subscription) {
 		TenantIds:      s.worker.tenants(),
 		FetchVariables: t.fetch,
 		LeaseMs:        t.lease.Milliseconds(),
+		Pool:           o.source.membership(t),
 	}}})
 }
 
@@ -242,8 +242,8 @@ func (o *openStream) control(message *millracepb.WorkRequest) {
 // unsubscribeAll asks for no more jobs. Those that are on their way still arrive.
 func (o *openStream) unsubscribeAll() {
 	o.source.mu.Lock()
-	for _, one := range o.source.subscriptions {
-		one.change = 0
+	for _, one := range o.source.accounts {
+		one.changes = creditChanges{}
 	}
 	o.source.mu.Unlock()
 	for _, one := range o.source.subscriptions {
@@ -266,7 +266,11 @@ func (o *openStream) read() error {
 		case *millracepb.WorkResponse_Subscribed:
 			o.onSubscribed(frame.Subscribed)
 		case *millracepb.WorkResponse_CreditReturned:
-			if one := o.subscription(frame.CreditReturned.Subscription); one != nil {
+			one := o.source.pooled
+			if number := frame.CreditReturned.Subscription; number != poolNumber {
+				one = o.subscription(number)
+			}
+			if one != nil {
 				one.credits.returned(int(frame.CreditReturned.Count))
 			}
 		case *millracepb.WorkResponse_Revoked:
@@ -290,7 +294,7 @@ func (o *openStream) onJobs(batch *millracepb.JobBatch, arrivedAt time.Time) {
 		// Without an acknowledgement the broker takes the jobs back.
 		return
 	}
-	o.source.session.receive(batch.Jobs, one.credits, arrivedAt)
+	o.source.session.receiveFor(one.task, batch.Jobs, o.payer(one), arrivedAt)
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if len(o.unacknowledged) == 0 {
@@ -332,7 +336,7 @@ func (o *openStream) onSubscribed(answer *millracepb.Subscribed) {
 	}
 	o.source.mu.Lock()
 	wasActive := one.stream == o
-	one.stream, one.change = nil, 0
+	one.stream, one.changes = nil, creditChanges{}
 	if answer.Active {
 		one.stream = o
 	}
@@ -341,13 +345,13 @@ func (o *openStream) onSubscribed(answer *millracepb.Subscribed) {
 		if wasActive {
 			s.count(&s.arriving, -1)
 		}
-		one.credits.cancelAll()
+		o.endCredits(one)
 		return
 	}
 	s.count(&s.arriving, 1)
 	one.backoff.reset()
 	if s.demand.Err() == nil {
-		one.credits.want(max(1, int(answer.CreditsMax)))
+		o.startCredits(one, answer)
 	}
 }
 
@@ -502,25 +506,14 @@ func (o *openStream) next() []*millracepb.WorkRequest {
 	if isClosing {
 		return messages
 	}
-	o.source.mu.Lock()
-	defer o.source.mu.Unlock()
-	for _, one := range o.source.subscriptions {
-		if one.change == 0 || one.stream != o {
-			continue
-		}
-		messages = append(messages, &millracepb.WorkRequest{Frame: &millracepb.WorkRequest_Credit{
-			Credit: &millracepb.Credit{Subscription: one.number, Count: one.change},
-		}})
-		one.change = 0
-	}
-	return messages
+	return append(messages, o.creditMessages()...)
 }
 
 // textBytes is the length of the texts of an outcome that can be long.
 func textBytes(end *outcome) int {
 	fail, thrown := end.GetFail(), end.GetThrowError()
 	return len(end.GetComplete().GetVariables()) + len(fail.GetVariables()) + len(fail.GetMessage()) +
-		len(thrown.GetVariables()) + len(thrown.GetMessage())
+		len(thrown.GetVariables()) + len(thrown.GetMessage()) + len(thrown.GetCode())
 }
 
 func batchLength(queue []*pendingOutcome) int {
@@ -571,7 +564,7 @@ func (o *openStream) end() {
 	}
 	o.source.mu.Unlock()
 	for _, one := range o.source.subscriptions {
-		one.credits.cancelAll()
+		o.endCredits(one)
 	}
 	o.mu.Lock()
 	o.isEnded = true

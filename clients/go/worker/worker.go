@@ -47,7 +47,7 @@ type Options struct {
 	Logger *slog.Logger
 	// Name is written into each lease. Default: the host name and the process id.
 	Name string
-	// Tenants are those whose jobs are wanted. Default: that of the client.
+	// Tenants are those whose jobs are wanted. Default: MILLRACE_WORKER_TENANT_IDS, else that of the client.
 	Tenants []string
 	// Source is how jobs come. Default: Auto.
 	Source Source
@@ -106,6 +106,8 @@ type task struct {
 	metrics      *taskMetrics
 	// held and requested are jobs now. They belong to the pool.
 	held, requested int
+	// window is set while the job type is a limited member of a stream's pool. It belongs to the pool.
+	window *window
 }
 
 // A Worker runs the handlers of its job types.
@@ -238,8 +240,8 @@ func (w *Worker) check() error {
 
 // tenants returns those whose jobs are wanted; none for the default tenant.
 func (w *Worker) tenants() []string {
-	if len(w.options.Tenants) == 0 && w.client.TenantID() != "" {
-		return []string{w.client.TenantID()}
+	if len(w.options.Tenants) == 0 {
+		return w.client.WorkerTenantIDs()
 	}
 	return w.options.Tenants
 }

@@ -4,12 +4,12 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"log"
 	"os"
 	"os/signal"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -18,10 +18,14 @@ import (
 )
 
 type wish struct {
-	Do    string      `json:"do"`
-	Ms    int         `json:"ms"`
-	Value json.Number `json:"value"`
+	Do    string `json:"do"`
+	Ms    int    `json:"ms"`
+	Fail  bool   `json:"fail"`
+	Value any    `json:"value"`
 }
+
+// badText ends inside a letter.
+const badText = "cut \xc3"
 
 func handle(ctx context.Context, _ *worker.Job, wish wish) (any, error) {
 	duration := time.Duration(wish.Ms) * time.Millisecond
@@ -32,7 +36,14 @@ func handle(ctx context.Context, _ *worker.Job, wish wish) (any, error) {
 		return nil, &worker.BPMNError{Code: "REFUSED"}
 	case "echo":
 		return map[string]any{"value": wish.Value}, nil
-	case "sleep":
+	case "bad-result":
+		return map[string]any{"value": badText}, nil
+	case "bad-error":
+		return nil, errors.New(badText)
+	case "crash":
+		panic("asked to")
+	// Go has no futures: a handler waits.
+	case "sleep", "future":
 		select {
 		case <-time.After(duration):
 		case <-ctx.Done():
@@ -41,6 +52,9 @@ func handle(ctx context.Context, _ *worker.Job, wish wish) (any, error) {
 	case "compute":
 		for endsAt := time.Now().Add(duration); time.Now().Before(endsAt); {
 		}
+	}
+	if wish.Fail {
+		return nil, errors.New("asked to")
 	}
 	return map[string]any{"done": true}, nil
 }
@@ -68,7 +82,11 @@ func main() {
 		options.Source = worker.Source(os.Args[1])
 	}
 	w := worker.New(client, options)
-	w.Handle(os.Getenv("MILLRACE_CONFORMANCE_TYPE"), worker.Typed(handle))
+	for jobType := range strings.SplitSeq(os.Getenv("MILLRACE_CONFORMANCE_IDLE_TYPES")+","+os.Getenv("MILLRACE_CONFORMANCE_TYPE"), ",") {
+		if jobType != "" {
+			w.Handle(jobType, worker.Typed(handle))
+		}
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
 	if err := w.Run(ctx); err != nil {

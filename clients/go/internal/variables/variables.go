@@ -26,7 +26,8 @@ func Encode(value any) (string, error) {
 	if text[0] != '{' {
 		return "", fmt.Errorf("expected variables that are a JSON object, such as a struct or a map, but got %T", value)
 	}
-	return string(text), nil
+	// Raw messages can have bytes that are no UTF-8, which gRPC refuses to send.
+	return strings.ToValidUTF8(string(text), "\uFFFD"), nil
 }
 
 // Decode reads a JSON object. Numbers without a Go type keep all their digits: they are a

@@ -1,0 +1,42 @@
+package worker
+
+import (
+	"errors"
+	"fmt"
+	"reflect"
+	"runtime/debug"
+
+	"millrace.dev/clients/go/millracepb"
+)
+
+// run works on a job and reports its outcome, whatever the code of the user does. Beside the handler
+// that is Error, MarshalJSON and the backoff function.
+func (s *session) run(held *heldJob) {
+	var end *outcome
+	var cause error
+	hasReturned := false
+	defer func() {
+		if !hasReturned {
+			cause = errors.New("the handler called runtime.Goexit")
+			if reason := recover(); reason != nil {
+				cause = fmt.Errorf("panic: %v\n%s", reason, debug.Stack())
+			}
+			fail := &millracepb.FailOutcome{Retries: max(0, held.wire.Retries-1), Message: shortened(cause.Error())}
+			if fail.Retries > 0 {
+				fail.BackoffMs = defaultBackoff(int(fail.Retries)).Milliseconds()
+			}
+			end = failed(held.wire.Key, fail)
+		}
+		s.conclude(held, end, cause)
+	}()
+	end, cause = s.work(held)
+	hasReturned = true
+}
+
+// explainNil replaces a nil pointer inside an error, whose methods would panic.
+func explainNil(err error) error {
+	if value := reflect.ValueOf(err); value.Kind() == reflect.Pointer && value.IsNil() {
+		return fmt.Errorf("the handler returned a nil %T as its error, which is not nil: return a plain nil for success", err)
+	}
+	return err
+}
