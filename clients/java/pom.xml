@@ -34,6 +34,7 @@
     <grpc.version>1.85.1</grpc.version>
     <protobuf.version>4.36.2</protobuf.version>
     <jackson.version>2.21.9</jackson.version>
+    <opentelemetry.version>1.55.0</opentelemetry.version>
     <slf4j.version>2.0.20</slf4j.version>
     <junit.version>5.14.5</junit.version>
     <spring-boot.version>3.5.16</spring-boot.version>

@@ -2,6 +2,7 @@ package dev.millrace;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
@@ -62,13 +63,18 @@ final class Connection implements AutoCloseable {
       List<Address> addresses,
       Authentication authentication,
       SslContext tls,
-      Environment environment) {
+      Environment environment,
+      List<ClientInterceptor> interceptors) {
     var channels =
-        addresses.stream().map(one -> channel(one, authentication, tls, environment)).toList();
+        addresses.stream()
+            .map(
+                one ->
+                    channel(one, authentication, tls, environment).intercept(interceptors).build())
+            .toList();
     return new Connection(channels, authentication);
   }
 
-  private static ManagedChannel channel(
+  private static NettyChannelBuilder channel(
       Address address, Authentication authentication, SslContext tls, Environment environment) {
     var isPlain = Boolean.FALSE.equals(address.isSecure());
     var context =
@@ -84,12 +90,12 @@ final class Connection implements AutoCloseable {
             // What the worker does with an answer never blocks.
             .directExecutor();
     if (context == null) {
-      return builder.usePlaintext().build();
+      return builder.usePlaintext();
     }
     if (environment.serverName() != null) {
       builder.overrideAuthority(environment.serverName());
     }
-    return builder.sslContext(context).build();
+    return builder.sslContext(context);
   }
 
   /**

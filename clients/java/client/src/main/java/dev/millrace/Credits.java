@@ -10,6 +10,9 @@ final class Credits {
   /** How long a stream keeps its last credit while another job type has none, in ms. */
   static final long TURN_MS = 1_000;
 
+  /** Stands for the job type of credits that serve several. */
+  private static final int ALL_TASKS = -1;
+
   /** How jobs of one type come. A job type can use several at a time. */
   enum Route {
     JOB_STREAM,
@@ -19,7 +22,9 @@ final class Credits {
 
   /** The credits of one job type on one route. All figures are jobs. */
   static final class Share {
+    /** The job type, or {@link #ALL_TASKS} for the pool of a job stream. */
     final int task;
+
     final Route route;
 
     /** How many it wants to have requested. */
@@ -37,6 +42,20 @@ final class Credits {
     private int returning;
 
     private long grantedAt;
+
+    /** The pool of its stream, if its jobs use the credits of that; otherwise null. */
+    private Share pool;
+
+    /**
+     * The window keeps a pooled job type to its own max, with credits that are not those of the
+     * worker: the most that the broker keeps (0: there is no window), and those that are unused.
+     */
+    private int windowMax;
+
+    private int windowOpen;
+
+    /** Of a pool: the shares that use it. After the last one, its credits are free. */
+    private int members;
 
     /** Called when it got credits, or shall return some. It must not block. */
     Runnable onChange = () -> {};
@@ -65,6 +84,13 @@ final class Credits {
       granted = 0;
       reclaimed = 0;
       returning = 0;
+      windowMax = 0;
+      windowOpen = 0;
+      var left = pool;
+      pool = null;
+      if (left != null && --left.members == 0) {
+        left.reset();
+      }
     }
 
     /** Frees requested credits for which no job will come. */
@@ -99,10 +125,33 @@ final class Credits {
     this.maxOfTask = maxOfTask.stream().mapToInt(Integer::intValue).toArray();
     this.held = new int[maxOfTask.size()];
     var routes = Route.values();
-    this.shares = new Share[maxOfTask.size() * routes.length];
+    var ofTasks = held.length * routes.length;
+    var streams = (held.length + Sources.SUBSCRIPTIONS_MAX - 1) / Sources.SUBSCRIPTIONS_MAX;
+    this.shares = new Share[ofTasks + streams];
     for (var index = 0; index < shares.length; index++) {
-      shares[index] = new Share(index / routes.length, routes[index % routes.length]);
+      shares[index] =
+          index < ofTasks
+              ? new Share(index / routes.length, routes[index % routes.length])
+              : new Share(ALL_TASKS, Route.JOB_STREAM);
     }
+  }
+
+  /** The credits that the job types on the stream of this one share. */
+  Share pool(int task) {
+    return shares[held.length * Route.values().length + task / Sources.SUBSCRIPTIONS_MAX];
+  }
+
+  /** Whether a job type may hold fewer jobs than the worker. */
+  boolean isLimited(int task) {
+    return maxOfTask[task] < max;
+  }
+
+  /** Lets the jobs of a share use the pool of its stream, where the broker keeps so many. */
+  void joinPool(Share share, int creditsMax) {
+    share.pool = pool(share.task);
+    share.pool.members++;
+    share.pool.limit = creditsMax;
+    share.windowMax = isLimited(share.task) ? creditsMax : 0;
   }
 
   Share share(int task, Route route) {
@@ -154,8 +203,10 @@ final class Credits {
    * without a credit.
    */
   int receive(Share share, int jobs) {
-    var taken = Math.min(jobs, share.requested);
-    share.cancel(taken);
+    var payer = share.pool == null ? share : share.pool;
+    var taken = Math.min(jobs, payer.requested);
+    payer.cancel(taken);
+    share.windowOpen = Math.max(0, share.windowOpen - jobs);
     held[share.task] += taken;
     return taken;
   }
@@ -187,6 +238,9 @@ final class Credits {
     }
     var mustWait = free == 0 && isAnyWaiting() && reclaim(now);
     for (var share : shares) {
+      if (share.windowMax > 0) {
+        refillWindow(share);
+      }
       if (share.granted + share.reclaimed > 0) {
         share.onChange.run();
       }
@@ -194,9 +248,17 @@ final class Credits {
     return mustWait;
   }
 
+  private void refillWindow(Share share) {
+    var room = Math.min(maxOfTask[share.task] - held[share.task], share.windowMax);
+    var jobs = Math.max(0, room - share.windowOpen);
+    share.windowOpen += jobs;
+    share.granted += jobs;
+  }
+
   private boolean wants(Share share) {
     return share.limit > share.requested
-        && held[share.task] + requested(share.task) < maxOfTask[share.task];
+        && (share.task == ALL_TASKS
+            || held[share.task] + requested(share.task) < maxOfTask[share.task]);
   }
 
   private Share neediest() {

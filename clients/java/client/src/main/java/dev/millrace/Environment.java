@@ -4,11 +4,13 @@ import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import java.io.File;
 import java.net.URI;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 
 /**
@@ -21,6 +23,9 @@ record Environment(Map<String, String> variables) {
 
   private static final Map<String, Long> UNITS =
       Map.of("", 1L, "ms", 1L, "s", 1_000L, "m", 60_000L, "h", 3_600_000L, "d", 86_400_000L);
+
+  /** What Camunda's clients send when their variables name no audience. */
+  private static final String CAMUNDA_AUDIENCE = "zeebe.camunda.io";
 
   /** Returns the value of the first variable that is set, or null. */
   private String first(String... names) {
@@ -50,7 +55,25 @@ record Environment(Map<String, String> variables) {
   }
 
   String tenantId() {
-    return first("MILLRACE_TENANT_ID", "ZEEBE_TENANT_ID", "CAMUNDA_TENANT_ID");
+    return first(
+        "MILLRACE_TENANT_ID",
+        "ZEEBE_TENANT_ID",
+        "CAMUNDA_TENANT_ID",
+        "CAMUNDA_DEFAULT_TENANT_ID",
+        "ZEEBE_DEFAULT_TENANT_ID");
+  }
+
+  /** The tenants of a worker that names none; without a variable, that of its client if any. */
+  List<String> workerTenantIds(String ofClient) {
+    var list =
+        first(
+            "MILLRACE_WORKER_TENANT_IDS",
+            "CAMUNDA_DEFAULT_JOB_WORKER_TENANT_IDS",
+            "ZEEBE_DEFAULT_JOB_WORKER_TENANT_IDS");
+    if (list == null) {
+      return ofClient == null ? List.of() : List.of(ofClient);
+    }
+    return Stream.of(list.split(",")).map(String::strip).filter(id -> !id.isEmpty()).toList();
   }
 
   Duration timeout() {
@@ -58,7 +81,8 @@ record Environment(Map<String, String> variables) {
   }
 
   Duration keepAlive() {
-    return duration(Duration.ofSeconds(45), "MILLRACE_KEEPALIVE", "ZEEBE_KEEP_ALIVE");
+    return duration(
+        Duration.ofSeconds(45), "MILLRACE_KEEPALIVE", "ZEEBE_KEEP_ALIVE", "CAMUNDA_KEEP_ALIVE");
   }
 
   private Duration duration(Duration otherwise, String... names) {
@@ -78,7 +102,11 @@ record Environment(Map<String, String> variables) {
   Authentication authentication() {
     var strategy = first("MILLRACE_AUTH", "CAMUNDA_AUTH_STRATEGY");
     var endpoint =
-        first("MILLRACE_OAUTH_URL", "CAMUNDA_OAUTH_URL", "ZEEBE_AUTHORIZATION_SERVER_URL");
+        first(
+            "MILLRACE_OAUTH_URL",
+            "CAMUNDA_OAUTH_URL",
+            "ZEEBE_AUTHORIZATION_SERVER_URL",
+            "CAMUNDA_AUTHORIZATION_SERVER_URL");
     var id = first("MILLRACE_CLIENT_ID", "ZEEBE_CLIENT_ID", "CAMUNDA_CLIENT_ID");
     var secret = first("MILLRACE_CLIENT_SECRET", "ZEEBE_CLIENT_SECRET", "CAMUNDA_CLIENT_SECRET");
     var isComplete = endpoint != null && id != null && secret != null;
@@ -126,8 +154,37 @@ record Environment(Map<String, String> variables) {
     var scope = first("MILLRACE_OAUTH_SCOPE", "ZEEBE_TOKEN_SCOPE", "CAMUNDA_TOKEN_SCOPE");
     if (audience != null) {
       oauth.audience(audience);
+    } else if (first("MILLRACE_OAUTH_URL") == null) {
+      oauth.audience(CAMUNDA_AUDIENCE);
     }
+    var resource =
+        first("MILLRACE_OAUTH_RESOURCE", "ZEEBE_TOKEN_RESOURCE", "CAMUNDA_TOKEN_RESOURCE");
+    if (resource != null) {
+      oauth.resource(resource);
+    }
+    if (authorities() != null && endpoint.toLowerCase(Locale.ROOT).startsWith("https:")) {
+      oauth.trust(Path.of(authorities()));
+    }
+    oauth.clientAuth(clientAuth());
     return scope == null ? oauth : oauth.scope(scope);
+  }
+
+  private OAuth.ClientAuth clientAuth() {
+    var text = first("MILLRACE_OAUTH_CLIENT_AUTH");
+    try {
+      return text == null ? null : OAuth.ClientAuth.valueOf(text.toUpperCase(Locale.ROOT));
+    } catch (IllegalArgumentException e) {
+      throw MillraceException.invalid(
+          "expected MILLRACE_OAUTH_CLIENT_AUTH to be post or basic, but got '" + text + "'");
+    }
+  }
+
+  private String authorities() {
+    return first(
+        "MILLRACE_TLS_CA",
+        "ZEEBE_CA_CERTIFICATE_PATH",
+        "CAMUNDA_CUSTOM_ROOT_CERT_PATH",
+        "CAMUNDA_CA_CERTIFICATE_PATH");
   }
 
   /**
@@ -138,8 +195,7 @@ record Environment(Map<String, String> variables) {
    *     unless a variable says so
    */
   SslContext tls(Boolean isWanted, boolean isSecret) {
-    var authorities =
-        first("MILLRACE_TLS_CA", "ZEEBE_CA_CERTIFICATE_PATH", "CAMUNDA_CUSTOM_ROOT_CERT_PATH");
+    var authorities = authorities();
     var certificate =
         first(
             "MILLRACE_TLS_CERT",
@@ -179,7 +235,8 @@ record Environment(Map<String, String> variables) {
 
   /** The name in the certificate of the gateway, or null. */
   String serverName() {
-    return first("MILLRACE_TLS_SERVER_NAME", "ZEEBE_OVERRIDE_AUTHORITY");
+    return first(
+        "MILLRACE_TLS_SERVER_NAME", "ZEEBE_OVERRIDE_AUTHORITY", "CAMUNDA_OVERRIDE_AUTHORITY");
   }
 
   private Boolean isSecure() {

@@ -9,12 +9,14 @@ public final class Job {
   private final ActivatedJob wire;
   private final Json json;
   private final Held held;
+  private final Checkpoints checkpoints;
   private final Map<String, String> headers;
 
-  Job(ActivatedJob wire, Json json, Held held) {
+  Job(ActivatedJob wire, Json json, Held held, Checkpoints checkpoints) {
     this.wire = wire;
     this.json = json;
     this.held = held;
+    this.checkpoints = checkpoints;
     var text = wire.getCustomHeaders();
     this.headers = text.length() <= "{}".length() ? Map.of() : json.read(text, Map.class);
   }
@@ -27,7 +29,7 @@ public final class Job {
   public static Job withVariables(String type, Object variables) {
     var json = new Json(Json.defaultMapper());
     var wire = ActivatedJob.newBuilder().setType(type).setVariables(json.write(variables));
-    return new Job(wire.setRetries(3).build(), json, null);
+    return new Job(wire.setRetries(3).build(), json, null, null);
   }
 
   /** The key of the job. It stays the same when the job comes again. */
@@ -103,6 +105,18 @@ public final class Job {
    */
   public Lost lost() {
     return held == null ? null : held.lost;
+  }
+
+  /**
+   * Saves a checkpoint: variables local to the element, which the next attempt of the job finds
+   * among its own. It returns when the broker has them, after 10 s at most. For a job that a test
+   * has made, it does nothing.
+   *
+   * @return false if they were not written. That is logged as {@code worker-progress-failed}, and
+   *     does not fail the job
+   */
+  public boolean progress(Object variables) {
+    return checkpoints == null || checkpoints.write(variables);
   }
 
   @Override

@@ -2,7 +2,8 @@ package dev.millrace;
 
 /**
  * Does the work of a job. What it returns completes the job: a record, a map or anything else that
- * Jackson writes as an object, or null. What it throws decides how the job goes on:
+ * Jackson writes as an object, or null. A {@code Future} or {@code CompletionStage} of it is
+ * awaited. What it throws decides how the job goes on:
  *
  * <ul>
  *   <li>A {@link BpmnError} continues the process at an error event.

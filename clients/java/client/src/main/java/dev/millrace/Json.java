@@ -5,7 +5,10 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import java.io.IOException;
 import java.lang.reflect.Type;
+import java.util.Map;
+import java.util.stream.Collectors;
 
 /** Reads and writes variables. */
 final class Json {
@@ -22,6 +25,7 @@ final class Json {
   static ObjectMapper defaultMapper() {
     return JsonMapper.builder()
         .findAndAddModules()
+        .addModule(new VariablesModule())
         .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
         .disable(SerializationFeature.WRITE_DURATIONS_AS_TIMESTAMPS)
         .disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
@@ -39,6 +43,9 @@ final class Json {
     if (variables == null) {
       return "";
     }
+    if (!(variables instanceof Map) && Futures.isPromise(variables.getClass())) {
+      throw new IllegalArgumentException("expected variables, but " + Futures.problem(variables));
+    }
     try {
       var text = mapper.writeValueAsString(variables);
       if (!text.startsWith("{")) {
@@ -47,11 +54,26 @@ final class Json {
             "expected variables that are a JSON object, such as a record or a map, but got "
                 + shown);
       }
-      return text;
+      return escapeLoneSurrogates(text);
     } catch (JsonProcessingException e) {
       throw new IllegalArgumentException(
           "expected variables that can be written as JSON, but " + e.getOriginalMessage(), e);
     }
+  }
+
+  /** Half of a character has no UTF-8 and would be sent as "?", but JSON can escape it. */
+  private static String escapeLoneSurrogates(String text) {
+    if (text.codePoints().noneMatch(Json::isSurrogate)) {
+      return text;
+    }
+    return text.codePoints()
+        .mapToObj(
+            one -> isSurrogate(one) ? "\\u" + Integer.toHexString(one) : Character.toString(one))
+        .collect(Collectors.joining());
+  }
+
+  private static boolean isSurrogate(int codePoint) {
+    return codePoint >= Character.MIN_SURROGATE && codePoint <= Character.MAX_SURROGATE;
   }
 
   /**
@@ -60,11 +82,12 @@ final class Json {
    * @throws IllegalArgumentException if it does not fit the type
    */
   <T> T read(String text, Type type) {
-    try {
-      return mapper.readValue(text.isBlank() ? "{}" : text, mapper.constructType(type));
-    } catch (JsonProcessingException e) {
+    try (var parser = new ExactNumbers(mapper.createParser(text.isBlank() ? "{}" : text))) {
+      return mapper.readValue(parser, mapper.constructType(type));
+    } catch (IOException e) {
+      var problem = e instanceof JsonProcessingException json ? json.getOriginalMessage() : e;
       throw new IllegalArgumentException(
-          "expected JSON that fits " + type.getTypeName() + ", but " + e.getOriginalMessage(), e);
+          "expected JSON that fits " + type.getTypeName() + ", but " + problem, e);
     }
   }
 }

@@ -22,6 +22,7 @@ import dev.millrace.contract.gateway.TopologyRequest;
 import dev.millrace.contract.gateway.TopologyResponse;
 import dev.millrace.contract.gateway.UpdateJobRetriesRequest;
 import dev.millrace.contract.v1.CommandsGrpc;
+import io.grpc.ClientInterceptor;
 import io.grpc.MethodDescriptor;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import java.io.IOException;
@@ -46,7 +47,11 @@ public final class MillraceClient implements AutoCloseable {
   final Connection streams;
 
   final Json json;
-  final String tenantId;
+  private final String tenantId;
+
+  /** The tenants of a worker that names none. */
+  final List<String> workerTenantIds;
+
   private final Duration timeout;
   private final String addresses;
 
@@ -59,9 +64,11 @@ public final class MillraceClient implements AutoCloseable {
     addresses = String.join(",", parsed.stream().map(Address::toString).toList());
     timeout = builder.timeout == null ? environment.timeout() : builder.timeout;
     tenantId = builder.tenantId == null ? environment.tenantId() : builder.tenantId;
+    workerTenantIds = environment.workerTenantIds(tenantId);
     json = new Json(builder.mapper == null ? Json.defaultMapper() : builder.mapper);
-    commands = Connection.to(parsed, authentication, builder.tls, environment);
-    streams = Connection.to(parsed, authentication, builder.tls, environment);
+    commands =
+        Connection.to(parsed, authentication, builder.tls, environment, builder.interceptors);
+    streams = Connection.to(parsed, authentication, builder.tls, environment, builder.interceptors);
   }
 
   /** A client with the settings of the environment, such as {@code MILLRACE_ADDRESS}. */
@@ -77,6 +84,7 @@ public final class MillraceClient implements AutoCloseable {
   /** Settings of a {@link MillraceClient}. */
   public static final class Builder {
     private final List<String> addresses = new ArrayList<>();
+    private final List<ClientInterceptor> interceptors = new ArrayList<>();
     private Authentication authentication;
     private SslContext tls;
     private String tenantId;
@@ -125,6 +133,13 @@ public final class MillraceClient implements AutoCloseable {
       return this;
     }
 
+    /** Wraps all gRPC calls, as {@link Tracing#commands()} does. The first one is the outermost. */
+    public Builder intercept(ClientInterceptor interceptor) {
+      // gRPC calls the last one first.
+      interceptors.add(0, interceptor);
+      return this;
+    }
+
     /**
      * Makes the client.
      *
@@ -153,24 +168,26 @@ public final class MillraceClient implements AutoCloseable {
 
   /** Deploys files with processes, decisions and forms, all or none. */
   public DeployResourceResponse deploy(Path... files) {
-    var request = DeployResourceRequest.newBuilder().setTenantId(tenant(null));
+    var resources = new ArrayList<Resource>();
     for (var file : files) {
       try {
-        request.addResources(resource(file.getFileName().toString(), Files.readAllBytes(file)));
+        resources.add(resource(file.getFileName().toString(), Files.readAllBytes(file)));
       } catch (IOException e) {
         throw new UncheckedIOException("expected a file, but " + e, e);
       }
     }
-    return call(GatewayGrpc.getDeployResourceMethod(), request.build());
+    return deployAll(resources);
   }
 
   /** Deploys one file from memory. Its name ends with .bpmn, .dmn or .form. */
   public DeployResourceResponse deploy(String name, byte[] content) {
-    var request =
-        DeployResourceRequest.newBuilder()
-            .setTenantId(tenant(null))
-            .addResources(resource(name, content));
-    return call(GatewayGrpc.getDeployResourceMethod(), request.build());
+    return deployAll(List.of(resource(name, content)));
+  }
+
+  /** Deploys files from memory together, all or none. */
+  public DeployResourceResponse deployAll(List<Resource> files) {
+    var request = DeployResourceRequest.newBuilder().setTenantId(tenant(null));
+    return call(GatewayGrpc.getDeployResourceMethod(), request.addAllResources(files).build());
   }
 
   private static Resource resource(String name, byte[] content) {

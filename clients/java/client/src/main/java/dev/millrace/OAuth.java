@@ -4,17 +4,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.net.URI;
-import java.net.URLEncoder;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.stream.Collectors;
 
 /**
  * Gets tokens with OAuth 2.0 client credentials (RFC 6749, section 4.4). All calls share one token,
@@ -42,16 +35,19 @@ public final class OAuth implements Authentication {
 
   private static final Duration FAILURE_MEMORY_MAX = Duration.ofSeconds(10);
 
-  /** Longest time to connect to the endpoint, and to wait for its answer. */
-  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(10);
-
   private static final ObjectMapper MAPPER = new ObjectMapper();
 
   private record Token(String header, long fetchedAt, long refreshAt, long endsAt) {}
 
-  private final URI endpoint;
-  private final Map<String, String> form = new LinkedHashMap<>();
-  private final HttpClient http = HttpClient.newBuilder().connectTimeout(ANSWER_TIMEOUT).build();
+  /** How the client secret reaches the endpoint (RFC 6749, section 2.3.1). */
+  public enum ClientAuth {
+    /** In the form. */
+    POST,
+    /** By HTTP Basic authentication. */
+    BASIC
+  }
+
+  private final TokenEndpoint endpoint;
 
   private Token token;
 
@@ -63,8 +59,7 @@ public final class OAuth implements Authentication {
   private long refusedUntil;
 
   private OAuth(URI endpoint) {
-    this.endpoint = endpoint;
-    form.put("grant_type", "client_credentials");
+    this.endpoint = new TokenEndpoint(endpoint);
   }
 
   /** Asks this endpoint for tokens. */
@@ -74,20 +69,45 @@ public final class OAuth implements Authentication {
 
   /** The name and the secret of this program. */
   public OAuth client(String id, String secret) {
-    form.put("client_id", id);
-    form.put("client_secret", secret);
+    endpoint.credentials.put("client_id", id);
+    endpoint.credentials.put("client_secret", secret);
     return this;
   }
 
   /** The service that the token is for. Some endpoints demand it. */
   public OAuth audience(String audience) {
-    form.put("audience", audience);
+    endpoint.form.put("audience", audience);
     return this;
   }
 
   /** The permissions of the token, separated by spaces. */
   public OAuth scope(String scope) {
-    form.put("scope", scope);
+    endpoint.form.put("scope", scope);
+    return this;
+  }
+
+  /** The resource indicator of RFC 8707. Default: not sent. */
+  public OAuth resource(String resource) {
+    endpoint.form.put("resource", resource);
+    return this;
+  }
+
+  /**
+   * How the secret is sent. Default (null): in the form, then by Basic if the endpoint answers 400
+   * or 401; the way that worked is kept.
+   */
+  public OAuth clientAuth(ClientAuth clientAuth) {
+    endpoint.clientAuth = clientAuth;
+    return this;
+  }
+
+  /**
+   * Trusts the certificate authorities in a PEM file, beside those of the system.
+   *
+   * @throws MillraceException if the file cannot be read, or has no certificate
+   */
+  public OAuth trust(Path authorities) {
+    endpoint.trust(authorities);
     return this;
   }
 
@@ -151,23 +171,7 @@ public final class OAuth implements Authentication {
   }
 
   private CompletableFuture<Token> fetch() {
-    var body =
-        form.entrySet().stream()
-            .map(field -> encode(field.getKey()) + "=" + encode(field.getValue()))
-            .collect(Collectors.joining("&"));
-    var request =
-        HttpRequest.newBuilder(endpoint)
-            .timeout(ANSWER_TIMEOUT)
-            .header("Content-Type", "application/x-www-form-urlencoded")
-            .header("Accept", "application/json")
-            .POST(HttpRequest.BodyPublishers.ofString(body))
-            .build();
-    return http.sendAsync(request, HttpResponse.BodyHandlers.ofString())
-        .thenApplyAsync(answer -> read(answer.statusCode(), answer.body()));
-  }
-
-  private static String encode(String text) {
-    return URLEncoder.encode(text, StandardCharsets.UTF_8);
+    return endpoint.ask().thenApplyAsync(answer -> read(answer.statusCode(), answer.body()));
   }
 
   private static Token read(int status, String body) {

@@ -64,6 +64,9 @@ final class OpenStream implements ClientResponseObserver<WorkRequest, WorkRespon
   /** The shares of the subscriptions; the first one has the number 1. */
   private final List<Credits.Share> shares;
 
+  /** The pool of the stream, which is addressed as subscription 0. */
+  private final Credits.Share pool;
+
   private final Runnable onAnswered;
 
   /** Gets the error that ended the stream, or null. */
@@ -95,6 +98,7 @@ final class OpenStream implements ClientResponseObserver<WorkRequest, WorkRespon
   OpenStream(Session session, List<Credits.Share> shares, Runnable onAnswered) {
     this.session = session;
     this.shares = shares;
+    this.pool = session.credits.pool(shares.get(0).task);
     this.onAnswered = onAnswered;
   }
 
@@ -118,6 +122,7 @@ final class OpenStream implements ClientResponseObserver<WorkRequest, WorkRespon
   void start() {
     session.locked(
         () -> {
+          pool.onChange = this::wake;
           for (var share : shares) {
             share.onChange = this::wake;
             controls.add(subscribe(share));
@@ -148,6 +153,9 @@ final class OpenStream implements ClientResponseObserver<WorkRequest, WorkRespon
             .addAllTenantIds(session.options.tenants)
             .addAllFetchVariables(task.options().variables)
             .setLeaseMs(task.lease().toMillis());
+    if (shares.size() > 1) {
+      subscribe.getPoolBuilder().setLimited(session.credits.isLimited(share.task));
+    }
     return WorkRequest.newBuilder().setSubscribe(subscribe).build();
   }
 
@@ -202,11 +210,11 @@ final class OpenStream implements ClientResponseObserver<WorkRequest, WorkRespon
       waiting.put(batch, part);
       messages.add(WorkRequest.newBuilder().setOutcomes(message).build());
     }
-    for (var index = 0; index < shares.size() && !isClosing; index++) {
-      var share = shares.get(index);
+    for (var subscription = 0; subscription <= shares.size() && !isClosing; subscription++) {
+      var share = share(subscription);
       for (var change : new int[] {share.takeGranted(), -share.takeReclaimed()}) {
         if (change != 0) {
-          var credit = Credit.newBuilder().setSubscription(index + 1).setCount(change);
+          var credit = Credit.newBuilder().setSubscription(subscription).setCount(change);
           messages.add(WorkRequest.newBuilder().setCredit(credit).build());
         }
       }
@@ -289,7 +297,7 @@ final class OpenStream implements ClientResponseObserver<WorkRequest, WorkRespon
   }
 
   private Credits.Share share(int subscription) {
-    return shares.get(subscription - 1);
+    return subscription == 0 ? pool : shares.get(subscription - 1);
   }
 
   private void onJobs(JobBatch jobs) {
@@ -389,7 +397,12 @@ final class OpenStream implements ClientResponseObserver<WorkRequest, WorkRespon
         () -> {
           share.reset();
           if (answer.getActive() && !session.demand.isDone()) {
-            share.limit = Math.max(1, answer.getCreditsMax());
+            var creditsMax = Math.max(1, answer.getCreditsMax());
+            if (answer.getPooled()) {
+              session.credits.joinPool(share, creditsMax);
+            } else {
+              share.limit = creditsMax;
+            }
           }
           session.distribute();
         });

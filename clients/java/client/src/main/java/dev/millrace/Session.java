@@ -208,7 +208,7 @@ final class Session {
   private void run(Held job) {
     var beganAt = System.nanoTime();
     var mayBegin = begins(job, beganAt);
-    var outcome = mayBegin ? work(job) : null;
+    var outcome = mayBegin ? workSafely(job) : null;
     long endsAt;
     lock.lock();
     try {
@@ -247,12 +247,25 @@ final class Session {
     }
   }
 
+  /** Code of the user also runs after the handler: getters, texts of errors, the backoff. */
+  private Outcome workSafely(Held job) {
+    var checkpoints = new Checkpoints(this, job);
+    try {
+      return work(job, checkpoints);
+    } catch (RuntimeException | Error e) {
+      var reason = "expected an outcome that can be reported, but got a " + e.getClass().getName();
+      return failed(job, JobFailure.permanent(reason));
+    } finally {
+      checkpoints.close();
+    }
+  }
+
   /** Returns the outcome of a job. */
-  private Outcome work(Held job) {
+  private Outcome work(Held job, Checkpoints checkpoints) {
     var task = tasks.get(job.task);
     Job described;
     try {
-      described = new Job(job.wire, client.json, job);
+      described = new Job(job.wire, client.json, job, checkpoints);
       if (!described.variables().strip().startsWith("{")) {
         throw new IllegalArgumentException("expected variables that are a JSON object");
       }

@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 /** Brings jobs from the first source that the broker offers. */
 final class Sources {
   /** Job types on one stream; a limit of the contract. */
-  private static final int SUBSCRIPTIONS_MAX = 256;
+  static final int SUBSCRIPTIONS_MAX = 256;
 
   /** After so many streams without a message, the broker counts as one without job streams. */
   private static final int SILENT_STREAMS_MAX = 2;

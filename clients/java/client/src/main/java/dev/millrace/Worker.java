@@ -42,16 +42,17 @@ public final class Worker implements AutoCloseable {
 
   private Worker(Builder builder) {
     var options = builder.options;
-    if (options.tenants.isEmpty() && builder.client.tenantId != null) {
-      options.tenants = List.of(builder.client.tenantId);
+    if (options.tenants.isEmpty()) {
+      options.tenants = builder.client.workerTenantIds;
     }
     var tasks = new ArrayList<Task>();
     builder.handlers.forEach(
-        (type, handler) -> {
+        (type, given) -> {
+          var handler = Futures.awaiting(given);
           for (var index = builder.interceptors.size() - 1; index >= 0; index--) {
             var interceptor = builder.interceptors.get(index);
             var next = handler;
-            handler = job -> interceptor.intercept(job, next);
+            handler = Futures.awaiting(job -> interceptor.intercept(job, next));
           }
           var settings = builder.settings.get(type);
           var lease = settings.lease == null ? options.lease : settings.lease;
@@ -131,7 +132,10 @@ public final class Worker implements AutoCloseable {
       return this;
     }
 
-    /** The tenants whose jobs are wanted. Default: that of the client. */
+    /**
+     * The tenants whose jobs are wanted. Default: {@code MILLRACE_WORKER_TENANT_IDS}, else that of
+     * the client.
+     */
     public Builder tenants(String... ids) {
       options.tenants = List.of(ids);
       return this;

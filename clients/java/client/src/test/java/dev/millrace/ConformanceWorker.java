@@ -2,19 +2,29 @@ package dev.millrace;
 
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The program for the conformance tests. Its argument is the source of the jobs: {@code POLL} or
  * nothing.
  */
 public final class ConformanceWorker {
+  /** Half of an emoji. */
+  private static final String BAD_TEXT = "cut \ud83d";
+
   private ConformanceWorker() {}
 
   /** What the variables of a job want from the handler. */
-  record Wish(String action, long ms, Object value) {
+  record Wish(String action, long ms, Object value, boolean fails) {
     static Wish of(Map<String, Object> variables) {
       var ms = (Number) variables.getOrDefault("ms", 0);
-      return new Wish(String.valueOf(variables.get("do")), ms.longValue(), variables.get("value"));
+      return new Wish(
+          String.valueOf(variables.get("do")),
+          ms.longValue(),
+          variables.get("value"),
+          Boolean.TRUE.equals(variables.get("fail")));
     }
   }
 
@@ -30,6 +40,14 @@ public final class ConformanceWorker {
       case "echo" -> {
         return Map.of("value", wish.value);
       }
+      case "bad-result" -> {
+        return Map.of("value", BAD_TEXT);
+      }
+      case "bad-error" -> throw new IllegalStateException(BAD_TEXT);
+      case "crash" -> throw new StackOverflowError("asked to");
+      case "future" -> {
+        return later(wish);
+      }
       case "sleep" -> Thread.sleep(wish.ms);
       case "compute" -> {
         var endsAt = System.nanoTime() + wish.ms * 1_000_000;
@@ -42,9 +60,26 @@ public final class ConformanceWorker {
     return Map.of("done", true);
   }
 
+  private static CompletableFuture<Object> later(Wish wish) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          if (wish.fails) {
+            throw new IllegalStateException("asked to");
+          }
+          return Map.of("done", true);
+        },
+        CompletableFuture.delayedExecutor(wish.ms, TimeUnit.MILLISECONDS));
+  }
+
   public static void main(String[] arguments) {
     var client = MillraceClient.builder().address(setting("ADDRESS")).build();
-    Worker.builder(client)
+    var builder = Worker.builder(client);
+    for (var type : Objects.toString(setting("IDLE_TYPES"), "").split(",")) {
+      if (!type.isEmpty()) {
+        builder.handle(type, ConformanceWorker::handle);
+      }
+    }
+    builder
         .max(Integer.parseInt(setting("MAX")))
         .lease(Duration.ofMillis(Long.parseLong(setting("LEASE_MS"))))
         .longPoll(Duration.ofMillis(Long.parseLong(setting("POLL_MS"))))

@@ -10,7 +10,8 @@ import java.lang.annotation.Target;
 /**
  * Makes a method of a bean the handler of a job type. Its parameters are a {@link
  * dev.millrace.Job}, a type for the variables, or both in any order. What it returns completes the
- * job.
+ * job; a {@code CompletableFuture} is awaited. An {@code @Async} method that returns nothing runs
+ * in the thread of the job.
  *
  * <pre>{@code
  * @Component

@@ -90,7 +90,7 @@ final class JobWorkers implements SmartLifecycle {
               + " has others");
     }
     return job -> {
-      var bean = beans.getBean(beanName);
+      var bean = AsyncMethods.synchronous(beans.getBean(beanName), method);
       var invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
       invocable.setAccessible(true);
       try {

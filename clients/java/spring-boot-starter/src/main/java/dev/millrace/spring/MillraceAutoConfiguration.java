@@ -1,8 +1,11 @@
 package dev.millrace.spring;
 
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.millrace.Authentication;
 import dev.millrace.Interceptor;
 import dev.millrace.MillraceClient;
+import dev.millrace.VariablesModule;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -15,7 +18,8 @@ import org.springframework.core.io.support.ResourcePatternResolver;
 /**
  * Makes a {@link MillraceClient}, and a worker for all methods with {@link JobWorker}. A bean of
  * type {@link Authentication} replaces that of the environment, and beans of type {@link
- * Interceptor} wrap the methods.
+ * Interceptor} wrap the methods. Variables are read and written with the {@link ObjectMapper} of
+ * the application, if it has one.
  */
 @AutoConfiguration
 @EnableConfigurationProperties(MillraceProperties.class)
@@ -23,7 +27,9 @@ public class MillraceAutoConfiguration {
   @Bean
   @ConditionalOnMissingBean
   MillraceClient millraceClient(
-      MillraceProperties properties, ObjectProvider<Authentication> authentication) {
+      MillraceProperties properties,
+      ObjectProvider<Authentication> authentication,
+      ObjectProvider<ObjectMapper> mapper) {
     var builder = MillraceClient.builder();
     properties.address().forEach(builder::address);
     if (properties.tenantId() != null) {
@@ -33,7 +39,25 @@ public class MillraceAutoConfiguration {
       builder.timeout(properties.timeout());
     }
     authentication.ifAvailable(builder::authentication);
+    mapper.ifUnique(own -> builder.objectMapper(forVariables(own)));
     return builder.build();
+  }
+
+  /**
+   * A job has all variables of its scope, not only those of one type, and a time keeps its offset
+   * on its way through a handler. The mapper of the application does not change.
+   */
+  private static ObjectMapper forVariables(ObjectMapper mapper) {
+    ObjectMapper copy;
+    try {
+      copy = mapper.copy();
+    } catch (IllegalStateException e) {
+      // A subclass that does not override copy().
+      return mapper;
+    }
+    return copy.registerModule(new VariablesModule())
+        .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+        .disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);
   }
 
   @Bean
