@@ -1,10 +1,13 @@
 //! The program for the conformance tests: `cargo build --example conformance`. With the argument `poll` it
 //! only polls.
 
+use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
 use millrace::{Client, Job, JobError, Source, Worker};
-use serde_json::{Value, json};
+use serde::Deserialize;
+use serde_json::json;
+use serde_json::value::{RawValue, to_raw_value};
 
 fn setting(name: &str) -> String {
     std::env::var(format!("MILLRACE_CONFORMANCE_{name}")).unwrap_or_else(|_| panic!("expected MILLRACE_CONFORMANCE_{name}"))
@@ -14,14 +17,30 @@ fn number(name: &str) -> u64 {
     setting(name).parse().expect("expected a number")
 }
 
-async fn work(job: Job<Value>) -> Result<Value, JobError> {
-    let duration = Duration::from_millis(job.variables["ms"].as_u64().unwrap_or_default());
-    match job.variables["do"].as_str() {
-        Some("fail") => return Err(std::io::Error::other("asked to").into()),
-        Some("error") => return Err(JobError::bpmn("REFUSED")),
-        Some("echo") => return Ok(json!({ "value": job.variables["value"] })),
-        Some("sleep") => tokio::time::sleep(duration).await,
-        Some("compute") => {
+/// What the variables of a job want from the handler.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Wish {
+    r#do: String,
+    ms: u64,
+    fail: bool,
+    value: Option<Box<RawValue>>,
+}
+
+async fn work(job: Job<Wish>) -> Result<Box<RawValue>, JobError> {
+    let wish = job.variables;
+    let duration = Duration::from_millis(wish.ms);
+    // A String is always valid, so this is as near as Rust comes to a text that ends inside a letter.
+    let bad_text = || String::from_utf8_lossy(b"cut \xc3").into_owned();
+    match wish.r#do.as_str() {
+        "error" => return Err(JobError::bpmn("REFUSED")),
+        "echo" => return Ok(to_raw_value(&HashMap::from([("value", wish.value)]))?),
+        "bad-result" => return Ok(to_raw_value(&json!({ "value": bad_text() }))?),
+        "bad-error" => return Err(std::io::Error::other(bad_text()).into()),
+        "crash" => std::panic::panic_any(2),
+        // Every handler returns a future.
+        "sleep" | "future" => tokio::time::sleep(duration).await,
+        "compute" => {
             let compute = move || {
                 let began_at = Instant::now();
                 while began_at.elapsed() < duration {}
@@ -30,7 +49,10 @@ async fn work(job: Job<Value>) -> Result<Value, JobError> {
         }
         _ => {}
     }
-    Ok(json!({ "done": true }))
+    if wish.fail || wish.r#do == "fail" {
+        return Err(std::io::Error::other("asked to").into());
+    }
+    Ok(to_raw_value(&json!({ "done": true }))?)
 }
 
 #[tokio::main]
@@ -41,8 +63,9 @@ async fn main() {
         .lease(Duration::from_millis(number("LEASE_MS")))
         .long_poll(Duration::from_millis(number("POLL_MS")))
         .drain_timeout(Duration::from_secs(5))
-        .source(if std::env::args().any(|argument| argument == "poll") { Source::Poll } else { Source::Auto })
-        .handle(setting("TYPE"), work);
+        .source(if std::env::args().any(|argument| argument == "poll") { Source::Poll } else { Source::Auto });
+    let types = format!("{},{}", std::env::var("MILLRACE_CONFORMANCE_IDLE_TYPES").unwrap_or_default(), setting("TYPE"));
+    let worker = types.split(',').filter(|name| !name.is_empty()).fold(worker, |worker, name| worker.handle(name, work));
     if let Err(error) = worker.run_until(millrace::shutdown_signal()).await {
         eprintln!("{error}");
     }

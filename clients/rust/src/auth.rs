@@ -1,10 +1,11 @@
 //! How calls authenticate.
 
 use std::fmt;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, Instant};
 
 use http_body_util::{BodyExt, Full, Limited};
+use hyper::StatusCode;
 use hyper::body::Bytes;
 use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
 use hyper_util::client::legacy::Client as HttpClient;
@@ -15,7 +16,7 @@ use tokio::sync::watch;
 use tonic::Code;
 use tonic::metadata::{Ascii, MetadataValue};
 
-use crate::Error;
+use crate::{ClientAuth, Error, TokenOptions};
 
 /// How long before its end a token is replaced; half of its life at most.
 const REFRESH_AHEAD: Duration = Duration::from_secs(30);
@@ -68,7 +69,12 @@ impl Auth {
     /// Gets tokens with OAuth 2.0 client credentials (RFC 6749, section 4.4). All calls share one token,
     /// which is fetched by one request at a time.
     pub fn oauth(config: OAuth) -> Self {
-        Self(Kind::OAuth(Arc::new(Tokens::new(config))))
+        Self::oauth_with(config, TokenOptions::default())
+    }
+
+    /// The same with further settings: a resource, the way in which the secret is sent, authorities to trust.
+    pub fn oauth_with(config: OAuth, options: TokenOptions) -> Self {
+        Self(Kind::OAuth(Arc::new(Tokens::new(config, options))))
     }
 
     pub(crate) fn is_oauth(&self) -> bool {
@@ -114,16 +120,23 @@ pub struct OAuth {
 }
 
 impl OAuth {
-    fn form(&self) -> String {
+    fn form(&self, resource: &Option<String>, client_auth: ClientAuth) -> String {
         let mut form = form_urlencoded::Serializer::new(String::new());
         form.append_pair("grant_type", "client_credentials");
-        form.append_pair("client_id", &self.client_id).append_pair("client_secret", &self.client_secret);
-        for (name, value) in [("audience", &self.audience), ("scope", &self.scope)] {
+        if client_auth == ClientAuth::Post {
+            form.append_pair("client_id", &self.client_id).append_pair("client_secret", &self.client_secret);
+        }
+        for (name, value) in [("audience", &self.audience), ("scope", &self.scope), ("resource", resource)] {
             if let Some(value) = value {
                 form.append_pair(name, value);
             }
         }
         form.finish()
+    }
+
+    fn basic_header(&self) -> String {
+        let encoded = |text: &str| form_urlencoded::byte_serialize(text.as_bytes()).collect::<String>();
+        format!("Basic {}", base64_text(format!("{}:{}", encoded(&self.client_id), encoded(&self.client_secret)).as_bytes()))
     }
 }
 
@@ -146,6 +159,9 @@ struct State {
 
 struct Tokens {
     config: OAuth,
+    resource: Option<String>,
+    /// The way that was chosen, or has worked.
+    client_auth: OnceLock<ClientAuth>,
     http: HttpClient<HttpsConnector<HttpConnector>, Full<Bytes>>,
     state: Mutex<State>,
     /// Gets a value when a request has ended.
@@ -153,21 +169,11 @@ struct Tokens {
 }
 
 impl Tokens {
-    fn new(config: OAuth) -> Self {
-        #[expect(deprecated, reason = "tonic uses this provider as well, so no second one is compiled")]
-        let provider = rustls::crypto::ring::default_provider();
-        let builder = match HttpsConnectorBuilder::new().with_provider_and_native_roots(provider.clone()) {
-            Ok(builder) => builder,
-            // Without authorities only an endpoint without TLS can be reached, as in a test.
-            Err(_) => {
-                let config = rustls::ClientConfig::builder_with_provider(Arc::new(provider)).with_safe_default_protocol_versions();
-                let config = config.expect("the provider knows the usual versions of TLS");
-                HttpsConnectorBuilder::new()
-                    .with_tls_config(config.with_root_certificates(rustls::RootCertStore::empty()).with_no_client_auth())
-            }
-        };
+    fn new(config: OAuth, options: TokenOptions) -> Self {
+        let builder = HttpsConnectorBuilder::new().with_tls_config(options.tls());
+        let client_auth = options.client_auth.map(OnceLock::from).unwrap_or_default();
         let http = HttpClient::builder(TokioExecutor::new()).build(builder.https_or_http().enable_http1().build());
-        Self { config, http, state: Mutex::default(), fetched: watch::Sender::new(()) }
+        Self { config, resource: options.resource, client_auth, http, state: Mutex::default(), fetched: watch::Sender::new(()) }
     }
 
     async fn header(self: Arc<Self>) -> Result<Header, Error> {
@@ -227,22 +233,44 @@ impl Tokens {
     }
 
     async fn fetch(&self) -> Result<Token, (Code, String)> {
-        let config = &self.config;
-        let request = hyper::Request::post(&config.url)
-            .header("content-type", "application/x-www-form-urlencoded")
-            .header("accept", "application/json")
-            .body(Full::new(Bytes::from(config.form())))
-            .map_err(|error| (Code::InvalidArgument, format!("expected the address of a token endpoint, but {error}")))?;
-        let unavailable = |error: &dyn fmt::Display| (Code::Unavailable, format!("expected the token endpoint to answer, but {error}"));
-        let answer = self.http.request(request).await.map_err(|error| unavailable(&error))?;
-        let status = answer.status();
-        let body = Limited::new(answer.into_body(), ANSWER_BYTES_MAX).collect().await.map_err(|error| unavailable(&error))?.to_bytes();
+        let known = self.client_auth.get().copied();
+        let is_refused = |status| status == StatusCode::BAD_REQUEST || status == StatusCode::UNAUTHORIZED;
+        let (mut status, mut body) = self.post(known.unwrap_or(ClientAuth::Post)).await?;
+        if known.is_none() && is_refused(status) {
+            let second = self.post(ClientAuth::Basic).await?;
+            // A 400 names a fault beside the credentials, such as the scope.
+            if status != StatusCode::BAD_REQUEST || !is_refused(second.0) {
+                (status, body) = second;
+            }
+        }
         if !status.is_success() {
             let code = if status.is_server_error() || status.as_u16() == 429 { Code::Unavailable } else { Code::Unauthenticated };
             let text = String::from_utf8_lossy(&body);
             return Err((code, format!("expected the token endpoint to give a token, but it answered {status}: {text:.200}")));
         }
         read_token(&body).map_err(|problem| (Code::Unauthenticated, problem))
+    }
+
+    /// Asks once, and keeps a way that has worked.
+    async fn post(&self, client_auth: ClientAuth) -> Result<(StatusCode, Bytes), (Code, String)> {
+        let config = &self.config;
+        let mut request = hyper::Request::post(&config.url)
+            .header("content-type", "application/x-www-form-urlencoded")
+            .header("accept", "application/json");
+        if client_auth == ClientAuth::Basic {
+            request = request.header("authorization", config.basic_header());
+        }
+        let request = request
+            .body(Full::new(Bytes::from(config.form(&self.resource, client_auth))))
+            .map_err(|error| (Code::InvalidArgument, format!("expected the address of a token endpoint, but {error}")))?;
+        let unavailable = |error: &dyn fmt::Display| (Code::Unavailable, format!("expected the token endpoint to answer, but {error}"));
+        let answer = self.http.request(request).await.map_err(|error| unavailable(&error))?;
+        let status = answer.status();
+        let body = Limited::new(answer.into_body(), ANSWER_BYTES_MAX).collect().await.map_err(|error| unavailable(&error))?.to_bytes();
+        if status.is_success() {
+            self.client_auth.get_or_init(|| client_auth);
+        }
+        Ok((status, body))
     }
 }
 

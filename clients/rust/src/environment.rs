@@ -6,10 +6,12 @@ use std::{env, fs};
 
 use tonic::transport::{Certificate, ClientTlsConfig, Identity};
 
-use crate::{Auth, Error, OAuth};
+use crate::{Auth, ClientAuth, Error, OAuth, TokenOptions};
 
 /// Port of a gateway when the address has none.
 const DEFAULT_PORT: u16 = 26500;
+/// What Camunda's clients send when their variables name no audience.
+const CAMUNDA_AUDIENCE: &str = "zeebe.camunda.io";
 
 /// Where a gateway listens.
 pub(crate) struct Address {
@@ -51,16 +53,14 @@ pub(crate) fn parse_address(text: &str) -> Result<Address, Error> {
 /// travel in plain text unless a variable says so.
 pub(crate) fn tls(is_secret: bool) -> Result<Option<ClientTlsConfig>, Error> {
     let wanted = wants_tls()?;
-    let authorities = first_set(&["MILLRACE_TLS_CA", "ZEEBE_CA_CERTIFICATE_PATH", "CAMUNDA_CUSTOM_ROOT_CERT_PATH"]);
+    let authorities = authorities();
     let certificate = first_set(&["MILLRACE_TLS_CERT", "ZEEBE_CLIENT_SSL_CERT_CHAIN_PATH", "CAMUNDA_CUSTOM_CERT_CHAIN_PATH"]);
     let key = first_set(&["MILLRACE_TLS_KEY", "ZEEBE_CLIENT_SSL_PRIVATE_KEY_PATH", "CAMUNDA_CUSTOM_PRIVATE_KEY_PATH"]);
-    let server_name = first_set(&["MILLRACE_TLS_SERVER_NAME", "ZEEBE_OVERRIDE_AUTHORITY"]);
+    let server_name = first_set(&["MILLRACE_TLS_SERVER_NAME", "ZEEBE_OVERRIDE_AUTHORITY", "CAMUNDA_OVERRIDE_AUTHORITY"]);
     let is_configured = is_secret || authorities.is_some() || certificate.is_some() || server_name.is_some();
     if !wanted.unwrap_or(is_configured) {
         return Ok(None);
     }
-    let read =
-        |path: String| fs::read(&path).map_err(|error| Error::invalid(format!("expected a certificate or a key in {path}, but {error}")));
     let mut config = ClientTlsConfig::new();
     config = match authorities {
         Some(path) => config.ca_certificate(Certificate::from_pem(read(path)?)),
@@ -77,6 +77,14 @@ pub(crate) fn tls(is_secret: bool) -> Result<Option<ClientTlsConfig>, Error> {
     }))
 }
 
+fn authorities() -> Option<String> {
+    first_set(&["MILLRACE_TLS_CA", "ZEEBE_CA_CERTIFICATE_PATH", "CAMUNDA_CUSTOM_ROOT_CERT_PATH", "CAMUNDA_CA_CERTIFICATE_PATH"])
+}
+
+fn read(path: String) -> Result<Vec<u8>, Error> {
+    fs::read(&path).map_err(|error| Error::invalid(format!("expected a certificate or a key in {path}, but {error}")))
+}
+
 fn wants_tls() -> Result<Option<bool>, Error> {
     for name in ["MILLRACE_TLS", "CAMUNDA_SECURE_CONNECTION", "ZEEBE_INSECURE_CONNECTION"] {
         let Some(text) = first_set(&[name]) else { continue };
@@ -89,7 +97,8 @@ fn wants_tls() -> Result<Option<bool>, Error> {
 
 pub(crate) fn auth() -> Result<Auth, Error> {
     let oauth = OAuth {
-        url: first_set(&["MILLRACE_OAUTH_URL", "CAMUNDA_OAUTH_URL", "ZEEBE_AUTHORIZATION_SERVER_URL"]).unwrap_or_default(),
+        url: first_set(&["MILLRACE_OAUTH_URL", "CAMUNDA_OAUTH_URL", "ZEEBE_AUTHORIZATION_SERVER_URL", "CAMUNDA_AUTHORIZATION_SERVER_URL"])
+            .unwrap_or_default(),
         client_id: first_set(&["MILLRACE_CLIENT_ID", "ZEEBE_CLIENT_ID", "CAMUNDA_CLIENT_ID"]).unwrap_or_default(),
         client_secret: first_set(&["MILLRACE_CLIENT_SECRET", "ZEEBE_CLIENT_SECRET", "CAMUNDA_CLIENT_SECRET"]).unwrap_or_default(),
         audience: first_set(&["MILLRACE_OAUTH_AUDIENCE", "CAMUNDA_ZEEBE_OAUTH_AUDIENCE", "ZEEBE_TOKEN_AUDIENCE", "CAMUNDA_TOKEN_AUDIENCE"]),
@@ -98,7 +107,7 @@ pub(crate) fn auth() -> Result<Auth, Error> {
     let is_complete = ![&oauth.url, &oauth.client_id, &oauth.client_secret].iter().any(|text| text.is_empty());
     let missing = |names: &str| Error::invalid(format!("expected {names} in the environment, but one of them is missing"));
     match first_set(&["MILLRACE_AUTH", "CAMUNDA_AUTH_STRATEGY"]).unwrap_or_default().to_lowercase().as_str() {
-        "" if is_complete => Ok(Auth::oauth(oauth)),
+        "" if is_complete => complete_oauth(oauth),
         "" | "none" => Ok(Auth::none()),
         "basic" => {
             let user = first_set(&["MILLRACE_BASIC_USERNAME", "CAMUNDA_BASIC_AUTH_USERNAME"]);
@@ -112,14 +121,37 @@ pub(crate) fn auth() -> Result<Auth, Error> {
             let token = first_set(&["MILLRACE_TOKEN", "CAMUNDA_OAUTH_TOKEN"]);
             token.map(|token| Auth::bearer(&token)).ok_or_else(|| missing("MILLRACE_TOKEN or CAMUNDA_OAUTH_TOKEN"))
         }
-        "oauth" if is_complete => Ok(Auth::oauth(oauth)),
+        "oauth" if is_complete => complete_oauth(oauth),
         "oauth" => Err(missing("MILLRACE_OAUTH_URL, MILLRACE_CLIENT_ID and MILLRACE_CLIENT_SECRET")),
         other => Err(Error::invalid(format!("expected MILLRACE_AUTH to be none, basic, bearer or oauth, but got {other:?}"))),
     }
 }
 
+/// Adds the further settings of the token endpoint, and its defaults.
+fn complete_oauth(mut oauth: OAuth) -> Result<Auth, Error> {
+    if first_set(&["MILLRACE_OAUTH_URL"]).is_none() {
+        oauth.audience.get_or_insert_with(|| CAMUNDA_AUDIENCE.to_owned());
+    }
+    let mut options = match first_set(&["MILLRACE_OAUTH_CLIENT_AUTH"]).unwrap_or_default().to_lowercase().as_str() {
+        "" => TokenOptions::default(),
+        "post" => TokenOptions::default().client_auth(ClientAuth::Post),
+        "basic" => TokenOptions::default().client_auth(ClientAuth::Basic),
+        other => return Err(Error::invalid(format!("expected MILLRACE_OAUTH_CLIENT_AUTH to be post or basic, but got {other:?}"))),
+    };
+    options.resource = first_set(&["MILLRACE_OAUTH_RESOURCE", "ZEEBE_TOKEN_RESOURCE", "CAMUNDA_TOKEN_RESOURCE"]);
+    if let Some(path) = authorities().filter(|_| oauth.url.to_lowercase().starts_with("https:")) {
+        options = options.trust(&read(path)?)?;
+    }
+    Ok(Auth::oauth_with(oauth, options))
+}
+
+pub(crate) fn worker_tenant_ids() -> Vec<String> {
+    let list = first_set(&["MILLRACE_WORKER_TENANT_IDS", "CAMUNDA_DEFAULT_JOB_WORKER_TENANT_IDS", "ZEEBE_DEFAULT_JOB_WORKER_TENANT_IDS"]);
+    list.unwrap_or_default().split(',').map(str::trim).filter(|id| !id.is_empty()).map(str::to_owned).collect()
+}
+
 pub(crate) fn tenant_id() -> Option<String> {
-    first_set(&["MILLRACE_TENANT_ID", "ZEEBE_TENANT_ID", "CAMUNDA_TENANT_ID"])
+    first_set(&["MILLRACE_TENANT_ID", "ZEEBE_TENANT_ID", "CAMUNDA_TENANT_ID", "CAMUNDA_DEFAULT_TENANT_ID", "ZEEBE_DEFAULT_TENANT_ID"])
 }
 
 /// The value of the first of these variables, a number with a unit or milliseconds.

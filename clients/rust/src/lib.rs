@@ -36,14 +36,18 @@ mod client;
 pub mod contract;
 mod environment;
 mod error;
+#[cfg(feature = "opentelemetry")]
+pub mod otel;
 mod random;
 #[cfg(feature = "testing")]
 pub mod testing;
+mod token_options;
 mod worker;
 
 pub use auth::{Auth, OAuth};
 pub use client::{Client, ClientBuilder, Failure, Instance, Message, NewInstance};
 pub use error::Error;
+pub use token_options::{ClientAuth, TokenOptions};
 pub use worker::{
     DrainError, Job, JobError, JobRef, Lost, Metrics, Monitor, Next, Settled, Signal, Source, Task, TypeMetrics, Worker, shutdown_signal,
 };

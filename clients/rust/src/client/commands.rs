@@ -77,7 +77,8 @@ impl Client {
             tenant_id: self.tenant_id.clone(),
         };
         let publish = |mut gateway: GatewayClient<_>, request| async move { gateway.publish_message(request).await };
-        Ok(self.call_with(self.policy("PublishMessage", is_repeatable), request, publish).await?.key)
+        let policy = self.policy("PublishMessage", is_repeatable);
+        Ok(self.repeat_carrying(policy, request, |wire| Some(&mut wire.variables), |request| publish(self.gateway(), request)).await?.key)
     }
 
     /// Sends a signal to all elements that wait for it, and returns its key.
@@ -85,7 +86,8 @@ impl Client {
         let (signal_name, variables) = (name.into(), Variables::of(variables).text()?);
         let request = gateway::BroadcastSignalRequest { signal_name, variables, tenant_id: self.tenant_id.clone() };
         let broadcast = |mut gateway: GatewayClient<_>, request| async move { gateway.broadcast_signal(request).await };
-        Ok(self.call("BroadcastSignal", request, broadcast).await?.key)
+        let policy = self.policy("BroadcastSignal", false);
+        Ok(self.repeat_carrying(policy, request, |wire| Some(&mut wire.variables), |request| broadcast(self.gateway(), request)).await?.key)
     }
 
     /// Completes a job, for example one that a person or another system has worked on. Jobs of a worker are

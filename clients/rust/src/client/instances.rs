@@ -111,7 +111,14 @@ impl Client {
             return Ok(self.create_once(wire, &instance, None).await?.0);
         }
         let create = |mut gateway: super::GatewayClient<_>, request| async move { gateway.create_process_instance(request).await };
-        let answer = self.call("CreateProcessInstance", wire, create).await?;
+        let answer = self
+            .repeat_carrying(
+                self.policy("CreateProcessInstance", false),
+                wire,
+                |wire| Some(&mut wire.variables),
+                |request| create(self.gateway(), request),
+            )
+            .await?;
         Ok(Instance {
             key: answer.process_instance_key,
             process_id: answer.bpmn_process_id,
@@ -133,10 +140,15 @@ impl Client {
             };
             let gateway = self.stream_gateway();
             let policy = self.awaited("CreateProcessInstanceWithResult", false, timeout);
-            let answer = self.repeat(policy, request, |request| {
-                let mut gateway = gateway.clone();
-                async move { gateway.create_process_instance_with_result(request).await }
-            });
+            let answer = self.repeat_carrying(
+                policy,
+                request,
+                |wire| Some(&mut wire.request.as_mut()?.variables),
+                |request| {
+                    let mut gateway = gateway.clone();
+                    async move { gateway.create_process_instance_with_result(request).await }
+                },
+            );
             answer.await?.variables
         } else {
             self.create_once(wire, &instance, Some(timeout)).await?.1
@@ -170,10 +182,16 @@ impl Client {
             Some(wait) => self.awaited("CreateProcessInstance", true, wait),
             None => self.policy("CreateProcessInstance", true),
         };
-        let answer = self.repeat(policy, request, |request| {
-            let mut commands = commands.clone();
-            async move { commands.create_process_instance(request).await }
-        });
+        let policy = Policy { service: "millrace.v1.Commands", ..policy };
+        let answer = self.repeat_carrying(
+            policy,
+            request,
+            |wire| Some(&mut wire.instance.as_mut()?.variables),
+            |request| {
+                let mut commands = commands.clone();
+                async move { commands.create_process_instance(request).await }
+            },
+        );
         let answer = answer.await?;
         let instance = Instance {
             key: answer.process_instance_key,

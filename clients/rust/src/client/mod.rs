@@ -87,7 +87,7 @@ impl ClientBuilder {
         let auth = self.auth.map_or_else(environment::auth, Ok)?;
         let texts = if self.addresses.is_empty() { environment::addresses() } else { self.addresses };
         let addresses = texts.iter().map(|text| environment::parse_address(text)).collect::<Result<Vec<_>, _>>()?;
-        let keep_alive = environment::duration(&["MILLRACE_KEEPALIVE", "ZEEBE_KEEP_ALIVE"])?.unwrap_or(KEEP_ALIVE);
+        let keep_alive = environment::duration(&["MILLRACE_KEEPALIVE", "ZEEBE_KEEP_ALIVE", "CAMUNDA_KEEP_ALIVE"])?.unwrap_or(KEEP_ALIVE);
         let mut endpoints = Vec::new();
         for address in &addresses {
             let tls = match (address.secure, &self.tls) {
@@ -113,6 +113,7 @@ impl ClientBuilder {
             streams: connect(&endpoints),
             auth,
             tenant_id: self.tenant_id.or_else(environment::tenant_id).unwrap_or_default(),
+            worker_tenant_ids: environment::worker_tenant_ids(),
             addresses: addresses.iter().map(|address| address.target.as_str()).collect::<Vec<_>>().join(","),
             timeout: self.timeout.map_or_else(|| environment::duration(&["MILLRACE_DEADLINE"]), |timeout| Ok(Some(timeout)))?,
         })
@@ -134,12 +135,15 @@ pub struct Client {
     streams: Channel,
     auth: Auth,
     tenant_id: String,
+    worker_tenant_ids: Vec<String>,
     addresses: String,
     timeout: Option<Duration>,
 }
 
 /// How a command is repeated.
 struct Policy {
+    #[cfg_attr(not(feature = "opentelemetry"), expect(dead_code, reason = "only spans name the service"))]
+    service: &'static str,
     method: &'static str,
     /// A second command can do no harm, although the first one may have been written.
     is_repeatable: bool,
@@ -184,7 +188,13 @@ impl Client {
     }
 
     fn policy(&self, method: &'static str, is_repeatable: bool) -> Policy {
-        Policy { method, is_repeatable, timeout: self.timeout.unwrap_or(ATTEMPT_TIMEOUT), is_awaited: false }
+        Policy {
+            service: "gateway_protocol.Gateway",
+            method,
+            is_repeatable,
+            timeout: self.timeout.unwrap_or(ATTEMPT_TIMEOUT),
+            is_awaited: false,
+        }
     }
 
     async fn call_with<Q, A, F, Fut>(&self, policy: Policy, message: Q, send: F) -> Result<A, Error>
@@ -199,6 +209,41 @@ impl Client {
 
     /// Sends a command, and repeats it where that is safe.
     async fn repeat<Q, A, F, Fut>(&self, policy: Policy, message: Q, send: F) -> Result<A, Error>
+    where
+        Q: Clone,
+        F: Fn(Request<Q>) -> Fut,
+        Fut: Future<Output = Result<Response<A>, Status>>,
+    {
+        self.repeat_carrying(policy, message, |_| None, send).await
+    }
+
+    /// The same for a command that starts or continues instances: its `variables` carry the trace.
+    #[cfg_attr(not(feature = "opentelemetry"), expect(unused_variables, unused_mut, reason = "there is no trace to carry"))]
+    async fn repeat_carrying<Q, A, F, Fut>(
+        &self,
+        policy: Policy,
+        mut message: Q,
+        variables: fn(&mut Q) -> Option<&mut String>,
+        send: F,
+    ) -> Result<A, Error>
+    where
+        Q: Clone,
+        F: Fn(Request<Q>) -> Fut,
+        Fut: Future<Output = Result<Response<A>, Status>>,
+    {
+        let attempts = async {
+            #[cfg(feature = "opentelemetry")]
+            if let Some(text) = variables(&mut message) {
+                *text = crate::otel::with_trace(std::mem::take(text));
+            }
+            self.attempts(&policy, message, send).await
+        };
+        #[cfg(feature = "opentelemetry")]
+        let attempts = crate::otel::command(policy.service, policy.method, attempts);
+        attempts.await
+    }
+
+    async fn attempts<Q, A, F, Fut>(&self, policy: &Policy, message: Q, send: F) -> Result<A, Error>
     where
         Q: Clone,
         F: Fn(Request<Q>) -> Fut,
@@ -264,6 +309,8 @@ impl Client {
         if let Some(header) = self.auth.header().await? {
             request.metadata_mut().insert("authorization", header);
         }
+        #[cfg(feature = "opentelemetry")]
+        crate::otel::inject(request.metadata_mut());
         Ok(request)
     }
 
@@ -295,7 +342,11 @@ impl Client {
     }
 
     pub(crate) fn tenant_ids(&self) -> Vec<String> {
-        if self.tenant_id.is_empty() { Vec::new() } else { vec![self.tenant_id.clone()] }
+        if self.tenant_id.is_empty() || !self.worker_tenant_ids.is_empty() {
+            self.worker_tenant_ids.clone()
+        } else {
+            vec![self.tenant_id.clone()]
+        }
     }
 
     pub(crate) fn addresses(&self) -> &str {

@@ -2,6 +2,8 @@
 
 use std::time::{Duration, Instant};
 
+use super::stream::SUBSCRIPTIONS_MAX;
+
 /// How long a stream keeps its last credit while another job type has none.
 pub(super) const TURN: Duration = Duration::from_secs(1);
 
@@ -51,6 +53,18 @@ pub(super) struct Share {
     /// Credits that were reclaimed and did not come back yet.
     returning: usize,
     granted_at: Option<Instant>,
+    /// The pool of its stream, if the jobs of this slot use the credits of that.
+    pool: Option<Slot>,
+    window: Window,
+}
+
+/// Keeps a pooled job type to its own `max`. These credits are not those of the worker.
+#[derive(Debug, Default)]
+struct Window {
+    /// The most that the broker keeps; 0 for a job type without a limit of its own.
+    max: usize,
+    /// Those that were granted and not used.
+    open: usize,
 }
 
 /// What one job type has, over all routes.
@@ -65,7 +79,9 @@ struct Type {
 pub(super) struct Credits {
     max: usize,
     shares: Vec<Share>,
+    /// The job types, and behind them one entry for the pool of each job stream.
     types: Vec<Type>,
+    tasks: usize,
     is_closed: bool,
     /// How often a job type had to wait for a credit.
     pub(super) waits: u64,
@@ -74,13 +90,33 @@ pub(super) struct Credits {
 impl Credits {
     /// `types` are the most jobs that each job type may hold.
     pub(super) fn new(max: usize, types: impl Iterator<Item = usize>) -> Self {
-        let types: Vec<_> = types.map(|max| Type { max, held: 0 }).collect();
+        let mut types: Vec<_> = types.map(|max| Type { max, held: 0 }).collect();
+        let tasks = types.len();
+        types.resize_with(tasks + tasks.div_ceil(SUBSCRIPTIONS_MAX), || Type { max, held: 0 });
         let shares = (0..Slot::count(types.len())).map(|_| Share::default()).collect();
-        Self { max, shares, types, is_closed: false, waits: 0 }
+        Self { max, shares, types, tasks, is_closed: false, waits: 0 }
     }
 
     pub(super) fn share(&mut self, slot: Slot) -> &mut Share {
         &mut self.shares[slot.0]
+    }
+
+    /// The credits that the job types of one stream share.
+    pub(super) fn pool(&self, stream: usize) -> Slot {
+        Slot::new(self.tasks + stream, Route::JobStream)
+    }
+
+    /// Whether a job type may hold fewer jobs than the worker.
+    pub(super) fn is_limited(&self, task: usize) -> bool {
+        self.types[task].max < self.max
+    }
+
+    /// Lets the jobs of a slot use the pool of its stream, where the broker keeps at most `credits_max`.
+    pub(super) fn join_pool(&mut self, slot: Slot, credits_max: usize) {
+        let pool = self.pool(slot.task() / SUBSCRIPTIONS_MAX);
+        self.shares[pool.0].limit = credits_max;
+        self.shares[slot.0].pool = Some(pool);
+        self.shares[slot.0].window.max = if self.is_limited(slot.task()) { credits_max } else { 0 };
     }
 
     pub(super) fn held(&self, task: usize) -> usize {
@@ -103,7 +139,7 @@ impl Credits {
 
     /// Whether there are fewer credits than job types.
     pub(super) fn is_scarce(&self) -> bool {
-        self.types.len() > self.max
+        self.tasks > self.max
     }
 
     /// Gives out no more credits.
@@ -114,7 +150,10 @@ impl Credits {
     /// Turns requested credits into held ones. Returns how many there were: further jobs have come
     /// without a credit.
     pub(super) fn receive(&mut self, slot: Slot, jobs: usize) -> usize {
-        let share = &mut self.shares[slot.0];
+        let own = &mut self.shares[slot.0];
+        own.window.open = own.window.open.saturating_sub(jobs);
+        let payer = own.pool.unwrap_or(slot);
+        let share = &mut self.shares[payer.0];
         let taken = jobs.min(share.requested);
         share.requested -= taken;
         share.returning = share.returning.min(share.requested);
@@ -140,10 +179,14 @@ impl Credits {
         self.cancel(slot, jobs);
     }
 
-    /// Frees all requested credits of a slot, which wants no more.
+    /// Frees all requested credits of a slot, which wants no more. With the last member of a pool, those of the
+    /// pool are free, too.
     pub(super) fn reset(&mut self, slot: Slot) {
-        let granted_at = self.shares[slot.0].granted_at;
+        let Share { granted_at, pool, .. } = self.shares[slot.0];
         self.shares[slot.0] = Share { granted_at, ..Share::default() };
+        if let Some(pool) = pool.filter(|_| self.shares.iter().all(|share| share.pool != pool)) {
+            self.reset(pool);
+        }
     }
 
     /// Gives the free credits to those that have the fewest unused ones. So a busy type gets most of
@@ -153,6 +196,7 @@ impl Credits {
         if self.is_closed {
             return false;
         }
+        self.refill_windows();
         let now = Instant::now();
         for _ in 0..self.free() {
             let Some(index) = self.neediest() else { return false };
@@ -164,6 +208,15 @@ impl Credits {
         let is_waiting = (0..self.shares.len()).any(|index| self.shares[index].requested == 0 && self.wants(index));
         self.waits += u64::from(is_waiting);
         is_waiting && self.reclaim(now)
+    }
+
+    fn refill_windows(&mut self) {
+        for (task, one) in self.types.iter().enumerate() {
+            let share = &mut self.shares[Slot::new(task, Route::JobStream).0];
+            let jobs = one.max.saturating_sub(one.held).min(share.window.max).saturating_sub(share.window.open);
+            share.window.open += jobs;
+            share.granted += jobs;
+        }
     }
 
     fn wants(&self, index: usize) -> bool {

@@ -9,6 +9,7 @@ use std::time::Duration;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use super::progress::Checkpoints;
 use crate::client::object_text;
 use crate::contract::gateway_protocol::ActivatedJob;
 use crate::contract::millrace::v1::outcome::Kind;
@@ -69,6 +70,7 @@ pub struct Job<T> {
     pub tenant_id: String,
     /// For code that cannot be dropped.
     pub signal: Signal,
+    pub(super) checkpoints: Checkpoints,
 }
 
 impl<T> Job<T> {
@@ -91,6 +93,7 @@ impl<T> Job<T> {
             element_instance_key: self.element_instance_key,
             tenant_id: self.tenant_id,
             signal: self.signal,
+            checkpoints: self.checkpoints,
         }
     }
 }
@@ -121,6 +124,7 @@ impl Job<String> {
             element_instance_key: wire.element_instance_key,
             tenant_id: wire.tenant_id,
             signal,
+            checkpoints: Checkpoints::default(),
         })
     }
 

@@ -7,6 +7,7 @@ mod held;
 mod job;
 mod metrics;
 mod poll;
+mod progress;
 mod push;
 mod report;
 mod session;

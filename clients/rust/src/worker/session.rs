@@ -16,7 +16,9 @@ use super::health::Health;
 use super::held::{Held, Phase};
 use super::job::{Job, JobError, Lost, Signal};
 use super::metrics::{Metrics, TypeMetrics};
+use super::progress::Checkpoints;
 use super::stream::{Outbox, SUBSCRIPTIONS_MAX};
+use super::task::default_backoff;
 use super::{JobRef, Settings, Task};
 use crate::Client;
 use crate::contract::gateway_protocol::ActivatedJob;
@@ -83,6 +85,7 @@ pub(super) struct Session {
     pub(super) commands: CancellationToken,
     /// One for each slot: it got credits.
     pub(super) granted: Vec<Notify>,
+    checkpoints: Checkpoints,
     state: Mutex<State>,
 }
 
@@ -102,6 +105,7 @@ impl Session {
         Arc::new(Self {
             health: Health::default(),
             failures: FailureLog::default(),
+            checkpoints: Checkpoints::to(client.clone()),
             client,
             granted: (0..Slot::count(tasks.len())).map(|_| Notify::new()).collect(),
             tasks,
@@ -135,6 +139,12 @@ impl Session {
             }
             if share.granted + share.reclaimed > 0 {
                 state.outboxes[Slot(index).task() / SUBSCRIPTIONS_MAX].wake();
+            }
+        }
+        for (stream, outbox) in state.outboxes.iter_mut().enumerate() {
+            let pool = state.credits.share(state.credits.pool(stream));
+            if pool.granted + pool.reclaimed > 0 {
+                outbox.wake();
             }
         }
         if is_turn_awaited && !state.is_turn_awaited {
@@ -251,12 +261,17 @@ impl Session {
         }
         let task = &self.tasks[task_index];
         let result = match Job::from_wire(wire, signal) {
-            Ok(job) => match task.timeout {
-                None => guarded((task.handler)(job)).await,
-                Some(limit) => timeout(limit, guarded((task.handler)(job)))
-                    .await
-                    .unwrap_or_else(|_| Err(JobError::failure(format!("expected the handler to end within {limit:?}, but it did not")))),
-            },
+            Ok(job) => {
+                // An interceptor can panic before it has made its future.
+                let job = Job { checkpoints: self.checkpoints.clone(), ..job };
+                let work = guarded(async { (task.handler)(job).await });
+                match task.timeout {
+                    None => work.await,
+                    Some(limit) => timeout(limit, work).await.unwrap_or_else(|_| {
+                        Err(JobError::failure(format!("expected the handler to end within {limit:?}, but it did not")))
+                    }),
+                }
+            }
             Err(error) => {
                 self.lock().counts[task_index].unreadable += 1;
                 Err(error)
@@ -264,7 +279,8 @@ impl Session {
         };
         Ok(match result {
             Ok(variables) => Kind::Complete(CompleteOutcome { variables, result: None }),
-            Err(error) => error.outcome(retries, &*task.backoff),
+            Err(error) => error
+                .outcome(retries, |left| catch_unwind(AssertUnwindSafe(|| (task.backoff)(left))).unwrap_or_else(|_| default_backoff(left))),
         })
     }
 
@@ -280,7 +296,7 @@ impl Session {
         Metrics {
             max: self.settings.max,
             held: types.values().map(|one| one.held).sum(),
-            requested: types.values().map(|one| one.requested).sum(),
+            requested: state.credits.all_requested(),
             credit_waits: state.credits.waits,
             types,
         }

@@ -13,7 +13,7 @@ use tokio_stream::Stream;
 use tonic::Code;
 use tracing::warn;
 
-use super::credits::{Route, Slot};
+use super::credits::{Credits, Route, Slot};
 use super::health::backoff_after;
 use super::job::Lost;
 use super::poll::pause;
@@ -25,11 +25,13 @@ use crate::contract::millrace::v1::outcome::Kind;
 use crate::contract::millrace::v1::work_request::Frame as Request;
 use crate::contract::millrace::v1::work_response::Frame as Response;
 use crate::contract::millrace::v1::{
-    Credit, DeliveryAck, Outcome, OutcomeBatch, ResultBatch, Subscribe, Subscribed, Unsubscribe, WorkRequest, WorkResponse,
+    Credit, DeliveryAck, Outcome, OutcomeBatch, PoolMembership, ResultBatch, Subscribe, Subscribed, Unsubscribe, WorkRequest, WorkResponse,
 };
 
 /// Job types on one stream, at most; a limit of the contract.
 pub(super) const SUBSCRIPTIONS_MAX: usize = 256;
+/// The subscription that addresses the pool of a stream.
+const POOL: u32 = 0;
 /// Outcomes in one message, at most; a limit of the contract.
 const OUTCOMES_MAX: usize = 1_000;
 /// Length of outcomes after which a message is sent, so that it stays below the 4 MB of a gateway. A longer
@@ -181,13 +183,14 @@ impl Stream for Requests {
         } else if outbox.is_closing && outbox.waiting.is_empty() {
             return Poll::Ready(None);
         } else {
-            tasks.enumerate().find_map(|(index, task)| {
-                let share = state.credits.share(Slot::new(task, Route::JobStream));
+            let subscriptions = (1..).zip(tasks.map(|task| Slot::new(task, Route::JobStream)));
+            subscriptions.chain([(POOL, state.credits.pool(self.number))]).find_map(|(subscription, slot)| {
+                let share = state.credits.share(slot);
                 let count = match share.granted {
                     0 => -(std::mem::take(&mut share.reclaimed) as i32),
                     _ => std::mem::take(&mut share.granted) as i32,
                 };
-                (count != 0).then_some(Request::Credit(Credit { subscription: index as u32 + 1, count }))
+                (count != 0).then_some(Request::Credit(Credit { subscription, count }))
             })
         };
         match frame {
@@ -340,7 +343,8 @@ impl Open<'_> {
         let stream = {
             let mut state = session.lock();
             for task in self.tasks.clone() {
-                state.outboxes[number].control(Request::Subscribe(self.subscription(task)));
+                let subscribe = self.subscription(task, &state.credits);
+                state.outboxes[number].control(Request::Subscribe(subscribe));
             }
             state.outboxes[number].stream
         };
@@ -374,7 +378,7 @@ impl Open<'_> {
         }
     }
 
-    fn subscription(&self, task: usize) -> Subscribe {
+    fn subscription(&self, task: usize, credits: &Credits) -> Subscribe {
         let session = self.session;
         Subscribe {
             subscription: (task - self.tasks.start) as u32 + 1,
@@ -383,6 +387,7 @@ impl Open<'_> {
             tenant_ids: session.tenant_ids(),
             fetch_variables: session.tasks[task].variables.clone(),
             lease_ms: session.lease(task).as_millis() as i64,
+            pool: (self.tasks.len() > 1).then(|| PoolMembership { limited: credits.is_limited(task), ..Default::default() }),
             ..Default::default()
         }
     }
@@ -410,8 +415,9 @@ impl Open<'_> {
             }
             Response::Results(results) => session.on_results(self.number, results),
             Response::CreditReturned(returned) => {
-                let Some(slot) = self.slot(returned.subscription) else { return };
                 let mut state = session.lock();
+                let pool = (returned.subscription == POOL).then(|| state.credits.pool(self.number));
+                let Some(slot) = pool.or(self.slot(returned.subscription)) else { return };
                 state.credits.returned(slot, returned.count as usize);
                 session.distribute(&mut state);
             }
@@ -436,7 +442,7 @@ impl Open<'_> {
             let wait = backoff_after(outbox.refusals);
             let (job_type, status) = (&session.tasks[slot.task()].job_type, Code::from(answer.code));
             warn!(code = "worker-subscription-refused", r#type = job_type, ?status, error = answer.message, "subscription refused");
-            let (session, number, subscribe) = (session.clone(), self.number, self.subscription(slot.task()));
+            let (session, number, subscribe) = (session.clone(), self.number, self.subscription(slot.task(), &state.credits));
             tokio::spawn(async move {
                 pause(wait, &session.demand).await;
                 let outbox = &mut session.lock().outboxes[number];
@@ -449,7 +455,12 @@ impl Open<'_> {
         outbox.refusals = 0;
         state.credits.reset(slot);
         if answer.active && !session.demand.is_cancelled() {
-            state.credits.share(slot).limit = answer.credits_max.max(1) as usize;
+            let credits_max = answer.credits_max.max(1) as usize;
+            if answer.pooled == Some(true) {
+                state.credits.join_pool(slot, credits_max);
+            } else {
+                state.credits.share(slot).limit = credits_max;
+            }
         }
         session.distribute(&mut state);
     }

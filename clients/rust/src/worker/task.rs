@@ -127,7 +127,7 @@ impl Task {
 }
 
 /// A service that is down for two minutes costs no job its last retry.
-fn default_backoff(retries_left: i32) -> Duration {
+pub(super) fn default_backoff(retries_left: i32) -> Duration {
     Duration::from_secs(match retries_left {
         1 => 120,
         2 => 10,
