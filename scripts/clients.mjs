@@ -1,23 +1,26 @@
 /**
  * Works on the clients that are not in TypeScript. `npm run generate:clients` writes their code that
- * comes from the contract, `npm run test:clients` runs their tests. clients/README.md says what the
- * folder of a language contains.
+ * comes from the contract, `npm run test:clients` runs their tests and linters, and the task `api`
+ * compares their public API with the accepted one. clients/README.md says what the folder of a
+ * language contains.
  */
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { inWords, root, run } from './run.mjs';
+import { ClientChecks } from './client-checks.mjs';
+import { root, run } from './run.mjs';
 import { setUp } from './set-up.mjs';
-
-/** Exit code of a script whose tool chain is not installed. Automake's tests use the same. */
-const LEFT_OUT = 77;
-/** Exit code of a script that was stopped because its time was over. */
-const OUT_OF_TIME = 124;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { full: { type: 'boolean' }, check: { type: 'boolean' }, 'minutes-max': { type: 'string' } },
+  options: {
+    full: { type: 'boolean' },
+    check: { type: 'boolean' },
+    strict: { type: 'boolean' },
+    accept: { type: 'boolean' },
+    'minutes-max': { type: 'string' },
+  },
 });
 const [task, ...wanted] = positionals;
 const all = readdirSync(join(root, 'clients')).filter((name) => existsSync(join(root, 'clients', name, 'generate.sh')));
@@ -27,8 +30,17 @@ if (unknown.length > 0) {
   process.exit(2);
 }
 const languages = wanted.length > 0 ? wanted : all;
-await setUp({ compile: task === 'test' });
-const failed = task === 'test' ? await test() : values.check ? await findOutdated() : await generate();
+const tasks = { test, api: values.accept ? acceptApi : compareApi, generate: values.check ? findOutdated : generate };
+const minutesMax = values['minutes-max'] === undefined ? undefined : Number(values['minutes-max']);
+if (!Object.hasOwn(tasks, task) || !(minutesMax === undefined || minutesMax > 0)) {
+  console.error('Expected the task test, api or generate, and a number above 0 for --minutes-max');
+  process.exit(2);
+}
+if (task !== 'api') await setUp({ compile: task === 'test' });
+const isStrict = values.strict === true || process.env.CI === 'true';
+const checks = new ClientChecks({ isStrict, limitMs: minutesMax === undefined ? undefined : minutesMax * 60_000 });
+const acceptedFile = join(root, 'clients', 'accepted-api.txt');
+const failed = await tasks[task]();
 if (failed.length > 0) console.error(`clients: ${failed.join(', ')} failed`);
 process.exitCode = failed.length === 0 ? 0 : 1;
 
@@ -37,9 +49,9 @@ async function generate() {
   const contract = await contractHash();
   const faults = [];
   for (const language of languages) {
-    const { code } = await runScript(language, ['generate.sh']);
-    if (code === 0) writeFileSync(stampOf(language), `${contract}\n`);
-    else if (code !== LEFT_OUT) faults.push(language);
+    const verdict = await checks.run(language, ['generate.sh']);
+    if (verdict === 'ok') writeFileSync(stampOf(language), `${contract}\n`);
+    else if (verdict === 'FAILED') faults.push(language);
   }
   return faults;
 }
@@ -54,35 +66,53 @@ async function findOutdated() {
   return outdated;
 }
 
-/**
- * Runs the tests of each language. With a limit, each gets an equal part of the time that is left.
- * A language that needs longer is left out, because the first run in a clone also downloads and
- * compiles.
- */
+/** Runs the tests of each language, then its linters. */
 async function test() {
-  const endMs = values['minutes-max'] === undefined ? undefined : Date.now() + Number(values['minutes-max']) * 60_000;
   const faults = [];
-  for (const [index, language] of languages.entries()) {
-    const limitMs = endMs === undefined ? undefined : Math.max(1, (endMs - Date.now()) / (languages.length - index));
-    const { code } = await runScript(language, ['test.sh', ...(values.full ? ['full'] : [])], limitMs);
-    if (code !== 0 && code !== LEFT_OUT && code !== OUT_OF_TIME) faults.push(language);
+  for (const language of languages) {
+    const tested = await checks.run(language, ['test.sh', ...(values.full ? ['full'] : [])]);
+    const linted = tested === 'left out' ? tested : await checks.lint(language);
+    if (tested === 'FAILED' || linted === 'FAILED') faults.push(language);
   }
   return faults;
 }
 
-async function runScript(language, script, limitMs) {
-  const tools = join(root, '.cache', 'clients', language);
-  mkdirSync(tools, { recursive: true });
-  const env = { TOOLS: tools, PATH: `${join(root, 'node_modules', '.bin')}${delimiter}${process.env.PATH}` };
-  const result = await run(['sh', ...script], { cwd: join(root, 'clients', language), env, limitMs });
-  const { code, output, durationMs } = result;
-  const took = inWords(durationMs);
-  if (code === 0) console.log(`ok        ${language.padEnd(8)} ${took}`);
-  else if (code === LEFT_OUT) console.log(`left out  ${language.padEnd(8)} ${output.trim().split('\n').at(-1)}`);
-  else if (code === OUT_OF_TIME)
-    console.log(`left out  ${language.padEnd(8)} it was not done after ${took}; npm run test:clients has no limit`);
-  else console.log(`FAILED    ${language.padEnd(8)} ${took}\n${output.trimEnd().replace(/^/gm, '          ')}`);
-  return result;
+/** Compares the public API of each language with that of the accepted commit. */
+async function compareApi() {
+  const commit = readFileSync(acceptedFile, 'utf8').trim();
+  const faults = [];
+  for (const language of languages) {
+    const folder = await checkOut(commit, language);
+    if (folder === undefined) {
+      console.log(`${isStrict ? 'FAILED   ' : 'left out '} ${language.padEnd(8)} git does not have the accepted commit ${commit}: fetch the history`);
+      if (isStrict) faults.push(language);
+    } else if ((await checks.run(language, ['api.sh', folder])) === 'FAILED') faults.push(language);
+  }
+  return faults;
+}
+
+/**
+ * Writes the folder of a language as it was at a commit.
+ * @param {string} commit
+ * @param {string} language
+ * @returns {Promise<string | undefined>} its path; undefined when git cannot
+ */
+async function checkOut(commit, language) {
+  const folder = join(checks.toolsOf(language), `accepted-${commit}`);
+  const archive = join(folder, 'source.tar');
+  mkdirSync(folder, { recursive: true });
+  if ((await run(['git', 'archive', '--output', archive, commit, `clients/${language}`])).code !== 0) return undefined;
+  const { code, output } = await run(['tar', '-xf', archive, '-C', folder]);
+  if (code !== 0) throw new Error(output);
+  return join(folder, 'clients', language);
+}
+
+/** Accepts the API of the last commit, as at a release. */
+async function acceptApi() {
+  const { code, output } = await run(['git', 'rev-parse', 'HEAD']);
+  if (code !== 0) throw new Error(output);
+  writeFileSync(acceptedFile, output);
+  return [];
 }
 
 function stampOf(language) {

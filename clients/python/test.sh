@@ -1,11 +1,7 @@
 #!/bin/sh
-# Tests the package in an environment of its own. `full` adds the slow tests, types and style.
+# Tests the package in an environment of its own. `full` adds the slow tests, and types and style of all files.
 set -e
-command -v python3 >/dev/null || { echo "python3 is not installed"; exit 77; }
-
-venv="$TOOLS/test"
-[ -x "$venv/bin/python" ] || python3 -m venv "$venv"
-"$venv/bin/pip" install --quiet --disable-pip-version-check --editable '.[test]'
+. ./environment.sh
 
 export MILLRACE_BROKER="node $PWD/../../broker/bin/millrace.js"
 if [ "$1" = full ]; then

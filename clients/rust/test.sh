@@ -1,10 +1,8 @@
 #!/bin/sh
 # Tests the crate. `full` adds all conformance tests.
 set -e
-command -v cargo >/dev/null || { echo "cargo is not installed"; exit 77; }
+. ./environment.sh
 
-# Without symbols the first build takes half of the time.
-export CARGO_TARGET_DIR="$TOOLS/target" CARGO_PROFILE_DEV_DEBUG=0 CARGO_INCREMENTAL=0
 export MILLRACE_BROKER="node $PWD/../../broker/bin/millrace.js"
 worker="$CARGO_TARGET_DIR/debug/examples/conformance"
 conformance() { node ../../conformance/bin/millrace-conformance.js run --client "$@"; }

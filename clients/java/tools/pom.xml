@@ -1,0 +1,49 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<!-- The programs that lint.sh and api.sh run. This is no module of the client. -->
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>dev.millrace</groupId>
+  <artifactId>millrace-tools</artifactId>
+  <version>0</version>
+  <packaging>pom</packaging>
+
+  <profiles>
+    <profile>
+      <id>pmd</id>
+      <dependencies>
+        <dependency>
+          <groupId>net.sourceforge.pmd</groupId>
+          <artifactId>pmd-cli</artifactId>
+          <version>7.17.0</version>
+          <exclusions>
+            <exclusion>
+              <groupId>net.sourceforge.pmd</groupId>
+              <artifactId>pmd-languages-deps</artifactId>
+            </exclusion>
+            <exclusion>
+              <groupId>net.sourceforge.pmd</groupId>
+              <artifactId>pmd-designer</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>net.sourceforge.pmd</groupId>
+          <artifactId>pmd-java</artifactId>
+          <version>7.17.0</version>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>japicmp</id>
+      <dependencies>
+        <dependency>
+          <groupId>com.github.siom79.japicmp</groupId>
+          <artifactId>japicmp</artifactId>
+          <version>0.24.2</version>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
+</project>
