@@ -146,6 +146,24 @@ describe.each([['SQLite', sqlite] as const, ...(server === undefined ? [] : [['P
   },
 );
 
+test.runIf(server !== undefined)('both databases give the same statistics', async () => {
+  const time = { from: '2026-01-01', to: '2027-01-01' };
+  const asked = [
+    ['instancesByError', {}],
+    ['messageSubscriptions', { filter: { messageName: { $neq: 'a' } } }],
+    ['jobEvents', { ...time, by: [] }],
+    ['jobEvents', { ...time, by: ['type', 'worker'], resolutionMs: 2 }],
+    ['jobEvents', { ...time, by: ['error'], filter: { errorCode: { $exists: true } } }],
+  ] as const;
+  const readModels = [directReadModel(await filled(sqlite, 1)), directReadModel(await filled(testDatabase(), 1))];
+  for (const [name, about] of asked) {
+    const answers = await Promise.all(readModels.map((readModel) => readModel.statistics(name, about)));
+    const [one, other] = answers.map((answer) => new Set(answered(answer).items));
+    expect(one?.size).toBeGreaterThan(0);
+    expect(other).toEqual(one);
+  }
+});
+
 test.each<readonly [string, CollectionName, SqlBug]>([
   ['$neq leaves out missing values', 'messageSubscriptions', ['IS NOT TRUE', 'IS FALSE']],
   ['values are compared by their spelling', 'variables', ['coalesce(x.plain, x.value)', 'x.value']],

@@ -238,6 +238,10 @@ export function partitionRows(random: Random, number: number, all: readonly numb
       () => v.row({ text: 'process? started_by? tenant', map: 'plan', small: 'type state total completed failed', time: 'started ended?' }),
       batches,
     ),
+    job_failure: rowsFrom(1, () => ({
+      definition: 1,
+      ...v.row({ text: 'type worker error_code? error_message?', small: 'failures', time: 'at' }),
+    })),
     batch_item: rowsFrom(1, () => item(random.integer(3)), 2 * batches),
   };
 }

@@ -308,3 +308,21 @@ test('a migrated instance counts at its new element', async () => {
   await submit({ valueType: 'PROCESS_INSTANCE_MIGRATION', intent: 'MIGRATE', key: processInstanceKey, value });
   expect(await counts()).toEqual([before - 1, 1]);
 });
+
+test('a deletion removes a finished instance with its rows, and leaves a running one', async () => {
+  await deploy('test/models/service-task.bpmn');
+  const [finished, running] = [await create('service-task', { secret: 1 }), await create('service-task', { secret: 2 })];
+  const key = counterOfKey(BigInt(finished));
+  await submit({
+    valueType: 'PROCESS_INSTANCE',
+    intent: 'CANCEL',
+    key,
+    value: valueTypes.PROCESS_INSTANCE.codec.complete({ processInstanceKey: key }),
+  });
+  for (const one of [finished, running])
+    await submit({ valueType: 'HISTORY_DELETION', intent: 'DELETE', key: -1, value: { processInstanceKey: counterOfKey(BigInt(one)) } });
+  for (const collection of ['processInstances', 'elementInstances', 'variables', 'jobs'] as const) {
+    const { items } = good(await readModel.search(collection, { filter: { processInstanceKey: { $in: [finished, running] } } }, now()));
+    expect(new Set(items.map(({ processInstanceKey }) => processInstanceKey))).toEqual(new Set([running]));
+  }
+});

@@ -107,7 +107,7 @@ export function* jobEvents(_numbers: PartitionNumbers, about: About<'jobEvents'>
   const items: Statistics['jobEvents']['item'][] = [];
   for (const { event, table, at, count, where } of JOB_EVENTS) {
     if (by.includes('error') && event !== 'failed') continue;
-    const columns = by.flatMap((name) => Object.entries(JOB_GROUPS[name]));
+    const columns = [...new Set(by)].flatMap((name) => Object.entries(JOB_GROUPS[name]));
     if (resolutionMs !== undefined) columns.push(['bucket', `${at} - ${at} % ${resolutionMs}`]);
     const selected = [...columns.map(([name, sql]) => `${sql} AS ${name}`), `sum(${count}) AS count`, `max(${at}) AS last`];
     const sql = `SELECT ${selected.join(', ')} FROM ${table} x LEFT JOIN definition d ON d.key = x.definition
