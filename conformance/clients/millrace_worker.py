@@ -21,9 +21,18 @@ worker = Worker(
     drain_timeout=5,
 )
 
+BAD_TEXT = "cut \ud83d"
+"""Half of an emoji."""
 
-@worker.task(env("TYPE"))
-async def work(job: Job) -> dict:
+
+async def later(ms: int, fails: bool) -> dict:
+    await asyncio.sleep(ms / 1_000)
+    if fails:
+        raise RetryableError("asked to")
+    return {"done": True}
+
+
+async def work(job: Job) -> object:
     wish = job.variables["do"]
     if wish == "fail":
         raise RetryableError("asked to")
@@ -31,6 +40,14 @@ async def work(job: Job) -> dict:
         raise BpmnError("REFUSED")
     if wish == "echo":
         return {"value": job.variables["value"]}
+    if wish == "bad-result":
+        return {"value": BAD_TEXT}
+    if wish == "bad-error":
+        raise ValueError(BAD_TEXT)
+    if wish == "crash":
+        sys.exit(2)
+    if wish == "future":
+        return asyncio.create_task(later(job.variables["ms"], job.variables.get("fail", False)))
     if wish == "sleep":
         await asyncio.sleep(job.variables["ms"] / 1_000)
     if wish == "compute":
@@ -38,4 +55,7 @@ async def work(job: Job) -> dict:
     return {"done": True}
 
 
+idle_types = os.environ.get("MILLRACE_CONFORMANCE_IDLE_TYPES", "").split(",")
+for job_type in filter(None, [*idle_types, env("TYPE")]):
+    worker.task(job_type)(work)
 worker.run()
