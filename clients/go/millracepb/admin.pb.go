@@ -452,7 +452,9 @@ type Broker struct {
 	// Its replicas.
 	Replicas []*PartitionReplica `protobuf:"bytes,6,rep,name=replicas,proto3" json:"replicas,omitempty"`
 	// Its exporters; empty when it does not answer.
-	Exporters     []*ExporterHealth `protobuf:"bytes,7,rep,name=exporters,proto3" json:"exporters,omitempty"`
+	Exporters []*ExporterHealth `protobuf:"bytes,7,rep,name=exporters,proto3" json:"exporters,omitempty"`
+	// What is wrong with its clock or time zone, with the cure; empty when nothing is.
+	ClockProblem  string `protobuf:"bytes,8,opt,name=clock_problem,json=clockProblem,proto3" json:"clock_problem,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -534,6 +536,13 @@ func (x *Broker) GetExporters() []*ExporterHealth {
 		return x.Exporters
 	}
 	return nil
+}
+
+func (x *Broker) GetClockProblem() string {
+	if x != nil {
+		return x.ClockProblem
+	}
+	return ""
 }
 
 // An exporter of one broker.
@@ -1317,7 +1326,7 @@ const file_millrace_v1_admin_proto_rawDesc = "" +
 	"\vMessageMove\x12'\n" +
 	"\x0fpartition_count\x18\x01 \x01(\x05R\x0epartitionCount\x12\x18\n" +
 	"\asenders\x18\x02 \x01(\x05R\asenders\x12\x12\n" +
-	"\x04done\x18\x03 \x01(\x05R\x04done\"\x9b\x02\n" +
+	"\x04done\x18\x03 \x01(\x05R\x04done\"\xc0\x02\n" +
 	"\x06Broker\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\x05R\x06nodeId\x12'\n" +
 	"\x0fgateway_address\x18\x02 \x01(\tR\x0egatewayAddress\x12)\n" +
@@ -1325,7 +1334,8 @@ const file_millrace_v1_admin_proto_rawDesc = "" +
 	"\aversion\x18\x04 \x01(\tR\aversion\x12\x14\n" +
 	"\x05alive\x18\x05 \x01(\bR\x05alive\x129\n" +
 	"\breplicas\x18\x06 \x03(\v2\x1d.millrace.v1.PartitionReplicaR\breplicas\x129\n" +
-	"\texporters\x18\a \x03(\v2\x1b.millrace.v1.ExporterHealthR\texporters\"\xb0\x01\n" +
+	"\texporters\x18\a \x03(\v2\x1b.millrace.v1.ExporterHealthR\texporters\x12#\n" +
+	"\rclock_problem\x18\b \x01(\tR\fclockProblem\"\xb0\x01\n" +
 	"\x0eExporterHealth\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x120\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1a.millrace.v1.ExporterStateR\x05state\x12\x16\n" +

@@ -7,7 +7,20 @@ import sys
 import pytest
 from conftest import NODE, ROOT
 
-QUICK = ("outcome-complete", "outcome-fail", "outcome-error", "broken-json", "capacity", "drain")
+QUICK = (
+    "outcome-complete",
+    "outcome-fail",
+    "outcome-error",
+    "broken-json",
+    "capacity",
+    "drain",
+    "idle-types",
+    "bad-text",
+    "handler-crash",
+    "handler-future",
+    "decimal-numbers",
+    "token-basic",
+)
 
 
 def run_scenarios(source: str, *flags: str) -> list[dict[str, str]]:

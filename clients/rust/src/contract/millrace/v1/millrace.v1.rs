@@ -87,6 +87,9 @@ pub struct Broker {
     /// Its exporters; empty when it does not answer.
     #[prost(message, repeated, tag="7")]
     pub exporters: ::prost::alloc::vec::Vec<ExporterHealth>,
+    /// What is wrong with its clock or time zone, with the cure; empty when nothing is.
+    #[prost(string, tag="8")]
+    pub clock_problem: ::prost::alloc::string::String,
 }
 /// An exporter of one broker.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

@@ -25,19 +25,19 @@ _sym_db = _symbol_database.Default()
 from millrace._contract.millrace.v1 import position_pb2 as millrace_dot_v1_dot_position__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x17millrace/v1/admin.proto\x12\x0bmillrace.v1\x1a\x1amillrace/v1/position.proto\"F\n\x12GetTopologyRequest\x12\x30\n\x05\x61\x66ter\x18\x01 \x03(\x0b\x32\x1a.millrace.v1.PositionTokenR\x05\x61\x66ter\"\xf1\x02\n\x13GetTopologyResponse\x12\x1d\n\ncluster_id\x18\x01 \x01(\x05R\tclusterId\x12\x17\n\x07node_id\x18\x02 \x01(\x05R\x06nodeId\x12!\n\x0c\x63luster_size\x18\x03 \x01(\x05R\x0b\x63lusterSize\x12\'\n\x0fpartition_count\x18\x04 \x01(\x05R\x0epartitionCount\x12-\n\x12replication_factor\x18\x05 \x01(\x05R\x11replicationFactor\x12-\n\x07\x62rokers\x18\x06 \x03(\x0b\x32\x13.millrace.v1.BrokerR\x07\x62rokers\x12\x18\n\x07version\x18\x07 \x01(\tR\x07version\x12!\n\x0crest_address\x18\x08 \x01(\tR\x0brestAddress\x12;\n\x0cmessage_move\x18\t \x01(\x0b\x32\x18.millrace.v1.MessageMoveR\x0bmessageMove\"d\n\x0bMessageMove\x12\'\n\x0fpartition_count\x18\x01 \x01(\x05R\x0epartitionCount\x12\x18\n\x07senders\x18\x02 \x01(\x05R\x07senders\x12\x12\n\x04\x64one\x18\x03 \x01(\x05R\x04\x64one\"\x9b\x02\n\x06\x42roker\x12\x17\n\x07node_id\x18\x01 \x01(\x05R\x06nodeId\x12\'\n\x0fgateway_address\x18\x02 \x01(\tR\x0egatewayAddress\x12)\n\x10internal_address\x18\x03 \x01(\tR\x0finternalAddress\x12\x18\n\x07version\x18\x04 \x01(\tR\x07version\x12\x14\n\x05\x61live\x18\x05 \x01(\x08R\x05\x61live\x12\x39\n\x08replicas\x18\x06 \x03(\x0b\x32\x1d.millrace.v1.PartitionReplicaR\x08replicas\x12\x39\n\texporters\x18\x07 \x03(\x0b\x32\x1b.millrace.v1.ExporterHealthR\texporters\"\xb0\x01\n\x0e\x45xporterHealth\x12\x12\n\x04name\x18\x01 \x01(\tR\x04name\x12\x30\n\x05state\x18\x02 \x01(\x0e\x32\x1a.millrace.v1.ExporterStateR\x05state\x12\x16\n\x06reason\x18\x03 \x01(\tR\x06reason\x12\x1d\n\nfailing_ms\x18\x04 \x01(\x03R\tfailingMs\x12!\n\x0c\x64\x65\x61\x64_letters\x18\x05 \x01(\x03R\x0b\x64\x65\x61\x64Letters\"\xab\x04\n\x10PartitionReplica\x12!\n\x0cpartition_id\x18\x01 \x01(\x05R\x0bpartitionId\x12,\n\x04role\x18\x02 \x01(\x0e\x32\x18.millrace.v1.ReplicaRoleR\x04role\x12\x32\n\x06health\x18\x03 \x01(\x0e\x32\x1a.millrace.v1.ReplicaHealthR\x06health\x12\x12\n\x04term\x18\x04 \x01(\x03R\x04term\x12-\n\x12\x63ommitted_position\x18\x05 \x01(\x03R\x11\x63ommittedPosition\x12-\n\x12processed_position\x18\x06 \x01(\x03R\x11processedPosition\x12+\n\x11\x65xported_position\x18\x07 \x01(\x03R\x10\x65xportedPosition\x12+\n\x11snapshot_position\x18\x08 \x01(\x03R\x10snapshotPosition\x12%\n\x0e\x66irst_position\x18\t \x01(\x03R\rfirstPosition\x12;\n\texporters\x18\n \x03(\x0b\x32\x1d.millrace.v1.ExporterPositionR\texporters\x12#\n\rhealth_reason\x18\x0b \x01(\tR\x0chealthReason\x12*\n\x0e\x62\x65hind_records\x18\x0c \x01(\x03H\x00R\rbehindRecords\x88\x01\x01\x42\x11\n\x0f_behind_records\"B\n\x10\x45xporterPosition\x12\x12\n\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n\x08position\x18\x02 \x01(\x03R\x08position\"O\n\x11\x41\x64\x64ReplicaRequest\x12!\n\x0cpartition_id\x18\x01 \x01(\x05R\x0bpartitionId\x12\x17\n\x07node_id\x18\x02 \x01(\x05R\x06nodeId\"\x14\n\x12\x41\x64\x64ReplicaResponse\"s\n\x14RemoveReplicaRequest\x12!\n\x0cpartition_id\x18\x01 \x01(\x05R\x0bpartitionId\x12\x17\n\x07node_id\x18\x02 \x01(\x05R\x06nodeId\x12\x1f\n\x0bstaying_min\x18\x03 \x01(\x05R\nstayingMin\"\x17\n\x15RemoveReplicaResponse\"X\n\x14\x41\x64\x64PartitionsRequest\x12\'\n\x0fpartition_count\x18\x01 \x01(\x05R\x0epartitionCount\x12\x17\n\x07\x64ry_run\x18\x02 \x01(\x08R\x06\x64ryRun\"J\n\x15\x41\x64\x64PartitionsResponse\x12\x31\n\x05\x61\x64\x64\x65\x64\x18\x01 \x03(\x0b\x32\x1b.millrace.v1.AddedPartitionR\x05\x61\x64\x64\x65\x64\"N\n\x0e\x41\x64\x64\x65\x64Partition\x12!\n\x0cpartition_id\x18\x01 \x01(\x05R\x0bpartitionId\x12\x19\n\x08node_ids\x18\x02 \x03(\x05R\x07nodeIds\"s\n\x13GetStateHashRequest\x12!\n\x0cpartition_id\x18\x01 \x01(\x05R\x0bpartitionId\x12\x1a\n\x08position\x18\x02 \x01(\x03R\x08position\x12\x1d\n\ntimeout_ms\x18\x03 \x01(\x03R\ttimeoutMs\"{\n\x14GetStateHashResponse\x12\x36\n\x08position\x18\x01 \x01(\x0b\x32\x1a.millrace.v1.PositionTokenR\x08position\x12\x12\n\x04hash\x18\x02 \x01(\tR\x04hash\x12\x17\n\x07node_id\x18\x03 \x01(\x05R\x06nodeId*\x9f\x01\n\rExporterState\x12\x1e\n\x1a\x45XPORTER_STATE_UNSPECIFIED\x10\x00\x12\x1b\n\x17\x45XPORTER_STATE_STARTING\x10\x01\x12\x1a\n\x16\x45XPORTER_STATE_RUNNING\x10\x02\x12\x1a\n\x16\x45XPORTER_STATE_FAILING\x10\x03\x12\x19\n\x15\x45XPORTER_STATE_PAUSED\x10\x04*\xb0\x01\n\x0bReplicaRole\x12\x1c\n\x18REPLICA_ROLE_UNSPECIFIED\x10\x00\x12\x17\n\x13REPLICA_ROLE_LEADER\x10\x01\x12\x19\n\x15REPLICA_ROLE_FOLLOWER\x10\x02\x12\x1a\n\x16REPLICA_ROLE_CANDIDATE\x10\x03\x12\x18\n\x14REPLICA_ROLE_LEARNER\x10\x04\x12\x19\n\x15REPLICA_ROLE_INACTIVE\x10\x05*\x82\x01\n\rReplicaHealth\x12\x1e\n\x1aREPLICA_HEALTH_UNSPECIFIED\x10\x00\x12\x1a\n\x16REPLICA_HEALTH_HEALTHY\x10\x01\x12\x1c\n\x18REPLICA_HEALTH_UNHEALTHY\x10\x02\x12\x17\n\x13REPLICA_HEALTH_DEAD\x10\x03\x32\xad\x03\n\x05\x41\x64min\x12P\n\x0bGetTopology\x12\x1f.millrace.v1.GetTopologyRequest\x1a .millrace.v1.GetTopologyResponse\x12S\n\x0cGetStateHash\x12 .millrace.v1.GetStateHashRequest\x1a!.millrace.v1.GetStateHashResponse\x12M\n\nAddReplica\x12\x1e.millrace.v1.AddReplicaRequest\x1a\x1f.millrace.v1.AddReplicaResponse\x12V\n\rRemoveReplica\x12!.millrace.v1.RemoveReplicaRequest\x1a\".millrace.v1.RemoveReplicaResponse\x12V\n\rAddPartitions\x12!.millrace.v1.AddPartitionsRequest\x1a\".millrace.v1.AddPartitionsResponseb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x17millrace/v1/admin.proto\x12\x0bmillrace.v1\x1a\x1amillrace/v1/position.proto\"F\n\x12GetTopologyRequest\x12\x30\n\x05\x61\x66ter\x18\x01 \x03(\x0b\x32\x1a.millrace.v1.PositionTokenR\x05\x61\x66ter\"\xf1\x02\n\x13GetTopologyResponse\x12\x1d\n\ncluster_id\x18\x01 \x01(\x05R\tclusterId\x12\x17\n\x07node_id\x18\x02 \x01(\x05R\x06nodeId\x12!\n\x0c\x63luster_size\x18\x03 \x01(\x05R\x0b\x63lusterSize\x12\'\n\x0fpartition_count\x18\x04 \x01(\x05R\x0epartitionCount\x12-\n\x12replication_factor\x18\x05 \x01(\x05R\x11replicationFactor\x12-\n\x07\x62rokers\x18\x06 \x03(\x0b\x32\x13.millrace.v1.BrokerR\x07\x62rokers\x12\x18\n\x07version\x18\x07 \x01(\tR\x07version\x12!\n\x0crest_address\x18\x08 \x01(\tR\x0brestAddress\x12;\n\x0cmessage_move\x18\t \x01(\x0b\x32\x18.millrace.v1.MessageMoveR\x0bmessageMove\"d\n\x0bMessageMove\x12\'\n\x0fpartition_count\x18\x01 \x01(\x05R\x0epartitionCount\x12\x18\n\x07senders\x18\x02 \x01(\x05R\x07senders\x12\x12\n\x04\x64one\x18\x03 \x01(\x05R\x04\x64one\"\xc0\x02\n\x06\x42roker\x12\x17\n\x07node_id\x18\x01 \x01(\x05R\x06nodeId\x12\'\n\x0fgateway_address\x18\x02 \x01(\tR\x0egatewayAddress\x12)\n\x10internal_address\x18\x03 \x01(\tR\x0finternalAddress\x12\x18\n\x07version\x18\x04 \x01(\tR\x07version\x12\x14\n\x05\x61live\x18\x05 \x01(\x08R\x05\x61live\x12\x39\n\x08replicas\x18\x06 \x03(\x0b\x32\x1d.millrace.v1.PartitionReplicaR\x08replicas\x12\x39\n\texporters\x18\x07 \x03(\x0b\x32\x1b.millrace.v1.ExporterHealthR\texporters\x12#\n\rclock_problem\x18\x08 \x01(\tR\x0c\x63lockProblem\"\xb0\x01\n\x0e\x45xporterHealth\x12\x12\n\x04name\x18\x01 \x01(\tR\x04name\x12\x30\n\x05state\x18\x02 \x01(\x0e\x32\x1a.millrace.v1.ExporterStateR\x05state\x12\x16\n\x06reason\x18\x03 \x01(\tR\x06reason\x12\x1d\n\nfailing_ms\x18\x04 \x01(\x03R\tfailingMs\x12!\n\x0c\x64\x65\x61\x64_letters\x18\x05 \x01(\x03R\x0b\x64\x65\x61\x64Letters\"\xab\x04\n\x10PartitionReplica\x12!\n\x0cpartition_id\x18\x01 \x01(\x05R\x0bpartitionId\x12,\n\x04role\x18\x02 \x01(\x0e\x32\x18.millrace.v1.ReplicaRoleR\x04role\x12\x32\n\x06health\x18\x03 \x01(\x0e\x32\x1a.millrace.v1.ReplicaHealthR\x06health\x12\x12\n\x04term\x18\x04 \x01(\x03R\x04term\x12-\n\x12\x63ommitted_position\x18\x05 \x01(\x03R\x11\x63ommittedPosition\x12-\n\x12processed_position\x18\x06 \x01(\x03R\x11processedPosition\x12+\n\x11\x65xported_position\x18\x07 \x01(\x03R\x10\x65xportedPosition\x12+\n\x11snapshot_position\x18\x08 \x01(\x03R\x10snapshotPosition\x12%\n\x0e\x66irst_position\x18\t \x01(\x03R\rfirstPosition\x12;\n\texporters\x18\n \x03(\x0b\x32\x1d.millrace.v1.ExporterPositionR\texporters\x12#\n\rhealth_reason\x18\x0b \x01(\tR\x0chealthReason\x12*\n\x0e\x62\x65hind_records\x18\x0c \x01(\x03H\x00R\rbehindRecords\x88\x01\x01\x42\x11\n\x0f_behind_records\"B\n\x10\x45xporterPosition\x12\x12\n\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n\x08position\x18\x02 \x01(\x03R\x08position\"O\n\x11\x41\x64\x64ReplicaRequest\x12!\n\x0cpartition_id\x18\x01 \x01(\x05R\x0bpartitionId\x12\x17\n\x07node_id\x18\x02 \x01(\x05R\x06nodeId\"\x14\n\x12\x41\x64\x64ReplicaResponse\"s\n\x14RemoveReplicaRequest\x12!\n\x0cpartition_id\x18\x01 \x01(\x05R\x0bpartitionId\x12\x17\n\x07node_id\x18\x02 \x01(\x05R\x06nodeId\x12\x1f\n\x0bstaying_min\x18\x03 \x01(\x05R\nstayingMin\"\x17\n\x15RemoveReplicaResponse\"X\n\x14\x41\x64\x64PartitionsRequest\x12\'\n\x0fpartition_count\x18\x01 \x01(\x05R\x0epartitionCount\x12\x17\n\x07\x64ry_run\x18\x02 \x01(\x08R\x06\x64ryRun\"J\n\x15\x41\x64\x64PartitionsResponse\x12\x31\n\x05\x61\x64\x64\x65\x64\x18\x01 \x03(\x0b\x32\x1b.millrace.v1.AddedPartitionR\x05\x61\x64\x64\x65\x64\"N\n\x0e\x41\x64\x64\x65\x64Partition\x12!\n\x0cpartition_id\x18\x01 \x01(\x05R\x0bpartitionId\x12\x19\n\x08node_ids\x18\x02 \x03(\x05R\x07nodeIds\"s\n\x13GetStateHashRequest\x12!\n\x0cpartition_id\x18\x01 \x01(\x05R\x0bpartitionId\x12\x1a\n\x08position\x18\x02 \x01(\x03R\x08position\x12\x1d\n\ntimeout_ms\x18\x03 \x01(\x03R\ttimeoutMs\"{\n\x14GetStateHashResponse\x12\x36\n\x08position\x18\x01 \x01(\x0b\x32\x1a.millrace.v1.PositionTokenR\x08position\x12\x12\n\x04hash\x18\x02 \x01(\tR\x04hash\x12\x17\n\x07node_id\x18\x03 \x01(\x05R\x06nodeId*\x9f\x01\n\rExporterState\x12\x1e\n\x1a\x45XPORTER_STATE_UNSPECIFIED\x10\x00\x12\x1b\n\x17\x45XPORTER_STATE_STARTING\x10\x01\x12\x1a\n\x16\x45XPORTER_STATE_RUNNING\x10\x02\x12\x1a\n\x16\x45XPORTER_STATE_FAILING\x10\x03\x12\x19\n\x15\x45XPORTER_STATE_PAUSED\x10\x04*\xb0\x01\n\x0bReplicaRole\x12\x1c\n\x18REPLICA_ROLE_UNSPECIFIED\x10\x00\x12\x17\n\x13REPLICA_ROLE_LEADER\x10\x01\x12\x19\n\x15REPLICA_ROLE_FOLLOWER\x10\x02\x12\x1a\n\x16REPLICA_ROLE_CANDIDATE\x10\x03\x12\x18\n\x14REPLICA_ROLE_LEARNER\x10\x04\x12\x19\n\x15REPLICA_ROLE_INACTIVE\x10\x05*\x82\x01\n\rReplicaHealth\x12\x1e\n\x1aREPLICA_HEALTH_UNSPECIFIED\x10\x00\x12\x1a\n\x16REPLICA_HEALTH_HEALTHY\x10\x01\x12\x1c\n\x18REPLICA_HEALTH_UNHEALTHY\x10\x02\x12\x17\n\x13REPLICA_HEALTH_DEAD\x10\x03\x32\xad\x03\n\x05\x41\x64min\x12P\n\x0bGetTopology\x12\x1f.millrace.v1.GetTopologyRequest\x1a .millrace.v1.GetTopologyResponse\x12S\n\x0cGetStateHash\x12 .millrace.v1.GetStateHashRequest\x1a!.millrace.v1.GetStateHashResponse\x12M\n\nAddReplica\x12\x1e.millrace.v1.AddReplicaRequest\x1a\x1f.millrace.v1.AddReplicaResponse\x12V\n\rRemoveReplica\x12!.millrace.v1.RemoveReplicaRequest\x1a\".millrace.v1.RemoveReplicaResponse\x12V\n\rAddPartitions\x12!.millrace.v1.AddPartitionsRequest\x1a\".millrace.v1.AddPartitionsResponseb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'millrace.v1.admin_pb2', _globals)
 if not _descriptor._USE_C_DESCRIPTORS:
   DESCRIPTOR._loaded_options = None
-  _globals['_EXPORTERSTATE']._serialized_start=2439
-  _globals['_EXPORTERSTATE']._serialized_end=2598
-  _globals['_REPLICAROLE']._serialized_start=2601
-  _globals['_REPLICAROLE']._serialized_end=2777
-  _globals['_REPLICAHEALTH']._serialized_start=2780
-  _globals['_REPLICAHEALTH']._serialized_end=2910
+  _globals['_EXPORTERSTATE']._serialized_start=2476
+  _globals['_EXPORTERSTATE']._serialized_end=2635
+  _globals['_REPLICAROLE']._serialized_start=2638
+  _globals['_REPLICAROLE']._serialized_end=2814
+  _globals['_REPLICAHEALTH']._serialized_start=2817
+  _globals['_REPLICAHEALTH']._serialized_end=2947
   _globals['_GETTOPOLOGYREQUEST']._serialized_start=68
   _globals['_GETTOPOLOGYREQUEST']._serialized_end=138
   _globals['_GETTOPOLOGYRESPONSE']._serialized_start=141
@@ -45,31 +45,31 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_MESSAGEMOVE']._serialized_start=512
   _globals['_MESSAGEMOVE']._serialized_end=612
   _globals['_BROKER']._serialized_start=615
-  _globals['_BROKER']._serialized_end=898
-  _globals['_EXPORTERHEALTH']._serialized_start=901
-  _globals['_EXPORTERHEALTH']._serialized_end=1077
-  _globals['_PARTITIONREPLICA']._serialized_start=1080
-  _globals['_PARTITIONREPLICA']._serialized_end=1635
-  _globals['_EXPORTERPOSITION']._serialized_start=1637
-  _globals['_EXPORTERPOSITION']._serialized_end=1703
-  _globals['_ADDREPLICAREQUEST']._serialized_start=1705
-  _globals['_ADDREPLICAREQUEST']._serialized_end=1784
-  _globals['_ADDREPLICARESPONSE']._serialized_start=1786
-  _globals['_ADDREPLICARESPONSE']._serialized_end=1806
-  _globals['_REMOVEREPLICAREQUEST']._serialized_start=1808
-  _globals['_REMOVEREPLICAREQUEST']._serialized_end=1923
-  _globals['_REMOVEREPLICARESPONSE']._serialized_start=1925
-  _globals['_REMOVEREPLICARESPONSE']._serialized_end=1948
-  _globals['_ADDPARTITIONSREQUEST']._serialized_start=1950
-  _globals['_ADDPARTITIONSREQUEST']._serialized_end=2038
-  _globals['_ADDPARTITIONSRESPONSE']._serialized_start=2040
-  _globals['_ADDPARTITIONSRESPONSE']._serialized_end=2114
-  _globals['_ADDEDPARTITION']._serialized_start=2116
-  _globals['_ADDEDPARTITION']._serialized_end=2194
-  _globals['_GETSTATEHASHREQUEST']._serialized_start=2196
-  _globals['_GETSTATEHASHREQUEST']._serialized_end=2311
-  _globals['_GETSTATEHASHRESPONSE']._serialized_start=2313
-  _globals['_GETSTATEHASHRESPONSE']._serialized_end=2436
-  _globals['_ADMIN']._serialized_start=2913
-  _globals['_ADMIN']._serialized_end=3342
+  _globals['_BROKER']._serialized_end=935
+  _globals['_EXPORTERHEALTH']._serialized_start=938
+  _globals['_EXPORTERHEALTH']._serialized_end=1114
+  _globals['_PARTITIONREPLICA']._serialized_start=1117
+  _globals['_PARTITIONREPLICA']._serialized_end=1672
+  _globals['_EXPORTERPOSITION']._serialized_start=1674
+  _globals['_EXPORTERPOSITION']._serialized_end=1740
+  _globals['_ADDREPLICAREQUEST']._serialized_start=1742
+  _globals['_ADDREPLICAREQUEST']._serialized_end=1821
+  _globals['_ADDREPLICARESPONSE']._serialized_start=1823
+  _globals['_ADDREPLICARESPONSE']._serialized_end=1843
+  _globals['_REMOVEREPLICAREQUEST']._serialized_start=1845
+  _globals['_REMOVEREPLICAREQUEST']._serialized_end=1960
+  _globals['_REMOVEREPLICARESPONSE']._serialized_start=1962
+  _globals['_REMOVEREPLICARESPONSE']._serialized_end=1985
+  _globals['_ADDPARTITIONSREQUEST']._serialized_start=1987
+  _globals['_ADDPARTITIONSREQUEST']._serialized_end=2075
+  _globals['_ADDPARTITIONSRESPONSE']._serialized_start=2077
+  _globals['_ADDPARTITIONSRESPONSE']._serialized_end=2151
+  _globals['_ADDEDPARTITION']._serialized_start=2153
+  _globals['_ADDEDPARTITION']._serialized_end=2231
+  _globals['_GETSTATEHASHREQUEST']._serialized_start=2233
+  _globals['_GETSTATEHASHREQUEST']._serialized_end=2348
+  _globals['_GETSTATEHASHRESPONSE']._serialized_start=2350
+  _globals['_GETSTATEHASHRESPONSE']._serialized_end=2473
+  _globals['_ADMIN']._serialized_start=2950
+  _globals['_ADMIN']._serialized_end=3379
 # @@protoc_insertion_point(module_scope)

@@ -85,7 +85,7 @@ class MessageMove(_message.Message):
     def __init__(self, partition_count: _Optional[int] = ..., senders: _Optional[int] = ..., done: _Optional[int] = ...) -> None: ...
 
 class Broker(_message.Message):
-    __slots__ = ("node_id", "gateway_address", "internal_address", "version", "alive", "replicas", "exporters")
+    __slots__ = ("node_id", "gateway_address", "internal_address", "version", "alive", "replicas", "exporters", "clock_problem")
     NODE_ID_FIELD_NUMBER: _ClassVar[int]
     GATEWAY_ADDRESS_FIELD_NUMBER: _ClassVar[int]
     INTERNAL_ADDRESS_FIELD_NUMBER: _ClassVar[int]
@@ -93,6 +93,7 @@ class Broker(_message.Message):
     ALIVE_FIELD_NUMBER: _ClassVar[int]
     REPLICAS_FIELD_NUMBER: _ClassVar[int]
     EXPORTERS_FIELD_NUMBER: _ClassVar[int]
+    CLOCK_PROBLEM_FIELD_NUMBER: _ClassVar[int]
     node_id: int
     gateway_address: str
     internal_address: str
@@ -100,7 +101,8 @@ class Broker(_message.Message):
     alive: bool
     replicas: _containers.RepeatedCompositeFieldContainer[PartitionReplica]
     exporters: _containers.RepeatedCompositeFieldContainer[ExporterHealth]
-    def __init__(self, node_id: _Optional[int] = ..., gateway_address: _Optional[str] = ..., internal_address: _Optional[str] = ..., version: _Optional[str] = ..., alive: bool = ..., replicas: _Optional[_Iterable[_Union[PartitionReplica, _Mapping]]] = ..., exporters: _Optional[_Iterable[_Union[ExporterHealth, _Mapping]]] = ...) -> None: ...
+    clock_problem: str
+    def __init__(self, node_id: _Optional[int] = ..., gateway_address: _Optional[str] = ..., internal_address: _Optional[str] = ..., version: _Optional[str] = ..., alive: bool = ..., replicas: _Optional[_Iterable[_Union[PartitionReplica, _Mapping]]] = ..., exporters: _Optional[_Iterable[_Union[ExporterHealth, _Mapping]]] = ..., clock_problem: _Optional[str] = ...) -> None: ...
 
 class ExporterHealth(_message.Message):
     __slots__ = ("name", "state", "reason", "failing_ms", "dead_letters")
