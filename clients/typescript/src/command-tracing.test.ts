@@ -36,6 +36,29 @@ function recording() {
   return { seen, api };
 }
 
+it("describes commands by OpenTelemetry's conventions for gRPC", async () => {
+  const { api } = recording();
+  const attributes: Record<string, unknown> = {};
+  const span = {
+    setAttribute: (name: string, value: unknown) => (attributes[name] = value),
+    setStatus() {},
+    recordException() {},
+    end() {},
+  };
+  const startSpan = (_name: string, options: { attributes: object }) => (Object.assign(attributes, options.attributes), span);
+  const trace = { ...api.trace, getTracer: () => ({ startSpan }) };
+  stub = await startStubGateway({ unary: { topology: () => Promise.reject(fault('NOT_FOUND')) } });
+  client = createClient({ address: stub.address, env: {}, interceptors: [commandTracing({ api: { ...api, trace } })] });
+  await expect(client.topology()).rejects.toThrow('NOT_FOUND');
+  expect(attributes).toMatchObject({
+    'rpc.system.name': 'grpc',
+    'rpc.method': 'gateway_protocol.Gateway/Topology',
+    'rpc.response.status_code': 'NOT_FOUND',
+    'error.type': 'NOT_FOUND',
+    'server.address': '127.0.0.1',
+  });
+});
+
 it('spans each command once, and sends the trace along and into what begins', async () => {
   const { seen, api } = recording();
   const created = { processDefinitionKey: 1n, bpmnProcessId: 'p', version: 1, processInstanceKey: 2n, tenantId: '', tags: [] };

@@ -8,6 +8,7 @@ import { parseJson, stringifyJson } from './json.ts';
 
 /** The part of an OpenTelemetry span that the client uses. */
 export interface CommandSpan {
+  setAttribute?(name: string, value: string | number): unknown;
   setStatus(status: { code: number; message?: string }): unknown;
   recordException(error: Error): void;
   end(): void;
@@ -53,8 +54,10 @@ export function commandTracing<Context>({ api, variable = '_trace' }: CommandTra
   const tracer = api.trace.getTracer('@millrace/client');
   return async (call, next) => {
     const parent = api.context.active();
-    const attributes = { 'rpc.system': 'grpc', 'rpc.service': call.service, 'rpc.method': call.method };
-    const span = tracer.startSpan(`${call.service}/${call.method}`, { kind: SPAN_KIND_CLIENT, attributes }, parent);
+    const method = `${call.service}/${call.method}`;
+    // OpenTelemetry has deprecated the last two. Dashboards may still select by them.
+    const attributes = { 'rpc.system.name': 'grpc', 'rpc.method': method, 'rpc.system': 'grpc', 'rpc.service': call.service };
+    const span = tracer.startSpan(method, { kind: SPAN_KIND_CLIENT, attributes }, parent);
     // The API's own span type is wider than the part used here, and cannot be named without
     // depending on it.
     const context = api.trace.setSpan(parent, span as never);
@@ -63,9 +66,12 @@ export function commandTracing<Context>({ api, variable = '_trace' }: CommandTra
     try {
       const headers = { ...call.headers, ...carrier };
       const request = variable === false ? call.request : withTraceVariable(call, variable, carrier);
-      return await api.context.with(context, () => next({ ...call, request, headers }));
+      const answer = await api.context.with(context, () => next({ ...call, request, headers }));
+      span.setAttribute?.('rpc.response.status_code', 'OK');
+      return answer;
     } catch (error) {
       const failure = MillraceError.from(error);
+      describeFailure(span, failure);
       span.setStatus({ code: SPAN_STATUS_ERROR, message: failure.code });
       span.recordException(failure);
       throw error;
@@ -73,6 +79,15 @@ export function commandTracing<Context>({ api, variable = '_trace' }: CommandTra
       span.end();
     }
   };
+}
+
+function describeFailure(span: CommandSpan, { code, details }: MillraceError): void {
+  span.setAttribute?.('rpc.response.status_code', code);
+  span.setAttribute?.('error.type', code);
+  const [, host, port] = /^\[?(.+?)\]?:(\d+)$/.exec(details.address ?? '') ?? [];
+  if (host === undefined) return;
+  span.setAttribute?.('server.address', host);
+  span.setAttribute?.('server.port', Number(port));
 }
 
 /** Commands whose variables get the trace, because they start or continue instances. */

@@ -23,7 +23,14 @@ export function optionsFromEnvironment(
     restAddress: firstSet(env, 'MILLRACE_REST_ADDRESS', 'CAMUNDA_REST_ADDRESS', 'ZEEBE_REST_ADDRESS'),
     auth,
     tls: tlsFrom(env, auth),
-    tenantId: firstSet(env, 'MILLRACE_TENANT_ID', 'ZEEBE_TENANT_ID', 'CAMUNDA_TENANT_ID'),
+    tenantId: firstSet(
+      env,
+      'MILLRACE_TENANT_ID',
+      'ZEEBE_TENANT_ID',
+      'CAMUNDA_TENANT_ID',
+      'CAMUNDA_DEFAULT_TENANT_ID',
+      'ZEEBE_DEFAULT_TENANT_ID',
+    ),
     deadline: firstSet(env, 'MILLRACE_DEADLINE') as Duration | undefined,
     keepalive: keepaliveFrom(env),
   };
@@ -61,17 +68,30 @@ function authFrom(env: Environment): AuthOptions | undefined {
 }
 
 function oauthFrom(env: Environment): AuthOptions | undefined {
-  const url = firstSet(env, 'MILLRACE_OAUTH_URL', 'CAMUNDA_OAUTH_URL', 'ZEEBE_AUTHORIZATION_SERVER_URL');
+  const url = firstSet(
+    env,
+    'MILLRACE_OAUTH_URL',
+    'CAMUNDA_OAUTH_URL',
+    'ZEEBE_AUTHORIZATION_SERVER_URL',
+    'CAMUNDA_AUTHORIZATION_SERVER_URL',
+  );
   const clientId = firstSet(env, 'MILLRACE_CLIENT_ID', 'ZEEBE_CLIENT_ID', 'CAMUNDA_CLIENT_ID');
   const clientSecret = firstSet(env, 'MILLRACE_CLIENT_SECRET', 'ZEEBE_CLIENT_SECRET', 'CAMUNDA_CLIENT_SECRET');
   if (url === undefined || clientId === undefined || clientSecret === undefined) return undefined;
+  // Camunda's JavaScript clients send this one, and an environment that is written for them relies on it.
+  const defaultAudience = firstSet(env, 'MILLRACE_OAUTH_URL') === undefined ? 'zeebe.camunda.io' : undefined;
   return {
     kind: 'oauth',
     url,
     clientId,
     clientSecret,
-    audience: firstSet(env, 'MILLRACE_OAUTH_AUDIENCE', 'CAMUNDA_ZEEBE_OAUTH_AUDIENCE', 'ZEEBE_TOKEN_AUDIENCE', 'CAMUNDA_TOKEN_AUDIENCE'),
+    audience:
+      firstSet(env, 'MILLRACE_OAUTH_AUDIENCE', 'CAMUNDA_ZEEBE_OAUTH_AUDIENCE', 'ZEEBE_TOKEN_AUDIENCE', 'CAMUNDA_TOKEN_AUDIENCE') ??
+      defaultAudience,
     scope: firstSet(env, 'MILLRACE_OAUTH_SCOPE', 'ZEEBE_TOKEN_SCOPE', 'CAMUNDA_TOKEN_SCOPE'),
+    resource: firstSet(env, 'MILLRACE_OAUTH_RESOURCE', 'ZEEBE_TOKEN_RESOURCE', 'CAMUNDA_TOKEN_RESOURCE'),
+    clientAuth: firstSet(env, 'MILLRACE_OAUTH_CLIENT_AUTH')?.toLowerCase() as 'post' | 'basic' | undefined,
+    ca: certificatesFrom(env)?.ca,
   };
 }
 
@@ -94,17 +114,17 @@ function tlsFrom(env: Environment, auth: AuthOptions | undefined): boolean | Tls
 }
 
 function certificatesFrom(env: Environment): TlsOptions | undefined {
-  const ca = firstSet(env, 'MILLRACE_TLS_CA', 'ZEEBE_CA_CERTIFICATE_PATH', 'CAMUNDA_CUSTOM_ROOT_CERT_PATH');
+  const ca = firstSet(env, 'MILLRACE_TLS_CA', 'ZEEBE_CA_CERTIFICATE_PATH', 'CAMUNDA_CUSTOM_ROOT_CERT_PATH', 'CAMUNDA_CA_CERTIFICATE_PATH');
   const cert = firstSet(env, 'MILLRACE_TLS_CERT', 'ZEEBE_CLIENT_SSL_CERT_CHAIN_PATH', 'CAMUNDA_CUSTOM_CERT_CHAIN_PATH');
   const key = firstSet(env, 'MILLRACE_TLS_KEY', 'ZEEBE_CLIENT_SSL_PRIVATE_KEY_PATH', 'CAMUNDA_CUSTOM_PRIVATE_KEY_PATH');
-  const serverName = firstSet(env, 'MILLRACE_TLS_SERVER_NAME', 'ZEEBE_OVERRIDE_AUTHORITY');
+  const serverName = firstSet(env, 'MILLRACE_TLS_SERVER_NAME', 'ZEEBE_OVERRIDE_AUTHORITY', 'CAMUNDA_OVERRIDE_AUTHORITY');
   if (ca === undefined && cert === undefined && key === undefined && serverName === undefined) return undefined;
   return { ca, cert, key, serverName };
 }
 
 /** The Java client and zbctl read milliseconds or a duration with a unit from this variable. */
 function keepaliveFrom(env: Environment): Duration | undefined {
-  const text = firstSet(env, 'MILLRACE_KEEPALIVE', 'ZEEBE_KEEP_ALIVE');
+  const text = firstSet(env, 'MILLRACE_KEEPALIVE', 'ZEEBE_KEEP_ALIVE', 'CAMUNDA_KEEP_ALIVE');
   if (text === undefined) return undefined;
   return /^\d+$/.test(text) ? Number(text) : (text as Duration);
 }

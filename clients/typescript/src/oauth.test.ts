@@ -3,10 +3,13 @@
  * authenticate on the wire.
  */
 import { createServer } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { describe, expect, it, vi } from 'vitest';
+import { authority, serverCertificate, serverKey } from '../test/certificates.ts';
 import { fault, startStubGateway } from '../test/stub-gateway.ts';
 import { createClient } from './client.ts';
+import { optionsFromEnvironment } from './environment.ts';
 import { OAuthAuthenticator } from './oauth.ts';
 
 const options = { url: 'http://tokens.invalid/token', clientId: 'me', clientSecret: 's', audience: 'zeebe' };
@@ -73,18 +76,63 @@ describe('oauth', () => {
   });
 
   it('remembers a failure, longer each time, and forgets it with success', async () => {
-    const outside = endpoint(refusal(503), refusal(503), token('a'));
+    const outside = endpoint(refusal(503), refusal(503), refusal(503), refusal(503), token('a'));
     const oauth = new OAuthAuthenticator(options, outside);
     await expect(oauth.authorization()).rejects.toMatchObject({ code: 'UNAVAILABLE', retryable: true });
     await expect(oauth.authorization()).rejects.toMatchObject({ code: 'UNAVAILABLE' });
-    expect(outside.fetch).toHaveBeenCalledTimes(1);
+    expect(outside.fetch).toHaveBeenCalledTimes(3);
     outside.now += 1_000;
     await expect(oauth.authorization()).rejects.toMatchObject({ code: 'UNAVAILABLE' });
     outside.now += 1_999;
     await expect(oauth.authorization()).rejects.toMatchObject({ code: 'UNAVAILABLE' });
-    expect(outside.fetch).toHaveBeenCalledTimes(2);
+    expect(outside.fetch).toHaveBeenCalledTimes(4);
     outside.now += 1;
     await expect(oauth.authorization()).resolves.toBe('Bearer a');
+  });
+
+  it('hides a short fault of the endpoint, but does not repeat a refusal', async () => {
+    const flaky = endpoint(refusal(503), () => Promise.reject(new TypeError('fetch failed')), token('a'));
+    await expect(new OAuthAuthenticator(options, flaky).authorization()).resolves.toBe('Bearer a');
+    const refusing = endpoint(refusal(401));
+    await expect(new OAuthAuthenticator({ ...options, clientAuth: 'post' }, refusing).authorization()).rejects.toThrow('401');
+    expect(refusing.fetch).toHaveBeenCalledTimes(1);
+  });
+
+  it('sends the secret by Basic when the form is refused, and stays with that', async () => {
+    const outside = endpoint(refusal(401), token('a'), token('b'));
+    const oauth = new OAuthAuthenticator({ ...options, clientId: 'm e', clientSecret: 'ü:+' }, outside);
+    await expect(oauth.authorization()).resolves.toBe('Bearer a');
+    outside.now += 300_000;
+    await expect(oauth.authorization()).resolves.toBe('Bearer b');
+    const basic = `Basic ${btoa('m+e:%C3%BC%3A%2B')}`;
+    expect(outside.fetch.mock.calls.map(([, init]) => new Headers(init?.headers).get('authorization'))).toEqual([null, basic, basic]);
+    expect(outside.bodies[2]).toBe('grant_type=client_credentials&audience=zeebe');
+  });
+
+  it('trusts the authority that it is given, and no unknown one', async () => {
+    const server = createTlsServer({ cert: serverCertificate, key: serverKey }, (_request, response) =>
+      response.end('{"access_token":"a"}'),
+    );
+    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+    const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}/token`;
+    const ask = async (ca?: string) => new OAuthAuthenticator({ ...options, url, ca }, { fetch, nowMs: Date.now }).authorization();
+    try {
+      await expect(ask(authority)).resolves.toBe('Bearer a');
+      await expect(ask()).rejects.toThrow('auth.ca');
+    } finally {
+      server.close();
+    }
+  });
+
+  it("reads the variables of Camunda's clients, with their default audience", () => {
+    const id = { CAMUNDA_CLIENT_ID: 'a', CAMUNDA_CLIENT_SECRET: 'b' };
+    const env = { ...id, CAMUNDA_AUTHORIZATION_SERVER_URL: 'u', CAMUNDA_TOKEN_RESOURCE: 'r', CAMUNDA_CA_CERTIFICATE_PATH: 'ca.pem' };
+    expect(optionsFromEnvironment({ ...env, CAMUNDA_DEFAULT_TENANT_ID: 'north', CAMUNDA_OVERRIDE_AUTHORITY: 'g' })).toMatchObject({
+      auth: { url: 'u', audience: 'zeebe.camunda.io', resource: 'r', ca: 'ca.pem' },
+      tls: { ca: 'ca.pem', serverName: 'g' },
+      tenantId: 'north',
+    });
+    expect(optionsFromEnvironment({ ...id, MILLRACE_OAUTH_URL: 'u' }).auth).toMatchObject({ audience: undefined });
   });
 
   it('uses a token to its end while the endpoint is down', async () => {

@@ -2,9 +2,11 @@
  * OAuth 2.0 client credentials (RFC 6749, section 4.4). All calls share one token, which is fetched
  * by one request at a time.
  */
+import pRetry from 'p-retry';
 import type { Authenticator } from './authenticator.ts';
 import { type Duration, parseDuration } from './duration.ts';
-import { MillraceError, messageOf } from './errors.ts';
+import { invalidArgument, MillraceError } from './errors.ts';
+import { postForm, type TokenResponse } from './token-request.ts';
 
 /** The token endpoint, and the credentials for it. */
 export interface OAuthOptions {
@@ -16,6 +18,15 @@ export interface OAuthOptions {
   readonly audience?: string | undefined;
   /** Permissions of the token, separated by spaces. Default: not sent. */
   readonly scope?: string | undefined;
+  /** The resource that the token is for (RFC 8707). Default: not sent. */
+  readonly resource?: string | undefined;
+  /**
+   * How the secret is sent: in the form, or by HTTP Basic (RFC 6749, section 2.3.1). Default: in the
+   * form, and by Basic if the endpoint refuses that.
+   */
+  readonly clientAuth?: 'post' | 'basic' | undefined;
+  /** Authorities to trust for the endpoint besides those of the system: PEM text, bytes, or the path of a file. */
+  readonly ca?: Uint8Array | string | undefined;
   /** How long before its end a token is replaced; half of its life at most. Default: 30 s. */
   readonly refreshAhead?: Duration | undefined;
   /**
@@ -62,6 +73,8 @@ const TOKEN_AGE_MIN_MS = 10_000;
 const TOKEN_LIFE_DEFAULT_SECONDS = 300;
 /** A failure is remembered for up to this many times `failureMemory`. */
 const FAILURE_MEMORY_FACTOR_MAX = 10;
+/** Quick attempts after the first failure of an endpoint that worked; waits in milliseconds. */
+const QUICK_RETRIES = { retries: 2, minTimeout: 100, randomize: true, maxRetryTime: 2_000 };
 /** Characters of an answer that are shown in an error. */
 const SHOWN_CHARACTERS_MAX = 200;
 
@@ -71,12 +84,19 @@ export class OAuthAuthenticator implements Authenticator {
   readonly #platform: OAuthPlatform;
   readonly #refreshAheadMs: number;
   readonly #failureMemoryMs: number;
+  /** The way of sending the secret that is tried first. */
+  #clientAuth: 'post' | 'basic';
   #token: Token | undefined;
   #failure: Failure | undefined;
   /** The request that is under way. */
   #pending: Promise<string> | undefined;
 
   constructor(options: OAuthOptions, platform: OAuthPlatform) {
+    this.#clientAuth = options.clientAuth ?? 'post';
+    if (!['post', 'basic'].includes(this.#clientAuth))
+      throw invalidArgument(
+        `Expected auth.clientAuth or MILLRACE_OAUTH_CLIENT_AUTH to be post or basic, but got ${JSON.stringify(options.clientAuth)}`,
+      );
     this.#options = options;
     this.#platform = platform;
     this.#refreshAheadMs = parseDuration(options.refreshAhead ?? '30s');
@@ -106,7 +126,11 @@ export class OAuthAuthenticator implements Authenticator {
 
   async #renew(): Promise<string> {
     try {
-      this.#token = await fetchToken(this.#options, this.#platform, this.#refreshAheadMs);
+      this.#token = await pRetry(() => this.#fetchToken(), {
+        ...QUICK_RETRIES,
+        // An endpoint that is known to be down is asked once for each `failureMemory`.
+        shouldRetry: ({ error }) => this.#failure === undefined && error instanceof MillraceError && error.retryable,
+      });
       this.#failure = undefined;
       return this.#token.header;
     } catch (thrown) {
@@ -119,38 +143,44 @@ export class OAuthAuthenticator implements Authenticator {
       this.#pending = undefined;
     }
   }
-}
 
-async function fetchToken(options: OAuthOptions, platform: OAuthPlatform, refreshAheadMs: number): Promise<Token> {
-  const form = new URLSearchParams({ grant_type: 'client_credentials', client_id: options.clientId, client_secret: options.clientSecret });
-  if (options.audience !== undefined) form.set('audience', options.audience);
-  if (options.scope !== undefined) form.set('scope', options.scope);
-  const { response, text } = await requestToken(options, platform.fetch, form);
-  if (!response.ok) throw endpointError(response.status, text);
-  const answer = readAnswer(text);
-  const nowMs = platform.nowMs();
-  const lifeMs = answer.lifeSeconds * 1_000;
-  const aheadMs = Math.min(refreshAheadMs, lifeMs / 2);
-  return { header: `Bearer ${answer.token}`, fetchedAtMs: nowMs, refreshAtMs: nowMs + lifeMs - aheadMs, endsAtMs: nowMs + lifeMs };
-}
-
-async function requestToken(
-  options: OAuthOptions,
-  fetch: typeof globalThis.fetch,
-  form: URLSearchParams,
-): Promise<{ response: Response; text: string }> {
-  try {
-    const response = await fetch(options.url, {
-      method: 'POST',
-      body: form.toString(),
-      headers: { 'content-type': 'application/x-www-form-urlencoded', accept: 'application/json' },
-      signal: AbortSignal.timeout(parseDuration(options.timeout ?? '10s')),
-    });
-    return { response, text: await response.text() };
-  } catch (error) {
-    const reason = `Expected the token endpoint to answer, but ${messageOf(error)}`;
-    throw new MillraceError('UNAVAILABLE', reason, { retryable: true, details: { reason, notWritten: true }, cause: error });
+  async #fetchToken(): Promise<Token> {
+    const { status, text } = await this.#authenticate();
+    if (!isSuccess(status)) throw endpointError(status, text);
+    const answer = readAnswer(text);
+    const nowMs = this.#platform.nowMs();
+    const lifeMs = answer.lifeSeconds * 1_000;
+    const aheadMs = Math.min(this.#refreshAheadMs, lifeMs / 2);
+    return { header: `Bearer ${answer.token}`, fetchedAtMs: nowMs, refreshAtMs: nowMs + lifeMs - aheadMs, endsAtMs: nowMs + lifeMs };
   }
+
+  /** Sends the secret in the way that worked last, and in the other one if that is refused. */
+  async #authenticate(): Promise<TokenResponse> {
+    const first = await requestToken(this.#options, this.#clientAuth, this.#platform.fetch);
+    if (this.#options.clientAuth !== undefined || (first.status !== 400 && first.status !== 401)) return first;
+    const other = this.#clientAuth === 'post' ? 'basic' : 'post';
+    const second = await requestToken(this.#options, other, this.#platform.fetch);
+    if (isSuccess(second.status)) this.#clientAuth = other;
+    // A 400 says more than a 401: it names what is wrong besides the secret, such as the scope.
+    return second.status === 401 || second.status === first.status ? first : second;
+  }
+}
+
+const isSuccess = (status: number): boolean => status >= 200 && status < 300;
+
+function requestToken(options: OAuthOptions, clientAuth: 'post' | 'basic', fetch: typeof globalThis.fetch): Promise<TokenResponse> {
+  const { url, clientId, clientSecret, ca } = options;
+  const form = new URLSearchParams({ grant_type: 'client_credentials' });
+  const headers: Record<string, string> = { 'content-type': 'application/x-www-form-urlencoded', accept: 'application/json' };
+  if (clientAuth === 'basic') {
+    const encoded = [clientId, clientSecret].map((text) => new URLSearchParams({ '': text }).toString().slice(1));
+    headers['authorization'] = `Basic ${btoa(encoded.join(':'))}`;
+  } else {
+    form.set('client_id', clientId);
+    form.set('client_secret', clientSecret);
+  }
+  for (const name of ['audience', 'scope', 'resource'] as const) if (options[name] !== undefined) form.set(name, options[name]);
+  return postForm({ url, headers, body: form.toString(), ca, timeoutMs: parseDuration(options.timeout ?? '10s') }, fetch);
 }
 
 function endpointError(httpStatus: number, text: string): MillraceError {

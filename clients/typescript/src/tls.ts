@@ -84,7 +84,8 @@ function readCertificates({ ca, cert, key }: TlsOptions): Certificates {
   return { ca: pem('tls.ca', ca), cert: pem('tls.cert', cert), key: pem('tls.key', key) };
 }
 
-function pem(name: string, source: Uint8Array | string | undefined): Buffer | null {
+/** Reads PEM text, bytes or a file. `name` is the option, for the error. */
+export function pem(name: string, source: Uint8Array | string | undefined): Buffer | null {
   if (source === undefined) return null;
   if (typeof source !== 'string') return Buffer.from(source);
   if (source.includes('-----BEGIN ')) return Buffer.from(source);

@@ -1,0 +1,63 @@
+/** One HTTP request to a token endpoint, which may have a certificate of a private authority. */
+import type { IncomingMessage } from 'node:http';
+import { request as httpsRequest } from 'node:https';
+import { MillraceError, messageOf } from './errors.ts';
+import { pem } from './tls.ts';
+
+export interface TokenRequest {
+  readonly url: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string;
+  readonly timeoutMs: number;
+  /** Authorities to trust besides those of the system. */
+  readonly ca: Uint8Array | string | undefined;
+}
+
+export interface TokenResponse {
+  readonly status: number;
+  readonly text: string;
+}
+
+/** Codes of OpenSSL for a certificate whose authority is unknown. */
+const UNTRUSTED = /SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)|CERT_UNTRUSTED|CERT_SIGNATURE/;
+/** Largest answer that is read, in characters. */
+const ANSWER_CHARACTERS_MAX = 1_000_000;
+
+/** Rejects with UNAVAILABLE when there is no answer. */
+export async function postForm(request: TokenRequest, fetch: typeof globalThis.fetch): Promise<TokenResponse> {
+  const { url, headers, body, ca } = request;
+  const signal = AbortSignal.timeout(request.timeoutMs);
+  try {
+    try {
+      const response = await fetch(url, { method: 'POST', body, headers, signal });
+      return { status: response.status, text: await response.text() };
+    } catch (error) {
+      // Node's fetch takes no authorities. Nothing was sent, because the handshake failed.
+      if (ca === undefined || !UNTRUSTED.test(causeOf(error).code ?? '')) throw error;
+      return await postTrusting(request, signal);
+    }
+  } catch (error) {
+    const { code = '', message } = causeOf(error);
+    const cure = UNTRUSTED.test(code) ? '. Name its certificate authority in auth.ca or MILLRACE_TLS_CA' : '';
+    const reason = `Expected the token endpoint to answer, but ${messageOf(error)}${message ? `: ${message}` : ''}${cure}`;
+    throw new MillraceError('UNAVAILABLE', reason, { retryable: true, details: { reason, notWritten: true }, cause: error });
+  }
+}
+
+/** What is behind "fetch failed". */
+function causeOf(error: unknown): { readonly code?: string; readonly message?: string } {
+  return (error as { cause?: object } | undefined)?.cause ?? {};
+}
+
+async function postTrusting({ url, headers, body, ca }: TokenRequest, signal: AbortSignal): Promise<TokenResponse> {
+  const options = { method: 'POST', headers, signal, agent: false, ca: pem('auth.ca', ca) ?? [] };
+  const response = await new Promise<IncomingMessage>((resolve, reject) =>
+    httpsRequest(url, options, resolve).on('error', reject).end(body),
+  );
+  let text = '';
+  for await (const part of response.setEncoding('utf8')) {
+    text += String(part);
+    if (text.length > ANSWER_CHARACTERS_MAX) throw new Error(`its answer has more than ${ANSWER_CHARACTERS_MAX} characters`);
+  }
+  return { status: response.statusCode ?? 0, text };
+}
