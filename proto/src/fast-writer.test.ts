@@ -106,6 +106,15 @@ describe('fast writer', () => {
     expect(first).toEqual(Buffer.from([18, 1, 97]));
   });
 
+  it('writes doubles', () => {
+    fc.assert(
+      fc.property(fc.double(), fc.double(), (share, priority) => {
+        const message = WorkRequest.fromPartial({ subscribe: { pool: { share, priority } } });
+        expect(WorkRequest.decode(encodeMessage(WorkRequest, message))).toEqual(WorkRequest.decode(WorkRequest.encode(message).finish()));
+      }),
+    );
+  });
+
   it('has every method the generated code calls', () => {
     const folder = join(import.meta.dirname, 'gen');
     const sources = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'));
@@ -114,6 +123,6 @@ describe('fast writer', () => {
         [...readFileSync(join(folder, name), 'utf8').matchAll(/writer\.uint32\(\d+\)\.(\w+)\(/g)].map((match) => match[1]),
       ),
     );
-    expect([...called].sort()).toEqual(['bool', 'bytes', 'fork', 'int32', 'int64', 'string', 'uint32', 'uint64']);
+    expect([...called].sort()).toEqual(['bool', 'bytes', 'double', 'fork', 'int32', 'int64', 'string', 'uint32', 'uint64']);
   });
 });
