@@ -26,8 +26,8 @@ export interface JobContext {
   /** Id of the cluster the job came from. */
   readonly cluster: string;
   /**
-   * Sets variables local to the job's element, so that others can see how far it is. Failures are
-   * logged, not thrown.
+   * Saves a checkpoint: variables local to the job's element, which others can see and the next attempt
+   * of the job gets. They are written in order, and before the outcome. Failures are logged, not thrown.
    */
   progress(variables: object): void;
 }

@@ -56,6 +56,7 @@ export { type LeaseRenewalOptions, leaseRenewal } from './interceptors/lease-ren
 export { jobFields, loggingContext } from './interceptors/logging-context.ts';
 export { type MetricsApi, openTelemetryRecorder } from './interceptors/open-telemetry-recorder.ts';
 export { rateLimit } from './interceptors/rate-limit.ts';
+export { type RetryOptions, retry } from './interceptors/retry.ts';
 export { type TimeOutOptions, timeOut } from './interceptors/time-out.ts';
 export { type SpanContext, type TraceApi, type TraceSpan, type TracingOptions, tracing } from './interceptors/tracing.ts';
 export { type ValidationOptions, validation } from './interceptors/validation.ts';
@@ -77,7 +78,7 @@ export {
 export type { FailurePolicy, Settled, SettledKind } from './report.ts';
 export type { SettledJob } from './runner.ts';
 export type { RunningWorker } from './running-worker.ts';
-export { type DrainOnSignalOptions, drainOnSignal } from './sigterm.ts';
+export { type Drainable, type DrainOnSignalOptions, drainOnSignal } from './sigterm.ts';
 export type { SourceMode } from './sources/source.ts';
 export type { ClusterStatus, SourceStatus, WorkerState, WorkerStatus } from './status.ts';
 export type { TaskOptions } from './task.ts';

@@ -30,6 +30,7 @@ export const layers = [
   'validation',
   'idempotency',
   'lease-renewal',
+  'retry',
   'time-out',
   'user',
 ] as const;

@@ -55,7 +55,7 @@ export interface WorkerOptions<U extends readonly AnyInterceptor[] = readonly An
   readonly longPoll?: Duration;
   /** How often a push source polls for jobs the stream passed over; default '30s'. */
   readonly backlogPoll?: Duration;
-  /** Tenants whose jobs are wanted; default the broker's. */
+  /** Tenants whose jobs are wanted; default those of `MILLRACE_WORKER_TENANT_IDS`, else the client's. */
   readonly tenants?: readonly string[];
   /**
    * Interceptors of all tasks, outermost first; built-in ones take their places outside of yours

@@ -42,6 +42,8 @@ export interface ErrorOutcome extends Marked {
 /** Returns the job with its retries untouched. */
 export interface GiveBackOutcome extends Marked {
   readonly kind: 'giveBack';
+  /** Wait before the broker offers the job again; default none. */
+  readonly backoff?: Duration;
 }
 
 /** The job will be completed elsewhere. */

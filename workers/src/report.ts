@@ -72,6 +72,12 @@ const settledKinds: Readonly<Record<JobCommand['kind'], SettledKind>> = {
 /** Reports an outcome. Resolves with how the job ended, and never rejects. */
 export async function report(job: Pick<Job, 'key' | 'retries'>, outcome: Outcome, context: ReportContext): Promise<Settled> {
   if (outcome.kind === 'later') return { kind: 'later', attempts: 0, ambiguous: false, problem: undefined };
+  if (outcome.kind === 'giveBack' && outcome.backoff !== undefined) {
+    // Only a failure can name a wait. With the same retries it costs the job nothing.
+    const failure = { retries: job.retries, message: 'given back by the worker', variables: undefined };
+    const settled = await send(job.key, { kind: 'fail', ...failure, backoffMs: durationMs(outcome.backoff) }, context);
+    return settled.kind === 'failed' ? { ...settled, kind: 'given-back' } : settled;
+  }
   const command = commandOf(job, outcome, context.failure);
   if (command.kind === 'fail') context.onFailure(command, outcome.kind === 'fail' ? outcome.cause : undefined);
   const first = await send(job.key, command, context);

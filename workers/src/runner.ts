@@ -15,6 +15,7 @@ import { Lease } from './lease.ts';
 import { type Logger, withFields } from './log.ts';
 import type { TypeMetrics } from './metrics.ts';
 import { type Outcome, outcome } from './outcome.ts';
+import { ProgressWriter } from './progress-writer.ts';
 import { report, type Settled } from './report.ts';
 import type { Task } from './task.ts';
 import { pause, type Timing } from './timing.ts';
@@ -85,8 +86,6 @@ const ATTEMPTS_MAX = 10_000;
  * be ours.
  */
 const LAST_REPORT_MS = 2_000;
-/** Longest time to write a progress report, in milliseconds. */
-const PROGRESS_MS_MAX = 10_000;
 
 /** After these the broker has no such job any more. */
 const finalKinds: ReadonlySet<Settled['kind']> = new Set(['completed', 'error-thrown', 'gone']);
@@ -196,7 +195,7 @@ export class Runner {
 
   /** Calls the handler and reports its outcome. */
   async #run(held: HeldJob): Promise<Settled> {
-    const { timing, draining, isPaused, metricsOf, onStart, log } = this.#context;
+    const { timing, draining, isPaused, metricsOf, onStart, log, stop } = this.#context;
     const { raw, task, cluster, lease } = held;
     // The broker took the job back when its lease ended, and may have given it to another worker:
     // begun here, it would run twice.
@@ -212,8 +211,19 @@ export class Runner {
     held.phase = 'working';
     onStart(job);
     const beganAtMs = timing.now();
-    const end = await task.work(job, contextOf(held, log));
+    let checkpoints: ProgressWriter | undefined;
+    let isWorking = true;
+    const progress = (variables: object) => {
+      // A handler that outlives its time-out must not overwrite the checkpoints of the next attempt.
+      if (!isWorking) return;
+      checkpoints ??= new ProgressWriter({ raw, gateway: cluster.gateway, lease, log, stop });
+      checkpoints.write(variables);
+    };
+    const end = await task.work(job, contextOf(held, log, progress));
+    isWorking = false;
     metrics.handlerMs += timing.now() - beganAtMs;
+    // The next attempt must find the last checkpoint.
+    if (checkpoints?.written) await checkpoints.written;
     return this.#settle(held, end);
   }
 
@@ -281,7 +291,7 @@ function lateMessage({ raw, task, sinceMs }: HeldJob, nowMs: number): string {
 }
 
 /** What the handler gets beside the job. */
-function contextOf({ raw, cluster, task, lease, attempt }: HeldJob, log: Logger): JobContext {
+function contextOf({ raw, cluster, task, lease, attempt }: HeldJob, log: Logger, progress: JobContext['progress']): JobContext {
   let jobLog: Logger | undefined;
   return {
     signal: lease.signal,
@@ -292,11 +302,6 @@ function contextOf({ raw, cluster, task, lease, attempt }: HeldJob, log: Logger)
     },
     attempt,
     cluster: cluster.id,
-    progress(variables) {
-      const limits = { deadlineMs: PROGRESS_MS_MAX, signal: lease.signal };
-      cluster.gateway.progress?.(raw.elementInstanceKey, variables, limits).catch((error: unknown) => {
-        log.warn('progress not written', { code: 'worker-progress-failed', jobKey: raw.key, error: messageOf(error) });
-      });
-    },
+    progress,
   };
 }

@@ -3,8 +3,10 @@
  * lease. No other file listens to the process.
  */
 import { checkNames, type NamesOf } from '@millrace/client';
+import type { Unsubscribable } from 'rxjs';
 import type { DrainReport } from './drain.ts';
 import { type Duration, durationMs } from './duration.ts';
+import { drainPipelines } from './pipelines.ts';
 import type { RunningWorker } from './running-worker.ts';
 
 /** How to end. */
@@ -20,27 +22,39 @@ export interface DrainOnSignalOptions {
   readonly onDrained?: (reports: readonly DrainReport[]) => void;
 }
 
+const hasMethod = (value: unknown, name: string) => typeof (value as Record<string, unknown> | null)?.[name] === 'function';
+
 const optionNames: NamesOf<DrainOnSignalOptions> = { signals: true, deadline: true, onDrained: true };
 
+/** A worker, or the subscription of an RxJS pipeline. */
+export type Drainable = RunningWorker | Unsubscribable;
+
 /**
- * Drains the workers on the first SIGTERM or SIGINT, then ends the process. Returns how to stop
- * listening.
+ * On the first SIGTERM or SIGINT, drains the workers and every RxJS pipeline of the process, then ends
+ * the process. Pipelines need not be named; subscriptions that are named are unsubscribed after the
+ * drain. Returns how to stop listening. Throws a TypeError for what is neither.
  *
  * @example
  * drainOnSignal(running, { deadline: '20s' });
  */
-export function drainOnSignal(workers: RunningWorker | readonly RunningWorker[], options: DrainOnSignalOptions = {}): () => void {
+export function drainOnSignal(workers: Drainable | readonly Drainable[] = [], options: DrainOnSignalOptions = {}): () => void {
   checkNames('options of drainOnSignal', options, optionNames);
   const { signals = ['SIGTERM', 'SIGINT'], deadline } = options;
   const drainOptions = deadline === undefined ? {} : { deadline: durationMs(deadline) };
   const onDrained = options.onDrained ?? ((reports) => process.exit(reports.every(({ left }) => left.length === 0) ? 0 : 1));
-  const all: readonly RunningWorker[] = 'drain' in workers ? [workers] : workers;
+  const all = [workers].flat();
+  if (!all.every((one) => hasMethod(one, 'drain') || hasMethod(one, 'unsubscribe')))
+    throw new TypeError('Expected drainOnSignal to get running workers or subscriptions: pass what run() or subscribe() returns');
   const stop = () => {
     for (const signal of signals) process.off(signal, begin);
   };
   const begin = () => {
     stop();
-    void Promise.all(all.map((running) => running.drain(drainOptions))).then(onDrained);
+    const drains = all.flatMap((one) => ('drain' in one ? [one.drain(drainOptions)] : []));
+    void Promise.all([Promise.all(drains), drainPipelines(drainOptions)]).then((reports) => {
+      for (const one of all) if (!('drain' in one)) one.unsubscribe();
+      onDrained(reports.flat());
+    });
   };
   for (const signal of signals) process.on(signal, begin);
   return stop;

@@ -48,6 +48,15 @@ function checkOptions(options: WorkerOptions): void {
     throw new RangeError(`Expected source to be one of ${sourceChoices.join(', ')}, but got ${JSON.stringify(source)}`);
 }
 
+function tenantsFromEnvironment(env: Readonly<Record<string, string | undefined>>): readonly string[] {
+  const names = ['MILLRACE_WORKER_TENANT_IDS', 'CAMUNDA_DEFAULT_JOB_WORKER_TENANT_IDS', 'ZEEBE_DEFAULT_JOB_WORKER_TENANT_IDS'];
+  const list = names.map((name) => env[name]?.trim()).find(Boolean) ?? '';
+  return list
+    .split(',')
+    .map((tenant) => tenant.trim())
+    .filter(Boolean);
+}
+
 /** A declared task. Each worker makes its own, so that none of them gives back what waits for another's batch. */
 interface DeclaredTask {
   readonly type: string;
@@ -64,7 +73,7 @@ function builder<C extends object>(
     timing,
     max: options.max ?? workerDefaults.max,
     lease: options.lease ?? workerDefaults.lease,
-    tenants: options.tenants ?? [],
+    tenants: options.tenants ?? tenantsFromEnvironment(options.connect?.env ?? process.env),
     use,
   };
   const add = (type: string, create: () => Task): WorkerBuilder<C> => {

@@ -22,6 +22,7 @@ import { leaseRenewal } from './lease-renewal.ts';
 import { jobFields, loggingContext } from './logging-context.ts';
 import { type MetricsApi, openTelemetryRecorder } from './open-telemetry-recorder.ts';
 import { rateLimit } from './rate-limit.ts';
+import { retry } from './retry.ts';
 import { timeOut } from './time-out.ts';
 import { tracing } from './tracing.ts';
 import { validation } from './validation.ts';
@@ -79,6 +80,7 @@ test('built-in ones take their places, however they are listed; those of the use
     validation: validation({}),
     idempotency: idempotency(),
     'lease-renewal': leaseRenewal({ lease: 1 }),
+    retry: retry(),
     'time-out': timeOut({ limit: 1 }),
     tracing: tracing({ api: openTelemetry }),
   };
@@ -357,7 +359,7 @@ test('metrics and traces see begin and end', async () => {
     { type: 'mail' },
     { use: [jobMetrics(recorder), tracing({ api })] },
   );
-  expect(seen).toEqual(['started mail', 'millrace.job.outcome=fail', 'status 2', 'boom', 'span end', 'ended fail']);
+  expect(seen).toEqual(['started mail', 'millrace.job.outcome=fail', 'error.type=Error', 'status 2', 'boom', 'span end', 'ended fail']);
 });
 
 describe('demand limits', () => {

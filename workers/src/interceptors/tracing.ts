@@ -80,6 +80,7 @@ export function tracing<Context>(options: TracingOptions<Context>): Interceptor<
       const result = await api.context.with(api.trace.setSpan(parent, span as never), () => next({ ...ctx, span }));
       span.setAttribute('millrace.job.outcome', result.kind);
       if (result.kind === 'fail') {
+        span.setAttribute('error.type', isError(result.cause) ? result.cause.name : '_OTHER');
         span.setStatus({ code: ERROR_STATUS, message: result.message });
         if (isError(result.cause)) span.recordException(result.cause);
       }

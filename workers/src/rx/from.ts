@@ -3,109 +3,101 @@
  * source: never more than `max` jobs are requested.
  */
 import { Observable } from 'rxjs';
-import { type Duration } from '../duration.ts';
-import type { Job, Variables } from '../job.ts';
-import type { ClusterOptions, SourceChoice, WorkerOptions } from '../options.ts';
-import type { Outcome } from '../outcome.ts';
-import type { SettledJob } from '../runner.ts';
+import { type Duration, durationMs } from '../duration.ts';
+import type { AnyInterceptor, HandlerContext } from '../interceptor.ts';
+import type { Variables } from '../job.ts';
+import { type ClusterOptions, type SourceChoice, type WorkerOptions, workerDefaults } from '../options.ts';
+import { type Outcome, outcome } from '../outcome.ts';
+import { type DrainPipeline, pipelines } from '../pipelines.ts';
 import type { TaskOptions } from '../task.ts';
 import { realTiming } from '../timing.ts';
 import { worker } from '../worker.ts';
 import type { LeasedJob } from './leased-job.ts';
+import { OpenJobs } from './open-jobs.ts';
 
-/** How jobs are asked for. */
+/** How jobs are asked for. `timeout` limits the time from the emission of a job to its `settle`. */
 export interface FromOptions
-  extends Omit<TaskOptions, 'input' | 'output' | 'timeout' | 'use'>,
+  extends Omit<TaskOptions, 'input' | 'output' | 'use'>,
     Pick<WorkerOptions, 'name' | 'log' | 'longPoll' | 'timing' | 'leakDetection'> {
   /** How long jobs in hand may take when the last subscriber has left; default '10s'. */
   readonly drainDeadline?: Duration;
 }
 
-/**
- * Jobs by long polls. Each subscription asks for itself; unsubscribing stops asking, lets what is
- * in hand be settled, and closes.
- */
-export function fromPoll<V = Variables>(cluster: ClusterOptions, type: string, options?: FromOptions): Observable<LeasedJob<V>> {
-  return from<V>([cluster], type, 'poll', options);
+/** With the options that give a pipeline its types. They wrap all that happens between the emission of a job and its `settle`. */
+export interface PipelineOptions<V, O, U extends readonly AnyInterceptor[]>
+  extends FromOptions,
+    Pick<TaskOptions<V, O>, 'input' | 'output'> {
+  /** Interceptors. What they add to the context is in the type of `ctx`. */
+  readonly use?: U;
 }
 
-/** Jobs by the best stream the broker offers, polls where it offers none. */
-export function fromStream<V = Variables>(cluster: ClusterOptions, type: string, options?: FromOptions): Observable<LeasedJob<V>> {
-  return from<V>([cluster], type, 'auto', options);
+/**
+ * Jobs by long polls. Each subscription asks for itself; unsubscribing stops asking, lets what is
+ * in hand be settled, and closes. It completes when `drainOnSignal` gets its signal.
+ */
+export function fromPoll<V = Variables, O = unknown, const U extends readonly AnyInterceptor[] = readonly AnyInterceptor[]>(
+  cluster: ClusterOptions,
+  type: string,
+  options?: PipelineOptions<V, O, U>,
+): Observable<LeasedJob<V, HandlerContext<U>, O>> {
+  return from([cluster], type, 'poll', options);
+}
+
+/** Like {@link fromPoll}, by the best stream the broker offers, and by polls where it offers none. */
+export function fromStream<V = Variables, O = unknown, const U extends readonly AnyInterceptor[] = readonly AnyInterceptor[]>(
+  cluster: ClusterOptions,
+  type: string,
+  options?: PipelineOptions<V, O, U>,
+): Observable<LeasedJob<V, HandlerContext<U>, O>> {
+  return from([cluster], type, 'auto', options);
 }
 
 /** Jobs of several clusters with one demand, shared by their weights and roles. */
-export function mergeClusters<V = Variables>(
+export function mergeClusters<V = Variables, O = unknown, const U extends readonly AnyInterceptor[] = readonly AnyInterceptor[]>(
   clusters: readonly ClusterOptions[],
   type: string,
-  options?: FromOptions & { readonly source?: SourceChoice },
-): Observable<LeasedJob<V>> {
+  options?: PipelineOptions<V, O, U> & { readonly source?: SourceChoice },
+): Observable<LeasedJob<V, HandlerContext<U>, O>> {
   const { source = 'auto', ...others } = options ?? {};
-  return from<V>(clusters, type, source, others);
+  return from(clusters, type, source, others);
 }
 
-function from<V>(
+function from<V, C extends object, O>(
   clusters: readonly ClusterOptions[],
   type: string,
   source: SourceChoice,
-  options: FromOptions = {},
-): Observable<LeasedJob<V>> {
-  const { name, log, longPoll, timing, leakDetection, drainDeadline = '10s', ...task } = options;
-  const given = { name, log, longPoll, timing, leakDetection, max: task.max };
+  options: PipelineOptions<V, O, readonly AnyInterceptor[]> = {},
+): Observable<LeasedJob<V, C, O>> {
+  const { name, log, longPoll, timing, leakDetection, drainDeadline, ...task } = options;
+  const given = { name, log, longPoll, timing, leakDetection, drainDeadline, max: task.max };
   // Absent options must stay absent, or they would hide the defaults.
   const present = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined)) as WorkerOptions;
-  const clock = timing ?? realTiming;
   return new Observable((subscriber) => {
-    /** Jobs that were settled here. They are called with what became of the job, or nothing when the worker has closed. */
-    const settling = new Map<string, (end?: SettledJob) => void>();
-    let isClosed = false;
+    // `repeat` and `concat` subscribe when a source completes, but the process is about to end.
+    if (pipelines().draining > 0) return undefined;
+    const jobs = new OpenJobs(timing ?? realTiming, durationMs(task.lease ?? workerDefaults.lease));
     const running = worker({ ...present, clusters, source })
-      .task<V>(
-        type,
-        task as TaskOptions<V, object>,
-        (job, ctx) =>
-          new Promise<Outcome<object>>((resolve) => {
-            const sinceMs = clock.now();
-            let ended: Promise<SettledJob> | undefined;
-            const settle = (end: Outcome): Promise<SettledJob> => {
-              ended ??= new Promise((fulfil) => {
-                const finish = (known?: SettledJob) => fulfil(known ?? { ...unconfirmed(job), heldMs: clock.now() - sinceMs });
-                if (isClosed) finish();
-                else settling.set(idOf(job), finish);
-                resolve(end as Outcome<object>);
-              });
-              return ended;
-            };
-            subscriber.next({ job, ctx, settle });
-          }),
-      )
+      .task<V>(type, task as TaskOptions<V, object>, (job, ctx) => {
+        if (subscriber.closed || ctx.signal.aborted) return outcome.giveBack();
+        return new Promise<Outcome<object>>((resolve) => {
+          // The interceptors have added to the context what their types say.
+          subscriber.next(jobs.lease(job, ctx, (end) => resolve(end as Outcome<object>)) as LeasedJob<V, C, O>);
+        });
+      })
       .run();
+    const drain: DrainPipeline = (drainOptions) => {
+      const drained = running.drain(drainOptions);
+      subscriber.complete();
+      return drained;
+    };
+    pipelines().open.add(drain);
     running.outcomes$.subscribe({
-      next(end) {
-        const id = `${end.cluster}/${end.key}`;
-        settling.get(id)?.(end);
-        settling.delete(id);
-      },
+      next: (end) => jobs.ended(end),
       complete() {
-        isClosed = true;
-        for (const finish of settling.values()) finish();
-        settling.clear();
+        jobs.close();
+        pipelines().open.delete(drain);
       },
     });
-    return () => void running.drain({ deadline: drainDeadline });
+    return () => void running.drain();
   });
 }
-
-/** The end of a job that was settled when its worker had closed. */
-const unconfirmed = ({ type, key, cluster }: Job<never> | Job<unknown>) =>
-  ({
-    type,
-    key,
-    cluster,
-    kind: 'unknown',
-    attempts: 0,
-    ambiguous: false,
-    problem: 'The worker had closed before the job was settled',
-  }) as const;
-
-const idOf = (job: Job<never> | Job<unknown>) => `${job.cluster}/${job.key}`;

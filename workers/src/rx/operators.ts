@@ -2,17 +2,24 @@
  * Operators for leased jobs. Jobs that wait inside them hold their credits, so no buffer can grow
  * beyond `max`.
  */
-import { Observable, type OperatorFunction } from 'rxjs';
+import { filter, type MonoTypeOperatorFunction, Observable, type OperatorFunction } from 'rxjs';
+import type { JobContext } from '../context.ts';
 import { type Duration, durationMs } from '../duration.ts';
 import { messageOf } from '../errors.ts';
 import { type Handler, settle } from '../handler.ts';
 import type { Job, Variables } from '../job.ts';
-import { type Outcome, outcome, outcomeOfError, outcomeOfValue } from '../outcome.ts';
+import { isOutcome, type Outcome, outcome, outcomeOfError, outcomeOfValue } from '../outcome.ts';
 import type { SettledJob } from '../runner.ts';
 import { type Cancel, realTiming, type Timing } from '../timing.ts';
-import type { LeasedJob } from './leased-job.ts';
+import { holdJob, type LeasedJob, watchJob } from './leased-job.ts';
 
-async function work<V>({ job, ctx, settle: end }: LeasedJob<V>, handler: Handler<V>): Promise<SettledJob> {
+/** A handler in a pipeline. The source decides what it must return: with an `output` schema, that type. */
+export type JobHandler<V, C extends object, O> = Handler<V, [O][O extends unknown ? 0 : never] & object, C & JobContext>;
+
+async function work<V, C extends object, O>(
+  { job, ctx, settle: end }: LeasedJob<V, C, O>,
+  handler: JobHandler<V, C, O>,
+): Promise<SettledJob> {
   // It was lost while it waited for its turn: another worker may have it.
   if (ctx.signal.aborted) return end(outcome.giveBack());
   let ending: Outcome;
@@ -21,20 +28,22 @@ async function work<V>({ job, ctx, settle: end }: LeasedJob<V>, handler: Handler
   } catch (error) {
     ending = outcomeOfError(error);
   }
-  return end(ending);
+  return end(ending as Outcome<O>);
 }
 
 /**
  * Completes when the source has and every job under way is settled. Unsubscribing leaves jobs under
  * way alone: they are settled all the same.
  */
-function lifted<V>(
-  onJob: (job: LeasedJob<V>, run: (work: Promise<SettledJob>) => void) => void,
-): OperatorFunction<LeasedJob<V>, SettledJob> {
+function lifted<V, C extends object, O>(
+  onJob: (job: LeasedJob<V, C, O>, run: (work: Promise<SettledJob>) => void) => void,
+): OperatorFunction<LeasedJob<V, C, O>, SettledJob> {
   return (source) =>
     new Observable((subscriber) => {
       let underWay = 0;
       let sourceEnded = false;
+      // All attempts of the retry interceptor end in one and the same value.
+      const emitted = new WeakSet<SettledJob>();
       const check = () => {
         if (sourceEnded && underWay === 0) subscriber.complete();
       };
@@ -42,12 +51,16 @@ function lifted<V>(
         underWay += 1;
         void ending.then((end) => {
           underWay -= 1;
-          subscriber.next(end);
+          if (!emitted.has(end)) subscriber.next(end);
+          emitted.add(end);
           check();
         });
       };
       return source.subscribe({
-        next: (job) => onJob(job, run),
+        next(job) {
+          holdJob(job);
+          onJob(job, run);
+        },
         error: (error: unknown) => subscriber.error(error),
         complete() {
           sourceEnded = true;
@@ -61,19 +74,56 @@ function lifted<V>(
  * Works on each job as it comes; the demand bounds how many at once. Emits what became of each. A
  * handler's error ends its job, never the stream.
  */
-export function mergeJobs<V = Variables>(handler: Handler<V>): OperatorFunction<LeasedJob<V>, SettledJob> {
-  return lifted((leased, run) => run(work(leased, handler)));
+export function mergeJobs<V = Variables, C extends object = JobContext, O = unknown>(
+  handler: JobHandler<V, C, O>,
+): OperatorFunction<LeasedJob<V, C, O>, SettledJob> {
+  return lifted<V, C, O>((leased, run) => run(work(leased, handler)));
+}
+
+/**
+ * Like `filter`, but settles the jobs that it drops, so their credits are free at once. A job for which
+ * `isWanted` throws fails.
+ *
+ * @example
+ * jobs$.pipe(filterJobs((job) => job.variables.total > 0, outcome.complete({ charged: false })));
+ */
+export function filterJobs<V = Variables, C extends object = JobContext, O = unknown>(
+  isWanted: (job: Job<V>) => boolean,
+  otherwise: Outcome,
+): MonoTypeOperatorFunction<LeasedJob<V, C, O>> {
+  if (!isOutcome(otherwise))
+    throw new TypeError('Expected the outcome of dropped jobs, such as outcome.complete(), as the second argument of filterJobs');
+  return filter(({ job, settle: end }) => {
+    let ending = otherwise;
+    try {
+      if (isWanted(job)) return true;
+    } catch (error) {
+      ending = outcomeOfError(error);
+    }
+    void end(ending as Outcome<O>);
+    return false;
+  });
 }
 
 /**
  * Works on jobs of one key one after another, of different keys side by side. Those that wait count
  * as held.
  */
-export function groupByKey<V = Variables>(keyOf: (job: Job<V>) => string, handler: Handler<V>): OperatorFunction<LeasedJob<V>, SettledJob> {
+export function groupByKey<V = Variables, C extends object = JobContext, O = unknown>(
+  keyOf: (job: Job<V>) => string,
+  handler: JobHandler<V, C, O>,
+): OperatorFunction<LeasedJob<V, C, O>, SettledJob> {
   return (source) => {
     const last = new Map<string, Promise<unknown>>();
+    const begun = new WeakSet<Job<V>>();
+    const begin = (leased: LeasedJob<V, C, O>) => {
+      if (!leased.ctx.signal.aborted) begun.add(leased.job);
+      return work(leased, handler);
+    };
     return source.pipe(
-      lifted<V>((leased, run) => {
+      lifted<V, C, O>((leased, run) => {
+        // A further attempt of the retry interceptor has the turn already, and would wait for itself.
+        if (begun.has(leased.job)) return run(work(leased, handler));
         let key: string;
         try {
           key = keyOf(leased.job);
@@ -81,7 +131,7 @@ export function groupByKey<V = Variables>(keyOf: (job: Job<V>) => string, handle
           return run(leased.settle(outcome.fail(`Expected a key for the job, but ${messageOf(error)}`, { cause: error })));
         }
         const before = last.get(key);
-        const turn = before ? before.then(() => work(leased, handler)) : work(leased, handler);
+        const turn = before ? before.then(() => begin(leased)) : begin(leased);
         last.set(key, turn);
         run(turn);
         void turn.then(() => {
@@ -93,8 +143,8 @@ export function groupByKey<V = Variables>(keyOf: (job: Job<V>) => string, handle
 }
 
 /** Some jobs together; each still owes its own `settle`. */
-export interface LeasedBatch<V = Variables> {
-  readonly jobs: readonly LeasedJob<V>[];
+export interface LeasedBatch<V = Variables, C extends object = JobContext> {
+  readonly jobs: readonly LeasedJob<V, C>[];
   /** Ends every job by its key; those without an entry by `otherwise`, default a failure. */
   settle(outcomes: ReadonlyMap<string, Outcome>, otherwise?: Outcome): Promise<readonly SettledJob[]>;
 }
@@ -108,16 +158,19 @@ export interface BatchJobsOptions {
   readonly timing?: Timing;
 }
 
-/** Collects jobs into batches. What waits when the subscriber leaves is given back. */
-export function batchJobs<V = Variables>({
+/**
+ * Collects jobs into batches. What waits when the subscriber leaves is given back. The jobs of an
+ * emitted batch have one lease to be settled or held.
+ */
+export function batchJobs<V = Variables, C extends object = JobContext>({
   size,
   linger = '200ms',
   timing = realTiming,
-}: BatchJobsOptions): OperatorFunction<LeasedJob<V>, LeasedBatch<V>> {
+}: BatchJobsOptions): OperatorFunction<LeasedJob<V, C>, LeasedBatch<V, C>> {
   const lingerMs = durationMs(linger);
   return (source) =>
     new Observable((subscriber) => {
-      let waiting: LeasedJob<V>[] = [];
+      let waiting: LeasedJob<V, C>[] = [];
       let cancel: Cancel | undefined;
       const flush = () => {
         cancel?.();
@@ -125,10 +178,12 @@ export function batchJobs<V = Variables>({
         const jobs = waiting.filter(({ ctx }) => !ctx.signal.aborted);
         for (const { ctx, settle: end } of waiting) if (ctx.signal.aborted) void end(outcome.giveBack());
         waiting = [];
+        for (const job of jobs) watchJob(job);
         if (jobs.length > 0) subscriber.next(batchOf(jobs));
       };
       const subscription = source.subscribe({
         next(job) {
+          holdJob(job);
           waiting.push(job);
           if (waiting.length >= size) flush();
           else cancel ??= timing.after(lingerMs, flush);
@@ -148,7 +203,7 @@ export function batchJobs<V = Variables>({
     });
 }
 
-function batchOf<V>(jobs: readonly LeasedJob<V>[]): LeasedBatch<V> {
+function batchOf<V, C extends object>(jobs: readonly LeasedJob<V, C>[]): LeasedBatch<V, C> {
   return {
     jobs,
     settle: (outcomes, otherwise) =>

@@ -167,9 +167,12 @@ function applyVariable(draft: Draft, record: TestRecord): void {
 
 function applyIncident(draft: Draft, record: TestRecord): void {
   const { key } = record;
+  // The record of an uncaught error has NO_CATCH_EVENT_FOUND in place of its element.
+  const element = draft.elements.get(textOf(record, 'elementInstanceKey'));
+  const named = textOf(record, 'elementId');
   draft.incidents.set(key, {
     key,
-    elementId: textOf(record, 'elementId'),
+    elementId: named === 'NO_CATCH_EVENT_FOUND' ? (element?.elementId ?? named) : named,
     errorType: textOf(record, 'errorType'),
     message: textOf(record, 'errorMessage'),
     resolved: record.intent === 'RESOLVED',

@@ -1,0 +1,51 @@
+/** Quick attempts: which failures are repeated, and when that ends. */
+import { expect, test } from 'vitest';
+import type { JobContext } from '../context.ts';
+import { BpmnError, NonRetryable, Retryable } from '../errors.ts';
+import { compose } from '../interceptor.ts';
+import type { Job } from '../job.ts';
+import { silentLogger } from '../log.ts';
+import { type RetryOptions, retry } from './retry.ts';
+import { timeOut } from './time-out.ts';
+
+async function run(options: RetryOptions, handler: (attempt: number, abort: () => void) => unknown, leaseMs = 60_000) {
+  const controller = new AbortController();
+  const deadlineMs = Date.now() + leaseMs;
+  const ctx = { signal: controller.signal, log: silentLogger, lease: { deadline: () => deadlineMs } } as JobContext;
+  let attempts = 0;
+  const work = compose([timeOut({ limit: 50 }), retry({ delay: 1, ...options })], () => handler(++attempts, () => controller.abort()));
+  const { kind } = await work({ type: 'work' } as Job, ctx);
+  return [kind, attempts];
+}
+
+const throws = (error: Error) => () => {
+  throw error;
+};
+
+test('a failure is repeated until it passes or the attempts are used up', async () => {
+  expect(await run({}, (attempt) => (attempt < 3 ? Promise.reject(new TypeError('no')) : {}))).toEqual(['complete', 3]);
+  expect(await run({ retries: 4 }, throws(new Retryable('no')))).toEqual(['fail', 5]);
+});
+
+test('the time-out applies to each attempt', async () => {
+  expect(await run({}, (attempt) => (attempt === 1 ? new Promise(() => {}) : {}))).toEqual(['complete', 2]);
+});
+
+test.each([
+  [new BpmnError('NO'), 'error'],
+  [new NonRetryable('no'), 'fail'],
+  [new Retryable('no', { backoff: '1m' }), 'fail'],
+])('%s is not repeated', async (error, kind) => {
+  expect(await run({}, throws(error))).toEqual([kind, 1]);
+});
+
+test('shouldRetry, the end of the lease and the signal each end the attempts', async () => {
+  const fails = throws(new Error('no'));
+  expect(await run({ shouldRetry: ({ cause }) => cause instanceof TypeError }, fails)).toEqual(['fail', 1]);
+  expect(await run({}, fails, 0)).toEqual(['fail', 1]);
+  expect(await run({ delay: '1m' }, (_, abort) => (abort(), fails()))).toEqual(['fail', 1]);
+});
+
+test('a result counts although the signal has aborted', async () => {
+  expect(await run({}, (_, abort) => abort())).toEqual(['complete', 1]);
+});

@@ -1,0 +1,100 @@
+/** Workers with several job types at a real broker, whose pool they use; and what else needs the real engine. */
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { BpmnError, Retryable } from '../errors.ts';
+import { silentLogger } from '../log.ts';
+import type { WorkerOptions } from '../options.ts';
+import type { RunningWorker } from '../running-worker.ts';
+import { createTestBroker, type TestBroker } from '../testing/broker/test-broker.ts';
+import { worker } from '../worker.ts';
+
+let testBroker: TestBroker;
+beforeAll(async () => {
+  testBroker = await createTestBroker({ partitions: 2 });
+  const content = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:z="http://camunda.org/schema/zeebe/1.0" id="d" targetNamespace="t">
+    <process id="one" isExecutable="true"><startEvent id="start" /><sequenceFlow id="flow" sourceRef="start" targetRef="task" />
+    <serviceTask id="task"><extensionElements><z:taskDefinition type="=type" /></extensionElements></serviceTask></process></definitions>`;
+  await testBroker.client.deploy({ name: 'one.bpmn', content });
+}, 120_000);
+afterAll(() => testBroker.close());
+
+const declare = (options: WorkerOptions) => worker({ address: testBroker.address, log: silentLogger, ...options });
+const runOne = (type: string) => testBroker.client.createInstance({ processId: 'one', variables: { type }, awaitResult: true });
+const nothing = () => {};
+
+function drainedAfterwards(running: RunningWorker): RunningWorker {
+  onTestFinished(async () => void (await running.drain()));
+  return running;
+}
+
+/** A handler that ends when `count` jobs have begun. */
+function meeting(count: number) {
+  const waiting: (() => void)[] = [];
+  return () =>
+    new Promise<void>((resolve) => {
+      if (waiting.push(resolve) >= count) for (const end of waiting) end();
+    });
+}
+
+test('one type gets all slots although others are idle, also after a pause of all', async () => {
+  const running = drainedAfterwards(
+    declare({ max: 6 }).task('idle-1', nothing).task('idle-2', nothing).task('a', meeting(6)).task('b', meeting(6)).run(),
+  );
+  await Promise.all(Array.from({ length: 6 }, () => runOne('a')));
+  running.pause();
+  await expect.poll(() => running.metrics().requested).toBe(0);
+  running.resume();
+  await Promise.all(Array.from({ length: 6 }, () => runOne('b')));
+  await expect.poll(() => running.metrics()).toMatchObject({ held: 0, requested: 6, types: { a: { surplus: 0 }, b: { surplus: 0 } } });
+});
+
+test('the max of a type and weights hold in the pool', async () => {
+  const now = { narrow: 0, credits: 0 };
+  const most = { ...now };
+  const count = (narrow: number, credits: number) => async () => {
+    most.narrow = Math.max(most.narrow, (now.narrow += narrow));
+    most.credits = Math.max(most.credits, (now.credits += credits));
+    await new Promise((resolve) => setTimeout(resolve, 5));
+    now.narrow -= narrow;
+    now.credits -= credits;
+  };
+  const running = drainedAfterwards(
+    declare({ max: 4 }).task('narrow', { max: 1 }, count(1, 1)).task('heavy', { weight: 3 }, count(0, 3)).run(),
+  );
+  await Promise.all(Array.from({ length: 16 }, (_, index) => runOne(index % 4 < 2 ? 'narrow' : 'heavy')));
+  expect(most.narrow).toBe(1);
+  expect(most.credits).toBeLessThanOrEqual(4);
+  expect(running.metrics().types).toMatchObject({ narrow: { surplus: 0 }, heavy: { surplus: 0 } });
+});
+
+test('a pool refuses a share that is no share, and returns unused credits', async () => {
+  const stream = await testBroker.client.openJobStream();
+  const request = { type: 'none', lease: '1m', onJobs: nothing } as const;
+  await expect(stream.subscribe({ ...request, pool: { share: -1 } })).rejects.toThrow('pool.share');
+  expect((await stream.subscribe(request)).pool).toBeUndefined();
+  const { pool } = await stream.subscribe({ ...request, pool: {} });
+  pool?.addCredits(3);
+  expect(await pool?.takeCredits(5)).toBe(3);
+  await stream.end();
+});
+
+test('the next attempt finds the last checkpoint', async () => {
+  const found: unknown[] = [];
+  const builder = declare({}).task('long', ({ variables }, ctx) => {
+    if (found.push(variables['page']) > 1) return;
+    for (let page = 1; page <= 20; page++) ctx.progress({ page });
+    throw new Retryable('again', { backoff: 0 });
+  });
+  drainedAfterwards(builder.run());
+  await runOne('long');
+  expect(found).toEqual([undefined, 20]);
+});
+
+test('the incident of an uncaught error is at the element that threw it', async () => {
+  drainedAfterwards(
+    declare({})
+      .task('throws', () => Promise.reject(new BpmnError('NOSTOCK')))
+      .run(),
+  );
+  const { processInstanceKey } = await testBroker.client.createInstance({ processId: 'one', variables: { type: 'throws' } });
+  await expect(testBroker.expectInstance(processInstanceKey).toHaveIncident({ elementId: 'task' })).resolves.not.toThrow();
+});
