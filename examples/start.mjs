@@ -57,4 +57,4 @@ await showDiagnosis(client, broker.management);
 console.log('\nA web shop\n');
 await showOrders(client, await pageOf(broker.rest));
 console.log(`\nThe broker stays up at ${broker.gateway} for your own clients; Ctrl-C ends it.`);
-console.log('Next: "npx millrace instances" lists what runs, and docs/guide/first-process.md shows your first own process.');
+console.log('Next: "npx --no-install millrace instances" lists what runs, and docs/guide/first-process.md shows your first own process.');

@@ -5,9 +5,14 @@ import typescript from 'typescript';
 import { root } from './run.mjs';
 
 const guides = readdirSync(join(root, 'docs'), { recursive: true }).map((file) => `docs/${file}`);
-const pages = ['README.md', 'clients/typescript/README.md', 'workers/README.md', 'conformance/README.md', ...guides].filter((page) =>
-  page.endsWith('.md'),
-);
+const pages = [
+  'README.md',
+  'bpmn/README.md',
+  'clients/typescript/README.md',
+  'workers/README.md',
+  'conformance/README.md',
+  ...guides,
+].filter((page) => page.endsWith('.md'));
 const options = {
   target: typescript.ScriptTarget.ES2023,
   module: typescript.ModuleKind.NodeNext,

@@ -31,5 +31,7 @@ export async function showOrders(client, page) {
     // It waits since an earlier start: the broker has kept it.
     if (error.code !== 'ALREADY_EXISTS') throw error;
   });
-  console.log(`Order 3 waits for you: ${page === undefined ? 'run "npx millrace show order-3" in a second terminal' : `open ${page}`}`);
+  console.log(
+    `Order 3 waits for you: ${page === undefined ? 'run "npx --no-install millrace show order-3" in a second terminal' : `open ${page}`}`,
+  );
 }
