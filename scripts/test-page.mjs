@@ -1,6 +1,6 @@
 /**
  * `npm run test:page` uses the web page as a person does, in the Chromium of this machine. Without
- * one it says so, and tests nothing.
+ * one it says so and tests nothing, which is a failure in CI.
  */
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
@@ -14,7 +14,7 @@ const folders = (process.env.PATH ?? '').split(delimiter).filter(Boolean);
 const browser = names.flatMap((name) => folders.map((folder) => join(folder, name))).find((path) => existsSync(path));
 if (browser === undefined) {
   console.log(`No browser is on the PATH, so the web page was not tested. Install one of: ${names.join(', ')}`);
-  process.exit(0);
+  process.exit(process.env.CI ? 1 : 0);
 }
 await setUp();
 const command = ['node', 'node_modules/vitest/vitest.mjs', 'run', '--config', 'test/page/vitest.config.ts', ...process.argv.slice(2)];
