@@ -22,6 +22,9 @@ const gates = {
   deployment: ['sh', 'deploy/check.sh'],
   'contract style': tool('@bufbuild/buf/bin/buf', 'lint', 'proto'),
   'contract unbroken': ['node', 'scripts/check-contract.mjs'],
+  'public API': ['node', 'scripts/check-api.mjs'],
+  'public API of clients': ['node', 'scripts/clients.mjs', 'api'],
+  'API reference': tool('typedoc/bin/typedoc', '--logLevel', 'Warn'),
   'generated clients': ['node', 'scripts/clients.mjs', 'generate', '--check'],
 };
 
@@ -31,7 +34,7 @@ const failed = [];
 for (const [name, command] of Object.entries(gates)) {
   if (wanted.length > 0 && !wanted.some((part) => name.includes(part))) continue;
   const { code, output, durationMs } = await run(command, { env: { NO_COLOR: '1' } });
-  console.log(`${code === 0 ? 'ok    ' : 'FAILED'} ${name.padEnd(20)} ${inWords(durationMs)}`);
+  console.log(`${code === 0 ? 'ok    ' : 'FAILED'} ${name.padEnd(22)} ${inWords(durationMs)}`);
   if (code === 0) continue;
   failed.push(name);
   console.log(output.replaceAll(`${root}/`, '').trimEnd().replace(/^/gm, '       '));
