@@ -205,7 +205,7 @@ export class ClusterMember {
     const parts = this.#parts;
     return new FirstStart({
       admin: this.admin,
-      process: this.peers.process,
+      folderId: parts.folderId(),
       timers: parts.platform.timers,
       log: parts.log,
       shape: `${clusterSize} brokers, ${replicationFactor} replicas`,

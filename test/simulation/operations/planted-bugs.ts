@@ -1,5 +1,4 @@
 /** Bugs that the stories must find, each by the invariant that is about it. */
-import { ClusterMember } from '../../../broker/src/cluster-member.ts';
 import { RaftNode } from '../../../broker/src/core/raft/node.ts';
 import { Raft } from '../../../broker/src/core/raft/raft.ts';
 import type { Packet } from '../../../broker/src/core/raft/types.ts';
@@ -7,6 +6,7 @@ import type { DataFolder } from '../../../broker/src/data-folder.ts';
 import { MemberPartitions } from '../../../broker/src/member-partitions.ts';
 import { ClockWatch } from '../../../broker/src/shell/cluster/clock-watch.ts';
 import { ClusterIdentity } from '../../../broker/src/shell/cluster/cluster-identity.ts';
+import { isUnnamed } from '../../../broker/src/shell/cluster/provenance.ts';
 import { SoleReplicas } from '../../../broker/src/shell/cluster/sole-replicas.ts';
 import { LogClock } from '../../../broker/src/shell/partition/log-clock.ts';
 import { Replica } from '../../../broker/src/shell/partition/replica.ts';
@@ -69,19 +69,19 @@ export const plantedBugs: readonly PlantedOperationBug[] = [
   },
   {
     name: 'folders of an earlier release are not compared',
-    story: 'foreignVolume',
+    story: 'foreignVolumeAtUpgrade',
     breaks: 'foreign volume refused',
     seed: 1,
     member: method(MemberPartitions.prototype, 'connect', (sound, folder) => sound(folder && withoutSamples(folder))),
   },
   {
-    name: 'a leader takes the identity that it proposes before that is committed',
+    name: 'each folder of an earlier release draws an identity',
     story: 'upgrade',
     breaks: 'one identity',
     seed: 1,
-    member: method(ClusterMember.prototype, 'attach', function (sound, id, replica) {
-      const writeIdentity = (identity: string) => this.identity.adopt({ identity }).then(() => replica.writeIdentity(identity));
-      sound(id, { ...replica, writeIdentity });
+    member: method(MemberPartitions.prototype, 'connect', async (sound, folder) => {
+      if (folder !== undefined && isUnnamed(folder.provenance)) await folder.setProvenance({ identity: `drawn${++draws}` });
+      await sound(folder);
     }),
   },
   {

@@ -57,8 +57,6 @@ function allBut(site: Site, member: number): readonly number[] {
 async function founding(site: Site): Promise<void> {
   site.start(...site.cluster.members);
   await site.storm(STORM_MS, MANY_CRASHES);
-  // A broker that dies between its promise and its first replica joins as a new one, which needs the other two.
-  await site.pass(SETTLE_MS);
 }
 
 /** Folders of an earlier release get their identity while brokers die, and one of them comes late. */
@@ -75,14 +73,14 @@ async function upgrade(site: Site): Promise<void> {
 }
 
 /** The cluster is set up anew, and later one broker gets its former volume. Either may be from an earlier release. */
-async function foreignVolume(site: Site): Promise<void> {
+async function foreignVolume(site: Site, areBothOld = false): Promise<void> {
   const { cluster, random } = site;
   await found(site);
   await site.storm(STORM_MS);
   await site.whole();
   const node = site.anyHolder();
   const earlier = [...site.confirmed];
-  const volume = random.integer(2) === 0 ? cluster.snapshot(node) : await withoutIdentity(site, cluster.snapshot(node));
+  const volume = !areBothOld && random.integer(2) === 0 ? cluster.snapshot(node) : await withoutIdentity(site, cluster.snapshot(node));
   site.stop(...cluster.nodes);
   for (const emptied of cluster.nodes) cluster.replaceDisk(emptied);
   site.forgetWork();
@@ -92,7 +90,7 @@ async function foreignVolume(site: Site): Promise<void> {
   await site.whole();
   await site.confirmMore(5);
   await site.whole();
-  if (random.integer(3) === 0) await goBackToOldRelease(site);
+  if (areBothOld || random.integer(3) === 0) await goBackToOldRelease(site);
   else site.stop(...cluster.members);
   const own = cluster.snapshot(node);
   cluster.mount(node, volume);
@@ -255,6 +253,7 @@ export const stories = {
   founding: { replicas: 3, tell: founding },
   upgrade: { replicas: 3, tell: upgrade },
   foreignVolume: { replicas: 3, tell: foreignVolume },
+  foreignVolumeAtUpgrade: { replicas: 3, tell: (site) => foreignVolume(site, true) },
   oldSnapshot: { replicas: 3, tell: oldSnapshot },
   restoreInTurn: { replicas: 3, tell: restoreInTurn },
   snapshotBeforeGrowth: { replicas: 1, tell: snapshotBeforeGrowth },

@@ -93,11 +93,6 @@ export class ConnectedPeers implements Peers {
     return this.#own.member;
   }
 
-  /** A text that tells this process from others; see `Hello`. */
-  get process(): string {
-    return this.#own.process;
-  }
-
   /** Where others reach this member, as `host:port`. */
   get address(): string {
     return this.#own.address;

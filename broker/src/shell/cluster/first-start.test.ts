@@ -41,7 +41,8 @@ class TestCluster {
     const broker: TestBroker = { platform, admin, lines, isFirst: undefined };
     const firstStart = new FirstStart({
       admin,
-      process: peers.process,
+      // Each start has a new disk.
+      folderId: String(random.uint32()),
       timers,
       log,
       shape,

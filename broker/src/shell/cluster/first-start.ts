@@ -19,9 +19,9 @@ const SILENT_ROUNDS = 10;
 interface Answer {
   /** The size of the cluster and the number of replicas that it was started with. */
   readonly shape: string;
-  /** Whether the group of the partition existed before the process that has asked was started. */
+  /** Whether the group of the partition existed before the data folder of the broker that has asked. */
   readonly exists: boolean;
-  readonly process: string;
+  readonly folderId: string;
   /** See {@link FirstStartOptions}. */
   readonly identity: string | undefined;
   readonly proposal: string | undefined;
@@ -29,8 +29,8 @@ interface Answer {
 
 export interface FirstStartOptions {
   readonly admin: AdminTopic;
-  /** A text that tells this process from others; see `Hello`. */
-  readonly process: string;
+  /** See `DataFolder.id`. A founder that was killed before it made its replica has promised nothing, and is still one. */
+  readonly folderId: string;
   readonly timers: Timers;
   readonly log: Logger;
   /** Tells the size of the cluster and the number of replicas, which must be equal at the first start. */
@@ -56,14 +56,14 @@ export interface FirstStartOptions {
 
 export class FirstStart {
   readonly #options: FirstStartOptions;
-  /** The partitions that this process has begun, and the processes that were there without data at that time. */
+  /** The partitions that this process has begun, and the data folders that were there without data at that time. */
   readonly #begun = new Set<number>();
   readonly #founders = new Set<string>();
   #isClosed = false;
 
   constructor(options: FirstStartOptions) {
     this.#options = options;
-    options.admin.answer('firstStart', async (_from, { partitionId, process }) => this.#answer(Number(partitionId), String(process)));
+    options.admin.answer('firstStart', async (_from, { partitionId, folderId }) => this.#answer(Number(partitionId), String(folderId)));
   }
 
   /**
@@ -71,19 +71,19 @@ export class FirstStart {
    * until all others have answered, or one of them says that the group exists.
    */
   async isFirstMember(partitionId: number): Promise<boolean> {
-    const { admin, process, timers, log, shape, hasReplica, exists: doesExist } = this.#options;
+    const { admin, folderId, timers, log, shape, hasReplica, exists: doesExist } = this.#options;
     if (hasReplica(partitionId)) return true;
     if (doesExist(partitionId)) return false;
     for (let round = 1; !this.#isClosed; round++) {
       const others = this.#options.others();
-      const question = { partitionId, process };
+      const question = { partitionId, folderId };
       const answers = await Promise.all(others.map((member) => admin.ask<Answer>(member, 'firstStart', question, ANSWER_MS_MAX)));
       const known = answers.filter((answer): answer is Answer => !isProblem(answer));
       if (known.some(({ exists }) => exists)) return false;
       const differing = known.find((answer) => answer.shape !== shape);
       if (known.length === others.length && differing === undefined) {
         this.#begun.add(partitionId);
-        for (const answer of known) this.#founders.add(answer.process);
+        for (const answer of known) this.#founders.add(answer.folderId);
         const all = [{ identity: this.#options.identity(), proposal: this.#options.proposal }, ...known];
         const offered = [...all.map(({ identity }) => identity), ...all.map(({ proposal }) => proposal)];
         await this.#options.found(offered.find((identity) => identity !== undefined));
@@ -107,9 +107,9 @@ export class FirstStart {
     this.#isClosed = true;
   }
 
-  #answer(partitionId: number, process: string): Answer | Problem {
-    const { process: own, shape, exists: doesExist, identity, proposal } = this.#options;
-    const exists = !this.#founders.has(process) && (this.#begun.has(partitionId) || doesExist(partitionId));
-    return { exists, process: own, shape, identity: identity(), proposal };
+  #answer(partitionId: number, folderId: string): Answer | Problem {
+    const { folderId: own, shape, exists: doesExist, identity, proposal } = this.#options;
+    const exists = !this.#founders.has(folderId) && (this.#begun.has(partitionId) || doesExist(partitionId));
+    return { exists, folderId: own, shape, identity: identity(), proposal };
   }
 }

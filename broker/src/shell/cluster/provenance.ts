@@ -38,11 +38,14 @@ export interface NamedProvenance extends Provenance {
 /** Returns why two members belong to different clusters, or undefined. Both come to the same result. */
 export function foreignProblem(own: NamedProvenance, other: NamedProvenance): string | undefined {
   if (!areForeign(own, other)) return undefined;
+  const cure = 'Start the broker that has the wrong volume with its own data folder, or with an empty one';
+  if (isUnnamed(own) && isUnnamed(other))
+    return `a data folder belongs to another cluster: the logs of ${own.name} and ${other.name} have different entries at the same positions. ${cure}`;
   const describe = ({ name, identity }: NamedProvenance): string =>
     identity === undefined
       ? `${name} has data of an earlier release without a cluster identity`
       : `${name} has the cluster identity ${identity}`;
-  return `a data folder belongs to another cluster: ${describe(own)}, and ${describe(other)}. Start the broker that has the wrong volume with its own data folder, or with an empty one`;
+  return `a data folder belongs to another cluster: ${describe(own)}, and ${describe(other)}. ${cure}`;
 }
 
 function areForeign(one: Provenance, other: Provenance): boolean {
