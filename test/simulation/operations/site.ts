@@ -15,7 +15,7 @@ import { SimBrokers } from '../brokers/sim-brokers.ts';
 export const DAY_MS = 86_400_000;
 /** Virtual time between two looks, and the longest time until a healed cluster is whole, in milliseconds. */
 const STEP_MS = 50;
-const WHOLE_MS_MAX = 60_000;
+const WHOLE_MS_MAX = 30_000;
 /** No right clock is further from the virtual time, in milliseconds. */
 const RIGHT_CLOCK_MS_MAX = 10_000;
 

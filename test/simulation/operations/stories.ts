@@ -128,7 +128,8 @@ async function oldSnapshot(site: Site): Promise<void> {
     // The folders that it has set aside go back, too.
     cluster.messages.splice(0, Infinity, ...cluster.messages.map((line) => line.replace('is an old copy', 'was an old copy')));
     site.start(node);
-    await site.work(random.integer(1_000));
+    // A change of the leader can hide what the replica has lost.
+    await (volume === volumes[0] ? site.whole() : site.work(random.integer(1_000)));
     await site.storm(STORM_MS);
     await site.whole();
   }
