@@ -140,14 +140,14 @@ func (s *session) activate(ctx context.Context, source *credits, jobs int, wait 
 
 // push opens Zeebe's job streams until the context ends. It returns an error when the broker has none.
 // Polls fetch the jobs that were available before.
-func (s *session) push(ctx context.Context, t *task) error {
-	ctx, cancel := context.WithCancel(ctx)
+func (s *session) push(demand context.Context, t *task) error {
+	ctx, cancel := context.WithCancel(demand)
 	// now asks for a poll at once. polled has one element after each poll that succeeded.
 	now, polled := make(chan struct{}, 1), make(chan struct{}, 1)
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		s.pollBacklog(ctx, t, now, polled)
+		s.pollBacklog(ctx, demand, t, now, polled)
 	}()
 	defer func() {
 		cancel()
@@ -251,18 +251,19 @@ func (c *leaseClock) arrival(job *gatewaypb.ActivatedJob, lease time.Duration, a
 }
 
 // pollBacklog fetches the jobs that a push stream leaves out: until a poll is empty, and then from
-// time to time and when it is told to.
-func (s *session) pollBacklog(ctx context.Context, t *task, now, polled chan struct{}) {
+// time to time and when it is told to. When ctx ends, a poll that is under way is awaited, because its
+// jobs may be activated already. Only the end of demand cancels it.
+func (s *session) pollBacklog(ctx, demand context.Context, t *task, now, polled chan struct{}) {
 	source := s.pool.open(t, nil, nil)
 	defer source.close()
 	var waits backoff
-	for {
+	for ctx.Err() == nil {
 		jobs := s.pool.request(ctx, source, pollJobsMax)
 		if jobs == 0 {
 			return
 		}
 		clearSignal(now)
-		received, isHeldBack, err := s.pollOnce(ctx, source, jobs, noWait)
+		received, isHeldBack, err := s.pollOnce(demand, source, jobs, noWait)
 		switch {
 		case err != nil && !isHeldBack:
 			waits.wait(ctx)

@@ -39,7 +39,7 @@ impl Session {
             ended.cancel();
             result
         };
-        tokio::join!(streams, self.poll_backlog(task, &ended, &backlog)).0
+        tokio::join!(streams, self.poll_backlog(task, &ended, stop, &backlog)).0
     }
 
     async fn push_streams(self: &Arc<Self>, task: usize, stop: &CancellationToken, backlog: &Backlog) -> Result<(), Error> {
@@ -125,12 +125,13 @@ impl Session {
     }
 
     /// Fetches the jobs that the stream leaves out: until a poll is empty, and then from time to time and
-    /// when it is told to.
-    async fn poll_backlog(self: &Arc<Self>, task: usize, stop: &CancellationToken, backlog: &Backlog) {
+    /// when it is told to. After `stop`, a poll that is under way is awaited, because its jobs may be activated
+    /// already. Only `demand` cancels it.
+    async fn poll_backlog(self: &Arc<Self>, task: usize, stop: &CancellationToken, demand: &CancellationToken, backlog: &Backlog) {
         let slot = Slot::new(task, Route::Poll);
         let mut failures = 0;
         while let Some(jobs) = self.request(slot, POLL_JOBS_MAX, stop).await {
-            let polled = self.poll_once(slot, jobs, None, stop).await;
+            let polled = self.poll_once(slot, jobs, None, demand).await;
             match polled.result {
                 Err(_) if polled.is_held_back => {}
                 Err(_) => {

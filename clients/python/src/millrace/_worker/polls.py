@@ -18,6 +18,7 @@ from millrace.errors import MillraceError, from_rpc
 if TYPE_CHECKING:
     from millrace._worker.context import SourceContext
     from millrace._worker.held import JobType
+    from millrace._worker.stop import Stop
 
 _ACTIVATE = Method(pb, "Gateway", "ActivateJobs", pb.ActivateJobsRequest, pb.ActivateJobsResponse)
 
@@ -154,9 +155,13 @@ class BacklogPolls:
             self._woken.set_result(None)
         return self._polled
 
-    async def run(self) -> None:
-        """Poll until nothing is left, then from time to time and when it is told to."""
-        context, stop = self._context, self._context.stop
+    async def run(self, stop: Stop) -> None:
+        """Poll until nothing is left, then from time to time and when it is told to.
+
+        After `stop`, a poll that is under way is awaited: its jobs may be activated already. Only
+        the stop of the context cancels it.
+        """
+        context = self._context
         demand = Demand(self._job_type.credits)
         backoff = Backoff()
         try:

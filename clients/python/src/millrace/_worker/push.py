@@ -32,9 +32,9 @@ async def run_push(context: SourceContext, job_type: JobType) -> bool:
     Return False when the broker has no such stream.
     """
     own = context.with_own_stop()
-    backlog = BacklogPolls(own, job_type)
+    backlog = BacklogPolls(context, job_type)
     with context.stop.calling(own.stop.set):
-        polling = asyncio.create_task(backlog.run())
+        polling = asyncio.create_task(backlog.run(own.stop))
         try:
             return await _keep_stream(own, job_type, backlog)
         finally:

@@ -94,11 +94,14 @@ final class PushSource {
   /** Polls until a poll is empty, and then from time to time and when it is told to. */
   private void pollBacklog(Stop part) {
     var source = new PollSource(session, task, part);
+    // When the broker has no push, a poll that is under way is awaited, because its jobs may be
+    // activated already. Only the stop of the whole source cancels it.
+    var uncancelled = new PollSource(session, task, stop);
     var waits = new Backoff();
     int jobs;
     while ((jobs = source.request(PollSource.JOBS_MAX)) > 0) {
       pollBegins();
-      var result = source.poll(jobs, PollSource.NO_WAIT_MS);
+      var result = uncancelled.poll(jobs, PollSource.NO_WAIT_MS);
       if (result.problem() != null) {
         if (!result.isHeldBack()) {
           part.pause(waits.nextMs());
