@@ -1,7 +1,7 @@
 /** Job types: how many jobs wait, for how long, and which workers were seen. */
 import type { JSX } from 'preact';
 import { link, type Query } from '../address.ts';
-import { type Filter, type Page, type Statistics, search, statistics } from '../api.ts';
+import { type Page, type Statistics, search, statistics } from '../api.ts';
 import { Command, SameCommand } from '../parts/command.tsx';
 import { Pending } from '../parts/pending.tsx';
 import { Row } from '../parts/table.tsx';
@@ -31,7 +31,7 @@ interface Worker {
 }
 
 async function workersOf(type: string): Promise<readonly Worker[]> {
-  const latest = (filter: Filter<'jobs'>): Promise<Page<'jobs'>> =>
+  const latest = (filter: object): Promise<Page<'jobs'>> =>
     search('jobs', { filter: { type, ...filter }, sort: [{ field: 'lastUpdateTime', order: 'DESC' }], page: { limit: SEEN_MAX } });
   // Workers need not give a name.
   const pages = await Promise.all([

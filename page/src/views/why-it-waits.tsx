@@ -21,10 +21,13 @@ interface Waits {
   readonly timers: readonly Item<'timers'>[];
 }
 
+/** A migration leaves a subscription open. */
+const OPEN_SUBSCRIPTION: object = { messageSubscriptionState: { $in: ['CREATED', 'MIGRATED'] } };
+
 async function waitsOf(processInstanceKey: string): Promise<Waits> {
   const [tasks, messages, timers] = await Promise.all([
     search('userTasks', { filter: { processInstanceKey, state: 'CREATED' } }),
-    search('messageSubscriptions', { filter: { processInstanceKey, messageSubscriptionState: { $in: ['CREATED', 'MIGRATED'] } } }),
+    search('messageSubscriptions', { filter: { processInstanceKey, ...OPEN_SUBSCRIPTION } }),
     search('timers', { filter: { processInstanceKey } }),
   ]);
   return { tasks: tasks.items, messages: messages.items, timers: timers.items };

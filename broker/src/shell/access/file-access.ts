@@ -28,7 +28,7 @@ export class FileAccess extends Access {
   }
 
   /** Why the file as it is now is not in use. Undefined when it is. */
-  get reloadProblem(): string | undefined {
+  get problem(): string | undefined {
     return this.#files.problem;
   }
 

@@ -1,0 +1,90 @@
+/** How long a session lasts, and what the issuer decides about it. */
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { CLIENT, MockIssuer } from './mock-issuer.suite.ts';
+import { Sessions } from './sessions.ts';
+
+const MINUTE_MS = 60_000;
+const URL_OF_PAGE = 'https://page.example.test';
+const issuer = new MockIssuer();
+const email = 'ada@example.test';
+let aheadMs = 0;
+
+beforeAll(() => issuer.start());
+afterAll(() => issuer.stop());
+beforeEach(() => {
+  aheadMs = 0;
+  issuer.isDown = false;
+  issuer.person = { id: { email, groups: ['operators'] } };
+});
+
+/** The sessions of one more broker. */
+function broker(cookieSecret = 'x'.repeat(32)): Sessions {
+  const client = { clientId: CLIENT.id, clientSecret: CLIENT.secret };
+  return new Sessions({
+    signIn: { url: URL_OF_PAGE, isEncrypted: true, ...client, cookieSecret, scopes: ['openid'], secretFiles: [] },
+    tokens: { issuer: issuer.url, audience: ['millrace'], name: ['email'], groups: ['groups', 'realm_access.roles'] },
+    clock: { nowMs: () => Date.now() + aheadMs, monotonicMs: () => aheadMs },
+    rules: () => [{ who: ['*', 'group:operators'], may: ['read'] }],
+  });
+}
+
+/** Returns the header `set-cookie` of a new session. Its first part is what the browser sends. */
+async function signIn(): Promise<string> {
+  const { location, cookies } = await broker().begin(`${URL_OF_PAGE}/auth/callback`, '/');
+  return (await broker().finish(issuer.signIn(location), cookies[0])).cookies[0] ?? '';
+}
+
+test('the cookie is safe, and counts only on brokers with the same secret', async () => {
+  const cookie = await signIn();
+  expect(cookie).toMatch(/^__Host-millrace-session=[\w.-]+; Path=\/; HttpOnly; SameSite=Lax; Secure$/);
+  expect((await broker().resume(cookie)).identity).toMatchObject({ name: email, groups: ['operators'] });
+  expect((await broker('y'.repeat(32)).resume(cookie)).identity).toBeUndefined();
+  expect((await broker().resume(cookie.replace(/\.[\w-]{8}(?=[\w-]{100})/, '.AAAAAAAA'))).identity).toBeUndefined();
+});
+
+test.each([
+  ['the access token', { id: { email }, access: { realm_access: { roles: ['operators'] } } }],
+  ['the user info', { userinfo: { email, groups: ['operators'] } }],
+  ['a list that no cookie holds', { id: { email, groups: ['operators', ...Array.from({ length: 500 }, (_, n) => `department-${n}`)] } }],
+])('groups are found in %s', async (_, person) => {
+  issuer.person = person;
+  expect((await broker().resume(await signIn())).identity).toMatchObject({ name: email, groups: ['operators'] });
+});
+
+test('the issuer is asked again after five minutes, once for a burst, and its new groups count', async () => {
+  const [cookie, one] = [await signIn(), broker()];
+  issuer.person = { id: { email, groups: ['guests'] } };
+  aheadMs = 6 * MINUTE_MS;
+  const resumed = await Promise.all([one.resume(cookie), one.resume(cookie), one.resume(cookie)]);
+  expect(resumed.map(({ identity }) => identity?.groups)).toEqual([['guests'], ['guests'], ['guests']]);
+  const renewed = resumed[0].cookies[0];
+  expect(await broker().resume(renewed)).toMatchObject({ identity: { groups: ['guests'] }, cookies: [] });
+  aheadMs = 13 * 60 * MINUTE_MS;
+  expect((await broker().resume(renewed)).identity).toBeUndefined();
+});
+
+test('a session outlasts an outage of the issuer, for an hour', async () => {
+  const cookie = await signIn();
+  issuer.isDown = true;
+  aheadMs = 50 * MINUTE_MS;
+  const { identity, cookies } = await broker().resume(cookie);
+  expect(identity?.name).toBe(email);
+  aheadMs = 70 * MINUTE_MS;
+  expect((await broker().resume(cookies[0])).identity).toBeUndefined();
+});
+
+test('a copy of the cookie ends with the sign-out: here at once, on other brokers at their next question', async () => {
+  const [cookie, one] = [await signIn(), broker()];
+  expect((await one.end(cookie, URL_OF_PAGE)).location).toMatch(/\/end_session\?.*id_token_hint=/);
+  expect((await one.resume(cookie)).identity).toBeUndefined();
+  aheadMs = 6 * MINUTE_MS;
+  expect((await broker().resume(cookie)).identity).toBeUndefined();
+});
+
+test('a code counts only in the browser that asked for it, with the nonce that it sent', async () => {
+  const begin = () => broker().begin(`${URL_OF_PAGE}/auth/callback`, '/');
+  const [own, other] = [await begin(), await begin()];
+  await expect(broker().finish(issuer.signIn(other.location), own.cookies[0])).rejects.toThrow('another browser');
+  issuer.person = { id: { email, nonce: 'of another attempt' } };
+  await expect(broker().finish(issuer.signIn(own.location), own.cookies[0])).rejects.toThrow('nonce');
+});
