@@ -166,7 +166,13 @@ class BrokerLifecycle {
     this.#batches = this.#openBatches(this.#gateway);
     this.#rest = await this.#openRest(this.#gateway);
     const platform = { clock: systemPlatform.clock, timers: this.#platform.timers };
-    this.#security = new SecurityFiles({ platform, log: this.#log, tls: this.#tls(), member: this.#partitions.member?.credentials });
+    this.#security = new SecurityFiles({
+      platform,
+      log: this.#log,
+      tls: this.#tls(),
+      member: this.#partitions.member?.credentials,
+      access: this.#access,
+    });
     return {
       gatewayAddress: this.#gateway.address,
       managementAddress: this.#management.address,

@@ -25,6 +25,7 @@ export interface SecurityFilesParts {
   /** The files of the ports for clients. */
   readonly tls: TlsFiles | undefined;
   readonly member: Pick<MemberCredentials, 'secret' | 'certificates'> | undefined;
+  readonly access?: { readonly problem: string | undefined } | undefined;
 }
 
 type Certificate = ReturnType<SecurityView['certificates']>[number];
@@ -55,6 +56,7 @@ export class SecurityFiles implements SecurityView {
       'tls-certificate': this.#clients,
       'internal-tls-certificate': member?.certificates,
       'cluster-secret-file': member?.secret,
+      access: this.#parts.access,
     };
     return Object.entries(all).flatMap(([flag, files]) => (files === undefined ? [] : { flag, problem: files.problem }));
   }

@@ -1,5 +1,6 @@
 /** Asks questions and sends commands to the broker that served the page. */
 
+import { decodeStoredXml } from '../../broker/src/core/model/xml/xml-encoding.ts';
 import type { BrokerView, ClusterView } from '../../broker/src/shell/gateway/gateway-context.ts';
 import type { CollectionName, Item } from '../../broker/src/shell/read-model/collections.ts';
 import type { Filter, Freshness, Page, Search, Statistics } from '../../broker/src/shell/read-model/questions.ts';
@@ -218,7 +219,7 @@ export function diagramOf(processDefinitionKey: string): Promise<string> {
   if (known !== undefined) return known;
   const asked = send('GET', `/v2/process-definitions/${processDefinitionKey}/xml`, undefined, {}).then(async (response) => {
     if (!response.ok) throw await refusalOf(response);
-    return response.text();
+    return decodeStoredXml(new Uint8Array(await response.arrayBuffer()));
   });
   asked.catch(() => diagrams.delete(processDefinitionKey));
   if (diagrams.size >= DIAGRAMS_MAX) diagrams.clear();

@@ -32,6 +32,10 @@ export type FormModel = { readonly id: string /** Empty when absent. */; readonl
 /** Reads the JSON text of a `.form` or `.rpa` file; `what` names it in messages. */
 export function readForm(json: string, what = 'a form'): FormModel {
   const content = parsed(json);
+  if (content === undefined)
+    return {
+      problem: `Expected ${what} to be a JSON object, but it is not valid JSON: look for comments, trailing commas and text around it`,
+    };
   if (typeof content !== 'object' || content === null || Array.isArray(content)) {
     return { problem: `Expected ${what} to be a JSON object, but it is none` };
   }

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type Client, createClient } from '@millrace/client';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { type Broker, startBroker } from '../../broker.ts';
 import { resolveConfig } from '../../config.ts';
 import { systemPlatform } from '../platform/platform.ts';
@@ -36,14 +36,24 @@ let isReloadHurried = false;
 function save(rules: string): void {
   const users = ['ada', 'jörg', 'ben', 'worker', 'nobody'].map((name) => `${name}: "${hash}"`).join(', ');
   const signIn = `url: "${PUBLIC}", clientId: ${CLIENT.id}, clientSecret: ${CLIENT.secret}, cookieSecretFile: cookie-secret`;
-  writeFileSync(file, `users: { ${users} }\ntokens: { issuer: "${issuer.url}", audience: millrace, name: email }\nsignIn: { ${signIn} }\nrules:${rules}`);
+  writeFileSync(
+    file,
+    `users: { ${users} }\ntokens: { issuer: "${issuer.url}", audience: millrace, name: email }\nsignIn: { ${signIn} }\nrules:${rules}`,
+  );
 }
 
-const as = (name: string, encoding: BufferEncoding = 'utf8') => ({ authorization: `Basic ${Buffer.from(`${name}:secret`, encoding).toString('base64')}` });
+const as = (name: string, encoding: BufferEncoding = 'utf8') => ({
+  authorization: `Basic ${Buffer.from(`${name}:secret`, encoding).toString('base64')}`,
+});
 const connect = (username: string): Client =>
   createClient({ address: broker.gatewayAddress, auth: { kind: 'basic', username, password: 'secret' }, retry: false, env: {} });
 const rest = (path: string, headers: Record<string, string> = {}, method = 'GET', body?: object): Promise<Response> =>
-  fetch(`http://${broker.restAddress}${path.replace(PUBLIC, '')}`, { method, headers, redirect: 'manual', body: body === undefined ? null : JSON.stringify(body) });
+  fetch(`http://${broker.restAddress}${path.replace(PUBLIC, '')}`, {
+    method,
+    headers,
+    redirect: 'manual',
+    body: body === undefined ? null : JSON.stringify(body),
+  });
 const cookieOf = (response: Response) => ({ cookie: response.headers.getSetCookie()[0]?.split(';')[0] ?? '' });
 const locationOf = (response: Response): string => response.headers.get('location') ?? '';
 
@@ -56,14 +66,15 @@ beforeAll(async () => {
   [hash] = await Promise.all([hashPassword('secret'), issuer.start()]);
   writeFileSync(join(folder, 'cookie-secret'), `${'x'.repeat(32)}\r\n`);
   save(RULES);
-  const schedule = (delayMs: number, run: () => void) => systemPlatform.timers.schedule(isReloadHurried && delayMs === RELOAD_INTERVAL_MS ? 50 : delayMs, run);
+  const schedule = (delayMs: number, run: () => void) =>
+    systemPlatform.timers.schedule(isReloadHurried && delayMs === RELOAD_INTERVAL_MS ? 50 : delayMs, run);
   const log = { info: () => undefined, warn: (_facts: object, message: string) => void warnings.push(message), error: () => undefined };
   const flags = { dataDir: join(folder, 'data'), port: '0', managementPort: '0', restPort: '0', access: file };
   broker = await startBroker(resolveConfig({ flags, environment: {} }), { log, platform: { ...systemPlatform, timers: { schedule } } });
   ada = connect('ada');
   await ada.deploy([fileURLToPath(new URL('../../../../test/models/child.bpmn', import.meta.url)), { name: 'd.dmn', content: DECISION }]);
   instance = (await ada.createInstance({ processId: 'child' })).processInstanceKey;
-  await expect.poll(async () => (await rest(`/v2/process-instances/${instance}`, as('ada'))).status, { timeout: 30_000 }).toBe(200);
+  await vi.waitFor(async () => expect((await rest(`/v2/process-instances/${instance}`, as('ada'))).status).toBe(200), 30_000);
 });
 
 afterAll(async () => {
@@ -88,9 +99,12 @@ test('a person signs in, comes back to their address, and signs out', async () =
   expect([ended.status, ended.headers.get('www-authenticate')]).toEqual([401, 'Bearer realm="Millrace"']);
 });
 
-test.each(['//other.example.test/', 'https://other.example.test/', '/\\other.example.test'])('signing in does not lead to %s', async (next) => {
-  expect(locationOf(await signIn(`/auth/sign-in?next=${encodeURIComponent(next)}`))).toBe(`${PUBLIC}/`);
-});
+test.each(['//other.example.test/', 'https://other.example.test/', '/\\other.example.test'])(
+  'signing in does not lead to %s',
+  async (next) => {
+    expect(locationOf(await signIn(`/auth/sign-in?next=${encodeURIComponent(next)}`))).toBe(`${PUBLIC}/`);
+  },
+);
 
 test('a person without a rule is told so, with their name as text', async () => {
   issuer.person = { id: { email: '<b>eve</b>', groups: ['guests'] } };
@@ -100,19 +114,31 @@ test('a person without a rule is told so, with their name as text', async () => 
 
 test('the page, the cluster, records and decisions need what the guide says', async () => {
   const records = `/millrace/v1/process-instances/${instance}/records`;
-  const asked = [['/', 'nobody'], ['/millrace/v1/cluster', 'nobody'], [records, 'jörg'], [records, 'ada'], ['/millrace/v1/cluster', 'worker']] as const;
+  const asked = [
+    ['/', 'nobody'],
+    ['/millrace/v1/cluster', 'nobody'],
+    [records, 'jörg'],
+    [records, 'ada'],
+    ['/millrace/v1/cluster', 'worker'],
+  ] as const;
   expect(await Promise.all(asked.map(async ([path, name]) => (await rest(path, as(name))).status))).toEqual([403, 403, 403, 200, 200]);
   const decisions = async (name: string) =>
-    ((await (await rest('/v2/decision-requirements/search', as(name), 'POST', {})).json()) as { items: { decisionRequirementsKey: string }[] }).items;
+    (
+      (await (await rest('/v2/decision-requirements/search', as(name), 'POST', {})).json()) as {
+        items: { decisionRequirementsKey: string }[];
+      }
+    ).items;
   const key = (await decisions('jörg'))[0]?.decisionRequirementsKey;
   expect(await decisions('ben')).toEqual([]);
-  for (const path of [`/v2/decision-requirements/${key}/xml`, `/v2/resources/${key}/content`]) expect((await rest(path, as('ben'))).status).toBe(404);
+  for (const path of [`/v2/decision-requirements/${key}/xml`, `/v2/resources/${key}/content`])
+    expect((await rest(path, as('ben'))).status).toBe(404);
   const xml = await rest(`/v2/decision-requirements/${key}/xml`, as('jörg', 'latin1'));
   expect([xml.status, xml.headers.get('content-security-policy')]).toEqual([200, expect.stringMatching(/^sandbox; default-src 'none'/)]);
 });
 
 test('metrics name processes only for a caller who may see all of them', async () => {
-  const metrics = async (headers = {}): Promise<string> => await (await fetch(`http://${broker.managementAddress}/metrics`, { headers })).text();
+  const metrics = async (headers = {}): Promise<string> =>
+    await (await fetch(`http://${broker.managementAddress}/metrics`, { headers })).text();
   expect(await metrics(as('jörg'))).toContain('process="child"');
   for (const text of [await metrics(), await metrics(as('ben'))]) {
     expect(text).not.toContain('child');
@@ -131,7 +157,9 @@ test.each([
   const host = 'host' in given ? { host: `${given.host}:${broker.managementAddress.split(':').at(-1)}` } : {};
   const answered = await new Promise((resolve, reject) => {
     const options = { method, headers: { ...as('ada'), ...given, ...host } };
-    request(`http://${broker.managementAddress}${path}`, options, (response) => resolve(response.resume().statusCode)).on('error', reject).end();
+    request(`http://${broker.managementAddress}${path}`, options, (response) => resolve(response.resume().statusCode))
+      .on('error', reject)
+      .end();
   });
   expect(answered).toBe(expected);
 });
@@ -139,7 +167,8 @@ test.each([
 test('a worker renews its lease by REST, and changes nothing else of the job', async () => {
   const activation = { type: 'work', timeout: 60_000, maxJobsToActivate: 1 };
   const { jobs } = (await (await rest('/v2/jobs/activation', as('worker'), 'POST', activation)).json()) as { jobs: { jobKey: string }[] };
-  const update = async (name: string, changeset: object) => (await rest(`/v2/jobs/${jobs[0]?.jobKey}`, as(name), 'PATCH', { changeset })).status;
+  const update = async (name: string, changeset: object) =>
+    (await rest(`/v2/jobs/${jobs[0]?.jobKey}`, as(name), 'PATCH', { changeset })).status;
   expect(await update('worker', { timeout: 90_000 })).toBe(204);
   expect(await update('worker', { timeout: 90_000, retries: 9 })).toBe(403);
   expect(await update('jörg', { timeout: 90_000 })).toBe(403);

@@ -72,14 +72,19 @@ export class MockIssuer {
       const client = new URLSearchParams(`client=${atob(headers.authorization?.slice('Basic '.length) ?? '')}`).get('client');
       return client === `${CLIENT.id}:${CLIENT.secret}` ? await this.#grant(form) : { error: 'invalid_client' };
     }
-    const endpoints = ['authorization', 'token', 'userinfo', 'revocation', 'end_session'].map((name) => [`${name}_endpoint`, `${this.url}/${name}`]);
+    const endpoints = ['authorization', 'token', 'userinfo', 'revocation', 'end_session'].map((name) => [
+      `${name}_endpoint`,
+      `${this.url}/${name}`,
+    ]);
     return { issuer: this.url, jwks_uri: `${this.url}/keys`, ...Object.fromEntries(endpoints) };
   }
 
   async #grant(form: URLSearchParams): Promise<object> {
     const asked = this.#codes.get(form.get('code') ?? '');
     this.#codes.delete(form.get('code') ?? '');
-    const challenge = createHash('sha256').update(form.get('code_verifier') ?? '').digest('base64url');
+    const challenge = createHash('sha256')
+      .update(form.get('code_verifier') ?? '')
+      .digest('base64url');
     const isCodeRight = asked?.get('code_challenge') === challenge && asked.get('redirect_uri') === form.get('redirect_uri');
     if (!isCodeRight && !this.refreshTokens.delete(form.get('refresh_token') ?? '')) return { error: 'invalid_grant' };
     const refreshToken = randomUUID();

@@ -22,8 +22,10 @@ const model = (id: string, element: string, name = 'one'): string =>
   `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:zeebe="http://camunda.org/schema/zeebe/1.0" id="d" targetNamespace="x">
   <process id="${id}" name="${name}" isExecutable="true"><startEvent id="s"/>${element}<sequenceFlow id="f" sourceRef="s" targetRef="w"/></process>
   <message id="m" name="paid"><extensionElements><zeebe:subscription correlationKey="=id"/></extensionElements></message></definitions>`;
-const task = (type: string): string => `<serviceTask id="w"><extensionElements><zeebe:taskDefinition type="${type}"/></extensionElements></serviceTask>`;
-const post = (path: string, body: string | Buffer): Promise<Response> => fetch(`http://${broker.restAddress}/v2${path}`, { method: 'POST', body });
+const task = (type: string): string =>
+  `<serviceTask id="w"><extensionElements><zeebe:taskDefinition type="${type}"/></extensionElements></serviceTask>`;
+const post = (path: string, body: string | Buffer): Promise<Response> =>
+  fetch(`http://${broker.restAddress}/v2${path}`, { method: 'POST', body });
 
 /** Returns what a command printed on both outputs. */
 async function printed(...argv: string[]): Promise<string> {
@@ -69,10 +71,22 @@ afterAll(async () => {
 });
 
 test('no command prints control characters, and JSON keeps its values', async () => {
-  const { processInstanceKey: key } = await client.createInstance({ processId: 'marked', businessId: '$(date) x', variables: { [MARKED]: MARKED } });
+  const { processInstanceKey: key } = await client.createInstance({
+    processId: 'marked',
+    businessId: '$(date) x',
+    variables: { [MARKED]: MARKED },
+  });
   const job = await fail('marked', MARKED);
   await expect.poll(() => printed('show', key), WAIT).toContain("Try again: millrace retry '$(date) x'");
-  const commands = [['instances'], ['incidents'], ['show', key], ['jobs'], ['trace-job', job], ['retry', key], ['log', 'print', join(folder, 'data')]];
+  const commands = [
+    ['instances'],
+    ['incidents'],
+    ['show', key],
+    ['jobs'],
+    ['trace-job', job],
+    ['retry', key],
+    ['log', 'print', join(folder, 'data')],
+  ];
   for (const command of [...commands, ['show', key, '--json']]) {
     const text = await printed(...command);
     expect(text, command.join(' ')).toContain('\\u001b[2J\\u009b');
@@ -83,16 +97,25 @@ test('no command prints control characters, and JSON keeps its values', async ()
 });
 
 test('a job that a worker without a name holds is taken', async () => {
-  await printed('create', 'mail', '--business-id', 'M', '--variables', `@${saved('v.json', Buffer.from('\ufeff{"city":"Köln"}', 'utf16le'))}`);
+  await printed(
+    'create',
+    'mail',
+    '--business-id',
+    'M',
+    '--variables',
+    `@${saved('v.json', Buffer.from('\ufeff{"city":"Köln"}', 'utf16le'))}`,
+  );
   await post('/jobs/activation', '{"type":"mail","timeout":600000,"maxJobsToActivate":1}');
-  await expect.poll(() => printed('instances', '--variable', 'city=Köln'), WAIT).toContain('a worker without a name has the job mail until');
+  await expect
+    .poll(() => printed('instances', '--variable', 'city=Köln'), WAIT)
+    .toContain('a worker without a name has the job mail until');
   expect(await printed('jobs', 'mail')).toContain('a worker without a name');
   expect(await printed('instances', '--variable', 'zip=53111')).toContain(`--variable 'zip="53111"'`);
 });
 
 test('a business id selects an instance for a change only if it is unique', async () => {
-  const create = (businessId: string) => client.createInstance({ processId: 'mail', businessId });
-  await Promise.all([create('twice'), create('twice')]);
+  const create = (businessId: string, processId = 'mail') => client.createInstance({ processId, businessId });
+  await Promise.all([create('twice'), create('twice', 'marked')]);
   await create('once');
   await expect.poll(() => printed('set-variables', 'once', '--variables', '{"a":1}'), WAIT).toMatch(/^key: \d+/);
   expect(await printed('cancel', 'twice')).toContain("2 running instances have the business id 'twice'");
@@ -130,8 +153,21 @@ test('bodies and forms in other encodings are read, or refused with the cause', 
   expect(await (await post('/process-instances', Buffer.from(body, 'utf16le'))).json()).toMatchObject({ businessId: 'Müller' });
   const form = '{"id":"f","components":[{"type":"text","text":"Straße"}]}';
   expect(await printed('deploy', saved('f.form', Buffer.from(form, 'latin1')))).toContain('not valid UTF-8');
+  expect(await printed('deploy', saved('f.form', '{"id":"f",}'))).toContain('is not valid JSON');
   const key = /"formKey":"(\d+)"/.exec(await printed('deploy', saved('f.form', Buffer.from(`\ufeff${form}`, 'utf16le')), '--json'))?.[1];
-  await expect.poll(async () => await (await fetch(`http://${broker.restAddress}/v2/forms/${key}`)).json(), WAIT).toMatchObject({ schema: form });
+  await expect
+    .poll(async () => await (await fetch(`http://${broker.restAddress}/v2/forms/${key}`)).json(), WAIT)
+    .toMatchObject({ schema: form });
+});
+
+test('a model in another encoding is not served as UTF-8', async () => {
+  const file = saved(
+    'latin.bpmn',
+    Buffer.from(`<?xml version="1.0" encoding="ISO-8859-1"?>${model('latin', task('t'), 'Prüfung')}`, 'latin1'),
+  );
+  const key = /"processDefinitionKey":"(\d+)"/.exec(await printed('deploy', file, '--json'))?.[1];
+  const type = async () => (await fetch(`http://${broker.restAddress}/v2/process-definitions/${key}/xml`)).headers.get('content-type');
+  await expect.poll(type, WAIT).toBe('text/xml');
 });
 
 test.each(['typescript', 'python', 'go', 'java', 'rust'])('types in %s keep a file name and a job type as text', async (language) => {

@@ -1,5 +1,6 @@
 /** The REST server: Camunda's REST API below /v2, and the page for people everywhere else. */
 
+import { isUtf8 } from 'node:buffer';
 import { createServer, type IncomingMessage, type RequestListener, type Server, type ServerResponse } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import { isProblem } from '../../core/protocol/problem.ts';
@@ -210,10 +211,15 @@ function tellFreshness(response: ServerResponse, { behindMs, completeSince }: Fr
 }
 
 function send(response: ServerResponse, { httpStatus, headers = {}, contentType = 'application/json', body, sent }: RestReply): void {
-  const type = body === undefined ? {} : { 'content-type': contentType, 'content-length': Buffer.byteLength(body) };
+  const type = body === undefined ? {} : { 'content-type': withTrueCharset(contentType, body), 'content-length': Buffer.byteLength(body) };
   response.writeHead(httpStatus ?? (body === undefined ? 204 : 200), { ...INERT_HEADERS, ...headers, ...type });
   if (sent !== undefined) response.on('finish', sent);
   response.end(body);
+}
+
+/** A deployed file is served as it was saved. Without a charset, XML parsers go by its own declaration (RFC 7303, section 3.2). */
+function withTrueCharset(contentType: string, body: string | Uint8Array): string {
+  return typeof body === 'string' || isUtf8(body) ? contentType : contentType.replace('; charset=utf-8', '');
 }
 
 function sendProblem(response: ServerResponse, thrown: unknown, path: string, log: Logger | undefined): void {
