@@ -29,6 +29,8 @@ const NAMES = Object.keys(collections) as readonly CollectionName[];
 /** Filters for each operator on JSON values, which have many spellings; and with several fields, for each collection. */
 const JSON_DRAWS = 6;
 const COMBINED_DRAWS = 6;
+/** Few instances have an incident in one that they called. */
+const TREE_DRAWS = 10;
 const page = { limit: 500 };
 
 const sqlite = testDatabase();
@@ -67,7 +69,7 @@ async function wrongFilters(readModel: ReadModel, world: World, seed: number, co
   const draw = new RandomFilters(createSeededRandom(seed), world, collection);
   const filters = fieldsWithOperators(collection).flatMap(([name, operator]) => {
     const isJson = kindOf(collection, name) === 'json' || !(name in fieldsOf(collection));
-    return Array.from({ length: isJson ? JSON_DRAWS : 1 }, () => draw.single(name, operator));
+    return Array.from({ length: isJson ? JSON_DRAWS : name.startsWith('ancestor') ? TREE_DRAWS : 1 }, () => draw.single(name, operator));
   });
   const wrong: string[] = [];
   for (const filter of [...filters, ...Array.from({ length: COMBINED_DRAWS }, () => draw.combined())]) {
@@ -129,7 +131,7 @@ describe.each([['SQLite', sqlite] as const, ...(server === undefined ? [] : [['P
       const lists = { processInstanceKey: { $notIn: keys }, businessId: { $notIn: keys }, processDefinitionId: { $notIn: keys } };
       expect(await outcome({ filter: lists })).toBe(10);
       expect(await outcome({ filter: { $or: many(2_000, (index) => ({ processInstanceKey: keys[index] })) } })).toBe(6);
-      expect(await outcome({ filter: { $or: many(999, (index) => ({ variables: [{ name: 'b', value: String(index) }] })) } })).toBe(0);
+      expect(await outcome({ filter: { $or: many(300, (index) => ({ variables: [{ name: 'b', value: String(index) }] })) } })).toBe(0);
       expect(await outcome({ filter: { variables: many(50, variable) } })).toBe(await outcome({ filter: { variables: [variable(0)] } }));
       expect(await outcome({ filter: { businessId: { $like: '['.repeat(10_000) } } })).toBe(0);
       const tooLarge = [

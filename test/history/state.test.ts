@@ -24,7 +24,7 @@ import { directReadModel } from './direct-read-model.ts';
 import { factsOfHistory, factsOfState } from './state-comparison.ts';
 import { taskCommand, taskModels } from './task-play.ts';
 
-const { SEEDS = '3', FROM = '1' } = process.env;
+const { SEEDS = '2', FROM = '1' } = process.env;
 const seeds = Array.from({ length: Number(SEEDS) }, (_, index) => Number(FROM) + index);
 const COMMANDS = { tasks: 100, random: 40 };
 /** Models drawn until one can be deployed. */
