@@ -6,8 +6,17 @@ import type { FieldFilter, SearchRequest, SearchResult } from './search.ts';
 
 /** What to do with everything that matches. Use one of `instances`, `incidents` and `incidentKeys`. */
 export interface BatchRequest {
-  readonly type: 'CANCEL_PROCESS_INSTANCE' | 'RESOLVE_INCIDENT' | 'MIGRATE_PROCESS_INSTANCE' | 'MODIFY_PROCESS_INSTANCE' | 'ADD_VARIABLE';
-  /** Selects running instances. */
+  readonly type:
+    | 'CANCEL_PROCESS_INSTANCE'
+    | 'RESOLVE_INCIDENT'
+    | 'MIGRATE_PROCESS_INSTANCE'
+    | 'MODIFY_PROCESS_INSTANCE'
+    | 'ADD_VARIABLE'
+    | 'DELETE_PROCESS_INSTANCE';
+  /**
+   * Selects running instances; for DELETE_PROCESS_INSTANCE, finished ones. An empty filter, list or null at
+   * any depth is refused: write `{ state: 'ACTIVE' }` for all running instances.
+   */
   readonly instances?: FieldFilter<ProcessInstance>;
   /** Selects open incidents. Only for RESOLVE_INCIDENT. */
   readonly incidents?: FieldFilter<Incident>;
