@@ -166,6 +166,16 @@ test('a partition that hangs does not keep the credits, and an added one is serv
   expect(count('b')).toBe(5);
 });
 
+test.each([2 * LINGER_MS, 2 * RESERVATION_MS_MAX])('all jobs are sent when an activation takes %i ms', async (commitMs) => {
+  const { add, run, seen, partitions } = openWorker(1, { a: {}, b: {}, c: {} }, { partitionCount: 3 });
+  for (const [index, { state }] of partitions.entries()) {
+    state.commitMs = commitMs;
+    for (const type of ['a', 'b', 'c']) add(type, 2, index);
+  }
+  await run(18 * 3 * commitMs);
+  expect(seen.order).toHaveLength(18);
+});
+
 test('credits that are taken back bring no jobs', async () => {
   const { add, run, pool, seen } = openWorker(5, { a: {}, b: {} }, { handlerMs: 10_000 });
   await run(1);

@@ -39,6 +39,7 @@ export class CreditPool {
   /** Credits that no job has used yet, reserved ones among them. */
   #credits = 0;
   #grantedAtMs = 0;
+  #sentAtMs = Number.NEGATIVE_INFINITY;
   #isScheduled = false;
   #cancelSweep: Cancel | undefined;
 
@@ -148,6 +149,7 @@ export class CreditPool {
       this.#passes.set(priority, member.pass + (jobs - 1) * member.stride);
       member.pass += jobs * member.stride;
       member.waitingSinceMs = nowMs;
+      this.#sentAtMs = nowMs;
     }
   }
 
@@ -177,10 +179,35 @@ export class CreditPool {
     }
   }
 
+  /**
+   * Spends reserved credits on parked jobs that would be given back, if no other job was sent while they
+   * waited. With slow partitions, each job could otherwise arrive while the credits are reserved for the next.
+   */
+  #preferParked(nowMs: number): void {
+    const members = [...this.#members];
+    if (members.every(({ reserved }) => reserved === 0)) return;
+    const isDue = ({ parkedAtMs }: Lane): boolean => parkedAtMs <= nowMs - LINGER_MS && parkedAtMs >= this.#sentAtMs;
+    const due = members.filter(
+      ({ lanes, allowance, membership }) => allowance > 0 && membership.weight <= this.#credits && lanes.some(isDue),
+    );
+    if (due.length === 0) return;
+    for (const member of members) member.unreserve();
+    let free = this.#credits;
+    for (const member of due.sort((one, other) => (comesFirst(one, other, nowMs) ? -1 : 1))) {
+      const { weight } = member.membership;
+      for (let lane = member.nextLane(); lane?.hasUncovered === true && weight <= free; lane = member.nextLane()) {
+        member.reserve(lane);
+        free -= weight;
+      }
+    }
+    this.#send(nowMs);
+  }
+
   /** Frees what has waited too long, and withdraws the offers of a worker that has no room. */
   #sweep(): void {
     this.#cancelSweep = undefined;
     const nowMs = this.#parts.nowMs();
+    this.#preferParked(nowMs);
     const isFull = this.#credits === 0 && nowMs - this.#grantedAtMs >= LINGER_MS;
     const lowest = Math.min(...[...this.#members].map(({ membership }) => membership.priority));
     for (const { lanes, allowance, membership } of this.#members) {

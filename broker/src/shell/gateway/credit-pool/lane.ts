@@ -56,6 +56,11 @@ export class Lane {
     return this.#parked.length > 0 || this.reserved > 0;
   }
 
+  /** When the oldest parked job arrived. Infinity without one. */
+  get parkedAtMs(): number {
+    return this.#parked.length > 0 ? this.#parkedAtMs : Number.POSITIVE_INFINITY;
+  }
+
   get isOpen(): boolean {
     return this.#demand !== undefined;
   }
@@ -90,7 +95,7 @@ export class Lane {
 
   /** Gives back jobs that were parked, and frees credits that were reserved, up to these times. */
   expire(parkedUntilMs: number, reservedUntilMs: number): void {
-    if (this.#parked.length > 0 && this.#parkedAtMs <= parkedUntilMs) void this.withdraw();
+    if (this.parkedAtMs <= parkedUntilMs) void this.withdraw();
     else if (this.#probe !== undefined && this.#probe.startedMs <= reservedUntilMs) this.#endProbe(true);
   }
 
