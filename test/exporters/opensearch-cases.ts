@@ -15,9 +15,12 @@ export function opensearchCases(url: string, folder: string): Cases {
     withExporter(createExporter, { url, ...options }, (exporter) => exporter.export(batch));
   return {
     async 'a name twice is stored, and what cannot be parsed is a dead letter'() {
-      const batch = messages(['{"id":1,"id":2}', `{"n":${'['.repeat(5_000)}${']'.repeat(5_000)}}`, '{}']);
+      const index = '/odd_message_test_1970-01-01';
+      const body = JSON.stringify({ mappings: { properties: { 'value.variables.n': { type: 'long' } } } });
+      await fetch(url + index, { method: 'PUT', body, headers: { 'content-type': 'application/json' } });
+      const batch = messages(['{"id":1,"id":2}', '{"n":"text"}', '{}']);
       await store({ prefix: 'odd' }, batch);
-      const found = await get<{ _source: { value: { variables: object } } }>('/odd-message/_doc/1-1?routing=1');
+      const found = await get<{ _source: { value: { variables: object } } }>(`${index}/_doc/1-1?routing=1`);
       assert.deepEqual(found._source.value.variables, { id: 2 });
       assert.deepEqual(
         batch.deadLetters.map(({ record }) => record.id),
