@@ -23,7 +23,7 @@ const LOOK_MS = 5_000;
  * A call that was ended gets twice the time when it is repeated, up to so many times the limit. So an exporter that is
  * only slow gets on.
  */
-const PATIENCE_MAX = 16;
+const TIMEOUT_FACTOR_MAX = 16;
 
 /** The state of an exporter for operators. */
 export interface ExporterStatus extends Failure {
@@ -70,8 +70,8 @@ export class ExporterThread {
   #wasReady = false;
   #lastFeedId = 0;
   #deadLetters = 0;
-  /** See {@link PATIENCE_MAX}. */
-  #patience = 1;
+  /** See {@link TIMEOUT_FACTOR_MAX}. */
+  #timeoutFactor = 1;
   /** Whether the thread is being ended because a call took too long. */
   #isOverdue = false;
   #batch: BatchSize = { bytes: 0, delayMs: 0 };
@@ -347,7 +347,7 @@ export class ExporterThread {
       this.#troubles.succeeded(partitionId, 'open');
       feed.opened(message);
     } else if (message.kind === 'exported') {
-      this.#patience = 1;
+      this.#timeoutFactor = 1;
       if (message.position > feed.position) this.#progressed(partitionId);
       else this.#troubles.succeeded(partitionId, 'export');
       feed.exported(message);
@@ -379,7 +379,7 @@ export class ExporterThread {
       for (const [partitionId, { silentMs }] of this.#feeds) {
         const isNews = this.#troubles.of(partitionId) === undefined;
         if (silentMs > silenceMs && isNews) this.#troubles.failed(partitionId, { stage: 'export', reason });
-        if (silentMs > callMs * this.#patience) this.#endOverdue(callMs * this.#patience);
+        if (silentMs > callMs * this.#timeoutFactor) this.#endOverdue(callMs * this.#timeoutFactor);
       }
       this.#watch();
     });
@@ -389,7 +389,7 @@ export class ExporterThread {
   #endOverdue(limitMs: number): void {
     if (this.#isOverdue) return;
     this.#isOverdue = true;
-    this.#patience = Math.min(this.#patience * 2, PATIENCE_MAX);
+    this.#timeoutFactor = Math.min(this.#timeoutFactor * 2, TIMEOUT_FACTOR_MAX);
     const message = `a call has taken more than ${limitMs / 1_000} s (option callTimeout), so the exporter is ended and created again`;
     this.#parts.log.warn({ exporter: this.name }, message);
     void this.#worker?.terminate();
