@@ -190,7 +190,7 @@ test('wrong command lines and configurations end with 2 and say what was expecte
     [['create', 'one', '--variables', '[1]'], '--variables'],
     [['worker', 'work'], '--handler'],
     [['worker', 'work', '--handler', 'true', '--max', '0'], "--max '0' is too small: use a whole number of at least 1"],
-    [['cancel', 'abc'], 'abc'],
+    [['complete-job', 'abc'], 'abc'],
     [['publish', 'paid', '--ttl', '5potatoes'], '5potatoes'],
     [['log', 'print', empty], 'holds no partitions'],
     [['broker', '--data-dir', model], 'is a file, or lies in one: choose a folder'],

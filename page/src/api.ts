@@ -35,15 +35,16 @@ async function send(method: string, path: string, body: unknown, headers: Readon
   const content = body === undefined ? {} : { body: isForm || typeof body === 'string' ? body : JSON.stringify(body) };
   // The browser writes the type of a form itself, with its border between the parts.
   const type = isForm ? {} : { 'content-type': 'application/json' };
-  try {
-    // A page of another site cannot send this header, so the broker can tell that the request is ours.
-    const response = await fetch(path, { method, headers: { ...type, ...headers, 'x-requested-with': 'millrace' }, ...content });
-    isSignedOut.value = response.status === 401;
-    return response;
-  } catch {
+  // A page of another site cannot send this header, so the broker can tell that the request is ours.
+  const all = { ...type, ...headers, 'x-requested-with': 'millrace' };
+  const response = await fetch(path, { method, headers: all, ...content }).catch(() => {
     noteLost();
     throw new NoConnection(t('the broker does not answer'));
-  }
+  });
+  isSignedOut.value = response.status === 401;
+  // As without a connection, the view stays as it is.
+  if (response.status === 401) throw new NoConnection(t('Your session has ended.'));
+  return response;
 }
 
 async function refusalOf(response: Response): Promise<Refusal> {

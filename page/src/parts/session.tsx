@@ -20,15 +20,15 @@ export function SignOut(): JSX.Element | null {
   );
 }
 
-/** The page does not leave by itself, because a form may hold what the reader has typed. */
+/** The reader signs in in another tab, because a form here may hold what they have typed. */
 export function SessionEnded(): JSX.Element | null {
   if (!isSignedOut.value) return null;
   return (
     <div class="notice lost" role="alert">
       {t('Your session has ended.')}{' '}
-      <button type="button" onClick={() => location.reload()}>
+      <a href="/" target="_blank" rel="noopener">
         {t('Sign in again')}
-      </button>
+      </a>
     </div>
   );
 }

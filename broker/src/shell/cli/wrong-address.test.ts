@@ -61,6 +61,6 @@ test('a broker that takes connections and says nothing is not called absent', { 
   expect(text).toContain('it may stand still');
 });
 
-test.each([[['cancel']], [['set-variables', '--variables', '{}']]])('%j says where the key of a business id is', async (command) => {
-  expect(await refusal(...command, 'order-bad')).toContain('`millrace show order-bad` tells the key');
+test.each([[['cancel']], [['set-variables', '--variables', '{}']]])('%j says that a business id needs the history', async (command) => {
+  expect(await refusal(...command, 'order-bad', '--address', broker.gatewayAddress)).toMatch(/'order-bad' is no key, .*no history/);
 });

@@ -116,7 +116,10 @@ export async function keyOfInstance(client: CommandCall['client'], name: string)
   if (/^\d{16,}$/.test(name)) return keyOf(name);
   if (name === '') throw new UsageError('missing: the key or business id of an instance');
   const filter = { ...ofOwnTenant(client), businessId: name, state: 'ACTIVE', parentProcessInstanceKey: { $exists: false } } as const;
-  const { items, totalItems } = await firstPage(client.instances.search({ filter, pageSize: KEYS_SHOWN }));
+  const { items, totalItems } = await firstPage(client.instances.search({ filter, pageSize: KEYS_SHOWN })).catch((error: unknown) => {
+    if (!MillraceError.is(error) || error.details.connect !== undefined) throw error;
+    throw new Error(`'${name}' is no key, and cannot be looked up as a business id: ${error.message}`, { cause: error });
+  });
   const keys = items.map(({ processInstanceKey }) => processInstanceKey);
   if (keys.length > 1)
     throw new UsageError(`${totalItems} running instances have the business id '${name}': use a key, such as ${keys.join(', ')}`);

@@ -1,0 +1,57 @@
+/** The page offers only what works, and says the true reason, also across versions of a process. */
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { type Operator, startOperator } from './operator.ts';
+
+let operator: Operator;
+
+/** A step with a variable of its own, and then a wait for a message. Saved as ISO-8859-1. */
+async function deployRepair(version: string): Promise<void> {
+  const xml = `<?xml version="1.0" encoding="ISO-8859-1"?><!-- ${version} -->
+  <definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:zeebe="http://camunda.org/schema/zeebe/1.0" id="d" targetNamespace="x">
+  <process id="repair" name="Server repair" isExecutable="true"><startEvent id="s"/>
+  <serviceTask id="check" name="Prüfung"><extensionElements><zeebe:taskDefinition type="check"/>
+  <zeebe:ioMapping><zeebe:input source="=1" target="local"/></zeebe:ioMapping></extensionElements></serviceTask><receiveTask id="w" messageRef="m"/>
+  <sequenceFlow id="f" sourceRef="s" targetRef="check"/><sequenceFlow id="g" sourceRef="check" targetRef="w"/></process>
+  <message id="m" name="arrived"><extensionElements><zeebe:subscription correlationKey="=id"/></extensionElements></message></definitions>`;
+  const form = new FormData();
+  form.append('resources', new Blob([Buffer.from(xml, 'latin1')]), 'repair.bpmn');
+  await operator.send('POST', '/deployments', form);
+}
+
+beforeAll(async () => {
+  operator = await startOperator();
+});
+afterAll(() => operator.close());
+
+test('a migrated instance waits for its message, and the variable of a finished step cannot be edited', async () => {
+  await deployRepair('one');
+  const created = await operator.send('POST', '/process-instances', { processDefinitionId: 'repair', variables: { id: '7' } });
+  const { processInstanceKey } = created as { readonly processInstanceKey: string };
+  await operator.work('check');
+  await deployRepair('two');
+  const page = await operator.open(`/instances/${processInstanceKey}`);
+  await page.getByRole('button', { name: 'Publish it…' }).waitFor();
+  await page.getByRole('button', { name: 'Migrate…' }).click();
+  await page.getByRole('option', { name: 'Server repair (repair) v2' }).waitFor({ state: 'attached' });
+  await page.getByLabel('w becomes').waitFor();
+  await page.getByRole('button', { name: 'Migrate', exact: true }).click();
+  await page.getByRole('link', { name: /v2/ }).waitFor();
+  await page.reload();
+  await page.getByRole('button', { name: 'Publish it…' }).waitFor();
+  await page.getByText('only in Prüfung').waitFor();
+  expect(await page.getByRole('button', { name: /^Edit…/ }).count()).toBe(1);
+});
+
+test('one outage in two versions is one row, and stays when the session ends', async () => {
+  for (const version of ['three', 'four']) {
+    await deployRepair(version);
+    await operator.send('POST', '/process-instances', { processDefinitionId: 'repair' });
+    await operator.work('check', 'the rack is locked');
+  }
+  const page = await operator.open('/incidents');
+  await page.getByRole('button', { name: 'Retry all 2' }).waitFor();
+  await page.getByRole('heading', { name: 'Prüfung, repair' }).waitFor();
+  await page.route('**/millrace/v1/questions', (route) => route.fulfill({ status: 401 }));
+  await page.getByRole('link', { name: 'Sign in again' }).waitFor();
+  expect(await page.getByRole('row', { name: /the rack is locked/ }).count()).toBe(1);
+});
