@@ -42,7 +42,7 @@ export async function initProject(dir: string, language: Language): Promise<void
   try {
     await pack(packages.map(packageFolder), packed);
     for (const [path, text] of files) write(join(target, path), text);
-    cpSync(packed, join(target, 'sdk'), { recursive: true, filter: (path) => path === packed || path.endsWith('.tgz') });
+    for (const name of readdirSync(packed)) if (name.endsWith('.tgz')) cpSync(join(packed, name), join(target, 'sdk', name));
   } finally {
     rmSync(packed, { recursive: true, force: true });
   }
