@@ -84,7 +84,9 @@ async function compareApi() {
   for (const language of languages) {
     const folder = await checkOut(commit, language);
     if (folder === undefined) {
-      console.log(`${isStrict ? 'FAILED   ' : 'left out '} ${language.padEnd(8)} git does not have the accepted commit ${commit}: fetch the history`);
+      console.log(
+        `${isStrict ? 'FAILED   ' : 'left out '} ${language.padEnd(8)} git does not have the accepted commit ${commit}: fetch the history`,
+      );
       if (isStrict) faults.push(language);
     } else if ((await checks.run(language, ['api.sh', folder])) === 'FAILED') faults.push(language);
   }

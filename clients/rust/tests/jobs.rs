@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use tokio::sync::Semaphore;
 use tokio::time::{sleep, timeout};
 
-const PATIENCE: Duration = Duration::from_secs(30);
+const WAIT_MAX: Duration = Duration::from_secs(30);
 
 /// Starts a broker with a process whose job type is the variable `type`.
 async fn start_broker() -> (Broker, Client) {
@@ -28,7 +28,7 @@ fn instance(job_type: &str) -> NewInstance {
 }
 
 async fn run(client: &Client, job_type: &str) -> Value {
-    client.run_instance(instance(job_type), PATIENCE).await.expect("the process completes")
+    client.run_instance(instance(job_type), WAIT_MAX).await.expect("the process completes")
 }
 
 async fn nothing(_: Job<()>) -> Result<(), JobError> {
@@ -48,7 +48,7 @@ async fn until(condition: impl Fn() -> bool) {
             sleep(Duration::from_millis(5)).await;
         }
     };
-    timeout(PATIENCE, wait).await.expect("the condition comes true");
+    timeout(WAIT_MAX, wait).await.expect("the condition comes true");
 }
 
 #[tokio::test]
