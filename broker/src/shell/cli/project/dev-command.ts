@@ -9,6 +9,7 @@ import { EXIT, UsageError } from '../exit.ts';
 import { createLogger } from '../logger.ts';
 import { nextSignal } from '../next-signal.ts';
 import { printError } from '../output.ts';
+import { printableLines } from '../terminal.ts';
 import { type FolderState, lookAt, readResources } from './model-folder.ts';
 
 /** The folder is polled: file events get lost in containers and on network drives, and would need a watch on node_modules. */
@@ -103,5 +104,5 @@ function describe({ processes, decisions, forms, warnings }: Deployed): string {
 }
 
 function print(text: string): void {
-  process.stdout.write(`${text}\n`);
+  process.stdout.write(`${printableLines(text)}\n`);
 }
