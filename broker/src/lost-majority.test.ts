@@ -44,7 +44,7 @@ test('one of three brokers goes on alone, and the others get its data', async ()
   await before.deploy([model]);
   const { processInstanceKey } = await before.createInstance({ processId: 'service-task' });
   await before.close();
-  expect(await readiness()).toMatchObject({ status: 200 });
+  await expect.poll(readiness, { timeout: TIMEOUT_MS }).toMatchObject({ status: 200 });
 
   await Promise.all(cluster.brokers.splice(1).map((broker) => broker.stop()));
   await expect.poll(readiness, { timeout: TIMEOUT_MS }).toMatchObject({

@@ -136,7 +136,13 @@ test('a certificate is reported before its end, once a day, and after it', async
   let leftDays = 20;
   const nowMs = (): number => untilMs - leftDays * 86_400_000;
   const timers = manualTimers();
-  const security = new SecurityFiles({ platform: { clock: { nowMs, monotonicMs: nowMs }, timers }, log, tls: files, member: credentials });
+  const security = new SecurityFiles({
+    platform: { clock: { nowMs, monotonicMs: nowMs }, timers },
+    log,
+    tls: files,
+    member: credentials,
+    access: undefined,
+  });
   const at = async (days: number): Promise<readonly string[]> => {
     leftDays = days;
     log.warn.mockClear();
@@ -152,4 +158,21 @@ test('a certificate is reported before its end, once a day, and after it', async
   expect(await at(3.9)).toHaveLength(1);
   expect(await at(-1)).toEqual([expect.stringContaining('expired at')]);
   expect(security.components()[0]).toMatchObject({ healthy: false, isOptional: true });
+});
+
+test('files that could not be reloaded are reported by their flag', async () => {
+  const { credentials, log, replace } = await startMember(OLD);
+  const security = new SecurityFiles({
+    platform: systemPlatform,
+    log,
+    tls: undefined,
+    member: credentials,
+    access: { problem: 'no YAML' },
+  });
+  expect(security.reloads()).toEqual([
+    { flag: 'cluster-secret-file', problem: undefined },
+    { flag: 'access', problem: 'no YAML' },
+  ]);
+  await replace('short');
+  expect(security.components().map(({ name }) => name)).toEqual(['reload of --cluster-secret-file', 'reload of --access']);
 });
