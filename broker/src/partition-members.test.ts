@@ -47,7 +47,7 @@ async function printed(action: () => Promise<unknown> | undefined): Promise<{ re
 const statusOf = (client: Client): ReturnType<typeof printed> =>
   printed(() => printStatus(client, { json: false, comparesReplicas: false }));
 
-test('a dead voter that no running broker has heard of is shown, counted as missing, and can be named', async () => {
+test('a dead voter that no running broker knows is shown, counted as missing, and can be named', async () => {
   const cluster = await start(3);
   await Promise.all(cluster.brokers.splice(0).map((broker) => broker.stop()));
   await Promise.all([cluster.startOne(0), cluster.startOne(1)]);

@@ -6,15 +6,15 @@ import type { BrokerView, ReplicaView } from './shell/gateway/gateway-context.ts
 type Groups = ReadonlyMap<number, GroupReport>;
 
 /**
- * Adds the members that no broker has heard of since its start; they have no address. Leaves out dead brokers that are no
+ * Adds the members that no running broker has met; they have no address. Leaves out dead brokers that are no
  * members any more. Marks replicas that do not follow, and adds the distance of each from its leader.
  */
 export function withMembers(brokers: readonly BrokerView[], groups: Groups): readonly BrokerView[] {
   const memberIds = new Set([...groups.values()].flatMap(({ members }) => members.map(({ nodeId }) => nodeId)));
-  const unheard = [...memberIds]
+  const unknown = [...memberIds]
     .filter((nodeId) => !brokers.some((broker) => broker.nodeId === nodeId))
     .map((nodeId) => ({ nodeId, host: '', internalPort: 0, gatewayAddress: '', version: '', alive: false, partitions: [] }));
-  return [...brokers, ...unheard]
+  return [...brokers, ...unknown]
     .map((broker) => ({ ...broker, partitions: replicasOf(broker, groups) }))
     .filter(({ alive, partitions }) => alive || partitions.length > 0)
     .sort((left, right) => left.nodeId - right.nodeId);

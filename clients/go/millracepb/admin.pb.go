@@ -443,7 +443,7 @@ type Broker struct {
 	NodeId int32 `protobuf:"varint,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
 	// Address of its gateway, host:port; empty when it has none.
 	GatewayAddress string `protobuf:"bytes,2,opt,name=gateway_address,json=gatewayAddress,proto3" json:"gateway_address,omitempty"`
-	// Address for other brokers, host:port; empty for a dead member that no running broker has heard of.
+	// Address for other brokers, host:port; empty for a dead member that no running broker knows.
 	InternalAddress string `protobuf:"bytes,3,opt,name=internal_address,json=internalAddress,proto3" json:"internal_address,omitempty"`
 	// Version of the software.
 	Version string `protobuf:"bytes,4,opt,name=version,proto3" json:"version,omitempty"`

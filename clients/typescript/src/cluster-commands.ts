@@ -1,7 +1,7 @@
 /** Commands for the cluster: its topology, its log, and the clock of test clusters. */
 
 import { GatewayService, Partition_PartitionBrokerHealth as Health, Partition_PartitionBrokerRole as Role } from '@millrace/proto/gateway';
-import { AdminService, ReplicaHealth, ReplicaRole } from '@millrace/proto/v1/admin';
+import { AdminService, ReplicaHealth, ReplicaRole, type Broker as WireBroker } from '@millrace/proto/v1/admin';
 import { CommandsService } from '@millrace/proto/v1/commands';
 import { RecordsService, RecordType, type Record as WireRecord } from '@millrace/proto/v1/records';
 import { type Duration, parseDuration } from './duration.ts';
@@ -304,12 +304,7 @@ export function createClusterCommands(transport: Transport): ClusterCommands {
     async clusterState(request, options) {
       const message = { after: tokensToWire(request?.after ?? []) };
       const answer = await transport.unary(AdminService.getTopology, message, { idempotent: true }, options);
-      const brokers = answer.brokers.map((broker) => ({
-        ...broker,
-        replicas: broker.replicas.map(replicaFromWire),
-        exporters: broker.exporters.map(exporterFromWire),
-      }));
-      return { ...answer, brokers, messageMove: answer.messageMove };
+      return { ...answer, brokers: answer.brokers.map(brokerFromWire), messageMove: answer.messageMove };
     },
     async stateHash({ partitionId, position, timeout }, options) {
       const waitMs = parseDuration(timeout ?? HASH_WAIT_DEFAULT_MS);
@@ -359,6 +354,10 @@ export function createClusterCommands(transport: Transport): ClusterCommands {
 
 function clockFromWire(answer: { readonly timeMs: bigint; readonly positions: Parameters<typeof tokensFromWire>[0] }): ClockState {
   return { timeMs: Number(answer.timeMs), positions: tokensFromWire(answer.positions) };
+}
+
+function brokerFromWire(broker: WireBroker): ClusterState['brokers'][number] {
+  return { ...broker, replicas: broker.replicas.map(replicaFromWire), exporters: broker.exporters.map(exporterFromWire) };
 }
 
 function replicaFromWire(replica: {

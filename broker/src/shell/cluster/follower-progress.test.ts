@@ -1,3 +1,4 @@
+/** A leader tells followers that are slow from those that are silent or stand still. */
 import { expect, test } from 'vitest';
 import { FollowerProgress, type Progress, SAMPLE_MS, SILENT_MS_MAX, STALLED_MS_MAX } from './follower-progress.ts';
 

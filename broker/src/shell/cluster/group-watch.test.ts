@@ -1,3 +1,4 @@
+/** Readiness over time, while answers of the leader get lost. */
 import { expect, test } from 'vitest';
 import { EMPTY_CONFIGURATION } from '../../core/raft/configuration.ts';
 import type { AdminTopic } from './admin-topic.ts';

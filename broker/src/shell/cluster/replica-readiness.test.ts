@@ -1,3 +1,4 @@
+/** A broker counts for a partition only while it has the data and votes. */
 import { expect, test } from 'vitest';
 import { EMPTY_CONFIGURATION } from '../../core/raft/configuration.ts';
 import type { PartitionStatus } from '../partition/partition.ts';

@@ -12,7 +12,7 @@ export function notFollowing({ state }: Progress): string | undefined {
 
 export const LOST_REPLICA = 'has no open replica: the broker is starting, or has lost its data and waits for a new copy';
 const LEARNER = 'gets its data from the leader, and has no vote yet';
-const UNHEARD = 'does not reach the leader of the partition';
+const UNREACHED = 'does not reach the leader of the partition';
 
 /** What is known of one partition. */
 export interface PartitionFacts {
@@ -40,7 +40,7 @@ export class ReplicaReadiness {
   /** Returns why this broker does not count. Undefined if it does, or if it has no part in the partition. */
   problem({ replica, group, isLeaderless, isCutOff }: PartitionFacts): string | undefined {
     if (replica === undefined) {
-      if (group === undefined) return isLeaderless || this.#isOutsider ? undefined : UNHEARD;
+      if (group === undefined) return isLeaderless || this.#isOutsider ? undefined : UNREACHED;
       this.#isOutsider = group.members.every(({ nodeId }) => nodeId !== this.#nodeId);
       return this.#isOutsider ? undefined : LOST_REPLICA;
     }
@@ -53,7 +53,7 @@ export class ReplicaReadiness {
     if (group?.leader !== undefined) return this.#followerProblem(replica, group);
     if (isCutOff) this.#lostTrack();
     // An election does not make a follower unready. Without any leader, it is as ready as it can be.
-    return this.#isCaughtUp || isLeaderless ? undefined : UNHEARD;
+    return this.#isCaughtUp || isLeaderless ? undefined : UNREACHED;
   }
 
   #lostTrack(): void {

@@ -1,3 +1,4 @@
+/** Changed files are loaded, and those that cannot be used replace nothing. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

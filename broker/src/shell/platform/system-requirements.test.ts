@@ -1,3 +1,4 @@
+/** On each unsupported system, the message names what is missing. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';

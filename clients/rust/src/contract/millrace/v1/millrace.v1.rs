@@ -72,7 +72,7 @@ pub struct Broker {
     /// Address of its gateway, host:port; empty when it has none.
     #[prost(string, tag="2")]
     pub gateway_address: ::prost::alloc::string::String,
-    /// Address for other brokers, host:port; empty for a dead member that no running broker has heard of.
+    /// Address for other brokers, host:port; empty for a dead member that no running broker knows.
     #[prost(string, tag="3")]
     pub internal_address: ::prost::alloc::string::String,
     /// Version of the software.
