@@ -57,16 +57,6 @@ function work(state: GatewayState, call: ServerDuplexStream<WorkRequest, WorkRes
       call.write(WorkResponse.fromPartial({ jobs: { subscription, sequence: subscriber.sequence, jobs: wire, waiting: 0 } }));
     }
   };
-  const settle = ({ batch, outcomes }: OutcomeBatch) => {
-    const answer = behaviorNow(state, 'CompleteJob');
-    if (answer.kind === 'silent') return;
-    const results = outcomes.map((outcome) => {
-      const name = answer.kind === 'refuse' && outcome.complete ? refuse(state, outcome, answer.status) : undefined;
-      const code = name ? status[name] : act(state, outcome) ? 0 : status.NOT_FOUND;
-      return { jobKey: outcome.jobKey, code, message: name ? `scripted ${name}` : '', deadlineMs: 0n };
-    });
-    call.write(WorkResponse.fromPartial({ results: { batch, results } }));
-  };
   call.on('data', (frame: WorkRequest) => {
     if (frame.subscribe) {
       const { subscription, credits } = frame.subscribe;
@@ -82,7 +72,7 @@ function work(state: GatewayState, call: ServerDuplexStream<WorkRequest, WorkRes
       subscriber.credits = count < 0 ? subscriber.credits - back : Math.min(CREDITS_MAX, subscriber.credits + count);
       if (count < 0) call.write(WorkResponse.fromPartial({ creditReturned: { subscription, count: back } }));
     } else if (frame.outcomes) {
-      settle(frame.outcomes);
+      settle(state, call, frame.outcomes);
     } else if (frame.unsubscribe) {
       subscribers.delete(frame.unsubscribe.subscription);
       call.write(WorkResponse.fromPartial({ subscribed: { subscription: frame.unsubscribe.subscription, active: false } }));
@@ -92,6 +82,17 @@ function work(state: GatewayState, call: ServerDuplexStream<WorkRequest, WorkRes
   call.on('end', () => close('OK'));
   forget = store.onAvailable(deliver);
 }
+
+  function settle(state: GatewayState, call: ServerDuplexStream<WorkRequest, WorkResponse>, { batch, outcomes }: OutcomeBatch): void {
+    const answer = behaviorNow(state, 'CompleteJob');
+    if (answer.kind === 'silent') return;
+    const results = outcomes.map((outcome) => {
+      const name = answer.kind === 'refuse' && outcome.complete ? refuse(state, outcome, answer.status) : undefined;
+      const code = name ? status[name] : act(state, outcome) ? 0 : status.NOT_FOUND;
+      return { jobKey: outcome.jobKey, code, message: name ? `scripted ${name}` : '', deadlineMs: 0n };
+    });
+    call.write(WorkResponse.fromPartial({ results: { batch, results } }));
+  }
 
 /** Leases as many jobs as the credits allow. Subscriptions of the pool are served in their order, without shares. */
 function leaseFor(store: JobStore, subscriber: Subscriber, pool: { credits: number }): StoredJob[] {

@@ -10,7 +10,7 @@ import { createSeededRandom } from '../../platform/random.ts';
 import { createSimScheduler } from '../../platform/simulated/sim-scheduler.ts';
 import { createSimTimers } from '../../platform/simulated/sim-timers.ts';
 import type { Timers } from '../../platform/timers.ts';
-import { CreditPool, LINGER_MS, LOW_PRIORITY_WAIT_MS_MAX, RESERVATION_MS_MAX } from './credit-pool.ts';
+import { CreditPool, LINGER_MS, LOW_PRIORITY_WAIT_MS_MAX, RESERVATION_MS } from './credit-pool.ts';
 import type { Membership } from './member.ts';
 
 /** A partition that only counts its jobs. An activation takes `commitMs`. */
@@ -162,11 +162,11 @@ test('a partition that hangs does not keep the credits, and an added one is serv
   const added = openPartition(2, timers);
   added.add('b', 5);
   list.add(added as unknown as Partition);
-  await run(RESERVATION_MS_MAX + 100);
+  await run(RESERVATION_MS + 100);
   expect(count('b')).toBe(5);
 });
 
-test.each([2 * LINGER_MS, 2 * RESERVATION_MS_MAX])('all jobs are sent when an activation takes %i ms', async (commitMs) => {
+test.each([2 * LINGER_MS, 2 * RESERVATION_MS])('all jobs are sent when an activation takes %i ms', async (commitMs) => {
   const { add, run, seen, partitions } = openWorker(1, { a: {}, b: {}, c: {} }, { partitionCount: 3 });
   for (const [index, { state }] of partitions.entries()) {
     state.commitMs = commitMs;
@@ -174,6 +174,18 @@ test.each([2 * LINGER_MS, 2 * RESERVATION_MS_MAX])('all jobs are sent when an ac
   }
   await run(18 * 3 * commitMs);
   expect(seen.order).toHaveLength(18);
+});
+
+test('with slow partitions, few jobs are activated twice', async () => {
+  const { add, run, seen, partitions } = openWorker(5, { a: {}, b: {}, c: {} }, { partitionCount: 3, handlerMs: 300 });
+  for (const { state } of partitions) state.commitMs = 300;
+  for (let round = 0; round < 100; round++) {
+    for (const [index, type] of ['a', 'b', 'c'].entries()) add(type, 1, round + index);
+    await run(200);
+  }
+  await run(60_000);
+  expect(seen.order).toHaveLength(300);
+  expect(seen.givenBack).toBeLessThan(5);
 });
 
 test('credits that are taken back bring no jobs', async () => {

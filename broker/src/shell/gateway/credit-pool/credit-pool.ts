@@ -10,12 +10,18 @@ import type { Lane } from './lane.ts';
 import { Member, type MemberHost, type Membership } from './member.ts';
 
 /**
- * How long activated jobs and standing offers wait for a credit, ms; twice this at most. A fast worker
- * sends one in time, so nothing is activated twice. A slow one leaves the jobs to other workers.
+ * How long activated jobs and standing offers wait for a credit, ms. A fast worker sends one in time, so
+ * nothing is activated twice. A slow one leaves the jobs to other workers.
  */
 export const LINGER_MS = 20;
-/** Longest time for which a partition that does not answer keeps credits from the others, ms. */
-export const RESERVATION_MS_MAX = 250;
+/** How long a partition that does not answer keeps credits from the others, ms. */
+export const RESERVATION_MS = 250;
+/** With slow disks or networks both waits grow to so many activations, which is less than giving a job back costs. */
+const WAIT_ACTIVATIONS = 3;
+/** Longest time that counts for one activation, ms. */
+const ACTIVATION_MS_MAX = 500;
+/** Weight of the latest activation in their moving average. */
+const SMOOTHING = 0.25;
 /** After this wait behind higher priorities a subscription gets one job, ms. */
 export const LOW_PRIORITY_WAIT_MS_MAX = 10_000;
 /** A lane that brought a job within this time is offered a full part of the credits, ms. */
@@ -39,6 +45,7 @@ export class CreditPool {
   /** Credits that no job has used yet, reserved ones among them. */
   #credits = 0;
   #grantedAtMs = 0;
+  #activationMs = 0;
   #sentAtMs = Number.NEGATIVE_INFINITY;
   #isScheduled = false;
   #cancelSweep: Cancel | undefined;
@@ -49,6 +56,9 @@ export class CreditPool {
       nowMs: parts.nowMs,
       giveBack: parts.giveBack,
       changed: () => this.#schedule(),
+      activated: (tookMs) => {
+        this.#activationMs += SMOOTHING * (Math.min(tookMs, ACTIVATION_MS_MAX) - this.#activationMs);
+      },
       leave: (member) => this.#leave(member),
     };
     this.#stopListening = parts.partitions.onAdded((partition) => {
@@ -183,10 +193,10 @@ export class CreditPool {
    * Spends reserved credits on parked jobs that would be given back, if no other job was sent while they
    * waited. With slow partitions, each job could otherwise arrive while the credits are reserved for the next.
    */
-  #preferParked(nowMs: number): void {
+  #preferParked(nowMs: number, lingerMs: number): void {
     const members = [...this.#members];
     if (members.every(({ reserved }) => reserved === 0)) return;
-    const isDue = ({ parkedAtMs }: Lane): boolean => parkedAtMs <= nowMs - LINGER_MS && parkedAtMs >= this.#sentAtMs;
+    const isDue = (lane: Lane): boolean => lane.isDue(nowMs, lingerMs) && lane.parkedAtMs >= this.#sentAtMs;
     const due = members.filter(
       ({ lanes, allowance, membership }) => allowance > 0 && membership.weight <= this.#credits && lanes.some(isDue),
     );
@@ -207,12 +217,14 @@ export class CreditPool {
   #sweep(): void {
     this.#cancelSweep = undefined;
     const nowMs = this.#parts.nowMs();
-    this.#preferParked(nowMs);
-    const isFull = this.#credits === 0 && nowMs - this.#grantedAtMs >= LINGER_MS;
+    const slowMs = WAIT_ACTIVATIONS * this.#activationMs;
+    const lingerMs = Math.max(LINGER_MS, slowMs);
+    this.#preferParked(nowMs, lingerMs);
+    const isFull = this.#credits === 0 && nowMs - this.#grantedAtMs >= lingerMs;
     const lowest = Math.min(...[...this.#members].map(({ membership }) => membership.priority));
     for (const { lanes, allowance, membership } of this.#members) {
       for (const lane of lanes) {
-        lane.expire(nowMs - LINGER_MS, nowMs - RESERVATION_MS_MAX);
+        lane.expire(nowMs, lingerMs, Math.max(RESERVATION_MS, slowMs));
         if (!lane.isOpen || !(isFull || allowance === 0)) continue;
         void lane.withdraw();
         // Jobs may come unseen from now on, and must be looked for before lower priorities are served.

@@ -14,8 +14,13 @@ export interface LaneHost {
   nowMs(): number;
   /** Jobs have arrived, or reserved credits have come free. */
   changed(): void;
+  /** Reserved jobs have arrived so long after they were asked for, ms. */
+  activated(tookMs: number): void;
   giveBack(partition: Partition, jobs: readonly ActivatedJob[]): void;
 }
+
+/** A job is parked for this part of its lease at most. */
+const LEASE_PART_MAX = 0.1;
 
 /** The question whether the partition has jobs for all reserved credits. */
 interface Probe {
@@ -35,6 +40,8 @@ export class Lane {
   #probe: Probe | undefined;
   #parked: ActivatedJob[] = [];
   #parkedAtMs = 0;
+  /** When jobs were asked for that have neither come nor been denied. */
+  #askedAtMs: number | undefined;
   backlog: Backlog = 'likely';
   /** Jobs for which credits are set aside. */
   reserved = 0;
@@ -79,7 +86,9 @@ export class Lane {
     if (this.#probe !== undefined) return;
     const probe = { startedMs: this.#host.nowMs(), missing: this.reserved };
     this.#probe = probe;
+    this.#askedAtMs ??= probe.startedMs;
     const answered = (): void => {
+      if (this.#askedAtMs === probe.startedMs) this.#askedAtMs = undefined;
       if (this.#probe === probe) this.#endProbe(probe.missing > 0);
     };
     demand.firstDelivery().then(answered, answered);
@@ -93,16 +102,22 @@ export class Lane {
     return this.#demand;
   }
 
-  /** Gives back jobs that were parked, and frees credits that were reserved, up to these times. */
-  expire(parkedUntilMs: number, reservedUntilMs: number): void {
-    if (this.parkedAtMs <= parkedUntilMs) void this.withdraw();
-    else if (this.#probe !== undefined && this.#probe.startedMs <= reservedUntilMs) this.#endProbe(true);
+  /** Whether its parked jobs have waited as long as they may. */
+  isDue(nowMs: number, lingerMs: number): boolean {
+    return nowMs - this.parkedAtMs >= Math.min(lingerMs, this.#selection.timeoutMs * LEASE_PART_MAX);
+  }
+
+  /** Gives back jobs that have been parked, and frees credits that have been reserved, for so long. */
+  expire(nowMs: number, lingerMs: number, reservationMs: number): void {
+    if (this.isDue(nowMs, lingerMs)) void this.withdraw();
+    else if (this.#probe !== undefined && nowMs - this.#probe.startedMs >= reservationMs) this.#endProbe(true);
   }
 
   /** Ends the offer and gives parked jobs back. Resolves when no activation is under way. */
   async withdraw(): Promise<void> {
     const demand = this.#demand;
     this.#demand = undefined;
+    this.#askedAtMs = undefined;
     this.#probe = undefined;
     this.reserved = 0;
     if (this.#parked.length > 0) {
@@ -115,6 +130,8 @@ export class Lane {
   #park(jobs: readonly ActivatedJob[]): boolean {
     if (this.#demand === undefined) return false;
     this.deliveredAtMs = this.#host.nowMs();
+    if (this.#askedAtMs !== undefined) this.#host.activated(this.deliveredAtMs - this.#askedAtMs);
+    this.#askedAtMs = undefined;
     if (this.#parked.length === 0) this.#parkedAtMs = this.deliveredAtMs;
     this.#parked = this.#parked.concat(jobs);
     if (this.#probe !== undefined) this.#probe.missing -= jobs.length;
