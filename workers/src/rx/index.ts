@@ -1,4 +1,13 @@
 /** The public API of @millrace/worker/rx. */
 export { type FromOptions, fromPoll, fromStream, mergeClusters, type PipelineOptions } from './from.ts';
-export { holdJob, type LeasedJob } from './leased-job.ts';
-export { type BatchJobsOptions, batchJobs, filterJobs, groupByKey, type JobHandler, type LeasedBatch, mergeJobs } from './operators.ts';
+export type { LeasedJob } from './leased-job.ts';
+export {
+  type BatchJobsOptions,
+  batchJobs,
+  filterJobs,
+  groupByKey,
+  holdJobs,
+  type JobHandler,
+  type LeasedBatch,
+  mergeJobs,
+} from './operators.ts';

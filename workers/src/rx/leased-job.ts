@@ -8,7 +8,7 @@ import type { SettledJob } from '../runner.ts';
  * A leased job on its way through operators. `V` are its variables, `C` is its context with what
  * interceptors add, and `O` are the variables that complete it.
  *
- * A job that is neither settled nor held (see {@link holdJob}) within one lease counts as dropped by
+ * A job that is neither settled nor held (see `holdJobs`) within one lease counts as dropped by
  * an operator: it is logged as `worker-job-unsettled` and given back with all its retries.
  */
 export interface LeasedJob<V = Variables, C extends object = JobContext, O = unknown> {
@@ -29,15 +29,8 @@ export const watchKey: unique symbol = Symbol.for('millrace.watch');
 
 const watchOf = (settle: object) => (settle as { [watchKey]?: Watch })[watchKey];
 
-/**
- * Promises that the job will be settled, so its lease is renewed for as long as that takes, up to
- * `maxLifetime`. `mergeJobs` and `groupByKey` do this themselves. Call it where your own code may need
- * more than one lease before it calls `settle`.
- *
- * @example
- * jobs$.pipe(tap(holdJob), concatMap(async ({ job, settle }) => settle(outcome.complete(await render(job)))));
- */
-export function holdJob<T extends { readonly settle: object }>({ settle }: T): void {
+/** Promises that the job will be settled, however long that takes. */
+export function holdJob({ settle }: { readonly settle: object }): void {
   watchOf(settle)?.stop();
 }
 

@@ -88,7 +88,7 @@ export class OpenJobs {
         code: 'worker-job-unsettled',
         problem:
           'An operator such as filter, debounceTime or switchMap dropped the job, or one threw. ' +
-          'Settle jobs before you drop them, as filterJobs does, or call holdJob for work that takes longer than a lease',
+          'Settle jobs before you drop them, as filterJobs does, or use holdJobs for work that takes longer than a lease',
       });
       settle(backoffMs > 0 ? { ...outcome.giveBack(), backoff: backoffMs } : outcome.giveBack());
     };

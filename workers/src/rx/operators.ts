@@ -2,7 +2,7 @@
  * Operators for leased jobs. Jobs that wait inside them hold their credits, so no buffer can grow
  * beyond `max`.
  */
-import { filter, type MonoTypeOperatorFunction, Observable, type OperatorFunction } from 'rxjs';
+import { filter, type MonoTypeOperatorFunction, Observable, type OperatorFunction, tap } from 'rxjs';
 import type { JobContext } from '../context.ts';
 import { type Duration, durationMs } from '../duration.ts';
 import { messageOf } from '../errors.ts';
@@ -78,6 +78,18 @@ export function mergeJobs<V = Variables, C extends object = JobContext, O = unkn
   handler: JobHandler<V, C, O>,
 ): OperatorFunction<LeasedJob<V, C, O>, SettledJob> {
   return lifted<V, C, O>((leased, run) => run(work(leased, handler)));
+}
+
+/**
+ * Promises that each job will be settled, so its lease is renewed for as long as that takes, up to
+ * `maxLifetime`. `mergeJobs` and `groupByKey` do this themselves. Put it before own code that may need
+ * more than one lease until it calls `settle`.
+ *
+ * @example
+ * jobs$.pipe(holdJobs(), concatMap(async ({ job, settle }) => settle(outcome.complete(await render(job)))));
+ */
+export function holdJobs<T extends { readonly settle: object }>(): MonoTypeOperatorFunction<T> {
+  return tap<T>(holdJob);
 }
 
 /**

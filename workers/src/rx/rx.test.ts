@@ -1,5 +1,5 @@
 /** Observables with credits: however slow the subscriber is, no more jobs are held than `max`. */
-import { firstValueFrom, map, type Observable, pipe, take, tap, toArray } from 'rxjs';
+import { firstValueFrom, map, type Observable, pipe, take, toArray } from 'rxjs';
 import { describe, expect, test } from 'vitest';
 import { silentLogger } from '../log.ts';
 import { outcome } from '../outcome.ts';
@@ -7,8 +7,8 @@ import type { SettledJob } from '../runner.ts';
 import { createMemoryGateway } from '../testing/memory-gateway.ts';
 import { createVirtualTiming } from '../testing/virtual-timing.ts';
 import { fromPoll, fromStream, mergeClusters } from './from.ts';
-import { holdJob, type LeasedJob } from './leased-job.ts';
-import { batchJobs, groupByKey, mergeJobs } from './operators.ts';
+import type { LeasedJob } from './leased-job.ts';
+import { batchJobs, groupByKey, holdJobs, mergeJobs } from './operators.ts';
 
 function setUpCluster(max: number) {
   const timing = createVirtualTiming();
@@ -173,7 +173,7 @@ describe('a job is settled once', () => {
     const { timing, gateway, options, cluster } = setUpCluster(2);
     const leased: LeasedJob[] = [];
     const subscription = fromPoll(cluster, 'work', options)
-      .pipe(tap(holdJob))
+      .pipe(holdJobs())
       .subscribe((job) => void leased.push(job));
     gateway.add('work');
     await timing.advance(1_000);

@@ -13,7 +13,6 @@ import {
   retry,
   switchMap,
   take,
-  tap,
   VirtualTimeScheduler,
 } from 'rxjs';
 import { afterEach, expect, expectTypeOf, test } from 'vitest';
@@ -28,8 +27,8 @@ import { createMemoryGateway } from '../testing/memory-gateway.ts';
 import { createVirtualTiming } from '../testing/virtual-timing.ts';
 import { pause } from '../timing.ts';
 import { type FromOptions, fromStream } from './from.ts';
-import { holdJob, type LeasedJob } from './leased-job.ts';
-import { batchJobs, filterJobs, groupByKey, mergeJobs } from './operators.ts';
+import type { LeasedJob } from './leased-job.ts';
+import { batchJobs, filterJobs, groupByKey, holdJobs, mergeJobs } from './operators.ts';
 
 const LEASE_MS = 3_000;
 let timing = createVirtualTiming();
@@ -154,7 +153,7 @@ test('a held job may take many leases, also as a copy; a dropped batch may not',
   held.jobs$
     .pipe(
       map((leased) => ({ ...leased })),
-      tap(holdJob),
+      holdJobs(),
       concatMap(work),
     )
     .subscribe();

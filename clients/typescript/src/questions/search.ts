@@ -18,7 +18,7 @@ export interface Comparison<T> {
 }
 
 /** A value alone means `$eq`. A list matches when it contains all given values. */
-type Condition<T> = T extends readonly unknown[] ? T : T | Comparison<T>;
+type Condition<T> = [T] extends [readonly unknown[]] ? T : T | Comparison<T>;
 
 /** Conditions on the fields of an item, by name. */
 export type FieldFilter<T> = { readonly [F in keyof T]?: Condition<NonNullable<T[F]>> | undefined };

@@ -83,16 +83,16 @@ function work(state: GatewayState, call: ServerDuplexStream<WorkRequest, WorkRes
   forget = store.onAvailable(deliver);
 }
 
-  function settle(state: GatewayState, call: ServerDuplexStream<WorkRequest, WorkResponse>, { batch, outcomes }: OutcomeBatch): void {
-    const answer = behaviorNow(state, 'CompleteJob');
-    if (answer.kind === 'silent') return;
-    const results = outcomes.map((outcome) => {
-      const name = answer.kind === 'refuse' && outcome.complete ? refuse(state, outcome, answer.status) : undefined;
-      const code = name ? status[name] : act(state, outcome) ? 0 : status.NOT_FOUND;
-      return { jobKey: outcome.jobKey, code, message: name ? `scripted ${name}` : '', deadlineMs: 0n };
-    });
-    call.write(WorkResponse.fromPartial({ results: { batch, results } }));
-  }
+function settle(state: GatewayState, call: ServerDuplexStream<WorkRequest, WorkResponse>, { batch, outcomes }: OutcomeBatch): void {
+  const answer = behaviorNow(state, 'CompleteJob');
+  if (answer.kind === 'silent') return;
+  const results = outcomes.map((outcome) => {
+    const name = answer.kind === 'refuse' && outcome.complete ? refuse(state, outcome, answer.status) : undefined;
+    const code = name ? status[name] : act(state, outcome) ? 0 : status.NOT_FOUND;
+    return { jobKey: outcome.jobKey, code, message: name ? `scripted ${name}` : '', deadlineMs: 0n };
+  });
+  call.write(WorkResponse.fromPartial({ results: { batch, results } }));
+}
 
 /** Leases as many jobs as the credits allow. Subscriptions of the pool are served in their order, without shares. */
 function leaseFor(store: JobStore, subscriber: Subscriber, pool: { credits: number }): StoredJob[] {
