@@ -124,12 +124,12 @@ export const plantedBugs: readonly PlantedOperationBug[] = [
     name: 'a restored cluster uses its terms again',
     story: 'restoreInTurn',
     breaks: 'replicas equal',
-    seed: 1,
+    seed: 8,
     member: method(RaftNode.prototype, 'becomeCandidate', (sound) => sound(1)),
   },
   {
     name: 'a candidate counts the votes of replicas whose committed entries it lacks',
-    story: 'restoreInTurn',
+    story: 'restoreWithHigherTerm',
     breaks: 'confirmed work stays',
     seed: 1,
     member: method(Raft.prototype, 'step', (sound, packet) => sound(ignoringCommit(packet))),
@@ -138,14 +138,14 @@ export const plantedBugs: readonly PlantedOperationBug[] = [
     name: 'a sole replica leads without asking',
     story: 'snapshotBeforeGrowth',
     breaks: 'one leader',
-    seed: 1,
+    seed: 2,
     member: method(SoleReplicas.prototype, 'outdatedReason', async () => undefined),
   },
   {
     name: 'a leader follows its clock until the next comparison',
     story: 'wrongClock',
     breaks: 'nothing due early',
-    seed: 1,
+    seed: 2,
     member: method(MemberPartitions.prototype, 'connect', async function (sound, folder) {
       await sound(folder);
       const { clocks } = this.member ?? {};
@@ -164,7 +164,7 @@ export const plantedBugs: readonly PlantedOperationBug[] = [
     name: 'history is deleted by the own clock',
     story: 'wrongClock',
     breaks: 'nothing deleted early',
-    seed: 1,
+    seed: 2,
     member: method(TrustedTime.prototype, 'set', (sound) => sound(Number.MAX_SAFE_INTEGER)),
   },
   {

@@ -90,6 +90,11 @@ export class Site {
     return this.#own.filter(leads);
   }
 
+  /** How often a broker has said that it has set a replica aside. */
+  timesSetAside(node: number): number {
+    return this.cluster.messages.filter((line) => line.includes(` ${node}: the data of this replica is an old copy`)).length;
+  }
+
   /** Kills members. They stay down until {@link start}. */
   stop(...members: readonly number[]): void {
     for (const member of members) {
@@ -273,7 +278,7 @@ export class Site {
   /** A broker that says that it has set data aside must have it. */
   #checkSetAside(): void {
     for (const node of this.#own) {
-      const said = this.cluster.messages.filter((line) => line.includes(` ${node}: the data of this replica is an old copy`)).length;
+      const said = this.timesSetAside(node);
       const { disk } = this.cluster.snapshot(node);
       const names = this.partitionIds.flatMap((id) => [`${id}`, `${id}-2`, `${id}-3`]);
       const kept = names.filter((name) => disk.list(`/data/set-aside/${name}/log`).length > 0).length;

@@ -166,6 +166,35 @@ async function restoreInTurn(site: Site): Promise<void> {
   await site.pass(SETTLE_MS);
 }
 
+/** The same, but all brokers were restarted several times before the last copy, so it looks newer than the restored cluster. */
+async function restoreWithHigherTerm(site: Site): Promise<void> {
+  const { cluster } = site;
+  await found(site);
+  await site.whole();
+  const late = site.anyHolder();
+  const volumes = cluster.nodes.map((node) => cluster.snapshot(node));
+  for (let restarts = 0; restarts < 3; restarts++) {
+    site.stop(...cluster.members);
+    site.start(...cluster.members);
+    await site.whole();
+  }
+  site.stop(...cluster.members);
+  for (const [node, volume] of volumes.entries()) if (node !== late) cluster.mount(node, volume);
+  site.forgetWork();
+  site.start(...allBut(site, late));
+  await site.confirmMore(5);
+  // For a while the late broker meets only one of the others, which cannot refuse it the vote for its term.
+  const absent = site.leadersOf(1);
+  site.stop(...allBut(site, late));
+  site.start(...cluster.members.filter((member) => !absent.includes(member)));
+  await site.work(STORM_MS);
+  const loser = allBut(site, late).find((member) => site.timesSetAside(member) > 0);
+  if (loser !== undefined) throw new Broken('confirmed work stays', `broker ${loser} has set aside what was confirmed after the restore`);
+  site.start(...absent);
+  await site.storm(STORM_MS);
+  await site.pass(SETTLE_MS);
+}
+
 /** A partition grows from one replica to three. Its first broker is set back to the time when it was alone. */
 async function snapshotBeforeGrowth(site: Site): Promise<void> {
   const { cluster } = site;
@@ -257,6 +286,7 @@ export const stories = {
   foreignVolumeAtUpgrade: { replicas: 3, tell: (site) => foreignVolume(site, true) },
   oldSnapshot: { replicas: 3, tell: oldSnapshot },
   restoreInTurn: { replicas: 3, tell: restoreInTurn },
+  restoreWithHigherTerm: { replicas: 3, tell: restoreWithHigherTerm },
   snapshotBeforeGrowth: { replicas: 1, tell: snapshotBeforeGrowth },
   wrongClock: { replicas: 3, tell: wrongClock },
   logTimeAhead: { replicas: 3, tell: logTimeAhead },
