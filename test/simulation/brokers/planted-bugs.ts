@@ -53,17 +53,17 @@ function unsent(processors: object, intent: string): PlantedMember {
 export const plantedBugs: readonly PlantedClusterBug[] = [
   {
     name: 'a repeated command is processed again',
-    seed: 1,
+    seed: 2,
     member: [EarlierCommands.prototype, 'find', { value: () => Promise.resolve('absent'), configurable: true }],
   },
   {
     name: 'new partitions are used before they have all processes',
-    seed: 1,
+    seed: 3,
     member: [PartitionState.prototype, 'copyDefinitions', { value: skipDefinitions, configurable: true }],
   },
   {
     name: 'a command whose first attempt is under way is submitted a second time',
-    seed: 1,
+    seed: 2,
     member: [
       CommandReceiver.prototype,
       'receive',
@@ -77,10 +77,10 @@ export const plantedBugs: readonly PlantedClusterBug[] = [
   },
   {
     name: 'a lost request to open or close a subscription is not repeated',
-    seed: 1,
+    seed: 2,
     member: unsent(processMessageSubscriptionCommands, 'RETRY'),
   },
-  { name: 'a lost offer of a message is not repeated', seed: 1, member: unsent(messageSubscriptionCommands, 'RETRY') },
+  { name: 'a lost offer of a message is not repeated', seed: 2, member: unsent(messageSubscriptionCommands, 'RETRY') },
   {
     name: 'messages move while elements have not answered their offers',
     seed: 2,
@@ -89,7 +89,7 @@ export const plantedBugs: readonly PlantedClusterBug[] = [
   },
   {
     name: 'a partition decides about correlation keys whose messages another one has',
-    seed: 1,
+    seed: 2,
     member: [Routing.prototype, 'change', { value: settledAtOnce, configurable: true }],
   },
   {
@@ -102,5 +102,5 @@ export const plantedBugs: readonly PlantedClusterBug[] = [
     seed: 3,
     member: [HeldJobs.prototype, 'keys', { value: () => [], configurable: true }],
   },
-  { name: 'a lost deployment is not repeated', seed: 1, member: unsent(commandDistributionCommands, 'RETRY') },
+  { name: 'a lost deployment is not repeated', seed: 2, member: unsent(commandDistributionCommands, 'RETRY') },
 ];
