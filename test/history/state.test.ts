@@ -26,6 +26,8 @@ import { taskCommand, taskModels } from './task-play.ts';
 
 const { SEEDS = '2', FROM = '1' } = process.env;
 const seeds = Array.from({ length: Number(SEEDS) }, (_, index) => Number(FROM) + index);
+/** Seeds that once failed: a job that fails after its uncaught error was resolved; a message that arrives at once. */
+const KEPT = [22, 52];
 const COMMANDS = { tasks: 100, random: 40 };
 /** Models drawn until one can be deployed. */
 const DRAWS_MAX = 20;
@@ -88,7 +90,7 @@ async function differencesOf(kind: keyof typeof COMMANDS, seed: number, tamper: 
 }
 
 test.each(seeds)('user tasks in nested calls, seed %i', async (seed) => expect(await differencesOf('tasks', seed)).toEqual([]));
-test.each(seeds)('a random model, seed %i', async (seed) => expect(await differencesOf('random', seed)).toEqual([]));
+test.each([...KEPT, ...seeds])('a random model, seed %i', async (seed) => expect(await differencesOf('random', seed)).toEqual([]));
 
 const changed = (record: AnyRecord, value: object): AnyRecord => ({ ...record, value: { ...record.value, ...value } }) as AnyRecord;
 

@@ -136,9 +136,16 @@ export const variables: Projection<'VARIABLE'> = {
 const NAME_ELEMENT = `UPDATE incident SET element = coalesce((SELECT e.element FROM element e WHERE e.key = incident.element_instance),
   element) WHERE key = ?1`;
 
-/** Workers get a job again whose error nobody has caught, unless it has failed in the same way since. */
-const OFFER_AGAIN = `UPDATE job SET state = ${JOB_STATES.indexOf('CREATED')}, ended = NULL, updated = ?2 WHERE key = ?1
-  AND state = ${JOB_STATES.indexOf('ERROR_THROWN')} AND NOT EXISTS (SELECT 1 FROM incident n WHERE n.instance = job.instance AND n.job = ?1 AND n.state = 0)`;
+const JOB_CREATED = JOB_STATES.indexOf('CREATED');
+const JOB_ENDS: readonly unknown[] = [JOB_STATES.indexOf('COMPLETED'), JOB_STATES.indexOf('CANCELED')];
+const OFFER_AGAIN = `UPDATE job SET state = ${JOB_CREATED}, ended = NULL, updated = ?2 WHERE key = ?1 AND state NOT IN (${JOB_ENDS.join(', ')})`;
+
+/** Workers get a job again whose error nobody has caught, unless it was cancelled. Later events of the job come on top. */
+function offerAgain(tables: Tables, jobKey: number, atMs: number): void {
+  const state = tables.jobs.written(jobKey)?.['state'];
+  if (state === undefined) tables.addFirst(change(OFFER_AGAIN, [jobKey, atMs]));
+  else if (!JOB_ENDS.includes(state)) tables.jobs.change(jobKey, { state: JOB_CREATED, ended: null, updated: atMs });
+}
 
 export const incidents: Projection<'INCIDENT'> = {
   CREATED(tables, record) {
@@ -165,7 +172,7 @@ export const incidents: Projection<'INCIDENT'> = {
   RESOLVED(tables, record) {
     const { key, value, timestampMs, operationReference } = record;
     tables.incidents.change(key, { state: 1, resolved: timestampMs, operation: keyOrNull(operationReference) });
-    if (value.errorType === 'UNHANDLED_ERROR_EVENT' && value.jobKey >= 0) tables.add(change(OFFER_AGAIN, [value.jobKey, timestampMs]));
+    if (value.errorType === 'UNHANDLED_ERROR_EVENT' && value.jobKey >= 0) offerAgain(tables, value.jobKey, timestampMs);
     tables.elements.change(value.elementInstanceKey, { incident: null });
     countIncident(tables, record, -1);
   },

@@ -66,6 +66,7 @@ export function subscriptionBegan(tables: Tables, { key, value, timestampMs }: R
     name: value.messageName,
     correlation: value.correlationKey,
     state: STATES.indexOf('CREATED'),
+    consumed: null,
     updated: timestampMs,
   });
 }
@@ -80,7 +81,15 @@ export const startSubscriptions: Projection<'MESSAGE_START_EVENT_SUBSCRIPTION'> 
   CREATED(tables, { key, value, timestampMs }) {
     const place = { ...placeOf({ ...value, elementInstanceKey: -1, elementId: value.startEventId }), instance: null };
     const state = STATES.indexOf('CREATED');
-    tables.subscriptions.create(key, { key, ...place, name: value.messageName, correlation: null, state, updated: timestampMs });
+    tables.subscriptions.create(key, {
+      key,
+      ...place,
+      name: value.messageName,
+      correlation: null,
+      state,
+      consumed: null,
+      updated: timestampMs,
+    });
   },
   CORRELATED(tables, { key, value, position, timestampMs }) {
     tables.correlations.create(position, {

@@ -129,7 +129,7 @@ export class Tables {
     common: ['name', 'state', 'tenant'],
     kept: ['published'],
   });
-  readonly subscriptions = placed('subscription', ['name', 'state'], ['correlation', 'updated']);
+  readonly subscriptions = placed('subscription', ['name', 'state', 'consumed'], ['correlation', 'updated']);
   readonly correlations = placed('correlation', ['name'], ['subscription', 'message', 'correlation', 'correlated']);
   readonly evaluations = placed(
     'evaluation',
@@ -167,6 +167,7 @@ export class Tables {
   #flows: [processInstanceKey: number, flowId: string][] = [];
   /** Changes of rows that are few. */
   #added: Statement[] = [];
+  #addedFirst: Statement[] = [];
   /** Number of the partition in the upper bits of its keys. */
   readonly partition: number;
 
@@ -188,6 +189,7 @@ export class Tables {
   *write(dialect: Dialect): Statements<void> {
     yield* this.#lookups.resolve(this, dialect);
     this.#keepStarts();
+    yield* this.#addedFirst.splice(0);
     for (const buffer of this.#buffers) yield* buffer.write(dialect);
     yield* this.counts.write();
     for (const taken of this.#flows) yield change(addFlow(dialect), taken);
@@ -201,6 +203,7 @@ export class Tables {
     for (const buffer of this.#buffers) buffer.clear();
     this.counts.clear();
     this.#lookups.clear();
+    this.#addedFirst = [];
     this.#flows = [];
     this.#added = [];
   }
@@ -208,6 +211,11 @@ export class Tables {
   /** Adds a statement that runs behind all other changes. */
   add(statement: Statement): void {
     this.#added.push(statement);
+  }
+
+  /** Adds a statement that runs before all other changes. */
+  addFirst(statement: Statement): void {
+    this.#addedFirst.push(statement);
   }
 
   /** An instance that is in the database took a sequence flow. */

@@ -45,3 +45,22 @@ test.each([
   expect(found.map((row) => [JOB_STATES[Number(row['state'])], row['ended'] === null])).toEqual([[state, !failsAgain]]);
   await writer?.close();
 });
+
+test.each([
+  ['fails', 'FAILED', true],
+  ['throws an error that is caught', 'ERROR_THROWN', false],
+] as const)('a job that %s in the transaction that resolves its incident keeps that state', async (_case, intent, isOpen) => {
+  const database = await open();
+  const writer = await ReadModelWriter.open(database, 1);
+  const tables = new Tables(1);
+  jobs.CREATED?.(tables, job);
+  jobs.ERROR_THROWN?.(tables, job);
+  incidents.CREATED?.(tables, incident(11));
+  await database.transaction(tables.write(database.dialect));
+  incidents.RESOLVED?.(tables, incident(11));
+  jobs[intent]?.(tables, job);
+  await database.transaction(tables.write(database.dialect));
+  const found = await database.read(rowsOfJobs());
+  expect(found.map((row) => [JOB_STATES[Number(row['state'])], row['ended'] === null])).toEqual([[intent, isOpen]]);
+  await writer?.close();
+});
