@@ -24,7 +24,7 @@ export interface ProcessOptions<V> extends ElementOptions {
   readonly start?: { readonly message: string } | { readonly cycle: string };
 }
 
-/** The options of a service task. */
+/** What job a service task creates, and what its handler gets and returns. */
 export interface ServiceTaskOptions<Type, Outputs, Headers, Inputs> extends ElementOptions {
   /** The job type. Default: the id of the task. */
   readonly type?: Type;

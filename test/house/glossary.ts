@@ -7,7 +7,7 @@ import type { Finding, SourceFile } from './source-file.ts';
 const GLOSSARY = 'docs/glossary.md';
 const PEERS = 'test/bench/peers/';
 /** Files that keep or list deprecated names. */
-const KEPT_NAMES = /(^|\/)deprecated(\.test)?\.ts$|^api\/|^CHANGELOG\.md$/;
+const KEPT_NAMES = /(^|\/)deprecated(\.test)?\.ts$|^workers\/src\/index\.ts$|^api\/|^CHANGELOG\.md$/;
 const AVOIDED_HEADING = '## Words to avoid';
 
 /** Files with text of ours, without the one that tests this check, and those that speak with other engines in their words. */

@@ -48,7 +48,7 @@ export interface Valve extends Omit<DemandLimit, 'resumesInMs' | 'revokesCredits
   recalls?(): boolean;
 }
 
-/** The deprecated members of an interceptor. */
+/** What an interceptor may have in place of `demandLimit`. */
 export interface DeprecatedInterceptorMembers {
   /** @deprecated Use `demandLimit`. */
   valve?(host: TaskContext): Valve;
