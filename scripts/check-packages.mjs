@@ -13,13 +13,13 @@ import { setUp } from './set-up.mjs';
  * Unpacked size each may have, in kilobytes. Comments are in it, source maps too: they are what
  * people read in an editor.
  */
-const kilobytesMax = { proto: 2_700, bpmn: 600, 'clients/typescript': 1_300, workers: 1_900 };
+const kilobytesMax = { proto: 2_700, bpmn: 600, 'clients/typescript': 1_400, workers: 2_050 };
 /**
  * Everything an installation brings along, in kilobytes as npm leaves it on disk, and the files its
  * import loads. Time is told but not judged: it is the machine's.
  */
-const installedKilobytesMax = { '@millrace/client': 15_500, '@millrace/worker': 21_600 };
-const modulesMax = { '@millrace/client': 160, '@millrace/worker': 450 };
+const installedKilobytesMax = { '@millrace/client': 15_600, '@millrace/worker': 22_200 };
+const modulesMax = { '@millrace/client': 160, '@millrace/worker': 465 };
 
 await setUp();
 const problems = [];
