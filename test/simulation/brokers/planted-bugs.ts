@@ -83,7 +83,7 @@ export const plantedBugs: readonly PlantedClusterBug[] = [
   { name: 'a lost offer of a message is not repeated', seed: 2, member: unsent(messageSubscriptionCommands, 'RETRY') },
   {
     name: 'messages move while elements have not answered their offers',
-    seed: 2,
+    seed: 4,
     knobs: { commandsMax: 8, added: 2, addedAt: 0.5 },
     member: [DueIndex.prototype, 'keys', { value: () => [], configurable: true }],
   },
