@@ -30,13 +30,12 @@ export const layers = [
   'validation',
   'idempotency',
   'lease-renewal',
-  'retry',
   'time-out',
   'user',
 ] as const;
 
-/** Where an interceptor runs relative to others. */
-export type Layer = (typeof layers)[number];
+/** Where an interceptor runs relative to others. `retry` lies just outside of `time-out`; it is not in `layers`, whose positions are fixed. */
+export type Layer = (typeof layers)[number] | 'retry';
 
 /**
  * Wraps the work on a job. It must return an outcome: that of `next`, or its own.
@@ -78,7 +77,7 @@ export function atLayer<I extends AnyInterceptor>(layer: Layer, interceptor: I):
   return Object.assign(interceptor, { layer }, deprecatedMembersOf(interceptor));
 }
 
-const indexOf = ({ layer = 'user' }: AnyInterceptor) => layers.indexOf(layer);
+const indexOf = ({ layer = 'user' }: AnyInterceptor) => (layer === 'retry' ? layers.indexOf('time-out') - 0.5 : layers.indexOf(layer));
 
 type Added<I> = I extends (job: Job, ctx: never, next: (ctx: infer Inner) => Promise<Outcome>) => Promise<Outcome> ? Inner : never;
 type Intersection<U> = (U extends unknown ? (value: U) => void : never) extends (value: infer I) => void ? I : never;
