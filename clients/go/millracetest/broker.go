@@ -20,6 +20,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -91,12 +92,26 @@ func (b *Broker) Restart() {
 	b.run(port)
 }
 
+// installedBroker returns the command of the nearest npm installation. It avoids npx where it can, which
+// does not pass a signal on, so that the broker would outlive the test.
+func installedBroker() []string {
+	for folder, _ := os.Getwd(); ; folder = filepath.Dir(folder) {
+		program := filepath.Join(folder, "node_modules", ".bin", "millrace")
+		if _, err := os.Readlink(program); err == nil {
+			return []string{"node", program}
+		}
+		if folder == filepath.Dir(folder) {
+			return []string{"npx", "--no-install", "millrace"}
+		}
+	}
+}
+
 // run starts the program and waits until it serves.
 func (b *Broker) run(port string) {
 	b.test.Helper()
 	command := strings.Fields(os.Getenv("MILLRACE_BROKER"))
 	if len(command) == 0 {
-		command = []string{"npx", "--no-install", "millrace"}
+		command = installedBroker()
 	}
 	command = append(command, "broker", "--port", port, "--management-port", "0", "--data-dir", b.folder, "--clock", "controlled")
 	process := exec.Command(command[0], command[1:]...)

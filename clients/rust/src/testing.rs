@@ -89,10 +89,21 @@ impl Drop for Broker {
     }
 }
 
+fn words_of(command: &str) -> Vec<String> {
+    command.split_whitespace().map(str::to_owned).collect()
+}
+
+/// The nearest npm installation. npx passes no signal on, so the broker would stay behind.
+fn installed() -> Vec<String> {
+    let here = std::env::current_dir().unwrap_or_default();
+    let program = here.ancestors().map(|folder| folder.join("node_modules/.bin/millrace")).find(|path| path.is_symlink());
+    program.map_or_else(|| words_of("npx --no-install millrace"), |path| vec!["node".to_owned(), path.display().to_string()])
+}
+
 /// Starts the program. Returns it with its address.
 async fn run(folder: &Path, port: &str) -> (Child, String) {
-    let command = std::env::var("MILLRACE_BROKER").unwrap_or_else(|_| "npx --no-install millrace".to_owned());
-    let mut words = command.split_whitespace();
+    let command = std::env::var("MILLRACE_BROKER").map_or_else(|_| installed(), |text| words_of(&text));
+    let mut words = command.iter();
     let mut program = Command::new(words.next().expect("MILLRACE_BROKER is not blank"));
     program.args(words).args(["broker", "--port", port, "--management-port", "0", "--clock", "controlled", "--data-dir"]).arg(folder);
     // Its options in the environment, such as a port, are not for this one.

@@ -99,12 +99,21 @@ public final class MillraceBroker implements AfterAllCallback, AutoCloseable {
     run(address.substring(address.lastIndexOf(':') + 1));
   }
 
+  /** The nearest npm installation. npx passes no signal on, so the broker would stay behind. */
+  private static List<String> installed() {
+    for (var folder = Path.of("").toAbsolutePath(); folder != null; folder = folder.getParent()) {
+      var program = folder.resolve("node_modules/.bin/millrace");
+      if (Files.isSymbolicLink(program)) {
+        return List.of("node", program.toString());
+      }
+    }
+    return List.of("npx", "--no-install", "millrace");
+  }
+
   /** Starts the program. Returns its address. */
   private String run(String port) {
     var given = System.getenv("MILLRACE_BROKER");
-    var command =
-        new ArrayList<>(
-            List.of((given == null ? "npx --no-install millrace" : given).split("\\s+")));
+    var command = new ArrayList<>(given == null ? installed() : List.of(given.split("\\s+")));
     command.addAll(List.of("broker", "--port", port, "--management-port", "0"));
     command.addAll(List.of("--clock", "controlled", "--data-dir", folder.toString()));
     var builder = new ProcessBuilder(command).redirectErrorStream(true);
