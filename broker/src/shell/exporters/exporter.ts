@@ -147,11 +147,15 @@ export interface ExportBatch {
   /**
    * Gives up a record that the target will never take: writes it to the file `dead-letters.jsonl` in the folder of the
    * exporter, and counts it in a metric. Not for a target that is down. Throws if the file cannot take it.
+   * The broker always provides it; a batch that a test builds may leave it out.
    */
-  deadLetter(record: ExportedRecord, reason: string): void;
+  deadLetter?(record: ExportedRecord, reason: string): void;
   /** All records in the binary form of the log, for exporters of the broker itself. */
   readonly packed: readonly PackedRecords[];
 }
+
+/** A batch as the broker builds it. */
+export type BrokerBatch = Required<ExportBatch>;
 
 /** A record as exporters see it. */
 export interface ExportedRecord {

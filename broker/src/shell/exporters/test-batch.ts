@@ -5,7 +5,7 @@ import { encodeRecord } from '../../core/protocol/record-codec.ts';
 import { type ValueTypeName, valueTypes } from '../../core/protocol/value-types.ts';
 import { packEntries } from '../log/batch.ts';
 import { recordSelection } from './exported-records.ts';
-import type { ExportBatch, ExportedRecord } from './exporter.ts';
+import type { BrokerBatch, ExportedRecord } from './exporter.ts';
 
 /** One event of a batch. What is missing has its initial value. */
 export interface TestEvent {
@@ -18,7 +18,7 @@ export interface TestEvent {
 }
 
 /** A batch that remembers what the exporter has done with it. */
-export interface TestBatch extends ExportBatch {
+export interface TestBatch extends BrokerBatch {
   /** The calls of `deadLetter`. Nothing is written to a file. */
   readonly deadLetters: readonly { readonly record: ExportedRecord; readonly reason: string }[];
 }

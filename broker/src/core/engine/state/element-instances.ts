@@ -171,6 +171,11 @@ export class ElementInstances {
     return this.#arrived.at(this.takenFlows(scopeKey), targetId);
   }
 
+  /** @deprecated Use {@link arrivedFlows} or {@link takenFlows}. */
+  takenCount(scopeKey: number, flowId: string): number {
+    return this.takenFlows(scopeKey).find((flow) => flow.flowId === flowId)?.count ?? 0;
+  }
+
   /** A flow was taken towards its target. */
   takeFlow(scopeKey: number, targetId: string, flowId: string): void {
     const flows = this.takenFlows(scopeKey);

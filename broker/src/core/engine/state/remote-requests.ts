@@ -103,6 +103,8 @@ type RemoteRequest = Pick<Value<'SIGNAL' | 'MESSAGE'>, 'sourceKey' | 'firstUnack
 export class HandledRequests {
   /** By wire key of the thing that the sender passes on. */
   readonly table: Table<string, object>;
+  /** @deprecated No request is forgotten by its age, so nothing is ever due here. */
+  readonly byAge = { next: (): number | undefined => undefined, expireFew(_nowMs: number): void {}, expireMany(_nowMs: number): void {} };
   /** By the partition number of the sender. */
   readonly #firstUnacknowledged: Table<number, { readonly counter: number }>;
   readonly #countersBySender = new GroupIndex<number, number>();

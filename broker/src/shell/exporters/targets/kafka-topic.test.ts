@@ -1,6 +1,6 @@
 /** Tests the topic of Kafka with a simulated server that refuses what a real one refuses. `npm run try-exporters` uses a real one. */
 import { expect, test } from 'vitest';
-import type { ExportBatch } from '../exporter.ts';
+import type { BrokerBatch } from '../exporter.ts';
 import { type TestBatch, testBatch } from '../test-batch.ts';
 import { type KafkaClient, KafkaTopic } from './kafka-topic.ts';
 
@@ -107,7 +107,7 @@ test.each([
 ] as const)('a request that is %s is stored once (snapshot: %s, may read: %s)', async (fate, snapshot, mayRead) => {
   const kafka = Object.assign(new SimulatedKafka(), { next: fate, mayRead });
   const topic = topicOn(kafka);
-  const batch: ExportBatch = { ...batchOf([1, 1, 1]), snapshot };
+  const batch: BrokerBatch = { ...batchOf([1, 1, 1]), snapshot };
   await expect(topic.send(batch)).rejects.toThrow('closed');
   await topic.send(batch);
   kafka.deliver();

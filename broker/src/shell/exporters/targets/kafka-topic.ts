@@ -5,7 +5,7 @@
  * not so strict: that of librdkafka 2.16 takes 3 MB.
  */
 import { knownRecordIn, lastRecordOf } from '../exported-records.ts';
-import type { ExportBatch, ExportedRecord, ExporterLog, KnownRecord } from '../exporter.ts';
+import type { BrokerBatch, ExportedRecord, ExporterLog, KnownRecord } from '../exporter.ts';
 import { isKafkaError, isUndecodable } from './kafka-errors.ts';
 import type { Compression } from './kafka-settings.ts';
 
@@ -69,7 +69,7 @@ export class KafkaTopic {
   }
 
   /** Sends records in their order, without those that the topic has. */
-  async send(batch: ExportBatch): Promise<void> {
+  async send(batch: BrokerBatch): Promise<void> {
     if (this.#unanswered !== undefined) await this.#look();
     const records = [...batch.records()];
     let rest =
@@ -127,7 +127,7 @@ export class KafkaTopic {
   }
 
   /** Sends as many of the records as one request may have, and returns their number; 0 if the topic takes less at once. */
-  async #sendFirst(batch: ExportBatch, records: readonly ExportedRecord[]): Promise<number> {
+  async #sendFirst(batch: BrokerBatch, records: readonly ExportedRecord[]): Promise<number> {
     const { client, partitionId } = this.#parts;
     const messages: { readonly key: string; readonly value: string }[] = [];
     let bytes = 0;

@@ -2,7 +2,7 @@
  * Sends records to a topic of Kafka. Each partition of the broker has one partition of the topic, in
  * the order of its log. The key is `{"partitionId":1,"position":42}`. The options are in `kafka-settings.ts`.
  */
-import type { Exporter, ExporterContext } from '../exporter.ts';
+import type { BrokerBatch, Exporter, ExporterContext } from '../exporter.ts';
 import { explainedKafkaError } from './kafka-errors.ts';
 import { readKafkaSettings } from './kafka-settings.ts';
 import { KafkaTopic } from './kafka-topic.ts';
@@ -23,7 +23,7 @@ export function createExporter({ name, options, log }: ExporterContext): Exporte
   return {
     batch: { delayMs: DELAY_MS },
     open: async ({ partitionId }) => ({ position: undefined, knownRecord: await use(partitionId, (topic) => topic.open()) }),
-    export: (batch) => use(batch.partition.partitionId, (topic) => topic.send(batch)),
+    export: (batch: BrokerBatch) => use(batch.partition.partitionId, (topic) => topic.send(batch)),
     async close() {
       for (const topic of topics.values()) topic.close();
     },

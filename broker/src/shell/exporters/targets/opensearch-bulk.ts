@@ -1,5 +1,5 @@
 /** Stores documents with bulk requests, so that one which the server refuses does not keep the others out. */
-import type { ExportBatch, ExportedRecord } from '../exporter.ts';
+import type { BrokerBatch, ExportedRecord } from '../exporter.ts';
 import { withoutRepeatedNames } from './json-text.ts';
 import { RefusedRequest, reasonOf, type SearchServer, type ServerError } from './opensearch-server.ts';
 
@@ -38,7 +38,7 @@ export class BulkWriter {
   }
 
   /** Rejects unless every document is stored, or a dead letter. */
-  async store(documents: readonly Document[], batch: ExportBatch): Promise<void> {
+  async store(documents: readonly Document[], batch: BrokerBatch): Promise<void> {
     const others: Document[] = [];
     for (const { document, reason } of await this.#storeAll(documents)) {
       // The broker takes variables with a name twice, and these servers do not.

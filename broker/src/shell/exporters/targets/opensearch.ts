@@ -5,7 +5,7 @@
  */
 import { systemPlatform } from '../../platform/platform.ts';
 import { errorText } from '../error-text.ts';
-import type { ExportedPartition, ExportedRecord, Exporter, ExporterContext } from '../exporter.ts';
+import type { BrokerBatch, ExportedPartition, ExportedRecord, Exporter, ExporterContext } from '../exporter.ts';
 import { readDurationMs } from '../exporter-spec.ts';
 import { BULK_BYTES, BulkWriter, type Document } from './opensearch-bulk.ts';
 import { deleteOldIndexes, indexWordOf } from './opensearch-retention.ts';
@@ -51,7 +51,7 @@ export function createExporter(context: ExporterContext): Exporter {
   const prepared = new Set<string>();
   return {
     batch: { bytes: BULK_BYTES, delayMs: DELAY_MS },
-    async export(batch) {
+    async export(batch: BrokerBatch) {
       const records = [...batch.records()];
       // First, because a server without a free shard takes no record until old indexes are gone.
       await deleteOld(records.at(-1));

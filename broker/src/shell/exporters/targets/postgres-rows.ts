@@ -1,6 +1,6 @@
 /** Inserts records into the table of the exporter, so that one which PostgreSQL refuses does not keep the others out. */
 import type Postgres from 'pg';
-import type { ExportBatch, ExportedRecord } from '../exporter.ts';
+import type { BrokerBatch, ExportedRecord } from '../exporter.ts';
 import { codeOf, UNTRANSLATABLE_CHARACTER } from '../postgres/errors.ts';
 import { asciiJson, storableJson, withHugeNumbersAsText } from './postgres-json.ts';
 
@@ -13,7 +13,7 @@ export interface RowTarget {
   /** In a transaction. */
   readonly client: Postgres.ClientBase;
   readonly table: string;
-  readonly batch: ExportBatch;
+  readonly batch: BrokerBatch;
 }
 
 /** Halves the records until those that are refused are alone. They get another form, or become dead letters. */

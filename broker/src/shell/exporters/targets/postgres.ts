@@ -4,7 +4,7 @@
  * `table` (default `millrace_records`).
  */
 import type Postgres from 'pg';
-import type { ExportBatch, Exporter, ExporterContext, ExporterLog } from '../exporter.ts';
+import type { BrokerBatch, Exporter, ExporterContext, ExporterLog } from '../exporter.ts';
 import { codeOf, MISSING_TABLE } from '../postgres/errors.ts';
 import { PostgresPool, WHILE_WRITING } from '../postgres/pool.ts';
 import { TargetChanged } from '../target-changed.ts';
@@ -46,7 +46,7 @@ export function createExporter({ name, options, log }: ExporterContext): Exporte
         throw pool.explained(error);
       }
     },
-    async export(batch) {
+    async export(batch: BrokerBatch) {
       const { partitionId } = batch.partition;
       const records = [...batch.records()];
       try {
@@ -113,7 +113,7 @@ function positionOf(table: string): string {
 async function moveOn(
   client: Postgres.ClientBase,
   { name, table, writtenBefore }: { readonly name: string; readonly table: string; readonly writtenBefore: number },
-  { partition: { partitionId }, firstPosition, lastPosition, term, snapshot }: ExportBatch,
+  { partition: { partitionId }, firstPosition, lastPosition, term, snapshot }: BrokerBatch,
 ): Promise<void> {
   const { rows } = await client.query<Known>(`${positionOf(table)} FOR UPDATE`, [name, partitionId]);
   const position = Number(rows[0]?.position ?? -1);
