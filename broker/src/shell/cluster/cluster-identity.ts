@@ -17,7 +17,7 @@ const LOOK_MS = 1_000;
 /** Limit of the wait for an answer, in milliseconds. */
 const ANSWER_MS_MAX = 1_000;
 /** So long a member waits for most brokers to answer, before it believes fewer. In milliseconds. */
-const PATIENCE_MS = 2_000;
+const MAJORITY_TIMEOUT_MS = 2_000;
 /** Random bytes of an identity. */
 const IDENTITY_BYTES = 8;
 
@@ -57,7 +57,7 @@ export class ClusterIdentity {
   readonly #parts: ClusterIdentityParts;
   #stored: Promise<void> = Promise.resolve();
   /** When a leader first named an identity that few brokers have, by the monotonic clock. */
-  #heardAtMs: number | undefined;
+  #namedAtMs: number | undefined;
   #cancel: () => void = () => undefined;
   #isClosed = false;
 
@@ -142,8 +142,8 @@ export class ClusterIdentity {
     const [best] = named.filter((answer) => answer.isLeading).sort((left, right) => count(right) - count(left));
     if (best === undefined || named.some((other) => other.identity !== best.identity && count(other) >= count(best))) return {};
     const nowMs = platform.clock.monotonicMs();
-    this.#heardAtMs ??= nowMs;
-    return count(best) * 2 > clusterSize - (isGateway ? 0 : 1) || nowMs - this.#heardAtMs >= PATIENCE_MS ? best : {};
+    this.#namedAtMs ??= nowMs;
+    return count(best) * 2 > clusterSize - (isGateway ? 0 : 1) || nowMs - this.#namedAtMs >= MAJORITY_TIMEOUT_MS ? best : {};
   }
 }
 

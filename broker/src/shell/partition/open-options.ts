@@ -157,7 +157,7 @@ export type OpenedPartition =
       changeMember(change: MemberChange): Promise<Problem | undefined>;
       /** Writes the identity of the cluster to a log that has none. It ends as a change of the members does. */
       writeIdentity(identity: string): Promise<Problem | undefined>;
-      /** The last leader that this replica has heard since it was opened. */
+      /** The last leader that this replica has followed since it was opened. */
       lastLeader(): LastLeader;
       /** Refuses new commands, answers committed ones, stores the state, and closes all files. */
       close(): Promise<void>;

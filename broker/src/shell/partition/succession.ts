@@ -31,7 +31,7 @@ export interface OtherReplica {
   readonly storedPosition: number;
 }
 
-/** The last leader that a replica has heard. */
+/** The last leader that a replica has followed. */
 export interface LastLeader {
   /** 0: none. */
   readonly id: number;
