@@ -19,7 +19,7 @@ export interface Config {
   readonly internalHost: string | undefined;
   readonly internalPort: number;
   readonly managementPort: number;
-  /** Undefined: {@link REST_PORT}, or a free port if that one is in use. */
+  /** Undefined: `REST_PORT`, or a free port if that one is in use. */
   readonly restPort: number | undefined;
   readonly portOffset: number;
   readonly nodeId: number;
@@ -30,7 +30,7 @@ export interface Config {
   readonly clusterName: string;
   readonly contactPoints: readonly string[];
   readonly advertiseHost: string;
-  /** {@link EVERYBODY} or a file. Undefined: everybody on this machine. */
+  /** `EVERYBODY` or a file. Undefined: everybody on this machine. */
   readonly clusterSecretFile: string | undefined;
   readonly internalTlsCertificate: string | undefined;
   readonly internalTlsKey: string | undefined;
@@ -44,7 +44,7 @@ export interface Config {
   readonly tlsKey: string | undefined;
   readonly tlsClientCa: string | undefined;
   readonly managementTls: 'on' | 'off';
-  /** {@link EVERYBODY} or a file. Undefined: everybody on this machine. */
+  /** `EVERYBODY` or a file. Undefined: everybody on this machine. */
   readonly access: string | undefined;
   readonly multiTenancy: 'on' | 'off';
   readonly clock: 'system' | 'controlled';

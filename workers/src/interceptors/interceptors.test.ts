@@ -85,7 +85,7 @@ test('built-in ones take their places, however they are listed; those of the use
     tracing: tracing({ api: openTelemetry }),
   };
   for (const [layer, interceptor] of Object.entries(built)) expect(interceptor.layer).toBe(layer);
-  expect(Object.keys(built)).toHaveLength(layers.length - 1);
+  expect(Object.keys(built)).toHaveLength(layers.length);
 });
 
 test('variables that do not fit never reach the interceptors inside, and converted ones do', async () => {

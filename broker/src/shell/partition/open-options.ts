@@ -116,7 +116,7 @@ export interface OpenPartitionOptions {
   roleChanged?(): void;
   /** The data of this replica is from the past of its group, or from another life of it. The replica has stopped. */
   outdated?(reason: string): void;
-  /** Called when this replica leads and {@link OpenedPartition.addition} has changed. */
+  /** Called when this replica leads and `OpenedPartition.addition` has changed. */
   partitionsChanged?(): void;
   /** Counters of this partition. Each becomes the metric `millrace_partition_<snake_case>`. */
   readonly metrics: Record<string, number>;
