@@ -20,11 +20,14 @@ export interface ConfigOption<T = unknown> {
   parse(text: string): T | undefined;
 }
 
+/** Decimal, hexadecimal or octal, as YAML writes integers. */
+const WHOLE_NUMBER = /^(\d{1,9}|0x[\da-fA-F]{1,7}|0o[0-7]{1,9})$/;
+
 /** A whole number between two limits. */
 export function integer(minimum: number, maximum: number): Pick<ConfigOption<number>, 'expected' | 'parse'> {
   return {
     expected: `a whole number from ${minimum} to ${maximum}`,
-    parse: (text) => (/^\d{1,9}$/.test(text) && Number(text) >= minimum && Number(text) <= maximum ? Number(text) : undefined),
+    parse: (text) => (WHOLE_NUMBER.test(text) && Number(text) >= minimum && Number(text) <= maximum ? Number(text) : undefined),
   };
 }
 

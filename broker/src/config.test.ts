@@ -148,3 +148,7 @@ test.each([
   expect(() => resolve({ ...flags, exporter: 'archive:json-lines?folder=/shared' })).not.toThrow();
   expect(() => resolve({ exporter: 'archive:json-lines' })).not.toThrow();
 });
+
+test('a file may write a whole number as YAML allows', () => {
+  expect(resolve({}, {}, file('port: 0x6784\npartitions: 0o10'))).toMatchObject({ port: 26_500, partitions: 8 });
+});
