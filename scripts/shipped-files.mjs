@@ -22,7 +22,7 @@ export function manifestOf(folder) {
 }
 
 /**
- * Completes the packages. It is part of every build because `.npmrc` turns off all scripts, `prepack` too: `npm pack` takes
+ * Completes the packages. It is part of every build because npm's setting `ignore-scripts` turns off `prepack`; then `npm pack` takes
  * the folders as they are.
  */
 export async function ship() {

@@ -1,4 +1,4 @@
-/** What npm packs of a built clone, although `.npmrc` turns off all scripts, and what an installation from git can import. */
+/** What npm packs of a built clone, even with scripts turned off, and what an installation from git can import. */
 import { execFile } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
