@@ -23,8 +23,8 @@ export function batchFilter<C extends 'processInstances' | 'incidents'>(json: st
   if (empty === undefined) return filter as Filter<C>;
   const cure =
     empty === 'filter'
-      ? 'to act on all, use {"startDate": {"$exists": true}} or, for incidents, {"state": "ACTIVE"}'
-      : 'leave it out or give it a value';
+      ? 'to act on all, use {"state": "ACTIVE"}'
+      : 'give it a value. If your program has found nothing to change, do not send the request';
   throw invalidRequest(`'${empty}' is empty, which would select everything: ${cure}`);
 }
 
