@@ -27,9 +27,11 @@ if (missing.length > 0)
   console.log('Delete the entries of what wants them and of what depends on that, then run: npm install --package-lock-only');
 console.log(`${builds} optional packages, ${missing.length} missing`);
 const unknown = Object.keys(packages).filter(
-  (path) => path.includes('node_modules/') && packages[path].hasInstallScript && !KNOWN_INSTALL_SCRIPTS.has(path.split('node_modules/').at(-1)),
+  (path) =>
+    path.includes('node_modules/') && packages[path].hasInstallScript && !KNOWN_INSTALL_SCRIPTS.has(path.split('node_modules/').at(-1)),
 );
-for (const path of unknown) console.log(`${path} has an install script: read it, then list it in scripts/check-lock.mjs or avoid the package`);
+for (const path of unknown)
+  console.log(`${path} has an install script: read it, then list it in scripts/check-lock.mjs or avoid the package`);
 process.exitCode = missing.length + unknown.length === 0 && builds > 0 ? 0 : 1;
 
 /** Whether the file contains the package in a folder where Node looks for it. */

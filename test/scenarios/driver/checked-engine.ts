@@ -6,9 +6,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { Engine } from '../../../broker/src/core/engine/engine.ts';
 import type { EngineConfig } from '../../../broker/src/core/engine/processing.ts';
 import type { State } from '../../../broker/src/core/engine/state/state.ts';
+import { completeRow } from '../../../broker/src/core/engine/state/stored-rows.ts';
+import type { TableName } from '../../../broker/src/core/engine/state/tables.ts';
 import type { Step } from '../../../broker/src/core/engine/step.ts';
 import { BatchReader, BatchWriter } from '../../../broker/src/core/protocol/batch-codec.ts';
 import { type AnyRecord, variablesOf } from '../../../broker/src/core/protocol/record.ts';
+import { digestOfRow } from '../../../broker/src/shell/partition/row-digest.ts';
 import { PagedEngine } from './paged-engine.ts';
 
 /** Largest number of records of one step, for every model. */
@@ -107,7 +110,7 @@ function text(value: unknown): string {
 
 interface Touched {
   readonly table: number;
-  readonly name: string;
+  readonly name: TableName;
   readonly keys: Set<number | string>;
 }
 
@@ -134,6 +137,9 @@ function compareStates(
       if (!isDeepStrictEqual(row, replayed) && text(row) !== text(replayed)) {
         report(`${what}: row ${key} of ${name} is ${text(row)}, but ${text(replayed)} after replay`);
       }
+      const loaded = row && completeRow(name, row);
+      if (row && loaded && loaded !== row && digestOfRow(table, key, loaded) !== digestOfRow(table, key, row))
+        report(`${what}: row ${key} of ${name} has another hash when it is loaded`);
     }
     keys.clear();
   }

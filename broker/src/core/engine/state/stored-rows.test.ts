@@ -42,3 +42,9 @@ test('a value inside a value is completed, and a complete row is not copied', ()
   const incident = { value: valueTypes.INCIDENT.codec.initial };
   expect(completeRow('incidents', incident)).toBe(incident);
 });
+
+test('a settled subscription has its members in the order in which the engine writes them, so that the hashes of replicas agree', () => {
+  const row = { subscriptionKey: 7n, askedPartitionId: 0 };
+  expect(completeRow('settled-subscriptions', row)).toBe(row);
+  expect(Object.entries(completeRow('settled-subscriptions', { subscriptionKey: 7n }))).toEqual(Object.entries(row));
+});

@@ -96,7 +96,7 @@ const COMPLETIONS: Readonly<Record<TableName, Complete | undefined>> = {
   'message-deliveries': keeping('MESSAGE'),
   'compensation-subscriptions': keeping('COMPENSATION_SUBSCRIPTION'),
   'loop-outputs': undefined,
-  'settled-subscriptions': (row) => ({ askedPartitionId: 0, ...row }),
+  'settled-subscriptions': (row) => (row['askedPartitionId'] === undefined ? { ...row, askedPartitionId: 0 } : row),
   'open-subscriptions': undefined,
   forms: keeping('FORM'),
   decisions: keeping('DECISION'),
