@@ -74,3 +74,11 @@ export function textOf(length: number, unit: (index: number) => number): string 
   }
   return text;
 }
+
+/**
+ * Returns a string as gRPC and the log carry it: half of a surrogate pair becomes U+FFFD. Names and keys that come from
+ * JSON need it, or they would not equal the same string of a client, or their own copy on a follower.
+ */
+export function wellFormed(text: string): string {
+  return LONE_SURROGATE.test(text) ? text.replace(/\p{Surrogate}/gu, REPLACEMENT) : text;
+}

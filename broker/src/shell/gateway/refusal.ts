@@ -4,6 +4,7 @@
 
 import type { Problem } from '../../core/protocol/problem.ts';
 import type { AnyRecord, RejectionType } from '../../core/protocol/record.ts';
+import { wellFormed } from '../../core/protocol/text-encoding.ts';
 import type { Answer } from '../partition/partition.ts';
 import { type Status, status } from '../wire/status.ts';
 
@@ -29,7 +30,7 @@ export function refuse(code: Status, problem: string): Refusal {
 
 /** A refusal in the form that grpc-js takes. A text that is too long for a header is cut. */
 export function grpcError({ code, problem }: Refusal): { readonly code: Status; readonly details: string } {
-  return { code, details: withinHeader(problem.replace(LONE_SURROGATE, '\ufffd')) };
+  return { code, details: withinHeader(wellFormed(problem)) };
 }
 
 /** `encodeURI` is what grpc-js sends, and no shorter than the encoding of our own server. */

@@ -45,3 +45,7 @@ test.each([
 ])('%s is refused', (given, problem) => {
   expect(problemOf(given)).toContain(problem);
 });
+
+test('half of a surrogate pair in a string is read as gRPC would carry it', () => {
+  expect(text.read('"k\\ud83d \\ud83d\\ude00"', 'correlationKey')).toBe('k\ufffd \u{1f600}');
+});
