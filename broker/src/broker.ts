@@ -299,6 +299,7 @@ class BrokerLifecycle {
 
   async #openData(folder: DataFolder): Promise<void> {
     const { member } = this.#partitions;
+    if (folder.needsUpgrade) await this.#upgrade(folder);
     const { clusterId, nodeId } = this.#config;
     const others = member && historyOfOthers(member, nodeId);
     const parts = { platform: this.#platform, log: this.#log, version: brokerVersion, member, others };
@@ -309,6 +310,14 @@ class BrokerLifecycle {
     const problem = problems.find((found) => found !== undefined);
     if (problem !== undefined) throw new StartError(explainSqliteFailure(problem.problem));
     await member?.isAccepted();
+  }
+
+  /** Opening the data migrates it. A folder that the cluster refuses must stay usable for the release that wrote it. */
+  async #upgrade(folder: DataFolder): Promise<void> {
+    await this.#partitions.member?.isAccepted();
+    await folder.upgrade().catch((error: unknown) => {
+      throw new StartError(`data folder ${folder.path} cannot be used: ${String(error)}`);
+    });
   }
 
   #gatewayOptions(): Omit<Parameters<typeof openGateway>[0], 'host' | 'port'> {

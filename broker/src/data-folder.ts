@@ -70,6 +70,10 @@ export interface DataFolder extends ProvenanceStore {
   /** See `isClusterFounded` in `broker.json`. */
   readonly isClusterFounded: boolean;
   setClusterFounded(): Promise<void>;
+  /** Whether an earlier release can still open the folder. Nothing in it may be written before {@link upgrade}. */
+  readonly needsUpgrade: boolean;
+  /** Marks the folder as one with the newest formats, which earlier releases refuse. Resolves when that is durable. */
+  upgrade(): Promise<void>;
   release(): void;
 }
 
@@ -100,7 +104,7 @@ export async function openDataFolder(
     }
     // A broker that was killed while it deleted a partition has left the rest.
     disk.removeDirectory(join(path, REMOVED));
-    return folderWith(disk, path, identity, lock);
+    return folderWith(disk, path, identity, lock, version);
   } catch (error) {
     return cannotBeUsed(path, error);
   }
@@ -160,7 +164,7 @@ function hasFiles(disk: Disk, folder: string): boolean {
   return [folder, join(folder, 'log')].some((inner) => disk.list(inner).length > 0);
 }
 
-function folderWith(disk: Disk, path: string, found: Identity, lock: DiskLock): DataFolder {
+function folderWith(disk: Disk, path: string, found: Identity, lock: DiskLock, version: string): DataFolder {
   let identity = found;
   let written: Promise<void> = Promise.resolve();
   let stored = found;
@@ -205,8 +209,16 @@ function folderWith(disk: Disk, path: string, found: Identity, lock: DiskLock): 
       return identity.isClusterFounded === true;
     },
     setClusterFounded,
+    get needsUpgrade() {
+      return needsUpgrade(stored);
+    },
+    upgrade: () => change({ recordFormat: RECORD_FORMAT, version }),
     release: () => lock.release(),
   };
+}
+
+function needsUpgrade({ recordFormat = 0 }: StoredIdentity): boolean {
+  return recordFormat < RECORD_FORMAT;
 }
 
 /** Moves a folder to `name`, or to `name-2` and so on if earlier ones are there. */
@@ -242,7 +254,8 @@ async function withProvenance(disk: Disk, path: string, found: Identity, isSingl
   for (const { id, folder } of needsSamples ? used.slice(0, SAMPLED_PARTITIONS_MAX) : [])
     Object.assign(samples, await sampleLog(disk, folder, id));
   const completed = { ...found, clusterIdentity, logSamples: needsSamples ? samples : found.logSamples };
-  await writeIdentity(disk, path, completed);
+  // Otherwise the upgrade writes it.
+  if (!needsUpgrade(found)) await writeIdentity(disk, path, completed);
   return completed;
 }
 
@@ -286,9 +299,8 @@ async function checkIdentity(disk: Disk, path: string, config: Config, version: 
         problem: `data folder ${path} was made with ${flag} ${found[key]}, but the broker is started with ${flag} ${mark[key]}: use ${flag} ${found[key]}, or another --data-dir`,
       };
   }
-  // The logs get records of the newest form from now on.
-  const renewed = { ...found, folderId: found.folderId ?? folderId, recordFormat: RECORD_FORMAT, version };
-  if (found.folderId === undefined || recordFormat < RECORD_FORMAT || found.version !== version) await writeIdentity(disk, path, renewed);
+  const renewed = { ...found, folderId: found.folderId ?? folderId, version: needsUpgrade(found) ? found.version : version };
+  if (found.folderId === undefined || found.version !== renewed.version) await writeIdentity(disk, path, renewed);
   return renewed;
 }
 
