@@ -248,6 +248,10 @@ export class ExporterThread {
 
   async #recall(partitionId: number): Promise<Recalled> {
     await this.#recalling.get(partitionId);
+    return this.#stored(partitionId);
+  }
+
+  #stored(partitionId: number): Recalled {
     const start = this.settings.spec.start === 'now' ? this.#positions.start(partitionId) : 0;
     return { position: this.#positions.position(partitionId) ?? 0, start: start ?? 0 };
   }
@@ -291,6 +295,10 @@ export class ExporterThread {
       spec: this.settings.spec,
       batch: this.#batch,
       recall: () => this.#recall(partitionId),
+      storedPosition: () => {
+        const { position, start } = this.#stored(partitionId);
+        return position > 0 ? position : start;
+      },
       send: (message, transfer) => this.#send(message, transfer),
       exported: () => {
         if (!this.settings.spec.isForAllReplicas) this.#positions.set(partitionId, feed.durablePosition);

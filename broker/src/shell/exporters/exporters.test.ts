@@ -17,6 +17,7 @@ import { readExporterSpec } from './exporter-spec.ts';
 const folder = mkdtempSync(join(tmpdir(), 'millrace-exporters-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
+const HOUR_MS = 3_600_000;
 const brokers: Broker[] = [];
 afterEach(async () => {
   for (const broker of brokers.splice(0)) await broker.stop();
@@ -54,7 +55,12 @@ interface Status {
   readonly exporters: readonly {
     readonly name: string;
     readonly state: string;
-    readonly partitions: readonly { readonly position: number; readonly behindRecords: number; readonly missedRecords: number }[];
+    readonly partitions: readonly {
+      readonly position: number;
+      readonly behindRecords: number;
+      readonly behindMs: number;
+      readonly missedRecords: number;
+    }[];
   }[];
 }
 
@@ -196,6 +202,36 @@ test('a paused exporter gets nothing until it is resumed', async () => {
   expect(await command(broker, 'bad', 'drop')).toBe("there is no exporter with the name 'bad'\n");
   expect(readFileSync(path, 'utf8').trimEnd().split('\n')).toHaveLength(4);
 });
+
+test.each(['open', 'export'])(
+  'the lag outlasts a restart while the target fails in %s',
+  async (call) => {
+    const down = join(folder, `down-${call}`);
+    const module = moduleOf(
+      `outage-${call}.mjs`,
+      `import { existsSync } from 'node:fs';
+     const fail = async () => { if (existsSync(${JSON.stringify(down)})) throw new Error('the target is down'); };
+     export const createExporter = () => ({ async export() {}, ${call}: fail });`,
+    );
+    const lagOf = async (broker: Broker) => (await ask(broker, '/exporters')).exporters[0]?.partitions[0];
+    const before = await start(`outage-${call}`, `late:${module}`);
+    await publish(before, 20, { timeToLive: 10 * HOUR_MS });
+    await caughtUp(before, 'late');
+    const position = (await lagOf(before))?.position;
+    await command(before, 'late', 'drop');
+    await publish(before, 2, { timeToLive: 10 * HOUR_MS });
+    await before.stop();
+
+    writeFileSync(down, '');
+    const clock = { ...systemPlatform.clock, nowMs: () => systemPlatform.clock.nowMs() + HOUR_MS };
+    const after = await start(`outage-${call}`, `late:${module}`, { platform: { ...systemPlatform, clock } });
+    await expect.poll(async () => (await lagOf(after))?.behindMs, { timeout: 10_000 }).toBeGreaterThanOrEqual(HOUR_MS);
+    expect(await lagOf(after)).toMatchObject({ position, behindRecords: expect.toSatisfy((count) => count >= 4 && count < 20) });
+    rmSync(down);
+    await caughtUp(after, 'late');
+  },
+  40_000,
+);
 
 test('the log is held for an exporter up to a size, and what it misses is named', async () => {
   const { log, warnings } = listenedLog();

@@ -32,6 +32,8 @@ export interface FeedParts {
   readonly id: number;
   /** Resolves with how far this broker and the others know the exporter to be. Never rejects. */
   recall(): Promise<Recalled>;
+  /** The last exported record as this broker has stored it; 0 when none is known. */
+  storedPosition(): number;
   readonly clock: Clock;
   readonly timers: Timers;
   send(message: ToThread, transfer?: readonly ArrayBuffer[]): void;
@@ -54,7 +56,7 @@ export interface FeedParts {
 /** How far an exporter is with one partition. */
 export interface FeedStatus {
   readonly partitionId: number;
-  /** The last exported record. */
+  /** The last exported record. Until the target has answered, the one that the brokers have stored. */
   readonly position: number;
   readonly behindRecords: number;
   /** For how long the oldest record that is not exported has waited, in milliseconds. */
@@ -71,6 +73,12 @@ export class PartitionFeed {
   readonly #parts: FeedParts;
   readonly #recalled: Promise<Recalled>;
   readonly #stopped = new AbortController();
+  /** Aborts when the target has answered, or the feed is stopped. */
+  readonly #opening = new AbortController();
+  /** Records up to here were written before this feed began, and may have waited since then. */
+  #inheritedTo: number;
+  /** When the first record behind the stored position was written. It counts until the target has answered. */
+  #storedSinceMs: number | undefined;
   #position = 0;
   #durablePosition = 0;
   #missedRecords = 0;
@@ -99,6 +107,9 @@ export class PartitionFeed {
     this.#recalled = parts.recall();
     this.#workingSinceMs = parts.clock.monotonicMs();
     parts.send({ kind: 'open', partition: parts.partition, feedId: parts.id });
+    this.#inheritedTo = parts.source.lastPosition;
+    // Only the age is unknown after a failure. The feed reports an unreadable log when it needs the records.
+    if (!parts.spec.isForAllReplicas) void this.#findOldestWaiting(this.#opening.signal).catch(() => undefined);
   }
 
   /** Position up to which the exporter does not need the log. */
@@ -117,12 +128,13 @@ export class PartitionFeed {
   }
 
   status(): FeedStatus {
-    const { partition, source, clock } = this.#parts;
-    const sinceMs = this.#sent[0]?.atMs ?? this.#newSinceMs;
-    const behindRecords = Math.max(0, source.lastPosition - this.#position);
+    const { partition, source, clock, storedPosition } = this.#parts;
+    const position = this.#isOpen ? this.#position : storedPosition();
+    const sinceMs = this.#isOpen ? (this.#sent[0]?.atMs ?? this.#newSinceMs) : this.#storedSinceMs;
+    const behindRecords = Math.max(0, source.lastPosition - position);
     return {
       partitionId: partition.partitionId,
-      position: this.#position,
+      position,
       behindRecords,
       // The last positions of a log may have no record for exporters.
       behindMs: sinceMs === undefined || behindRecords === 0 ? 0 : Math.round(clock.monotonicMs() - sinceMs),
@@ -181,6 +193,7 @@ export class PartitionFeed {
 
   stop(): void {
     this.#stopped.abort();
+    this.#opening.abort();
     this.#workingSinceMs = undefined;
     this.#wake();
     this.#endDelay();
@@ -199,8 +212,36 @@ export class PartitionFeed {
     this.#position = recalled.position > 0 ? recalled.position : recalled.start;
     this.#durablePosition = this.#position;
     this.#isOpen = true;
+    this.#opening.abort();
+    // An exporter that begins with the old records of the log is not late with them.
+    if (this.#position === 0) this.#inheritedTo = 0;
     exported();
     await this.#run(signal);
+  }
+
+  /** Finds {@link #storedSinceMs}. If nothing is waiting, it is the time of the next record that comes. */
+  async #findOldestWaiting(signal: AbortSignal): Promise<void> {
+    const { source, storedPosition } = this.#parts;
+    await this.#recalled;
+    if (signal.aborted) return;
+    const reader = source.open(Math.max(storedPosition() + 1, source.firstPosition));
+    try {
+      while (!signal.aborted && this.#storedSinceMs === undefined) {
+        const read = await reader.next();
+        if (isProblem(read)) return;
+        if (read === undefined) await reader.more(signal);
+        else this.#storedSinceMs = this.#writtenAtMs(read);
+      }
+    } finally {
+      reader.close();
+    }
+  }
+
+  /** When the first of some records was written, by the monotonic clock; undefined if there is none. */
+  #writtenAtMs(records: PackedRecords): number | undefined {
+    const { clock } = this.#parts;
+    const first = firstOf(records);
+    return first && clock.monotonicMs() - Math.max(0, clock.nowMs() - first.timestampMs);
   }
 
   /** Whether the log has this record, as far as it still goes back to it. */
@@ -328,9 +369,10 @@ export class PartitionFeed {
     const atMs = this.#newSinceMs ?? clock.monotonicMs();
     this.#newSinceMs = undefined;
     if (!this.#isBetweenCalls) this.#workingSinceMs ??= clock.monotonicMs();
-    for (const { bytes, lastPosition } of records) {
-      this.#sentBytes += bytes.length;
-      this.#sent.push({ position: lastPosition, atMs });
+    for (const piece of records) {
+      const isInherited = snapshot === 'no' && piece.firstPosition <= this.#inheritedTo;
+      this.#sentBytes += piece.bytes.length;
+      this.#sent.push({ position: piece.lastPosition, atMs: (isInherited ? this.#writtenAtMs(piece) : undefined) ?? atMs });
     }
     send(
       { kind: 'records', partitionId: partition.partitionId, records, snapshot },
