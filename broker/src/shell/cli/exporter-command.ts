@@ -1,8 +1,8 @@
 /** `millrace admin exporter`: shows the exporters, and pauses, resumes or drops one of them. */
 import type { ExporterStatus } from '../exporters/exporter-thread.ts';
 import { UsageError } from './exit.ts';
+import { type BrokerExporters, exporterRows } from './exporter-rows.ts';
 import { printTable } from './output.ts';
-import { count, span } from './questions/text.ts';
 
 /** Longest wait for the answer, in milliseconds. A broker waits for the others for up to 10 s. */
 const ANSWER_MS_MAX = 15_000;
@@ -11,6 +11,8 @@ const CURE = 'name its management port with --management. It is 9600 by default,
 interface Answer {
   readonly error?: string;
   readonly exporters?: readonly ExporterStatus[];
+  /** Missing in the answer of an earlier release. */
+  readonly brokers?: readonly BrokerExporters[];
 }
 
 /** What the command was called with. */
@@ -23,13 +25,14 @@ export interface ExporterCommand {
   readonly json: boolean;
 }
 
-/** Asks a broker, which changes the exporter on all others, too. Prints its exporters then. */
+/** Asks a broker, which changes the exporter on all others, too. Prints the exporters of all brokers then. */
 export async function runExporterCommand({ management, name, action, json }: ExporterCommand): Promise<void> {
   if (name !== undefined && action === undefined) throw new UsageError(`missing: what to do with '${name}': pause, resume, drop or skip`);
   if (/^:?\d+$/.test(management))
     throw new UsageError(`--management '${management}' has no host: use 127.0.0.1:${management.replace(':', '')}, for example`);
   const url = new URL('/exporters', management.includes('://') ? management : `http://${management}`);
   if (name !== undefined && action !== undefined) url.search = new URLSearchParams({ name, action }).toString();
+  url.searchParams.set('brokers', 'all');
   const response = await fetch(url, {
     method: name === undefined ? 'GET' : 'POST',
     headers: authorization(process.env),
@@ -41,15 +44,9 @@ export async function runExporterCommand({ management, name, action, json }: Exp
   const answer = (await response.json().catch(() => null)) as Answer | null;
   if (typeof answer?.error === 'string') throw new Error(answer.error);
   if (answer?.exporters === undefined) throw new Error(`${url.host} is not the management port of a broker: ${CURE}`);
+  const { exporters, brokers = [{ nodeId: 0, partitionIds: [], exporters }] } = answer;
   if (json) process.stdout.write(`${JSON.stringify(answer)}\n`);
-  else printTable(['EXPORTER', 'STATE', 'BEHIND', 'REASON'], answer.exporters.map(rowOf));
-}
-
-function rowOf({ name, state, reason, failingMs, deadLetters, partitions }: ExporterStatus): readonly string[] {
-  const records = partitions.reduce((sum, { behindRecords }) => sum + behindRecords, 0);
-  const behindMs = Math.max(0, ...partitions.map((partition) => partition.behindMs));
-  const notes = [failingMs > 0 ? `${reason} (for ${span(failingMs)})` : reason, deadLetters > 0 ? count(deadLetters, 'dead letter') : ''];
-  return [name, state, records === 0 ? '' : `${count(records, 'record')}, ${span(behindMs)}`, notes.filter(Boolean).join('; ')];
+  else printTable(['EXPORTER', 'STATE', 'BEHIND', 'REASON'], exporterRows(brokers));
 }
 
 /** The variables are those of the client. */
