@@ -224,10 +224,14 @@ export class Site {
     const members = this.cluster.members.filter((member) => !this.foreign.has(member));
     const label = `${this.#life}-${++this.commands}`;
     const life = this.#life;
-    const partition = this.cluster.gateway(members[this.random.integer(members.length)] ?? 0)?.router.ofText(label);
+    const member = members[this.random.integer(members.length)] ?? 0;
+    const gateway = this.cluster.gateway(member);
+    const partition = gateway?.router.ofText(label);
     if (partition === undefined || isProblem(partition)) return;
     const value = valueTypes.MESSAGE.codec.complete({ name: 'kept', correlationKey: label, timeToLive: 7 * DAY_MS });
     const answer = await partition.submit({ valueType: 'MESSAGE', intent: 'PUBLISH', key: -1, value } satisfies AnyCommand);
+    // A sync of a killed process still ends, on the disk as it was before the crash. No client gets that answer.
+    if (this.cluster.gateway(member) !== gateway) return;
     if (answer.kind !== 'record' || answer.record.recordType !== 'EVENT' || life !== this.#life) return;
     this.confirmed.add(label);
     const aheadMs = answer.record.timestampMs - this.#rightMs();
