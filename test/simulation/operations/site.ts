@@ -204,9 +204,12 @@ export class Site {
     // Answers go on arriving while the states are read.
     const confirmed = [...this.confirmed];
     const found = new Set<string>();
-    for (const id of this.partitionIds)
+    for (const id of this.partitionIds) {
+      // The lead may move while another partition is read.
+      if (this.leadersOf(id).length === 0) await this.whole();
       for (const { valueType, value } of await this.settled(this.cluster.state(id)))
         if (valueType === 'MESSAGE' && 'correlationKey' in value) found.add(value.correlationKey);
+    }
     const lost = confirmed.filter((label) => !found.has(label));
     if (lost.length > 0) throw new Broken('confirmed work stays', `${lost.length} of ${confirmed.length} messages are gone`);
     return found;

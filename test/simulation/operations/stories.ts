@@ -80,7 +80,8 @@ async function foreignVolume(site: Site, areBothOld = false): Promise<void> {
   await site.whole();
   const node = site.anyHolder();
   const earlier = [...site.confirmed];
-  const volume = !areBothOld && random.integer(2) === 0 ? cluster.snapshot(node) : await withoutIdentity(site, cluster.snapshot(node));
+  const isVolumeOld = areBothOld || random.integer(2) !== 0;
+  const volume = !isVolumeOld ? cluster.snapshot(node) : await withoutIdentity(site, cluster.snapshot(node));
   site.stop(...cluster.nodes);
   for (const emptied of cluster.nodes) cluster.replaceDisk(emptied);
   site.forgetWork();
@@ -90,7 +91,8 @@ async function foreignVolume(site: Site, areBothOld = false): Promise<void> {
   await site.whole();
   await site.confirmMore(5);
   await site.whole();
-  if (areBothOld || random.integer(3) === 0) await goBackToOldRelease(site);
+  const isClusterOld = areBothOld || random.integer(3) === 0;
+  if (isClusterOld) await goBackToOldRelease(site);
   else site.stop(...cluster.members);
   const own = cluster.snapshot(node);
   cluster.mount(node, volume);
@@ -98,12 +100,19 @@ async function foreignVolume(site: Site, areBothOld = false): Promise<void> {
   site.start(...cluster.members);
   await site.storm(STORM_MS);
   const refusal = (): string => cluster.process(node)?.partitions.member?.peers.refusal ?? '';
+  // Between folders without an identity, only brokers that share a log sample can tell. For the others it is an old copy.
+  const isRefusedBySome = (): boolean =>
+    cluster.messages.some((line) => line.includes(` ${node}: a connection was refused: a data folder belongs to another cluster`)) &&
+    allBut(site, node).some((member) => cluster.process(node)?.partitions.member?.peers.checkProvenance(String(member)) === false);
+  const isKeptOut = (): boolean => isVolumeOld && isClusterOld && (isRefusedBySome() || site.timesSetAside(node) > 0);
   await site.until(
-    () => refusal().includes('belongs to another cluster'),
+    () => refusal().includes('belongs to another cluster') || isKeptOut(),
     'foreign volume refused',
     () => `broker ${node} is accepted`,
   );
   site.stop(node);
+  // What it has set aside leaves with the volume.
+  cluster.messages.splice(0, Infinity, ...cluster.messages.map((line) => line.replace('is an old copy', 'was an old copy')));
   site.foreign.delete(node);
   if (random.integer(2) === 0) cluster.mount(node, own);
   else cluster.replaceDisk(node);

@@ -39,7 +39,7 @@ export interface NamedProvenance extends Provenance {
 export function foreignProblem(own: NamedProvenance, other: NamedProvenance): string | undefined {
   if (!areForeign(own, other)) return undefined;
   const cure = 'Start the broker that has the wrong volume with its own data folder, or with an empty one';
-  if (isUnnamed(own) && isUnnamed(other))
+  if (own.identity === other.identity)
     return `a data folder belongs to another cluster: the logs of ${own.name} and ${other.name} have different entries at the same positions. ${cure}`;
   const describe = ({ name, identity }: NamedProvenance): string =>
     identity === undefined
@@ -49,9 +49,10 @@ export function foreignProblem(own: NamedProvenance, other: NamedProvenance): st
 }
 
 function areForeign(one: Provenance, other: Provenance): boolean {
-  if (one.identity !== undefined && other.identity !== undefined) return one.identity !== other.identity;
-  if (!isUnnamed(one) && !isUnnamed(other)) return false;
-  if ((one.identity ?? other.identity)?.endsWith(UPGRADED) === false) return true;
+  const isNamed = one.identity !== undefined && other.identity !== undefined;
+  if (isNamed && one.identity !== other.identity) return true;
+  if ((isUnnamed(one) || isUnnamed(other)) && (one.identity ?? other.identity)?.endsWith(UPGRADED) === false) return true;
+  // Samples also count with equal identities: a foreign folder can get its identity from a broker that shares no sample with it.
   const theirs = new Map(Object.entries(other.samples ?? {}));
   return Object.entries(one.samples ?? {}).some(([place, checksum]) => (theirs.get(place) ?? checksum) !== checksum);
 }
