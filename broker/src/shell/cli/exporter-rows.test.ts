@@ -1,3 +1,4 @@
+/** Tests the table of `millrace admin exporter` for a cluster. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createClient } from '@millrace/client';
