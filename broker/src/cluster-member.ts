@@ -168,6 +168,7 @@ export class ClusterMember {
       open: (id) => parts.openReplica(id),
       remove: (id) => parts.removeReplica(id),
       setAside: (id, reason) => parts.setReplicaAside(id, reason),
+      hasIdentity: () => this.identity.value !== undefined,
       allHaveLeaders: () => parts.founded(),
     });
   }

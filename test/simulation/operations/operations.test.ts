@@ -14,6 +14,13 @@ describe('a simulated cluster in operation', () => {
     expect(acknowledged).toBeGreaterThan(2);
   });
 
+  it.each([
+    [47, 'a foreign folder gets its identity from a broker that cannot tell'],
+    [256, 'a gateway gossips about the leaders of the earlier cluster'],
+  ])('keeps all invariants with seed %i: %s', { timeout }, async (seed) => {
+    expect((await runSeed(seed)).failure).toBe('');
+  });
+
   it.each(plantedBugs)('breaks "$breaks" with the planted bug: $name', { timeout }, async (bug) => {
     let failure = '';
     for (let seed = bug.seed; failure === '' && seed < bug.seed + PLANTED_SEEDS_MAX; seed++) ({ failure } = await runPlanted(bug, seed));

@@ -122,6 +122,7 @@ beforeEach(async () => {
         steps.push('set aside');
         replica = undefined;
       },
+      hasIdentity: () => true,
       allHaveLeaders: () => Promise.resolve(),
     });
     return { admin, placement };

@@ -70,6 +70,8 @@ export interface PlacementParts {
   remove(partitionId: number): Promise<void>;
   /** Closes a replica and keeps its data where no broker uses it. */
   setAside(partitionId: number, reason: string): Promise<void>;
+  /** Whether this broker knows its cluster. Until then, leaders may be gossip of a gateway that has outlived an earlier one. */
+  hasIdentity(): boolean;
   /** Called once, when all partitions have had a leader at the same time. */
   allHaveLeaders(): Promise<void>;
 }
@@ -139,7 +141,7 @@ export class Placement {
   async #look(): Promise<boolean> {
     const { nodeId, leaders, allHaveLeaders, isDiskFull } = this.#parts;
     const partitionIds = this.#parts.partitionIds();
-    if (!this.#hadLeaders && partitionIds.every((id) => leaders.leaderOf(id) !== undefined)) {
+    if (!this.#hadLeaders && this.#parts.hasIdentity() && partitionIds.every((id) => leaders.leaderOf(id) !== undefined)) {
       await allHaveLeaders();
       this.#hadLeaders = true;
     }
