@@ -299,8 +299,8 @@ export class TestCluster {
       const isWhole = (view: View | undefined): boolean => {
         const replicas = view?.brokers.filter(({ alive }) => alive).flatMap((broker) => broker.partitions) ?? [];
         const leaders = new Set(replicas.flatMap(({ id, role }) => (role === 'leader' ? [id] : [])));
-        // A learner has no vote yet: it counts as a broker that is down.
-        const voters = replicas.filter(({ role }) => role !== 'learner');
+        // A learner has no vote yet, and an inactive member has lost its data: both count as a broker that is down.
+        const voters = replicas.filter(({ role }) => role !== 'learner' && role !== 'inactive');
         return leaders.size === partitions && voters.length === partitions * replicationFactor;
       };
       if (views.length === this.nodes.length - this.#retired && views.every(isWhole)) return;

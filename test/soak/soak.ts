@@ -92,7 +92,8 @@ export async function soak(options: SoakOptions): Promise<SoakResult> {
   const samples: SoakSample[] = [];
   let drainAt = options.drainSeconds;
   let killAt = options.killSeconds;
-  while (atSeconds() < options.seconds) {
+  // On a slow machine a restart takes the time of several samples, and the growth needs one for each quarter.
+  while (atSeconds() < options.seconds || samples.length < 4) {
     await sleep(options.sampleSeconds * 1_000);
     collectGarbage();
     const sample = { atSeconds: Math.round(atSeconds()), heapBytes: process.memoryUsage().heapUsed, ...totals };
