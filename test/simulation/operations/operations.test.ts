@@ -16,6 +16,8 @@ describe('a simulated cluster in operation', () => {
 
   it.each([
     [47, 'a foreign folder gets its identity from a broker that cannot tell'],
+    [630, 'a foreign folder asks for the vote of a broker that cannot tell'],
+    [795, 'a foreign folder has other terms than the cluster'],
     [256, 'a gateway gossips about the leaders of the earlier cluster'],
   ])('keeps all invariants with seed %i: %s', { timeout }, async (seed) => {
     expect((await runSeed(seed)).failure).toBe('');

@@ -7,7 +7,7 @@ import { Handshake, type HandshakeEnd } from './handshake.ts';
 import { foreignBetween, type Hello, PROTOCOL_VERSIONS } from './hello.ts';
 import { type Handlers, Link, type PacketHandler, type RequestHandler, TICK_MS } from './link.ts';
 import type { Peers, RequestOptions, RequestProblem, Topic } from './peers.ts';
-import type { Provenance } from './provenance.ts';
+import { membersWithDifferentLogs, type Provenance } from './provenance.ts';
 
 /** Most members that are connected, and most strangers that may be in a handshake. */
 const LINKS_MAX = 256;
@@ -74,6 +74,9 @@ export class ConnectedPeers implements Peers {
   /** Packets that wait for the first connection to an address, one for each. */
   readonly #waiting = new Map<string, { readonly topic: Topic; readonly payload: Uint8Array }>();
   #refusal: string | undefined;
+  /** The first member whose log differs from the own one. With a second one, this member is outvoted. */
+  #firstDifferent: string | undefined;
+  #isOutvoted = false;
   #handshakes = 0;
   #cancelTick: () => void = () => undefined;
   #isClosed = false;
@@ -180,7 +183,7 @@ export class ConnectedPeers implements Peers {
   }
 
   get #current(): Omit<Hello, 'nonce'> {
-    return { ...this.#own, provenance: this.#options.provenance?.() ?? {} };
+    return { ...this.#own, provenance: { ...this.#options.provenance?.(), ...(this.#isOutvoted && { isOutvoted: true }) } };
   }
 
   /** Tells where a member is. Without it, only members that have connected themselves are known. */
@@ -280,6 +283,11 @@ export class ConnectedPeers implements Peers {
   }
 
   #noteRefusal(end: HandshakeEnd): void {
+    const different = end.kind === 'failed' ? membersWithDifferentLogs(end.reason).find((id) => id !== this.id) : undefined;
+    if (different !== undefined && (this.#firstDifferent ??= different) !== different) {
+      this.#isOutvoted = true;
+      this.checkProvenance();
+    }
     if (end.kind === 'failed' && end.isUnfit && this.#links.size === 0) this.#refusal = end.reason;
   }
 

@@ -4,8 +4,8 @@
 export const UPGRADED = '-upgraded';
 
 /**
- * Checksums of some batches of the logs, by partition, position and term. In one cluster, equal position and term mean
- * equal content (Raft thesis 3.5), so a difference proves another cluster.
+ * Checksums of some batches of the logs, by partition and position, and by term unless they are committed. In one cluster,
+ * these mean equal content (Raft thesis 3.5), so a difference proves another cluster.
  */
 export type LogSamples = Readonly<Record<string, number>>;
 
@@ -15,6 +15,15 @@ export interface Provenance {
   readonly identity?: string | undefined;
   /** Only in a cluster that was founded without an identity. They stand in for it while a folder has none. */
   readonly samples?: LogSamples | undefined;
+  /** Its samples differ from those of several members, so its volume is the foreign one. It is not stored. */
+  readonly isOutvoted?: boolean | undefined;
+}
+
+const LOGS_DIFFER = 'have different entries at the same positions';
+
+/** The ids of the two members in a problem about samples that differ. The side that is refused gets only this text. */
+export function membersWithDifferentLogs(problem: string): readonly string[] {
+  return problem.includes(LOGS_DIFFER) ? [...problem.matchAll(/member (\S+) \(/g)].map(([, id = '']) => id) : [];
 }
 
 /** Whether a member has data of a release that knew no identity. */
@@ -37,10 +46,16 @@ export interface NamedProvenance extends Provenance {
 
 /** Returns why two members belong to different clusters, or undefined. Both come to the same result. */
 export function foreignProblem(own: NamedProvenance, other: NamedProvenance): string | undefined {
-  if (!areForeign(own, other)) return undefined;
   const cure = 'Start the broker that has the wrong volume with its own data folder, or with an empty one';
+  if (!areForeign(own, other)) {
+    // A member that has too little in common with it to tell must not give it a vote.
+    const outvoted = [own, other].find((member) => member.isOutvoted === true && isUnnamed(member));
+    return (
+      outvoted && `a data folder belongs to another cluster: the log of ${outvoted.name} differs from those of several brokers. ${cure}`
+    );
+  }
   if (own.identity === other.identity)
-    return `a data folder belongs to another cluster: the logs of ${own.name} and ${other.name} have different entries at the same positions. ${cure}`;
+    return `a data folder belongs to another cluster: the logs of ${own.name} and ${other.name} ${LOGS_DIFFER}. ${cure}`;
   const describe = ({ name, identity }: NamedProvenance): string =>
     identity === undefined
       ? `${name} has data of an earlier release without a cluster identity`
