@@ -4,7 +4,7 @@ import { status } from '../../core/protocol/status.ts';
 import type { Cancel } from '../platform/timers.ts';
 import type { Caller } from './authorization/caller.ts';
 import type { CommandRpc } from './command-rpc.ts';
-import type { GatewayContext } from './gateway-context.ts';
+import type { GatewayContext, ServiceContext } from './gateway-context.ts';
 import { type Refusal, refuse } from './refusal.ts';
 import type { CommandCaller, Requester, WrittenCommand } from './submit.ts';
 
@@ -18,7 +18,7 @@ export class CommandBatch<Response> implements CommandCaller<Response> {
   readonly caller: Caller | undefined;
   readonly actor: string | undefined;
   isOver = false;
-  readonly #context: GatewayContext;
+  readonly #context: ServiceContext;
   readonly #done: BatchDone<Response>;
   readonly #results: (Response | Refusal)[];
   readonly #positions = new Map<number, number>();
@@ -26,7 +26,7 @@ export class CommandBatch<Response> implements CommandCaller<Response> {
   #added = 0;
   #unanswered: number;
 
-  constructor(size: number, context: GatewayContext, requester: Requester, done: BatchDone<Response>) {
+  constructor(size: number, context: ServiceContext, requester: Requester, done: BatchDone<Response>) {
     this.caller = requester.caller;
     this.actor = requester.actor;
     this.#context = context;

@@ -17,17 +17,15 @@ import type { Submit } from './submit.ts';
 export type { BrokerView, ExporterView, ReplicaView } from '../cluster/broker-view.ts';
 
 /**
- * What every call needs from its gateway. One object is created with the gateway and passed to all
+ * What every call needs, in a broker and in a proxy. One object is created with the gateway and passed to all
  * handlers; its fields never change.
  */
-export interface GatewayContext {
-  /** Runs every command. A member with another back end than the partitions of one cluster replaces it. */
+export interface ServiceContext {
+  /** Runs every command. */
   readonly submit: Submit;
-  readonly router: Router;
   readonly timers: Timers;
   readonly clock: Clock;
   readonly metrics: GatewayMetrics;
-  readonly cluster: ClusterView;
   /** After this time without an answer, a call ends with DEADLINE_EXCEEDED. Default 15 s, as in Zeebe. */
   readonly commandTimeout: SameDelay;
   /** How long open calls may continue after the shutdown began, ms. */
@@ -39,14 +37,20 @@ export interface GatewayContext {
   readonly shuttingDown: AbortSignal;
   /** Whether there are other tenants than the default one. */
   readonly isMultiTenant: boolean;
-  /** Moves the clock. Undefined unless the broker was started with a controlled clock. */
-  readonly clockControl?: ClockControl | undefined;
   /** The history of instances. Rules that limit callers to some processes need it. */
   readonly readModel?: (() => ReadModel | undefined) | undefined;
-  /** The archive of all partitions. Undefined in tests. */
-  readonly archive?: Pick<ClusterArchive, 'status' | 'backUp'> | undefined;
   /** Log of the broker. Undefined in tests. */
   readonly log?: Logger | undefined;
+}
+
+/** The context of a member of one cluster, which reaches partitions. */
+export interface GatewayContext extends ServiceContext {
+  readonly router: Router;
+  readonly cluster: ClusterView;
+  /** Moves the clock. Undefined unless the broker was started with a controlled clock. */
+  readonly clockControl?: ClockControl | undefined;
+  /** The archive of all partitions. Undefined in tests. */
+  readonly archive?: Pick<ClusterArchive, 'status' | 'backUp'> | undefined;
 }
 
 /** The cluster as this broker sees it. */

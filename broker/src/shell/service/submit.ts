@@ -26,6 +26,10 @@ export interface Requester {
 
 /** Who gives a command, and where its answer goes. */
 export interface CommandCaller<Response> extends Requester {
+  /** From a proxy: the era in which it chose this cluster for the text of the command. */
+  readonly era?: number | undefined;
+  /** From a proxy: the command runs only if this cluster holds its text. */
+  readonly onlyIfHeld?: boolean | undefined;
   /** Whether a batch has stopped waiting. Its commands are then not repeated. */
   readonly isOver?: boolean;
   /** Called when the command is valid, with the longest time until the answer, ms. */

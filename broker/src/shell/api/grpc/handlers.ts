@@ -2,7 +2,7 @@
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { CommandRpc } from '../../service/command-rpc.ts';
-import type { GatewayContext } from '../../service/gateway-context.ts';
+import type { ServiceContext } from '../../service/gateway-context.ts';
 import { type Refusal, refuse } from '../../service/refusal.ts';
 import type { Requester, WrittenCommand } from '../../service/submit.ts';
 import type { Trailer, UnaryHandler } from '../../wire/calls.ts';
@@ -17,7 +17,7 @@ import { callerOf } from './guarded-services.ts';
  */
 export function commandHandler<Request, Response>(
   rpc: CommandRpc<Request, Response>,
-  context: GatewayContext,
+  context: ServiceContext,
   { tellsPosition = false } = {},
 ): UnaryHandler<Request, Response> {
   return (call, respond) => {
