@@ -53,12 +53,17 @@ export function startGatewayProcess(flags: readonly string[]): Promise<BrokerPro
   return startServer(['gateway', ...flags], [], otherProgram);
 }
 
+/** Starts a proxy in front of clusters. */
+export function startProxyProcess(flags: readonly string[]): Promise<BrokerProcess> {
+  return startServer(['proxy', ...flags], [], undefined);
+}
+
 async function startServer(
   [command = '', ...flags]: readonly string[],
   nodeFlags: readonly string[],
   program: string | undefined,
 ): Promise<BrokerProcess> {
-  const ports = ['--port', '0', '--management-port', '0', '--internal-port', '0', '--log-level', 'info'];
+  const ports = ['--port', '0', '--management-port', '0', ...(command === 'proxy' ? [] : ['--internal-port', '0']), '--log-level', 'info'];
   const startedAtMs = performance.now();
   const child = spawn(process.execPath, [...nodeFlags, program ?? ownProgram, command, ...known(command, [...ports, ...flags], program)], {
     stdio: ['ignore', 'pipe', 'pipe'],
@@ -116,7 +121,7 @@ function ready(child: ChildProcess): Promise<Addresses> {
     });
     child.stdout?.setEncoding('utf8').on('data', function read(this: unknown, text: string) {
       output += text;
-      const line = output.split('\n').find((one) => /millrace (broker|gateway) ready/.test(one) && one.endsWith('}'));
+      const line = output.split('\n').find((one) => /millrace (broker|gateway|proxy) ready/.test(one) && one.endsWith('}'));
       if (line === undefined) return;
       clearTimeout(timer);
       output = '';

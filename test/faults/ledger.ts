@@ -74,6 +74,11 @@ export class Ledger {
     return this.#instances.filter(({ created }) => created === 'acknowledged').length;
   }
 
+  /** Keys of all instances that a client or a worker has met. */
+  get instanceKeys(): readonly string[] {
+    return this.#instances.flatMap(({ instanceKeys }) => [...instanceKeys]);
+  }
+
   /** Instances that exist for certain, and whose job is not complete. */
   get open(): readonly number[] {
     return this.#instances.flatMap(({ created, instanceKeys, completedAtMs, isPerhapsComplete }, label) => {

@@ -4,8 +4,9 @@
  */
 import { parseArgs } from 'node:util';
 import { archiveRows } from './archive-rows.ts';
+import { fleetRows } from './fleet-rows.ts';
 import { hasGo } from './history.ts';
-import { type Row, runRow, type StandaloneRow } from './row.ts';
+import { type AnyRow, type Row, runRow } from './row.ts';
 import { allRows } from './rows.ts';
 import { olderProgram, upgradeRows } from './upgrade-rows.ts';
 
@@ -16,7 +17,7 @@ const SHOWN_MAX = 10;
 const { values: flags } = parseArgs({
   options: { row: { type: 'string', multiple: true }, rounds: { type: 'string', default: ROUNDS_DEFAULT }, from: { type: 'string' } },
 });
-const known = [...allRows, ...upgradeRows, ...archiveRows];
+const known = [...allRows, ...upgradeRows, ...archiveRows, ...fleetRows];
 const rows = flags.row === undefined ? known : known.filter(({ number }) => flags.row?.includes(String(number)));
 const rounds = Number(flags.rounds);
 if (rows.length === 0 || !(rounds > 0)) {
@@ -43,24 +44,25 @@ for (const row of rows) {
 console.log(lines.join('\n'));
 process.exitCode = isGood ? 0 : 1;
 
-function isUpgrade(row: Row | StandaloneRow): row is Row & { readonly isOnce: true } {
+function isUpgrade(row: AnyRow): row is Row & { readonly isOnce: true } {
   return upgradeRows.some((one) => one === row);
 }
 
-function leftOut({ number, fault }: Row | StandaloneRow, reason: string): string {
+function leftOut({ number, fault }: AnyRow, reason: string): string {
   console.log(`row ${number} is left out: ${reason}`);
   return `| ${number} | ${fault} | left out | | | | | |`;
 }
 
-async function lineOf(row: Row | StandaloneRow): Promise<string> {
+async function lineOf(row: AnyRow): Promise<string> {
   const needsGo = 'run' in row && row.load === 'history' && !hasGo();
   const lack = needsGo ? 'it needs Go 1.25 or newer' : 'run' in row ? undefined : row.whyLeftOut?.();
   if (lack !== undefined) return leftOut(row, lack);
   const begin = `| ${row.number} | ${row.fault} |`;
   try {
-    const { rounds: done, acknowledged, lost, doubled, longestPauseMs, failoversMs } = await runRow(row, rounds);
-    isGood &&= lost.length + doubled.length === 0;
-    for (const text of [...lost.slice(0, SHOWN_MAX), ...doubled.slice(0, SHOWN_MAX)]) console.log(`row ${row.number}: ${text}`);
+    const { rounds: done, acknowledged, lost, doubled, longestPauseMs, failoversMs, missed = [], remarks = [] } = await runRow(row, rounds);
+    isGood &&= lost.length + doubled.length + missed.length === 0;
+    for (const text of [...lost.slice(0, SHOWN_MAX), ...doubled.slice(0, SHOWN_MAX), ...missed, ...remarks])
+      console.log(`row ${row.number}: ${text}`);
     const line = `${begin} ${done} | ${acknowledged} | ${lost.length} | ${doubled.length} | ${(longestPauseMs / 1000).toFixed(1)} s | ${percentiles(failoversMs)} |`;
     console.log(line);
     return line;

@@ -34,6 +34,13 @@ export interface StandaloneRow extends Pick<Row, 'number' | 'fault'> {
   runRound(round: number): Promise<Result>;
 }
 
+/** A fault of a fleet. All rounds use the same one. */
+export interface FleetRow extends Pick<StandaloneRow, 'number' | 'fault' | 'whyLeftOut'> {
+  runRounds(rounds: number): Promise<RowResult>;
+}
+
+export type AnyRow = Row | StandaloneRow | FleetRow;
+
 /** A cluster under load. */
 export interface Running {
   readonly cluster: TestCluster;
@@ -55,17 +62,21 @@ export interface Running {
 export const THREE: ClusterOptions = { brokers: 3, partitions: 3, replicationFactor: 3 };
 
 /** What came of the rounds of a row. */
-interface RowResult extends Result {
+export interface RowResult extends Result {
   readonly rounds: number;
-  /** For each leader that failed: the time until its partition acknowledged a create again, in milliseconds. */
+  /** For each leader or site that failed: the time until creates were acknowledged again, in milliseconds. */
   readonly failoversMs: readonly number[];
+  /** Targets that were missed, and further measurements, as sentences. */
+  readonly missed?: readonly string[];
+  readonly remarks?: readonly string[];
 }
 
 /**
  * Causes the fault of a row again and again in a new cluster, while clients and workers use it. If it
  * fails, the data of the brokers stays in {@link TestCluster.folder}, which the error names.
  */
-export async function runRow(row: Row | StandaloneRow, rounds: number): Promise<RowResult> {
+export async function runRow(row: AnyRow, rounds: number): Promise<RowResult> {
+  if ('runRounds' in row) return row.runRounds(rounds);
   if ('run' in row && row.isOnce === undefined) return runInCluster(row, 0, rounds);
   const once = async (round: number): Promise<RowResult> =>
     'run' in row ? runInCluster(row, round, 1) : { ...(await row.runRound(round)), rounds: 1, failoversMs: [] };
