@@ -7,6 +7,7 @@ import type { Timers } from '../platform/timers.ts';
 import type { PartitionList } from '../replica/partition-list.ts';
 import type { ClockControl, ClusterView, GatewayContext } from './gateway-context.ts';
 import { GatewayMetrics } from './gateway-metrics.ts';
+import { partitionSources } from './jobs/partition-sources.ts';
 import { Router } from './router.ts';
 import { Submission } from './submit.ts';
 
@@ -41,6 +42,7 @@ export interface ContextOptions {
 export function createGatewayContext(options: ContextOptions, shuttingDown: AbortSignal): GatewayContext {
   const context: GatewayContext = {
     submit: (rpc, request, caller, index) => new Submission(rpc, context, request, caller, index).start(),
+    jobSources: partitionSources(options.partitions, () => context),
     router: new Router(options.cluster.clusterId, options.firstPartitionCount, options.partitions),
     timers: options.timers,
     clock: options.clock,

@@ -11,6 +11,7 @@ import type { Timers } from '../platform/timers.ts';
 import type { ReadModel } from '../read-model/questions.ts';
 import type { AddedPartition, MessageMove } from '../replica/partition-list.ts';
 import type { GatewayMetrics } from './gateway-metrics.ts';
+import type { JobSources } from './jobs/job-source.ts';
 import type { Router } from './router.ts';
 import type { Submit } from './submit.ts';
 
@@ -23,6 +24,8 @@ export type { BrokerView, ExporterView, ReplicaView } from '../cluster/broker-vi
 export interface ServiceContext {
   /** Runs every command. */
   readonly submit: Submit;
+  /** Where workers get their jobs. */
+  readonly jobSources: JobSources;
   readonly timers: Timers;
   readonly clock: Clock;
   readonly metrics: GatewayMetrics;

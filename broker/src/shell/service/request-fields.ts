@@ -3,7 +3,7 @@
 import { counterOfKey, NO_KEY, partitionOfKey } from '../../core/protocol/key.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
 import { type Status, status } from '../../core/protocol/status.ts';
-import type { GatewayContext } from './gateway-context.ts';
+import type { ServiceContext } from './gateway-context.ts';
 import { type Refusal, refuse } from './refusal.ts';
 import { checkDocument } from './variables-json.ts';
 
@@ -36,7 +36,7 @@ export function isTenantId(text: string): boolean {
 export function checkedTenant(
   command: string,
   tenantId: string,
-  { isMultiTenant }: Pick<GatewayContext, 'isMultiTenant'>,
+  { isMultiTenant }: Pick<ServiceContext, 'isMultiTenant'>,
 ): string | Refusal {
   if (tenantId === '' || tenantId === DEFAULT_TENANT) return DEFAULT_TENANT;
   if (!isMultiTenant) return refusedTenant(command, tenantId, 'multi-tenancy is disabled');

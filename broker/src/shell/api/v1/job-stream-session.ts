@@ -8,15 +8,13 @@ import {
   type Subscribe,
   type WorkRequest,
 } from '@millrace/proto/v1/job_stream';
-import { wireKey } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { type Status, status } from '../../../core/protocol/status.ts';
-import type { ActivatedJob, Partition } from '../../replica/partition.ts';
 import type { Caller } from '../../service/authorization/caller.ts';
-import type { GatewayContext } from '../../service/gateway-context.ts';
+import type { ServiceContext } from '../../service/gateway-context.ts';
 import { CreditPool } from '../../service/jobs/credit-pool/credit-pool.ts';
-import { giveBack } from '../../service/jobs/give-back.ts';
 import { jobSubscription } from '../../service/jobs/job-request.ts';
+import type { JobSource, LeasedJob } from '../../service/jobs/job-source.ts';
 import { OUTCOMES_MAX, settleOutcomes } from '../../service/jobs/outcomes.ts';
 import { SharedDemand, type SharedSubscription } from '../../service/jobs/shared-demand.ts';
 import { type Refusal, refuse } from '../../service/refusal.ts';
@@ -49,7 +47,7 @@ const BATCHES_MAX = 256;
  * jobs.
  */
 export class JobStreamSession implements SubscriptionStream {
-  readonly context: GatewayContext;
+  readonly context: ServiceContext;
   readonly #call: DuplexCall<WorkRequest, Buffer>;
   readonly #shutdownGraceMs: number;
   /** Undefined: the broker does not ask who calls. */
@@ -65,7 +63,7 @@ export class JobStreamSession implements SubscriptionStream {
   #halfClosed = false;
   #ended = false;
 
-  constructor(call: DuplexCall<WorkRequest, Buffer>, context: GatewayContext, shutdownGraceMs: number) {
+  constructor(call: DuplexCall<WorkRequest, Buffer>, context: ServiceContext, shutdownGraceMs: number) {
     this.#call = call;
     this.#caller = callerOf(call);
     this.context = context;
@@ -104,8 +102,8 @@ export class JobStreamSession implements SubscriptionStream {
     });
   }
 
-  revoked(partition: Partition, jobs: readonly ActivatedJob[]): void {
-    const jobKeys = jobs.map(({ key }) => wireKey(partition.number, key));
+  revoked(source: JobSource, jobs: readonly LeasedJob[]): void {
+    const jobKeys = jobs.map((job) => source.keyOf(job));
     this.send(jobStreamMessage({ revoked: { jobKeys, reason: JobsRevoked_Reason.REASON_NOT_ACKNOWLEDGED } }));
   }
 
@@ -126,10 +124,12 @@ export class JobStreamSession implements SubscriptionStream {
     if (isProblem(checked)) return this.#subscribed(id, false, checked);
     const membership = request.pool === undefined ? undefined : readMembership(request.pool);
     if (membership !== undefined && isProblem(membership)) return this.#subscribed(id, false, membership);
+    // The subscription keeps its number until the client ends it, because credits for it may be on their way.
+    const refused = (refusal: Refusal): void => void subscription.end().then(() => this.#subscribed(id, false, refusal));
     const openDemand = (deliver: SharedSubscription['deliver']) =>
       membership === undefined
-        ? new SharedDemand(this.context.router.partitions, { ...checked, deliver })
-        : this.#openPool().join({ ...checked, deliver }, membership);
+        ? new SharedDemand(this.context.jobSources, { ...checked, deliver, refused })
+        : this.#openPool().join({ ...checked, deliver, refused }, membership);
     const subscription = new JobStreamSubscription(id, openDemand, this);
     this.#subscriptions.set(id, subscription);
     if (this.#paused) subscription.pause();
@@ -139,13 +139,8 @@ export class JobStreamSession implements SubscriptionStream {
   }
 
   #openPool(): CreditPool {
-    const { router, timers, clock } = this.context;
-    this.#pool ??= new CreditPool({
-      partitions: router.partitions,
-      timers,
-      nowMs: () => clock.monotonicMs(),
-      giveBack: (partition, jobs) => giveBack(partition, jobs, this.context),
-    });
+    const { jobSources, timers, clock } = this.context;
+    this.#pool ??= new CreditPool({ sources: jobSources, timers, nowMs: () => clock.monotonicMs() });
     return this.#pool;
   }
 

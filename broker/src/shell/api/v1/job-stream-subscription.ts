@@ -4,11 +4,9 @@
  */
 
 import { type Cancel, scheduleAnswerTimeout } from '../../platform/timers.ts';
-import type { ActivatedJob, Partition } from '../../replica/partition.ts';
-import type { GatewayContext } from '../../service/gateway-context.ts';
-import { giveBack } from '../../service/jobs/give-back.ts';
+import type { ServiceContext } from '../../service/gateway-context.ts';
+import type { JobSource, LeasedJob } from '../../service/jobs/job-source.ts';
 import type { SharedDemand, SharedSubscription } from '../../service/jobs/shared-demand.ts';
-import { jobBytes } from '../zeebe/job-bytes.ts';
 import { MESSAGE_BYTES_MAX } from '../zeebe/job-messages.ts';
 import { jobBatchMessage } from './job-stream-messages.ts';
 
@@ -25,8 +23,8 @@ const MESSAGE_RESERVE_BYTES = 1024;
 /** A batch that was sent and is not acknowledged yet. */
 interface SentBatch {
   readonly sequence: number;
-  readonly partition: Partition;
-  readonly jobs: readonly ActivatedJob[];
+  readonly source: JobSource;
+  readonly jobs: readonly LeasedJob[];
   readonly dueMs: number;
 }
 
@@ -35,12 +33,12 @@ type Demand = Pick<SharedDemand, 'open' | 'request' | 'takeBack' | 'pause' | 're
 
 /** The part of a session that its subscriptions use. */
 export interface SubscriptionStream {
-  readonly context: GatewayContext;
+  readonly context: ServiceContext;
   /** Whether the client still receives messages. */
   readonly alive: boolean;
   send(message: Buffer): void;
   /** Tells the client that jobs were given back, because it did not acknowledge them. */
-  revoked(partition: Partition, jobs: readonly ActivatedJob[]): void;
+  revoked(source: JobSource, jobs: readonly LeasedJob[]): void;
 }
 
 /**
@@ -59,7 +57,7 @@ export class JobStreamSubscription {
   constructor(id: number, openDemand: (deliver: SharedSubscription['deliver']) => Demand, stream: SubscriptionStream) {
     this.#id = id;
     this.#stream = stream;
-    this.#demand = openDemand((partition, jobs) => this.#deliver(partition, jobs));
+    this.#demand = openDemand((source, jobs) => this.#deliver(source, jobs));
   }
 
   /** Adds credits, at most up to {@link CREDITS_MAX}. */
@@ -82,7 +80,10 @@ export class JobStreamSubscription {
 
   /** Acknowledges all batches up to this one. */
   acknowledge(sequence: number): void {
-    while ((this.#unacknowledged[0]?.sequence ?? Number.POSITIVE_INFINITY) <= sequence) this.#unacknowledged.shift();
+    while ((this.#unacknowledged[0]?.sequence ?? Number.POSITIVE_INFINITY) <= sequence) {
+      const { source, jobs } = this.#unacknowledged.shift() as SentBatch;
+      source.passedOn(jobs);
+    }
     if (this.#unacknowledged.length === 0) this.#unwatch();
   }
 
@@ -104,21 +105,20 @@ export class JobStreamSubscription {
   abandon(): void {
     void this.#demand.close();
     this.#unwatch();
-    for (const { partition, jobs } of this.#unacknowledged.splice(0)) giveBack(partition, jobs, this.#stream.context);
+    for (const { source, jobs } of this.#unacknowledged.splice(0)) void source.giveBack(jobs);
   }
 
-  #deliver(partition: Partition, jobs: readonly ActivatedJob[]): boolean {
+  #deliver(source: JobSource, jobs: readonly LeasedJob[]): boolean {
     if (!this.#stream.alive) return false;
     const { context } = this.#stream;
-    const origin = { partition: partition.number, deployment: context.router.deploymentNumber };
     context.metrics.jobs.streamed += jobs.length;
     let held: Uint8Array[] = [];
     let bytes = 0;
     let from = 0;
     for (const [index, job] of jobs.entries()) {
-      const body = jobBytes(job, origin);
+      const body = source.bytesOf(job);
       if (held.length > 0 && bytes + body.length > MESSAGE_BYTES_MAX - MESSAGE_RESERVE_BYTES) {
-        this.#send(partition, jobs.slice(from, index), held);
+        this.#send(source, jobs.slice(from, index), held);
         held = [];
         bytes = 0;
         from = index;
@@ -126,15 +126,15 @@ export class JobStreamSubscription {
       held.push(body);
       bytes += body.length;
     }
-    this.#send(partition, from === 0 ? jobs : jobs.slice(from), held);
+    this.#send(source, from === 0 ? jobs : jobs.slice(from), held);
     return true;
   }
 
-  #send(partition: Partition, jobs: readonly ActivatedJob[], bodies: readonly Uint8Array[]): void {
+  #send(source: JobSource, jobs: readonly LeasedJob[], bodies: readonly Uint8Array[]): void {
     this.#sequence++;
     this.#unacknowledged.push({
       sequence: this.#sequence,
-      partition,
+      source,
       jobs,
       dueMs: this.#stream.context.clock.monotonicMs() + ACK_TIMEOUT_MS,
     });
@@ -155,9 +155,9 @@ export class JobStreamSubscription {
 
   #expire(nowMs: number): void {
     while ((this.#unacknowledged[0]?.dueMs ?? Number.POSITIVE_INFINITY) <= nowMs) {
-      const { partition, jobs } = this.#unacknowledged.shift() as SentBatch;
-      giveBack(partition, jobs, this.#stream.context);
-      this.#stream.revoked(partition, jobs);
+      const { source, jobs } = this.#unacknowledged.shift() as SentBatch;
+      void source.giveBack(jobs);
+      this.#stream.revoked(source, jobs);
     }
   }
 

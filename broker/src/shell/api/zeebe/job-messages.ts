@@ -1,7 +1,6 @@
 /** Encodes responses of ActivateJobs. Splits them so that clients accept each message. */
 import { ByteWriter } from '../../../core/protocol/bytes.ts';
-import type { ActivatedJob } from '../../replica/partition.ts';
-import { type JobOrigin, jobBytes } from './job-bytes.ts';
+import type { JobSource, LeasedJob } from '../../service/jobs/job-source.ts';
 
 /** Largest message that clients accept by default, bytes. */
 export const MESSAGE_BYTES_MAX = 4 * 1024 * 1024;
@@ -14,16 +13,16 @@ const scratch = new ByteWriter();
 /** An encoded message, and the jobs in it. */
 export interface JobMessage {
   readonly bytes: Buffer;
-  readonly jobs: readonly ActivatedJob[];
+  readonly jobs: readonly LeasedJob[];
 }
 
 /**
  * Encodes the jobs in order, in as few messages as possible. A message has at most `bytesMax`
  * bytes, unless a single job is larger.
  */
-export function jobMessages(jobs: readonly ActivatedJob[], origin: JobOrigin, bytesMax = MESSAGE_BYTES_MAX): JobMessage[] {
+export function jobMessages(jobs: readonly LeasedJob[], source: JobSource, bytesMax = MESSAGE_BYTES_MAX): JobMessage[] {
   const messages: JobMessage[] = [];
-  let held: ActivatedJob[] = [];
+  let held: LeasedJob[] = [];
   scratch.reset();
   const flush = (): void => {
     if (held.length === 0) return;
@@ -32,7 +31,7 @@ export function jobMessages(jobs: readonly ActivatedJob[], origin: JobOrigin, by
     scratch.reset();
   };
   for (const job of jobs) {
-    const body = jobBytes(job, origin);
+    const body = source.bytesOf(job);
     if (scratch.length + body.length + JOB_HEADER_BYTES > bytesMax) flush();
     scratch.byte(JOBS_TAG);
     scratch.bytes(body);

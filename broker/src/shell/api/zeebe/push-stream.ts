@@ -6,12 +6,12 @@
 import type { StreamActivatedJobsRequest } from '@millrace/proto/gateway';
 import { type Status, status } from '../../../core/protocol/status.ts';
 import { TransientMap } from '../../platform/transient-map.ts';
-import type { ActivatedJob, Partition } from '../../replica/partition.ts';
-import type { GatewayContext } from '../../service/gateway-context.ts';
-import { giveBack } from '../../service/jobs/give-back.ts';
-import { SharedDemand, type SharedSubscription } from '../../service/jobs/shared-demand.ts';
+import type { ServiceContext } from '../../service/gateway-context.ts';
+import type { JobSelection, JobSource, LeasedJob } from '../../service/jobs/job-source.ts';
+import { SharedDemand } from '../../service/jobs/shared-demand.ts';
+import { type Refusal, refuse } from '../../service/refusal.ts';
 import type { ServerStreamingCall } from '../../wire/calls.ts';
-import { jobBytes } from './job-bytes.ts';
+import { grpcError } from '../grpc/grpc-error.ts';
 
 /**
  * Most jobs that the transport has not sent yet. A client that does not read keeps no more than
@@ -24,31 +24,28 @@ const PUSH_WINDOW_BYTES = 1024 * 1024;
 /** An open push stream. */
 export class PushStream {
   readonly #call: ServerStreamingCall<StreamActivatedJobsRequest, Buffer>;
-  readonly #context: GatewayContext;
+  readonly #context: ServiceContext;
   readonly #demand: SharedDemand;
-  readonly #unsent = new TransientMap<ActivatedJob, Partition>();
+  readonly #unsent = new TransientMap<LeasedJob, JobSource>();
   readonly #startedMs: number;
   #unsentBytes = 0;
   #toRequest = 0;
   #ended = false;
 
-  constructor(
-    call: ServerStreamingCall<StreamActivatedJobsRequest, Buffer>,
-    subscription: Omit<SharedSubscription, 'deliver'>,
-    context: GatewayContext,
-  ) {
+  constructor(call: ServerStreamingCall<StreamActivatedJobsRequest, Buffer>, subscription: JobSelection, context: ServiceContext) {
     this.#call = call;
     this.#context = context;
     this.#startedMs = context.clock.monotonicMs();
-    this.#demand = new SharedDemand(context.router.partitions, {
+    this.#demand = new SharedDemand(context.jobSources, {
       ...subscription,
-      deliver: (partition, jobs) => this.#deliver(partition, jobs),
+      deliver: (source, jobs) => this.#deliver(source, jobs),
+      refused: (refusal) => this.#fail(refusal),
     });
   }
 
   start(): void {
     this.#context.metrics.open.pushStreams++;
-    const onShutdown = (): void => this.#shutDown();
+    const onShutdown = (): void => this.#fail(refuse(status.UNAVAILABLE, 'the gateway is shutting down; open the stream again'));
     this.#context.shuttingDown.addEventListener('abort', onShutdown, { once: true });
     this.#call.on('cancelled', () => {
       this.#context.shuttingDown.removeEventListener('abort', onShutdown);
@@ -58,20 +55,20 @@ export class PushStream {
     this.#demand.request(PUSH_WINDOW_JOBS);
   }
 
-  #deliver(partition: Partition, jobs: readonly ActivatedJob[]): boolean {
+  #deliver(source: JobSource, jobs: readonly LeasedJob[]): boolean {
     if (this.#ended || this.#call.cancelled) return false;
-    const origin = { partition: partition.number, deployment: this.#context.router.deploymentNumber };
     this.#context.metrics.jobs.pushed += jobs.length;
-    for (const job of jobs) this.#write(partition, job, jobBytes(job, origin));
+    for (const job of jobs) this.#write(source, job, source.bytesOf(job));
     return true;
   }
 
-  #write(partition: Partition, job: ActivatedJob, bytes: Buffer): void {
-    this.#unsent.set(job, partition);
+  #write(source: JobSource, job: LeasedJob, bytes: Buffer): void {
+    this.#unsent.set(job, source);
     this.#unsentBytes += bytes.length;
     this.#call.write(bytes, (error: Error | null | undefined) => {
       if (error !== null && error !== undefined) return;
       this.#unsent.delete(job);
+      source.passedOn([job]);
       this.#unsentBytes -= bytes.length;
       this.#toRequest++;
       this.#requestMore();
@@ -90,20 +87,17 @@ export class PushStream {
     this.#demand.request(owed);
   }
 
-  #shutDown(): void {
+  #fail(refusal: Refusal): void {
     if (this.#ended) return;
-    this.#end(status.UNAVAILABLE);
-    this.#call.emit('error', {
-      code: status.UNAVAILABLE,
-      details: 'the gateway is shutting down; open the stream again',
-    });
+    this.#end(refusal.code);
+    this.#call.emit('error', grpcError(refusal));
   }
 
   #cancelled(): void {
     if (!this.#ended) this.#end(status.CANCELLED);
-    for (const [job, partition] of this.#unsent.entries()) {
+    for (const [job, source] of this.#unsent.entries()) {
       this.#unsent.delete(job);
-      giveBack(partition, [job], this.#context);
+      void source.giveBack([job]);
     }
   }
 

@@ -1,9 +1,5 @@
 /** Gives activated jobs back, so that another worker can have them. Their retries stay as they are. */
-import { wireKey } from '../../../core/protocol/key.ts';
-import type { ActivatedJob, Partition } from '../../replica/partition.ts';
-import { CommandBatch } from '../command-batch.ts';
 import type { CommandRpc } from '../command-rpc.ts';
-import type { GatewayContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
 import { jobCommand, type OfJob } from './job-command.ts';
 
@@ -15,13 +11,3 @@ export const giveBackJob: CommandRpc<OfJob & { readonly deadline?: number }, obj
   prepare: (request) => jobCommand(request, 'YIELD', request.deadline === undefined ? {} : { deadline: request.deadline }),
   respond: () => ({}),
 };
-
-/**
- * Gives back jobs that did not reach their worker. A job that cannot be given back needs nothing: its
- * instance has ended, or its time-out has passed and another worker may have it.
- */
-export function giveBack(partition: Partition, jobs: readonly ActivatedJob[], context: GatewayContext): void {
-  context.metrics.jobs.givenBack += jobs.length;
-  const batch = new CommandBatch<object>(jobs.length, context, {}, () => undefined);
-  for (const { key, value } of jobs) batch.add(giveBackJob, { jobKey: wireKey(partition.number, key), deadline: value.deadline });
-}

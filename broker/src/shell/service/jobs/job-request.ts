@@ -4,11 +4,11 @@ import { TenantFilter } from '@millrace/proto/gateway';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { Caller } from '../authorization/caller.ts';
-import type { GatewayContext } from '../gateway-context.ts';
+import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { checkedTenant, DEFAULT_TENANT, durationMs, notAllowedTenant } from '../request-fields.ts';
-import type { SharedSubscription } from './shared-demand.ts';
+import type { JobSelection } from './job-source.ts';
 
 /** The fields that all requests for jobs have. */
 export interface JobRequest {
@@ -34,9 +34,9 @@ export type BlankType = 'refused' | 'allowed';
 export function jobSubscription(
   request: JobRequest,
   { method, blank }: { readonly method: string; readonly blank: BlankType },
-  context: GatewayContext,
+  context: ServiceContext,
   caller: Caller | undefined,
-): Omit<SharedSubscription, 'deliver'> | Refusal {
+): JobSelection | Refusal {
   if (request.timeout < 1n)
     return refuse(
       status.INVALID_ARGUMENT,
@@ -53,6 +53,7 @@ export function jobSubscription(
     // Some clients send the same variable name twice.
     fetchVariables: request.fetchVariables.length > 1 ? [...new Set(request.fetchVariables)] : request.fetchVariables,
     tenantIds,
+    caller,
   };
 }
 
@@ -60,7 +61,7 @@ export function jobSubscription(
 function jobTenants(
   { tenantIds, tenantFilter }: JobRequest,
   method: string,
-  context: GatewayContext,
+  context: ServiceContext,
   allowed: readonly string[] | undefined,
 ): readonly string[] | Refusal {
   if (tenantFilter === TenantFilter.ASSIGNED && allowed !== undefined) return allowed;

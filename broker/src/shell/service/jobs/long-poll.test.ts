@@ -2,14 +2,13 @@
 import { expect, test } from 'vitest';
 import { job } from '../../../core/protocol/values/job.ts';
 import { systemPlatform } from '../../platform/platform.ts';
-import type { JobDemand, JobSubscription, Partition } from '../../replica/partition.ts';
-import { PartitionList } from '../../replica/partition-list.ts';
-import type { GatewayContext } from '../gateway-context.ts';
+import type { ActivatedJob, JobDemand, JobSubscription } from '../../replica/partition.ts';
+import type { ServiceContext } from '../gateway-context.ts';
 import { GatewayMetrics } from '../gateway-metrics.ts';
 import { LongPoll } from './long-poll.ts';
 
 /** Has any number of jobs, and delivers one after the other: each is as large as a message may be. */
-function partitionOfLargeJobs(): Partition {
+function partitionOfLargeJobs() {
   const openJobDemand = ({ deliver }: JobSubscription): JobDemand => {
     let open = 0;
     let key = 0;
@@ -26,12 +25,12 @@ function partitionOfLargeJobs(): Partition {
       firstDelivery: () => new Promise((resolve) => setImmediate(() => resolve(true))),
     };
   };
-  return { id: 1, number: 1, openJobDemand } as unknown as Partition;
+  return { openDemand: openJobDemand };
 }
 
 test('a full response gets no more jobs', async () => {
-  const router = { partitions: new PartitionList([partitionOfLargeJobs()]) };
-  const context = { ...systemPlatform, router, metrics: new GatewayMetrics(), shuttingDown: new AbortController().signal };
+  const jobSources = { all: [partitionOfLargeJobs()], onAdded: () => () => undefined };
+  const context = { ...systemPlatform, jobSources, metrics: new GatewayMetrics(), shuttingDown: new AbortController().signal };
   const subscription = { type: 't', worker: '', timeoutMs: 1_000, fetchVariables: [], tenantIds: [] };
   const keys: number[] = [];
   await new Promise<void>((resolve) =>
@@ -39,11 +38,11 @@ test('a full response gets no more jobs', async () => {
       { subscription, maxJobs: 1_000, requestTimeout: 0n },
       {
         waits: () => undefined,
-        send: (_partition, jobs) => void keys.push(...jobs.map(({ key }) => key)),
+        send: (_partition, jobs) => void keys.push(...(jobs as ActivatedJob[]).map(({ key }) => key)),
         isFull: () => keys.length >= 3,
         end: () => resolve(),
       },
-      context as unknown as GatewayContext,
+      context as unknown as ServiceContext,
     ).start(),
   );
   expect(keys).toEqual([1, 2, 3]);

@@ -2,12 +2,11 @@
 
 import { type Status, status } from '../../../core/protocol/status.ts';
 import type { Cancel } from '../../platform/timers.ts';
-import type { ActivatedJob, Partition } from '../../replica/partition.ts';
-import type { GatewayContext } from '../gateway-context.ts';
+import type { ServiceContext } from '../gateway-context.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { durationMs } from '../request-fields.ts';
-import { giveBack } from './give-back.ts';
-import { SharedDemand, type SharedSubscription } from './shared-demand.ts';
+import type { JobSelection, JobSource, LeasedJob } from './job-source.ts';
+import { SharedDemand } from './shared-demand.ts';
 
 /** How long a poll waits when its request has no time-out, ms. */
 export const POLL_TIMEOUT_MS = 10_000;
@@ -19,7 +18,7 @@ const RESPONSE_MARGIN_MS = 60;
 
 /** What a poll requests. */
 export interface PollRequest {
-  readonly subscription: Omit<SharedSubscription, 'deliver'>;
+  readonly subscription: JobSelection;
   /** Most jobs. */
   readonly maxJobs: number;
   /**
@@ -34,7 +33,7 @@ export interface PollCaller {
   /** Called when the poll begins, with the longest time until its end, ms. */
   waits(timeoutMs: number): void;
   /** Sends jobs. `sent` must be called with those that have left the broker. */
-  send(partition: Partition, jobs: readonly ActivatedJob[], sent: (jobs: readonly ActivatedJob[]) => void): void;
+  send(source: JobSource, jobs: readonly LeasedJob[], sent: (jobs: readonly LeasedJob[]) => void): void;
   /** Whether the response is so large that it must end. Undefined: each message leaves at once. */
   isFull?(): boolean;
   /** Ends the response, with a refusal if it failed. */
@@ -45,26 +44,27 @@ export interface PollCaller {
 export class LongPoll {
   readonly #request: PollRequest;
   readonly #caller: PollCaller;
-  readonly #context: GatewayContext;
+  readonly #context: ServiceContext;
   readonly #demand: SharedDemand;
   readonly #startedMs: number;
   /** Jobs that have not left the broker yet. They are given back when the caller goes away. */
-  readonly #unsent = new Map<ActivatedJob, Partition>();
-  readonly #onShutdown = (): void => this.#shutDown();
+  readonly #unsent = new Map<LeasedJob, JobSource>();
+  readonly #onShutdown = (): void => this.#fail(refuse(status.UNAVAILABLE, 'the gateway is shutting down; ask again'));
   #lastTruncated = false;
   #finishing = false;
   #ended = false;
   #cancelled = false;
   #cancelTimeout: Cancel | undefined;
 
-  constructor(request: PollRequest, caller: PollCaller, context: GatewayContext) {
+  constructor(request: PollRequest, caller: PollCaller, context: ServiceContext) {
     this.#request = request;
     this.#caller = caller;
     this.#context = context;
     this.#startedMs = context.clock.monotonicMs();
-    this.#demand = new SharedDemand(context.router.partitions, {
+    this.#demand = new SharedDemand(context.jobSources, {
       ...request.subscription,
-      deliver: (partition, jobs, truncated) => this.#deliver(partition, jobs, truncated),
+      deliver: (source, jobs, truncated) => this.#deliver(source, jobs, truncated),
+      refused: (refusal) => this.#fail(refusal),
     });
   }
 
@@ -86,7 +86,7 @@ export class LongPoll {
   cancel(): void {
     this.#cancelled = true;
     if (!this.#ended) this.#end(status.CANCELLED);
-    for (const [job, partition] of this.#unsent) giveBack(partition, [job], this.#context);
+    for (const [job, source] of this.#unsent) void source.giveBack([job]);
     this.#unsent.clear();
   }
 
@@ -101,13 +101,14 @@ export class LongPoll {
     this.#cancelTimeout = this.#context.timers.schedule(POLL_TIMEOUT_MS, () => this.#finish());
   }
 
-  #deliver(partition: Partition, jobs: readonly ActivatedJob[], truncated: boolean): boolean {
+  #deliver(source: JobSource, jobs: readonly LeasedJob[], truncated: boolean): boolean {
     if (this.#ended || this.#cancelled) return false;
     this.#lastTruncated = truncated;
     this.#context.metrics.jobs.polled += jobs.length;
-    for (const job of jobs) this.#unsent.set(job, partition);
-    this.#caller.send(partition, jobs, (sent) => {
+    for (const job of jobs) this.#unsent.set(job, source);
+    this.#caller.send(source, jobs, (sent) => {
       for (const job of sent) this.#unsent.delete(job);
+      source.passedOn(sent);
     });
     if (this.#demand.open === 0 || this.#caller.isFull?.() === true) queueMicrotask(() => this.#finish());
     else if (!this.#finishing) this.#finishWhenDelivered();
@@ -142,10 +143,10 @@ export class LongPoll {
     this.#caller.end();
   }
 
-  #shutDown(): void {
+  #fail(refusal: Refusal): void {
     if (this.#ended) return;
-    this.#end(status.UNAVAILABLE);
-    this.#caller.end(refuse(status.UNAVAILABLE, 'the gateway is shutting down; ask again'));
+    this.#end(refusal.code);
+    this.#caller.end(refusal);
   }
 
   #end(code: Status): void {

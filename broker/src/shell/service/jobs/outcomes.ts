@@ -8,7 +8,7 @@ import { completeJob } from '../commands/complete-job.ts';
 import { failJob } from '../commands/fail-job.ts';
 import { throwError } from '../commands/throw-error.ts';
 import { updateJobTimeout } from '../commands/update-job-timeout.ts';
-import type { GatewayContext } from '../gateway-context.ts';
+import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import type { Requester } from '../submit.ts';
@@ -39,7 +39,7 @@ const extendLease: CommandRpc<OfJob & { readonly timeout: bigint }, Settled> = {
 /** Submits a batch. Calls `done` once, when every outcome has its answer or the time-out of the gateway has passed. */
 export function settleOutcomes(
   { batch, outcomes }: OutcomeBatch,
-  context: GatewayContext,
+  context: ServiceContext,
   requester: Requester,
   done: (results: ResultBatch) => void,
 ): void {

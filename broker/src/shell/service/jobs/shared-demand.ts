@@ -1,47 +1,47 @@
 /**
- * Distributes the demand of one worker over all partitions. Polls, push streams and job streams use
+ * Distributes the demand of one worker over all sources. Polls, push streams and job streams use
  * it.
  */
-import type { ActivatedJob, JobDemand, JobSubscription, Partition } from '../../replica/partition.ts';
-import type { PartitionList } from '../../replica/partition-list.ts';
+import type { JobDemand } from '../../replica/partition.ts';
+import type { JobSelection, JobSource, JobSources, LeasedJob, SourceSubscription } from './job-source.ts';
 
-/** What a worker requests, from any partition. */
-export interface SharedSubscription extends Omit<JobSubscription, 'deliver'> {
+/** What a worker requests, from any source. */
+export interface SharedSubscription extends JobSelection, Pick<SourceSubscription, 'refused'> {
   /**
-   * Receives jobs of one partition, oldest first, and never more than there are credits. Returns
+   * Receives jobs of one source, oldest first, and never more than there are credits. Returns
    * false to give all of them back.
    */
-  deliver(partition: Partition, jobs: readonly ActivatedJob[], truncated: boolean): boolean;
+  deliver(source: JobSource, jobs: readonly LeasedJob[], truncated: boolean): boolean;
 }
 
-/** The demand at one partition. Undefined while nothing is requested there. */
-interface PartitionDemand {
-  readonly partition: Partition;
+/** The demand at one source. Undefined while nothing is requested there. */
+interface SourceDemand {
+  readonly source: JobSource;
   demand: JobDemand | undefined;
 }
 
 /**
- * Distributes credits over all partitions. A credit is the right to send one job.
+ * Distributes credits over all sources. A credit is the right to send one job.
  *
- * Every partition is offered all credits, so that the worker is busy as long as any partition has
- * jobs. When two partitions deliver at the same moment, the jobs above the credits are given back.
- * When the credits are used up, the offers to the other partitions are withdrawn. With a single
- * partition, none of this is necessary. Partitions that are added are offered the credits, too.
+ * Every source is offered all credits, so that the worker is busy as long as any source has
+ * jobs. When two sources deliver at the same moment, the jobs above the credits are given back.
+ * When the credits are used up, the offers to the other sources are withdrawn. With a single
+ * source, none of this is necessary. Sources that are added are offered the credits, too.
  */
 export class SharedDemand {
   readonly #subscription: SharedSubscription;
-  readonly #partitions: PartitionDemand[];
+  readonly #sources: SourceDemand[];
   readonly #stopListening: () => void;
   #credits = 0;
   #paused = false;
   #closed = false;
   readonly #closing = new Set<Promise<void>>();
 
-  constructor(partitions: PartitionList, subscription: SharedSubscription) {
+  constructor(sources: JobSources, subscription: SharedSubscription) {
     this.#subscription = subscription;
-    this.#partitions = partitions.all.map((partition) => ({ partition, demand: undefined }));
-    this.#stopListening = partitions.onAdded((partition) => {
-      this.#partitions.push({ partition, demand: undefined });
+    this.#sources = sources.all.map((source) => ({ source, demand: undefined }));
+    this.#stopListening = sources.onAdded((source) => {
+      this.#sources.push({ source, demand: undefined });
       this.#offerAgain();
     });
   }
@@ -85,11 +85,11 @@ export class SharedDemand {
   }
 
   /**
-   * Resolves with true when the current offers found jobs, and with false when no partition has
+   * Resolves with true when the current offers found jobs, and with false when no source has
    * any.
    */
   async probed(): Promise<boolean> {
-    const demands = this.#partitions.flatMap(({ demand }) => (demand === undefined ? [] : [demand.firstDelivery()]));
+    const demands = this.#sources.flatMap(({ demand }) => (demand === undefined ? [] : [demand.firstDelivery()]));
     if (demands.length === 1) return demands[0] as Promise<boolean>;
     return (await Promise.all(demands)).includes(true);
   }
@@ -104,34 +104,26 @@ export class SharedDemand {
 
   #offer(): void {
     if (this.#credits === 0) return;
-    for (const share of this.#partitions) {
-      share.demand ??= this.#open(share.partition);
+    for (const share of this.#sources) {
+      share.demand ??= this.#open(share.source);
       const missing = this.#credits - share.demand.openCredits;
       if (missing > 0) share.demand.request(missing);
     }
   }
 
-  #open(partition: Partition): JobDemand {
-    const { type, worker, timeoutMs, fetchVariables, tenantIds } = this.#subscription;
-    return partition.openJobDemand({
-      type,
-      worker,
-      timeoutMs,
-      fetchVariables,
-      tenantIds,
-      deliver: (jobs, truncated) => this.#deliver(partition, jobs, truncated),
-    });
+  #open(source: JobSource): JobDemand {
+    return source.openDemand({ ...this.#subscription, deliver: (jobs, truncated) => this.#deliver(source, jobs, truncated) });
   }
 
-  #deliver(partition: Partition, jobs: readonly ActivatedJob[], truncated: boolean): boolean {
+  #deliver(source: JobSource, jobs: readonly LeasedJob[], truncated: boolean): boolean {
     if (jobs.length > this.#credits) {
-      // Another partition has used the credits. The rest is offered again after this delivery.
+      // Another source has used the credits. The rest is offered again after this delivery.
       queueMicrotask(() => this.#offerAgain());
       return false;
     }
     this.#credits -= jobs.length;
-    const taken = this.#subscription.deliver(partition, jobs, truncated);
-    if (this.#credits === 0 && this.#partitions.length > 1) this.#withdrawOthers(partition);
+    const taken = this.#subscription.deliver(source, jobs, truncated);
+    if (this.#credits === 0 && this.#sources.length > 1) this.#withdrawOthers(source);
     return taken;
   }
 
@@ -139,16 +131,16 @@ export class SharedDemand {
     if (!this.#closed && !this.#paused) this.#offer();
   }
 
-  #withdrawOthers(served: Partition): void {
-    for (const share of this.#partitions) if (share.partition !== served) this.#drop(share);
+  #withdrawOthers(served: JobSource): void {
+    for (const share of this.#sources) if (share.source !== served) this.#drop(share);
   }
 
   async #withdraw(): Promise<void> {
-    for (const share of this.#partitions) this.#drop(share);
+    for (const share of this.#sources) this.#drop(share);
     await Promise.all(this.#closing);
   }
 
-  #drop(share: PartitionDemand): void {
+  #drop(share: SourceDemand): void {
     const { demand } = share;
     if (demand === undefined) return;
     share.demand = undefined;

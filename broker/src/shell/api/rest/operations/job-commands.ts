@@ -1,18 +1,16 @@
 /** Commands for jobs: activate, complete, fail, throw an error and update. */
-import { type JobResult, TenantFilter } from '@millrace/proto/gateway';
-import { wireKey } from '../../../../core/protocol/key.ts';
+import { type JobResult, TenantFilter, type UserTaskProperties } from '@millrace/proto/gateway';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { JOB_KINDS, LISTENER_EVENT_TYPES } from '../../../../core/protocol/values/job.ts';
-import type { ActivatedJob, Partition } from '../../../replica/partition.ts';
 import { completeJob } from '../../../service/commands/complete-job.ts';
 import { updateJob } from '../../../service/commands/element-commands.ts';
 import { failJob } from '../../../service/commands/fail-job.ts';
 import { throwError } from '../../../service/commands/throw-error.ts';
 import type { GatewayContext } from '../../../service/gateway-context.ts';
 import { jobSubscription } from '../../../service/jobs/job-request.ts';
+import type { JobDetails } from '../../../service/jobs/job-source.ts';
 import { LongPoll } from '../../../service/jobs/long-poll.ts';
 import { refusedRequest } from '../../http/problem-document.ts';
-import { userTaskProperties } from '../../zeebe/user-task-properties.ts';
 import { command, JsonText, type Operation, type RestReply, type RestRequest, readBody, writeJson } from '../operation.ts';
 import { document, flag, integer, key, list, nullable, object, optional, text, word } from '../shape.ts';
 import { operationReference, referenceOf } from './common-members.ts';
@@ -106,9 +104,9 @@ function activateJobs(request: RestRequest, body: ReturnType<typeof activationBo
       { subscription, maxJobs: body.maxJobsToActivate, requestTimeout: BigInt(body.requestTimeout ?? 0) },
       {
         waits: () => undefined,
-        send: (partition, activated, sent) => {
+        send: (source, activated, sent) => {
           for (const job of activated) {
-            const text = writeJob(job, partition, gateway);
+            const text = writeJob(source.detailsOf(job));
             jobs.push(text);
             length += text.length;
           }
@@ -133,25 +131,25 @@ function activateJobs(request: RestRequest, body: ReturnType<typeof activationBo
   });
 }
 
-function writeJob({ key: counter, value }: ActivatedJob, partition: Partition, { router }: GatewayContext): string {
+function writeJob(value: JobDetails): string {
   return writeJson({
     type: value.type,
     processDefinitionId: value.bpmnProcessId,
     processDefinitionVersion: value.processDefinitionVersion,
     elementId: value.elementId,
-    customHeaders: value.customHeaders,
+    customHeaders: new JsonText(value.customHeaders),
     worker: value.worker,
     retries: value.retries,
-    deadline: value.deadline,
+    deadline: Number(value.deadline),
     variables: new JsonText(value.variables),
     tenantId: value.tenantId,
-    jobKey: wireKey(partition.number, counter),
-    processInstanceKey: wireKey(partition.number, value.processInstanceKey),
-    processDefinitionKey: router.definitionKey(value.processDefinitionKey),
-    elementInstanceKey: wireKey(partition.number, value.elementInstanceKey),
-    kind: value.jobKind,
-    listenerEventType: value.jobListenerEventType,
-    userTask: value.jobKind === 'TASK_LISTENER' ? userTaskOf(value) : null,
+    jobKey: value.key,
+    processInstanceKey: value.processInstanceKey,
+    processDefinitionKey: value.processDefinitionKey,
+    elementInstanceKey: value.elementInstanceKey,
+    kind: JOB_KINDS[Number(value.kind)],
+    listenerEventType: LISTENER_EVENT_TYPES[Number(value.listenerEventType)],
+    userTask: value.userTask === undefined ? null : userTaskOf(value.userTask),
     tags: value.tags,
     // The engine does not know them when it activates a job.
     rootProcessInstanceKey: null,
@@ -161,8 +159,8 @@ function writeJob({ key: counter, value }: ActivatedJob, partition: Partition, {
   });
 }
 
-function userTaskOf(value: ActivatedJob['value']): object {
-  const { action, assignee, dueDate, followUpDate, formKey, priority, userTaskKey, ...lists } = userTaskProperties(value);
+function userTaskOf(properties: UserTaskProperties): object {
+  const { action, assignee, dueDate, followUpDate, formKey, priority, userTaskKey, ...lists } = properties;
   return {
     ...lists,
     action: action ?? '',

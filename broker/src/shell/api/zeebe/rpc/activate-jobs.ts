@@ -1,7 +1,7 @@
 /** ActivateJobs: sends waiting jobs of a type, or waits until there are some. */
 import type { ActivateJobsRequest } from '@millrace/proto/gateway';
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import type { GatewayContext } from '../../../service/gateway-context.ts';
+import type { ServiceContext } from '../../../service/gateway-context.ts';
 import { jobSubscription } from '../../../service/jobs/job-request.ts';
 import { LongPoll, type PollCaller } from '../../../service/jobs/long-poll.ts';
 import type { ServerStreamingCall, ServerStreamingHandler } from '../../../wire/calls.ts';
@@ -11,7 +11,7 @@ import { callerOf } from '../../grpc/guarded-services.ts';
 import { jobMessages } from '../job-messages.ts';
 
 /** As in Zeebe 8.6, a job type of blanks and a request for 0 jobs are no errors. */
-export function activateJobs(context: GatewayContext): ServerStreamingHandler<ActivateJobsRequest, Buffer> {
+export function activateJobs(context: ServiceContext): ServerStreamingHandler<ActivateJobsRequest, Buffer> {
   return (call) => {
     const { fetchVariable: fetchVariables, maxJobsToActivate: maxJobs, requestTimeout } = call.request;
     const rules = { method: 'ActivateJobs', blank: 'allowed' } as const;
@@ -21,22 +21,21 @@ export function activateJobs(context: GatewayContext): ServerStreamingHandler<Ac
       call.emit('error', grpcError(subscription));
       return;
     }
-    const poll = new LongPoll({ subscription, maxJobs, requestTimeout }, grpcCaller(call, context), context);
+    const poll = new LongPoll({ subscription, maxJobs, requestTimeout }, grpcCaller(call), context);
     call.on('cancelled', () => poll.cancel());
     poll.start();
   };
 }
 
-function grpcCaller(call: ServerStreamingCall<ActivateJobsRequest, Buffer>, { router }: GatewayContext): PollCaller {
+function grpcCaller(call: ServerStreamingCall<ActivateJobsRequest, Buffer>): PollCaller {
   return {
     // nginx counts pings only after the response headers. Short polls end before any proxy closes
     // them.
     waits: (timeoutMs) => {
       if (timeoutMs > PING_INTERVAL_MS) call.sendHeaders();
     },
-    send: (partition, jobs, sent) => {
-      const origin = { partition: partition.number, deployment: router.deploymentNumber };
-      for (const message of jobMessages(jobs, origin))
+    send: (source, jobs, sent) => {
+      for (const message of jobMessages(jobs, source))
         call.write(message.bytes, (error: Error | null | undefined) => {
           if (error === null || error === undefined) sent(message.jobs);
         });

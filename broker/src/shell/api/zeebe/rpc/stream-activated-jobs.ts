@@ -3,7 +3,7 @@
 import type { StreamActivatedJobsRequest } from '@millrace/proto/gateway';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import type { GatewayContext } from '../../../service/gateway-context.ts';
+import type { ServiceContext } from '../../../service/gateway-context.ts';
 import { jobSubscription } from '../../../service/jobs/job-request.ts';
 import { type Refusal, refuse } from '../../../service/refusal.ts';
 import type { ServerStreamingHandler } from '../../../wire/calls.ts';
@@ -12,7 +12,7 @@ import { callerOf } from '../../grpc/guarded-services.ts';
 import { PushStream } from '../push-stream.ts';
 
 /** Refuses a job type of blanks, unlike ActivateJobs, and refuses all calls during the shutdown. */
-export function streamActivatedJobs(context: GatewayContext): ServerStreamingHandler<StreamActivatedJobsRequest, Buffer> {
+export function streamActivatedJobs(context: ServiceContext): ServerStreamingHandler<StreamActivatedJobsRequest, Buffer> {
   return (call) => {
     const refused = (refusal: Refusal): void => {
       context.metrics.method('StreamActivatedJobs').ended(refusal.code, 0);

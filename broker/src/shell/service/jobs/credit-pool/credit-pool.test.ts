@@ -8,8 +8,9 @@ import { createSimScheduler } from '../../../platform/simulated/sim-scheduler.ts
 import { createSimTimers } from '../../../platform/simulated/sim-timers.ts';
 import type { Timers } from '../../../platform/timers.ts';
 import { JobDispatch } from '../../../replica/jobs/job-dispatch.ts';
-import type { Answer, JobSubscription, Partition } from '../../../replica/partition.ts';
+import type { ActivatedJob, Answer, JobSubscription, Partition } from '../../../replica/partition.ts';
 import { PartitionList } from '../../../replica/partition-list.ts';
+import type { JobSource, JobSources } from '../job-source.ts';
 import { CreditPool, LINGER_MS, LOW_PRIORITY_WAIT_MS_MAX, RESERVATION_MS } from './credit-pool.ts';
 import type { Membership } from './member.ts';
 
@@ -48,18 +49,22 @@ function openWorker(max: number, types: Record<string, Partial<Membership>>, { p
   const partitions = Array.from({ length: partitionCount }, (_, index) => openPartition(index + 1, timers));
   const list = new PartitionList(partitions as unknown as Partition[]);
   const seen = { order: [] as string[], held: 0, heldMax: 0, givenBack: 0 };
-  const pool = new CreditPool({
-    partitions: list,
-    timers,
-    nowMs: () => scheduler.elapsedMs(),
-    giveBack(partition, jobs) {
-      seen.givenBack += jobs.length;
-      for (const { value } of jobs) (partition as unknown as (typeof partitions)[number]).add(value.type, 1);
-    },
-  });
+  const sourceOf = ({ openJobDemand, add }: (typeof partitions)[number]) =>
+    ({
+      openDemand: openJobDemand,
+      giveBack(jobs: readonly ActivatedJob[]) {
+        seen.givenBack += jobs.length;
+        for (const { value } of jobs) add(value.type, 1);
+      },
+    }) as unknown as JobSource;
+  const sources: JobSources = {
+    all: partitions.map(sourceOf),
+    onAdded: (listener) => list.onAdded((partition) => listener(sourceOf(partition as unknown as (typeof partitions)[number]))),
+  };
+  const pool = new CreditPool({ sources, timers, nowMs: () => scheduler.elapsedMs() });
   const members = Object.entries(types).map(([type, given]) => {
     const membership = { share: 1, priority: 0, weight: 1, limited: false, ...given };
-    const deliver = (_: Partition, jobs: readonly unknown[]): boolean => {
+    const deliver = (_: JobSource, jobs: readonly unknown[]): boolean => {
       const credits = jobs.length * membership.weight;
       seen.order.push(...jobs.map(() => type));
       seen.held += credits;

@@ -4,8 +4,7 @@
  */
 
 import type { Cancel, Timers } from '../../../platform/timers.ts';
-import type { ActivatedJob, Partition } from '../../../replica/partition.ts';
-import type { PartitionList } from '../../../replica/partition-list.ts';
+import type { JobSources } from '../job-source.ts';
 import type { SharedSubscription } from '../shared-demand.ts';
 import type { Lane } from './lane.ts';
 import { Member, type MemberHost, type Membership } from './member.ts';
@@ -29,10 +28,9 @@ export const LOW_PRIORITY_WAIT_MS_MAX = 10_000;
 const RECENT_MS = 1_000;
 
 export interface CreditPoolParts {
-  readonly partitions: PartitionList;
+  readonly sources: JobSources;
   readonly timers: Timers;
   nowMs(): number;
-  giveBack(partition: Partition, jobs: readonly ActivatedJob[]): void;
 }
 
 /** The pool of one stream. The jobs that it sends never weigh more than the credits that it was given. */
@@ -55,15 +53,14 @@ export class CreditPool {
     this.#parts = parts;
     this.#host = {
       nowMs: parts.nowMs,
-      giveBack: parts.giveBack,
       changed: () => this.#schedule(),
       activated: (tookMs) => {
         this.#activationMs += SMOOTHING * (Math.min(tookMs, ACTIVATION_MS_MAX) - this.#activationMs);
       },
       leave: (member) => this.#leave(member),
     };
-    this.#stopListening = parts.partitions.onAdded((partition) => {
-      for (const member of this.#members) member.addPartition(partition);
+    this.#stopListening = parts.sources.onAdded((source) => {
+      for (const member of this.#members) member.addSource(source);
       this.#schedule();
     });
   }
@@ -75,7 +72,7 @@ export class CreditPool {
 
   join(subscription: SharedSubscription, membership: Membership): Member {
     const member = new Member(subscription, membership, this.#host);
-    for (const partition of this.#parts.partitions.all) member.addPartition(partition);
+    for (const source of this.#parts.sources.all) member.addSource(source);
     this.#members.add(member);
     this.#schedule();
     return member;

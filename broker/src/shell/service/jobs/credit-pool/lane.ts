@@ -1,5 +1,6 @@
 /** The demand of one pooled subscription at one partition, and what is known about its backlog. */
-import type { ActivatedJob, JobDemand, JobSubscription, Partition } from '../../../replica/partition.ts';
+import type { JobDemand } from '../../../replica/partition.ts';
+import type { JobSelection, JobSource, LeasedJob } from '../job-source.ts';
 
 /**
  * What is known about the jobs that wait at the partition.
@@ -16,7 +17,6 @@ export interface LaneHost {
   changed(): void;
   /** Reserved jobs have arrived so long after they were asked for, ms. */
   activated(tookMs: number): void;
-  giveBack(partition: Partition, jobs: readonly ActivatedJob[]): void;
 }
 
 /** A job is parked for this part of its lease at most. */
@@ -33,12 +33,12 @@ interface Probe {
  * standing offer that reserves nothing; jobs that it brings are parked until they get credits.
  */
 export class Lane {
-  readonly partition: Partition;
-  readonly #selection: Omit<JobSubscription, 'deliver'>;
+  readonly source: JobSource;
+  readonly #selection: JobSelection;
   readonly #host: LaneHost;
   #demand: JobDemand | undefined;
   #probe: Probe | undefined;
-  #parked: ActivatedJob[] = [];
+  #parked: LeasedJob[] = [];
   #parkedAtMs = 0;
   /** When jobs were asked for that have neither come nor been denied. */
   #askedAtMs: number | undefined;
@@ -47,8 +47,8 @@ export class Lane {
   reserved = 0;
   deliveredAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(partition: Partition, selection: Omit<JobSubscription, 'deliver'>, host: LaneHost) {
-    this.partition = partition;
+  constructor(source: JobSource, selection: JobSelection, host: LaneHost) {
+    this.source = source;
     this.#selection = selection;
     this.#host = host;
   }
@@ -73,7 +73,7 @@ export class Lane {
   }
 
   /** Removes the parked jobs that have credits, oldest first. */
-  takeCovered(): readonly ActivatedJob[] {
+  takeCovered(): readonly LeasedJob[] {
     const jobs = this.#parked.splice(0, this.reserved);
     this.reserved -= jobs.length;
     return jobs;
@@ -96,7 +96,7 @@ export class Lane {
 
   /** Lets the partition send at least so many jobs. An offer can only grow. */
   offer(jobs: number): JobDemand {
-    this.#demand ??= this.partition.openJobDemand({ ...this.#selection, deliver: (arrived) => this.#park(arrived) });
+    this.#demand ??= this.source.openDemand({ ...this.#selection, deliver: (arrived) => this.#park(arrived) });
     const missing = jobs - this.#demand.openCredits;
     if (missing > 0) this.#demand.request(missing);
     return this.#demand;
@@ -122,12 +122,12 @@ export class Lane {
     this.reserved = 0;
     if (this.#parked.length > 0) {
       this.backlog = 'certain';
-      this.#host.giveBack(this.partition, this.#parked.splice(0));
+      void this.source.giveBack(this.#parked.splice(0));
     }
     await demand?.close();
   }
 
-  #park(jobs: readonly ActivatedJob[]): boolean {
+  #park(jobs: readonly LeasedJob[]): boolean {
     if (this.#demand === undefined) return false;
     this.deliveredAtMs = this.#host.nowMs();
     if (this.#askedAtMs !== undefined) this.#host.activated(this.deliveredAtMs - this.#askedAtMs);

@@ -1,5 +1,5 @@
 /** A subscription in a credit pool: its rank, its own limit, and its lane to each partition. */
-import type { Partition } from '../../../replica/partition.ts';
+import type { JobSource } from '../job-source.ts';
 import type { SharedSubscription } from '../shared-demand.ts';
 import { Lane, type LaneHost } from './lane.ts';
 
@@ -60,9 +60,8 @@ export class Member {
     return this.membership.weight / this.membership.share;
   }
 
-  addPartition(partition: Partition): void {
-    const { type, worker, timeoutMs, fetchVariables, tenantIds } = this.#subscription;
-    this.lanes.push(new Lane(partition, { type, worker, timeoutMs, fetchVariables, tenantIds }, this.#host));
+  addSource(source: JobSource): void {
+    this.lanes.push(new Lane(source, this.#subscription, this.#host));
   }
 
   /** The lane that should get the next credit: one with parked jobs, or those with a backlog in turn. */
@@ -97,7 +96,7 @@ export class Member {
       if (jobs.length === 0) continue;
       sent += jobs.length;
       if (this.membership.limited) this.#credits -= jobs.length;
-      if (!this.#subscription.deliver(lane.partition, jobs, false)) this.#host.giveBack(lane.partition, jobs);
+      if (!this.#subscription.deliver(lane.source, jobs, false)) void lane.source.giveBack(jobs);
     }
     return sent;
   }

@@ -82,7 +82,7 @@ function writeJob(out: ByteWriter, { key, value }: ActivatedJob, origin: JobOrig
   }
 }
 
-function headersText(headers: Readonly<Record<string, string>>): string {
+export function headersText(headers: Readonly<Record<string, string>>): string {
   for (const _ in headers) return JSON.stringify(headers);
   return '{}';
 }
