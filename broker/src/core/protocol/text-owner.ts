@@ -1,0 +1,118 @@
+/**
+ * Which cluster of a fleet a text belongs to: a request id, a business id, or the correlation key of a message. At most
+ * one cluster holds a text. Only its owner begins to hold it, and only after all former owners have said that they do
+ * not. The hash must never change, or clusters with different builds disagree.
+ */
+
+/** What the owner of a text depends on, of a cluster in the list. */
+export interface TextHolder {
+  readonly id: number;
+  readonly state: string;
+  readonly isForeign: boolean;
+  /**
+   * Earlier sets of owners, each with one bit for each cluster id. The cluster may still hold the texts that it owned in
+   * one of them. {@link BEFORE_THE_FLEET} stands for the time when it was alone.
+   */
+  readonly formerSets: readonly number[];
+}
+
+/** What the owner of a text depends on, of the list. The era rises with each change of the set of owners. */
+export interface TextHolders {
+  readonly era: number;
+  readonly clusters: readonly TextHolder[];
+}
+
+const BEFORE_THE_FLEET = 0;
+/** With more former sets than this, a cluster is asked about every text. */
+const FORMER_SETS_MAX = 8;
+const NAMED_CLUSTER = /^@(\d|1[0-5]):/;
+
+/** The id of the cluster that owns a text; -1 if no cluster is active. A text such as `@3:a7f2` belongs to cluster 3 while that is active. */
+export function ownerOf(list: TextHolders, text: string): number {
+  return ownerIn(ownerSet(list), text);
+}
+
+/** The ids of the other clusters that may hold a text, ascending. A lost cluster holds nothing. */
+export function formerOwnersOf(list: TextHolders, text: string): readonly number[] {
+  const formers = list.clusters.filter((cluster) => mayHold(cluster, text));
+  if (formers.length === 0) return [];
+  const owner = ownerOf(list, text);
+  return formers.map(({ id }) => id).filter((id) => id !== owner);
+}
+
+/** The text by which a message finds its cluster. Empty: any cluster can have it. */
+export function textOfMessage(message: {
+  readonly correlationKey: string;
+  readonly messageId?: string;
+  readonly requestId: string;
+}): string {
+  return message.correlationKey || message.messageId || message.requestId;
+}
+
+/** Returns the list `after` a change with its era and former sets. `before`: undefined when the fleet is founded. */
+export function withEra<L extends TextHolders>(before: TextHolders | undefined, after: L): L {
+  const ownersBefore = before === undefined ? 0 : ownerSet(before);
+  const isNewEra = before !== undefined && ownersBefore !== ownerSet(after);
+  const clusters = after.clusters.map((cluster) => {
+    const { id, state, isForeign } = cluster;
+    const known = before?.clusters.find((one) => one.id === id);
+    if (isForeign || state === 'lost') return { ...cluster, formerSets: [] };
+    if (known === undefined || known.state === 'lost') return { ...cluster, formerSets: [BEFORE_THE_FLEET] };
+    if (!isNewEra || !has(ownersBefore, id)) return cluster;
+    const formerSets = [...new Set([...cluster.formerSets, ownersBefore])];
+    return { ...cluster, formerSets: formerSets.length > FORMER_SETS_MAX ? [1 << id] : formerSets };
+  });
+  return { ...after, era: isNewEra ? Math.max(after.era, before.era + 1) : after.era, clusters };
+}
+
+/** Returns the list after all partitions of a cluster have found that they hold no texts of others in `era`. */
+export function settled<L extends TextHolders>(list: L, clusterId: number, era: number): L {
+  if (era !== list.era) return list;
+  return { ...list, clusters: list.clusters.map((cluster) => (cluster.id === clusterId ? { ...cluster, formerSets: [] } : cluster)) };
+}
+
+function mayHold({ id, state, formerSets }: TextHolder, text: string): boolean {
+  if (formerSets.length === 0 || (state !== 'active' && state !== 'draining')) return false;
+  return formerSets.some((set) => (set === BEFORE_THE_FLEET ? !NAMED_CLUSTER.test(text) : ownerIn(set, text) === id));
+}
+
+function ownerSet({ clusters }: TextHolders): number {
+  let set = 0;
+  for (const { id, state, isForeign } of clusters) if (state === 'active' && !isForeign) set |= 1 << id;
+  return set;
+}
+
+function has(set: number, clusterId: number): boolean {
+  return (set & (1 << clusterId)) !== 0;
+}
+
+/** Rendezvous hashing (Thaler and Ravishankar, 1998): a change of the set moves only texts of the clusters that come or go. */
+function ownerIn(set: number, text: string): number {
+  const named = NAMED_CLUSTER.exec(text)?.[1];
+  if (named !== undefined && has(set, Number(named))) return Number(named);
+  const hash = hashOf(text);
+  let [owner, highest] = [-1, -1];
+  for (let id = 0; set >>> id > 0; id++) {
+    const score = has(set, id) ? mix(hash ^ mix(id + 1)) : -1;
+    if (score > highest) [owner, highest] = [id, score];
+  }
+  return owner;
+}
+
+/** FNV-1a over code points. Half of a surrogate pair counts as what encoders put in its place. */
+function hashOf(text: string): number {
+  let hash = 0x811c9dc5;
+  for (let index = 0; index < text.length; index++) {
+    const point = text.codePointAt(index) ?? 0;
+    if (point > 0xffff) index++;
+    hash = Math.imul(hash ^ (point >= 0xd800 && point <= 0xdfff ? 0xfffd : point), 0x01000193);
+  }
+  return hash;
+}
+
+/** The finalizer of MurmurHash3. */
+function mix(value: number): number {
+  const first = Math.imul(value ^ (value >>> 16), 0x85ebca6b);
+  const second = Math.imul(first ^ (first >>> 13), 0xc2b2ae35);
+  return (second ^ (second >>> 16)) >>> 0;
+}
