@@ -9,6 +9,7 @@ import type { Archiver } from '../shell/archive/writing/archiver.ts';
 import type { ClusterConnection } from '../shell/cluster/cluster-connection.ts';
 import type { Member } from '../shell/cluster/member.ts';
 import type { Exporting } from '../shell/exporters/exporting.ts';
+import type { OpenChannel } from '../shell/fleet/channel.ts';
 import type { MemberCredentials } from '../shell/peers/member-credentials.ts';
 import type { ControlledClock } from '../shell/platform/controlled-clock.ts';
 import type { HealthComponent } from '../shell/platform/health-component.ts';
@@ -53,6 +54,8 @@ export interface Environment {
   /** The clock of the platform, if tests can move it. */
   readonly controlledClock: ControlledClock | undefined;
   readonly openPartition: OpenPartition;
+  /** Connects to another cluster. */
+  readonly openChannel: OpenChannel;
 }
 
 export class Assembly {

@@ -13,7 +13,7 @@ import { batchOperations, dataFolder, leaderHandOver, replicas, singleUpgrade, s
 import { exporters, readModel } from './parts/exporters.ts';
 import { brokerMember, clusterView, gatewayMember, knownLeaders } from './parts/member.ts';
 import { clientPorts, managementPort } from './parts/ports.ts';
-import { access, exposureChecks, securityFiles } from './parts/security.ts';
+import { access, channelsOf, exposureChecks, securityFiles } from './parts/security.ts';
 
 export { SettingError, StartError } from './start-error.ts';
 
@@ -101,7 +101,7 @@ async function start(parts: readonly Part[], config: Config, { log = silent, ...
   const { platform: given = systemPlatform, openPartition = openOwnPartition } = completeParts(replacements);
   const controlledClock = config.clock === 'controlled' ? createControlledClock(given.clock) : undefined;
   const platform = controlledClock === undefined ? given : { ...given, clock: controlledClock };
-  const assembly = new Assembly({ config, platform, log, controlledClock, openPartition });
+  const assembly = new Assembly({ config, platform, log, controlledClock, openPartition, openChannel: channelsOf(config, platform) });
   await assembly.start(parts);
   return {
     gatewayAddress: assembly.get('gateway').address,

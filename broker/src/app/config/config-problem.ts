@@ -17,6 +17,7 @@ export function problemOf(config: Config): string | undefined {
     archiveProblems,
     portProblems,
     encryptionProblems,
+    fleetProblems,
     processProblems,
     clusterProblems,
     lineFileProblems,
@@ -61,6 +62,13 @@ function* encryptionProblems({ tlsCertificate, tlsKey, tlsClientCa, managementTl
     yield '--management-tls on needs a certificate: set --tls-certificate and --tls-key';
   if (access !== undefined && access !== EVERYBODY && transport === 'grpc-js')
     yield '--access needs --transport millrace: grpc-js does not support authentication';
+}
+
+function* fleetProblems({ fleetTls, fleetTlsCa, fleetTlsCertificate, fleetTlsKey }: Config): Iterable<string> {
+  if ((fleetTlsCertificate === undefined) !== (fleetTlsKey === undefined))
+    yield 'only one of --fleet-tls-certificate and --fleet-tls-key is set: a client certificate needs both';
+  if (fleetTls === 'off' && (fleetTlsCa ?? fleetTlsCertificate) !== undefined)
+    yield '--fleet-tls off does not use --fleet-tls-ca and --fleet-tls-certificate: leave out one or the other';
 }
 
 function* clusterProblems(config: Config): Iterable<string> {

@@ -13,6 +13,7 @@ import { clientOptions } from './options/client.ts';
 import { clusterOptions } from './options/cluster.ts';
 import { engineOptions } from './options/engine.ts';
 import { exportOptions } from './options/export.ts';
+import { fleetOptions } from './options/fleet.ts';
 import { type LOG_LEVELS, logOptions } from './options/log.ts';
 import { networkOptions, PORT_MAX, REST_PORT } from './options/network.ts';
 import { processOptions } from './options/process.ts';
@@ -69,6 +70,16 @@ export interface Config {
   /** `EVERYBODY` or a file. Undefined: everybody on this machine. */
   readonly access: string | undefined;
   readonly multiTenancy: 'on' | 'off';
+  /** Of a proxy: gateway addresses of its clusters. */
+  readonly clusters?: readonly string[] | undefined;
+  readonly site?: string | undefined;
+  readonly silenceTimeoutMs?: number | undefined;
+  /** Undefined: on if one of the files for it is given. */
+  readonly fleetTls?: 'on' | 'off' | undefined;
+  readonly fleetTlsCa?: string | undefined;
+  readonly fleetTlsCertificate?: string | undefined;
+  readonly fleetTlsKey?: string | undefined;
+  readonly fleetCredentialsFile?: string | undefined;
   readonly clock: 'system' | 'controlled';
   readonly timeZone: string;
   readonly resetLogTime: 'on' | 'off';
@@ -108,6 +119,7 @@ export const configOptions: OptionTable = {
   ...exportOptions,
   ...archiveOptions,
   ...clientOptions,
+  ...fleetOptions,
   ...engineOptions,
   ...logOptions,
 };

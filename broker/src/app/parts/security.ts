@@ -1,7 +1,10 @@
 /** The parts that decide who may connect. */
 import { EVERYBODY } from '../../shell/access/permissions.ts';
 import { SecurityFiles } from '../../shell/access/security-files.ts';
-import { systemPlatform } from '../../shell/platform/platform.ts';
+import type { OpenChannel } from '../../shell/fleet/channel.ts';
+import { grpcChannels } from '../../shell/fleet/grpc-channel.ts';
+import { readSecurity } from '../../shell/fleet/grpc-dial.ts';
+import { type Platform, systemPlatform } from '../../shell/platform/platform.ts';
 import type { TlsFiles } from '../../shell/wire/listener.ts';
 import type { Assembly } from '../assembly.ts';
 import type { Config } from '../config/config.ts';
@@ -49,6 +52,24 @@ export function securityFiles(assembly: Assembly): void {
 /** The files that encrypt the ports for clients. */
 export function tlsOf({ tlsCertificate: certificate, tlsKey: key, tlsClientCa: clientAuthority }: Config): TlsFiles | undefined {
   return certificate === undefined || key === undefined ? undefined : { certificate, key, clientAuthority };
+}
+
+/** Returns how this process connects to other clusters. Throws a {@link SettingError} if a file for that cannot be used. */
+export function channelsOf(config: Config, { timers }: Platform): OpenChannel {
+  const { fleetTlsCa: authority, fleetTlsCertificate: certificate, fleetTlsKey: key, fleetCredentialsFile: credentials } = config;
+  const security = {
+    isEncrypted: config.fleetTls === 'on' || (authority ?? certificate) !== undefined,
+    authority,
+    certificate,
+    key,
+    credentials,
+  };
+  try {
+    readSecurity(security);
+  } catch (error) {
+    throw new SettingError(`a file of the --fleet- options cannot be used: ${error instanceof Error ? error.message : String(error)}`);
+  }
+  return grpcChannels(timers, security);
 }
 
 function checkClients({ environment: { config, log } }: Assembly): void {

@@ -5,4 +5,4 @@ import type { Permission } from '../service/operations.ts';
 export const EVERYBODY = 'everybody';
 
 /** What a rule can allow. */
-export const PERMISSIONS: readonly Permission[] = ['read', 'operate', 'work', 'deploy', 'administer'];
+export const PERMISSIONS: readonly Permission[] = ['read', 'operate', 'work', 'deploy', 'administer', 'forward'];

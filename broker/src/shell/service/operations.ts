@@ -4,7 +4,7 @@
  */
 
 /** What a rule of `--access` can allow. */
-export type Permission = 'read' | 'operate' | 'work' | 'deploy' | 'administer';
+export type Permission = 'read' | 'operate' | 'work' | 'deploy' | 'administer' | 'forward';
 
 /** What an operation can need: a permission, any rule at all, only a name, or nothing. */
 export type Requirement = Permission | 'anyRule' | 'identify' | 'open';
@@ -135,6 +135,9 @@ const rows = {
   cluster: { permission: ['anyRule'], routing: 'cluster' },
   webPage: { permission: ['read'], routing: 'local' },
   serverReflectionInfo: { permission: ['read'], routing: 'local' },
+
+  // What proxies and other clusters call
+  forward: { permission: ['forward'], routing: 'cluster' },
 
   // Queries
   search: QUERY,

@@ -107,7 +107,8 @@ export class CallStream implements CallOutput, SendOwner, UnaryCall<unknown> {
   }
 
   get credentials(): Credentials {
-    return { authorization: this.#head.authorization, certificateName: this.#connection.certificateName };
+    const { authorization, onBehalfOf } = this.#head;
+    return { authorization, onBehalfOf, certificateName: this.#connection.certificateName };
   }
 
   /** Begins the call. Its handler runs now if there can be several requests. */

@@ -19,6 +19,8 @@ export interface Credentials {
   readonly authorization: string | undefined;
   /** The common name in the certificate of the client. */
   readonly certificateName: string | undefined;
+  /** The header `millrace-on-behalf-of`: the caller whom a proxy has identified. */
+  readonly onBehalfOf?: string | undefined;
 }
 
 /** A call with one request and one response. */

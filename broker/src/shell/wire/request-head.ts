@@ -25,6 +25,8 @@ export interface RequestHead {
   readonly encoding: string;
   /** The header `authorization`. */
   readonly authorization: string | undefined;
+  /** The header `millrace-on-behalf-of`. */
+  readonly onBehalfOf: string | undefined;
   /** Bytes of the body, or -1 when the request does not say. */
   readonly contentLength: number;
   /** Why these fields cannot begin a request. The stream is then reset. */
@@ -47,6 +49,7 @@ class Fields {
   encoding = 'identity';
   timeout: string | undefined;
   authorization: string | undefined;
+  onBehalfOf: string | undefined;
   contentLength = -1;
   fault: string | undefined;
   hasPseudo = false;
@@ -70,6 +73,9 @@ class Fields {
       case 'authorization':
         this.authorization = value;
         return;
+      case 'millrace-on-behalf-of':
+        this.onBehalfOf = value;
+        return;
       case 'content-length':
         this.contentLength = Number(value);
         if (!CONTENT_LENGTH.test(value)) this.fault ??= 'the content-length is no number';
@@ -92,13 +98,14 @@ class Fields {
 export function readRequestHead(fields: readonly HeaderField[] | undefined): RequestHead {
   const found = new Fields();
   for (const field of fields ?? []) found.add(field);
-  const { path, encoding, authorization, contentLength, fault } = found;
+  const { path, encoding, authorization, onBehalfOf, contentLength, fault } = found;
   const isIncomplete = found.method === '' || found.scheme === '' || path === '';
   return {
     path,
     timeoutMs: timeoutMs(found.timeout),
     encoding,
     authorization,
+    onBehalfOf,
     contentLength,
     fault: fault ?? (isIncomplete && fields !== undefined ? 'a pseudo field is missing' : undefined),
     isTrailer: fault === undefined && !found.hasPseudo,

@@ -64,7 +64,7 @@ export async function openGateway(options: GatewayOptions): Promise<Gateway> {
 
   const context = createGatewayContext(options, shuttingDown.signal);
   const server = await createServer(options, context);
-  addServices(options.access === undefined ? server : guardedServices(server, options.access), context);
+  addServices(guardedServices(server, options.access), context);
   const acceptor = await createListener(options, (socket) => server.accept(socket));
   const bound = await listen(acceptor, options.host, options.port);
   return {
@@ -86,7 +86,8 @@ async function createServer(options: GatewayOptions, context: GatewayContext): P
   return new GrpcJsServer(options.timers);
 }
 
-function addServices(server: ServiceHost, context: GatewayContext): void {
+/** Adds all services of a broker. */
+export function addServices(server: ServiceHost, context: GatewayContext): void {
   const handlers = Object.fromEntries(Object.entries(rpcs).map(([method, make]) => [method, make(context)]));
   server.addService(gatewayService, handlers as HandlersOf<typeof gatewayService>);
   server.addService(healthService, healthHandlers(context.shuttingDown));

@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net';
 import { Metadata, Server, ServerCredentials, type ServiceDefinition } from '@grpc/grpc-js';
 import type { Timers } from '../../platform/timers.ts';
+import { ON_BEHALF_OF_HEADER } from '../../service/authorization/on-behalf-of.ts';
 import type { Failure, HandlersOf, Trailer } from '../../wire/calls.ts';
 import type { ConnectionServer } from '../../wire/grpc-server.ts';
 import { PING_INTERVAL_MS, PING_TIMEOUT_MS } from '../../wire/keepalive.ts';
@@ -11,6 +12,11 @@ import { addHttp2Compatibility } from './http2-compatibility.ts';
 /** Answers a unary call. Other calls have none. */
 type Respond<T> = (failure: Failure | null, response?: unknown, trailer?: T) => void;
 type Handler = (call: { sendHeaders(): void }, respond: Respond<Trailer>) => void;
+
+interface GrpcJsCall {
+  readonly metadata: Metadata;
+  sendMetadata(metadata: Metadata): void;
+}
 
 export class GrpcJsServer implements ConnectionServer {
   readonly #timers: Timers;
@@ -53,9 +59,13 @@ export class GrpcJsServer implements ConnectionServer {
 }
 
 /** Our handlers do not know the metadata of grpc-js. */
-function adapted(handler: Handler): (call: { sendMetadata(metadata: Metadata): void }, respond?: Respond<Metadata>) => void {
+function adapted(handler: Handler): (call: GrpcJsCall, respond?: Respond<Metadata>) => void {
   return (call, respond) =>
-    handler(Object.assign(call, { sendHeaders: () => call.sendMetadata(new Metadata()) }), (failure, response, trailer) =>
-      respond?.(failure, response, trailer && Metadata.fromHttp2Headers({ [trailer.name]: trailer.value })),
+    handler(
+      Object.assign(call, {
+        sendHeaders: () => call.sendMetadata(new Metadata()),
+        credentials: { onBehalfOf: call.metadata.get(ON_BEHALF_OF_HEADER)[0]?.toString() },
+      }),
+      (failure, response, trailer) => respond?.(failure, response, trailer && Metadata.fromHttp2Headers({ [trailer.name]: trailer.value })),
     );
 }

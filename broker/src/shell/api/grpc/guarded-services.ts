@@ -5,6 +5,7 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { Access } from '../../access/access.ts';
 import type { Caller } from '../../service/authorization/caller.ts';
+import { callerOnBehalf } from '../../service/authorization/on-behalf-of.ts';
 import { type Operation, operationNamed, operations } from '../../service/operations.ts';
 import { type Refusal, refuse } from '../../service/refusal.ts';
 import type { Credentials, Failure, ResponseStream, ServiceHost } from '../../wire/calls.ts';
@@ -23,8 +24,11 @@ export function callerOf(call: object): Caller | undefined {
   return callers.get(call);
 }
 
-/** Returns a host whose services check each call before their handlers get it. */
-export function guardedServices(host: ServiceHost, access: Access): ServiceHost {
+/**
+ * Returns a host whose services check each call before their handlers get it. Without `access`, only the limits that a proxy
+ * sends with a caller apply.
+ */
+export function guardedServices(host: ServiceHost, access: Access | undefined): ServiceHost {
   return {
     addService(service, handlers) {
       const guarded = Object.entries(service as ServiceDefinition).map(([name, { path }]) => {
@@ -44,28 +48,38 @@ export function operationOf(path: string): Operation {
   return operationNamed(name.charAt(0).toLowerCase() + name.slice(1));
 }
 
-function guard(handler: Handler, operation: Operation, access: Access): Handler {
+function guard(handler: Handler, operation: Operation, access: Access | undefined): Handler {
   return (call, respond) => {
+    const { credentials } = call;
+    if (access === undefined && credentials.onBehalfOf === undefined) return handler(call, respond);
     const refuseCall = (refusal: Refusal): void => {
       if (respond === undefined) call.emit?.('error', grpcError(refusal));
       else respond(grpcError(refusal));
     };
-    const handle = (found: Caller | Refusal): void => {
+    const handle = (sender: Caller | Refusal | undefined): void => {
       // The client may have gone while its token was checked.
       if (call.cancelled === true) return;
-      const refusal = isProblem(found) ? found : found.grant(operation).refusal;
+      if (isProblem<Refusal>(sender)) return refuseCall(sender);
+      const { onBehalfOf } = credentials;
+      const found =
+        onBehalfOf === undefined
+          ? (sender as Caller)
+          : (sender?.grant(operations.forward).refusal ?? callerOnBehalf(onBehalfOf, access?.settings.rules));
+      if (isProblem(found)) return refuseCall(found);
+      const { refusal } = found.grant(operation);
       if (refusal !== undefined) return refuseCall(refusal);
-      callers.set(call, found as Caller);
-      if (respond === undefined)
-        call.once?.(
-          'cancelled',
-          access.watch(found as Caller, () => refuseCall(RIGHTS_CHANGED)),
-        );
+      callers.set(call, found);
+      if (respond === undefined && access !== undefined)
+        for (const caller of new Set([sender ?? found, found]))
+          call.once?.(
+            'cancelled',
+            access.watch(caller, () => refuseCall(RIGHTS_CHANGED)),
+          );
       handler(call, respond);
     };
-    const found = access.identify(call.credentials);
-    if (!(found instanceof Promise)) return handle(found);
+    const sender = access?.identify(credentials);
+    if (!(sender instanceof Promise)) return handle(sender);
     // Nobody else catches what the handler throws now.
-    void found.then(handle).catch((error: unknown) => refuseCall(refuse(status.INTERNAL, `internal error: ${String(error)}`)));
+    void sender.then(handle).catch((error: unknown) => refuseCall(refuse(status.INTERNAL, `internal error: ${String(error)}`)));
   };
 }

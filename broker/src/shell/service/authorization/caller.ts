@@ -45,14 +45,15 @@ export class Caller {
   readonly groups: readonly string[];
   /** How the issuer vouches for them. Undefined: they have a password or a certificate. */
   readonly proof: 'token' | 'session' | undefined;
-  readonly #rules: readonly AccessRule[];
+  /** The rules that are about this caller. */
+  readonly rules: readonly AccessRule[];
   readonly #grants = new Map<Operation, Grant>();
 
   constructor(name: string, groups: readonly string[], rules: readonly AccessRule[], proof?: 'token' | 'session') {
     this.name = name;
     this.groups = groups;
     this.proof = proof;
-    this.#rules = rulesOf(name, groups, rules);
+    this.rules = rulesOf(name, groups, rules);
   }
 
   /** Returns what the caller may do with an operation. Each command asks, so it is worked out once. */
@@ -74,7 +75,7 @@ export class Caller {
     const parts = this.#parts(operation.permission);
     const limits = parts.some(({ tenantIds, processIds }) => tenantIds === undefined && processIds === undefined) ? undefined : parts;
     const ofTenants = limits?.every(({ processIds }) => processIds === undefined) === true ? limits : undefined;
-    const isWorker = operation.permission.includes('work') && this.#rules.some(({ may }) => may.includes('work'));
+    const isWorker = operation.permission.includes('work') && this.rules.some(({ may }) => may.includes('work'));
     return {
       refusal: parts.length > 0 ? undefined : this.#refusal(operation),
       limits,
@@ -92,8 +93,8 @@ export class Caller {
   }
 
   #parts(needed: readonly Requirement[]): readonly VisiblePart[] {
-    if (needed.includes('open') || needed.includes('identify') || (needed.includes('anyRule') && this.#rules.length > 0)) return [{}];
-    const allowing = this.#rules.filter(({ may }) => may.some((permission) => needed.includes(permission)));
+    if (needed.includes('open') || needed.includes('identify') || (needed.includes('anyRule') && this.rules.length > 0)) return [{}];
+    const allowing = this.rules.filter(({ may }) => may.some((permission) => needed.includes(permission)));
     return allowing.map(({ tenants, processes }) => ({ tenantIds: tenants, processIds: processes }));
   }
 
