@@ -68,10 +68,11 @@ const rows = {
   claimUserTask: { permission: ['operate'], routing: 'key' },
   updateUserTask: { permission: ['operate'], routing: 'key' },
 
-  // Jobs. `work` is the job stream; `giveBackJob` and `extendLease` are outcomes on it.
+  // Jobs. `work` is the job stream, and `feed` that of a proxy; `giveBackJob` and `extendLease` are outcomes on it.
   activateJobs: { permission: ['work'], routing: 'all' },
   streamActivatedJobs: { permission: ['work'], routing: 'all' },
   work: { permission: ['work'], routing: 'all' },
+  feed: { permission: ['work'], routing: 'all' },
   completeJob: { permission: ['work'], routing: 'key', endsWork: true },
   failJob: { permission: ['work'], routing: 'key', endsWork: true },
   throwError: { permission: ['work'], routing: 'key', endsWork: true },

@@ -2,6 +2,7 @@
 
 import type { GatewayContext } from '../../service/gateway-context.ts';
 import type { ServiceHost } from '../../wire/calls.ts';
+import { addJobFeed } from '../fleet/job-feed.ts';
 import { addAdmin } from './admin.ts';
 import { addCommands } from './commands.ts';
 import { addRecords } from './follow-records.ts';
@@ -9,6 +10,7 @@ import { addJobStream } from './job-stream.ts';
 
 export function addMillraceServices(server: ServiceHost, context: GatewayContext): void {
   addJobStream(server, context);
+  addJobFeed(server, context);
   addCommands(server, context);
   addRecords(server, context);
   addAdmin(server, context);

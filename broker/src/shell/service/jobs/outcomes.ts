@@ -25,7 +25,7 @@ interface Settled {
   readonly deadlineMs?: bigint;
 }
 
-const extendLease: CommandRpc<OfJob & { readonly timeout: bigint }, Settled> = {
+export const extendLease: CommandRpc<OfJob & { readonly timeout: bigint }, Settled> = {
   name: 'ExtendLease',
   operation: operations.extendLease,
   keyOf: ({ jobKey }) => jobKey,

@@ -1,0 +1,298 @@
+/** The service millrace.fleet.v1.JobFeed: sends jobs to a proxy, and gives back those that it does not pass on. */
+import {
+  type FeedAnswer,
+  type FeedGrant,
+  type FeedJob,
+  type FeedRequest,
+  type FeedResponse,
+  JobFeedService,
+} from '@millrace/proto/fleet/v1/job_feed';
+import type { ActivateJobsRequest } from '@millrace/proto/gateway';
+import { isProblem } from '../../../core/protocol/problem.ts';
+import { type Status, status } from '../../../core/protocol/status.ts';
+import type { Cancel } from '../../platform/timers.ts';
+import { TransientMap } from '../../platform/transient-map.ts';
+import type { ServiceContext } from '../../service/gateway-context.ts';
+import { jobSubscription } from '../../service/jobs/job-request.ts';
+import type { JobSource, LeasedJob } from '../../service/jobs/job-source.ts';
+import { SharedDemand } from '../../service/jobs/shared-demand.ts';
+import { formKeyOf } from '../../service/jobs/user-task-properties.ts';
+import { type Refusal, refuse } from '../../service/refusal.ts';
+import type { DuplexCall, ServiceHost } from '../../wire/calls.ts';
+import { grpcError } from '../grpc/grpc-error.ts';
+import { callerOf } from '../grpc/guarded-services.ts';
+import { StreamKeepalive } from '../grpc/stream-keepalive.ts';
+import { CREDITS_MAX } from '../v1/job-stream-subscription.ts';
+
+/** Most offers on one stream. */
+const OFFERS_MAX = 100_000;
+/** Most unsent bytes. Above it, no jobs are requested until half of them are sent. */
+const UNSENT_BYTES_MAX = 4 * 1024 * 1024;
+/** A message with so many bytes of jobs gets no more. */
+const MESSAGE_BYTES = 1024 * 1024;
+/** A proxy that holds jobs may be silent for so many seconds. They are counted, so a pause of this process is one. */
+const SILENT_SECONDS_MAX = 5;
+const CLOSING = refuse(status.UNAVAILABLE, 'the gateway is shutting down; open the stream again');
+
+export function addJobFeed(server: ServiceHost, context: ServiceContext): void {
+  const returns = new Returns();
+  server.addService(JobFeedService, { feed: (call) => new FeedSession(call, context, returns).start() });
+}
+
+/** Jobs on their way back to their queues, by job type. Whoever asks whether there are jobs must wait for them. */
+class Returns {
+  readonly #ofType = new Map<string, Set<Promise<void>>>();
+
+  add(type: string, done: Promise<void>): void {
+    const open = this.#ofType.get(type) ?? new Set();
+    this.#ofType.set(type, open.add(done));
+    void done.then(() => {
+      open.delete(done);
+      if (open.size === 0) this.#ofType.delete(type);
+    });
+  }
+
+  async done(type: string): Promise<void> {
+    const open = this.#ofType.get(type);
+    if (open === undefined) return;
+    await Promise.all(open);
+    // An offer that was closing may have given jobs back meanwhile.
+    await Promise.all(open);
+  }
+}
+
+interface Offer {
+  readonly id: number;
+  readonly type: string;
+  readonly demand: SharedDemand;
+  isWithdrawn: boolean;
+  /** Whether more jobs waited than fitted into the last delivery. */
+  isTruncated: boolean;
+}
+
+/** A job that was sent, and is neither confirmed nor returned. */
+interface HeldJob {
+  readonly offer: Offer;
+  readonly source: JobSource;
+  readonly job: LeasedJob;
+}
+
+class FeedSession {
+  readonly #call: DuplexCall<FeedRequest, FeedResponse>;
+  readonly #context: ServiceContext;
+  readonly #returns: Returns;
+  readonly #offers = new Map<number, Offer>();
+  readonly #held = new TransientMap<number, HeldJob>();
+  readonly #idle: StreamKeepalive;
+  readonly #startedMs: number;
+  readonly #onShutdown = (): void => this.#shutDown();
+  /** A paused demand finds no jobs, so its latest question is answered later. */
+  readonly #postponed = new Map<Offer, number>();
+  #next: FeedResponse | undefined;
+  #nextBytes = 0;
+  #unsentBytes = 0;
+  #sentJobs = 0;
+  #silentSeconds = 0;
+  #cancelWatch: Cancel | undefined;
+  #isPaused = false;
+  #isEnded = false;
+
+  constructor(call: DuplexCall<FeedRequest, FeedResponse>, context: ServiceContext, returns: Returns) {
+    this.#call = call;
+    this.#context = context;
+    this.#returns = returns;
+    this.#startedMs = context.clock.monotonicMs();
+    this.#idle = new StreamKeepalive(context.timers, () => void this.#message());
+  }
+
+  start(): void {
+    this.#context.metrics.open.jobStreams++;
+    this.#call.sendHeaders();
+    this.#context.shuttingDown.addEventListener('abort', this.#onShutdown, { once: true });
+    this.#call.on('data', (request: FeedRequest) => this.#receive(request));
+    this.#call.on('end', () => {
+      if (this.#end(status.OK)) this.#call.end();
+    });
+    this.#call.on('error', () => this.#end(status.CANCELLED));
+    this.#call.on('cancelled', () => this.#end(status.CANCELLED));
+    if (this.#context.shuttingDown.aborted) this.#fail(CLOSING);
+  }
+
+  #receive({ confirmed, returned, grants, withdrawn, received }: FeedRequest): void {
+    if (this.#isEnded) return;
+    this.#silentSeconds = 0;
+    for (const number of confirmed) this.#held.delete(number);
+    this.#giveBack(returned);
+    if (this.#context.shuttingDown.aborted) {
+      if (this.#held.size === 0) this.#fail(CLOSING);
+      return;
+    }
+    for (const grant of grants) this.#grant(grant);
+    for (const id of withdrawn) this.#withdraw(id, received);
+    for (const { offer, question } of grants) if (question > 0) void this.#answer(this.#offers.get(offer), question);
+  }
+
+  #grant({ offer: id, selection, credits }: FeedGrant): void {
+    const refusal = selection === undefined || this.#offers.has(id) ? undefined : this.#open(id, selection);
+    if (refusal !== undefined) this.#say({ offer: id, question: 0, code: refusal.code, problem: refusal.problem });
+    const demand = this.#offers.get(id)?.demand;
+    demand?.request(Math.min(credits, CREDITS_MAX - demand.open));
+  }
+
+  #open(id: number, request: ActivateJobsRequest): Refusal | undefined {
+    if (this.#offers.size >= OFFERS_MAX)
+      return refuse(status.RESOURCE_EXHAUSTED, `more than ${OFFERS_MAX} kinds of requests for jobs: let workers share their names`);
+    const rules = { method: 'ActivateJobs', blank: 'allowed' } as const;
+    const selection = jobSubscription({ ...request, fetchVariables: request.fetchVariable }, rules, this.#context, callerOf(this.#call));
+    if (isProblem(selection)) return selection;
+    const demand = new SharedDemand(this.#context.jobSources, {
+      ...selection,
+      deliver: (source, jobs, isTruncated) => this.#deliver(offer, source, jobs, isTruncated),
+    });
+    const offer: Offer = { id, type: selection.type, demand, isWithdrawn: false, isTruncated: false };
+    this.#offers.set(id, offer);
+    if (this.#isPaused) demand.pause();
+    return undefined;
+  }
+
+  async #answer(offer: Offer | undefined, question: number): Promise<void> {
+    if (offer === undefined) return;
+    await this.#returns.done(offer.type);
+    do {
+      offer.isTruncated = false;
+      await offer.demand.probed();
+    } while (offer.isTruncated && offer.demand.open > 0);
+    if (offer.isWithdrawn || offer.demand.open === 0) return;
+    if (this.#isPaused) this.#postponed.set(offer, question);
+    else this.#say({ offer: offer.id, question, code: 0, problem: '' });
+  }
+
+  #withdraw(id: number, received: number): void {
+    const offer = this.#offers.get(id);
+    if (offer === undefined) return;
+    this.#offers.delete(id);
+    offer.isWithdrawn = true;
+    if (received < this.#sentJobs)
+      this.#giveBack(this.#held.entries().flatMap(([number, held]) => (number > received && held.offer === offer ? [number] : [])));
+    // A closed demand gives back what is being activated, but does not say when that is done.
+    this.#returns.add(
+      offer.type,
+      offer.demand.probed().then(() => offer.demand.close()),
+    );
+  }
+
+  #deliver(offer: Offer, source: JobSource, jobs: readonly LeasedJob[], isTruncated: boolean): boolean {
+    if (this.#isEnded || this.#context.shuttingDown.aborted) return false;
+    if (offer.isWithdrawn) {
+      this.#returns.add(offer.type, source.giveBack(jobs));
+      void offer.demand.close();
+      return true;
+    }
+    offer.isTruncated = isTruncated;
+    this.#context.metrics.jobs.streamed += jobs.length;
+    if (this.#held.size === 0) this.#silentSeconds = 0;
+    for (const job of jobs) {
+      const fed = feedJob(offer.id, source, job);
+      if (this.#nextBytes + fed.job.length > MESSAGE_BYTES) this.#flush();
+      this.#message().jobs.push(fed);
+      this.#nextBytes += fed.job.length;
+      this.#held.set(++this.#sentJobs, { offer, source, job });
+    }
+    this.#watch();
+    return true;
+  }
+
+  #giveBack(numbers: readonly number[]): void {
+    for (const number of numbers) {
+      const held = this.#held.get(number);
+      this.#held.delete(number);
+      if (held !== undefined) this.#returns.add(held.offer.type, held.source.giveBack([held.job]));
+    }
+  }
+
+  #watch(): void {
+    this.#cancelWatch ??= this.#context.timers.schedule(1_000, () => {
+      this.#cancelWatch = undefined;
+      if (this.#held.size === 0) return;
+      if (++this.#silentSeconds < SILENT_SECONDS_MAX) this.#watch();
+      else this.#fail(refuse(status.UNAVAILABLE, `the proxy was silent for ${SILENT_SECONDS_MAX} s, so its jobs were given back`));
+    });
+  }
+
+  #say(answer: FeedAnswer): void {
+    this.#message().answers.push(answer);
+  }
+
+  /** Returns the message that is sent after the current task. */
+  #message(): FeedResponse {
+    if (this.#next === undefined) queueMicrotask(() => this.#flush());
+    this.#next ??= { jobs: [], answers: [], isClosing: false };
+    return this.#next;
+  }
+
+  #flush(): void {
+    const message = this.#next;
+    const bytes = this.#nextBytes;
+    this.#next = undefined;
+    this.#nextBytes = 0;
+    if (message === undefined || this.#isEnded) return;
+    this.#idle.sent();
+    this.#unsentBytes += bytes;
+    if (this.#unsentBytes > UNSENT_BYTES_MAX) this.#pause(true);
+    this.#call.write(message, () => {
+      this.#unsentBytes -= bytes;
+      if (this.#unsentBytes <= UNSENT_BYTES_MAX / 2) this.#pause(false);
+    });
+  }
+
+  #pause(isPaused: boolean): void {
+    if (isPaused === this.#isPaused) return;
+    this.#isPaused = isPaused;
+    for (const { demand } of this.#offers.values()) {
+      if (isPaused) demand.pause();
+      else demand.resume();
+    }
+    if (isPaused) return;
+    for (const [offer, question] of this.#postponed) void this.#answer(offer, question);
+    this.#postponed.clear();
+  }
+
+  #shutDown(): void {
+    if (this.#held.size === 0) return this.#fail(CLOSING);
+    this.#closeOffers();
+    this.#message().isClosing = true;
+    this.#context.timers.schedule(this.#context.shutdownGraceMs / 2, () => this.#fail(CLOSING));
+  }
+
+  #closeOffers(): void {
+    for (const offer of this.#offers.values()) {
+      offer.isWithdrawn = true;
+      void offer.demand.close();
+    }
+    this.#offers.clear();
+  }
+
+  #fail(refusal: Refusal): void {
+    if (this.#end(refusal.code)) this.#call.emit('error', grpcError(refusal));
+  }
+
+  /** Returns false if it has ended before. */
+  #end(code: Status): boolean {
+    if (this.#isEnded) return false;
+    this.#isEnded = true;
+    const { metrics, clock, shuttingDown } = this.#context;
+    shuttingDown.removeEventListener('abort', this.#onShutdown);
+    this.#idle.stop();
+    this.#cancelWatch?.();
+    this.#closeOffers();
+    this.#giveBack(this.#held.entries().map(([number]) => number));
+    metrics.open.jobStreams--;
+    metrics.method('Feed').ended(code, clock.monotonicMs() - this.#startedMs);
+    return true;
+  }
+}
+
+function feedJob(offer: number, source: JobSource, job: LeasedJob): FeedJob {
+  const { processDefinitionKey: definitionKey, customHeaders, priority } = source.detailsOf(job);
+  return { offer, job: source.bytesOf(job), definitionKey, formKey: formKeyOf(customHeaders) ?? 0n, priority };
+}

@@ -1,0 +1,52 @@
+/** How a proxy gets jobs from one cluster: over a feed from ours, and by polls from foreign ones. */
+import { ActivateJobsRequest } from '@millrace/proto/gateway';
+import type { JobSelection } from '../../service/jobs/job-source.ts';
+import type { Refusal } from '../../service/refusal.ts';
+
+/** A job that a cluster has leased to this proxy. It must be confirmed or given back, once. */
+export interface RelayedJob {
+  /** An encoded `gateway_protocol.ActivatedJob`, with the keys that clients see. */
+  readonly bytes: Buffer;
+  readonly priority: number;
+  /** Whether the cluster has taken it back, so that it must not go to a worker. */
+  readonly isLost: boolean;
+  /** It has reached a worker, and stays leased if this proxy dies. */
+  confirm(): void;
+  giveBack(): void;
+}
+
+/** Gets what a cluster says about an offer. Nothing is called during a call of the offer, or after its end. */
+export interface OfferListener {
+  /** Each job has used a credit. */
+  jobs(jobs: readonly RelayedJob[]): void;
+  /** All jobs that waited at the time of this question have come, and credits are left. */
+  answered(question: number): void;
+  /** The offer has ended. With a refusal, another one would end the same way. */
+  ended(refusal: Refusal | undefined): void;
+}
+
+/** The right of a cluster to send jobs of one selection. */
+export interface Offer {
+  /** Adds credits, perhaps none. `question`: above 0, and rising, if an answer is wanted. */
+  grant(credits: number, question: number): void;
+  withdraw(): void;
+}
+
+export interface ClusterJobs {
+  /** Only a cluster that is up gets offers. */
+  readonly isUp: boolean;
+  open(selection: JobSelection, listener: OfferListener): Offer;
+  /** Resolves when the cluster knows what has become of its jobs, or cannot be told. */
+  close(): Promise<void>;
+}
+
+/** Returns a request for the jobs of a selection, without a count and a time-out of its own. */
+export function requestOf({ timeoutMs, fetchVariables, tenantIds, ...rest }: JobSelection): ActivateJobsRequest {
+  return {
+    ...ActivateJobsRequest.decode(new Uint8Array()),
+    ...rest,
+    timeout: BigInt(timeoutMs),
+    fetchVariable: [...fetchVariables],
+    tenantIds: [...tenantIds],
+  };
+}

@@ -1,0 +1,26 @@
+/** Gives encoded jobs the definition keys of the fleet. Their variables are never read. */
+import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
+import type { FeedJob } from '@millrace/proto/fleet/v1/job_feed';
+import { ActivatedJob } from '@millrace/proto/gateway';
+import { withFormKey } from '../../service/jobs/user-task-properties.ts';
+import type { DefinitionKeys } from '../definition-keys.ts';
+
+/** The field `processDefinitionKey` of `ActivatedJob`. */
+const DEFINITION_KEY_FIELD = 6;
+const writer = new BinaryWriter();
+
+export function definitionKeysOf({ definitionKey, formKey }: FeedJob): bigint[] {
+  return formKey === 0n ? [definitionKey] : [definitionKey, formKey];
+}
+
+/** Returns undefined if one of the keys is not known yet. */
+export function withFleetKeys({ job, definitionKey, formKey }: FeedJob, keys: Pick<DefinitionKeys, 'toFleet'>): Buffer | undefined {
+  const processDefinitionKey = keys.toFleet(definitionKey);
+  const fleetFormKey = formKey === 0n ? 0n : keys.toFleet(formKey);
+  if (processDefinitionKey === undefined || fleetFormKey === undefined) return undefined;
+  if (fleetFormKey !== formKey)
+    return Buffer.from(ActivatedJob.encode({ ...withFormKey(ActivatedJob.decode(job), fleetFormKey), processDefinitionKey }).finish());
+  if (processDefinitionKey === definitionKey) return Buffer.from(job.buffer, job.byteOffset, job.byteLength);
+  // Of a field that occurs twice, protobuf takes the last one.
+  return Buffer.concat([job, writer.tag(DEFINITION_KEY_FIELD, WireType.Varint).int64(processDefinitionKey).finish()]);
+}
