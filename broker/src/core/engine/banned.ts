@@ -36,5 +36,6 @@ export function instanceOf(state: State, command: AnyRecord): number {
 export function instanceToBan(state: State, command: AnyRecord): number {
   if (command.valueType === 'PROCESS_INSTANCE' && command.intent === 'CANCEL') return command.key;
   if (command.valueType === 'PROCESS_INSTANCE' || command.valueType === 'PROCESS_INSTANCE_BATCH') return command.value.processInstanceKey;
+  if (command.valueType === 'HELD_COMMAND') return state.suspensions.held.get(command.key)?.value.processInstanceKey ?? -1;
   return instanceOf(state, command);
 }

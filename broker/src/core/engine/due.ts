@@ -23,6 +23,15 @@ export function dueCommands(state: State, nowMs: number, max: number, lostBefore
   const commands: AnyCommand[] = [];
   // In a paused partition, time stands still for everything but the requests to other partitions.
   const untilMs = state.timeline.isPaused ? Number.NEGATIVE_INFINITY : nowMs;
+  for (const key of state.timeline.isPaused ? [] : state.suspensions.releasable(max)) {
+    const { processInstanceKey } = state.suspensions.held.get(key)?.value ?? { processInstanceKey: -1 };
+    commands.push({
+      valueType: 'HELD_COMMAND',
+      intent: 'RELEASE',
+      key,
+      value: valueTypes.HELD_COMMAND.codec.complete({ processInstanceKey }),
+    });
+  }
   commands.push(...timerCommands(state, untilMs, max));
   for (const key of state.jobs.leases.due(untilMs, max))
     commands.push({ valueType: 'JOB', intent: 'TIME_OUT', key, value: valueTypes.JOB.codec.initial });

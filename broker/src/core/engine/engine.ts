@@ -1,4 +1,5 @@
 /** The engine of one partition. See the README beside this file. */
+
 import { type FeatureLevels, LEVELS, levelRejection, rangeText } from '../protocol/levels.ts';
 import { type AnyCommand, type AnyRecord, type Rejection, rejection } from '../protocol/record.ts';
 import { instanceOf, instanceToBan } from './banned.ts';
@@ -12,6 +13,7 @@ import { type EngineConfig, OversizedRecord, Processing, RecordAboveLevel } from
 import type { MissingRows } from './state/residency.ts';
 import { State } from './state/state.ts';
 import { Callers, type Step } from './step.ts';
+import { gate } from './suspension/gate.ts';
 import { refuseForeignTenant } from './target-tenant.ts';
 
 /**
@@ -166,6 +168,8 @@ export class Engine {
         `Expected to process a command of process instance ${instance}, but it is banned because of an earlier error of the engine`,
       );
     }
+    const verdict = this.state.suspensions.isUsed ? gate(p, command) : undefined;
+    if (verdict !== undefined) return verdict === 'held' ? undefined : verdict;
     const from = p.records.length;
     const refusal = processorOf(command.valueType, command.intent)(p, command);
     if (refusal === undefined) testConditions(p, from);

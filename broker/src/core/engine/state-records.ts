@@ -2,6 +2,7 @@
  * The state of a partition as events, for exporters that begin with a snapshot: everything that
  * exists is told as if it had just been created.
  */
+
 import { FIRST_LEVEL } from '../protocol/levels.ts';
 import type { AnyRecord } from '../protocol/record.ts';
 import { type Intent, type Value, type ValueTypeName, valueTypes } from '../protocol/value-types.ts';
@@ -11,6 +12,7 @@ import type { PageRow } from './state/instance-pages.ts';
 import type { JobRow, UserTaskRow } from './state/jobs.ts';
 import type { State } from './state/state.ts';
 import { completeRow } from './state/stored-rows.ts';
+import type { SuspensionRow } from './state/suspensions.ts';
 import { TABLES, type TableName } from './state/tables.ts';
 import type { VariableRow } from './state/variables.ts';
 
@@ -58,6 +60,7 @@ export function definitionRecords(state: State, moment: Moment): Records {
     tell(state.decisions.requirements.entries(), 'DECISION_REQUIREMENTS', 'CREATED', valueOfRow),
     tell(state.decisions.table.entries(), 'DECISION', 'CREATED', valueOfRow),
     tell(state.forms.table.entries(), 'FORM', 'CREATED', valueOfRow),
+    tell(suspensionsOf(state, false), 'SUSPENSION', 'SUSPENDED', valueOfRow),
     tell(state.resources.table.entries(), 'RESOURCE', 'CREATED', valueOfRow),
   ]);
 }
@@ -92,6 +95,7 @@ export function instanceRecords(state: State, moment: Moment): Records {
       moment,
     ),
     tell(state.creations.table.entries(), 'PROCESS_INSTANCE_CREATION', 'CREATED', valueOfRow),
+    tell(suspensionsOf(state, true), 'INSTANCE_SUSPENSION', 'SUSPENDED', valueOfRow),
     tell(state.incidents.table.entries(), 'INCIDENT', 'CREATED', valueOfRow),
     tell(state.timers.table.entries(), 'TIMER', 'CREATED', valueOfRow),
     tell(state.messages.table.entries(), 'MESSAGE', 'PUBLISHED', valueOfRow),
@@ -102,6 +106,12 @@ export function instanceRecords(state: State, moment: Moment): Records {
     tell(state.conditionalSubscriptions.table.entries(), 'CONDITIONAL_SUBSCRIPTION', 'CREATED', valueOfRow),
     tell(withItems(state.batchOperations), 'BATCH_OPERATION', 'CREATED', valueOfRow),
   ]);
+}
+
+function suspensionsOf({ suspensions }: State, ofInstances: boolean): readonly (readonly [number, SuspensionRow])[] {
+  return [...suspensions.table.entries()].flatMap(([, row]) =>
+    (row.value.kind === 'PROCESS_INSTANCE') === ofInstances ? [[row.key, row] as const] : [],
+  );
 }
 
 /** Each event of a snapshot has a key of its own. So one event has an operation and all items that are left. */

@@ -16,6 +16,7 @@ function tenantOf(state: State, command: AnyRecord): string | undefined {
   const { key } = command;
   switch (command.valueType) {
     case 'PROCESS_INSTANCE':
+    case 'INSTANCE_SUSPENSION':
     case 'PROCESS_INSTANCE_MODIFICATION':
     case 'PROCESS_INSTANCE_MIGRATION':
     case 'AD_HOC_SUB_PROCESS_INSTRUCTION':

@@ -2,6 +2,7 @@
  * The total table of value types. A new one is declared in `values/` and gets its line here;
  * everything else derives from this record.
  */
+
 import type { Field, FieldValue } from './field.ts';
 import { batchOperation } from './values/batch-operation.ts';
 import { decision, decisionEvaluation, decisionRequirements } from './values/decision.ts';
@@ -30,6 +31,7 @@ import {
   processInstanceModification,
   processInstanceResult,
 } from './values/process-instance.ts';
+import { heldCommand, instanceSuspension, suspension } from './values/suspension.ts';
 import { timeline } from './values/timeline.ts';
 import {
   compensationSubscription,
@@ -79,6 +81,9 @@ export const valueTypes = {
   COMPENSATION_SUBSCRIPTION: compensationSubscription,
   MESSAGE_CORRELATION: messageCorrelation,
   CLOCK: clock,
+  INSTANCE_SUSPENSION: instanceSuspension,
+  SUSPENSION: suspension,
+  HELD_COMMAND: heldCommand,
   RESOURCE: resource,
   AD_HOC_SUB_PROCESS_INSTRUCTION: adHocSubProcessInstruction,
   CONDITIONAL_SUBSCRIPTION: conditionalSubscription,

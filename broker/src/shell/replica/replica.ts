@@ -90,7 +90,9 @@ export class Replica implements Partition, CommittedLog {
     this.sender = new SnapshotSender({ timers, store: () => this.#contents.store, ended: (to) => this.consensus.snapshotEnded(to) });
     this.dispatch = new JobDispatch({
       countWaiting: (tenantId, type) =>
-        this.#loop === undefined || this.state.timeline.isPaused ? 0 : this.state.jobs.queue.count(tenantId, type),
+        this.#loop === undefined || this.state.timeline.isPaused || this.state.suspensions.hasJobType(tenantId, type)
+          ? 0
+          : this.state.jobs.queue.count(tenantId, type),
       submit: (command) => this.submit(command, { exempt: true }),
       timers,
     });

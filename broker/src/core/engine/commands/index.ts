@@ -1,6 +1,7 @@
 /**
  * The table of command processors. It is complete: a command without a processor does not compile.
  */
+
 import { compileLookup } from '../../protocol/compile-lookup.ts';
 import { type AnyRecord, type Rejection, rejection } from '../../protocol/record.ts';
 import type { ValueTypeName } from '../../protocol/value-types.ts';
@@ -13,6 +14,7 @@ import { conditionalEvaluationCommands } from './conditional-evaluation.ts';
 import { conditionalSubscriptionCommands } from './conditional-subscription.ts';
 import { decisionEvaluationCommands } from './decision-evaluation.ts';
 import { deploymentCommands } from './deployment.ts';
+import { heldCommandCommands } from './held-command.ts';
 import { historyDeletionCommands } from './history-deletion.ts';
 import { incidentCommands } from './incident.ts';
 import { jobCommands } from './job.ts';
@@ -33,6 +35,7 @@ import { requestBatchCommands } from './request-batch.ts';
 import { resourceDeletionCommands } from './resource-deletion.ts';
 import { routingCommands } from './routing.ts';
 import { signalCommands } from './signal.ts';
+import { instanceSuspensionCommands, suspensionCommands } from './suspension.ts';
 import { timelineCommands } from './timeline.ts';
 import { timerCommands } from './timer.ts';
 import { userTaskCommands } from './user-task.ts';
@@ -73,6 +76,9 @@ const processors: { readonly [T in ValueTypeName]: Processors<T> } = {
   PROCESS_INSTANCE_MIGRATION: processInstanceMigrationCommands,
   COMPENSATION_SUBSCRIPTION: {},
   MESSAGE_CORRELATION: messageCorrelationCommands,
+  INSTANCE_SUSPENSION: instanceSuspensionCommands,
+  SUSPENSION: suspensionCommands,
+  HELD_COMMAND: heldCommandCommands,
   CLOCK: clockCommands,
   AD_HOC_SUB_PROCESS_INSTRUCTION: adHocSubProcessInstructionCommands,
   CONDITIONAL_SUBSCRIPTION: conditionalSubscriptionCommands,

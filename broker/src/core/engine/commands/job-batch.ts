@@ -1,11 +1,14 @@
 /** Processor of JOB_BATCH ACTIVATE: gives the first available jobs of a type to a worker. */
+
 import { documentEntries, documentOf } from '../../protocol/document.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { contextOf, failure } from '../lifecycle/element-context.ts';
 import { raiseIncident } from '../lifecycle/incident.ts';
+import { leasePrefix, withLeaseTokens } from '../lifecycle/lease-tokens.ts';
 import { visibleVariables } from '../lifecycle/variables.ts';
 import type { Processing, Processors } from '../processing.ts';
+import { collectPastSuspended, holdJob } from '../suspension/holding.ts';
 
 type Command = RecordOf<'JOB_BATCH'>;
 type Job = Value<'JOB'>;
@@ -30,11 +33,16 @@ function activateJobs(p: Processing, command: Command): Rejection | undefined {
       `Expected to activate job batch with max jobs to activate to be greater than zero, but it was '${maxJobsToActivate}'`,
     );
   }
-  const collected = collect(p, command);
+  const collected = collectPastSuspended(p, () => collect(p, command));
   const { truncated, jobs, jobKeys } = collected;
-  const event = p.emit('JOB_BATCH', 'ACTIVATED', p.nextKey(), { ...command.value, jobKeys, truncated });
+  const event = p.emit('JOB_BATCH', 'ACTIVATED', p.nextKey(), {
+    ...command.value,
+    jobKeys,
+    truncated,
+    leasePrefix: leasePrefix(p, command),
+  });
   // The log needs only the keys. The worker gets the jobs with their variables.
-  p.answer({ ...event, value: { ...event.value, jobs } });
+  p.answer({ ...event, value: { ...event.value, jobs: withLeaseTokens(jobs, event.value) } });
   return undefined;
 }
 
@@ -50,6 +58,7 @@ function collect(p: Processing, command: Command): Collected {
   if (p.state.timeline.isPaused) return collected;
   let room = p.config.messageBytesMax - RESERVE_BYTES;
   for (const tenantId of command.value.tenantIds.length === 0 ? ['<default>'] : command.value.tenantIds) {
+    if (p.state.suspensions.hasJobType(tenantId, type)) continue;
     const left = maxJobsToActivate - collected.jobs.length;
     // A message has no room for more, so the queue need not name more.
     const keys = p.state.jobs.queue.first(tenantId, type, Math.min(left, Math.ceil(room / JOB_OVERHEAD_BYTES) + 1));
@@ -57,7 +66,7 @@ function collect(p: Processing, command: Command): Collected {
       const key = keys[index] as number;
       p.state.jobs.requireFrom(keys, index);
       const row = p.state.jobs.get(key);
-      if (row === undefined) continue;
+      if (row === undefined || holdJob(p, key, row.value)) continue;
       const variables = variablesOf(p, row.value, fetchVariables);
       const size = Math.ceil(variables.length * 1.02) + JOB_OVERHEAD_BYTES;
       if (size > room) {

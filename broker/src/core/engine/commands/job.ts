@@ -1,5 +1,7 @@
 /** Processors of JOB: the commands of workers and operators, and those that time causes. */
+
 import { wireKey } from '../../protocol/key.ts';
+import { levelProblem } from '../../protocol/levels.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { NO_CATCH_EVENT_FOUND } from '../events/job.ts';
@@ -8,12 +10,14 @@ import { findErrorCatch, uncaughtErrorText } from '../lifecycle/catches.ts';
 import { contextOf, failure } from '../lifecycle/element-context.ts';
 import { raiseIncident } from '../lifecycle/incident.ts';
 import { announceJob } from '../lifecycle/jobs.ts';
+import { refuseStaleLease } from '../lifecycle/lease-tokens.ts';
 import { canTrigger, storeTrigger, triggerEvent } from '../lifecycle/trigger.ts';
 import { PRIORITY_MAX } from '../lifecycle/user-task-plan.ts';
 import { continueUserTask, correctUserTask, denyTransition, isDeniable } from '../lifecycle/user-tasks.ts';
 import { setLocal } from '../lifecycle/variables.ts';
 import type { Processing, Processors } from '../processing.ts';
 import type { JobRow, JobState } from '../state/jobs.ts';
+import { holdOutcome } from '../suspension/holding.ts';
 
 type Command = RecordOf<'JOB'>;
 
@@ -45,7 +49,7 @@ const OPEN: readonly JobState[] = ['ACTIVATABLE', 'ACTIVATED'];
 const ANY: readonly JobState[] = ['ACTIVATABLE', 'ACTIVATED', 'FAILED', 'ERROR_THROWN'];
 
 function completeJob(p: Processing, command: Command): Rejection | undefined {
-  const row = openJob(p, command.key, 'complete', OPEN);
+  const row = openJob(p, command, 'complete', OPEN);
   if (isProblem(row)) return row;
   const context = contextOf(p, row.value.elementInstanceKey);
   if (context === undefined) return rejection('NOT_FOUND', `Expected to complete job ${command.key}, but its element instance has ended`);
@@ -59,6 +63,7 @@ function completeJob(p: Processing, command: Command): Rejection | undefined {
         )
       : undefined;
   if (unknown !== undefined) return rejection('INVALID_ARGUMENT', unknown);
+  if (holdOutcome(context, command, row.value)) return undefined;
   p.answer(p.emitWhole('JOB', 'COMPLETED', command.key, { ...row.value, variables, result }));
   if (row.value.jobKind === 'EXECUTION_LISTENER') {
     completeListener(p, row, variables);
@@ -96,7 +101,7 @@ function completeListener(p: Processing, row: JobRow, variables: string): void {
 }
 
 function failJob(p: Processing, command: Command): Rejection | undefined {
-  const row = openJob(p, command.key, 'fail', OPEN);
+  const row = openJob(p, command, 'fail', OPEN);
   if (isProblem(row)) return row;
   const { retries, errorMessage, retryBackoff, variables } = command.value;
   const message = errorMessage.length > ERROR_MESSAGE_MAX ? `${errorMessage.slice(0, ERROR_MESSAGE_MAX)}...` : errorMessage;
@@ -121,7 +126,7 @@ function failJob(p: Processing, command: Command): Rejection | undefined {
 }
 
 function timeOutJob(p: Processing, command: Command): Rejection | undefined {
-  const row = openJob(p, command.key, 'time out', ['ACTIVATED']);
+  const row = openJob(p, command, 'time out', ['ACTIVATED']);
   if (isProblem(row)) return row;
   if (row.value.deadline > p.nowMs)
     return rejection('INVALID_STATE', `Expected to time out job ${command.key}, but its deadline was moved to ${row.value.deadline}`);
@@ -132,7 +137,7 @@ function timeOutJob(p: Processing, command: Command): Rejection | undefined {
 
 /** With a deadline, the command means only the activation that has it: another worker may have the job by now. */
 function yieldJob(p: Processing, command: Command): Rejection | undefined {
-  const row = openJob(p, command.key, 'yield', ['ACTIVATED']);
+  const row = openJob(p, command, 'yield', ['ACTIVATED']);
   if (isProblem(row)) return row;
   const { deadline } = command.value;
   if (deadline >= 0 && deadline !== row.value.deadline)
@@ -153,14 +158,14 @@ function updateRetries(p: Processing, command: Command): Rejection | undefined {
       'INVALID_ARGUMENT',
       `Expected to update retries for job with key '${name}' with a positive amount of retries, but the amount given was '${retries}'`,
     );
-  const row = openJob(p, command.key, 'update retries for', ANY);
+  const row = openJob(p, command, 'update retries for', ANY);
   if (isProblem(row)) return row;
   p.answer(p.emit('JOB', 'RETRIES_UPDATED', command.key, { ...row.value, retries }));
   return undefined;
 }
 
 function updateTimeout(p: Processing, command: Command): Rejection | undefined {
-  const row = openJob(p, command.key, 'update the timeout of', ANY);
+  const row = openJob(p, command, 'update the timeout of', ANY);
   if (isProblem(row)) return row;
   const name = wireKey(p.config.partition, command.key);
   if (row.state !== 'ACTIVATED')
@@ -170,11 +175,15 @@ function updateTimeout(p: Processing, command: Command): Rejection | undefined {
   return undefined;
 }
 
-/** Changes the attributes that `changedAttributes` names: retries, timeout, backoff. */
+/** Changes the attributes that `changedAttributes` names: retries, priority, timeout, backoff. */
 function updateJob(p: Processing, command: Command): Rejection | undefined {
   const { changedAttributes } = command.value;
   if (changedAttributes.includes('retries')) {
     const refused = updateRetries(p, command);
+    if (refused !== undefined) return refused;
+  }
+  if (changedAttributes.includes('priority')) {
+    const refused = updatePriority(p, command);
     if (refused !== undefined) return refused;
   }
   if (changedAttributes.includes('backoff')) {
@@ -184,9 +193,19 @@ function updateJob(p: Processing, command: Command): Rejection | undefined {
   return changedAttributes.includes('timeout') ? updateTimeout(p, command) : undefined;
 }
 
+function updatePriority(p: Processing, command: Command): Rejection | undefined {
+  const { level } = p.state.partition;
+  const feature = p.levels.above(level, { valueType: 'JOB', intent: 'PRIORITY_UPDATED', value: command.value });
+  if (feature !== undefined) return rejection('INVALID_STATE', levelProblem(feature, level));
+  const row = openJob(p, command, 'update the priority of', ANY);
+  if (isProblem(row)) return row;
+  p.answer(p.emit('JOB', 'PRIORITY_UPDATED', command.key, { ...row.value, priority: command.value.priority }));
+  return undefined;
+}
+
 /** Offers a failed job to workers before its time. */
 function endBackoff(p: Processing, command: Command): Rejection | undefined {
-  const row = openJob(p, command.key, 'offer again', ['FAILED']);
+  const row = openJob(p, command, 'offer again', ['FAILED']);
   if (isProblem(row)) return row;
   if (row.value.recurringTime < 0) {
     const name = wireKey(p.config.partition, command.key);
@@ -198,7 +217,7 @@ function endBackoff(p: Processing, command: Command): Rejection | undefined {
 }
 
 function recurJob(p: Processing, command: Command): Rejection | undefined {
-  const row = openJob(p, command.key, 'offer again', ['FAILED']);
+  const row = openJob(p, command, 'offer again', ['FAILED']);
   if (isProblem(row)) return row;
   if (row.value.recurringTime < 0 || row.value.recurringTime > p.nowMs)
     return rejection('INVALID_STATE', `Expected to offer job ${command.key} again, but its backoff has not ended`);
@@ -208,7 +227,7 @@ function recurJob(p: Processing, command: Command): Rejection | undefined {
 }
 
 function cancelJobCommand(p: Processing, command: Command): Rejection | undefined {
-  const row = openJob(p, command.key, 'cancel', ANY);
+  const row = openJob(p, command, 'cancel', ANY);
   if (isProblem(row)) return row;
   p.answer(p.emit('JOB', 'CANCELED', command.key, row.value));
   return undefined;
@@ -219,7 +238,7 @@ function cancelJobCommand(p: Processing, command: Command): Rejection | undefine
  * incident. BPMN 2.0.2 section 10.5.7.
  */
 export function throwJobError(p: Processing, command: RecordOf<'JOB'>): Rejection | undefined {
-  const row = openJob(p, command.key, 'throw an error for', ['ACTIVATABLE', 'ACTIVATED']);
+  const row = openJob(p, command, 'throw an error for', ['ACTIVATABLE', 'ACTIVATED']);
   if (isProblem(row)) return row;
   const context = contextOf(p, row.value.elementInstanceKey);
   if (context === undefined || context.instance.state !== 'ACTIVATED' || isListener(row)) {
@@ -228,6 +247,7 @@ export function throwJobError(p: Processing, command: RecordOf<'JOB'>): Rejectio
       `Expected to throw an error for job ${command.key}, but its element instance is not active or it is the job of a listener`,
     );
   }
+  if (holdOutcome(context, command, row.value)) return undefined;
   const { errorCode, errorMessage, variables } = command.value;
   const thrown = { ...row.value, errorCode, errorMessage, variables };
   const caught = findErrorCatch(context, errorCode);
@@ -264,6 +284,7 @@ export function completeTaskListenerJob(p: Processing, command: RecordOf<'JOB'>,
   const problem = listenerProblem(result, variables, isDeniable(task), task.state === 'CANCELING');
   if (problem !== undefined)
     return rejection('INVALID_ARGUMENT', `Expected to complete task listener job with key '${name}', but ${problem}`);
+  if (holdOutcome(context, command, row.value)) return undefined;
   p.answer(p.emit('JOB', 'COMPLETED', command.key, { ...row.value, variables, result }));
   if (result.denied) {
     denyTransition(context, result.deniedReason);
@@ -294,10 +315,13 @@ function listenerProblem(
  * Finds the job of a command if its state is one of `states`. `verb` stands in the text of the
  * rejection.
  */
-function openJob(p: Processing, key: number, verb: string, states: readonly JobState[]): JobRow | Rejection {
+function openJob(p: Processing, command: Command, verb: string, states: readonly JobState[]): JobRow | Rejection {
+  const { key } = command;
   const row = p.state.jobs.get(key);
   const name = wireKey(p.config.partition, key);
-  if (row === undefined) return rejection('NOT_FOUND', `Expected to ${verb} job with key '${name}', but no such job was found`);
-  if (states.includes(row.state)) return row;
+  // For all but the engine, a job whose outcome is held has ended, and one that is set aside still waits.
+  if (row === undefined || row.state === 'REPORTED')
+    return rejection('NOT_FOUND', `Expected to ${verb} job with key '${name}', but no such job was found`);
+  if (states.includes(row.state === 'SUSPENDED' ? 'ACTIVATABLE' : row.state)) return refuseStaleLease(p, command, row.value) ?? row;
   return rejection('INVALID_STATE', `Expected to ${verb} job with key '${name}', but it is in state '${row.state}'`);
 }

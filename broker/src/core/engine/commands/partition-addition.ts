@@ -3,6 +3,7 @@
  * are, because signals go to all. Then it sends the new ones what is deployed, one deployment after the
  * other. What is deployed or deleted meanwhile goes to the new partitions, too.
  */
+
 import { PARTITIONS_PER_CLUSTER } from '../../protocol/key.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { valueTypes } from '../../protocol/value-types.ts';
@@ -11,6 +12,7 @@ import { acknowledge, distribute, distributeAfter, isProcessedDistribution } fro
 import type { Processing, Processors } from '../processing.ts';
 import { raiseLevel } from './partition.ts';
 import { changeRouting } from './routing.ts';
+import { copySuspensions } from './suspension.ts';
 
 type Command = RecordOf<'PARTITION_ADDITION'>;
 
@@ -31,6 +33,7 @@ function add(p: Processing, { value }: Command): Rejection | undefined {
   p.answer(p.emit('PARTITION_ADDITION', 'ADDING', key, adding));
   const announced = { partitionCount, previousCount, routedCount: p.routing.partitionCount, level: p.state.partition.level };
   distribute(p, 'PARTITION_ADDITION', 'ANNOUNCE', key, valueTypes.PARTITION_ADDITION.codec.complete(announced));
+  copySuspensions(p, previousCount);
   p.effects.push({ kind: 'partitionsChanged' });
   return undefined;
 }

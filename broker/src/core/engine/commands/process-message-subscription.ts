@@ -6,9 +6,10 @@ import { type RecordOf, type Rejection, rejection } from '../../protocol/record.
 import type { Value } from '../../protocol/value-types.ts';
 import { contextOf, type ElementContext } from '../lifecycle/element-context.ts';
 import { answerOffer, sendSubscription } from '../lifecycle/subscription-kinds.ts';
-import { canTrigger, triggerEvent } from '../lifecycle/trigger.ts';
+import { canTrigger } from '../lifecycle/trigger.ts';
 import type { Processing, Processors } from '../processing.ts';
 import type { ProcessMessageSubscriptionRow } from '../state/message-subscriptions.ts';
+import { isPreempted, isQueueFull, triggerOrHold } from '../suspension/holding.ts';
 
 type Command = RecordOf<'PROCESS_MESSAGE_SUBSCRIPTION'>;
 
@@ -49,8 +50,10 @@ function correlate(p: Processing, command: Command): Rejection | undefined {
   }
   const context = contextOf(p, value.elementInstanceKey);
   const event = context && p.models.element(context.instance.processDefinitionKey, found.row.value.elementId);
-  if (found.row.state === 'DELETING' || context === undefined || !canTrigger(context, event)) answerOffer(p, 'REJECT', value, offeredBy);
-  else take(p, found, value, context);
+  if (found.row.state === 'DELETING' || context === undefined || !canTrigger(context, event) || isPreempted(context))
+    answerOffer(p, 'REJECT', value, offeredBy);
+  // Without an answer, the offer is repeated.
+  else if (!isQueueFull(p.state, context.instance.processInstanceKey)) take(p, found, value, context);
   return undefined;
 }
 
@@ -70,7 +73,7 @@ function take(p: Processing, { key, row }: Found, offered: Value<'PROCESS_MESSAG
   const value = { ...row.value, messageKey, variables, offer };
   const event = p.models.element(context.instance.processDefinitionKey, value.elementId);
   p.emit('PROCESS_MESSAGE_SUBSCRIPTION', 'CORRELATED', key, value);
-  triggerEvent(context, event, variables);
+  triggerOrHold(context, event, variables);
   answerOffer(p, 'CORRELATE', value, offeredBy, row.value);
 }
 

@@ -7,8 +7,9 @@ import { type RecordOf, type Rejection, rejection } from '../../protocol/record.
 import type { Value } from '../../protocol/value-types.ts';
 import { contextOf } from '../lifecycle/element-context.ts';
 import { startByEvent } from '../lifecycle/start.ts';
-import { canTrigger, triggerEvent } from '../lifecycle/trigger.ts';
+import { canTrigger } from '../lifecycle/trigger.ts';
 import { type Processing, type Processors, partitionIdOf } from '../processing.ts';
+import { triggerOrHold } from '../suspension/holding.ts';
 
 type Command = RecordOf<'SIGNAL'>;
 
@@ -72,7 +73,7 @@ function triggerCatch(p: Processing, subscriptionKey: number, variables: string)
   }
   const context = contextOf(p, value.catchEventInstanceKey);
   const event = context && p.models.element(context.instance.processDefinitionKey, value.catchEventId);
-  if (event !== undefined && context !== undefined && canTrigger(context, event)) triggerEvent(context, event, variables);
+  if (event !== undefined && context !== undefined && canTrigger(context, event)) triggerOrHold(context, event, variables);
 }
 
 /** Sends a signal to the partitions that have not acknowledged it. */

@@ -1,4 +1,5 @@
 /** The total table of appliers: an event without one does not compile. */
+
 import { compileLookup } from '../../protocol/compile-lookup.ts';
 import type { AnyRecord, RecordOf } from '../../protocol/record.ts';
 import { type ValueTypeName, valueTypes } from '../../protocol/value-types.ts';
@@ -22,6 +23,7 @@ import {
   processMessageSubscriptionEvents,
 } from './message.ts';
 import { processInstanceEvents, variableEvents } from './process-instance.ts';
+import { heldCommandEvents, instanceSuspensionEvents, suspensionEvents } from './suspension.ts';
 import {
   compensationSubscriptionEvents,
   conditionalSubscriptionEvents,
@@ -80,6 +82,9 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
     CORRELATED: (state, record) => state.requests.remember(record),
     NOT_CORRELATED: (state, record) => state.requests.delete(record),
   },
+  INSTANCE_SUSPENSION: instanceSuspensionEvents,
+  SUSPENSION: suspensionEvents,
+  HELD_COMMAND: heldCommandEvents,
   CLOCK: { PINNED: noStateChange, RESETTED: noStateChange, ADVANCED: noStateChange },
   AD_HOC_SUB_PROCESS_INSTRUCTION: {
     ACTIVATED: noStateChange,

@@ -1,6 +1,8 @@
 /** Appliers of jobs, user tasks and incidents: they come, change and go. */
+
 import type { RecordOf } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
+import { leaseTokenOf } from '../../protocol/values/job.ts';
 import type { JobState, UserTaskState } from '../state/jobs.ts';
 import type { State } from '../state/state.ts';
 import type { Appliers } from './applier.ts';
@@ -39,15 +41,23 @@ export const jobEvents: Appliers<'JOB'> = {
   TIMEOUT_UPDATED: updateValue,
   MIGRATED: updateValue,
   UPDATED: updateValue,
+  PRIORITY_UPDATED(state, record) {
+    // The queues read the priority when a job enters them.
+    if (state.jobs.get(record.key)?.state !== 'ACTIVATABLE') return updateValue(state, record);
+    updateJob(state, record, 'SUSPENDED');
+    updateJob(state, record, 'ACTIVATABLE');
+  },
 };
 
 /** Appliers of JOB_BATCH. */
 export const jobBatchEvents: Appliers<'JOB_BATCH'> = {
   ACTIVATED(state, record) {
-    const { worker, timeout } = record.value;
+    const { worker, timeout, leasePrefix } = record.value;
     for (const key of record.value.jobKeys) {
       const job = state.jobs.get(key);
-      if (job !== undefined) state.jobs.put(key, 'ACTIVATED', { ...job.value, worker, deadline: record.timestampMs + timeout, timeout });
+      const leaseToken = leaseTokenOf(leasePrefix, key);
+      if (job !== undefined)
+        state.jobs.put(key, 'ACTIVATED', { ...job.value, worker, deadline: record.timestampMs + timeout, timeout, leaseToken });
     }
   },
 };

@@ -9,8 +9,8 @@ import { Table } from './table.ts';
 import { type TenantName, tenantNames } from './tenant-names.ts';
 import type { UndoLog } from './undo-log.ts';
 
-/** Where a job stands; completed and cancelled ones are gone. */
-export type JobState = 'ACTIVATABLE' | 'ACTIVATED' | 'FAILED' | 'ERROR_THROWN';
+/** Where a job stands; completed and cancelled ones are gone. SUSPENDED and REPORTED: it, or its outcome, waits for a resume. */
+export type JobState = 'ACTIVATABLE' | 'ACTIVATED' | 'FAILED' | 'ERROR_THROWN' | 'SUSPENDED' | 'REPORTED';
 
 /** One open job. */
 export interface JobRow {

@@ -1,4 +1,5 @@
 /** The state of one partition, in tables. */
+
 import type { Value } from '../../protocol/value-types.ts';
 import { BatchOperations } from './batch-operations.ts';
 import { Creations } from './creations.ts';
@@ -22,6 +23,7 @@ import { HandledRequests, MessageDeliveries, Signals } from './remote-requests.t
 import { Requests } from './requests.ts';
 import { Residency } from './residency.ts';
 import { Routing } from './routing.ts';
+import { Suspensions } from './suspensions.ts';
 import type { Table } from './table.ts';
 import { Timeline } from './timeline.ts';
 import { CompensationSubscriptions, ConditionalSubscriptions, EventTriggers, SignalSubscriptions, Timers } from './triggers.ts';
@@ -60,6 +62,7 @@ export class State {
   readonly triggers = new EventTriggers(this.undoLog);
   readonly definitions = new Definitions(this.undoLog);
   readonly timers = new Timers(this.undoLog, this.#isBanned);
+  readonly suspensions = new Suspensions(this.undoLog);
   readonly creations = new Creations(this.undoLog);
   readonly messages = new Messages(this.undoLog);
   readonly messageSubscriptions = new MessageSubscriptions(this.undoLog);
@@ -98,6 +101,7 @@ export class State {
   /** Everything that becomes due at a time. */
   readonly dueIndexes: readonly { next(): number | undefined }[] = [
     this.timers.due,
+    this.suspensions,
     this.jobs.leases,
     this.jobs.backoffs,
     this.messages.deadlines,

@@ -111,6 +111,8 @@ const COMPLETIONS: Readonly<Record<TableName, Complete | undefined>> = {
   'batch-items': undefined,
   routing: undefined,
   'message-transfers': keeping('MESSAGE_TRANSFER'),
+  suspensions: keeping('SUSPENSION'),
+  'held-commands': keeping('HELD_COMMAND'),
   'taken-messages': undefined,
   'start-lock-releases': keeping('MESSAGE_START_LOCK'),
   'acknowledged-requests': undefined,

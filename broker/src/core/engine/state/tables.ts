@@ -55,6 +55,8 @@ export const TABLES = {
   'acknowledged-requests': 70,
   'called-instances': 71,
   timeline: 72,
+  suspensions: 95,
+  'held-commands': 96,
 } as const;
 
 export type TableName = keyof typeof TABLES;

@@ -85,6 +85,8 @@ export class EventTriggers {
 /** One open timer. */
 export interface TimerRow {
   readonly value: Value<'TIMER'>;
+  /** It came due while its instance was suspended, and waits in the queue of the instance. */
+  readonly isHeld?: true;
 }
 
 /** Timers: by due date, by element instance and by process definition. */
@@ -99,7 +101,7 @@ export class Timers {
    */
   constructor(undoLog: UndoLog, isBanned: (processInstanceKey: number) => boolean) {
     this.table = new Table('timers', undoLog);
-    this.due = new DueIndex(this.table, (row) => (isBanned(row.value.processInstanceKey) ? undefined : row.value.dueDate));
+    this.due = new DueIndex(this.table, (row) => (row.isHeld || isBanned(row.value.processInstanceKey) ? undefined : row.value.dueDate));
     this.#ofElement = indexBy(this.table, (row) => (row.value.elementInstanceKey < 0 ? undefined : row.value.elementInstanceKey));
     this.#ofProcess = indexBy(this.table, (row) => (row.value.elementInstanceKey < 0 ? row.value.processDefinitionKey : undefined));
   }

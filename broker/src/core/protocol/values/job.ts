@@ -1,5 +1,5 @@
 /** Records of work: jobs for workers, and user tasks for people. */
-import { definitionKey, documentText, flag, int, key, list, map, shape, text, word } from '../field.ts';
+import { definitionKey, documentText, flag, int, key, list, map, shape, since, text, word } from '../field.ts';
 import { valueType } from '../value-type.ts';
 
 /** Why a job exists. */
@@ -66,6 +66,8 @@ export const jobFields = {
   priority: int(0),
   tags: list(text()),
   result: jobResult,
+  /** Names the last activation, if its worker asked for that. */
+  leaseToken: since(2, text()),
 };
 
 /** JOB: a unit of work for a worker, from its creation to its outcome. */
@@ -94,7 +96,9 @@ export const job = valueType({
     MIGRATED: 19,
     UPDATE: 20,
     UPDATED: 21,
+    PRIORITY_UPDATED: 22,
   },
+  intentLevels: { PRIORITY_UPDATED: 2 },
   fields: jobFields,
 });
 
@@ -115,8 +119,16 @@ export const jobBatch = valueType({
     truncated: flag(),
     tenantIds: list(text()),
     fetchVariables: list(text()),
+    withLease: since(2, flag()),
+    /** Of ACTIVATED with leases; see {@link leaseTokenOf}. */
+    leasePrefix: since(2, text()),
   },
 });
+
+/** The lease token of a job in a batch; empty if the batch has no leases. */
+export function leaseTokenOf(leasePrefix: string, jobKey: number): string {
+  return leasePrefix === '' ? '' : `${leasePrefix}-${jobKey}`;
+}
 
 /**
  * USER_TASK: work of a person, kept by the broker (the native kind of user task). `variableSemantics` is ours: how

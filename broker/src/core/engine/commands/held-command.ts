@@ -1,0 +1,48 @@
+/** Processor of HELD_COMMAND RELEASE: after a resume, each step gives an instance the oldest entry of its queue. */
+import type { CommandIntent } from '../../protocol/command-intents.ts';
+import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
+import type { Value, ValueTypeName } from '../../protocol/value-types.ts';
+import { decode } from '../lifecycle/distribution.ts';
+import { contextOf } from '../lifecycle/element-context.ts';
+import { announceJob } from '../lifecycle/jobs.ts';
+import { canTrigger, triggerEvent } from '../lifecycle/trigger.ts';
+import type { Processing, Processors } from '../processing.ts';
+import { suspensionOf } from '../suspension/holding.ts';
+
+type Held = Value<'HELD_COMMAND'>;
+
+export const heldCommandCommands: Processors<'HELD_COMMAND'> = { RELEASE: release };
+
+function release(p: Processing, command: RecordOf<'HELD_COMMAND'>): Rejection | undefined {
+  const { suspensions } = p.state;
+  const named = suspensions.held.get(command.key)?.value;
+  if (named === undefined) return rejection('NOT_FOUND', `Expected to release held command ${command.key}, but it is gone`);
+  const heldBy = suspensionOf(p.state, named.processInstanceKey);
+  if (heldBy !== undefined) {
+    p.emitWhole('HELD_COMMAND', 'HELD', command.key, { ...named, heldBy });
+    return undefined;
+  }
+  // An older entry may have waited for another suspension. It goes first, and the named one stays due.
+  const key = suspensions.firstHeldOf(named.processInstanceKey) ?? command.key;
+  const held = suspensions.held.get(key)?.value ?? named;
+  p.emit('HELD_COMMAND', 'RELEASED', key, { ...held, commandValue: new Uint8Array(0), variables: '{}' });
+  if (!p.state.partition.isBanned(held.processInstanceKey)) carryOut(p, key, held);
+  return undefined;
+}
+
+function carryOut(p: Processing, key: number, held: Held): void {
+  if (held.kind === 'EVENT') return trigger(p, key, held);
+  // The job of an outcome waits for a worker again if the outcome is not possible any more.
+  const job = held.kind === 'JOB' || held.kind === 'OUTCOME' ? p.state.jobs.get(held.targetKey) : undefined;
+  if (job !== undefined) announceJob(p, job.value);
+  if (held.kind === 'JOB') return;
+  const valueType = held.valueType as ValueTypeName;
+  p.followWhole(valueType, held.intent as CommandIntent<ValueTypeName>, held.targetKey, decode(valueType, held.commandValue) as never);
+}
+
+function trigger(p: Processing, key: number, held: Held): void {
+  const context = contextOf(p, held.targetKey);
+  const event = context && p.models.element(context.instance.processDefinitionKey, held.elementId);
+  if (context !== undefined && event !== undefined && canTrigger(context, event)) triggerEvent(context, event, held.variables);
+  else p.emitWhole('HELD_COMMAND', 'DISCARDED', key, held);
+}

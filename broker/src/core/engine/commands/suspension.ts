@@ -1,0 +1,86 @@
+/** Processors that suspend and resume: INSTANCE_SUSPENSION for one instance, SUSPENSION for a process or a job type. */
+import { wireKey } from '../../protocol/key.ts';
+import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
+import type { Value } from '../../protocol/value-types.ts';
+import { acknowledge, answerWhenDistributed, distribute, distributeAfter, isProcessedDistribution } from '../lifecycle/distribution.ts';
+import type { Processing, Processors } from '../processing.ts';
+import type { ElementInstanceRow } from '../state/element-instances.ts';
+import { instanceSuspensionId, suspensionId } from '../state/suspensions.ts';
+import { suspensionOf } from '../suspension/holding.ts';
+
+/** Most processes and job types that are suspended at a time. A new partition is told all of them in one step. */
+const NAMED_SUSPENSIONS_MAX = 1_000;
+
+export const instanceSuspensionCommands: Processors<'INSTANCE_SUSPENSION'> = { SUSPEND: suspendInstance, RESUME: resumeInstance };
+
+export const suspensionCommands: Processors<'SUSPENSION'> = { SUSPEND: change, RESUME: change };
+
+function suspendInstance(p: Processing, command: RecordOf<'INSTANCE_SUSPENSION'>): Rejection | undefined {
+  const instance = p.state.elements.get(command.key);
+  const expected = `Expected to suspend a process instance with key '${wireKey(p.config.partition, command.key)}'`;
+  if (instance?.elementType !== 'PROCESS') return rejection('NOT_FOUND', `${expected}, but no such process instance is running`);
+  if (instance.state === 'TERMINATING') return rejection('INVALID_STATE', `${expected}, but it is being cancelled`);
+  if (p.state.suspensions.table.has(instanceSuspensionId(command.key)))
+    return rejection('INVALID_STATE', `${expected}, but it is already suspended`);
+  p.answer(p.emit('INSTANCE_SUSPENSION', 'SUSPENDED', command.key, valueOf(instance, command)));
+  return undefined;
+}
+
+function resumeInstance(p: Processing, command: RecordOf<'INSTANCE_SUSPENSION'>): Rejection | undefined {
+  const instance = p.state.elements.get(command.key);
+  const expected = `Expected to resume a process instance with key '${wireKey(p.config.partition, command.key)}'`;
+  if (instance?.elementType !== 'PROCESS') return rejection('NOT_FOUND', `${expected}, but no such process instance is running`);
+  if (!p.state.suspensions.table.has(instanceSuspensionId(command.key)))
+    return rejection('INVALID_STATE', `${expected}, but ${whyNotResumable(p, command.key)}`);
+  p.answer(p.emit('INSTANCE_SUSPENSION', 'RESUMED', command.key, valueOf(instance, command)));
+  return undefined;
+}
+
+function whyNotResumable(p: Processing, processInstanceKey: number): string {
+  const covering = p.state.suspensions.table.get(suspensionOf(p.state, processInstanceKey) ?? '')?.value;
+  if (covering === undefined) return 'it is not suspended';
+  if (covering.kind === 'PROCESS') return `it is suspended with the process '${covering.name}': resume that`;
+  return `it is suspended with its caller '${wireKey(p.config.partition, covering.processInstanceKey)}': resume that`;
+}
+
+function valueOf({ key, bpmnProcessId, tenantId }: ElementInstanceRow, command: RecordOf<'INSTANCE_SUSPENSION'>): Value<'SUSPENSION'> {
+  const { reason } = command.value;
+  return { kind: 'PROCESS_INSTANCE', processInstanceKey: key, name: bpmnProcessId, tenantId, reason, actor: command.actor ?? '' };
+}
+
+function change(p: Processing, command: RecordOf<'SUSPENSION'>): Rejection | undefined {
+  if (p.config.partition === p.config.deploymentPartition) return decide(p, command);
+  if (!isProcessedDistribution(p, command.key)) apply(p, command.intent === 'SUSPEND', command.key, command.value);
+  acknowledge(p, command.key);
+  return undefined;
+}
+
+/** A repeat changes nothing and is no fault, so a caller may repeat until all clusters have it. Its answer has no key. */
+function decide(p: Processing, command: RecordOf<'SUSPENSION'>): Rejection | undefined {
+  const { suspensions, definitions } = p.state;
+  const value = { ...command.value, actor: command.actor ?? command.value.actor };
+  const suspends = command.intent === 'SUSPEND';
+  const isSuspended = suspensions.table.has(suspensionId(value));
+  if (value.kind === 'PROCESS' && !isSuspended && definitions.latest(value.tenantId, value.name) === undefined)
+    return rejection('NOT_FOUND', `Expected to find process definition with process ID '${value.name}', but none found`);
+  if (suspends === isSuspended) {
+    answerWhenDistributed(p, p.compose('SUSPENSION', suspends ? 'SUSPENDED' : 'RESUMED', -1, value));
+    return undefined;
+  }
+  if (suspends && suspensions.named().length >= NAMED_SUSPENSIONS_MAX)
+    return rejection('INVALID_STATE', `Expected at most ${NAMED_SUSPENSIONS_MAX} suspended processes and job types: resume some first`);
+  const event = apply(p, suspends, p.nextKey(), value);
+  distribute(p, 'SUSPENSION', suspends ? 'SUSPEND' : 'RESUME', event.key, value);
+  answerWhenDistributed(p, event);
+  return undefined;
+}
+
+function apply(p: Processing, suspends: boolean, key: number, value: Value<'SUSPENSION'>): RecordOf<'SUSPENSION'> {
+  if (!suspends && value.kind === 'JOB_TYPE') p.effects.push({ kind: 'jobsAvailable', type: value.name, tenantId: value.tenantId });
+  return p.emitWhole('SUSPENSION', suspends ? 'SUSPENDED' : 'RESUMED', key, value);
+}
+
+/** Tells the partitions above `previousCount` what is suspended. They get it before any definition. */
+export function copySuspensions(p: Processing, previousCount: number): void {
+  for (const { value } of p.state.suspensions.named()) distributeAfter(p, previousCount, 'SUSPENSION', 'SUSPEND', p.nextKey(), value);
+}

@@ -1,0 +1,122 @@
+/** What is suspended, and the queues of what has reached suspended instances. */
+import type { Value } from '../../protocol/value-types.ts';
+import { groupName, indexBy } from './group-index.ts';
+import { Table } from './table.ts';
+import type { UndoLog } from './undo-log.ts';
+
+type Suspension = Value<'SUSPENSION'>;
+
+/** One suspension of an instance, a process or a job type. */
+export interface SuspensionRow {
+  /** The key of its event. */
+  readonly key: number;
+  readonly value: Suspension;
+}
+
+/** One entry in the queue of an instance. */
+export interface HeldRow {
+  readonly value: Value<'HELD_COMMAND'>;
+}
+
+/** The id of the suspension of an instance. */
+export function instanceSuspensionId(processInstanceKey: number): string {
+  return String(processInstanceKey);
+}
+
+/** The id of a suspension: the same whenever the same thing is suspended. */
+export function suspensionId({ kind, processInstanceKey, tenantId, name }: Omit<Suspension, 'reason' | 'actor'>): string {
+  return kind === 'PROCESS_INSTANCE' ? instanceSuspensionId(processInstanceKey) : groupName(kind, tenantId, name);
+}
+
+/** Suspensions by their id, and held commands by instance and by the suspension that they wait for. */
+export class Suspensions {
+  readonly table: Table<string, SuspensionRow>;
+  readonly held: Table<number, HeldRow>;
+  readonly #ofKind;
+  readonly #ofInstance;
+  readonly #eventsOfInstance;
+  readonly #ending;
+  readonly #ofSuspension;
+  /** Ids of suspensions that have ended and still have held commands. */
+  readonly #ended = new Set<string>();
+
+  constructor(undoLog: UndoLog) {
+    this.table = new Table('suspensions', undoLog);
+    this.held = new Table('held-commands', undoLog);
+    this.#ofKind = indexBy(this.table, ({ value }) => value.kind);
+    this.#ofInstance = indexBy(this.held, ({ value }) => value.processInstanceKey);
+    this.#eventsOfInstance = indexBy(this.held, ({ value }) =>
+      value.kind === 'EVENT' || value.kind === 'CONDITION' ? value.processInstanceKey : undefined,
+    );
+    this.#ending = indexBy(this.held, ({ value }) => (value.endsKey < 0 ? undefined : value.endsKey));
+    this.#ofSuspension = indexBy(this.held, ({ value }) => value.heldBy);
+    this.table.watch((id) => this.#check(id));
+    this.held.watch((_key, before, after) => {
+      for (const row of [before, after]) if (row !== undefined) this.#check(row.value.heldBy);
+    });
+  }
+
+  /** Whether any instance may be suspended or have held commands. While it is false, commands are not looked at. */
+  get isUsed(): boolean {
+    return this.held.size > 0 || (this.table.size > 0 && this.table.size > this.#ofKind.count('JOB_TYPE'));
+  }
+
+  hasJobType(tenantId: string, type: string): boolean {
+    return this.table.size > 0 && this.table.has(groupName('JOB_TYPE', tenantId, type));
+  }
+
+  /** The id of the suspension of a process; undefined if it is not suspended. */
+  ofProcess(tenantId: string, bpmnProcessId: string): string | undefined {
+    if (!this.#ofKind.has('PROCESS')) return undefined;
+    const id = groupName('PROCESS', tenantId, bpmnProcessId);
+    return this.table.has(id) ? id : undefined;
+  }
+
+  /** The suspensions of processes and job types, which all partitions have. */
+  named(): readonly SuspensionRow[] {
+    return [...this.#ofKind.keys('PROCESS'), ...this.#ofKind.keys('JOB_TYPE')].flatMap((id) => this.table.get(id) ?? []);
+  }
+
+  /** Keys of the held commands of an instance, oldest first. */
+  heldOf(processInstanceKey: number): readonly number[] {
+    return this.#ofInstance.keys(processInstanceKey);
+  }
+
+  firstHeldOf(processInstanceKey: number): number | undefined {
+    return this.#ofInstance.first(processInstanceKey);
+  }
+
+  /** Held messages, signals and tests of conditions. The size of the instance limits everything else. */
+  countEventsOf(processInstanceKey: number): number {
+    return this.#eventsOfInstance.count(processInstanceKey);
+  }
+
+  /** Whether a held command will complete or interrupt an element instance. */
+  isEnding(elementInstanceKey: number): boolean {
+    return this.#ending.has(elementInstanceKey);
+  }
+
+  /** At most `max` held commands whose suspension has ended, the oldest of each suspension first. */
+  releasable(max: number): number[] {
+    const keys: number[] = [];
+    for (const id of this.#ended) for (const key of this.#ofSuspension.each(id)) if (keys.push(key) >= max) return keys;
+    return keys;
+  }
+
+  /** As an index of due dates: what can be released is due at once. */
+  next(): number | undefined {
+    return this.#ended.size > 0 ? 0 : undefined;
+  }
+
+  /** An instance has ended, and with it its suspension and its queue. */
+  instanceEnded(processInstanceKey: number): void {
+    if (!this.isUsed) return;
+    for (const key of this.heldOf(processInstanceKey)) this.held.delete(key);
+    this.table.delete(instanceSuspensionId(processInstanceKey));
+  }
+
+  #check(id: string): void {
+    if (this.#ofSuspension.has(id) && !this.table.has(id)) this.#ended.add(id);
+    else this.#ended.delete(id);
+  }
+}

@@ -1,0 +1,62 @@
+/** Records of suspensions, and of what waits for their end. */
+import { bytes, documentText, key, text, word } from '../field.ts';
+import { valueType } from '../value-type.ts';
+
+/** What can be suspended. */
+export const SUSPENSION_KINDS = ['PROCESS_INSTANCE', 'PROCESS', 'JOB_TYPE'] as const;
+export type SuspensionKind = (typeof SUSPENSION_KINDS)[number];
+
+/** Longest reason of a suspension, in characters. */
+export const SUSPENSION_REASON_MAX = 1_000;
+
+const intents = { SUSPEND: 0, SUSPENDED: 1, RESUME: 2, RESUMED: 3 } as const;
+
+/** `name`: the id of a process, or a job type. `actor`: who gave the command; empty if that is not known. */
+const fields = {
+  kind: word(SUSPENSION_KINDS, 'PROCESS_INSTANCE'),
+  processInstanceKey: key(),
+  name: text(),
+  tenantId: text('<default>'),
+  reason: text(),
+  actor: text(),
+};
+
+/** INSTANCE_SUSPENSION: of one process instance and all that it has called. The key is that of the instance. */
+export const instanceSuspension = valueType({ number: 236, level: 2, intents, fields });
+
+/** SUSPENSION: of a process with all its versions, or of a job type. The deployment partition distributes it. */
+export const suspension = valueType({ number: 237, level: 2, keyOwner: 'deployment', intents, fields });
+
+/**
+ * What is held: the activation of a JOB, the OUTCOME that a worker reported, a TIMER that is due, an EVENT (message or
+ * signal), the test of a CONDITION, or the next STEP of the instance.
+ */
+export const HELD_KINDS = ['JOB', 'OUTCOME', 'TIMER', 'EVENT', 'CONDITION', 'STEP'] as const;
+export type HeldKind = (typeof HELD_KINDS)[number];
+
+/**
+ * HELD_COMMAND: something has reached a suspended instance, and waits in its queue. The keys give the order. HELD
+ * comes again when the entry changes. DISCARDED: a signal found the queue full, or an event had no receiver any more.
+ *
+ * `heldBy`: the id of the suspension; empty if it only waits behind others. `targetKey`: the key of the command, or the
+ * element instance of an event. `commandValue`: the value of the command in its binary form. `elementId`, `variables`:
+ * of an event. `endsKey`: the element instance that it will certainly complete or interrupt.
+ */
+export const heldCommand = valueType({
+  number: 238,
+  level: 2,
+  intents: { HELD: 0, RELEASE: 1, RELEASED: 2, DISCARDED: 3 },
+  fields: {
+    kind: word(HELD_KINDS, 'STEP'),
+    processInstanceKey: key(),
+    heldBy: text(),
+    targetKey: key(),
+    endsKey: key(),
+    valueType: text(),
+    intent: text(),
+    commandValue: bytes(),
+    elementId: text(),
+    variables: documentText(),
+    tenantId: text('<default>'),
+  },
+});
