@@ -48,6 +48,8 @@ export type Effect =
   | { readonly kind: 'send'; readonly partitionId: number; readonly command: AnyCommand; readonly delayMs?: number }
   /** Partitions are being added, or new ones may get instances; see the state. */
   | { readonly kind: 'partitionsChanged' }
+  /** The list of the fleet or its definitions have changed; see the state. `isAwaited`: a caller waits for FLEET RELEASE. */
+  | { readonly kind: 'fleetChanged'; readonly isAwaited: boolean }
   /** The pause after a restore has ended, so jobs of any type may be available. */
   | { readonly kind: 'resumed' }
   /**
@@ -66,6 +68,8 @@ export interface AwaitedResult {
 export interface AwaitedDistribution {
   readonly requestId: number;
   readonly distributionKey: number;
+  /** While the caller also waits for the other clusters of a fleet: the revision of the definitions that they must have. */
+  readonly revision?: number;
   readonly record: AnyRecord;
 }
 

@@ -36,7 +36,7 @@ function tenantOf(state: State, command: AnyRecord): string | undefined {
   }
 }
 
-function tenantOfResource({ definitions, decisions, forms, resources }: State, key: number): string | undefined {
+export function tenantOfResource({ definitions, decisions, forms, resources }: State, key: number): string | undefined {
   const found = definitions.get(key) ?? decisions.requirements.get(key) ?? forms.get(key) ?? resources.get(key);
   return found?.value.tenantId;
 }

@@ -68,6 +68,24 @@ export const commandIntents = {
   FORWARDED_COMMAND: ['PROCESS'],
   REQUEST_BATCH: ['EXPIRE'],
   TIMELINE: ['NOTE_CAUSES', 'RESUME'],
+  FLEET: [
+    'JOIN',
+    'ADOPT',
+    'ADD',
+    'WEIGH',
+    'DRAIN',
+    'ACTIVATE',
+    'LOSE',
+    'REMOVE',
+    'FORCE',
+    'UPDATE',
+    'PROMOTE',
+    'SETTLE',
+    'HAND_OVER',
+    'RELEASE',
+    'DISTRIBUTE',
+  ],
+  FLEET_COPY: ['APPLY'],
 } as const satisfies { readonly [T in ValueTypeName]: readonly Intent<T>[] };
 
 /** What may be asked of a value type. */

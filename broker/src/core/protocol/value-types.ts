@@ -7,6 +7,7 @@ import type { Field, FieldValue } from './field.ts';
 import { batchOperation } from './values/batch-operation.ts';
 import { decision, decisionEvaluation, decisionRequirements } from './values/decision.ts';
 import { deployment, form, process, resource, resourceDeletion } from './values/deployment.ts';
+import { fleet, fleetCopy } from './values/fleet.ts';
 import { historyDeletion } from './values/history-deletion.ts';
 import { error, incident } from './values/incident.ts';
 import { job, jobBatch, userTask } from './values/job.ts';
@@ -98,6 +99,8 @@ export const valueTypes = {
   FORWARDED_COMMAND: forwardedCommand,
   REQUEST_BATCH: requestBatch,
   TIMELINE: timeline,
+  FLEET: fleet,
+  FLEET_COPY: fleetCopy,
 } as const;
 
 export type ValueTypeName = keyof typeof valueTypes;

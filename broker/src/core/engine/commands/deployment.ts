@@ -8,11 +8,13 @@ import type { Value } from '../../protocol/value-types.ts';
 import { needsSameDeployment } from '../deployment/binding.ts';
 import { modelFeatureAbove } from '../deployment/model-features.ts';
 import { type FoundResources, readResources } from '../deployment/read-resources.ts';
-import { isSameGraph, newGraph, sameGraph, storeDecision, storeGraph } from '../deployment/store-decisions.ts';
-import { isLatestVersion, latestVersion, newForm, newResource, storeForm, storeResource } from '../deployment/store-files.ts';
-import { isSameProcess, newProcess, sameProcess, storeProcess } from '../deployment/store-processes.ts';
-import { digest } from '../digest.ts';
-import { acknowledge, answerWhenDistributed, distribute, isProcessedDistribution } from '../lifecycle/distribution.ts';
+import { isSameGraph, newGraph, sameGraph } from '../deployment/store-decisions.ts';
+import { storeDeployment } from '../deployment/store-deployment.ts';
+import { isLatestVersion, latestVersion, newForm, newResource } from '../deployment/store-files.ts';
+import { isSameProcess, newProcess, sameProcess } from '../deployment/store-processes.ts';
+import { answerWhenCopied, definitionsChanged } from '../fleet/definitions.ts';
+import { refuseDecision } from '../fleet/membership.ts';
+import { acknowledge, distribute, isProcessedDistribution } from '../lifecycle/distribution.ts';
 import { startProblem } from '../lifecycle/process-definition.ts';
 import type { Processing, Processors } from '../processing.ts';
 
@@ -24,6 +26,8 @@ export const deploymentCommands: Processors<'DEPLOYMENT'> = { CREATE: deploy, DI
 function deploy(p: Processing, command: Command): Rejection | undefined {
   const { resources, tenantId } = command.value;
   if (resources.length === 0) return rejection('INVALID_ARGUMENT', 'Expected to deploy at least one resource, but none given');
+  const elsewhere = refuseDecision(p);
+  if (elsewhere !== undefined) return elsewhere;
   const found = readResources(resources);
   const problems = [...found.problems, ...startProblems(p, found)];
   if (problems.length > 0) {
@@ -37,8 +41,11 @@ function deploy(p: Processing, command: Command): Rejection | undefined {
   const stored = isNew ? storeNew(p, found, tenantId, deploymentKey) : findSame(p, found, tenantId);
   const value = { ...command.value, ...stored, deploymentKey, warnings: found.warnings };
   const created = p.emit('DEPLOYMENT', 'CREATED', deploymentKey, isNew ? value : { ...value, resources: [] });
-  if (isNew) distribute(p, 'DEPLOYMENT', 'DISTRIBUTE', deploymentKey, value);
-  answerWhenDistributed(p, created);
+  if (isNew) {
+    distribute(p, 'DEPLOYMENT', 'DISTRIBUTE', deploymentKey, value);
+    definitionsChanged(p);
+  }
+  answerWhenCopied(p, created);
   return undefined;
 }
 
@@ -98,21 +105,7 @@ function findSame(p: Processing, { processes, graphs, forms, files }: FoundResou
  * acknowledged.
  */
 function storeDistributed(p: Processing, command: Command): Rejection | undefined {
-  if (!isProcessedDistribution(p, command.key)) {
-    storeAll(p, command.value);
-    p.emit('DEPLOYMENT', 'DISTRIBUTED', command.key, { ...command.value, resources: [] });
-  }
+  if (!isProcessedDistribution(p, command.key)) storeDeployment(p, command.key, command.value);
   acknowledge(p, command.key);
   return undefined;
-}
-
-function storeAll(p: Processing, value: Deployment): void {
-  // Files are found by their digest, because two files of a deployment may have the same name.
-  const byDigest = new Map(value.resources.map(({ resource }) => [digest(resource), resource]));
-  const bytesOf = (checksum: string): Uint8Array => byDigest.get(checksum) ?? new Uint8Array(0);
-  for (const graph of value.decisionRequirementsMetadata) storeGraph(p, graph, value.deploymentKey, bytesOf(graph.checksum));
-  for (const decision of value.decisionsMetadata) storeDecision(p, decision);
-  for (const form of value.formMetadata) storeForm(p, form, bytesOf(form.checksum));
-  for (const file of value.resourceMetadata) storeResource(p, file, bytesOf(file.checksum));
-  for (const process of value.processesMetadata) storeProcess(p, process, bytesOf(process.checksum));
 }

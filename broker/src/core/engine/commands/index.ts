@@ -15,6 +15,8 @@ import { conditionalSubscriptionCommands } from './conditional-subscription.ts';
 import { decisionEvaluationCommands } from './decision-evaluation.ts';
 import { deploymentCommands } from './deployment.ts';
 import { heldCommandCommands } from './held-command.ts';
+import { fleetCommands } from './fleet.ts';
+import { fleetCopyCommands } from './fleet-copy.ts';
 import { historyDeletionCommands } from './history-deletion.ts';
 import { incidentCommands } from './incident.ts';
 import { jobCommands } from './job.ts';
@@ -93,6 +95,8 @@ const processors: { readonly [T in ValueTypeName]: Processors<T> } = {
   FORWARDED_COMMAND: forwardedCommandCommands,
   REQUEST_BATCH: requestBatchCommands,
   TIMELINE: timelineCommands,
+  FLEET: fleetCommands,
+  FLEET_COPY: fleetCopyCommands,
 };
 
 const findProcessor = compileLookup(processors as unknown as Record<string, Record<string, AnyProcessor>>);

@@ -34,6 +34,8 @@ function add(p: Processing, { value }: Command): Rejection | undefined {
   const announced = { partitionCount, previousCount, routedCount: p.routing.partitionCount, level: p.state.partition.level };
   distribute(p, 'PARTITION_ADDITION', 'ANNOUNCE', key, valueTypes.PARTITION_ADDITION.codec.complete(announced));
   copySuspensions(p, previousCount);
+  const fleet = p.state.fleet.value;
+  if (fleet !== undefined) distributeAfter(p, previousCount, 'FLEET', 'DISTRIBUTE', p.nextKey(), fleet);
   p.effects.push({ kind: 'partitionsChanged' });
   return undefined;
 }

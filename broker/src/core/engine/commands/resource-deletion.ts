@@ -4,7 +4,10 @@
  */
 import { wireKey } from '../../protocol/key.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
-import { acknowledge, answerWhenDistributed, distribute, isProcessedDistribution } from '../lifecycle/distribution.ts';
+import { isStored } from '../deployment/stored-deployments.ts';
+import { answerWhenCopied, definitionsChanged } from '../fleet/definitions.ts';
+import { refuseDecision } from '../fleet/membership.ts';
+import { acknowledge, distribute, isProcessedDistribution } from '../lifecycle/distribution.ts';
 import { closeStartSubscriptions, deleteProcessWhenUnused, openStartSubscriptions } from '../lifecycle/process-definition.ts';
 import type { Processing, Processors } from '../processing.ts';
 
@@ -16,17 +19,27 @@ export const resourceDeletionCommands: Processors<'RESOURCE_DELETION'> = {
 
 function decide(p: Processing, command: Command): Rejection | undefined {
   const { resourceKey } = command.value;
+  const elsewhere = refuseDecision(p);
+  if (elsewhere !== undefined) return elsewhere;
   const name = wireKey(p.config.deploymentPartition, resourceKey);
-  if (!exists(p, resourceKey)) return rejection('NOT_FOUND', `Expected to delete resource but no resource found with key '${name}'`);
+  if (!isStored(p.state, resourceKey))
+    return rejection('NOT_FOUND', `Expected to delete resource but no resource found with key '${name}'`);
   if (p.state.elements.instanceCount(resourceKey) > 0)
     return rejection('INVALID_STATE', `Expected to delete resource with key '${name}' but there are still running instances`);
-  const key = p.nextKey();
-  const deleting = p.emit('RESOURCE_DELETION', 'DELETING', key, command.value);
-  deleteResource(p, resourceKey);
-  p.emit('RESOURCE_DELETION', 'DELETED', key, command.value);
-  distribute(p, 'RESOURCE_DELETION', 'DELETE', key, command.value);
-  answerWhenDistributed(p, deleting);
+  const deleting = deleteEverywhere(p, command.value);
+  definitionsChanged(p);
+  answerWhenCopied(p, deleting);
   return undefined;
+}
+
+/** On the deployment partition: deletes a definition on all partitions. Returns the first event. */
+export function deleteEverywhere(p: Processing, value: Command['value']): Command {
+  const key = p.nextKey();
+  const deleting = p.emit('RESOURCE_DELETION', 'DELETING', key, value);
+  deleteResource(p, value.resourceKey);
+  p.emit('RESOURCE_DELETION', 'DELETED', key, value);
+  distribute(p, 'RESOURCE_DELETION', 'DELETE', key, value);
+  return deleting;
 }
 
 /**
@@ -41,15 +54,6 @@ function deleteDistributed(p: Processing, command: Command): Rejection | undefin
   }
   acknowledge(p, command.key);
   return undefined;
-}
-
-function exists(p: Processing, key: number): boolean {
-  return (
-    p.state.definitions.get(key)?.state === 'ACTIVE' ||
-    p.state.decisions.requirements.get(key) !== undefined ||
-    p.state.forms.get(key) !== undefined ||
-    p.state.resources.get(key) !== undefined
-  );
 }
 
 function deleteResource(p: Processing, key: number): void {

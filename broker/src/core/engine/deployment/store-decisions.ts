@@ -4,6 +4,7 @@
  */
 import type { Value } from '../../protocol/value-types.ts';
 import { digest } from '../digest.ts';
+import { skippedVersions } from '../fleet/membership.ts';
 import type { Processing } from '../processing.ts';
 import type { FoundGraph } from './read-resources.ts';
 
@@ -48,10 +49,11 @@ function repeated({ duplicate: _, ...metadata }: Value<'DECISION'>): DecisionMet
 /** DECISION_REQUIREMENTS CREATED and DECISION CREATED for each decision. */
 export function newGraph(p: Processing, { resource, graph }: FoundGraph, tenantId: string, deploymentKey: number): DecisionsMetadata {
   const { requirementsVersions, versions } = p.state.decisions;
+  const latest = requirementsVersions.latest(tenantId, graph.id);
   const metadata: GraphMetadata = {
     decisionRequirementsId: graph.id,
     decisionRequirementsName: graph.name,
-    decisionRequirementsVersion: (requirementsVersions.latest(tenantId, graph.id)?.value.decisionRequirementsVersion ?? 0) + 1,
+    decisionRequirementsVersion: (latest?.value.decisionRequirementsVersion ?? 0) + 1 + skippedVersions(p, latest),
     decisionRequirementsKey: p.nextKey(),
     namespace: graph.namespace,
     resourceName: resource.resourceName,
@@ -62,7 +64,7 @@ export function newGraph(p: Processing, { resource, graph }: FoundGraph, tenantI
   const decisions = [...graph.decisions.values()].map((decision) => ({
     decisionId: decision.id,
     decisionName: decision.name,
-    version: (versions.latest(tenantId, decision.id)?.value.version ?? 0) + 1,
+    version: (versions.latest(tenantId, decision.id)?.value.version ?? 0) + 1 + skippedVersions(p, versions.latest(tenantId, decision.id)),
     decisionKey: p.nextKey(),
     decisionRequirementsId: graph.id,
     decisionRequirementsKey: metadata.decisionRequirementsKey,

@@ -4,6 +4,7 @@
  */
 import type { Value } from '../../protocol/value-types.ts';
 import { digest } from '../digest.ts';
+import { skippedVersions } from '../fleet/membership.ts';
 import type { Processing } from '../processing.ts';
 import type { FileValue, VersionedFiles } from '../state/versioned-files.ts';
 import type { FoundFile } from './read-resources.ts';
@@ -27,13 +28,14 @@ export function latestVersion<V extends FileValue>(files: VersionedFiles<V>, { i
  * of its own.
  */
 export function nextVersion<V extends FileValue>(
+  p: Processing,
   files: VersionedFiles<V>,
   { resource, id, versionTag }: FoundFile,
   tenantId: string,
   deploymentKey: number,
 ) {
   return {
-    version: files.nextVersion(tenantId, id),
+    version: files.nextVersion(tenantId, id) + skippedVersions(p, files.versions.latest(tenantId, id)),
     resourceName: resource.resourceName,
     checksum: digest(resource.resource),
     isDuplicate: false,
@@ -48,7 +50,7 @@ type FormMetadata = Value<'DEPLOYMENT'>['formMetadata'][number];
 
 /** FORM CREATED. */
 export function newForm(p: Processing, found: FoundFile, tenantId: string, deploymentKey: number): FormMetadata {
-  const metadata = { formId: found.id, formKey: p.nextKey(), ...nextVersion(p.state.forms, found, tenantId, deploymentKey) };
+  const metadata = { formId: found.id, formKey: p.nextKey(), ...nextVersion(p, p.state.forms, found, tenantId, deploymentKey) };
   storeForm(p, metadata, found.resource.resource);
   return metadata;
 }
@@ -63,7 +65,7 @@ type ResourceMetadata = Value<'DEPLOYMENT'>['resourceMetadata'][number];
 
 /** RESOURCE CREATED. */
 export function newResource(p: Processing, found: FoundFile, tenantId: string, deploymentKey: number): ResourceMetadata {
-  const metadata = { resourceId: found.id, resourceKey: p.nextKey(), ...nextVersion(p.state.resources, found, tenantId, deploymentKey) };
+  const metadata = { resourceId: found.id, resourceKey: p.nextKey(), ...nextVersion(p, p.state.resources, found, tenantId, deploymentKey) };
   storeResource(p, metadata, found.resource.resource);
   return metadata;
 }

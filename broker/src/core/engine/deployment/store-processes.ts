@@ -5,6 +5,7 @@
 import { isProblem } from '../../protocol/problem.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { digest } from '../digest.ts';
+import { skippedVersions } from '../fleet/membership.ts';
 import { renewStartSubscriptions } from '../lifecycle/process-definition.ts';
 import type { Processing } from '../processing.ts';
 import type { FoundProcess } from './read-resources.ts';
@@ -33,7 +34,7 @@ export function sameProcess(p: Processing, { process }: FoundProcess, tenantId: 
 export function newProcess(p: Processing, { resource, process }: FoundProcess, tenantId: string, deploymentKey: number): Metadata {
   const metadata: Metadata = {
     bpmnProcessId: process.id,
-    version: p.state.definitions.nextVersion(tenantId, process.id),
+    version: p.state.definitions.nextVersion(tenantId, process.id) + skippedVersions(p, p.state.definitions.latest(tenantId, process.id)),
     processDefinitionKey: p.nextKey(),
     resourceName: resource.resourceName,
     checksum: digest(resource.resource),

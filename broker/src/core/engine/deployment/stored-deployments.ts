@@ -1,5 +1,6 @@
-/** Makes deployments from what is stored, for partitions that are new. */
+/** Makes deployments from what is stored, for partitions that are new and for the other clusters of a fleet. */
 import { type Value, valueTypes } from '../../protocol/value-types.ts';
+import { digest } from '../digest.ts';
 import type { State } from '../state/state.ts';
 
 type Deployment = Value<'DEPLOYMENT'>;
@@ -17,6 +18,16 @@ export function definitionKeys({ definitions, decisions, forms, resources }: Sta
   const active = [...definitions.table.entries()].filter(([, { state }]) => state === 'ACTIVE');
   const others = [decisions.requirements, forms.table, resources.table].flatMap((table) => [...table.entries()].map(([key]) => key));
   return [...active.map(([key]) => key), ...others].sort((left, right) => left - right);
+}
+
+/** Whether a key is among the {@link definitionKeys}. */
+export function isStored(state: State, key: number): boolean {
+  return storedDefinition(state, key) !== undefined;
+}
+
+/** Differs between clusters that have other definitions. */
+export function definitionsDigest(state: State): string {
+  return digest(Uint8Array.from(definitionKeys(state).join(), (character) => character.charCodeAt(0)));
 }
 
 /**

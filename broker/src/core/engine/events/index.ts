@@ -13,6 +13,7 @@ import {
   processEvents,
   resourceEvents,
 } from './deployment.ts';
+import { fleetEvents } from './fleet.ts';
 import { incidentEvents, jobBatchEvents, jobEvents, userTaskEvents } from './job.ts';
 import {
   messageEvents,
@@ -135,6 +136,8 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
     RESTORED: (state, { position, value }) => state.timeline.restored({ position, cutPosition: value.cutPosition }),
     RESUMED: (state) => state.timeline.resumed(),
   },
+  FLEET: fleetEvents,
+  FLEET_COPY: {},
 };
 
 const applierOf = compileLookup(appliers as Record<string, Record<string, Applier<ValueTypeName>>>);

@@ -58,10 +58,21 @@ export function distributeAfter<T extends ValueTypeName>(
  */
 export function answerWhenDistributed<T extends ValueTypeName>(p: Processing, record: RecordOf<T>): void {
   const distributionKey = p.state.distributions.newest();
-  const isLate = [...p.state.distributions.sent.entries()].some(([, sent]) => sent.retryAtMs - sent.sentAtMs > RETRY_FIRST_MS);
-  if (distributionKey === undefined || isLate) p.answer(record);
+  if (distributionKey === undefined || isLate(p)) p.answer(record);
   else if (p.command.requestId > 0)
     p.awaitedDistributions.add({ requestId: p.command.requestId, distributionKey, record: record as unknown as AnyRecord });
+}
+
+function isLate(p: Processing): boolean {
+  return [...p.state.distributions.sent.entries()].some(([, sent]) => sent.retryAtMs - sent.sentAtMs > RETRY_FIRST_MS);
+}
+
+/** The callers up to a revision wait no more for other clusters, but only for the partitions of this one. */
+export function releaseCallers(p: Processing, upTo: number): void {
+  for (const [number, { revision, ...caller }] of p.awaitedDistributions.all())
+    if (revision !== undefined && revision <= upTo) p.awaitedDistributions.set(number, caller);
+  if (isLate(p)) answerBefore(p, Number.MAX_SAFE_INTEGER);
+  else answerDistributed(p);
 }
 
 /** Answers the callers whose distributions have ended, with all that were decided before. */
@@ -70,8 +81,8 @@ export function answerDistributed(p: Processing): void {
 }
 
 function answerBefore(p: Processing, firstOpen: number): void {
-  for (const [number, { requestId, distributionKey, record }] of p.awaitedDistributions.all()) {
-    if (distributionKey >= firstOpen) continue;
+  for (const [number, { requestId, distributionKey, revision, record }] of p.awaitedDistributions.all()) {
+    if (distributionKey >= firstOpen || revision !== undefined) continue;
     p.awaitedDistributions.delete(number);
     p.answerTo(requestId, record as RecordOf<ValueTypeName>);
   }

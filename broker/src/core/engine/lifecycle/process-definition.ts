@@ -6,6 +6,7 @@ import type { ExecutableElement, ExecutableProcess } from '../../model/executabl
 import { firstDueMs } from '../../model/time/timer-value.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { scopeOf, stringOf } from '../expressions.ts';
+import { isHome } from '../fleet/membership.ts';
 import type { Processing } from '../processing.ts';
 import type { ProcessRow } from '../state/definitions.ts';
 import type { Failure } from './element-context.ts';
@@ -72,7 +73,7 @@ function open(p: Processing, definition: ProcessRow, event: ExecutableElement): 
     case 'message':
       return openMessage(p, definition, event);
     case 'timer':
-      return startsOnce(p) ? openTimer(p, definition, event) : undefined;
+      return startsOnce(p) && isHome(p) ? openTimer(p, definition, event) : undefined;
     case 'conditional':
       return openCondition(p, definition, event);
     case 'signal':
@@ -110,11 +111,17 @@ function openCondition(p: Processing, definition: ProcessRow, event: ExecutableE
   p.emit('CONDITIONAL_SUBSCRIPTION', 'CREATED', p.nextKey(), { ...conditionOf(event), processDefinitionKey, bpmnProcessId, tenantId });
 }
 
-function openTimer(p: Processing, definition: ProcessRow, event: ExecutableElement): Failure | undefined {
+/** Opens a timer start event, unless it was due before `sinceMs`. */
+export function openTimer(
+  p: Processing,
+  definition: ProcessRow,
+  event: ExecutableElement,
+  sinceMs = Number.NEGATIVE_INFINITY,
+): Failure | undefined {
   const timer = timerOf(p, event, NO_SCOPE);
   if (isProblem(timer)) return timer;
   const dueDate = firstDueMs(timer, p.nowMs, p.state.partition.timeZone);
-  if (dueDate === undefined) return undefined;
+  if (dueDate === undefined || dueDate < sinceMs) return undefined;
   p.emit('TIMER', 'CREATED', p.nextKey(), {
     dueDate,
     targetElementId: event.id,

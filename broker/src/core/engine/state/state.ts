@@ -7,6 +7,7 @@ import { Decisions } from './decisions.ts';
 import { Definitions } from './definitions.ts';
 import { Distributions } from './distributions.ts';
 import { ElementInstances } from './element-instances.ts';
+import { FleetState } from './fleet.ts';
 import { InstancePages } from './instance-pages.ts';
 import { InstanceSizes } from './instance-sizes.ts';
 import { Incidents, Jobs, UserTasks } from './jobs.ts';
@@ -88,6 +89,7 @@ export class State {
   readonly decisions = new Decisions(this.undoLog);
   readonly batchOperations = new BatchOperations(this.undoLog);
   readonly timeline = new Timeline(this.undoLog);
+  readonly fleet = new FleetState(this.undoLog);
   /** The requests to other partitions that are repeated at a time. */
   readonly repeatIndexes: readonly { next(): number | undefined }[] = [
     this.messageSubscriptions.offers,

@@ -118,6 +118,7 @@ const COMPLETIONS: Readonly<Record<TableName, Complete | undefined>> = {
   'acknowledged-requests': undefined,
   'called-instances': undefined,
   timeline: undefined,
+  fleet: keeping('FLEET'),
 };
 
 /** Returns a row of the store with all members that this release expects. Whoever reads stored rows calls it. */

@@ -57,6 +57,7 @@ export const TABLES = {
   timeline: 72,
   suspensions: 95,
   'held-commands': 96,
+  fleet: 80,
 } as const;
 
 export type TableName = keyof typeof TABLES;

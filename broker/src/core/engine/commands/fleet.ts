@@ -1,0 +1,193 @@
+/** Processors of FLEET. All but DISTRIBUTE run on the deployment partition, and answer with the last FLEET CHANGED. */
+import { entryOf, type FleetEntry, type FleetList, isNewerList } from '../../protocol/fleet-list.ts';
+import { isProblem } from '../../protocol/problem.ts';
+import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
+import { settled, withEra } from '../../protocol/text-owner.ts';
+import { fleet } from '../../protocol/values/fleet.ts';
+import { definitionsDigest } from '../deployment/stored-deployments.ts';
+import { changeFleet, storeFleet } from '../fleet/change.ts';
+import { activated, drained, type EntryChange, lost, promoted, refuseRemoval, updated, weighed } from '../fleet/list-changes.ts';
+import { clusterIdOf, FORCED_SKIP, isHome, refuseDecision, timelineOf } from '../fleet/membership.ts';
+import { giveUpHome, takeHome } from '../fleet/succession.ts';
+import { acknowledge, answerWhenDistributed, isProcessedDistribution, releaseCallers } from '../lifecycle/distribution.ts';
+import type { Processing, Processor, Processors } from '../processing.ts';
+
+type Command = RecordOf<'FLEET'>;
+type Fleet = Command['value'];
+/** `known` is what the partition knows, and `asked` the value of the command. */
+type MemberProcessor = (p: Processing, known: Fleet, asked: Fleet) => Rejection | undefined;
+
+export const fleetCommands: Processors<'FLEET'> = {
+  JOIN: join,
+  ADOPT: asMember(adopt),
+  FORCE: asMember(force),
+  ADD: asHome(add),
+  WEIGH: asHome(changing(weighed)),
+  DRAIN: asHome(changing(drained)),
+  ACTIVATE: asHome(changing(activated)),
+  LOSE: asHome(changing(lost)),
+  UPDATE: asHome(changing(updated)),
+  PROMOTE: asHome(atSameList(changing(promoted))),
+  SETTLE: asHome(atSameList((p, { list }, { cluster }) => decide(p, list, settled(list, cluster.id, list.era)))),
+  REMOVE: asHome(atSameList(remove)),
+  HAND_OVER: asHome(atSameList(handOver)),
+  RELEASE(p, { value }) {
+    releaseCallers(p, value.revision);
+    p.answer(p.compose('FLEET', 'CHANGED', -1, p.state.fleet.value ?? {}));
+    return undefined;
+  },
+  DISTRIBUTE(p, { key, value }) {
+    if (!isProcessedDistribution(p, key)) storeFleet(p, key, value);
+    acknowledge(p, key);
+    return undefined;
+  },
+};
+
+function asMember(processor: MemberProcessor): Processor<'FLEET'> {
+  return (p, { value }) => {
+    const known = p.state.fleet.value;
+    if (known === undefined || known.list.fleetId !== value.list.fleetId)
+      return rejection('INVALID_STATE', `Expected cluster ${clusterIdOf(p.config)} to be in fleet ${value.list.fleetId}, but it is not`);
+    return processor(p, known, value) ?? answer(p);
+  };
+}
+
+function asHome(processor: MemberProcessor): Processor<'FLEET'> {
+  return asMember((p, known, asked) => refuseDecision(p) ?? processor(p, known, asked));
+}
+
+/** For what was decided from the reports of clusters. They say nothing about another list. */
+function atSameList(processor: MemberProcessor): MemberProcessor {
+  return (p, known, asked) =>
+    asked.listVersion === known.list.version
+      ? processor(p, known, asked)
+      : rejection(
+          'INVALID_STATE',
+          `Expected version ${asked.listVersion} of the list of clusters, but it has changed meanwhile: try again`,
+        );
+}
+
+function answer(p: Processing): undefined {
+  answerWhenDistributed(p, p.compose('FLEET', 'CHANGED', -1, p.state.fleet.value ?? {}));
+}
+
+/** The first list wins. A member answers with its own list, so two callers who found a fleet at once get the same. */
+function join(p: Processing, { value: { list, succession, identity, digest } }: Command): Rejection | undefined {
+  const clusterId = clusterIdOf(p.config);
+  const known = p.state.fleet.list;
+  if (known !== undefined && (known.fleetId === list.fleetId || entryOf(known, clusterId) !== undefined)) return answer(p);
+  const entry = entryOf(list, clusterId);
+  if (entry === undefined || entry.identity !== '')
+    return rejection('INVALID_STATE', `Expected a list with a free place for cluster ${clusterId}, but it has none`);
+  if (digest !== definitionsDigest(p.state))
+    return rejection(
+      'INVALID_STATE',
+      `Expected the definitions of cluster ${clusterId} to stay as they were, but they have changed: try again`,
+    );
+  if (list.homeId === clusterId) {
+    const own = { ...entry, identity, timeline: timelineOf(p.state) };
+    const revision = p.nextKey();
+    if (!isHome(p)) takeHome(p, succession);
+    const first = { ...withEntry(list, own), version: list.version + 1 };
+    changeFleet(p, { ...fleet.codec.initial, list: first, identity, revision, knownRevision: revision });
+  } else {
+    giveUpHome(p);
+    changeFleet(p, { ...fleet.codec.initial, list, succession, identity });
+  }
+  return answer(p);
+}
+
+function adopt(p: Processing, known: Fleet, { list, succession }: Fleet): undefined {
+  if (!isNewerList(list, known.list)) return;
+  const wasHome = isHome(p);
+  const becomesHome = list.homeId === clusterIdOf(p.config);
+  if (wasHome && !becomesHome) giveUpHome(p);
+  // The revisions of two epochs cannot be compared, and the cluster may have definitions that the forced home lacks.
+  const isForced = list.epoch !== known.list.epoch || list.forcedBy !== known.list.forcedBy;
+  changeFleet(p, { list, succession, ...(isForced && !becomesHome ? { revision: 0, knownRevision: 0 } : {}) });
+  if (!becomesHome || (wasHome && !succession.hasTimers)) return;
+  if (wasHome) giveUpHome(p);
+  // A restored cluster may read here that it was the home. It changes the list only after a force.
+  const taken = takeHome(p, succession);
+  if (refuseDecision(p) === undefined) changeFleet(p, { list: { ...list, version: list.version + 1 }, succession: taken, isBehind: false });
+}
+
+/** `asked.list` is the newest one that the caller has found, and `asked.revision` a key above those of all clusters. */
+function force(p: Processing, known: Fleet, asked: Fleet): Rejection | undefined {
+  const clusterId = clusterIdOf(p.config);
+  const { list, succession } = isNewerList(asked.list, known.list) ? asked : known;
+  const entry = entryOf(list, clusterId);
+  if (entry?.identity !== known.identity) return unknownCluster(clusterId);
+  const timeline = timelineOf(p.state);
+  if (list === known.list && refuseDecision(p) === undefined) return undefined;
+  const firstKey = Math.max(asked.revision, p.nextKey());
+  p.state.partition.useKey(firstKey);
+  if (isHome(p) && succession.hasTimers) giveUpHome(p);
+  const taken = isHome(p) && !succession.hasTimers ? succession : takeHome(p, succession);
+  const skipped = { ...list, version: list.version + FORCED_SKIP, era: list.era + FORCED_SKIP };
+  const own =
+    entry.state === 'lost' || entry.timeline !== timeline ? (activated(entry, { ...entry, timeline }, skipped) as FleetEntry) : entry;
+  const forced = {
+    ...withEntry(skipped, own),
+    version: skipped.version + 1,
+    epoch: list.epoch + 1,
+    forcedBy: clusterId,
+    homeId: clusterId,
+  };
+  const next = { list: withEra(skipped, forced), succession: { ...taken, firstKey } };
+  changeFleet(p, { ...next, revision: firstKey, knownRevision: firstKey, isBehind: false });
+  return undefined;
+}
+
+function add(p: Processing, { list }: Fleet, { cluster }: Fleet): Rejection | undefined {
+  const { id, addresses, site, isForeign } = cluster;
+  const entry = entryOf(list, id);
+  if (entry === undefined) {
+    const state = isForeign ? 'active' : 'joining';
+    return decide(p, list, withEntry(list, { ...cluster, identity: '', state, joinedAt: list.version + 1, formerSets: [] }));
+  }
+  const isSame = entry.identity === '' ? entry.addresses.some((one) => addresses.includes(one)) : entry.identity === cluster.identity;
+  if (isSame && entry.isForeign === isForeign) return decide(p, list, withEntry(list, { ...entry, addresses, site }));
+  return rejection(
+    'ALREADY_EXISTS',
+    `Expected a new cluster id, but the clusters at ${entry.addresses[0]} and ${addresses[0]} both have the id ${id}: start the new one with another --cluster-id and an empty data folder, or add it as a foreign cluster`,
+  );
+}
+
+function changing(change: EntryChange): MemberProcessor {
+  return (p, { list }, { cluster }) => {
+    const entry = entryOf(list, cluster.id);
+    const changed = entry === undefined ? unknownCluster(cluster.id) : change(entry, cluster, list);
+    return isProblem<Rejection>(changed) ? changed : decide(p, list, withEntry(list, changed));
+  };
+}
+
+function remove(p: Processing, { list }: Fleet, { cluster }: Fleet): Rejection | undefined {
+  const entry = entryOf(list, cluster.id);
+  if (entry === undefined) return undefined;
+  return refuseRemoval(entry, list) ?? decide(p, list, { ...list, clusters: list.clusters.filter((one) => one !== entry) });
+}
+
+/** One step closes the timers and ends the deployments here, so nothing happens twice. The next home has all definitions. */
+function handOver(p: Processing, { list, succession, revision }: Fleet, asked: Fleet): Rejection | undefined {
+  const entry = entryOf(list, asked.cluster.id);
+  if (entry?.state !== 'active' || entry.isForeign || entry.id === list.homeId || asked.revision !== revision)
+    return rejection('INVALID_STATE', `Expected cluster ${asked.cluster.id} to be active and to have all deployments, but it is not so`);
+  const handed = { ...succession, ...giveUpHome(p) };
+  changeFleet(p, { list: { ...list, version: list.version + 1, homeId: entry.id }, succession: handed });
+  return undefined;
+}
+
+/** Makes a list the next version, unless it says the same as the present one. */
+function decide(p: Processing, before: FleetList, after: FleetList): undefined {
+  if (JSON.stringify(after) !== JSON.stringify(before))
+    changeFleet(p, { list: withEra(before, { ...after, version: before.version + 1 }) });
+}
+
+function withEntry(list: FleetList, entry: FleetEntry): FleetList {
+  return { ...list, clusters: [...list.clusters.filter(({ id }) => id !== entry.id), entry].sort((left, right) => left.id - right.id) };
+}
+
+function unknownCluster(clusterId: number): Rejection {
+  return rejection('NOT_FOUND', `Expected to find cluster ${clusterId} in the fleet, but there is none: 'millrace clusters' lists them`);
+}

@@ -1,0 +1,14 @@
+/** Appliers of FLEET. */
+import type { Appliers } from './applier.ts';
+
+export const fleetEvents: Appliers<'FLEET'> = {
+  CHANGED(state, { key, value }) {
+    state.fleet.change(value);
+    // Any cluster can become the home, and its definitions must then get higher keys than all that there were.
+    if (state.ownsDefinitions) state.partition.useKey(value.knownRevision);
+    else state.distributions.receive(key);
+    const { versions } = state.definitions;
+    for (const { name, highest } of value.succession.deletedVersions)
+      if (highest > (versions.get(name)?.highest ?? 0)) versions.put(name, { highest });
+  },
+};

@@ -1,0 +1,21 @@
+/** The one way in which a partition's knowledge of its fleet changes. */
+import { type RecordOf } from '../../protocol/record.ts';
+import type { Value } from '../../protocol/value-types.ts';
+import { fleet } from '../../protocol/values/fleet.ts';
+import { distribute } from '../lifecycle/distribution.ts';
+import type { Processing } from '../processing.ts';
+
+/** On the deployment partition: changes some members, on all partitions. Returns the event. */
+export function changeFleet(p: Processing, changes: Partial<Value<'FLEET'>>): RecordOf<'FLEET'> {
+  const key = p.nextKey();
+  const value = { ...(p.state.fleet.value ?? fleet.codec.initial), ...changes };
+  distribute(p, 'FLEET', 'DISTRIBUTE', key, value);
+  return storeFleet(p, key, value);
+}
+
+/** On any partition: takes over what the deployment partition has decided. `key` is that of the distribution. */
+export function storeFleet(p: Processing, key: number, value: Value<'FLEET'>): RecordOf<'FLEET'> {
+  const changed = p.emitWhole('FLEET', 'CHANGED', key, value);
+  p.effects.push({ kind: 'fleetChanged', isAwaited: false });
+  return changed;
+}

@@ -1,0 +1,55 @@
+/** The place of this cluster in its fleet, as processors ask for it. */
+import { entryOf } from '../../protocol/fleet-list.ts';
+import { noCreates, notHome, restoredHome } from '../../protocol/fleet-refusals.ts';
+import { PARTITIONS_PER_CLUSTER } from '../../protocol/key.ts';
+import type { Rejection } from '../../protocol/record.ts';
+import type { EngineConfig, Processing } from '../processing.ts';
+import type { State } from '../state/state.ts';
+
+/** What a forced home adds to versions of definitions, to the version of the list and to the era. */
+export const FORCED_SKIP = 1_000;
+
+export function clusterIdOf({ partition }: EngineConfig): number {
+  return Math.floor(partition / PARTITIONS_PER_CLUSTER);
+}
+
+/** Whether this cluster decides deployments and fires timer start events. One that is in no fleet does. */
+export function isHome(p: Processing): boolean {
+  const { list } = p.state.fleet;
+  return list === undefined || list.homeId === clusterIdOf(p.config);
+}
+
+/** Why this cluster takes no new process instance from a client. Undefined if it does. */
+export function refuseCreate(p: Processing): Rejection | undefined {
+  const { value } = p.state.fleet;
+  if (value === undefined) return undefined;
+  const clusterId = clusterIdOf(p.config);
+  const state = entryOf(value.list, clusterId)?.state;
+  if (state === undefined) return noCreates(clusterId, 'was removed from its fleet');
+  if (state !== 'active') return noCreates(clusterId, state === 'lost' ? 'was declared lost' : `is ${state}`);
+  return value.isBehind ? noCreates(clusterId, 'lacks deployments of its fleet') : undefined;
+}
+
+/** On the deployment partition: why it cannot decide about definitions or the list. Undefined if it can. */
+export function refuseDecision(p: Processing): Rejection | undefined {
+  const { list } = p.state.fleet;
+  if (list === undefined) return undefined;
+  const clusterId = clusterIdOf(p.config);
+  if (list.homeId !== clusterId) return notHome(clusterId, list);
+  return entryOf(list, clusterId)?.timeline === timelineOf(p.state) ? undefined : restoredHome(clusterId);
+}
+
+/** The timeline of a cluster, from the state of its deployment partition. */
+export function timelineOf(state: State): number {
+  return state.timeline.lastRestore?.position ?? 0;
+}
+
+/**
+ * How many numbers the next version of a definition leaves out. A home that was replaced by force may have given out
+ * numbers that this one has never seen. `latest`: the latest version, if there is one.
+ */
+export function skippedVersions(p: Processing, latest: { readonly value: { readonly deploymentKey: number } } | undefined): number {
+  const { value } = p.state.fleet;
+  if (value === undefined || (latest !== undefined && latest.value.deploymentKey > value.succession.firstKey)) return 0;
+  return FORCED_SKIP * (value.list.epoch - 1);
+}

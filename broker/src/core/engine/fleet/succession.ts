@@ -1,0 +1,56 @@
+/** What goes from one home to the next: the timer start events, and the version numbers that must not be used again. */
+import type { Value } from '../../protocol/value-types.ts';
+import { openTimer } from '../lifecycle/process-definition.ts';
+import type { Processing } from '../processing.ts';
+import type { State } from '../state/state.ts';
+import { tenantNames } from '../state/tenant-names.ts';
+
+type Succession = Value<'FLEET'>['succession'];
+
+/**
+ * A home that got no timers cannot know which have fired. It takes a date that is older than this for one that has.
+ * Milliseconds.
+ */
+const MISSED_DATE_MS_MAX = 24 * 3_600_000;
+
+const idName = tenantNames();
+
+/** The keys of the open timer start events. */
+export function startTimerKeys({ definitions, timers }: State): readonly number[] {
+  return [...definitions.table.entries()].flatMap(([key]) => timers.ofProcess(key)).sort((left, right) => left - right);
+}
+
+/** Closes the timer start events of a cluster that stops being the home. Returns what the next one needs. */
+export function giveUpHome(p: Processing): Omit<Succession, 'firstKey'> {
+  const timers = startTimerKeys(p.state).flatMap((key) => {
+    const row = p.state.timers.get(key);
+    if (row === undefined) return [];
+    const { processDefinitionKey, targetElementId, dueDate, repetitions } = p.emit('TIMER', 'CANCELED', key, row.value).value;
+    return [{ processDefinitionKey, targetElementId, dueDate, repetitions }];
+  });
+  const { definitions } = p.state;
+  const active = [...definitions.table.entries()].filter(([, { state }]) => state === 'ACTIVE');
+  const kept = new Set(active.map(([, { value }]) => `${value.version} ${idName(value.tenantId, value.bpmnProcessId)}`));
+  const deletedVersions = [...definitions.versions.entries()]
+    .filter(([name, { highest }]) => !kept.has(`${highest} ${name}`))
+    .map(([name, { highest }]) => ({ name, highest }))
+    .sort((left, right) => (left.name < right.name ? -1 : 1));
+  return { hasTimers: true, timers, deletedVersions };
+}
+
+/** Opens the timer start events of a cluster that becomes the home. Returns the succession without what is used up. */
+export function takeHome(p: Processing, { firstKey, hasTimers, timers }: Succession): Succession {
+  const { definitions } = p.state;
+  for (const timer of timers) {
+    const definition = definitions.get(timer.processDefinitionKey);
+    if (definition?.state === 'ACTIVE') p.emit('TIMER', 'CREATED', p.nextKey(), { ...timer, tenantId: definition.value.tenantId });
+  }
+  if (!hasTimers) {
+    for (const [key, row] of [...definitions.table.entries()].sort(([left], [right]) => left - right)) {
+      if (definitions.latest(row.value.tenantId, row.value.bpmnProcessId)?.value.processDefinitionKey !== key) continue;
+      for (const event of p.models.process(key).root.startEvents)
+        if (event.trigger?.kind === 'timer') openTimer(p, row, event, p.nowMs - MISSED_DATE_MS_MAX);
+    }
+  }
+  return { firstKey, hasTimers: false, timers: [], deletedVersions: [] };
+}

@@ -1,0 +1,28 @@
+/** The list of the clusters of a fleet, as the engine, brokers and proxies read it. `fleet.proto` explains its members. */
+import type { FieldValue } from './field.ts';
+import type { clusterEntry, clusterList } from './values/fleet.ts';
+
+export type FleetList = FieldValue<typeof clusterList>;
+export type FleetEntry = FieldValue<typeof clusterEntry>;
+
+/** Cluster ids are below this. */
+export const CLUSTERS_MAX = 16;
+
+/** Whether `list` replaces `known`, which must be of the same fleet. */
+export function isNewerList(list: FleetList, known: FleetList | undefined): boolean {
+  return known === undefined || (list.epoch - known.epoch || list.forcedBy - known.forcedBy || list.version - known.version) > 0;
+}
+
+export function entryOf(list: FleetList, clusterId: number): FleetEntry | undefined {
+  return list.clusters.find(({ id }) => id === clusterId);
+}
+
+/** The ids of the clusters that own texts in the era of the list, ascending. There is at least one. */
+export function ownersOf(list: FleetList): readonly number[] {
+  return list.clusters.filter(({ state, isForeign }) => state === 'active' && !isForeign).map(({ id }) => id);
+}
+
+/** Whether the link carries commands to a cluster and from it. */
+export function isLinked({ state, isForeign, identity }: FleetEntry): boolean {
+  return !isForeign && state !== 'lost' && identity !== '';
+}

@@ -1,0 +1,114 @@
+/** Records of a cluster in a fleet: the list of clusters, and the definitions that the home sends. */
+import { bytes, definitionKey, flag, int, list, shape, text, word } from '../field.ts';
+import { valueType } from '../value-type.ts';
+
+/** The feature level from which a cluster can be a member of a fleet. */
+export const FLEET_LEVEL = 2;
+
+/** See `ClusterEntry` in `fleet.proto`. */
+export const clusterEntry = shape({
+  id: int(),
+  identity: text(),
+  timeline: int(),
+  addresses: list(text()),
+  site: text(),
+  weight: int(100),
+  state: word(['joining', 'active', 'draining', 'lost'], 'joining'),
+  isForeign: flag(),
+  partitionCount: int(),
+  routedCount: int(),
+  joinedAt: int(),
+  formerSets: list(int()),
+});
+
+/** See `ClusterList` in `fleet.proto`. */
+export const clusterList = shape({
+  fleetId: text(),
+  epoch: int(1),
+  forcedBy: int(),
+  version: int(1),
+  homeId: int(),
+  keyClusterId: int(),
+  era: int(1),
+  clusters: list(clusterEntry),
+});
+
+/**
+ * What a home needs from the one before it. `firstKey`: definitions below it are older than the last forced home.
+ * `timers`: the open timer start events, while `hasTimers` says that the new home has not taken them yet.
+ * `deletedVersions`: processes whose highest version was deleted, so that its number is not used again.
+ */
+const succession = shape({
+  firstKey: int(),
+  hasTimers: flag(),
+  timers: list(shape({ processDefinitionKey: definitionKey(), targetElementId: text(), dueDate: int(), repetitions: int() })),
+  deletedVersions: list(shape({ name: text(), highest: int() })),
+});
+
+/**
+ * FLEET: what a partition knows of its fleet. CHANGED has all of it: `list` and `succession`, which the home decides;
+ * the `identity` of the own cluster; the `revision` of the home's definitions that the cluster has, and the highest one
+ * that it has heard of (`knownRevision`); and whether it takes no creates until it has that one (`isBehind`).
+ *
+ * - JOIN makes a cluster a member, if its definitions still have the `digest`. ADOPT brings it a newer list.
+ * - ADD, WEIGH, DRAIN, ACTIVATE, LOSE and REMOVE are what operators ask the home about `cluster`. FORCE goes to the new home.
+ * - UPDATE, PROMOTE, SETTLE and HAND_OVER are what the home does by itself when the other clusters are ready for it.
+ *   These and REMOVE name the `listVersion` for which that was seen.
+ * - RELEASE answers the deployments up to `revision`. DISTRIBUTE brings a change to the other partitions.
+ */
+export const fleet = valueType({
+  number: 221,
+  level: FLEET_LEVEL,
+  keyOwner: 'deployment',
+  intents: {
+    JOIN: 0,
+    ADOPT: 1,
+    ADD: 2,
+    WEIGH: 3,
+    DRAIN: 4,
+    ACTIVATE: 5,
+    LOSE: 6,
+    REMOVE: 7,
+    FORCE: 8,
+    UPDATE: 9,
+    PROMOTE: 10,
+    SETTLE: 11,
+    HAND_OVER: 12,
+    RELEASE: 13,
+    DISTRIBUTE: 14,
+    CHANGED: 15,
+  },
+  fields: {
+    list: clusterList,
+    succession,
+    identity: text(),
+    revision: int(),
+    knownRevision: int(),
+    isBehind: flag(),
+    cluster: clusterEntry,
+    listVersion: int(),
+    digest: text(),
+  },
+});
+
+/**
+ * FLEET_COPY: one step that brings the definitions of a cluster closer to those that the home `homeId` has at `revision`.
+ * It stores an encoded `deployment` with the keys of the home, or deletes `deletedKey`, or neither. The last step has the
+ * `digest` of all definitions. `isBehind`: the home has answered deployments that the cluster lacks.
+ */
+export const fleetCopy = valueType({
+  number: 222,
+  level: FLEET_LEVEL,
+  keyOwner: 'deployment',
+  intents: { APPLY: 0 },
+  fields: {
+    fleetId: text(),
+    epoch: int(),
+    homeId: int(),
+    revision: int(),
+    deployment: bytes(),
+    deletedKey: definitionKey(),
+    digest: text(),
+    isBehind: flag(),
+  },
+});
