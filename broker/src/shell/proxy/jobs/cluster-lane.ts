@@ -79,13 +79,16 @@ export class ClusterLane implements OfferListener {
   }
 
   withdraw(): void {
+    // Without this, a near cluster with a trickle of jobs could always be quicker than a far one with a backlog.
+    if (this.#hasDelivered || this.#askedAtMs !== undefined) this.hasBacklog = true;
     this.#offer?.withdraw();
     this.#reset();
   }
 
-  /** Ends the offer for good. */
+  /** Its cluster is down, or has left the fleet. */
   close(): void {
     this.withdraw();
+    this.hasBacklog = false;
     this.#cancelPause?.();
     this.#cancelPause = undefined;
   }
@@ -128,8 +131,6 @@ export class ClusterLane implements OfferListener {
   }
 
   #reset(): void {
-    // Without this, a near cluster with a trickle of jobs could always be quicker than a far one with a backlog.
-    if (this.#hasDelivered) this.hasBacklog = true;
     this.#hasDelivered = false;
     this.#offer = undefined;
     this.#askedAtMs = undefined;

@@ -15,9 +15,11 @@ import type { ClusterJobs, RelayedJob } from './cluster-jobs.ts';
 import { ClusterLane, type LaneHost, OFFER_CREDITS_MAX, PATIENCE_MS_MAX } from './cluster-lane.ts';
 
 /** How long parked jobs, and offers that have brought jobs, wait for a credit, ms. */
-export const LINGER_MS = 50;
+const LINGER_MS = 50;
 /** How long offers that have brought nothing wait for the next poll, ms. Workers pause for less between two polls. */
-export const IDLE_LINGER_MS = 1_000;
+const IDLE_LINGER_MS = 1_000;
+/** How long an offer that nobody needs waits for its answer, which tells the backlog and the distance of its cluster, ms. */
+const UNANSWERED_MS_MAX = 10_000;
 /** A job is parked for this part of its lease at most. */
 const LEASE_PART_MAX = 0.1;
 /** Time between two looks at what has waited too long, ms. */
@@ -97,8 +99,7 @@ export class DemandKind {
   /** Must be called when the clusters or their health have changed. */
   setClusters(clusters: readonly ClusterJobs[]): void {
     for (const lane of this.#lanes) {
-      if (!clusters.includes(lane.cluster)) lane.close();
-      else if (!lane.cluster.isUp) lane.withdraw();
+      if (!clusters.includes(lane.cluster) || !lane.cluster.isUp) lane.close();
     }
     this.#lanes = clusters.map((cluster) => this.#lanes.find((lane) => lane.cluster === cluster) ?? new ClusterLane(cluster, this.#host));
     this.#schedule();
@@ -119,11 +120,16 @@ export class DemandKind {
     };
   }
 
-  /** Gives back what it holds, unless somebody waits for jobs. */
+  /** Gives back what it holds, unless somebody waits for jobs. A cluster whose answer is overdue keeps its offer. */
   release(): void {
+    const nowMs = this.#host.nowMs();
+    this.#release((lane) => lane.silentMs(nowMs) < lane.patienceMs);
+  }
+
+  #release(mayEnd: (lane: ClusterLane) => boolean): void {
     if (this.#credits > 0) return;
     this.#giveBackParked(Number.POSITIVE_INFINITY);
-    for (const lane of this.#lanes) lane.withdraw();
+    for (const lane of this.#lanes) if (mayEnd(lane)) lane.withdraw();
   }
 
   #close(waiter: Waiter): void {
@@ -242,11 +248,12 @@ export class DemandKind {
     const nowMs = this.#host.nowMs();
     this.#giveBackParked(nowMs - Math.min(LINGER_MS, this.#host.selection.timeoutMs * LEASE_PART_MAX));
     const isIdle = this.#wantedAtMs - this.#arrivedAtMs >= IDLE_LINGER_MS;
-    if (nowMs - this.#wantedAtMs >= (isIdle ? IDLE_LINGER_MS : LINGER_MS)) this.release();
+    if (nowMs - this.#wantedAtMs >= (isIdle ? IDLE_LINGER_MS : LINGER_MS))
+      this.#release((lane) => lane.silentMs(nowMs) < 0 || lane.silentMs(nowMs) > UNANSWERED_MS_MAX);
     this.#schedule();
   }
 
-  /** Their clusters come first when there are credits again. */
+  /** Their clusters get credits of their own when there are credits again. */
   #giveBackParked(untilMs: number): void {
     const kept = this.#parked.findIndex(({ sinceMs }) => sinceMs > untilMs);
     const due = this.#parked.splice(0, kept < 0 ? this.#parked.length : kept);
