@@ -2,6 +2,7 @@
  * The client: options, environment and defaults become a transport, and every RPC becomes a method
  * on top of it.
  */
+
 import type { ChannelOptions } from '@grpc/grpc-js';
 import { parseAddress } from './address.ts';
 import { createAuthenticator } from './auth.ts';
@@ -33,6 +34,7 @@ import { type RestSettings, withQuestionDefaults } from './questions/rest-calls.
 import { CALL_OPTION_NAMES, withCheckedRequests } from './request-fields.ts';
 import { createResourceCommands, type ResourceCommands } from './resource-commands.ts';
 import { retryPolicy } from './retry.ts';
+import { createSuspensionCommands, type SuspensionCommands } from './suspension-commands.ts';
 import { credentialsSource, type TlsOptions } from './tls.ts';
 import type { Transport } from './transport.ts';
 import { createUserTaskCommands, type UserTaskCommands } from './user-task-commands.ts';
@@ -50,6 +52,7 @@ export interface Client
     UserTaskCommands,
     ClusterCommands,
     BackupCommands,
+    SuspensionCommands,
     DeprecatedClientMembers,
     Questions {
   /** The gateways of the client, host:port. */
@@ -186,6 +189,7 @@ function clientOver(
       ...createUserTaskCommands(transport),
       ...createClusterCommands(transport),
       ...createBackupCommands(transport),
+      ...createSuspensionCommands(transport),
     }),
     tenantId: transport.tenantId,
     openJobStream: (options) => openJobStream(transport, options ?? {}),

@@ -120,6 +120,14 @@ export type {
   ResourceCommands,
 } from './resource-commands.ts';
 export { describeIssues, type Schema, type SchemaIssue, type SchemaResult } from './standard-schema.ts';
+export type {
+  ListSuspensionsRequest,
+  SuspendRequest,
+  Suspension,
+  SuspensionChange,
+  SuspensionCommands,
+  SuspensionTarget,
+} from './suspension-commands.ts';
 export type { TlsOptions } from './tls.ts';
 export type { FinalizeUpgradeRequest, MemberBuild } from './upgrade.ts';
 export type { UserTaskCommands } from './user-task-commands.ts';

@@ -82,12 +82,14 @@ export interface UpdateJobTimeoutRequest {
   readonly operationReference?: bigint | undefined;
 }
 
-/** New retries and lease of a job; at least one of the two. */
+/** New retries, lease and priority of a job; at least one of them. */
 export interface UpdateJobRequest {
   readonly jobKey: KeyInput<'job'>;
   readonly retries?: number | undefined;
   /** Length of the lease from now on. */
   readonly timeout?: Duration | undefined;
+  /** Jobs with a higher number are activated first. A whole number of 32 bits. */
+  readonly priority?: number | undefined;
   /** Offers a failed job, which waits for its next try, to workers now. */
   readonly endBackoff?: boolean | undefined;
   readonly operationReference?: bigint | undefined;
@@ -185,9 +187,9 @@ export function createJobCommands(transport: Transport): JobCommands {
       const message = { jobKey: keyToWire(jobKey), timeout: BigInt(parseDuration(timeout)), operationReference };
       return write(transport, GatewayService.updateJobTimeout, message, idempotent, options);
     },
-    async updateJob({ jobKey, retries, timeout, endBackoff = false, operationReference }, options) {
+    async updateJob({ jobKey, retries, priority, timeout, endBackoff = false, operationReference }, options) {
       const leaseMs = timeout === undefined ? undefined : BigInt(parseDuration(timeout));
-      const message = { jobKey: keyToWire(jobKey), retries, leaseMs, endBackoff, operationReference };
+      const message = { jobKey: keyToWire(jobKey), retries, priority, leaseMs, endBackoff, operationReference };
       return writtenFromWire(await transport.unary(CommandsService.updateJob, message, idempotent, options));
     },
   };

@@ -2,6 +2,7 @@
  * Refuses requests that lack a field which their command needs, or have one that no command reads.
  * The compiler sees this in TypeScript; the check is for programs in JavaScript.
  */
+import type { SuspensionCommands } from './suspension-commands.ts';
 import type { BackupCommands } from './backup-commands.ts';
 import type { ClusterCommands } from './cluster-commands.ts';
 import { invalidArgument } from './errors.ts';
@@ -20,6 +21,7 @@ type Commands = InstanceCommands &
   JobCommands &
   JobSources &
   UserTaskCommands &
+  SuspensionCommands &
   ClusterCommands &
   BackupCommands;
 /** Methods whose first argument is no request. */
@@ -35,6 +37,7 @@ const REQUIRED = true;
 const OPTIONAL = false;
 const OF_REPLICA = { partitionId: REQUIRED, nodeId: REQUIRED } as const;
 const OF_USER_TASK = { userTaskKey: REQUIRED, action: OPTIONAL } as const;
+const OF_SUSPENSION = { processInstanceKey: OPTIONAL, processId: OPTIONAL, jobType: OPTIONAL, tenantId: OPTIONAL } as const;
 const OF_JOBS = { type: REQUIRED, worker: OPTIONAL, lease: REQUIRED, fetchVariables: OPTIONAL, tenantIds: OPTIONAL } as const;
 const OF_INSTANCE = {
   processId: OPTIONAL,
@@ -104,9 +107,12 @@ const REQUEST_FIELDS: RequestFields = {
   throwError: { jobKey: REQUIRED, code: REQUIRED, message: OPTIONAL, variables: OPTIONAL },
   updateJobRetries: { jobKey: REQUIRED, retries: REQUIRED, operationReference: OPTIONAL },
   updateJobTimeout: { jobKey: REQUIRED, timeout: REQUIRED, operationReference: OPTIONAL },
-  updateJob: { jobKey: REQUIRED, retries: OPTIONAL, timeout: OPTIONAL, endBackoff: OPTIONAL, operationReference: OPTIONAL },
+  updateJob: { jobKey: REQUIRED, retries: OPTIONAL, priority: OPTIONAL, timeout: OPTIONAL, endBackoff: OPTIONAL, operationReference: OPTIONAL },
   activateJobs: { ...OF_JOBS, max: REQUIRED, requestTimeout: OPTIONAL },
   streamActivatedJobs: OF_JOBS,
+  suspend: { ...OF_SUSPENSION, reason: OPTIONAL },
+  resume: OF_SUSPENSION,
+  listSuspensions: { tenantId: OPTIONAL, includeEnded: OPTIONAL, limit: OPTIONAL, after: OPTIONAL },
   completeUserTask: { ...OF_USER_TASK, variables: OPTIONAL },
   assignUserTask: { ...OF_USER_TASK, assignee: REQUIRED, allowOverride: OPTIONAL },
   claimUserTask: { ...OF_USER_TASK, assignee: REQUIRED },
@@ -129,6 +135,7 @@ const ITERATIONS: ReadonlySet<string> = new Set<keyof Commands>([
 /** Their request can be left out. */
 const REQUEST_OPTIONAL: ReadonlySet<string> = new Set<keyof Commands>([
   'clusterState',
+  'listSuspensions',
   'finalizeUpgrade',
   'followRecords',
   'balanceReplicas',

@@ -25,6 +25,7 @@ const STATES: Readonly<Record<string, InstanceFilter & { readonly hasRetriesLeft
   running: { state: 'ACTIVE', hasIncident: false },
   incident: { state: 'ACTIVE', hasIncident: true },
   retrying: { state: 'ACTIVE', hasIncident: false, hasRetriesLeft: true },
+  suspended: { state: 'SUSPENDED' },
   completed: { state: 'COMPLETED' },
   cancelled: { state: 'TERMINATED' },
 };
@@ -115,7 +116,12 @@ export function argumentFor(instance: ProcessInstance): string {
 export async function keyOfInstance(client: CommandCall['client'], name: string): Promise<string> {
   if (/^\d{16,}$/.test(name)) return keyOf(name);
   if (name === '') throw new UsageError('missing: the key or business id of an instance');
-  const filter = { ...ofOwnTenant(client), businessId: name, state: 'ACTIVE', parentProcessInstanceKey: { $exists: false } } as const;
+  const filter = {
+    ...ofOwnTenant(client),
+    businessId: name,
+    state: { $in: ['ACTIVE', 'SUSPENDED'] },
+    parentProcessInstanceKey: { $exists: false },
+  } as const;
   const { items, totalItems } = await firstPage(client.instances.search({ filter, pageSize: KEYS_SHOWN })).catch((error: unknown) => {
     if (!MillraceError.is(error) || error.details.connect !== undefined) throw error;
     throw new Error(`'${name}' is not a key, and cannot be looked up as a business id: ${error.message}`, { cause: error });

@@ -1,6 +1,7 @@
 /** All commands that answer questions of people. */
 
 import type { ClientCommand } from '../client-command.ts';
+import { suspensionCommands } from '../suspension-commands.ts';
 import { incidentsCommand } from './incidents.ts';
 import { instancesCommand } from './instances.ts';
 import { warnOfLeaderless } from './leaderless.ts';
@@ -14,6 +15,7 @@ export const questionCommands: readonly ClientCommand[] = [
   showCommand,
   ...workCommands,
   retryCommand,
+  ...suspensionCommands,
 ].map(withWarning);
 
 function withWarning(command: ClientCommand): ClientCommand {

@@ -50,6 +50,10 @@ async function explain(
   waiting: Waiting | undefined,
   failures: readonly JobFailures[],
 ): Promise<readonly string[]> {
+  if (instance.state === 'SUSPENDED') {
+    const at = waiting?.element === undefined ? '' : ` at ${waiting.element.elementName}`;
+    return [`It is suspended${at} since ${clockTime(instance.suspendedDate ?? null)}. By whom and why: millrace suspended`];
+  }
   if (instance.state !== 'ACTIVE')
     return [`Ended at ${clockTime(instance.endDate)}, after ${lasted(instance.startDate, instance.endDate)}.`];
   if (waiting?.element === undefined) return ['It is between two elements.'];

@@ -5,14 +5,18 @@
  * Names and values are those of the REST API of Camunda 8 (version 8.9), so an item is also an
  * answer of that API. Fields that it does not have are marked as ours.
  */
+
 import { BATCH_OPERATION_STATES, BATCH_OPERATION_TYPES } from '../../core/protocol/values/batch-operation.ts';
 import { ERROR_TYPES } from '../../core/protocol/values/incident.ts';
 import { JOB_KINDS, LISTENER_EVENT_TYPES } from '../../core/protocol/values/job.ts';
 import { ELEMENT_TYPES } from '../../core/protocol/values/process-instance.ts';
+import { SUSPENSION_KINDS } from '../../core/protocol/values/suspension.ts';
 import { date, filterOnly, flag, type ItemField, integer, json, key, nullable, text, textList, textMap, word } from './field.ts';
 
 /** The state of a process instance or of an element instance. */
 export const INSTANCE_STATES = ['ACTIVE', 'COMPLETED', 'TERMINATED'] as const;
+/** SUSPENDED is not stored: see `questions/suspension-sql.ts`. */
+export const PROCESS_INSTANCE_STATES = [...INSTANCE_STATES, 'SUSPENDED'] as const;
 /** The state of a job: its last event. CREATED and RETRIES_UPDATED jobs wait for a worker. */
 export const JOB_STATES = [
   'CREATED',
@@ -62,7 +66,7 @@ export const collections = {
     rootProcessInstanceKey: key,
     startDate: date,
     endDate: nullable(date),
-    state: word(INSTANCE_STATES, ['SUSPENDED']),
+    state: word(PROCESS_INSTANCE_STATES),
     /** Whether the instance, or one that it called, has an open incident. */
     hasIncident: flag,
     tags: textList,
@@ -85,8 +89,10 @@ export const collections = {
     /** A batch operation that had the instance, or an incident of it, as an item. The two names mean the same. */
     batchOperationKey: filterOnly(key),
     batchOperationId: filterOnly(key),
-    /** Always null: instances cannot be suspended. */
-    suspendedDate: filterOnly(nullable(date)),
+    /** Since when the instance, its process or a caller is suspended. */
+    suspendedDate: nullable(date),
+    /** Ours: it has a suspension of its own, and not only that of its process or a caller. */
+    isSuspendedItself: filterOnly(flag),
   },
   elementInstances: {
     elementInstanceKey: key,
@@ -270,6 +276,21 @@ export const collections = {
     /** Why the broker refused the command. Null: it did not. */
     refusal: nullable(text),
     tenantId: nullable(text),
+  },
+  /** Suspensions in force, and those that have ended. Ours. */
+  suspensions: {
+    suspensionKey: key,
+    kind: word(SUSPENSION_KINDS),
+    /** The job type, or the id of the process, also of an instance. */
+    name: text,
+    processInstanceKey: nullable(key),
+    reason: text,
+    startDate: date,
+    suspendedBy: nullable(text),
+    /** When it was resumed, or its instance ended. */
+    endDate: nullable(date),
+    resumedBy: nullable(text),
+    tenantId,
   },
   /** Timers that an instance or a start event waits for. Ours. */
   timers: {

@@ -5,6 +5,8 @@ import { put, query, type Statement, type Statements } from './statements.ts';
 export const POSITION = 'position';
 /** Finished instances that ended before this time may be missing. */
 export const COMPLETE_SINCE = 'complete-since';
+/** There once the table `suspension` has had a row. Below feature level 2 the table does not exist. */
+export const HAS_SUSPENSIONS = 'has-suspensions';
 
 /** Returns everything that is remembered, by name. `locking`: see `Dialect`. */
 export function* remembered(locking = ''): Statements<ReadonlyMap<string, string>> {

@@ -163,11 +163,7 @@ export interface VariableFilter {
 }
 
 /** A list matches when it contains all values of the condition. */
-export type Condition<T> = T extends readonly string[]
-  ? readonly string[]
-  : T extends boolean
-    ? boolean | Comparison<boolean>
-    : T | Comparison<T>;
+export type Condition<T> = [T] extends [readonly string[]] ? readonly string[] : T | Comparison<T>;
 
 /** All members that are present must be true. An empty `$in` or `$notIn` means nothing. */
 export interface Comparison<T> {

@@ -145,6 +145,12 @@ INSERT INTO deleted_form SELECT key, '', 0, tenant FROM file WHERE key IN (SELEC
 `,
 ];
 
+const SUSPENSIONS_SCRIPT = `
+CREATE TABLE suspension (key INTEGER PRIMARY KEY, kind INTEGER, instance INTEGER, name TEXT, tenant TEXT, reason TEXT, started INTEGER,
+  started_by TEXT, ended INTEGER, ended_by TEXT);
+CREATE INDEX suspension_open ON suspension (instance, name) WHERE ended IS NULL;
+`;
+
 /** What a version of the tables has changed. */
 export interface SchemaUpgrade {
   /**
@@ -156,7 +162,10 @@ export interface SchemaUpgrade {
 }
 
 /** One entry for each further version: append to it. New databases get them one after the other, too. */
-export const UPGRADES: readonly SchemaUpgrade[] = FIRST_SCRIPTS.map((script) => ({ level: FIRST_LEVEL, script }));
+export const UPGRADES: readonly SchemaUpgrade[] = [
+  ...FIRST_SCRIPTS.map((script) => ({ level: FIRST_LEVEL, script })),
+  { level: 2, script: SUSPENSIONS_SCRIPT },
+];
 
 /** The version from which these columns have the forms of `json-value.ts` beside them. */
 const COMPARED_FORMS_VERSION = 11;

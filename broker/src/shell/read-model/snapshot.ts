@@ -2,10 +2,12 @@
  * Brings the database in line with a snapshot of the state, when records are missing. What the
  * snapshot does not have has ended, but nobody knows when and how.
  */
+
 import { BATCH_OPERATION_STATES } from '../../core/protocol/values/batch-operation.ts';
 import { ELEMENT_TYPES } from '../../core/protocol/values/process-instance.ts';
 import { BATCH_ITEM_STATES } from './collections.ts';
 import type { Dialect } from './dialect.ts';
+import { HAS_SUSPENSIONS, readNumber } from './meta.ts';
 import { change, type Statements } from './statements.ts';
 
 /** Bodies of multi-instance activities are not counted, see `element-counts.ts`. */
@@ -20,6 +22,7 @@ export function* beginSnapshot({ definition, temporary }: Dialect, nowMs: number
   yield change('UPDATE instance SET incidents = 0 WHERE incidents > 0');
   yield change('UPDATE element SET incidents = 0, incident = NULL WHERE state = 0 AND incidents > 0');
   yield change('DELETE FROM timer');
+  if ((yield* readNumber(HAS_SUSPENSIONS)) !== undefined) yield change('DELETE FROM suspension WHERE ended IS NULL');
   // The snapshot begins those again that still run.
   const open = '(SELECT key FROM batch_operation WHERE ended IS NULL)';
   yield change(`UPDATE batch_item SET state = ?, ended = ? WHERE ended IS NULL AND operation IN ${open}`, [ITEM_DONE, nowMs]);

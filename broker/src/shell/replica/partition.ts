@@ -96,6 +96,8 @@ export interface JobSubscription {
   readonly timeoutMs: number;
   /** Names of the variables to send; all variables when empty. */
   readonly fetchVariables: readonly string[];
+  /** Whether each job gets a lease token. Below feature level 2 it gets none. */
+  readonly withLease?: boolean | undefined;
   readonly tenantIds: readonly string[];
   /**
    * Receives activated jobs, the oldest first, never more than requested. True: the worker has

@@ -93,6 +93,7 @@ export class Replica implements Partition, CommittedLog {
         this.#loop === undefined || this.state.timeline.isPaused || this.state.suspensions.hasJobType(tenantId, type)
           ? 0
           : this.state.jobs.queue.count(tenantId, type),
+      hasLeaseTokens: () => this.state.partition.level >= 2,
       submit: (command) => this.submit(command, { exempt: true }),
       timers,
     });

@@ -62,6 +62,17 @@ const rows = {
   evaluateDecision: { permission: ['operate'], routing: 'anywhere' },
   evaluateExpression: { permission: ['read'], routing: 'local' },
 
+  // Suspensions
+  suspendProcessInstance: { permission: ['operate'], routing: 'key', endsWork: true },
+  resumeProcessInstance: { permission: ['operate'], routing: 'key' },
+  suspendProcess: { permission: ['operate'], routing: 'home', endsWork: true },
+  resumeProcess: { permission: ['operate'], routing: 'home' },
+  suspendJobType: { permission: ['operate'], routing: 'home', endsWork: true },
+  resumeJobType: { permission: ['operate'], routing: 'home' },
+  suspendProcessInstancesBatchOperation: { permission: ['operate'], routing: 'home' },
+  resumeProcessInstancesBatchOperation: { permission: ['operate'], routing: 'home' },
+  listSuspensions: QUERY,
+
   // User tasks
   completeUserTask: { permission: ['operate'], routing: 'key', endsWork: true },
   assignUserTask: { permission: ['operate'], routing: 'key' },
@@ -80,6 +91,7 @@ const rows = {
   extendLease: { permission: ['work'], routing: 'key', endsWork: true },
   updateJob: { permission: ['operate', 'work'], routing: 'key' },
   updateJobTimeout: { permission: ['operate', 'work'], routing: 'key' },
+  updateJobPriority: { permission: ['operate'], routing: 'key' },
   updateJobRetries: { permission: ['operate'], routing: 'key' },
 
   // Deployments

@@ -8,6 +8,8 @@ import type { FieldFilter, SearchRequest, SearchResult } from './search.ts';
 export interface BatchRequest {
   readonly type:
     | 'CANCEL_PROCESS_INSTANCE'
+    | 'SUSPEND_PROCESS_INSTANCE'
+    | 'RESUME_PROCESS_INSTANCE'
     | 'RESOLVE_INCIDENT'
     | 'MIGRATE_PROCESS_INSTANCE'
     | 'MODIFY_PROCESS_INSTANCE'

@@ -10,6 +10,8 @@ export const BATCH_OPERATION_TYPES = [
   'MODIFY_PROCESS_INSTANCE',
   'ADD_VARIABLE',
   'DELETE_PROCESS_INSTANCE',
+  'SUSPEND_PROCESS_INSTANCE',
+  'RESUME_PROCESS_INSTANCE',
 ] as const;
 export type BatchOperationType = (typeof BATCH_OPERATION_TYPES)[number];
 
@@ -34,7 +36,11 @@ export const batchOperation = valueType({
   number: 203,
   intents: { CREATE: 0, CREATED: 1, ADD_ITEMS: 2, ITEMS_ADDED: 3, ADVANCE: 4, ADVANCED: 5, CHANGE_STATE: 6, STATE_CHANGED: 7 },
   fields: {
-    operationType: word(BATCH_OPERATION_TYPES, 'CANCEL_PROCESS_INSTANCE', { DELETE_PROCESS_INSTANCE: 1 }),
+    operationType: word(BATCH_OPERATION_TYPES, 'CANCEL_PROCESS_INSTANCE', {
+      DELETE_PROCESS_INSTANCE: 1,
+      SUSPEND_PROCESS_INSTANCE: 2,
+      RESUME_PROCESS_INSTANCE: 2,
+    }),
     state: word(BATCH_OPERATION_STATES, 'CREATED'),
     plan: text('{}'),
     bpmnProcessId: text(),

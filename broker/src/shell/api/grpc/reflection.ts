@@ -9,7 +9,10 @@ import { status } from '../../../core/protocol/status.ts';
 import type { DuplexCall, ServiceHost } from '../../wire/calls.ts';
 
 const VERSIONS = ['v1', 'v1alpha'] as const;
-const FILES = ['gateway/gateway.proto', ...['admin', 'commands', 'job_stream', 'records'].map((name) => `millrace/v1/${name}.proto`)];
+const FILES = [
+  'gateway/gateway.proto',
+  ...['admin', 'commands', 'job_stream', 'records', 'suspensions'].map((name) => `millrace/v1/${name}.proto`),
+];
 
 type RawStream = DuplexCall<Buffer, Buffer>;
 const asIs = (bytes: Buffer): Buffer => bytes;

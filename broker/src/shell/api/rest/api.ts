@@ -12,6 +12,7 @@ import { instanceDeletion } from './operations/instance-deletion.ts';
 import { jobCommands } from './operations/job-commands.ts';
 import { messageCommands } from './operations/message-commands.ts';
 import { processInstanceCommands } from './operations/process-instance-commands.ts';
+import { instanceSuspensions, ownSuspensions } from './operations/suspensions.ts';
 import { ownQuestions } from './questions/own-questions.ts';
 import { questions } from './questions/questions.ts';
 import { unsupportedOperations } from './unsupported-operations.ts';
@@ -22,6 +23,7 @@ export const operations: readonly Operation[] = [
   ...deploymentOperations,
   ...processInstanceCommands,
   instanceDeletion,
+  ...instanceSuspensions,
   ...batchOperations,
   ...jobCommands,
   ...messageCommands,
@@ -34,7 +36,7 @@ export const operations: readonly Operation[] = [
 /** The operations by the beginning of their path. */
 export const apis: Readonly<Record<string, readonly Operation[]>> = {
   '/v2': operations,
-  '/millrace/v1': [...ownQuestions, ...ownBatchOperations],
+  '/millrace/v1': [...ownQuestions, ...ownSuspensions, ...ownBatchOperations],
 };
 
 /** A path with its placeholders as a pattern. */

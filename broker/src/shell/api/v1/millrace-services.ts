@@ -7,11 +7,13 @@ import { addAdmin } from './admin.ts';
 import { addCommands } from './commands.ts';
 import { addRecords } from './follow-records.ts';
 import { addJobStream } from './job-stream.ts';
+import { addSuspensions } from './suspensions.ts';
 
 export function addMillraceServices(server: ServiceHost, context: GatewayContext): void {
   addJobStream(server, context);
   addJobFeed(server, context);
   addCommands(server, context);
+  addSuspensions(server, context);
   addRecords(server, context);
   addAdmin(server, context);
 }

@@ -3,7 +3,12 @@
  * encode their responses.
  */
 import { BinaryWriter } from '@bufbuild/protobuf/wire';
-import { CreateProcessInstanceResponse, GatewayService } from '@millrace/proto/gateway';
+import {
+  CreateProcessInstanceResponse,
+  GatewayService,
+  UpdateJobPriorityRequest,
+  UpdateJobPriorityResponse,
+} from '@millrace/proto/gateway';
 
 const asIs = (bytes: Buffer): Buffer => bytes;
 const NO_BYTES = Buffer.alloc(0);
@@ -26,6 +31,16 @@ function creationBytes(response: CreateProcessInstanceResponse): Buffer {
  */
 export const gatewayService = {
   ...GatewayService,
+  // The published service lacks this method of 8.10, so that its implementations keep compiling.
+  updateJobPriority: {
+    path: '/gateway_protocol.Gateway/UpdateJobPriority',
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (request: UpdateJobPriorityRequest): Buffer => Buffer.from(UpdateJobPriorityRequest.encode(request).finish()),
+    requestDeserialize: (bytes: Buffer): UpdateJobPriorityRequest => UpdateJobPriorityRequest.decode(bytes),
+    responseSerialize: (_response: UpdateJobPriorityResponse): Buffer => NO_BYTES,
+    responseDeserialize: (bytes: Buffer): UpdateJobPriorityResponse => UpdateJobPriorityResponse.decode(bytes),
+  },
   createProcessInstance: { ...GatewayService.createProcessInstance, responseSerialize: creationBytes },
   completeJob: { ...GatewayService.completeJob, responseSerialize: (): Buffer => NO_BYTES },
   activateJobs: { ...GatewayService.activateJobs, responseSerialize: asIs, responseDeserialize: asIs },

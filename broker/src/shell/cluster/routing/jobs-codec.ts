@@ -79,6 +79,8 @@ type JobsMessage = DemandMessage | ProbeMessage | DeliveryMessage | RegisterMess
 const HAS_HELD_JOBS = 1;
 const IS_CLOSED = 1;
 const HAS_SELECTION = 2;
+/** An older leader ignores this bit, and gives no tokens. */
+const WITH_LEASE = 4;
 
 const scratch = new ByteWriter();
 const { codec: batchCodec } = valueTypes.JOB_BATCH;
@@ -148,7 +150,9 @@ function writeDemand({ heldJobs, changes }: DemandMessage): void {
     scratch.varint(id);
     scratch.varint(granted);
     scratch.varint(received);
-    scratch.byte((isClosed ? IS_CLOSED : 0) | (selection === undefined ? 0 : HAS_SELECTION));
+    scratch.byte(
+      (isClosed ? IS_CLOSED : 0) | (selection === undefined ? 0 : HAS_SELECTION) | (selection?.withLease === true ? WITH_LEASE : 0),
+    );
     if (selection !== undefined) writeSelection(selection);
   });
 }
@@ -157,7 +161,8 @@ function readDemand(input: ByteReader): Pick<DemandMessage, 'heldJobs' | 'change
   const heldJobs = input.byte() === HAS_HELD_JOBS ? readList(input, () => input.varint()) : undefined;
   const changes = readList(input, () => {
     const [id, granted, received, bits] = [input.varint(), input.varint(), input.varint(), input.byte()];
-    const selection = (bits & HAS_SELECTION) === 0 ? undefined : readSelection(input);
+    const selection =
+      (bits & HAS_SELECTION) === 0 ? undefined : { ...readSelection(input), ...((bits & WITH_LEASE) !== 0 && { withLease: true }) };
     return { id, granted, received, isClosed: (bits & IS_CLOSED) !== 0, selection };
   });
   return { heldJobs, changes };

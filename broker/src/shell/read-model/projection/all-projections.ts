@@ -1,4 +1,5 @@
 /** The table of projections, and the function that projects the records of the log. */
+
 import { BatchReader } from '../../../core/protocol/batch-codec.ts';
 import { eventNumber, eventNumberOf, hasCaller } from '../../../core/protocol/record-codec.ts';
 import type { ValueTypeName } from '../../../core/protocol/value-types.ts';
@@ -10,6 +11,7 @@ import { began, historyDeletions, incidents, processInstanceCreations, processIn
 import { jobBatches, jobFailed, jobs, timers, userTaskBegan, userTasks } from './jobs.ts';
 import { messages, startSubscriptions, subscriptionBegan, subscriptions } from './messages.ts';
 import type { Project, Projection } from './projection.ts';
+import { suspensions } from './suspensions.ts';
 import type { Tables } from './tables.ts';
 
 const projections: { readonly [T in ValueTypeName]?: Projection<T> } = {
@@ -21,6 +23,8 @@ const projections: { readonly [T in ValueTypeName]?: Projection<T> } = {
   JOB_BATCH: jobBatches,
   USER_TASK: userTasks,
   TIMER: timers,
+  SUSPENSION: suspensions,
+  INSTANCE_SUSPENSION: suspensions,
   MESSAGE: messages,
   PROCESS_MESSAGE_SUBSCRIPTION: subscriptions,
   MESSAGE_START_EVENT_SUBSCRIPTION: startSubscriptions,

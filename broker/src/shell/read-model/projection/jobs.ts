@@ -95,6 +95,7 @@ export const jobs: Projection<'JOB'> = {
   YIELDED: jobChanged('CREATED'),
   RECURRED_AFTER_BACKOFF: jobChanged('CREATED'),
   TIMEOUT_UPDATED: (tables, { key, value, timestampMs }) => tables.jobs.change(key, { deadline: value.deadline, updated: timestampMs }),
+  PRIORITY_UPDATED: (tables, { key, value, timestampMs }) => tables.jobs.change(key, { priority: value.priority, updated: timestampMs }),
   UPDATED(tables, { key, value, timestampMs }) {
     tables.jobs.change(key, { retries: value.retries, deadline: value.deadline < 0 ? null : value.deadline, updated: timestampMs });
   },

@@ -1,6 +1,8 @@
 /** Where the fields of the collections are in the database. */
+
 import { BATCH_ITEMS_MAX, BATCH_OPERATION_STATES } from '../../../core/protocol/values/batch-operation.ts';
 import { BATCH_ITEM_STATES, type CollectionName, type Fields } from '../collections.ts';
+import { suspensionSource } from './suspension-sql.ts';
 
 /** How a collection is read from the tables. */
 export interface Source<C extends CollectionName> {
@@ -42,7 +44,7 @@ const businessId = 'i.business';
 export const FILTER_COLUMNS: { readonly [C in CollectionName]?: Readonly<Record<string, string>> } = {
   processInstances: {
     hasRetriesLeft: 'EXISTS (SELECT 1 FROM job j WHERE j.instance = x.key AND j.retried = 1 AND j.ended IS NULL)',
-    suspendedDate: 'CAST(NULL AS BIGINT)',
+    isSuspendedItself: ':isSuspendedItself',
   },
   incidents: { errorHashCode: 'x.hash' },
   jobs: { businessId },
@@ -114,7 +116,8 @@ export const sources: { readonly [C in CollectionName]: Source<C> } = {
       rootProcessInstanceKey: 'coalesce(x.root, x.key)',
       startDate: 'x.started',
       endDate: 'CASE WHEN x.end_unknown = 0 THEN x.ended END',
-      state: 'x.state',
+      state: ':state',
+      suspendedDate: ':suspendedSince',
       hasIncident: 'x.incidents > 0',
       tags: 'x.tags',
       businessId: 'x.business',
@@ -282,6 +285,7 @@ export const sources: { readonly [C in CollectionName]: Source<C> } = {
       tenantId: 'd.tenant',
     },
   },
+  suspensions: suspensionSource,
   timers: {
     ...ofInstance('timer'),
     columns: { ...place, timerKey: 'x.key', dueDate: 'x.due', repetitions: 'x.repetitions' },

@@ -1,8 +1,9 @@
 /** Answers questions about one partition from its database. Runs in the thread of the questions. */
+
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { type CollectionName, collections } from '../collections.ts';
 import type { Dialect } from '../dialect.ts';
-import { COMPLETE_SINCE, readNumber } from '../meta.ts';
+import { COMPLETE_SINCE, HAS_SUSPENSIONS, readNumber } from '../meta.ts';
 import type { QuestionOptions, QuestionProblem, Search } from '../questions.ts';
 import { query, type Sql, type SqlValue, type Statement, type Statements } from '../statements.ts';
 import { sources, VALUE_CHARACTERS_MAX } from './columns.ts';
@@ -11,6 +12,7 @@ import { filterSql } from './filter-sql.ts';
 import type { Condition } from './grouped-counts.ts';
 import { beyondSql, type Order, orderOf, orderSql, type Place, readCursor } from './order.ts';
 import { statistics } from './statistics.ts';
+import { withSuspensions } from './suspension-sql.ts';
 import type { Answers, Question } from './thread-messages.ts';
 import { fromStored, invalid, namedField, type PartitionNumbers } from './values.ts';
 import { frequentValues } from './variable-sql.ts';
@@ -69,7 +71,8 @@ export class PartitionQuestions {
     question: Question,
     visible: QuestionOptions['visible'],
   ): Statements<{ readonly answer: Answers[keyof Answers] | QuestionProblem; readonly completeSinceMs: number | undefined }> {
-    const answer = yield* this.#answer(question, visible);
+    const hasSuspensions = (yield* readNumber(HAS_SUSPENSIONS)) !== undefined;
+    const answer = yield* withSuspensions(this.#answer(question, visible), hasSuspensions, this.#numbers);
     return { answer, completeSinceMs: yield* readNumber(COMPLETE_SINCE) };
   }
 

@@ -1,5 +1,6 @@
 /** The condition that leaves only what a caller may see. Every question has it. */
 
+import { SUSPENSION_KINDS } from '../../../core/protocol/values/suspension.ts';
 import type { CollectionName } from '../collections.ts';
 import type { VisiblePart } from '../questions.ts';
 import type { Sql, SqlValue } from '../statements.ts';
@@ -21,6 +22,7 @@ const processes: { readonly [C in CollectionName]: string } = {
   messageSubscriptions: 'd.process',
   correlatedMessageSubscriptions: 'd.process',
   actions: 'd.process',
+  suspensions: `CASE WHEN x.kind != ${SUSPENSION_KINDS.indexOf('JOB_TYPE')} THEN x.name END`,
   timers: 'd.process',
   sequenceFlows: 'x.process',
   processDefinitions: 'x.process',

@@ -17,6 +17,8 @@ const RETRY_PAUSE_MS = 200;
 export interface JobDispatchParts {
   /** Returns the number of jobs that can be activated. */
   countWaiting(tenantId: string, type: string): number;
+  /** Whether the feature level allows lease tokens. Default: no. */
+  hasLeaseTokens?(): boolean;
   /** Appends a command, also when the inbox is full. */
   submit(command: AnyCommand): Promise<Answer>;
   readonly timers: Timers;
@@ -121,6 +123,7 @@ export class JobDispatch {
       maxJobsToActivate: count,
       tenantIds: waiter.tenantIds,
       fetchVariables,
+      withLease: waiter.subscription.withLease === true && this.#parts.hasLeaseTokens?.() === true,
     });
     const command: AnyCommand = { valueType: 'JOB_BATCH', intent: 'ACTIVATE', key: -1, value };
     const answered = this.#parts.submit(command).then((answer) => {

@@ -24,6 +24,7 @@ const NAMES_TENANT: ReadonlySet<string> = new Set([
   'MESSAGE',
   'MESSAGE_CORRELATION',
   'SIGNAL',
+  'SUSPENSION',
   'DECISION_EVALUATION',
   'CONDITIONAL_EVALUATION',
 ]);
@@ -47,6 +48,7 @@ function targetOf({ valueType, key, value }: AnyCommand): Target | undefined {
     case 'PROCESS_INSTANCE_CREATION':
       return { collections: ['processDefinitions'], key: value.processDefinitionKey };
     case 'PROCESS_INSTANCE':
+    case 'INSTANCE_SUSPENSION':
     case 'PROCESS_INSTANCE_MODIFICATION':
       return { collections: ['processInstances'], key };
     case 'VARIABLE_DOCUMENT':
@@ -64,6 +66,12 @@ function targetOf({ valueType, key, value }: AnyCommand): Target | undefined {
   }
 }
 
+function processNamedBy({ valueType, value }: AnyCommand): { readonly id: string; readonly tenantId: string } | undefined {
+  if (valueType === 'SUSPENSION' && value.kind === 'PROCESS') return { id: value.name, tenantId: value.tenantId };
+  if (valueType !== 'PROCESS_INSTANCE_CREATION' || value.bpmnProcessId === '') return undefined;
+  return { id: value.bpmnProcessId, tenantId: value.tenantId };
+}
+
 /** Returns why a command is not allowed; undefined if it is about something in `parts`. */
 export async function refusalOfTarget(
   { partition, command }: { readonly partition: Partition; readonly command: AnyCommand },
@@ -72,8 +80,9 @@ export async function refusalOfTarget(
 ): Promise<Refusal | undefined> {
   if (readModel === undefined)
     return refuse(status.PERMISSION_DENIED, 'rules with processes need the history of instances, and this broker keeps none');
-  if (command.valueType === 'PROCESS_INSTANCE_CREATION' && command.value.bpmnProcessId !== '') {
-    const { bpmnProcessId: id, tenantId } = command.value;
+  const named = processNamedBy(command);
+  if (named !== undefined) {
+    const { id, tenantId } = named;
     const isAllowed = parts.some(
       ({ processIds, tenantIds }) => (processIds?.includes(id) ?? true) && (tenantIds?.includes(tenantId) ?? true),
     );

@@ -9,6 +9,7 @@ import { migrateProcessInstance } from '../commands/migrate-process-instance.ts'
 import { modifyProcessInstance } from '../commands/modify-process-instance.ts';
 import { resolveIncident } from '../commands/resolve-incident.ts';
 import { setVariables } from '../commands/set-variables.ts';
+import { resumeProcessInstance, suspendProcessInstance } from '../commands/suspension-commands.ts';
 import { updateJobRetries } from '../commands/update-job-retries.ts';
 import type { GatewayContext } from '../gateway-context.ts';
 import type { Refusal } from '../refusal.ts';
@@ -86,6 +87,9 @@ const migrate: Give = (processInstanceKey, call) => {
 export const itemCommands: Readonly<Record<BatchOperationType, Give>> = {
   CANCEL_PROCESS_INSTANCE: (processInstanceKey, call) => give(cancelProcessInstance, { processInstanceKey }, call),
   DELETE_PROCESS_INSTANCE: (processInstanceKey, call) => give(deleteHistory, { processInstanceKey }, call),
+  SUSPEND_PROCESS_INSTANCE: (processInstanceKey, call) =>
+    give(suspendProcessInstance, { processInstanceKey, reason: call.plan.label ?? '' }, call),
+  RESUME_PROCESS_INSTANCE: (processInstanceKey, call) => give(resumeProcessInstance, { processInstanceKey }, call),
   RESOLVE_INCIDENT: resolve,
   MIGRATE_PROCESS_INSTANCE: migrate,
   MODIFY_PROCESS_INSTANCE: move,

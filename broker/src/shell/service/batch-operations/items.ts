@@ -30,6 +30,16 @@ export interface Choice {
 
 type Items = readonly BatchItem[] | QuestionProblem;
 
+const RUNNING: Filter<'processInstances'> = { state: { $in: ['ACTIVE', 'SUSPENDED'] } };
+
+/** The instances that a type can act on, where these are not all that run. */
+const ELIGIBLE: { readonly [T in BatchOperationType]?: Filter<'processInstances'> } = {
+  DELETE_PROCESS_INSTANCE: { state: { $notIn: ['ACTIVE', 'SUSPENDED'] } },
+  RESOLVE_INCIDENT: { ...RUNNING, hasIncident: true },
+  SUSPEND_PROCESS_INSTANCE: { state: 'ACTIVE' },
+  RESUME_PROCESS_INSTANCE: { isSuspendedItself: true },
+};
+
 /** Returns the items, the oldest first. `options` say what the caller may change. */
 export async function chosenItems(
   readModel: ReadModel,
@@ -42,8 +52,7 @@ export async function chosenItems(
     const filters = inPieces(incidentKeys).map((some) => ({ incidentKey: { $in: some } }));
     return await openIncidents(readModel, filters, options);
   }
-  const state = type === 'DELETE_PROCESS_INSTANCE' ? ({ $neq: 'ACTIVE' } as const) : 'ACTIVE';
-  const fixed: Filter<'processInstances'> = { state, ...(type === 'RESOLVE_INCIDENT' && { hasIncident: true }) };
+  const fixed = ELIGIBLE[type] ?? RUNNING;
   const found = await all(readModel, 'processInstances', both(instances, fixed), options);
   if (isProblem<QuestionProblem>(found)) return found;
   if (type !== 'RESOLVE_INCIDENT')

@@ -14,6 +14,8 @@ export async function errorOfRepeat(
 ): Promise<string | undefined> {
   const isGone = code === status.NOT_FOUND;
   if (type === 'RESOLVE_INCIDENT') return isGone ? '' : problem;
+  // The engine refuses what is as it shall be already.
+  if (type === 'SUSPEND_PROCESS_INSTANCE' || type === 'RESUME_PROCESS_INSTANCE') return code === status.FAILED_PRECONDITION ? '' : problem;
   const unknown = `it may have been done by an earlier attempt, whose answer was lost: ${problem}`;
   const readModel = gateway.readModel?.();
   if (readModel === undefined || (type !== 'CANCEL_PROCESS_INSTANCE' && type !== 'MIGRATE_PROCESS_INSTANCE')) return unknown;

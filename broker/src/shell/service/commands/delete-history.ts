@@ -39,7 +39,7 @@ export async function deleteProcessInstance(
   const { processInstanceKey: key } = request;
   const instance = await changeableInstance(key, deleteHistory.operation, context, requester);
   if (isProblem<Refusal>(instance)) return instance;
-  if (instance.state === 'ACTIVE')
+  if (instance.state === 'ACTIVE' || instance.state === 'SUSPENDED')
     return refuse(status.FAILED_PRECONDITION, `process instance ${key} is running: cancel it, or wait for its end`);
   return await submitCommand(deleteHistory, request, context, { actor: requester.caller?.name ?? requester.actor });
 }

@@ -29,17 +29,25 @@ export const updateJob: CommandRpc<UpdateJobRequest, UpdateJobResponse> = {
   operation: operations.updateJob,
   keyOf: ({ jobKey }) => jobKey,
   // A worker may update the lease of a job, and nothing else of it.
-  permissionOf: ({ retries, endBackoff }) =>
-    retries === undefined && !endBackoff ? operations.updateJobTimeout : operations.updateJobRetries,
-  prepare({ jobKey, retries, leaseMs, endBackoff, operationReference }) {
-    const changes = { retries: retries !== undefined, timeout: leaseMs !== undefined, backoff: endBackoff };
+  permissionOf: ({ retries, priority, endBackoff }) =>
+    retries === undefined && priority === undefined && !endBackoff ? operations.updateJobTimeout : operations.updateJobRetries,
+  prepare({ jobKey, retries, priority, jobLeaseToken, leaseMs, endBackoff, operationReference }) {
+    const changes = {
+      retries: retries !== undefined,
+      timeout: leaseMs !== undefined,
+      backoff: endBackoff,
+      priority: priority !== undefined,
+    };
     const changedAttributes = Object.entries(changes).flatMap(([name, isChanged]) => (isChanged ? [name] : []));
-    if (changedAttributes.length === 0) return refuse(status.INVALID_ARGUMENT, 'the update is empty: set retries, leaseMs or endBackoff');
+    if (changedAttributes.length === 0)
+      return refuse(status.INVALID_ARGUMENT, 'the update is empty: set retries, priority, leaseMs or endBackoff');
     const operation = operationReferenceOf(operationReference);
     if (isProblem(operation)) return operation;
     const value = job.codec.complete({
       retries: retries ?? -1,
       timeout: leaseMs === undefined ? -1 : durationMs(leaseMs),
+      priority: priority ?? 0,
+      leaseToken: jobLeaseToken ?? '',
       changedAttributes,
     });
     return { valueType: 'JOB', intent: 'UPDATE', key: counterOfKey(jobKey), value, ...operation };

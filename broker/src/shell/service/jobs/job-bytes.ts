@@ -30,6 +30,7 @@ const TAG = {
 } as const;
 const KIND = [0x80, 0x01] as const;
 const LISTENER_EVENT_TYPE = [0x88, 0x01] as const;
+const LEASE_TOKEN = [0xaa, 0x01] as const;
 const TAGS = [0x92, 0x01] as const;
 
 /** Partition numbers that become part of the keys of a job. */
@@ -80,6 +81,9 @@ function writeJob(out: ByteWriter, { key, value }: ActivatedJob, origin: JobOrig
     out.byte(TAGS[1]);
     out.text(tag);
   }
+  if (value.leaseToken === '') return;
+  out.byte(LEASE_TOKEN[0]);
+  writeText(out, LEASE_TOKEN[1], value.leaseToken);
 }
 
 export function headersText(headers: Readonly<Record<string, string>>): string {

@@ -11,16 +11,22 @@ type JobCommand = CommandOf<'JOB'>;
 /** Names the job of a request. Zeebe's RPCs for outcomes have no operation reference; the job stream has. */
 export interface OfJob {
   readonly jobKey: bigint;
+  readonly jobLeaseToken?: string | undefined;
   readonly operationReference?: bigint | undefined;
 }
 
 /** Returns the command, or a refusal if the operation reference is too large. */
 export function jobCommand(
-  { jobKey, operationReference }: OfJob,
+  { jobKey, jobLeaseToken: leaseToken, operationReference }: OfJob,
   intent: JobCommand['intent'],
   members: Partial<JobCommand['value']>,
 ): JobCommand | Refusal {
-  const command: JobCommand = { valueType: 'JOB', intent, key: counterOfKey(jobKey), value: job.codec.complete(members) };
+  const command: JobCommand = {
+    valueType: 'JOB',
+    intent,
+    key: counterOfKey(jobKey),
+    value: job.codec.complete(leaseToken ? { ...members, leaseToken } : members),
+  };
   if (operationReference === undefined) return command;
   const reference = operationReferenceOf(operationReference);
   return isProblem(reference) ? reference : { ...command, ...reference };

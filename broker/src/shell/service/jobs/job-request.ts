@@ -17,6 +17,7 @@ export interface JobRequest {
   readonly timeout: bigint;
   readonly fetchVariables: readonly string[];
   readonly tenantIds: readonly string[];
+  readonly withLease?: boolean | undefined;
   /** With ASSIGNED, the caller wants the jobs of all tenants that the rules of `--access` name for them. */
   readonly tenantFilter: TenantFilter;
 }
@@ -53,6 +54,7 @@ export function jobSubscription(
     // Some clients send the same variable name twice.
     fetchVariables: request.fetchVariables.length > 1 ? [...new Set(request.fetchVariables)] : request.fetchVariables,
     tenantIds,
+    ...(request.withLease === true && { withLease: true }),
     caller,
   };
 }

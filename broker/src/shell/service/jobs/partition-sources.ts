@@ -70,6 +70,7 @@ class PartitionSource implements JobSource<ActivatedJob> {
       kind: JOB_KINDS.indexOf(value.jobKind) as JobDetails['kind'],
       listenerEventType: LISTENER_EVENT_TYPES.indexOf(value.jobListenerEventType) as JobDetails['listenerEventType'],
       tags: [...value.tags],
+      jobLeaseToken: value.leaseToken || undefined,
       priority: value.priority,
     };
   }

@@ -106,6 +106,24 @@ export const batchOperations: readonly Operation[] = [
   ),
   forInstances(
     {
+      id: 'suspendProcessInstancesBatchOperation',
+      path: '/process-instances/suspension',
+      summary: 'Suspends all active instances that match a filter.',
+    },
+    'SUSPEND_PROCESS_INSTANCE',
+    object(filter),
+  ),
+  forInstances(
+    {
+      id: 'resumeProcessInstancesBatchOperation',
+      path: '/process-instances/resumption',
+      summary: 'Resumes all suspended instances that match a filter.',
+    },
+    'RESUME_PROCESS_INSTANCE',
+    object(filter),
+  ),
+  forInstances(
+    {
       id: 'resolveIncidentsBatchOperation',
       path: '/process-instances/incident-resolution',
       summary: 'Tries the failed steps of all instances that match a filter again.',

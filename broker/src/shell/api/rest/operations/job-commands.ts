@@ -10,7 +10,7 @@ import type { GatewayContext } from '../../../service/gateway-context.ts';
 import { jobSubscription } from '../../../service/jobs/job-request.ts';
 import type { JobDetails } from '../../../service/jobs/job-source.ts';
 import { LongPoll } from '../../../service/jobs/long-poll.ts';
-import { refusedRequest } from '../../http/problem-document.ts';
+import { invalidRequest, refusedRequest } from '../../http/problem-document.ts';
 import { command, JsonText, type Operation, type RestReply, type RestRequest, readBody, writeJson } from '../operation.ts';
 import { document, flag, integer, key, list, nullable, object, optional, text, word } from '../shape.ts';
 import { operationReference, referenceOf } from './common-members.ts';
@@ -24,6 +24,7 @@ const activationBody = object({
   requestTimeout: optional(integer),
   tenantIds: optional(list(text)),
   tenantFilter: optional(word(['PROVIDED', 'ASSIGNED'])),
+  withLease: optional(flag),
 });
 
 /**
@@ -68,6 +69,7 @@ const activatedJob = object({
   physicalTenantId: text,
   businessId: nullable(text),
   priority: integer,
+  jobLeaseToken: nullable(text),
 });
 
 /** Sends waiting jobs of a type, or waits until there are some. */
@@ -89,6 +91,7 @@ function activateJobs(request: RestRequest, body: ReturnType<typeof activationBo
       timeout: BigInt(body.timeout),
       fetchVariables: body.fetchVariable ?? [],
       tenantIds: body.tenantIds ?? [],
+      withLease: body.withLease,
       tenantFilter: body.tenantFilter === 'ASSIGNED' ? TenantFilter.ASSIGNED : TenantFilter.PROVIDED,
     },
     { method: 'ActivateJobs', blank: 'refused' },
@@ -156,6 +159,7 @@ function writeJob(value: JobDetails): string {
     businessId: null,
     physicalTenantId: 'default',
     priority: value.priority,
+    jobLeaseToken: value.jobLeaseToken ?? null,
   });
 }
 
@@ -209,6 +213,14 @@ export function listOf(values: readonly string[] | undefined): { values: string[
   return values === undefined ? undefined : { values: [...values] };
 }
 
+/** The contract has 32 bits for it. */
+function checkedPriority(priority: number | undefined): number | undefined {
+  if (priority === undefined || (priority | 0) === priority) return priority;
+  throw invalidRequest(`'changeset.priority' is ${priority}: use a number from ${-(2 ** 31)} to ${2 ** 31 - 1}`);
+}
+
+const jobLeaseToken = optional(text);
+
 export const jobCommands: readonly Operation[] = [
   activateOperation,
   command({
@@ -217,10 +229,11 @@ export const jobCommands: readonly Operation[] = [
     path: '/jobs/{jobKey}/completion',
     summary: 'Completes a job. Its variables become variables of the process instance.',
     rpc: completeJob,
-    body: object({ variables: optional(document), result: optional(result) }),
+    body: object({ variables: optional(document), result: optional(result), jobLeaseToken }),
     request: (body, { jobKey = 0n }) => ({
       jobKey,
       variables: body.variables ?? '',
+      jobLeaseToken: body.jobLeaseToken,
       result: body.result === undefined ? undefined : jobResult(body.result),
     }),
   }),
@@ -235,6 +248,7 @@ export const jobCommands: readonly Operation[] = [
       errorMessage: optional(text),
       retryBackOff: optional(integer),
       variables: optional(document),
+      jobLeaseToken,
     }),
     request: (body, { jobKey = 0n }) => ({
       jobKey,
@@ -242,6 +256,7 @@ export const jobCommands: readonly Operation[] = [
       errorMessage: body.errorMessage ?? '',
       retryBackOff: BigInt(body.retryBackOff ?? 0),
       variables: body.variables ?? '',
+      jobLeaseToken: body.jobLeaseToken,
     }),
   }),
   command({
@@ -250,21 +265,27 @@ export const jobCommands: readonly Operation[] = [
     path: '/jobs/{jobKey}/error',
     summary: 'Throws a BPMN error at the element of a job.',
     rpc: throwError,
-    body: object({ errorCode: text, errorMessage: optional(text), variables: optional(document) }),
-    request: ({ errorCode, errorMessage = '', variables = '' }, { jobKey = 0n }) => ({ jobKey, errorCode, errorMessage, variables }),
+    body: object({ errorCode: text, errorMessage: optional(text), variables: optional(document), jobLeaseToken }),
+    request: ({ errorMessage = '', variables = '', ...rest }, { jobKey = 0n }) => ({ ...rest, jobKey, errorMessage, variables }),
   }),
   command({
     id: 'updateJob',
     method: 'PATCH',
     path: '/jobs/{jobKey}',
-    summary: 'Sets the retries or the time-out of a job.',
+    summary: 'Sets the retries, the time-out or the priority of a job.',
     rpc: updateJob,
-    body: object({ changeset: object({ retries: optional(integer), timeout: optional(integer) }), operationReference }),
-    request: ({ changeset: { retries, timeout }, ...rest }, { jobKey = 0n }) => ({
+    body: object({
+      changeset: object({ retries: optional(integer), timeout: optional(integer), priority: optional(integer) }),
+      operationReference,
+      jobLeaseToken,
+    }),
+    request: ({ changeset: { retries, timeout, priority }, ...rest }, { jobKey = 0n }) => ({
       jobKey,
       retries,
       leaseMs: timeout === undefined ? undefined : BigInt(timeout),
       endBackoff: false,
+      priority: checkedPriority(priority),
+      jobLeaseToken: rest.jobLeaseToken,
       ...referenceOf(rest),
     }),
   }),

@@ -11,7 +11,6 @@ const businessId = TEXT_OR_NULL;
 
 /** The members of each collection, with their schemas. */
 export const newerMembers: { readonly [C in CollectionName]?: Readonly<Record<string, Schema>> } = {
-  processInstances: { suspendedDate: TEXT_OR_NULL },
   jobs: { businessId },
   userTasks: { businessId },
   decisionInstances: { businessId },

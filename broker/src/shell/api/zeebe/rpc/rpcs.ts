@@ -21,6 +21,7 @@ import { publishMessage } from '../../../service/commands/publish-message.ts';
 import { resolveIncidentRpc } from '../../../service/commands/resolve-incident.ts';
 import { setVariables } from '../../../service/commands/set-variables.ts';
 import { throwError } from '../../../service/commands/throw-error.ts';
+import { updateJobPriority } from '../../../service/commands/update-job-priority.ts';
 import { updateJobRetries } from '../../../service/commands/update-job-retries.ts';
 import { updateJobTimeout } from '../../../service/commands/update-job-timeout.ts';
 import type { GatewayContext } from '../../../service/gateway-context.ts';
@@ -60,6 +61,7 @@ export const rpcs: { readonly [Method in keyof GatewayHandlers]: (context: Gatew
   streamActivatedJobs,
   throwError: command(throwError),
   topology,
+  updateJobPriority: command(updateJobPriority),
   updateJobRetries: command(updateJobRetries),
   updateJobTimeout: command(updateJobTimeout),
 };

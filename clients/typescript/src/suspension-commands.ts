@@ -1,0 +1,140 @@
+/** Suspends and resumes process instances, processes and job types. Millrace only: other gateways answer UNIMPLEMENTED. */
+import { SuspensionKind, SuspensionsService, type Suspension as WireSuspension } from '@millrace/proto/v1/suspensions';
+import { invalidArgument } from './errors.ts';
+import { type KeyInput, keyToWire, type ProcessInstanceKey } from './keys.ts';
+import type { CallOptions } from './options.ts';
+import { type PositionToken, tokensToWire, type Written, writtenFromWire } from './position-token.ts';
+import type { Transport } from './transport.ts';
+
+/** What to suspend or resume. Name exactly one of `processInstanceKey`, `processId` and `jobType`. */
+export interface SuspensionTarget {
+  /** An instance, with all that it has called. */
+  readonly processInstanceKey?: KeyInput<'processInstance'> | undefined;
+  /** The instances of all versions of a process, also those that begin later. */
+  readonly processId?: string | undefined;
+  /** The jobs of a type: none is activated. */
+  readonly jobType?: string | undefined;
+  /** Of a process or job type. Default: the tenant of the client. */
+  readonly tenantId?: string | undefined;
+}
+
+/** What to suspend, and why. */
+export interface SuspendRequest extends SuspensionTarget {
+  /** Shown with the suspension. At most 1,000 characters. Default: ''. */
+  readonly reason?: string | undefined;
+}
+
+/** The result of `suspend` or `resume`. */
+export interface SuspensionChange extends Written {
+  /** False: the process or job type was in that state already. */
+  readonly changed: boolean;
+}
+
+/** Which suspensions to list. */
+export interface ListSuspensionsRequest {
+  /** Default: the tenant of the client; without one, all that the caller may see. */
+  readonly tenantId?: string | undefined;
+  /** Also those that have ended in the last 90 days. Default: false. */
+  readonly includeEnded?: boolean | undefined;
+  /** Most suspensions, up to 10,000. Default: 100. */
+  readonly limit?: number | undefined;
+  /** The `positions` of earlier commands, which the answer then includes. Default: none. */
+  readonly after?: readonly PositionToken[] | undefined;
+}
+
+/** One suspension. */
+export interface Suspension {
+  readonly kind: 'instance' | 'process' | 'jobType';
+  /** The job type, or the id of the process, also of an instance. */
+  readonly name: string;
+  /** Only of an instance. */
+  readonly processInstanceKey: ProcessInstanceKey | undefined;
+  readonly tenantId: string;
+  readonly reason: string;
+  /** When it began, in ms since the epoch. */
+  readonly startMs: number;
+  /** '' if the broker does not know. */
+  readonly suspendedBy: string;
+  /** When it was resumed, or its instance ended, in ms since the epoch; undefined while it lasts. */
+  readonly endMs: number | undefined;
+  readonly resumedBy: string;
+}
+
+/** `suspend` and `resume` need the permission `operate`, and a cluster at feature level 2. */
+export interface SuspensionCommands {
+  /**
+   * Suspends an instance, a process or a job type. Timers, messages, signals and the outcomes of running jobs are kept
+   * until the resume. NOT_FOUND for an instance that does not run or a process that is not deployed;
+   * FAILED_PRECONDITION for an instance that was suspended before.
+   *
+   * @example
+   * await client.suspend({ jobType: 'charge-card', reason: 'the bank is down' });
+   */
+  suspend(request: SuspendRequest, options?: CallOptions): Promise<SuspensionChange>;
+  /**
+   * Ends a suspension. What was kept takes effect in its order, shortly after the answer. FAILED_PRECONDITION for an
+   * instance without a suspension of its own.
+   *
+   * @example
+   * await client.resume({ jobType: 'charge-card' });
+   */
+  resume(request: SuspensionTarget, options?: CallOptions): Promise<SuspensionChange>;
+  /**
+   * Lists what is suspended, the newest first. UNIMPLEMENTED when the broker keeps no history.
+   *
+   * @example
+   * const { suspensions } = await client.listSuspensions();
+   */
+  listSuspensions(
+    request?: ListSuspensionsRequest,
+    options?: CallOptions,
+  ): Promise<{ readonly suspensions: readonly Suspension[]; readonly hasMore: boolean }>;
+}
+
+const SUSPEND = [SuspensionsService.suspendProcessInstance, SuspensionsService.suspendProcess, SuspensionsService.suspendJobType] as const;
+const RESUME = [SuspensionsService.resumeProcessInstance, SuspensionsService.resumeProcess, SuspensionsService.resumeJobType] as const;
+
+/** Creates the commands on top of a transport. */
+export function createSuspensionCommands(transport: Transport): SuspensionCommands {
+  async function change(
+    methods: typeof SUSPEND | typeof RESUME,
+    request: SuspendRequest,
+    options?: CallOptions,
+  ): Promise<SuspensionChange> {
+    const { processInstanceKey, processId, jobType, tenantId = transport.tenantId, reason = '' } = request;
+    if ([processInstanceKey, processId, jobType].filter((named) => named !== undefined).length !== 1)
+      throw invalidArgument('Expected exactly one of processInstanceKey, processId and jobType');
+    const [ofInstance, ofProcess, ofJobType] = methods;
+    if (processInstanceKey !== undefined) {
+      // A repeat would be refused although the first call has succeeded.
+      const message = { processInstanceKey: keyToWire(processInstanceKey), reason };
+      return { ...writtenFromWire(await transport.unary(ofInstance, message, { idempotent: false }, options)), changed: true };
+    }
+    const answer =
+      processId === undefined
+        ? await transport.unary(ofJobType, { jobType: jobType ?? '', tenantId, reason }, { idempotent: true }, options)
+        : await transport.unary(ofProcess, { processId, tenantId, reason }, { idempotent: true }, options);
+    return { ...writtenFromWire(answer), changed: answer.changed };
+  }
+  return {
+    suspend: (request, options) => change(SUSPEND, request, options),
+    resume: (request, options) => change(RESUME, request, options),
+    async listSuspensions(request = {}, options) {
+      const { tenantId = transport.tenantId, includeEnded = false, limit = 0, after = [] } = request;
+      const message = { tenantId, includeEnded, limit, after: tokensToWire(after) };
+      const { suspensions, hasMore } = await transport.unary(SuspensionsService.listSuspensions, message, { idempotent: true }, options);
+      return { suspensions: suspensions.map(fromWire), hasMore };
+    },
+  };
+}
+
+function fromWire({ kind, processInstanceKey, startMs, endMs, ...texts }: WireSuspension): Suspension {
+  const isInstance = kind === SuspensionKind.SUSPENSION_KIND_PROCESS_INSTANCE;
+  return {
+    ...texts,
+    kind: isInstance ? 'instance' : kind === SuspensionKind.SUSPENSION_KIND_PROCESS ? 'process' : 'jobType',
+    processInstanceKey: isInstance ? (processInstanceKey.toString() as ProcessInstanceKey) : undefined,
+    startMs: Number(startMs),
+    endMs: endMs === 0n ? undefined : Number(endMs),
+  };
+}
