@@ -2,7 +2,7 @@
  * Refuses requests that lack a field which their command needs, or have one that no command reads.
  * The compiler sees this in TypeScript; the check is for programs in JavaScript.
  */
-import type { SuspensionCommands } from './suspension-commands.ts';
+
 import type { BackupCommands } from './backup-commands.ts';
 import type { ClusterCommands } from './cluster-commands.ts';
 import { invalidArgument } from './errors.ts';
@@ -13,6 +13,7 @@ import { type NamesOf, unknownField, unknownName } from './known-names.ts';
 import type { MessageCommands } from './message-commands.ts';
 import type { CallOptions } from './options.ts';
 import type { ResourceCommands } from './resource-commands.ts';
+import type { SuspensionCommands } from './suspension-commands.ts';
 import type { UserTaskCommands } from './user-task-commands.ts';
 
 type Commands = InstanceCommands &
@@ -107,7 +108,14 @@ const REQUEST_FIELDS: RequestFields = {
   throwError: { jobKey: REQUIRED, code: REQUIRED, message: OPTIONAL, variables: OPTIONAL },
   updateJobRetries: { jobKey: REQUIRED, retries: REQUIRED, operationReference: OPTIONAL },
   updateJobTimeout: { jobKey: REQUIRED, timeout: REQUIRED, operationReference: OPTIONAL },
-  updateJob: { jobKey: REQUIRED, retries: OPTIONAL, priority: OPTIONAL, timeout: OPTIONAL, endBackoff: OPTIONAL, operationReference: OPTIONAL },
+  updateJob: {
+    jobKey: REQUIRED,
+    retries: OPTIONAL,
+    priority: OPTIONAL,
+    timeout: OPTIONAL,
+    endBackoff: OPTIONAL,
+    operationReference: OPTIONAL,
+  },
   activateJobs: { ...OF_JOBS, max: REQUIRED, requestTimeout: OPTIONAL },
   streamActivatedJobs: OF_JOBS,
   suspend: { ...OF_SUSPENSION, reason: OPTIONAL },
