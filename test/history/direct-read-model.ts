@@ -1,6 +1,7 @@
 /** A read model that asks databases in the thread of the test. */
 import { isProblem } from '../../broker/src/core/protocol/problem.ts';
 import { MergedReadModel } from '../../broker/src/shell/read-model/merged-read-model.ts';
+import { PartitionAnswers } from '../../broker/src/shell/read-model/partition-answers.ts';
 import { PartitionQuestions } from '../../broker/src/shell/read-model/questions/partition-questions.ts';
 import type { QuestionProblem, ReadModel } from '../../broker/src/shell/read-model/questions.ts';
 import type { Database, Statements } from '../../broker/src/shell/read-model/statements.ts';
@@ -16,7 +17,7 @@ function* withBug<T>(statements: Statements<T>, bug: SqlBug): Statements<T> {
 
 /** `databases`: by the numbers of their partitions. The deployment partition is number 1. */
 export function directReadModel(databases: ReadonlyMap<number, Database>, bug?: SqlBug): ReadModel {
-  return new MergedReadModel({
+  const answers = new PartitionAnswers({
     partitions: [...databases.keys()],
     local: undefined,
     async askOther(number, question, { visible }) {
@@ -29,6 +30,7 @@ export function directReadModel(databases: ReadonlyMap<number, Database>, bug?: 
       return isProblem<QuestionProblem>(answer) ? answer : { answers: [answer], behindMs: 0, completeSinceMs: undefined };
     },
   });
+  return new MergedReadModel(answers);
 }
 
 /** Returns an answer, and throws if it is a problem. */

@@ -2,6 +2,7 @@
 import { Exporting } from '../../shell/exporters/exporting.ts';
 import { RemoteHistory } from '../../shell/read-model/copy/remote-history.ts';
 import { MergedReadModel } from '../../shell/read-model/merged-read-model.ts';
+import { PartitionAnswers } from '../../shell/read-model/partition-answers.ts';
 import { answerQueries, remoteQueries } from '../../shell/read-model/remote-queries.ts';
 import type { Assembly } from '../assembly.ts';
 
@@ -25,7 +26,7 @@ export function readModel(assembly: Assembly): void {
   const connection = assembly.find('connection');
   const local = assembly.find('exporting')?.answers;
   if (local !== undefined) answerQueries(requests, local);
-  const merged = new MergedReadModel({
+  const answers = new PartitionAnswers({
     // Partitions can be added while the cluster runs.
     get partitions() {
       return usable.all.map(({ number }) => number);
@@ -33,5 +34,5 @@ export function readModel(assembly: Assembly): void {
     local,
     askOther: connection && remoteQueries(requests, connection.topology, config.clusterId),
   });
-  assembly.provide('readModel', merged);
+  assembly.provide('readModel', new MergedReadModel(answers));
 }

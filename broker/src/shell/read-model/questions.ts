@@ -59,6 +59,28 @@ export interface QuestionOptions {
   readonly partitions?: readonly number[] | undefined;
   /** Answers only with what is in at least one of these parts. Default: everything. */
   readonly visible?: readonly VisiblePart[] | undefined;
+  /** At a proxy: answers without the clusters that cannot be asked, see {@link Freshness.missingClusters}. Default: it fails. */
+  readonly isPartial?: boolean | undefined;
+  /** At a proxy: for whom and for which operation it asks, so that each cluster applies its own rules. */
+  readonly asker?: { readonly caller: Asker | undefined; readonly operation: string } | undefined;
+}
+
+/** A caller whom the proxy has identified. */
+interface Asker {
+  readonly name: string;
+  readonly groups: readonly string[];
+}
+
+/** A cluster behind a proxy that is not in an answer. */
+export interface MissingCluster {
+  readonly clusterId: number;
+  /**
+   * `unavailable`: it could not be asked, which only partial answers tolerate. `foreign`: queries never cover it.
+   * `lost`: an operator has declared it lost.
+   */
+  readonly cause: 'unavailable' | 'foreign' | 'lost';
+  /** A sentence that names the cluster. */
+  readonly reason: string;
 }
 
 /**
@@ -82,9 +104,9 @@ export interface QuestionProblem extends Problem {
   /**
    * `invalid`: the question is not valid, and the text says why. `timeout`: the read model did not
    * reach the positions of `after` in time. `unavailable`: a partition has no read model at
-   * present; the question can be repeated.
+   * present; the question can be repeated. `denied`: the rules of a cluster behind a proxy do not allow it.
    */
-  readonly kind: 'invalid' | 'timeout' | 'unavailable';
+  readonly kind: 'invalid' | 'timeout' | 'unavailable' | 'denied';
   /** Of `unavailable`: it stays so until an operator acts. */
   readonly isLasting?: boolean;
 }
@@ -98,6 +120,8 @@ export interface Freshness {
    * ended before the read model began. Null: none are missing.
    */
   readonly completeSince: string | null;
+  /** Only from a proxy, and only if there are some. */
+  readonly missingClusters?: readonly MissingCluster[];
 }
 
 /** What to search. Everything is optional: an empty search returns the first 100 items. */

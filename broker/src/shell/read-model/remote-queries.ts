@@ -3,7 +3,7 @@ import { partitionNumber } from '../../core/protocol/key.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
 import type { PeerRequests } from '../peers/peer-requests.ts';
 import type { LocalAnswers } from './local-answers.ts';
-import type { AskOther } from './merged-read-model.ts';
+import type { AskOther } from './partition-answers.ts';
 import type { Answers } from './questions/thread-messages.ts';
 import type { QuestionProblem } from './questions.ts';
 
@@ -55,11 +55,12 @@ export function remoteQueries(requests: PeerRequests, topology: ReplicaLocations
   };
 }
 
-function toJson(answer: Answer): unknown {
+/** Returns an answer in a form that JSON can carry. */
+export function toJson(answer: Answer): unknown {
   return isFile(answer) ? { ...answer, content: Buffer.from(answer.content).toString('base64') } : answer;
 }
 
-function fromJson(json: unknown): Answer {
+export function fromJson(json: unknown): Answer {
   const answer = json as Answer | null;
   if (answer === null) return undefined;
   return isFile(answer) ? { ...answer, content: Buffer.from(String(answer.content), 'base64') } : answer;

@@ -19,6 +19,7 @@ export const NO_HISTORY = refuse(
 /** Returns the refusal for a query that the read model has not answered. */
 export function refusalOfQuery({ kind, isLasting, problem }: QuestionProblem): Refusal {
   if (kind === 'invalid') return refuse(status.INVALID_ARGUMENT, problem);
+  if (kind === 'denied') return refuse(status.PERMISSION_DENIED, problem);
   if (kind === 'timeout') return refuse(status.DEADLINE_EXCEEDED, problem);
   return refuse(isLasting === true ? status.FAILED_PRECONDITION : status.RESOURCE_EXHAUSTED, problem);
 }
