@@ -1,4 +1,5 @@
 /** The clusters that a proxy knows. All parts of the proxy reach them through these types. */
+import type { FleetEntry } from '../../core/protocol/fleet-list.ts';
 import type { Channel } from '../fleet/channel.ts';
 import type { Cancel } from '../platform/timers.ts';
 import type { CommandRpc } from '../service/command-rpc.ts';
@@ -24,6 +25,8 @@ export type Answered<Response> = (result: Response | Refusal, written: WrittenCo
 export interface ProxiedCluster {
   /** From 0 to 15, as in the upper bits of keys. */
   readonly id: number;
+  /** Its entry in the newest list. */
+  readonly entry: FleetEntry;
   /** Only a cluster that is `up` gets calls; the others get probes. */
   readonly health: ClusterHealth;
   /** Its calls end with UNAVAILABLE when the cluster falls silent. */

@@ -396,6 +396,8 @@ export const collections = {
     plan: json,
     /** Ours. Null: the items belong to several processes. */
     processDefinitionId: nullable(text),
+    /** Ours: the operation in another cluster that a proxy has made this one a part of. Its key with 19 digits. */
+    partOf: filterOnly(nullable(text)),
   },
   batchOperationItems: {
     /** The incident or the process instance. */

@@ -61,14 +61,10 @@ export interface QuestionOptions {
   readonly visible?: readonly VisiblePart[] | undefined;
   /** At a proxy: answers without the clusters that cannot be asked, see {@link Freshness.missingClusters}. Default: it fails. */
   readonly isPartial?: boolean | undefined;
+  /** At a proxy: is told of the clusters that are not in an answer. One call may need several answers. */
+  readonly onMissing?: ((missing: readonly MissingCluster[]) => void) | undefined;
   /** At a proxy: for whom and for which operation it asks, so that each cluster applies its own rules. */
-  readonly asker?: { readonly caller: Asker | undefined; readonly operation: string } | undefined;
-}
-
-/** A caller whom the proxy has identified. */
-interface Asker {
-  readonly name: string;
-  readonly groups: readonly string[];
+  readonly asker?: { readonly caller: object | undefined; readonly operation: string } | undefined;
 }
 
 /** A cluster behind a proxy that is not in an answer. */

@@ -8,6 +8,7 @@ import type { PartitionList } from '../replica/partition-list.ts';
 import type { ClockControl, ClusterView, GatewayContext } from './gateway-context.ts';
 import { GatewayMetrics } from './gateway-metrics.ts';
 import { partitionSources } from './jobs/partition-sources.ts';
+import { clusterRepairs } from './repairs.ts';
 import { Router } from './router.ts';
 import { Submission } from './submit.ts';
 
@@ -43,6 +44,7 @@ export function createGatewayContext(options: ContextOptions, shuttingDown: Abor
   const context: GatewayContext = {
     submit: (rpc, request, caller, index) => new Submission(rpc, context, request, caller, index).start(),
     jobSources: partitionSources(options.partitions, () => context),
+    repairs: clusterRepairs(() => context),
     router: new Router(options.cluster.clusterId, options.firstPartitionCount, options.partitions),
     timers: options.timers,
     clock: options.clock,

@@ -12,6 +12,7 @@ import type { ReadModel } from '../read-model/questions.ts';
 import type { AddedPartition, MessageMove } from '../replica/partition-list.ts';
 import type { GatewayMetrics } from './gateway-metrics.ts';
 import type { JobSources } from './jobs/job-source.ts';
+import type { Repairs } from './repairs.ts';
 import type { Router } from './router.ts';
 import type { Submit } from './submit.ts';
 
@@ -26,6 +27,7 @@ export interface ServiceContext {
   readonly submit: Submit;
   /** Where workers get their jobs. */
   readonly jobSources: JobSources;
+  readonly repairs: Repairs;
   readonly timers: Timers;
   readonly clock: Clock;
   readonly metrics: GatewayMetrics;

@@ -151,6 +151,13 @@ const rows = {
 
   // What proxies and other clusters call
   forward: { permission: ['forward'], routing: 'cluster' },
+  // What proxies ask of a cluster for queries and repairs. The rules for the caller behind it apply, too.
+  ask: { permission: ['forward'], routing: 'all' },
+  watchChanges: { permission: ['forward'], routing: 'local' },
+  getProcessedPosition: { permission: ['forward'], routing: 'key' },
+  writeBatchOperation: { permission: ['forward'], routing: 'home' },
+  deleteHistory: { permission: ['forward'], routing: 'key' },
+  readInstanceRecords: { permission: ['forward'], routing: 'key' },
 
   // Queries
   search: QUERY,

@@ -2,9 +2,10 @@
 import { isProblem } from '../../core/protocol/problem.ts';
 import { status } from '../../core/protocol/status.ts';
 import type { Item } from '../read-model/collections.ts';
-import type { QuestionProblem, VisiblePart } from '../read-model/questions.ts';
-import type { GatewayContext } from './gateway-context.ts';
-import type { Operation } from './operations.ts';
+import type { QuestionOptions, QuestionProblem } from '../read-model/questions.ts';
+import type { Caller } from './authorization/caller.ts';
+import type { ServiceContext } from './gateway-context.ts';
+import { type Operation, operations } from './operations.ts';
 import { type Refusal, refuse } from './refusal.ts';
 import type { Requester } from './submit.ts';
 
@@ -24,6 +25,11 @@ export function refusalOfQuery({ kind, isLasting, problem }: QuestionProblem): R
   return refuse(isLasting === true ? status.FAILED_PRECONDITION : status.RESOURCE_EXHAUSTED, problem);
 }
 
+/** Returns the options that limit a query to what a caller may use an operation on. */
+export function scopeOf(operation: Operation, caller: Caller | undefined): Pick<QuestionOptions, 'visible' | 'asker'> {
+  return { visible: caller?.grant(operation).limits, asker: { caller, operation: operation.name } };
+}
+
 /**
  * Returns an instance as it is now. NOT_FOUND if there is none that the caller may use the operation on;
  * PERMISSION_DENIED if they may read it.
@@ -31,27 +37,25 @@ export function refusalOfQuery({ kind, isLasting, problem }: QuestionProblem): R
 export async function changeableInstance(
   key: bigint,
   operation: Operation,
-  context: GatewayContext,
+  context: ServiceContext,
   { caller }: Requester,
 ): Promise<Item<'processInstances'> | Refusal> {
-  const partition = context.router.ofKey(key);
-  if (isProblem(partition)) return partition;
   const readModel = context.readModel?.();
   if (readModel === undefined) return NO_HISTORY;
-  await partition.refreshStatus();
-  const after = [{ partitionId: partition.number, position: BigInt(partition.status().processedPosition) }];
-  const find = async (visible: readonly VisiblePart[] | undefined): Promise<Item<'processInstances'> | Refusal | undefined> => {
+  const processed = await context.repairs.processedPosition(key);
+  if (isProblem<Refusal>(processed)) return processed;
+  const find = async (asking: Operation): Promise<Item<'processInstances'> | Refusal | undefined> => {
     const found = await readModel.get('processInstances', String(key), {
-      after,
+      after: [processed],
       timeoutMs: WAIT_MS,
-      partitions: [partition.number],
-      visible,
+      partitions: [processed.partitionId],
+      ...scopeOf(asking, caller),
     });
     return isProblem<QuestionProblem>(found) ? refusalOfQuery(found) : found.item;
   };
-  const changeable = await find(caller?.grant(operation).limits);
+  const changeable = await find(operation);
   if (changeable !== undefined) return changeable;
-  const readable = await find(caller?.visible);
+  const readable = await find(operations.getProcessInstance);
   if (readable === undefined) return refuse(status.NOT_FOUND, `there is no process instance with key ${key}`);
   return isProblem<Refusal>(readable)
     ? readable

@@ -66,7 +66,8 @@ function guard(handler: Handler, operation: Operation, access: Access | undefine
           ? (sender as Caller)
           : (sender?.grant(operations.forward).refusal ?? callerOnBehalf(onBehalfOf, access?.settings.rules));
       if (isProblem(found)) return refuseCall(found);
-      const { refusal } = found.grant(operation);
+      // Who may forward was checked above. The handler checks the caller behind them.
+      const refusal = onBehalfOf !== undefined && operation.permission.includes('forward') ? undefined : found.grant(operation).refusal;
       if (refusal !== undefined) return refuseCall(refusal);
       callers.set(call, found);
       if (respond === undefined && access !== undefined)

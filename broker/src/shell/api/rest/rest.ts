@@ -54,6 +54,8 @@ const CHANGES_PATH = '/millrace/v1/changes';
 const BEHIND_HEADER = 'millrace-behind-ms';
 /** Header of an answer: finished instances that ended earlier may be missing. */
 const COMPLETE_SINCE_HEADER = 'millrace-complete-since';
+/** Header of a proxy's answer: the clusters that are not in it, as `id=cause` with commas between them. */
+const MISSING_HEADER = 'millrace-missing-clusters';
 
 /** A running REST server. */
 export interface Rest {
@@ -205,10 +207,13 @@ async function answerOperation({ request, response, url, caller }: Asked, option
 }
 
 /** Sets the headers about the age of an answer. Several answers are as old as the oldest one. */
-function tellFreshness(response: ServerResponse, { behindMs, completeSince }: Freshness): void {
+function tellFreshness(response: ServerResponse, { behindMs, completeSince, missingClusters = [] }: Freshness): void {
   if (response.headersSent) return;
   response.setHeader(BEHIND_HEADER, Math.max(Math.round(behindMs), Number(response.getHeader(BEHIND_HEADER) ?? 0)));
   if (completeSince !== null) response.setHeader(COMPLETE_SINCE_HEADER, completeSince);
+  const known = response.getHeader(MISSING_HEADER)?.toString().split(',') ?? [];
+  const missing = new Set([...known, ...missingClusters.map(({ clusterId, cause }) => `${clusterId}=${cause}`)]);
+  if (missing.size > 0) response.setHeader(MISSING_HEADER, [...missing].join(','));
 }
 
 function send(response: ServerResponse, { httpStatus, headers = {}, contentType = 'application/json', body, sent }: RestReply): void {

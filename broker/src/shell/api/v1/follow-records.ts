@@ -1,19 +1,20 @@
 /** The service millrace.v1.Records. */
 import { once } from 'node:events';
 import { type FollowRequest, type FollowResponse, RecordsService } from '@millrace/proto/v1/records';
-import type { GatewayContext } from '../../service/gateway-context.ts';
-import { type FollowOutput, follow } from '../../service/records/follow.ts';
+import type { ServiceContext } from '../../service/gateway-context.ts';
+import type { FollowOutput } from '../../service/records/follow.ts';
 import type { ServerStreamingCall, ServiceHost } from '../../wire/calls.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
+import { callerOf } from '../grpc/guarded-services.ts';
 import { StreamKeepalive } from '../grpc/stream-keepalive.ts';
 
 type Call = ServerStreamingCall<FollowRequest, FollowResponse>;
 
-export function addRecords(server: ServiceHost, context: GatewayContext): void {
+export function addRecords(server: ServiceHost, context: ServiceContext): void {
   server.addService(RecordsService, { follow: (call: Call) => void serve(call, context) });
 }
 
-async function serve(call: Call, context: GatewayContext): Promise<void> {
+async function serve(call: Call, context: ServiceContext): Promise<void> {
   const gone = new AbortController();
   call.on('cancelled', () => gone.abort());
   const openOutput = (progress: () => FollowResponse): FollowOutput => {
@@ -26,7 +27,7 @@ async function serve(call: Call, context: GatewayContext): Promise<void> {
       close: () => keepalive.stop(),
     };
   };
-  const refusal = await follow({ request: call.request, signal: gone.signal, openOutput }, context);
+  const refusal = await context.repairs.follow({ request: call.request, signal: gone.signal, openOutput }, { caller: callerOf(call) });
   if (refusal === undefined) call.end();
   else call.emit('error', grpcError(refusal));
 }

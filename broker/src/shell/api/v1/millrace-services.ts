@@ -3,6 +3,7 @@
 import type { GatewayContext } from '../../service/gateway-context.ts';
 import type { ServiceHost } from '../../wire/calls.ts';
 import { addJobFeed } from '../fleet/job-feed.ts';
+import { addFleetQueries } from '../fleet/queries.ts';
 import { addAdmin } from './admin.ts';
 import { addCommands } from './commands.ts';
 import { addRecords } from './follow-records.ts';
@@ -16,4 +17,5 @@ export function addMillraceServices(server: ServiceHost, context: GatewayContext
   addSuspensions(server, context);
   addRecords(server, context);
   addAdmin(server, context);
+  addFleetQueries(server, context);
 }

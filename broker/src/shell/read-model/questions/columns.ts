@@ -64,7 +64,7 @@ export const FILTER_COLUMNS: { readonly [C in CollectionName]?: Readonly<Record<
     isLatestVersion: 'x.version = (SELECT max(version) FROM decision o WHERE o.decision = x.decision AND o.tenant = x.tenant)',
   },
   decisionInstances: { businessId },
-  batchOperations: { operationType: 'x.type' },
+  batchOperations: { operationType: 'x.type', partOf: `CASE WHEN x.plan LIKE '{"partOf":"%' THEN substr(x.plan, 12, 19) END` },
 };
 
 /** Returns the SQL of a field that items have. */

@@ -21,13 +21,22 @@ type PlacedPage = Pick<Page<never>, 'totalItems' | 'hasMoreTotalItems' | 'startC
   readonly items: readonly PlacedItem[];
 };
 
+/** Returns one page with the first items of several. A page before a cursor begins with the item next to the cursor. */
+export function firstOfPages(pages: readonly PartialPage[], order: Order, itemsMax: number, isBackward: boolean): PartialPage {
+  const direction = isBackward ? -1 : 1;
+  const all = pages.flatMap(({ items }) => items).sort((left, right) => direction * comparePlaces(order, left.place, right.place));
+  return {
+    items: all.slice(0, itemsMax),
+    count: pages.reduce((sum, page) => sum + page.count, 0),
+    hasMore: pages.some(({ hasMore }) => hasMore),
+  };
+}
+
 /** Returns the page of a search from the pages of its partitions. */
 export function mergePages(pages: readonly PartialPage[], order: Order, range: PageRange): PlacedPage | QuestionProblem {
   const { limit, from, isBackward, mayShorten = false } = range;
-  const direction = isBackward ? -1 : 1;
-  // A page before a cursor ends at the cursor.
-  const all = pages.flatMap(({ items }) => items).sort((left, right) => direction * comparePlaces(order, left.place, right.place));
-  const wanted = all.slice(from, from + limit);
+  const { items: all, count, hasMore } = firstOfPages(pages, order, from + limit, isBackward);
+  const wanted = all.slice(from);
   let bytes = 0;
   const items = wanted.filter((one, index) => (bytes += one.bytes ?? 0) <= PAGE_BYTES_MAX || index === 0);
   const isShortened = items.length < wanted.length;
@@ -37,12 +46,11 @@ export function mergePages(pages: readonly PartialPage[], order: Order, range: P
       `the page has more than ${PAGE_BYTES_MAX} bytes: use a page.limit of at most ${items.length}, or none to get as many items as fit`,
     );
   if (isBackward) items.reverse();
-  const count = pages.reduce((sum, page) => sum + page.count, 0);
   const [first, last] = [items[0], items.at(-1)];
   return {
     items,
     totalItems: Math.min(count, TOTAL_MAX),
-    hasMoreTotalItems: count > TOTAL_MAX || pages.some(({ hasMore }) => hasMore),
+    hasMoreTotalItems: count > TOTAL_MAX || hasMore,
     startCursor: first === undefined ? null : cursorOf(order, first.place),
     endCursor: last === undefined ? null : cursorOf(order, last.place),
     isShortened,
@@ -56,7 +64,8 @@ interface Merging {
   readonly highest?: readonly string[];
 }
 
-const mergings: { readonly [S in keyof Statistics]: Merging } = {
+/** By the name of each statistic. */
+export const mergings: { readonly [S in keyof Statistics]: Merging } = {
   elements: { group: ['elementId'], highest: ['lastCompletionTime'] },
   reachedElements: { group: ['processDefinitionId', 'elementId', 'elementName'] },
   processInstances: { group: ['processDefinitionKey', 'processDefinitionVersion'] },

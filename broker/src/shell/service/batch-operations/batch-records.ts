@@ -13,8 +13,8 @@ import type { Refusal } from '../refusal.ts';
 import { refuse } from '../refusal.ts';
 import { submitCommand } from '../submit.ts';
 
-type Batch = Value<'BATCH_OPERATION'>;
-type Intent = 'CREATE' | 'ADD_ITEMS' | 'ADVANCE' | 'CHANGE_STATE';
+export type Batch = Value<'BATCH_OPERATION'>;
+export type BatchIntent = 'CREATE' | 'ADD_ITEMS' | 'ADVANCE' | 'CHANGE_STATE';
 
 /** Where something was written. */
 export interface BatchRecord {
@@ -22,7 +22,7 @@ export interface BatchRecord {
   readonly written: PositionToken;
 }
 
-const recordBatch: CommandRpc<{ readonly intent: Intent; readonly members: Partial<Batch>; readonly key: bigint }, BatchRecord> = {
+const recordBatch: CommandRpc<{ readonly intent: BatchIntent; readonly members: Partial<Batch>; readonly key: bigint }, BatchRecord> = {
   name: 'RecordBatchOperation',
   operation: operations.createBatchOperation,
   prepare: ({ intent, members, key }) => ({
@@ -40,7 +40,7 @@ const recordBatch: CommandRpc<{ readonly intent: Intent; readonly members: Parti
 /** Writes one command for an operation. `key`: absent for a new operation. */
 export function writeBatch(
   context: Pick<GatewayContext, 'submit'>,
-  intent: Intent,
+  intent: BatchIntent,
   members: Partial<Batch>,
   { key = -1n, actor }: { readonly key?: bigint; readonly actor?: string | undefined },
 ): Promise<BatchRecord | Refusal> {
@@ -61,12 +61,16 @@ export function changeBatchState(
 const CONTROLS = { CANCELED: ['CREATED', 'ACTIVE', 'SUSPENDED'], SUSPENDED: ['ACTIVE'], ACTIVE: ['SUSPENDED'] } as const;
 export type BatchControl = keyof typeof CONTROLS;
 
-/** Cancels, suspends or resumes an operation for a user. `from`: its state; undefined if there is none that they may change. */
-export async function controlBatch(
-  { key, from, to }: { readonly key: bigint; readonly from: BatchOperationState | undefined; readonly to: BatchControl },
-  context: Pick<GatewayContext, 'submit'>,
-  actor: string | undefined,
-): Promise<BatchRecord | Refusal> {
-  if (CONTROLS[to].some((state) => state === from)) return await changeBatchState(context, key, to, actor);
+export function isBatchControl(state: string): state is BatchControl {
+  return Object.hasOwn(CONTROLS, state);
+}
+
+/** Whether users can give an operation in one state another one. */
+export function canChange(from: BatchOperationState | undefined, to: BatchControl): boolean {
+  return CONTROLS[to].some((state) => state === from);
+}
+
+/** The refusal for an operation that does not exist, that the caller may not change, or that is in another state. */
+export function notChangeable(key: bigint, to: BatchControl): Refusal {
   return refuse(status.NOT_FOUND, `there is no batch operation ${key} that is ${CONTROLS[to].join(' or ')}`);
 }

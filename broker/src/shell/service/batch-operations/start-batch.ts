@@ -2,13 +2,14 @@
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { BatchOperationType } from '../../../core/protocol/values/batch-operation.ts';
-import type { VisiblePart } from '../../read-model/questions.ts';
+import type { PositionToken } from '../../read-model/questions.ts';
 import type { Caller } from '../authorization/caller.ts';
-import type { GatewayContext } from '../gateway-context.ts';
+import type { ServiceContext } from '../gateway-context.ts';
 import { type Operation, operations } from '../operations.ts';
+import { scopeOf } from '../queries.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import type { Requester } from '../submit.ts';
-import { type BatchRecord, changeBatchState, writeBatch } from './batch-records.ts';
+import type { Batch } from './batch-records.ts';
 import type { BatchPlan } from './item-commands.ts';
 import type { BatchItem } from './items.ts';
 
@@ -26,40 +27,47 @@ export function batchScope(
   type: BatchOperationType,
   operation: Operation,
   caller: Caller | undefined,
-): { readonly visible: readonly VisiblePart[] | undefined } | Refusal {
-  const visible = caller?.grant(operation).limits;
+): ReturnType<typeof scopeOf> | Refusal {
+  const scope = scopeOf(operation, caller);
   // The same as for one instance: the other definition may belong to another process.
-  if (type === 'MIGRATE_PROCESS_INSTANCE' && visible !== undefined)
+  if (type === 'MIGRATE_PROCESS_INSTANCE' && scope.visible !== undefined)
     return refuse(status.PERMISSION_DENIED, 'a migration is not about one process, and the rules of --access allow only some');
-  return { visible };
+  return scope;
 }
+
+/** An operation that was started or changed, and where that was written: in one place for each cluster. */
+export interface WrittenBatch {
+  readonly batchOperationKey: bigint;
+  readonly positions: readonly PositionToken[];
+}
+
+/** What an operation says about itself, besides its plan. */
+export type BatchHead = Pick<Batch, 'operationType' | 'bpmnProcessId' | 'tenantId'>;
 
 /** Writes an operation with its items. The broker begins when all of them are there. */
 export async function startBatch(
   { type, plan }: BatchAction,
   items: readonly BatchItem[],
-  context: GatewayContext,
-  { caller, actor = caller?.name }: Requester,
-): Promise<BatchRecord | Refusal> {
+  context: ServiceContext,
+  requester: Requester,
+): Promise<WrittenBatch | Refusal> {
   const bpmnProcessId = theOnly(items.map(({ processDefinitionId }) => processDefinitionId));
-  const tenantId = tenantOf(items, caller?.grant(operations.createBatchOperation).tenantIds);
+  const tenantId = tenantOf(items, requester.caller?.grant(operations.createBatchOperation).tenantIds);
   if (isProblem(tenantId)) return tenantId;
-  const operation = { operationType: type, plan: JSON.stringify(plan), bpmnProcessId, tenantId, startedBy: actor ?? '' };
-  const created = await writeBatch(context, 'CREATE', operation, { actor });
-  if (isProblem<Refusal>(created)) return created;
-  const key = created.batchOperationKey;
-  for (let from = 0; from < items.length; from += ITEMS_PER_RECORD) {
-    const chunk = items.slice(from, from + ITEMS_PER_RECORD).map(({ itemKey, processInstanceKey, jobKey }, index) => ({
-      place: from + index,
-      itemKey: BigInt(itemKey),
-      processInstanceKey: BigInt(processInstanceKey),
-      error: '',
-      jobKey: BigInt(jobKey ?? -1),
-    }));
-    const added = await writeBatch(context, 'ADD_ITEMS', { items: chunk }, { key });
-    if (isProblem<Refusal>(added)) return added;
-  }
-  return await changeBatchState(context, key, 'ACTIVE');
+  return await context.repairs.startBatch({ operationType: type, bpmnProcessId, tenantId }, plan, items, requester);
+}
+
+/** Returns items as they are written, in pieces that fit into one record each. */
+export function itemRecords(items: readonly BatchItem[]): readonly Batch['items'][] {
+  const all = items.map(({ itemKey, processInstanceKey, jobKey }, place) => ({
+    place,
+    itemKey: BigInt(itemKey),
+    processInstanceKey: BigInt(processInstanceKey),
+    error: '',
+    jobKey: BigInt(jobKey ?? -1),
+  }));
+  const length = Math.ceil(all.length / ITEMS_PER_RECORD);
+  return Array.from({ length }, (_, index) => all.slice(index * ITEMS_PER_RECORD, (index + 1) * ITEMS_PER_RECORD));
 }
 
 /** Returns the tenant to which an operation belongs. `allowed`: those of the caller, who must see it later; undefined for all. */

@@ -4,14 +4,14 @@ import { counterOfKey } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { CommandRpc } from '../command-rpc.ts';
-import type { GatewayContext } from '../gateway-context.ts';
+import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
 import { changeableInstance } from '../queries.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { operationReferenceOf } from '../request-fields.ts';
-import { type Requester, submitCommand, type WrittenCommand } from '../submit.ts';
+import { type Requester, type WrittenCommand } from '../submit.ts';
 
-interface DeleteHistoryRequest {
+export interface DeleteHistoryRequest {
   readonly processInstanceKey: bigint;
   readonly operationReference?: bigint | undefined;
 }
@@ -33,7 +33,7 @@ export const deleteHistory: CommandRpc<DeleteHistoryRequest, WrittenCommand> = {
 /** Deletes an instance that has finished, and that the caller may change. */
 export async function deleteProcessInstance(
   request: DeleteHistoryRequest,
-  context: GatewayContext,
+  context: ServiceContext,
   requester: Requester,
 ): Promise<WrittenCommand | Refusal> {
   const { processInstanceKey: key } = request;
@@ -41,5 +41,5 @@ export async function deleteProcessInstance(
   if (isProblem<Refusal>(instance)) return instance;
   if (instance.state === 'ACTIVE' || instance.state === 'SUSPENDED')
     return refuse(status.FAILED_PRECONDITION, `process instance ${key} is running: cancel it, or wait for its end`);
-  return await submitCommand(deleteHistory, request, context, { actor: requester.caller?.name ?? requester.actor });
+  return await context.repairs.deleteHistory(request, requester);
 }

@@ -40,12 +40,18 @@ function isAbout({ value }: AnyRecord, instance: number): boolean {
   return 'processInstanceKey' in value && value.processInstanceKey === instance;
 }
 
-/** Returns the records as JSON texts, the oldest first. `isComplete` is false if a limit was reached. */
+export interface InstanceRecords {
+  /** False if a limit was reached. */
+  readonly isComplete: boolean;
+  /** JSON texts, the oldest first. */
+  readonly records: readonly string[];
+}
+
 export async function recordsOfInstance(
   { processInstanceKey: key, startDate, endDate }: Item<'processInstances'>,
   context: GatewayContext,
   signal: AbortSignal,
-): Promise<{ readonly isComplete: boolean; readonly records: readonly string[] } | Refusal> {
+): Promise<InstanceRecords | Refusal> {
   const { cluster, router } = context;
   const partition = router.ofKey(BigInt(key));
   if (isProblem(partition)) return partition;

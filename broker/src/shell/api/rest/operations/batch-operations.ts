@@ -1,17 +1,16 @@
 /** Actions with many items: one call chooses them, and the broker then works on them. */
 
 import { BATCH_OPERATION_TYPES, type BatchOperationType } from '../../../../core/protocol/values/batch-operation.ts';
-import type { BatchRecord } from '../../../service/batch-operations/batch-records.ts';
-import { type BatchControl, controlBatch } from '../../../service/batch-operations/batch-records.ts';
+import type { BatchControl } from '../../../service/batch-operations/batch-records.ts';
 import type { BatchPlan } from '../../../service/batch-operations/item-commands.ts';
 import { type BatchItem, type Choice, chosenItems } from '../../../service/batch-operations/items.ts';
-import { type BatchAction, batchScope, startBatch } from '../../../service/batch-operations/start-batch.ts';
+import { type BatchAction, batchScope, startBatch, type WrittenBatch } from '../../../service/batch-operations/start-batch.ts';
 import { type OperationName, operations } from '../../../service/operations.ts';
-import { changeableInstance } from '../../../service/queries.ts';
+import { changeableInstance, scopeOf } from '../../../service/queries.ts';
+import type { BatchChange } from '../../../service/repairs.ts';
 import { accepted, invalidRequest } from '../../http/problem-document.ts';
 import { POSITION_HEADER } from '../../position-header.ts';
 import {
-  actorOf,
   type Described,
   type Operation,
   type RestContext,
@@ -38,8 +37,8 @@ function itemsOf({ type, choice }: Wanted, name: OperationName, request: RestReq
   return read(request, context, (readModel, options) => chosenItems(readModel, type, choice, { ...options, ...scope }));
 }
 
-function headersOf({ written: { partitionId, position } }: BatchRecord): Readonly<Record<string, string>> {
-  return { [POSITION_HEADER]: `${partitionId}=${position}` };
+function headersOf({ positions }: WrittenBatch): Readonly<Record<string, string>> {
+  return { [POSITION_HEADER]: positions.map(({ partitionId, position }) => `${partitionId}=${position}`).join(',') };
 }
 
 const created = object({ batchOperationKey: key, batchOperationType: word(BATCH_OPERATION_TYPES) });
@@ -82,13 +81,11 @@ function change(described: Described, state: BatchControl): Operation {
     ...described,
     method: 'POST',
     run: async (request, _body, context): Promise<RestReply> => {
-      const { batchOperationKey = '' } = request.path;
-      const visible = request.caller?.grant(operations[described.id]).limits;
-      const { item } = await ask(request, context, (readModel, options) =>
-        readModel.get('batchOperations', batchOperationKey, { ...options, visible }),
-      );
-      const control = { key: BigInt(batchOperationKey), from: item?.state, to: state };
-      return { headers: headersOf(accepted(await controlBatch(control, context.gateway, actorOf(request)))) };
+      const scope = scopeOf(operations[described.id], request.caller);
+      const find: BatchChange['find'] = (question) =>
+        ask(request, context, (readModel, options) => question(readModel, { ...options, ...scope }));
+      const wanted = { key: BigInt(request.path['batchOperationKey'] ?? 0), to: state, find };
+      return { headers: headersOf(accepted(await context.gateway.repairs.changeBatch(wanted, requesterOf(request)))) };
     },
   };
 }

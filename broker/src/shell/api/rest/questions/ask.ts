@@ -15,6 +15,8 @@ import { newerMembers, withNewerMembers } from './newer-members.ts';
 
 /** Header of a question: it waits until the answer has everything up to these positions. */
 export const AFTER_HEADER = 'millrace-after';
+/** Header of a question to a proxy: with `true`, it is answered without the clusters that cannot be asked. */
+const PARTIAL_HEADER = 'millrace-partial';
 const CSV = 'text/csv';
 /** Items of a CSV answer if the request has no limit. */
 const CSV_LIMIT = 10_000;
@@ -68,16 +70,19 @@ export async function read<T extends object>(
 ): Promise<T> {
   if (readModel === undefined) throw refusedRequest(NO_HISTORY);
   const { signal, written, caller } = request;
-  const visible = caller?.visible;
+  const isPartial = request.header(PARTIAL_HEADER) === 'true';
+  const onMissing: QuestionOptions['onMissing'] = (missingClusters) =>
+    request.answeredWith({ behindMs: 0, completeSince: null, missingClusters });
+  const common = { signal, isPartial, onMissing, visible: caller?.visible, asker: { caller, operation: 'search' } };
   const header = request.header(AFTER_HEADER);
   if (header !== undefined) {
     const after = positionsFrom(header);
     if (after === undefined) throw invalidRequest(`the header ${AFTER_HEADER} is '${header}': use partition=position`);
-    return answered(await question(readModel, { signal, after, visible }));
+    return answered(await question(readModel, { ...common, after }));
   }
-  const answer = await question(readModel, { signal, after: written, timeoutMs: OWN_WRITES_WAIT_MS, visible });
+  const answer = await question(readModel, { ...common, after: written, timeoutMs: OWN_WRITES_WAIT_MS });
   const isLate = isProblem<QuestionProblem>(answer) && answer.kind === 'timeout';
-  return answered(isLate ? await question(readModel, { signal, visible }) : answer);
+  return answered(isLate ? await question(readModel, common) : answer);
 }
 
 function answered<T extends object>(answer: T | QuestionProblem): T {

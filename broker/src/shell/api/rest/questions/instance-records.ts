@@ -1,7 +1,6 @@
 /** The records of one process instance. */
-import { recordsOfInstance } from '../../../service/records/instance-records.ts';
 import { accepted } from '../../http/problem-document.ts';
-import type { Operation } from '../operation.ts';
+import { type Operation, requesterOf } from '../operation.ts';
 import { asker } from './ask.ts';
 
 export const instanceRecords: Operation = {
@@ -12,7 +11,7 @@ export const instanceRecords: Operation = {
   answer: { type: 'object' },
   run: async (request, _body, context) => {
     const instance = await asker(request, context).get('processInstances', request.path['processInstanceKey'] ?? '');
-    const { isComplete, records } = accepted(await recordsOfInstance(instance, context.gateway, request.signal));
+    const { isComplete, records } = accepted(await context.gateway.repairs.recordsOf(instance, requesterOf(request), request.signal));
     return { body: `{"isComplete":${isComplete},"records":[${records.join(',')}]}` };
   },
 };

@@ -4,28 +4,13 @@
  */
 
 import { type CollectionName, collections } from '../../../read-model/collections.ts';
-import { PAGE_BYTES_MAX } from '../../../read-model/questions/merge.ts';
+import { mergings, PAGE_BYTES_MAX } from '../../../read-model/questions/merge.ts';
 import type { Statistics } from '../../../read-model/questions.ts';
 import { clusterState } from '../../../service/admin/cluster-state.ts';
 import { invalidRequest, RequestError } from '../../http/problem-document.ts';
 import { type Operation, type RestContext, type RestRequest, writeJson } from '../operation.ts';
 import { ask, type Members, membersOf, readJson, searchOf } from './ask.ts';
 import { instanceRecords } from './instance-records.ts';
-
-/** The names of all statistics; the compiler compares them with the type. */
-const STATISTICS: Readonly<Record<keyof Statistics, true>> = {
-  elements: true,
-  reachedElements: true,
-  processInstances: true,
-  errors: true,
-  jobs: true,
-  retries: true,
-  callHierarchy: true,
-  batchInstances: true,
-  instancesByError: true,
-  messageSubscriptions: true,
-  jobEvents: true,
-};
 
 function knownName<T extends string>(name: string | undefined, known: Readonly<Record<T, unknown>>): T {
   if (name !== undefined && Object.hasOwn(known, name)) return name as T;
@@ -42,7 +27,7 @@ function searchFor(collection: string | undefined, about: Members, request: Rest
 }
 
 function statisticsFor(statistic: string | undefined, about: Members, request: RestRequest, context: RestContext): Promise<object> {
-  const name = knownName(statistic, STATISTICS);
+  const name = knownName(statistic, mergings);
   return ask(request, context, (readModel, options) => readModel.statistics(name, about as Statistics[typeof name]['about'], options));
 }
 

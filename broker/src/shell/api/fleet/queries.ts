@@ -1,0 +1,106 @@
+/** The services millrace.fleet.v1.Queries and Repairs, which a cluster serves to proxies. */
+import { once } from 'node:events';
+import { QueriesService, RepairsService, type WatchChangesResponse } from '@millrace/proto/fleet/v1/queries';
+import { isProblem } from '../../../core/protocol/problem.ts';
+import { status } from '../../../core/protocol/status.ts';
+import { toJson } from '../../read-model/remote-queries.ts';
+import { SilentLeader } from '../../replica/silent-leader.ts';
+import { deleteProcessInstance } from '../../service/commands/delete-history.ts';
+import type { GatewayContext } from '../../service/gateway-context.ts';
+import { operations } from '../../service/operations.ts';
+import { answerProxy } from '../../service/proxied/questions.ts';
+import { recordsForProxy, writeBatchStep } from '../../service/proxied/repairs.ts';
+import { NO_HISTORY } from '../../service/queries.ts';
+import { type Refusal, refuse } from '../../service/refusal.ts';
+import type { ResponseStream, ServiceHost } from '../../wire/calls.ts';
+import { grpcError } from '../grpc/grpc-error.ts';
+import { callerOf } from '../grpc/guarded-services.ts';
+import { unaryHandler } from '../grpc/handlers.ts';
+
+/** Bytes of one response. A page can be larger than a message may be. */
+const PIECE_BYTES = 512 * 1024;
+/** Shortest and longest time between two notices of changes, ms. */
+const NOTICE_INTERVAL_MS = 250;
+const HEARTBEAT_MS = 5_000;
+
+export function addFleetQueries(server: ServiceHost, context: GatewayContext): void {
+  server.addService(QueriesService, {
+    ask: (call) =>
+      void sendJson(call, async (signal) => {
+        const found = await answerProxy(call.request, context, callerOf(call), signal);
+        return isProblem(found) ? { refusal: found } : { ...found, answers: found.answers.map(toJson) };
+      }),
+    watchChanges: (call) => sendChanges(call, context),
+  });
+  server.addService(RepairsService, {
+    getProcessedPosition: unaryHandler(async ({ key }) => {
+      const position = await context.repairs.processedPosition(key).catch(refusalOfError);
+      return isProblem<Refusal>(position) ? position : { position };
+    }),
+    writeBatchOperation: unaryHandler(async (request, requester) => {
+      const record = await writeBatchStep(request, context, requester);
+      return isProblem<Refusal>(record) ? record : { key: record.batchOperationKey, position: record.written };
+    }),
+    deleteHistory: unaryHandler(async ({ actor, ...request }, { caller }) => {
+      const written =
+        caller?.grant(operations.deleteProcessInstance).refusal ??
+        (await deleteProcessInstance(request, context, { caller, actor: actor === '' ? undefined : actor }).catch(refusalOfError));
+      return isProblem<Refusal>(written)
+        ? written
+        : { position: { partitionId: written.partitionNumber, position: BigInt(written.position) } };
+    }),
+    readInstanceRecords: (call) =>
+      void sendJson(call, (signal) => recordsForProxy(call.request.processInstanceKey, context, { caller: callerOf(call) }, signal)),
+  });
+}
+
+function refusalOfError(error: unknown): Refusal {
+  return error instanceof SilentLeader ? refuse(status.UNAVAILABLE, error.message) : refuse(status.INTERNAL, String(error));
+}
+
+/** Sends an answer in pieces. A refusal becomes the status of the call. */
+async function sendJson(call: ResponseStream<{ piece: Buffer }>, answer: (gone: AbortSignal) => Promise<object | Refusal>): Promise<void> {
+  const gone = new AbortController();
+  call.on('cancelled', () => gone.abort());
+  const found = await answer(gone.signal).catch(refusalOfError);
+  if (isProblem<Refusal>(found)) return void call.emit('error', grpcError(found));
+  const bytes = Buffer.from(JSON.stringify(found));
+  for (let from = 0; from < bytes.length && !call.cancelled; from += PIECE_BYTES)
+    if (!call.write({ piece: bytes.subarray(from, from + PIECE_BYTES) }))
+      await once(call, 'drain', { signal: gone.signal }).catch(() => undefined);
+  call.end();
+}
+
+function sendChanges(call: ResponseStream<WatchChangesResponse>, { readModel: find, timers, shuttingDown }: GatewayContext): void {
+  const readModel = find?.();
+  if (readModel === undefined) return void call.emit('error', grpcError(NO_HISTORY));
+  let hasChanged = true;
+  let isFull = false;
+  let cancel = (): void => undefined;
+  const send = (): void => {
+    const { behindMs, completeSince } = readModel.freshness();
+    // A proxy that does not read gets the notice when it does.
+    if (!isFull) {
+      isFull = !call.write({ behindMs, completeSince: completeSince ?? '', hasChanged });
+      hasChanged = false;
+    }
+    cancel = timers.schedule(HEARTBEAT_MS, send);
+  };
+  const stopListening = readModel.onChange(() => {
+    if (hasChanged) return;
+    hasChanged = true;
+    cancel();
+    cancel = timers.schedule(NOTICE_INTERVAL_MS, send);
+  });
+  const end = (): void => call.end();
+  shuttingDown.addEventListener('abort', end, { once: true });
+  call.on('drain', () => {
+    isFull = false;
+  });
+  call.on('cancelled', () => {
+    shuttingDown.removeEventListener('abort', end);
+    stopListening();
+    cancel();
+  });
+  send();
+}

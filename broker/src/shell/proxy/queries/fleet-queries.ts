@@ -1,0 +1,57 @@
+/** Queries and repairs of a proxy, which cover all its clusters. README.md in this folder says what they promise. */
+import { type ReadInstanceRecordsRequest, RepairsService } from '@millrace/proto/fleet/v1/queries';
+import { isProblem } from '../../../core/protocol/problem.ts';
+import { status } from '../../../core/protocol/status.ts';
+import { MergedReadModel } from '../../read-model/merged-read-model.ts';
+import type { PositionToken, ReadModel } from '../../read-model/questions.ts';
+import type { InstanceRecords } from '../../service/records/instance-records.ts';
+import { type Refusal, refuse } from '../../service/refusal.ts';
+import type { Repairs } from '../../service/repairs.ts';
+import type { Clusters } from '../clusters.ts';
+import { BatchAnswers } from './batch-answers.ts';
+import { ChangeNotices } from './change-notices.ts';
+import { ClusterAnswers } from './cluster-answers.ts';
+import { callCluster, refusalOfCluster } from './cluster-call.ts';
+import { changeParts, startParts } from './fleet-batches.ts';
+import { FleetFollow, type FollowContext } from './fleet-follow.ts';
+import { callForJson } from './pieces.ts';
+
+/** Longest wait for the records of an instance, ms. The cluster reads up to 500,000 to find them. */
+const RECORDS_MS_MAX = 60_000;
+
+export function fleetQueries(clusters: Clusters, context: FollowContext): { readonly readModel: ReadModel; readonly repairs: Repairs } {
+  const answers = new BatchAnswers(new ClusterAnswers(clusters, new ChangeNotices(clusters, context.timers)));
+  const repairs: Repairs = {
+    processedPosition: async (key) =>
+      positionOf(await callCluster(clusters.ofKey(key), RepairsService.getProcessedPosition, { key }, undefined)),
+    startBatch: (head, plan, items, requester) => startParts(clusters, { head, plan, items }, requester),
+    changeBatch: (change, requester) => changeParts(clusters, answers.parts, change, requester),
+    async deleteHistory(request, { caller, actor = '' }) {
+      const cluster = clusters.ofKey(request.processInstanceKey);
+      const written = positionOf(await callCluster(cluster, RepairsService.deleteHistory, { ...request, actor }, caller));
+      return isProblem<Refusal>(written) ? written : { partitionNumber: written.partitionId, position: Number(written.position) };
+    },
+    async recordsOf(instance, { caller }, signal) {
+      const processInstanceKey = BigInt(instance.processInstanceKey);
+      const cluster = clusters.ofKey(processInstanceKey);
+      if (isProblem(cluster)) return cluster;
+      const options = { caller, signal, timeoutMs: RECORDS_MS_MAX };
+      return (
+        refusalOfCluster(cluster) ??
+        (await callForJson<ReadInstanceRecordsRequest, InstanceRecords>(
+          cluster,
+          RepairsService.readInstanceRecords,
+          { processInstanceKey },
+          options,
+        ))
+      );
+    },
+    follow: (call, { caller }) => new FleetFollow(call, clusters, context, caller).run(),
+  };
+  return { readModel: new MergedReadModel(answers), repairs };
+}
+
+function positionOf(response: { readonly position: PositionToken | undefined } | Refusal): PositionToken | Refusal {
+  if (isProblem<Refusal>(response)) return response;
+  return response.position ?? refuse(status.INTERNAL, 'internal error: the cluster has answered without a position');
+}
