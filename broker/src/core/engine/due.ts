@@ -74,6 +74,9 @@ function addMessageRequests(state: State, requests: FindRequests, commands: AnyC
   }
   for (const key of requests(state.messageDeliveries.unacknowledged, (row) => row.sent.sentAtMs))
     commands.push({ valueType: 'MESSAGE', intent: 'RETRY', key, value: valueTypes.MESSAGE.codec.initial });
+  for (const key of requests(state.fleetDeliveries.unacknowledged, (row) => row.sent?.sentAtMs))
+    commands.push({ valueType: 'FLEET_DELIVERY', intent: 'RETRY', key, value: valueTypes.FLEET_DELIVERY.codec.initial });
+  for (const value of state.linkedClusters.due()) commands.push({ valueType: 'LINKED_CLUSTER', intent: 'CONTINUE', key: -1, value });
   for (const key of requests(state.signals.unacknowledged, (row) => row.sent.sentAtMs))
     commands.push({ valueType: 'SIGNAL', intent: 'RETRY', key, value: valueTypes.SIGNAL.codec.initial });
   for (const key of requests(state.processMessageSubscriptions.requests, (row) => row.request?.sentAtMs)) {

@@ -1,14 +1,9 @@
 /** What a proxy tells a cluster about the text of a command, and the rejections that send the proxy on. See `text-owner.ts`. */
-import { type AnyCommand, type Rejection, rejection } from './record.ts';
 
-/**
- * - NONE: the caller is no proxy, and the cluster acts as if it were alone.
- * - IF_HELD: to a former owner. It answers a repeat or refuses a duplicate, and begins nothing.
- * - IF_FREE: a message without an id, for which no former owner was asked. It is refused if it could take a start lock.
- * - AS_OWNER: no former owner holds the text.
- * - AS_OWNER_LOCKED: the same, but a former owner has a start lock for the correlation key.
- */
-export const CLAIMS = ['NONE', 'IF_HELD', 'IF_FREE', 'AS_OWNER', 'AS_OWNER_LOCKED'] as const;
+import { type AnyCommand, type Rejection, rejection } from './record.ts';
+import { CLAIMS } from './values/claim-fields.ts';
+
+export { CLAIMS };
 
 export interface Claim {
   /** The era of the list by which the proxy has chosen the cluster. */

@@ -36,3 +36,13 @@ export function partitionOfKey(key: bigint): number {
 export function counterOfKey(key: bigint): number {
   return key < 0n ? Number(key) : Number(key & COUNTER_MASK);
 }
+
+/** The id of the cluster that has issued a wire key. */
+export function clusterOfKey(key: bigint): number {
+  return Math.floor(partitionOfKey(key) / PARTITIONS_PER_CLUSTER);
+}
+
+/** Of a partition id that is counted from one cluster into another: the difference of their ids. 0 within a cluster. */
+export function clustersAway(partitionId: number): number {
+  return Math.floor(partitionId / PARTITIONS_PER_CLUSTER);
+}

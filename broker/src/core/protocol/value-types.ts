@@ -11,6 +11,7 @@ import { fleet, fleetCopy } from './values/fleet.ts';
 import { historyDeletion } from './values/history-deletion.ts';
 import { error, incident } from './values/incident.ts';
 import { job, jobBatch, userTask } from './values/job.ts';
+import { fleetDelivery, linkedCluster } from './values/linked-cluster.ts';
 import {
   forwardedCommand,
   message,
@@ -97,6 +98,8 @@ export const valueTypes = {
   MESSAGE_START_LOCK: messageStartLock,
   MESSAGE_TRANSFER: messageTransfer,
   FORWARDED_COMMAND: forwardedCommand,
+  LINKED_CLUSTER: linkedCluster,
+  FLEET_DELIVERY: fleetDelivery,
   REQUEST_BATCH: requestBatch,
   TIMELINE: timeline,
   FLEET: fleet,

@@ -2,11 +2,15 @@
  * Processor of CONDITIONAL_EVALUATION EVALUATE: starts an instance of each process whose
  * conditional start event is true for the given variables.
  */
+
 import { fromJson } from '../../feel/json.ts';
+import { verdict } from '../../protocol/claim.ts';
 import { documentEntries } from '../../protocol/document.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
+import { refuseCreate } from '../fleet/membership.ts';
 import { answerRepeat } from '../lifecycle/answers.ts';
+import { refuseEra } from '../lifecycle/claims.ts';
 import { redirectRequest } from '../lifecycle/routing.ts';
 import { startByEvent } from '../lifecycle/start.ts';
 import { isConditionTrue } from '../lifecycle/subscription-kinds.ts';
@@ -24,6 +28,8 @@ function evaluate(p: Processing, command: RecordOf<'CONDITIONAL_EVALUATION'>): R
   if (answerRepeat(p, command)) return undefined;
   const elsewhere = redirectRequest(p, command.value.requestId);
   if (elsewhere !== undefined) return elsewhere;
+  const refused = refuseEra(p, command.value) ?? (command.value.claim === 'IF_HELD' ? verdict('notHeld') : refuseCreate(p));
+  if (refused !== undefined) return refused;
   const { processDefinitionKey, variables, tenantId } = command.value;
   const subscriptions = p.state.conditionalSubscriptions;
   if (processDefinitionKey >= 0 && p.state.definitions.get(processDefinitionKey)?.state !== 'ACTIVE') {

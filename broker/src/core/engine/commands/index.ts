@@ -14,13 +14,14 @@ import { conditionalEvaluationCommands } from './conditional-evaluation.ts';
 import { conditionalSubscriptionCommands } from './conditional-subscription.ts';
 import { decisionEvaluationCommands } from './decision-evaluation.ts';
 import { deploymentCommands } from './deployment.ts';
-import { heldCommandCommands } from './held-command.ts';
 import { fleetCommands } from './fleet.ts';
 import { fleetCopyCommands } from './fleet-copy.ts';
+import { heldCommandCommands } from './held-command.ts';
 import { historyDeletionCommands } from './history-deletion.ts';
 import { incidentCommands } from './incident.ts';
 import { jobCommands } from './job.ts';
 import { jobBatchCommands } from './job-batch.ts';
+import { fleetDeliveryCommands, linkedClusterCommands } from './linked-cluster.ts';
 import { messageBatchCommands, messageCommands } from './message.ts';
 import { messageCorrelationCommands } from './message-correlation.ts';
 import { messageStartLockCommands } from './message-start-lock.ts';
@@ -93,6 +94,8 @@ const processors: { readonly [T in ValueTypeName]: Processors<T> } = {
   MESSAGE_START_LOCK: messageStartLockCommands,
   MESSAGE_TRANSFER: messageTransferCommands,
   FORWARDED_COMMAND: forwardedCommandCommands,
+  LINKED_CLUSTER: linkedClusterCommands,
+  FLEET_DELIVERY: fleetDeliveryCommands,
   REQUEST_BATCH: requestBatchCommands,
   TIMELINE: timelineCommands,
   FLEET: fleetCommands,

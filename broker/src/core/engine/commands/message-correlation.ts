@@ -2,8 +2,11 @@
  * Processor of MESSAGE_CORRELATION CORRELATE: offers a message that is not buffered, and answers
  * which instance took it.
  */
+import { verdict } from '../../protocol/claim.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
+import { refuseCreate } from '../fleet/membership.ts';
 import { answerRepeat, answerStartedInstance, notCorrelatedText } from '../lifecycle/answers.ts';
+import { isDraining, processesStartedBy, refuseMessage, startsHere } from '../lifecycle/claims.ts';
 import { offerToStartEvents, offerToSubscriptions, sendOffer } from '../lifecycle/messages.ts';
 import { redirectMessage } from '../lifecycle/routing.ts';
 import type { Processing, Processors } from '../processing.ts';
@@ -13,19 +16,28 @@ export const messageCorrelationCommands: Processors<'MESSAGE_CORRELATION'> = { C
 
 function correlate(p: Processing, command: RecordOf<'MESSAGE_CORRELATION'>): Rejection | undefined {
   if (answerRepeat(p, command)) return undefined;
-  const { name, correlationKey, variables, tenantId } = command.value;
-  const elsewhere = redirectMessage(p, correlationKey);
-  if (elsewhere !== undefined) return elsewhere;
+  const { name, correlationKey, variables, tenantId, claim } = command.value;
+  const refused = redirectMessage(p, correlationKey) ?? refuseMessage(p, command.value);
+  if (refused !== undefined) return refused;
   const messageKey = p.nextKey();
   const value = { ...command.value, messageKey };
-  p.emit('MESSAGE', 'PUBLISHED', messageKey, { name, correlationKey, variables, tenantId, deadline: p.nowMs });
+  p.emit('MESSAGE', 'PUBLISHED', messageKey, { name, correlationKey, variables, tenantId, deadline: p.nowMs, claim });
   p.emit('MESSAGE_CORRELATION', 'CORRELATING', messageKey, value);
   const offered = offerToSubscriptions(p, messageKey);
   const [started] = offerToStartEvents(p, messageKey);
-  if (started === undefined && offered.length === 0) return rejection('NOT_FOUND', notCorrelatedText(name, correlationKey));
+  if (started === undefined && offered.length === 0) return notCorrelated(p, command.value);
   if (started !== undefined) answerStartedInstance(p, value, started);
   else if (command.requestId > 0) p.awaited.set(messageKey, { requestId: command.requestId, fetchVariables: [] });
   expireMessage(p, messageKey);
   for (const subscription of offered) sendOffer(p, subscription);
   return undefined;
+}
+
+/** The answer must name an instance, so it cannot wait until another cluster has started one. */
+function notCorrelated(p: Processing, value: RecordOf<'MESSAGE_CORRELATION'>['value']): Rejection {
+  const notFound = rejection('NOT_FOUND', notCorrelatedText(value.name, value.correlationKey));
+  const { length } = startsHere(p, value) ? [] : processesStartedBy(p, value);
+  if (length > 0 && isDraining(p)) return refuseCreate(p) ?? notFound;
+  // A former owner has the lock of one process.
+  return length > 1 ? verdict('undecided') : notFound;
 }

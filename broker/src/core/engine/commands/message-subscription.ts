@@ -2,12 +2,14 @@
  * Processors of MESSAGE_SUBSCRIPTION: requests of the partitions whose elements wait for messages.
  * A request may come twice or late.
  */
+
 import { counterOfKey, partitionOfKey, wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { answerCorrelation, refuseCorrelation } from '../lifecycle/answers.ts';
-import { offerBuffered, sendOffer } from '../lifecycle/messages.ts';
+import { handOverRefused, offerBuffered, sendOffer } from '../lifecycle/messages.ts';
+import { isOfPairing } from '../lifecycle/pairing.ts';
 import { askedBefore, decides, forward, partitionOf } from '../lifecycle/routing.ts';
 import { firstCreating, migrateSubscription } from '../lifecycle/subscription-kinds.ts';
 import { type Processing, type Processors, partitionIdOf } from '../processing.ts';
@@ -30,6 +32,7 @@ export const messageSubscriptionCommands: Processors<'MESSAGE_SUBSCRIPTION'> = {
  */
 function create(p: Processing, command: Command): Rejection | undefined {
   const { value } = command;
+  if (!isOfPairing(p, value.subscriptionKey, value.pairing)) return undefined;
   const known = p.state.messageSubscriptions.keyOf(value);
   const row = known === undefined ? undefined : p.state.messageSubscriptions.get(known);
   // The answer to an offer comes to this partition. It may end the subscription, so no other one opens it now.
@@ -85,6 +88,7 @@ function rejectOffer(p: Processing, row: MessageSubscriptionRow): void {
   refuseCorrelation(p, row.value);
   const next = p.state.messageSubscriptions.firstFree(tenantId, messageName, correlationKey, bpmnProcessId);
   if (next !== undefined) offerBuffered(p, next);
+  handOverRefused(p, row.value.messageKey, bpmnProcessId);
 }
 
 /**
@@ -93,7 +97,7 @@ function rejectOffer(p: Processing, row: MessageSubscriptionRow): void {
  */
 function remove(p: Processing, command: Command): Rejection | undefined {
   const { value } = command;
-  if (forwardRequest(p, command)) return undefined;
+  if (!isOfPairing(p, value.subscriptionKey, value.pairing) || forwardRequest(p, command)) return undefined;
   const key = p.state.messageSubscriptions.keyOf(value);
   const row = key === undefined ? undefined : p.state.messageSubscriptions.get(key);
   if (key !== undefined && row !== undefined) {
@@ -148,7 +152,7 @@ function offeredTo(p: Processing, command: Command): { readonly key: number; rea
   const key = p.state.messageSubscriptions.keyOf(value);
   const row = key === undefined ? undefined : p.state.messageSubscriptions.get(key);
   if (key === undefined || row?.state !== 'CORRELATING' || row.value.messageKey !== value.messageKey) return notFound(value);
-  return { key, row };
+  return row.value.pairing === value.pairing ? { key, row } : notFound(value);
 }
 
 /**
@@ -209,5 +213,6 @@ function acknowledge(p: Processing, intent: 'CREATE' | 'DELETE', value: Value<'M
     bpmnProcessId: value.bpmnProcessId,
     tenantId: value.tenantId,
     subscriptionPartitionId: p.config.partitionId,
+    pairing: value.pairing,
   });
 }

@@ -1,7 +1,10 @@
 /** Processors of MESSAGE and MESSAGE_BATCH: publish messages and end their buffering. */
+
 import { counterOfKey } from '../../protocol/key.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
+import type { Value } from '../../protocol/value-types.ts';
 import { answerRepeat } from '../lifecycle/answers.ts';
+import { refuseMessage } from '../lifecycle/claims.ts';
 import { offerToStartEvents, offerToSubscriptions, sendMessage, sendOffer } from '../lifecycle/messages.ts';
 import { decides, forward, redirectMessage } from '../lifecycle/routing.ts';
 import { type Processing, type Processors, partitionIdOf } from '../processing.ts';
@@ -41,13 +44,20 @@ function publish(p: Processing, command: RecordOf<'MESSAGE'>): Rejection | undef
       `Expected to publish a new message with id '${value.messageId}', but a message with that id was already published`,
     );
   }
+  const refused = refuseMessage(p, value);
+  if (refused === undefined) p.answer(bufferMessage(p, value));
+  return refused;
+}
+
+/** Buffers a message and offers it. Returns the event. */
+export function bufferMessage(p: Processing, value: Value<'MESSAGE'>): RecordOf<'MESSAGE'> {
   const key = p.nextKey();
-  p.answer(p.emit('MESSAGE', 'PUBLISHED', key, { ...value, deadline: deadlineOf(p.nowMs, value.timeToLive) }));
+  const published = p.emit('MESSAGE', 'PUBLISHED', key, { ...value, deadline: deadlineOf(p.nowMs, value.timeToLive) });
   const offered = offerToSubscriptions(p, key);
   offerToStartEvents(p, key);
   if (value.timeToLive <= 0) expireMessage(p, key);
   for (const subscription of offered) sendOffer(p, subscription);
-  return undefined;
+  return published;
 }
 
 /** Ends a message of this partition that the other partition has acknowledged. */

@@ -2,11 +2,15 @@
  * Processors of PROCESS_INSTANCE_CREATION: find the definition, check the request, and start the
  * instance.
  */
+
 import type { ExecutableElement, ExecutableProcess } from '../../model/executable.ts';
+import { verdict } from '../../protocol/claim.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { PROCESS_REQUESTS_MAX, type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
+import { refuseCreate } from '../fleet/membership.ts';
 import { answerRepeat } from '../lifecycle/answers.ts';
+import { refuseEra } from '../lifecycle/claims.ts';
 import { redirectRequest } from '../lifecycle/routing.ts';
 import { BUSINESS_ID_MAX, noneStartOf, startAtElements, startProcess } from '../lifecycle/start.ts';
 import { setLocal } from '../lifecycle/variables.ts';
@@ -35,7 +39,7 @@ function create(p: Processing, command: Command, awaited: boolean): Rejection | 
   if (value.awaitedBy > 0)
     return rejection('NOT_FOUND', `Expected to find the process instance that request ${value.awaitedBy} awaits, but none found`);
   if (answerRepeat(p, command)) return undefined;
-  const elsewhere = redirectRequest(p, value.businessId || value.requestId);
+  const elsewhere = redirectRequest(p, value.businessId || value.requestId) ?? refuseInFleet(p, value);
   if (elsewhere !== undefined) return elsewhere;
   const row = findDefinition(p, value);
   if (isProblem(row)) return row;
@@ -43,6 +47,21 @@ function create(p: Processing, command: Command, awaited: boolean): Rejection | 
   const refused = refuse(p, value, model);
   if (refused !== undefined) return refused;
   return startInstance(p, command, row, model, awaited);
+}
+
+/** A former owner of the text only says whether it holds it, also while it takes no new instances. */
+function refuseInFleet(p: Processing, value: Command['value']): Rejection | undefined {
+  if (value.claim !== 'IF_HELD') return refuseEra(p, value) ?? refuseCreate(p);
+  const bpmnProcessId = value.bpmnProcessId || (p.state.definitions.get(value.processDefinitionKey)?.value.bpmnProcessId ?? '');
+  return refuseRunning(p, value, bpmnProcessId) ?? refuseEra(p, value) ?? verdict('notHeld');
+}
+
+function refuseRunning(p: Processing, { tenantId, businessId }: Command['value'], bpmnProcessId: string): Rejection | undefined {
+  if (businessId === '' || !p.state.creations.isRunning(tenantId, bpmnProcessId, businessId)) return undefined;
+  return rejection(
+    'ALREADY_EXISTS',
+    `Expected to create an instance of process '${bpmnProcessId}' with business id '${businessId}', but one with this business id is running`,
+  );
 }
 
 /** The instance exists since an earlier request. The caller gets its result, now or at its end. */
@@ -107,13 +126,8 @@ function refuse(p: Processing, value: Command['value'], model: ExecutableProcess
   }
   const badTag = tagProblem(value.tags);
   if (badTag !== undefined) return rejection('INVALID_ARGUMENT', badTag);
-  const { tenantId, businessId } = value;
-  if (businessId !== '' && p.state.creations.isRunning(tenantId, model.id, businessId)) {
-    return rejection(
-      'ALREADY_EXISTS',
-      `Expected to create an instance of process '${model.id}' with business id '${businessId}', but one with this business id is running`,
-    );
-  }
+  const running = refuseRunning(p, value, model.id);
+  if (running !== undefined) return running;
   const unknown = value.runtimeInstructions.find(({ afterElementId }) => !model.elements.has(afterElementId));
   if (unknown !== undefined) {
     return rejection(

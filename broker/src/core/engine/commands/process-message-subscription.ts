@@ -2,12 +2,15 @@
  * Processors of PROCESS_MESSAGE_SUBSCRIPTION: answers and offers of the partitions that hold the
  * messages. Each may come twice or late.
  */
+
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { contextOf, type ElementContext } from '../lifecycle/element-context.ts';
+import { isOfPairing } from '../lifecycle/pairing.ts';
+import { closeSiblings } from '../lifecycle/subscription-copies.ts';
 import { answerOffer, sendSubscription } from '../lifecycle/subscription-kinds.ts';
 import { canTrigger } from '../lifecycle/trigger.ts';
-import type { Processing, Processors } from '../processing.ts';
+import { type Processing, type Processors, partitionIdOf } from '../processing.ts';
 import type { ProcessMessageSubscriptionRow } from '../state/message-subscriptions.ts';
 import { isPreempted, isQueueFull, triggerOrHold } from '../suspension/holding.ts';
 
@@ -37,7 +40,8 @@ function created(p: Processing, command: Command): Rejection | undefined {
  */
 function correlate(p: Processing, command: Command): Rejection | undefined {
   const { value } = command;
-  const { subscriptionPartitionId: offeredBy } = value;
+  if (!isOfPairing(p, value.messageKey, value.pairing)) return undefined;
+  const offeredBy = senderOf(p, value);
   if (p.state.partition.isBanned(value.processInstanceKey)) {
     answerOffer(p, 'REJECT', value, offeredBy);
     return undefined;
@@ -57,6 +61,11 @@ function correlate(p: Processing, command: Command): Rejection | undefined {
   return undefined;
 }
 
+/** The partition that makes an offer. One of another cluster counts its own id from there. */
+function senderOf(p: Processing, offer: Value<'PROCESS_MESSAGE_SUBSCRIPTION'>): number {
+  return offer.pairing === 0 ? offer.subscriptionPartitionId : partitionIdOf(p.config, offer.messageKey);
+}
+
 /**
  * Whether an offer is repeated or older than the last one. Offers of earlier versions have no
  * number.
@@ -69,12 +78,13 @@ function wasOffered(
 }
 
 function take(p: Processing, { key, row }: Found, offered: Value<'PROCESS_MESSAGE_SUBSCRIPTION'>, context: ElementContext): void {
-  const { messageKey, variables, offer, subscriptionPartitionId: offeredBy } = offered;
+  const { messageKey, variables, offer } = offered;
   const value = { ...row.value, messageKey, variables, offer };
   const event = p.models.element(context.instance.processDefinitionKey, value.elementId);
   p.emit('PROCESS_MESSAGE_SUBSCRIPTION', 'CORRELATED', key, value);
+  if (value.interrupting) closeSiblings(p, { ...value, subscriptionKey: key });
   triggerOrHold(context, event, variables);
-  answerOffer(p, 'CORRELATE', value, offeredBy, row.value);
+  answerOffer(p, 'CORRELATE', value, senderOf(p, offered), row.value);
 }
 
 /** Processes that the partition of the message has closed the subscription. */
@@ -108,5 +118,5 @@ interface Found {
 function find(p: Processing, value: Value<'PROCESS_MESSAGE_SUBSCRIPTION'>): Found | undefined {
   const key = p.state.processMessageSubscriptions.keyOf(value);
   const row = key === undefined ? undefined : p.state.processMessageSubscriptions.get(key);
-  return key === undefined || row === undefined ? undefined : { key, row };
+  return key === undefined || row?.value.pairing !== value.pairing ? undefined : { key, row };
 }

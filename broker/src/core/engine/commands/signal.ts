@@ -2,10 +2,12 @@
  * Processors of SIGNAL: a broadcast triggers every event on all partitions that waits for it now.
  * Signals are not buffered.
  */
+
 import { counterOfKey, wireKey } from '../../protocol/key.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { contextOf } from '../lifecycle/element-context.ts';
+import { relaySignal } from '../lifecycle/fleet-deliveries.ts';
 import { startByEvent } from '../lifecycle/start.ts';
 import { canTrigger } from '../lifecycle/trigger.ts';
 import { type Processing, type Processors, partitionIdOf } from '../processing.ts';
@@ -19,6 +21,9 @@ type Command = RecordOf<'SIGNAL'>;
  */
 export const SIGNAL_CATCHES_MAX = 100;
 
+/** With so many deliveries that wait for other clusters, a partition refuses the signals of clients. */
+const DELIVERIES_MAX = 100_000;
+
 export const signalCommands: Processors<'SIGNAL'> = { BROADCAST: broadcast, ACKNOWLEDGE: acknowledge, RETRY: retry };
 
 /**
@@ -29,7 +34,13 @@ function broadcast(p: Processing, command: Command): Rejection | undefined {
   const { value } = command;
   if (command.key >= 0) triggerCatches(p, command.key, value);
   else if (value.sourceKey >= 0n) receiveSignal(p, value);
-  else broadcastSignal(p, value);
+  else if (value.isRelayed) broadcastSignal(p, value);
+  else if (command.requestId > 0 && p.state.fleetDeliveries.table.size >= DELIVERIES_MAX)
+    return rejection(
+      'INVALID_STATE',
+      `Expected fewer than ${DELIVERIES_MAX} signals and messages to wait for other clusters, but one does not answer: bring it back, or run 'millrace clusters lost ID'`,
+    );
+  else broadcastSignal(p, relaySignal(p, value) ? value : { ...value, startsNothing: true });
   return undefined;
 }
 
@@ -58,17 +69,17 @@ function receiveSignal(p: Processing, value: Value<'SIGNAL'>): void {
  */
 function triggerCatches(p: Processing, key: number, value: Value<'SIGNAL'>): void {
   const reached = p.state.signalSubscriptions.ofName(value.tenantId, value.signalName, value.resumeAfter, key, SIGNAL_CATCHES_MAX);
-  for (const subscription of reached) triggerCatch(p, subscription, value.variables);
+  for (const subscription of reached) triggerCatch(p, subscription, value);
   const last = reached.at(-1);
   if (last !== undefined && reached.length === SIGNAL_CATCHES_MAX) p.follow('SIGNAL', 'BROADCAST', key, { ...value, resumeAfter: last });
 }
 
-function triggerCatch(p: Processing, subscriptionKey: number, variables: string): void {
+function triggerCatch(p: Processing, subscriptionKey: number, { variables, startsNothing }: Value<'SIGNAL'>): void {
   const value = p.state.signalSubscriptions.get(subscriptionKey)?.value;
   if (value === undefined) return;
   if (value.catchEventInstanceKey < 0) {
     const definition = p.state.definitions.get(value.processDefinitionKey);
-    if (definition !== undefined) startByEvent(p, definition, value.catchEventId, variables);
+    if (definition !== undefined && !startsNothing) startByEvent(p, definition, value.catchEventId, variables);
     return;
   }
   const context = contextOf(p, value.catchEventInstanceKey);

@@ -7,14 +7,13 @@ import type { ModelText, PublishMessage, Trigger } from '../../model/executable.
 import { addPeriod, parsePeriod } from '../../model/time/period.ts';
 import { documentOf } from '../../protocol/document.ts';
 import { isProblem } from '../../protocol/problem.ts';
-import type { Value } from '../../protocol/value-types.ts';
 import { correlationKeyOf, optionalStringOf, scopeOf, stringOf } from '../expressions.ts';
 import { enterElement } from '../lifecycle/activation.ts';
 import { type Catch, findErrorCatch, findEscalationCatch, uncaughtErrorText } from '../lifecycle/catches.ts';
 import { compensate } from '../lifecycle/compensation.ts';
 import { contextOf, type ElementContext, type Failure, failure } from '../lifecycle/element-context.ts';
 import { createJob, type JobPlan, planJob } from '../lifecycle/jobs.ts';
-import { publishFromElement } from '../lifecycle/messages.ts';
+import { publishFromElement, type ThrownMessage } from '../lifecycle/messages.ts';
 import { childEnded } from '../lifecycle/scope.ts';
 import { emptySignalName } from '../lifecycle/subscription-kinds.ts';
 import { queueChildTermination } from '../lifecycle/termination.ts';
@@ -49,7 +48,7 @@ export function throwEvent(leave: (context: ElementContext) => void): ElementBeh
 }
 
 interface MessagePlan {
-  readonly message: Partial<Value<'MESSAGE'>>;
+  readonly message: ThrownMessage;
 }
 
 /** Publishes a message, or creates a job if the model does not say what to publish. */

@@ -15,6 +15,7 @@ import {
 } from './deployment.ts';
 import { fleetEvents } from './fleet.ts';
 import { incidentEvents, jobBatchEvents, jobEvents, userTaskEvents } from './job.ts';
+import { fleetDeliveryEvents, linkedClusterEvents } from './linked-cluster.ts';
 import {
   messageEvents,
   messageStartEventSubscriptionEvents,
@@ -126,6 +127,8 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
   MESSAGE_START_LOCK: messageStartLockEvents,
   MESSAGE_TRANSFER: messageTransferEvents,
   FORWARDED_COMMAND: {},
+  LINKED_CLUSTER: linkedClusterEvents,
+  FLEET_DELIVERY: fleetDeliveryEvents,
   REQUEST_BATCH: {
     EXPIRED(state, { value }) {
       for (const ages of state.requestAges) ages.expireMany(value.atMs);

@@ -1,8 +1,10 @@
 /** The one way in which a partition's knowledge of its fleet changes. */
+
 import { type RecordOf } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { fleet } from '../../protocol/values/fleet.ts';
 import { distribute } from '../lifecycle/distribution.ts';
+import { followFleet } from '../lifecycle/linked-clusters.ts';
 import type { Processing } from '../processing.ts';
 
 /** On the deployment partition: changes some members, on all partitions. Returns the event. */
@@ -16,6 +18,7 @@ export function changeFleet(p: Processing, changes: Partial<Value<'FLEET'>>): Re
 /** On any partition: takes over what the deployment partition has decided. `key` is that of the distribution. */
 export function storeFleet(p: Processing, key: number, value: Value<'FLEET'>): RecordOf<'FLEET'> {
   const changed = p.emitWhole('FLEET', 'CHANGED', key, value);
+  followFleet(p);
   p.effects.push({ kind: 'fleetChanged', isAwaited: false });
   return changed;
 }

@@ -68,7 +68,7 @@ export function answerStartedInstance(p: Processing, value: Value<'MESSAGE_CORRE
   p.answer(p.emit('MESSAGE_CORRELATION', 'CORRELATED', value.messageKey, started));
 }
 
-function correlationOf(value: Value<'MESSAGE_SUBSCRIPTION'>, requestId: string): Value<'MESSAGE_CORRELATION'> {
+function correlationOf(value: Value<'MESSAGE_SUBSCRIPTION'>, requestId: string): Partial<Value<'MESSAGE_CORRELATION'>> {
   const { messageName: name, correlationKey, variables, tenantId, messageKey, processInstanceKey } = value;
   return { name, correlationKey, variables, tenantId, messageKey, processInstanceKey, requestId };
 }

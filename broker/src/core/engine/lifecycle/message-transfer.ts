@@ -8,6 +8,7 @@
  *    is a part of the state and need not be stored again.
  * 3. At the end it tells all partitions that they have everything. Then they decide about the keys.
  */
+
 import { partitionOfKey, wireKey } from '../../protocol/key.ts';
 import { partitionOfMessage } from '../../protocol/partition-of-message.ts';
 import { type Value, valueTypes } from '../../protocol/value-types.ts';
@@ -15,6 +16,7 @@ import type { Processing } from '../processing.ts';
 import { type Place, STAGES } from '../state/message-transfers.ts';
 import { PIECES } from '../state/paged-map.ts';
 import { offerBuffered } from './messages.ts';
+import { isPairingOver } from './pairing.ts';
 import { askedBefore, completeRouting, partitionOf } from './routing.ts';
 
 /** Most rows of a slice, and the size of its variables after which no further row is added. */
@@ -66,6 +68,7 @@ export function takeSlice(p: Processing, { partitionId, partitionCount, number, 
   p.emit('MESSAGE_TRANSFER', 'TAKEN', highest, { partitionId, partitionCount, number, lastKey, isLast });
   for (const { key, value } of content.messages) p.emitWhole('MESSAGE', 'PUBLISHED', keyOffset + key, value);
   for (const { key, value } of content.subscriptions) {
+    if (isPairingOver(p, value.subscriptionKey, value.pairing)) continue;
     p.emitWhole('MESSAGE_SUBSCRIPTION', 'CREATED', keyOffset + key, value);
     offerBuffered(p, keyOffset + key);
   }

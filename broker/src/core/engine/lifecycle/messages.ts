@@ -2,12 +2,15 @@
  * Messages on the partition of their correlation key. They are offered to waiting elements and to
  * start events, whichever came first. Elements publish messages here, too.
  */
+
 import { counterOfKey, wireKey } from '../../protocol/key.ts';
 import { partitionOfMessage } from '../../protocol/partition-of-message.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { type Processing, partitionIdOf } from '../processing.ts';
-import type { MessageRow } from '../state/messages.ts';
+import { isSpentFor, type MessageRow } from '../state/messages.ts';
+import { keepsLock, mayBeLockedElsewhere, processesStartedBy, sharedList, startsHere } from './claims.ts';
 import type { ElementContext } from './element-context.ts';
+import { dispatchMessage } from './fleet-deliveries.ts';
 import { decides, partitionOf } from './routing.ts';
 import { startByMessage } from './start.ts';
 
@@ -21,13 +24,13 @@ export function offerToSubscriptions(p: Processing, messageKey: number): readonl
   const { tenantId, name, correlationKey } = message.value;
   const offered: number[] = [];
   for (const { key, bpmnProcessId } of p.state.messageSubscriptions.firstFreeOfEach(tenantId, name, correlationKey))
-    if (!message.processIds.includes(bpmnProcessId) && offer(p, key, messageKey, message)) offered.push(key);
+    if (!isSpentFor(message, bpmnProcessId) && offer(p, key, messageKey, message)) offered.push(key);
   return offered;
 }
 
 /**
  * Starts an instance of each process that the message starts, unless an instance for the same
- * correlation key is running. Returns the keys of the instances.
+ * correlation key is running. Returns the keys of the instances. In a fleet, another cluster may start them.
  */
 export function offerToStartEvents(p: Processing, messageKey: number): readonly number[] {
   const started: number[] = [];
@@ -36,11 +39,49 @@ export function offerToStartEvents(p: Processing, messageKey: number): readonly 
   for (const key of p.state.messageStarts.ofName(value.tenantId, value.name)) {
     const subscription = p.state.messageStarts.get(key)?.value;
     const message = p.state.messages.get(messageKey);
-    if (subscription === undefined || message === undefined || message.processIds.includes(subscription.bpmnProcessId)) continue;
+    if (subscription === undefined || message === undefined || isSpentFor(message, subscription.bpmnProcessId)) continue;
     if (p.state.messageStarts.isLocked(value.tenantId, subscription.bpmnProcessId, value.correlationKey)) continue;
-    started.push(startByMessage(p, key, messageKey, message.value));
+    if (startsHere(p, value)) started.push(startByMessage(p, key, messageKey, message.value));
+    else handOver(p, messageKey, value, subscription.bpmnProcessId);
   }
   return started;
+}
+
+/** Leaves a message for one process to the cluster that has the start lock, or may take it. */
+function handOver(p: Processing, messageKey: number, message: Value<'MESSAGE'>, onlyProcessId: string): void {
+  const { name, correlationKey, variables, tenantId, deadline } = message;
+  p.emit('FLEET_DELIVERY', 'HANDED_OVER', messageKey, { name, correlationKey, tenantId, onlyProcessId });
+  const timeToLive = Math.max(0, deadline - p.nowMs);
+  dispatchMessage(p, {
+    name,
+    correlationKey,
+    variables,
+    tenantId,
+    timeToLive,
+    onlyProcessId,
+    revision: p.state.fleet.value?.revision ?? 0,
+  });
+}
+
+/**
+ * An element has refused a message, because its instance ends. That instance may have had the start lock in another
+ * cluster, which cannot see the message.
+ */
+export function handOverRefused(p: Processing, messageKey: number, bpmnProcessId: string): void {
+  const message = p.state.messages.get(messageKey);
+  if (message === undefined || isSpentFor(message, bpmnProcessId)) return;
+  const { value } = message;
+  if (p.state.messageStarts.isLocked(value.tenantId, bpmnProcessId, value.correlationKey)) return;
+  if (mayBeLockedElsewhere(p, value) && processesStartedBy(p, value).includes(bpmnProcessId)) handOver(p, messageKey, value, bpmnProcessId);
+}
+
+/** Hands over the messages that have waited for a start lock, one with each command. */
+export function handOverNext(p: Processing, taker: MessageReceiver): void {
+  const next = nextStart(p, taker);
+  if (next === undefined) return;
+  const { tenantId, correlationKey, bpmnProcessId: onlyProcessId } = taker;
+  handOver(p, next.messageKey, next.message, onlyProcessId);
+  p.follow('FLEET_DELIVERY', 'HAND_OVER', -1, { tenantId, correlationKey, onlyProcessId });
 }
 
 /**
@@ -90,17 +131,29 @@ export function sendRelease(p: Processing, key: number, lock: Value<'MESSAGE_STA
 
 /** Starts the next instance for a correlation key: the oldest buffered message starts the latest version of the process. */
 export function startNext(p: Processing, taker: MessageReceiver): void {
+  if (!keepsLock(p, taker.correlationKey)) return handOverNext(p, taker);
+  const next = nextStart(p, taker);
+  if (next !== undefined) startByMessage(p, next.subscriptionKey, next.messageKey, next.message);
+}
+
+interface Start {
+  readonly subscriptionKey: number;
+  readonly messageKey: number;
+  readonly message: Value<'MESSAGE'>;
+}
+
+function nextStart(p: Processing, taker: MessageReceiver): Start | undefined {
   const { tenantId, bpmnProcessId, correlationKey } = taker;
   const latest = p.state.definitions.latest(tenantId, bpmnProcessId);
-  if (latest === undefined || p.state.messageStarts.isLocked(tenantId, bpmnProcessId, correlationKey)) return;
-  let first: { readonly subscription: number; readonly message: number } | undefined;
-  for (const subscription of p.state.messageStarts.ofProcess(latest.value.processDefinitionKey)) {
-    const value = p.state.messageStarts.get(subscription)?.value;
-    const message = value === undefined ? undefined : oldestBuffered(p, taker, value.messageName);
-    if (message !== undefined && (first === undefined || message < first.message)) first = { subscription, message };
+  if (latest === undefined || p.state.messageStarts.isLocked(tenantId, bpmnProcessId, correlationKey)) return undefined;
+  let first: Start | undefined;
+  for (const subscriptionKey of p.state.messageStarts.ofProcess(latest.value.processDefinitionKey)) {
+    const value = p.state.messageStarts.get(subscriptionKey)?.value;
+    const messageKey = (value && oldestBuffered(p, taker, value.messageName)) ?? -1;
+    const message = p.state.messages.get(messageKey)?.value;
+    if (message !== undefined && (first === undefined || messageKey < first.messageKey)) first = { subscriptionKey, messageKey, message };
   }
-  const value = first === undefined ? undefined : p.state.messages.get(first.message)?.value;
-  if (first !== undefined && value !== undefined) startByMessage(p, first.subscription, first.message, value);
+  return first;
 }
 
 /**
@@ -132,14 +185,23 @@ export function sendOffer(p: Processing, subscriptionKey: number): void {
     bpmnProcessId: value.bpmnProcessId,
     tenantId: value.tenantId,
     subscriptionPartitionId: p.config.partitionId,
+    pairing: value.pairing,
   });
 }
 
-/** Publishes a message of an element on the partition of its correlation key. `key`: that of the element instance. */
-export function publishFromElement(p: Processing, key: number, message: Partial<Value<'MESSAGE'>>): void {
-  if (decides(p, message.correlationKey ?? '')) p.follow('MESSAGE', 'PUBLISH', key, message);
+/**
+ * Publishes a message of an element on the partition of its correlation key. `key`: that of the element instance. In a
+ * fleet, a message with an id goes to its owner, and any other stays in this cluster.
+ */
+export function publishFromElement(p: Processing, key: number, thrown: ThrownMessage): void {
+  const isShared = sharedList(p) !== undefined;
+  if (isShared && thrown.messageId !== '') return dispatchMessage(p, { ...thrown, revision: p.state.fleet.value?.revision ?? 0 });
+  const message = isShared ? ({ ...thrown, claim: 'THROWN' } as const) : thrown;
+  if (decides(p, message.correlationKey)) p.follow('MESSAGE', 'PUBLISH', key, message);
   else sendMessage(p, p.nextKey(), message);
 }
+
+export type ThrownMessage = Pick<Value<'MESSAGE'>, 'name' | 'correlationKey' | 'messageId' | 'timeToLive' | 'variables' | 'tenantId'>;
 
 /**
  * Sends a message to another partition. It is sent again until it is acknowledged. After a change of the routing,

@@ -2,6 +2,7 @@
  * How an element instance waits for each kind of trigger: message, timer, signal, condition.
  * BPMN 2.0.2 sections 10.5.4 and 10.5.5; ISO 8601 for dates, durations and cycles.
  */
+
 import type { Scope } from '../../feel/expression.ts';
 import { epochSecondsOf, NANOS_PER_SECOND } from '../../feel/temporal.ts';
 import type { FeelValue } from '../../feel/value.ts';
@@ -16,6 +17,7 @@ import { correlationKeyOf, evaluate, evaluateText, scopeOf, stringOf, wrongType 
 import type { Processing } from '../processing.ts';
 import { type ElementContext, type Failure, failure } from './element-context.ts';
 import { decides, partitionOf } from './routing.ts';
+import { openCopies } from './subscription-copies.ts';
 
 /** Opens a subscription whose expressions are evaluated. */
 export type Opening = () => void;
@@ -101,6 +103,7 @@ function messageOpening(context: ElementContext, event: ExecutableElement, messa
       tenantId: instance.tenantId,
     }).value;
     sendSubscription(p, 'CREATE', value);
+    openCopies(p, value);
   };
 }
 
@@ -154,12 +157,13 @@ function send(
   value: Value<'PROCESS_MESSAGE_SUBSCRIPTION'>,
   firstUnacknowledged: number,
 ): void {
-  const { messageName, correlationKey, interrupting, bpmnProcessId, tenantId, offer, revision } = value;
+  const { messageName, correlationKey, interrupting, bpmnProcessId, tenantId, offer, revision, pairing } = value;
   p.send(partitionId, 'MESSAGE_SUBSCRIPTION', intent, -1, {
     subscriptionKey: wireKey(p.config.partition, value.subscriptionKey),
     firstUnacknowledged,
     offer,
     revision,
+    pairing,
     processInstanceKey: wireKey(p.config.partition, value.processInstanceKey),
     elementInstanceKey: wireKey(p.config.partition, value.elementInstanceKey),
     messageKey: counterOfKey(value.messageKey),

@@ -2,7 +2,7 @@
  * Who waits for a message: element instances, on both partitions that take part, and process
  * definitions.
  */
-import { counterOfKey, partitionOfKey } from '../../protocol/key.ts';
+import { clusterOfKey, counterOfKey, PARTITIONS_PER_CLUSTER, partitionOfKey } from '../../protocol/key.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { groupName, indexBy, OrderedGroups } from './group-index.ts';
 import { DueIndex } from './heap.ts';
@@ -43,16 +43,23 @@ export class MessageSubscriptions {
   readonly #byName = new PagedMap<string, number>();
   /** By correlation. Those of one process lie together. */
   readonly #free = new OrderedGroups(byProcessAndElement);
+  #offeredAbroad = 0;
 
   constructor(undoLog: UndoLog) {
     this.table = new Table('message-subscriptions', undoLog);
-    this.offers = new DueIndex(this.table, (row) => (row.offer === undefined ? undefined : retryAtMs(row.offer)));
+    this.offers = new DueIndex(this.table, (row) => (row.offer === undefined ? undefined : retryAtMs(row.offer, row.value.pairing > 0)));
     this.table.watch((key, before, after) => {
+      this.#offeredAbroad += Number(isOfferedAbroad(after)) - Number(isOfferedAbroad(before));
       if (before !== undefined) this.#byName.delete(nameOf(before.value));
       if (after !== undefined) this.#byName.set(nameOf(after.value), key);
       if (before?.state === 'CREATED') this.#free.remove(correlationOf(before.value), freeSubscription(key, before.value));
       if (after?.state === 'CREATED') this.#free.add(correlationOf(after.value), freeSubscription(key, after.value));
     });
+  }
+
+  /** Offers that another cluster has not answered. */
+  get offeredAbroad(): number {
+    return this.#offeredAbroad;
   }
 
   get(key: number): MessageSubscriptionRow | undefined {
@@ -86,6 +93,10 @@ export class MessageSubscriptions {
     const first = this.#free.of(group)[this.#free.placeOf(group, { bpmnProcessId, elementInstanceKey: BEFORE_ALL_KEYS, key: 0 })];
     return first?.bpmnProcessId === bpmnProcessId ? first.key : undefined;
   }
+}
+
+function isOfferedAbroad(row: MessageSubscriptionRow | undefined): boolean {
+  return row?.state === 'CORRELATING' && row.value.pairing > 0;
 }
 
 function correlationOf({ tenantId, messageName, correlationKey }: Value<'MESSAGE_SUBSCRIPTION'>): string {
@@ -135,6 +146,9 @@ export class ProcessMessageSubscriptions {
   /** Requests without an answer. */
   readonly requests: DueIndex<ProcessMessageSubscriptionRow>;
   readonly #ofElement;
+  /** Copies whose request another cluster has not answered, by its id; and those of them that are to be opened. */
+  readonly #unanswered;
+  readonly #unopened;
   readonly #isBanned: (processInstanceKey: number) => boolean;
   /** Those that are CREATING, by the partition of the message. */
   readonly #creating = new OrderedGroups<number>((a, b) => a - b);
@@ -147,9 +161,11 @@ export class ProcessMessageSubscriptions {
     this.table = new Table('process-message-subscriptions', undoLog);
     this.#isBanned = isBanned;
     this.requests = new DueIndex(this.table, (row) =>
-      row.request === undefined || isBanned(row.value.processInstanceKey) ? undefined : retryAtMs(row.request),
+      row.request === undefined || isBanned(row.value.processInstanceKey) ? undefined : retryAtMs(row.request, row.value.pairing > 0),
     );
     this.#ofElement = indexBy(this.table, (row) => row.value.elementInstanceKey);
+    this.#unanswered = indexBy(this.table, ({ value, state }) => (value.pairing > 0 && state !== 'CREATED' ? value.clusterId : undefined));
+    this.#unopened = indexBy(this.table, ({ value, state }) => (value.pairing > 0 && state === 'CREATING' ? value.clusterId : undefined));
     this.table.watch((key, before, after) => {
       if (before?.state === 'CREATING') this.#creating.remove(String(before.value.subscriptionPartitionId), key);
       if (after?.state === 'CREATING') this.#creating.add(String(after.value.subscriptionPartitionId), key);
@@ -163,6 +179,20 @@ export class ProcessMessageSubscriptions {
   /** Keys of the subscriptions of an element instance, oldest first. */
   ofElement(elementInstanceKey: number): readonly number[] {
     return this.#ofElement.keys(elementInstanceKey);
+  }
+
+  /** Number of requests that another cluster has not answered. */
+  unanswered(clusterId: number): number {
+    return this.#unanswered.count(clusterId);
+  }
+
+  /** The first subscription that another cluster has not acknowledged and will be asked for again. */
+  oldestUnopened(clusterId: number): ProcessMessageSubscriptionRow | undefined {
+    for (const key of this.#unopened.each(clusterId)) {
+      const row = this.table.get(key);
+      if (row !== undefined && !this.#isBanned(row.value.processInstanceKey)) return row;
+    }
+    return undefined;
   }
 
   /** The first subscription that a partition has not acknowledged and will be asked for again. */
@@ -306,6 +336,13 @@ export class SettledSubscriptions {
     this.firstUnacknowledged.put(requester, { counter: firstUnacknowledged });
     const settled = this.#ofRequester.of(String(requester)).filter((one) => this.#isBefore({ subscriptionKey: one, askedPartitionId }));
     for (const key of settled) this.table.delete(String(key));
+  }
+
+  /** Forgets all partitions of a cluster. */
+  forgetCluster(clusterId: number): void {
+    for (const [key, row] of [...this.table.entries()]) if (clusterOfKey(row.subscriptionKey) === clusterId) this.table.delete(key);
+    for (const [requester] of [...this.firstUnacknowledged.entries()])
+      if (Math.floor((requester % PARTITION_NUMBERS) / PARTITIONS_PER_CLUSTER) === clusterId) this.firstUnacknowledged.delete(requester);
   }
 
   #isBefore(subscription: Pick<Subscription, 'subscriptionKey' | 'askedPartitionId'>): boolean {

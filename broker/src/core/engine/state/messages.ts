@@ -13,6 +13,11 @@ export interface MessageRow {
   readonly processIds: readonly string[];
 }
 
+/** Whether a process has had a message, or another cluster has it for that process. */
+export function isSpentFor({ value, processIds }: MessageRow, bpmnProcessId: string): boolean {
+  return processIds.includes(bpmnProcessId) || (value.onlyProcessId !== '' && value.onlyProcessId !== bpmnProcessId);
+}
+
 /** Messages looked at for a process before the place is remembered: few groups are longer. */
 const SCANNED_MAX = 16;
 
@@ -67,7 +72,7 @@ export class Messages {
     for (; at < keys.length; at++) {
       const key = keys[at] as number;
       const row = this.table.get(key);
-      if (row !== undefined && row.value.deadline > nowMs && !row.processIds.includes(bpmnProcessId)) return key;
+      if (row !== undefined && row.value.deadline > nowMs && !isSpentFor(row, bpmnProcessId)) return key;
     }
     return undefined;
   }

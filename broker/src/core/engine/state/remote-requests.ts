@@ -1,15 +1,21 @@
 /** Requests between partitions: those sent and not answered yet, and those received and handled. */
-import { counterOfKey, partitionOfKey, wireKey } from '../../protocol/key.ts';
+
+import { counterOfKey, PARTITIONS_PER_CLUSTER, partitionNumber, partitionOfKey, wireKey } from '../../protocol/key.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { GroupIndex, indexBy } from './group-index.ts';
 import { DueIndex } from './heap.ts';
 import { Table } from './table.ts';
+import type { TableName } from './tables.ts';
 import type { UndoLog } from './undo-log.ts';
 
 /** Age at which an unanswered request is sent again for the first time. Milliseconds. */
 export const SEND_RETRY_FIRST_MS = 10_000;
 /** Longest wait between two attempts. Milliseconds. */
 export const SEND_RETRY_MAX_MS = 300_000;
+
+/** The same for another cluster. It may learn of this one only after the first attempt, and is away for longer. */
+const LINK_RETRY_FIRST_MS = 2_000;
+const LINK_RETRY_MAX_MS = 30_000;
 
 /** A row that waits for an answer of another partition. */
 export interface SendAttempts {
@@ -29,9 +35,10 @@ export function countAttempt(nowMs: number, before: SendAttempts | undefined): S
 
 /**
  * When a request is to be sent again: the wait doubles from {@link SEND_RETRY_FIRST_MS} up to
- * {@link SEND_RETRY_MAX_MS}.
+ * {@link SEND_RETRY_MAX_MS}. `isLinked`: it is about another cluster.
  */
-export function retryAtMs({ sentAtMs, retries }: SendAttempts): number {
+export function retryAtMs({ sentAtMs, retries }: SendAttempts, isLinked = false): number {
+  if (isLinked) return sentAtMs + Math.min(LINK_RETRY_MAX_MS, LINK_RETRY_FIRST_MS * 2 ** Math.min(retries, 10));
   return sentAtMs + Math.min(SEND_RETRY_MAX_MS, SEND_RETRY_FIRST_MS * 2 ** Math.min(retries, 10));
 }
 
@@ -109,9 +116,12 @@ export class HandledRequests {
   readonly #firstUnacknowledged: Table<number, { readonly counter: number }>;
   readonly #countersBySender = new GroupIndex<number, number>();
 
-  constructor(undoLog: UndoLog) {
-    this.table = new Table('handled-requests', undoLog);
-    this.#firstUnacknowledged = new Table('acknowledged-requests', undoLog);
+  constructor(
+    undoLog: UndoLog,
+    names: Readonly<Record<'handled' | 'acknowledged', TableName>> = { handled: 'handled-requests', acknowledged: 'acknowledged-requests' },
+  ) {
+    this.table = new Table(names.handled, undoLog);
+    this.#firstUnacknowledged = new Table(names.acknowledged, undoLog);
     this.table.watch((key, _before, after) => {
       const sourceKey = BigInt(key);
       if (after === undefined) this.#countersBySender.remove(partitionOfKey(sourceKey), counterOfKey(sourceKey));
@@ -132,6 +142,15 @@ export class HandledRequests {
       const oldest = this.#countersBySender.first(sender);
       if (oldest === undefined || oldest >= this.#settledBefore(sender)) return;
       this.table.delete(String(wireKey(sender, oldest)));
+    }
+  }
+
+  /** Forgets all senders of a cluster. */
+  forgetCluster(clusterId: number): void {
+    for (let id = 1; id < PARTITIONS_PER_CLUSTER; id++) {
+      const sender = partitionNumber(clusterId, id);
+      this.#firstUnacknowledged.delete(sender);
+      for (const counter of this.#countersBySender.keys(sender)) this.table.delete(String(wireKey(sender, counter)));
     }
   }
 

@@ -11,6 +11,7 @@ import { FleetState } from './fleet.ts';
 import { InstancePages } from './instance-pages.ts';
 import { InstanceSizes } from './instance-sizes.ts';
 import { Incidents, Jobs, UserTasks } from './jobs.ts';
+import { FleetDeliveries, LinkedClusters } from './linked-clusters.ts';
 import {
   MessageStartSubscriptions,
   MessageSubscriptions,
@@ -78,6 +79,8 @@ export class State {
   readonly requestAges = [this.requests.createsByAge, this.requests.byAge];
   readonly signals = new Signals(this.undoLog);
   readonly routing = new Routing(this.undoLog);
+  readonly linkedClusters = new LinkedClusters(this.undoLog, this.processMessageSubscriptions);
+  readonly fleetDeliveries = new FleetDeliveries(this.undoLog);
   readonly messageTransfers = new MessageTransfers(this.undoLog);
   readonly conditionalSubscriptions = new ConditionalSubscriptions(this.undoLog);
   readonly forms = new VersionedFiles<Value<'FORM'>>(this.undoLog, { files: 'forms', highest: 'form-versions' }, ({ formId }) => formId);
@@ -97,6 +100,8 @@ export class State {
     this.distributions.due,
     this.signals.unacknowledged,
     this.messageDeliveries.unacknowledged,
+    this.linkedClusters,
+    this.fleetDeliveries.unacknowledged,
     this.messageTransfers.due,
     this.messageTransfers.unacknowledged,
   ];

@@ -58,6 +58,10 @@ export const TABLES = {
   suspensions: 95,
   'held-commands': 96,
   fleet: 80,
+  'linked-clusters': 85,
+  'fleet-deliveries': 86,
+  'received-deliveries': 87,
+  'acknowledged-deliveries': 88,
 } as const;
 
 export type TableName = keyof typeof TABLES;

@@ -1,13 +1,16 @@
 /** Records of messages and of the subscriptions that wait for them. */
+
 import { bytes, definitionKey, documentText, flag, int, key, list, remoteKey, shape, since, text } from '../field.ts';
 import { valueType } from '../value-type.ts';
+import { claimFields } from './claim-fields.ts';
 
 /**
  * MESSAGE: a published message in the buffer of its correlation key's partition. Ours are the
  * intents from 100 on, `sourceKey` (a message that an element of another partition publishes here),
  * `requestId` (it can be repeated safely), `processIds` (a message that was buffered on another
  * partition before: these processes have had it), `firstUnacknowledged` (see SIGNAL), and
- * `askedPartitionId` (where an element's message was sent first; 0 for none).
+ * `askedPartitionId` (where an element's message was sent first; 0 for none). `onlyProcessId`: another cluster has the
+ * message for all other processes; see FLEET_DELIVERY.
  */
 export const message = valueType({
   number: 10,
@@ -25,6 +28,8 @@ export const message = valueType({
     processIds: list(text()),
     firstUnacknowledged: since(1, int()),
     askedPartitionId: since(1, int()),
+    ...claimFields,
+    onlyProcessId: since(2, text()),
   },
 });
 
@@ -46,6 +51,7 @@ export const messageCorrelation = valueType({
     messageKey: key(),
     processInstanceKey: remoteKey(),
     requestId: text(),
+    ...claimFields,
   },
 });
 
@@ -58,7 +64,7 @@ export const messageCorrelation = valueType({
  * closed; -1 on the instance's own partition, where nothing gets lost); `offer`, how many messages
  * it was offered; `revision`, how often the instance was migrated; and `askedPartitionId`, the partition
  * that the element asked first, if the correlation key belongs to another one since. `firstUnacknowledged`
- * is about that partition then.
+ * is about that partition then. `pairing`: see LINKED_CLUSTER; 0 for an element of the same cluster.
  */
 export const messageSubscription = valueType({
   number: 11,
@@ -91,14 +97,16 @@ export const messageSubscription = valueType({
     offer: int(),
     revision: int(),
     askedPartitionId: int(),
+    pairing: since(2, int()),
   },
 });
 
 /**
  * PROCESS_MESSAGE_SUBSCRIPTION: an element that waits for a message, seen from the instance's
  * partition. RETRY is ours: a request without an answer is sent again. The message's key is remote:
- * it lives on the partition of the correlation key. The last three members are ours, see
- * MESSAGE_SUBSCRIPTION.
+ * it lives on the partition of the correlation key. The members from `subscriptionKey` on are ours, see
+ * MESSAGE_SUBSCRIPTION. In a fleet, the subscription `originalKey` has a copy for each other `clusterId`. `isConsumed`: it
+ * closes because another one of them has taken the message.
  */
 export const processMessageSubscription = valueType({
   number: 12,
@@ -118,6 +126,10 @@ export const processMessageSubscription = valueType({
     subscriptionKey: key(),
     offer: int(),
     revision: int(),
+    originalKey: since(2, key()),
+    clusterId: since(2, int(-1)),
+    pairing: since(2, int()),
+    isConsumed: since(2, flag()),
   },
 });
 

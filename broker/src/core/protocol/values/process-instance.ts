@@ -1,6 +1,8 @@
 /** Records of process instances: their life, creation, result, migration and modification. */
+
 import { definitionKey, documentText, flag, int, key, list, shape, since, text, word } from '../field.ts';
 import { valueType } from '../value-type.ts';
+import { claimFields } from './claim-fields.ts';
 
 /** BPMN element types as records name them. */
 export const ELEMENT_TYPES = [
@@ -123,6 +125,7 @@ export const processInstanceCreation = valueType({
     requestId: text(),
     isCalled: flag(),
     awaitedBy: int(),
+    ...claimFields,
   },
 });
 

@@ -2,8 +2,10 @@
  * Records of what makes events go on, other than messages: timers, signals, conditions, escalations
  * and compensation.
  */
+
 import { definitionKey, documentText, flag, int, key, list, remoteKey, shape, since, text } from '../field.ts';
 import { valueType } from '../value-type.ts';
+import { claimFields } from './claim-fields.ts';
 
 /**
  * PROCESS_EVENT: a trigger on its way to the element it starts or continues, with its variables.
@@ -48,7 +50,8 @@ export const timer = valueType({
  * `resumeAfter` (the last subscription that a long broadcast has reached), `sourceKey` (the signal
  * of another partition that this one passes on), `deliverTo` (partitions that have not
  * acknowledged it; in an acknowledgement the one that does), and `firstUnacknowledged` (the sender has
- * an acknowledgement for all its signals and messages with a lower counter).
+ * an acknowledgement for all its signals and messages with a lower counter). In a fleet, `isRelayed` marks the signal of
+ * another cluster, and `startsNothing` one for which another cluster starts the instances.
  */
 export const signal = valueType({
   number: 31,
@@ -61,6 +64,8 @@ export const signal = valueType({
     sourceKey: remoteKey(),
     deliverTo: list(int()),
     firstUnacknowledged: since(1, int()),
+    isRelayed: since(2, flag()),
+    startsNothing: since(2, flag()),
   },
 });
 
@@ -113,6 +118,7 @@ export const conditionalEvaluation = valueType({
     tenantId: text('<default>'),
     requestId: text(),
     startedProcessInstances: list(shape({ processDefinitionKey: definitionKey(), processInstanceKey: key() })),
+    ...claimFields,
   },
 });
 

@@ -31,11 +31,12 @@ const STATES = collections.messageSubscriptions.messageSubscriptionState.words;
 
 /**
  * The subscription of an element instance, on the partition of the instance. It has the definition
- * of its instance.
+ * of its instance. Its copies for other clusters have no rows of their own.
  */
 export const subscriptions: Projection<'PROCESS_MESSAGE_SUBSCRIPTION'> = {
   CREATING: subscriptionBegan,
-  CORRELATED(tables, { key, value, position, timestampMs }) {
+  CORRELATED(tables, { key: ownKey, value, position, timestampMs }) {
+    const key = value.originalKey < 0 ? ownKey : value.originalKey;
     tables.subscriptions.change(key, {
       state: STATES.indexOf('CORRELATED'),
       updated: timestampMs,
@@ -53,6 +54,7 @@ export const subscriptions: Projection<'PROCESS_MESSAGE_SUBSCRIPTION'> = {
   },
   DELETED: subscriptionChanged('DELETED'),
   MIGRATED(tables, record) {
+    if (record.value.originalKey >= 0) return;
     subscriptionChanged('MIGRATED')(tables, record);
     tables.subscriptions.change(record.key, { element: record.value.elementId });
   },
@@ -60,6 +62,7 @@ export const subscriptions: Projection<'PROCESS_MESSAGE_SUBSCRIPTION'> = {
 
 /** Also projects the subscriptions of a snapshot. */
 export function subscriptionBegan(tables: Tables, { key, value, timestampMs }: RecordOf<'PROCESS_MESSAGE_SUBSCRIPTION'>): void {
+  if (value.originalKey >= 0) return;
   tables.subscriptions.create(key, {
     key,
     ...placeOf({ ...value, processDefinitionKey: -1 }),
@@ -73,7 +76,9 @@ export function subscriptionBegan(tables: Tables, { key, value, timestampMs }: R
 
 function subscriptionChanged(next: (typeof STATES)[number]): Project<'PROCESS_MESSAGE_SUBSCRIPTION'> {
   const state = STATES.indexOf(next);
-  return (tables, { key, timestampMs }) => tables.subscriptions.change(key, { state, updated: timestampMs });
+  return (tables, { key, value, timestampMs }) => {
+    if (value.originalKey < 0 && !value.isConsumed) tables.subscriptions.change(key, { state, updated: timestampMs });
+  };
 }
 
 /** The subscription of a start event. */

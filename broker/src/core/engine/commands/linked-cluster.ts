@@ -1,0 +1,84 @@
+/** Processors of LINKED_CLUSTER and FLEET_DELIVERY. Each delivery may come twice or late. */
+import { counterOfKey } from '../../protocol/key.ts';
+import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
+import { type Value, valueTypes } from '../../protocol/value-types.ts';
+import { clusterIdOf } from '../fleet/membership.ts';
+import { dispatchMessage, nextClusterOf, queueDelivery, sendDelivery, sendNextDelivery } from '../lifecycle/fleet-deliveries.ts';
+import { continueWith } from '../lifecycle/linked-clusters.ts';
+import { handOverNext } from '../lifecycle/messages.ts';
+import { isOfPairing } from '../lifecycle/pairing.ts';
+import { decides, partitionOf } from '../lifecycle/routing.ts';
+import { type Processing, type Processors, partitionIdOf } from '../processing.ts';
+import { bufferMessage } from './message.ts';
+
+type Delivery = Value<'FLEET_DELIVERY'>;
+
+export const linkedClusterCommands: Processors<'LINKED_CLUSTER'> = {
+  CONTINUE(p, { value }) {
+    const cluster = p.state.linkedClusters.get(value.clusterId);
+    if (cluster !== undefined) continueWith(p, cluster);
+    return undefined;
+  },
+};
+
+export const fleetDeliveryCommands: Processors<'FLEET_DELIVERY'> = {
+  RECEIVE: receive,
+  ACKNOWLEDGE(p, { key }) {
+    const partitionId = p.state.fleetDeliveries.table.get(key)?.value.partitionId;
+    if (partitionId === undefined) return notPending(key);
+    p.emit('FLEET_DELIVERY', 'ACKNOWLEDGED', key, { partitionId });
+    sendNextDelivery(p, partitionId);
+    return undefined;
+  },
+  RETRY(p, { key }) {
+    if (!p.state.fleetDeliveries.table.has(key)) return notPending(key);
+    sendDelivery(p, key);
+    return undefined;
+  },
+  HAND_OVER(p, { value: { tenantId, onlyProcessId, correlationKey } }) {
+    handOverNext(p, { tenantId, bpmnProcessId: onlyProcessId, correlationKey });
+    return undefined;
+  },
+};
+
+function notPending(key: number): Rejection {
+  return rejection('NOT_FOUND', `Expected delivery ${key} to be under way, but it has been acknowledged`);
+}
+
+function receive(p: Processing, { value }: RecordOf<'FLEET_DELIVERY'>): Rejection | undefined {
+  const { sourceKey, firstUnacknowledged, name, variables, tenantId, startsNothing } = value;
+  if (!isOfPairing(p, sourceKey, value.pairing)) return undefined;
+  const isNew = !p.state.fleetDeliveries.received.has(sourceKey);
+  if (isNew && isEarly(p, value)) return undefined;
+  p.send(partitionIdOf(p.config, sourceKey), 'FLEET_DELIVERY', 'ACKNOWLEDGE', counterOfKey(sourceKey), {});
+  if (!isNew) return undefined;
+  p.emit('FLEET_DELIVERY', 'RECEIVED', -1, { sourceKey, firstUnacknowledged });
+  if (value.kind === 'SIGNAL')
+    p.follow('SIGNAL', 'BROADCAST', -1, { signalName: name, variables, tenantId, isRelayed: true, startsNothing });
+  else if (decides(p, value.correlationKey)) arrive(p, value);
+  else queueDelivery(p, partitionOf(p, value.correlationKey), { ...value, routedCount: p.routing.partitionCount });
+  return undefined;
+}
+
+/** Whether the sender knows something that this partition will learn. Then it gets no answer, and repeats the delivery. */
+function isEarly(p: Processing, { kind, era, routedCount, revision, correlationKey }: Delivery): boolean {
+  const fleet = p.state.fleet.value;
+  if (era > (fleet?.list.era ?? 0) || revision > (fleet?.revision ?? 0) || routedCount > p.routing.partitionCount) return true;
+  return kind === 'MESSAGE' && partitionOf(p, correlationKey) === p.config.partitionId && !decides(p, correlationKey);
+}
+
+/** A message stays where its start lock is, ends where its id is known, and otherwise goes on until it has reached the owner. */
+function arrive(p: Processing, delivery: Delivery): void {
+  const { name, correlationKey, messageId, timeToLive, variables, tenantId, onlyProcessId } = delivery;
+  // For a start, the former owners have been asked about the lock on the way. For a whole message, only about its id.
+  const claim = onlyProcessId === '' ? 'THROWN' : 'AS_OWNER';
+  const draft = { name, correlationKey, messageId, timeToLive, variables, tenantId, onlyProcessId, claim } as const;
+  const message = valueTypes.MESSAGE.codec.complete(draft);
+  if (p.state.messages.hasId(message)) return;
+  const ownId = clusterIdOf(p.config);
+  const era = p.state.fleet.list?.era ?? 0;
+  const asked = { ...delivery, era, asked: [...(era === delivery.era ? delivery.asked : []), ownId] };
+  if (p.state.messageStarts.isLocked(tenantId, onlyProcessId, correlationKey) || nextClusterOf(p, asked) === ownId)
+    bufferMessage(p, message);
+  else dispatchMessage(p, asked);
+}

@@ -1,0 +1,24 @@
+/** Appliers of LINKED_CLUSTER and FLEET_DELIVERY. */
+import { countAttempt } from '../state/remote-requests.ts';
+import type { Appliers } from './applier.ts';
+
+export const linkedClusterEvents: Appliers<'LINKED_CLUSTER'> = {
+  CHANGED: (state, { value }) => state.linkedClusters.table.put(value.clusterId, { value }),
+  // The next cluster with this id counts its keys from the beginning.
+  FORGOTTEN(state, { value: { clusterId } }) {
+    state.linkedClusters.table.delete(clusterId);
+    state.settledSubscriptions.forgetCluster(clusterId);
+    state.fleetDeliveries.received.forgetCluster(clusterId);
+  },
+};
+
+export const fleetDeliveryEvents: Appliers<'FLEET_DELIVERY'> = {
+  QUEUED: (state, { key, value }) => state.fleetDeliveries.table.put(key, { value, sent: undefined }),
+  SENDING(state, { key, timestampMs }) {
+    const row = state.fleetDeliveries.table.get(key);
+    if (row !== undefined) state.fleetDeliveries.table.put(key, { value: row.value, sent: countAttempt(timestampMs, row.sent) });
+  },
+  RECEIVED: (state, { value }) => state.fleetDeliveries.received.add(value),
+  ACKNOWLEDGED: (state, { key }) => state.fleetDeliveries.table.delete(key),
+  HANDED_OVER: (state, { key, value }) => state.messages.correlate(key, value.onlyProcessId),
+};

@@ -1,0 +1,74 @@
+/**
+ * Checks what a proxy claims about the text of a command, and decides where a message may start a process. See
+ * `protocol/text-owner.ts`. A partition answers only calls of the era of its own list. So when a former owner has said that it
+ * does not hold a text, no late call of an earlier era can make it hold that text.
+ */
+import { type Claim, verdict } from '../../protocol/claim.ts';
+import { entryOf, type FleetList } from '../../protocol/fleet-list.ts';
+import type { Rejection } from '../../protocol/record.ts';
+import { formerOwnersOf, ownerOf } from '../../protocol/text-owner.ts';
+import type { Value } from '../../protocol/value-types.ts';
+import { clusterIdOf, refuseCreate } from '../fleet/membership.ts';
+import type { Processing } from '../processing.ts';
+
+type Message = Pick<Value<'MESSAGE'>, 'tenantId' | 'name' | 'correlationKey' | 'era' | 'claim'>;
+
+function ownState(p: Processing): string | undefined {
+  const { list } = p.state.fleet;
+  return list && entryOf(list, clusterIdOf(p.config))?.state;
+}
+
+export function isDraining(p: Processing): boolean {
+  return ownState(p) === 'draining';
+}
+
+/** The list, if this cluster shares texts with others. One that joins, is lost or was removed acts as if it were alone. */
+export function sharedList(p: Processing): FleetList | undefined {
+  const state = ownState(p);
+  return state === 'active' || state === 'draining' ? p.state.fleet.list : undefined;
+}
+
+/** Refuses a claim of another era. */
+export function refuseEra(p: Processing, { era, claim }: Claim): Rejection | undefined {
+  if (claim === 'NONE' || claim === 'IF_FREE' || claim === 'THROWN') return undefined;
+  const ownEra = p.state.fleet.list?.era ?? 0;
+  return era === ownEra ? undefined : verdict(era < ownEra ? 'oldEra' : 'newEra');
+}
+
+/** Returns why a message whose id this partition does not have must not be published here. */
+export function refuseMessage(p: Processing, message: Message): Rejection | undefined {
+  const { claim, correlationKey } = message;
+  if (claim === 'NONE' || claim === 'THROWN') return undefined;
+  const refused = refuseEra(p, message);
+  if (refused !== undefined) return refused;
+  const processIds = processesStartedBy(p, message);
+  if (claim === 'IF_HELD')
+    return verdict(processIds.some((id) => p.state.messageStarts.isLocked(message.tenantId, id, correlationKey)) ? 'locked' : 'notHeld');
+  if (claim === 'IF_FREE' && correlationKey !== '' && processIds.length > 0) return verdict('needsOwner');
+  // A cluster that lacks deployments does not know what the message starts.
+  return refuseCreate(p);
+}
+
+/** The ids of the processes with a start event for a message. */
+export function processesStartedBy(p: Processing, { tenantId, name }: Pick<Message, 'tenantId' | 'name'>): readonly string[] {
+  const { messageStarts } = p.state;
+  return messageStarts.ofName(tenantId, name).flatMap((key) => messageStarts.get(key)?.value.bpmnProcessId ?? []);
+}
+
+/** Whether nobody has made sure that no other cluster has a start lock for a message. */
+export function mayBeLockedElsewhere(p: Processing, { claim, correlationKey }: Message): boolean {
+  const list = claim === 'THROWN' || claim === 'AS_OWNER_LOCKED' ? sharedList(p) : undefined;
+  if (list === undefined || correlationKey === '') return false;
+  return ownerOf(list, correlationKey) !== clusterIdOf(p.config) || formerOwnersOf(list, correlationKey).length > 0;
+}
+
+/** Whether a message that is published now may start instances in this cluster. */
+export function startsHere(p: Processing, message: Message): boolean {
+  return !isDraining(p) && !mayBeLockedElsewhere(p, message);
+}
+
+/** Whether the next instance for a correlation key may start in this cluster, which had the start lock until now. */
+export function keepsLock(p: Processing, correlationKey: string): boolean {
+  const list = sharedList(p);
+  return list === undefined || ownerOf(list, correlationKey) === clusterIdOf(p.config);
+}

@@ -1,0 +1,110 @@
+/** Follows the list of the fleet in slices: a cluster gets the subscriptions that it lacks, and one that has left leaves no rows. */
+import { CLUSTERS_MAX } from '../../protocol/fleet-list.ts';
+import { clusterOfKey, clustersAway } from '../../protocol/key.ts';
+import type { Value } from '../../protocol/value-types.ts';
+import { clusterIdOf } from '../fleet/membership.ts';
+import type { Processing } from '../processing.ts';
+import { UNANSWERED_COPYING_MAX } from '../state/linked-clusters.ts';
+import { PIECES } from '../state/paged-map.ts';
+import { abandonDelivery } from './fleet-deliveries.ts';
+import { pairingWith } from './pairing.ts';
+import { openMissingCopy } from './subscription-copies.ts';
+
+type LinkedCluster = Value<'LINKED_CLUSTER'>;
+type Place = Pick<LinkedCluster, 'piece' | 'afterKey'>;
+
+/** Most rows that one command looks at, and most records after which it stops. */
+const SEEN_ROWS_MAX = 5_000;
+const RECORDS_MAX = 1_000;
+const BEGINNING = { piece: 0, afterKey: -1 } as const;
+
+/** Must be called when the partition has a new list. */
+export function followFleet(p: Processing): void {
+  for (let clusterId = 0; clusterId < CLUSTERS_MAX; clusterId++) {
+    const pairing = pairingWith(p, clusterId);
+    const known = p.state.linkedClusters.get(clusterId);
+    if (known === undefined && pairing > 0) p.emit('LINKED_CLUSTER', 'CHANGED', -1, { clusterId, pairing, phase: 'COPYING' });
+    if (known !== undefined && known.phase !== 'LEAVING' && known.pairing !== pairing)
+      p.emit('LINKED_CLUSTER', 'CHANGED', -1, { clusterId, pairing: known.pairing, phase: 'LEAVING' });
+  }
+}
+
+/** Works on the next slice. */
+export function continueWith(p: Processing, cluster: LinkedCluster): void {
+  if (cluster.phase === 'COPYING') copySlice(p, cluster);
+  if (cluster.phase === 'LEAVING') deleteSlice(p, cluster);
+}
+
+function copySlice(p: Processing, cluster: LinkedCluster): void {
+  const { processMessageSubscriptions: subscriptions } = p.state;
+  const place = visitSlice(p, subscriptions.table, cluster, (key) => {
+    if (key >= cluster.fromKey) openMissingCopy(p, key, cluster);
+    return subscriptions.unanswered(cluster.clusterId) < UNANSWERED_COPYING_MAX;
+  });
+  const lateKey = isLate(cluster, p.nowMs) ? p.state.partition.lastKey : cluster.lateKey;
+  const { skippedKey } = cluster;
+  const end = skippedKey < 0 ? ({ phase: 'LINKED' } as const) : { ...BEGINNING, fromKey: skippedKey, skippedKey: -1 };
+  p.emit('LINKED_CLUSTER', 'CHANGED', -1, { ...cluster, lateKey, ...(place ?? end) });
+}
+
+/** A search that takes longer than this is no burst of new subscriptions. Milliseconds. */
+const BURST_MS = 2_000;
+
+/** Whether a cluster has lacked subscriptions for a while, or since it has joined. */
+export function isLate({ phase, sinceMs }: LinkedCluster, nowMs: number): boolean {
+  return phase === 'COPYING' && (sinceMs === 0 || nowMs - sinceMs > BURST_MS);
+}
+
+function deleteSlice(p: Processing, cluster: LinkedCluster): void {
+  const { processMessageSubscriptions, messageSubscriptions, fleetDeliveries } = p.state;
+  const stages = [
+    [processMessageSubscriptions.table, deleteCopy],
+    [messageSubscriptions.table, deleteSubscription],
+    [fleetDeliveries.table, deleteDelivery],
+  ] as const;
+  const stage = stages[cluster.table];
+  if (stage === undefined) {
+    p.emitWhole('LINKED_CLUSTER', 'FORGOTTEN', -1, cluster);
+    followFleet(p);
+    return;
+  }
+  const [table, remove] = stage;
+  const place = visitSlice(p, table, cluster, (key) => {
+    remove(p, key, cluster);
+    return true;
+  });
+  p.emit('LINKED_CLUSTER', 'CHANGED', -1, { ...cluster, ...(place ?? { ...BEGINNING, table: cluster.table + 1 }) });
+}
+
+function deleteCopy(p: Processing, key: number, { clusterId }: LinkedCluster): void {
+  const value = p.state.processMessageSubscriptions.get(key)?.value;
+  if (value?.clusterId === clusterId) p.emitWhole('PROCESS_MESSAGE_SUBSCRIPTION', 'DELETED', key, value);
+}
+
+/** A message that was offered to the cluster counts as taken, because it may have been. */
+function deleteSubscription(p: Processing, key: number, { clusterId, pairing }: LinkedCluster): void {
+  const value = p.state.messageSubscriptions.get(key)?.value;
+  if (value?.pairing === pairing && clusterOfKey(value.subscriptionKey) === clusterId)
+    p.emit('MESSAGE_SUBSCRIPTION', 'DELETED', key, { ...value, variables: '{}', firstUnacknowledged: -1 });
+}
+
+function deleteDelivery(p: Processing, key: number, { clusterId, pairing }: LinkedCluster): void {
+  const value = p.state.fleetDeliveries.table.get(key)?.value;
+  if (value?.pairing === pairing && clusterIdOf(p.config) + clustersAway(value.partitionId) === clusterId) abandonDelivery(p, key, value);
+}
+
+/** Visits the keys behind a place while `visit` returns true. Returns the place that was reached; undefined at the end of the table. */
+function visitSlice(
+  p: Processing,
+  table: { countersOf(piece: number): readonly number[] },
+  from: Place,
+  visit: (key: number) => boolean,
+): Place | undefined {
+  let seen = 0;
+  for (let { piece, afterKey } = from; piece < PIECES; piece++, afterKey = -1)
+    for (const key of table.countersOf(piece)) {
+      if (key <= afterKey) continue;
+      if (!visit(key) || ++seen === SEEN_ROWS_MAX || p.records.length >= RECORDS_MAX || !p.hasRoom) return { piece, afterKey: key };
+    }
+  return undefined;
+}

@@ -1,0 +1,102 @@
+/** The other clusters of a fleet as a partition works with them, and the signals and messages on their way there. */
+import { clustersAway } from '../../protocol/key.ts';
+import type { Value } from '../../protocol/value-types.ts';
+import { indexBy } from './group-index.ts';
+import { DueIndex } from './heap.ts';
+import type { ProcessMessageSubscriptions } from './message-subscriptions.ts';
+import { HandledRequests, retryAtMs, type SendAttempts } from './remote-requests.ts';
+import { Table } from './table.ts';
+import type { UndoLog } from './undo-log.ts';
+
+/** With so many requests that a cluster has not answered, an element does not subscribe there. That is done later. */
+export const UNANSWERED_MAX = 1_000;
+/** Subscriptions that a cluster lacks are opened up to this number of unanswered requests, so that new ones have room. */
+export const UNANSWERED_COPYING_MAX = UNANSWERED_MAX / 2;
+
+type LinkedCluster = Value<'LINKED_CLUSTER'>;
+
+export class LinkedClusters {
+  /** By cluster id. */
+  readonly table: Table<number, { readonly value: LinkedCluster }>;
+  readonly #subscriptions: ProcessMessageSubscriptions;
+  #all: readonly LinkedCluster[] = [];
+
+  constructor(undoLog: UndoLog, subscriptions: ProcessMessageSubscriptions) {
+    this.table = new Table('linked-clusters', undoLog);
+    this.#subscriptions = subscriptions;
+    this.table.watch(() => {
+      this.#all = [...this.table.entries()].map(([, { value }]) => value).sort((one, other) => one.clusterId - other.clusterId);
+    });
+  }
+
+  /** Ordered by id. Empty outside of a fleet. */
+  get all(): readonly LinkedCluster[] {
+    return this.#all;
+  }
+
+  get(clusterId: number): LinkedCluster | undefined {
+    return this.table.get(clusterId)?.value;
+  }
+
+  /** Whether commands of a cluster with this pairing count. */
+  accepts(clusterId: number, pairing: number): boolean {
+    const cluster = this.get(clusterId);
+    return cluster?.pairing === pairing && cluster.phase !== 'LEAVING';
+  }
+
+  /** The clusters whose next slice is due. One that does not answer gets none, so it causes no work. */
+  due(): readonly LinkedCluster[] {
+    return this.#all.filter(
+      ({ phase, clusterId }) =>
+        phase === 'LEAVING' || (phase === 'COPYING' && this.#subscriptions.unanswered(clusterId) <= UNANSWERED_COPYING_MAX / 2),
+    );
+  }
+
+  /** A time in the past if a slice is due. */
+  next(): number | undefined {
+    return this.#all.length > 0 && this.due().length > 0 ? 0 : undefined;
+  }
+}
+
+export interface FleetDeliveryRow {
+  readonly value: Value<'FLEET_DELIVERY'>;
+  /** Undefined while earlier ones fill the window. */
+  readonly sent: SendAttempts | undefined;
+}
+
+/** See the value type FLEET_DELIVERY. */
+export class FleetDeliveries {
+  readonly table: Table<number, FleetDeliveryRow>;
+  readonly unacknowledged: DueIndex<FleetDeliveryRow>;
+  readonly received: HandledRequests;
+  readonly #byPartition;
+  readonly #unsent;
+  readonly #messagesByCluster;
+
+  constructor(undoLog: UndoLog) {
+    this.table = new Table('fleet-deliveries', undoLog);
+    this.unacknowledged = new DueIndex(this.table, ({ sent }) => sent && retryAtMs(sent, true));
+    this.received = new HandledRequests(undoLog, { handled: 'received-deliveries', acknowledged: 'acknowledged-deliveries' });
+    this.#byPartition = indexBy(this.table, ({ value }) => value.partitionId);
+    this.#unsent = indexBy(this.table, ({ value, sent }) => (sent === undefined ? value.partitionId : undefined));
+    this.#messagesByCluster = indexBy(this.table, ({ value }) => (value.kind === 'MESSAGE' ? clustersAway(value.partitionId) : undefined));
+  }
+
+  /** The lowest key that a partition has not acknowledged. */
+  firstFor(partitionId: number): number | undefined {
+    return this.#byPartition.first(partitionId);
+  }
+
+  firstUnsent(partitionId: number): number | undefined {
+    return this.#unsent.first(partitionId);
+  }
+
+  underWay(partitionId: number): number {
+    return this.#byPartition.count(partitionId) - this.#unsent.count(partitionId);
+  }
+
+  /** `distance`: the id of the other cluster minus that of this one. */
+  hasMessagesFor(distance: number): boolean {
+    return this.#messagesByCluster.has(distance);
+  }
+}

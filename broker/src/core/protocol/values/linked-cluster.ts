@@ -1,0 +1,63 @@
+/** Records of what a partition exchanges with the other clusters of its fleet: subscriptions, signals and messages. */
+import { documentText, flag, int, key, list, remoteKey, text, word } from '../field.ts';
+import { valueType } from '../value-type.ts';
+
+/**
+ * LINKED_CLUSTER: another cluster in which the elements of this partition subscribe. `pairing` is the version of the list
+ * since which both are members; commands of another pairing are ignored. The phases:
+ *
+ * - COPYING: the cluster lacks subscriptions from `fromKey` on. The search for them has come to `piece` and `afterKey`, and began at
+ *   `sinceMs`. If `skippedKey` is a key, another search follows from there.
+ * - LINKED: it was asked for all. It is late with those up to `lateKey`.
+ * - LEAVING: it is lost or removed, and its rows are deleted: those of the tables before `table` are gone.
+ */
+export const linkedCluster = valueType({
+  number: 226,
+  level: 2,
+  intents: { CONTINUE: 0, CHANGED: 1, FORGOTTEN: 2 },
+  fields: {
+    clusterId: int(),
+    pairing: int(),
+    phase: word(['COPYING', 'LINKED', 'LEAVING'], 'COPYING'),
+    sinceMs: int(),
+    table: int(),
+    piece: int(),
+    afterKey: key(),
+    fromKey: key(),
+    skippedKey: key(),
+    lateKey: key(),
+  },
+});
+
+/**
+ * FLEET_DELIVERY: a signal or a message on its way to `partitionId`, which is counted from the sender's cluster. The sender
+ * keeps it until the receiver has it, and the receiver may send it on. `sourceKey` and `firstUnacknowledged`: see SIGNAL.
+ *
+ * A message goes to the former owners of its text, and then to the owner. `asked`: the clusters that did not hold the text in
+ * `era`. `onlyProcessId`: a cluster has the message already, but may not start this process (HAND_OVER, HANDED_OVER).
+ * The receiver waits until it has the `era`, the `routedCount` of partitions, and the `revision` of the definitions.
+ */
+export const fleetDelivery = valueType({
+  number: 227,
+  level: 2,
+  intents: { QUEUED: 0, SENDING: 1, RETRY: 2, RECEIVE: 3, RECEIVED: 4, ACKNOWLEDGE: 5, ACKNOWLEDGED: 6, HAND_OVER: 7, HANDED_OVER: 8 },
+  fields: {
+    partitionId: int(),
+    pairing: int(),
+    sourceKey: remoteKey(),
+    firstUnacknowledged: int(),
+    kind: word(['MESSAGE', 'SIGNAL'], 'MESSAGE'),
+    name: text(),
+    variables: documentText(),
+    tenantId: text('<default>'),
+    startsNothing: flag(),
+    correlationKey: text(),
+    messageId: text(),
+    timeToLive: int(),
+    onlyProcessId: text(),
+    era: int(),
+    asked: list(int()),
+    routedCount: int(),
+    revision: int(),
+  },
+});
