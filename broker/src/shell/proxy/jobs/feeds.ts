@@ -9,7 +9,7 @@ import type { JobSelection } from '../../service/jobs/job-source.ts';
 import { type Refusal, refuse } from '../../service/refusal.ts';
 import type { ProxiedCluster } from '../clusters.ts';
 import { type ClusterJobs, type Offer, type OfferListener, type RelayedJob, requestOf } from './cluster-jobs.ts';
-import { definitionKeysOf, withFleetKeys } from './job-keys.ts';
+import { withFleetKeys } from './job-keys.ts';
 
 /** A confirmation waits so long for other things to say, ms. If the proxy dies meanwhile, its job runs twice. */
 const CONFIRM_DELAY_MS = 5;
@@ -68,8 +68,6 @@ class Feed {
   readonly #timers: Timers;
   readonly #stream: ChannelStream<FeedRequest>;
   readonly #listeners = new Map<number, OfferListener>();
-  /** Responses that wait until the definition keys of the first one are known. */
-  readonly #unread: FeedResponse[] = [];
   #resolveEnded: () => void = () => undefined;
   #next = emptyRequest();
   #lastOffer = 0;
@@ -155,43 +153,31 @@ class Feed {
     if (!this.isEnded) this.#stream.write(request);
   }
 
-  #receive(response: FeedResponse): void {
-    if (response.jobs.length > 0) this.#beat();
-    if (this.#unread.push(response) === 1) this.#read(false);
+  #receive({ jobs, answers, isClosing }: FeedResponse): void {
+    if (jobs.length > 0) this.#deliver(jobs);
+    for (const { offer, question, code, problem } of answers) {
+      const listener = this.#listeners.get(offer);
+      if (code === status.OK) listener?.answered(question);
+      else if (this.#forget(offer)) listener?.ended(this.#refusal(code as Status, problem));
+    }
+    if (isClosing) this.#endOffers(undefined);
   }
 
   #beat(): void {
     this.#cancelHeartbeat ??= this.#timers.schedule(HEARTBEAT_MS, () => {
       this.#cancelHeartbeat = undefined;
-      if (this.#heldJobs === 0 && this.#unread.length === 0) return;
+      if (this.#heldJobs === 0) return;
       this.#flush();
       this.#beat();
     });
   }
 
-  #read(hasLearned: boolean): void {
-    const { definitionKeys } = this.#cluster;
-    for (let first = true, response = this.#unread[0]; response !== undefined && !this.isEnded; first = false, response = this.#unread[0]) {
-      const bodies = response.jobs.map((job) => withFleetKeys(job, definitionKeys));
-      if (bodies.includes(undefined)) {
-        if (hasLearned && first) return this.#cancel();
-        return void definitionKeys.learn(response.jobs.flatMap(definitionKeysOf)).then(() => this.#read(true));
-      }
-      this.#unread.shift();
-      this.#deliver(response.jobs, bodies as Buffer[]);
-      for (const { offer, question, code, problem } of response.answers) {
-        const listener = this.#listeners.get(offer);
-        if (code === status.OK) listener?.answered(question);
-        else if (this.#forget(offer)) listener?.ended(this.#refusal(code as Status, problem));
-      }
-      if (response.isClosing) this.#endOffers(undefined);
-    }
-  }
-
-  #deliver(jobs: readonly FeedJob[], bodies: readonly Buffer[]): void {
+  #deliver(jobs: readonly FeedJob[]): void {
+    this.#beat();
     let batch: RelayedJob[] = [];
-    for (const [index, { offer, priority }] of jobs.entries()) {
-      batch.push(new FedJob(this, ++this.#received, bodies[index] as Buffer, priority));
+    for (const [index, fed] of jobs.entries()) {
+      const { offer, priority } = fed;
+      batch.push(new FedJob(this, ++this.#received, withFleetKeys(fed, this.#cluster.definitionKeys), priority));
       this.#heldJobs++;
       if (jobs[index + 1]?.offer === offer) continue;
       const listener = this.#listeners.get(offer);

@@ -180,11 +180,9 @@ test('a broker that stops waits for the confirmation of jobs that are on their w
   expect(cluster(0).leased.size).toBe(1);
 });
 
-test('jobs get the keys of the fleet for their process and their form, also ones that must be fetched', async () => {
-  const { cluster, poll, settle, pause } = openJobFleet(1);
-  const table = new Map<bigint, bigint>();
-  const learn = (keys: readonly bigint[] = []) => pause(20).then(() => void keys.map((key) => table.set(key, key + 100n)));
-  cluster(0).definitionKeys = { toFleet: (key) => table.get(key), toCluster: () => undefined, learn };
+test('jobs get the keys of the fleet for their process and their form', async () => {
+  const { cluster, poll, settle } = openJobFleet(1);
+  cluster(0).definitionKeys = { toFleet: (key) => key + 100n };
   cluster(0).add(1);
   const processDefinitionKey = cluster(0).definitionKey + 100n;
   expect((await settle(poll(5))).jobs).toMatchObject([{ processDefinitionKey }]);

@@ -9,15 +9,9 @@ import type { DefinitionKeys } from '../definition-keys.ts';
 const DEFINITION_KEY_FIELD = 6;
 const writer = new BinaryWriter();
 
-export function definitionKeysOf({ definitionKey, formKey }: FeedJob): bigint[] {
-  return formKey === 0n ? [definitionKey] : [definitionKey, formKey];
-}
-
-/** Returns undefined if one of the keys is not known yet. */
-export function withFleetKeys({ job, definitionKey, formKey }: FeedJob, keys: Pick<DefinitionKeys, 'toFleet'>): Buffer | undefined {
-  const processDefinitionKey = keys.toFleet(definitionKey);
-  const fleetFormKey = formKey === 0n ? 0n : keys.toFleet(formKey);
-  if (processDefinitionKey === undefined || fleetFormKey === undefined) return undefined;
+export function withFleetKeys({ job, definitionKey, formKey }: FeedJob, keys: Pick<DefinitionKeys, 'toFleet'>): Buffer {
+  const processDefinitionKey = keys.toFleet(definitionKey) ?? definitionKey;
+  const fleetFormKey = formKey === 0n ? 0n : (keys.toFleet(formKey) ?? formKey);
   if (fleetFormKey !== formKey)
     return Buffer.from(ActivatedJob.encode({ ...withFormKey(ActivatedJob.decode(job), fleetFormKey), processDefinitionKey }).finish());
   if (processDefinitionKey === definitionKey) return Buffer.from(job.buffer, job.byteOffset, job.byteLength);

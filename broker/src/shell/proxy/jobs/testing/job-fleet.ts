@@ -33,7 +33,7 @@ export class JobCluster {
   readonly id: number;
   readonly channel = { stream: (_method, listener) => this.#connect(listener as StreamListener<unknown>) } as Channel;
   readonly stopping = new AbortController();
-  definitionKeys: DefinitionKeys = { toFleet: (key) => key, toCluster: (key) => key, learn: async () => undefined };
+  definitionKeys: Pick<DefinitionKeys, 'toFleet'> = { toFleet: (key) => key };
   health: ClusterHealth = 'up';
   /** One way, ms. */
   latencyMs = 1;
