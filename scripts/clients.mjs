@@ -121,10 +121,11 @@ function stampOf(language) {
   return join(root, 'clients', language, 'contract.sha256');
 }
 
-/** The hash of the contract without its comments. */
+/** The hash of the contract without its comments, and without what only brokers and proxies call. */
 async function contractHash() {
   const path = join(root, '.cache', 'contract.binpb');
-  const { code, output } = await run(['node', 'node_modules/@bufbuild/buf/bin/buf', 'build', 'proto', '--exclude-source-info', '-o', path]);
+  const left = ['--exclude-source-info', '--exclude-path', 'proto/millrace/fleet'];
+  const { code, output } = await run(['node', 'node_modules/@bufbuild/buf/bin/buf', 'build', 'proto', ...left, '-o', path]);
   if (code !== 0) throw new Error(output);
   return createHash('sha256').update(readFileSync(path)).digest('hex');
 }

@@ -12,7 +12,7 @@ bin="$TOOLS/generate-$protoc_gen_go-$protoc_gen_go_grpc"
 }
 
 rm -f gatewaypb/*.pb.go millracepb/*.pb.go
-PATH="$bin:$PATH" buf generate ../../proto
+PATH="$bin:$PATH" buf generate ../../proto --exclude-path ../../proto/millrace/fleet
 
 # Zeebe's Go client registers messages with the same names. Two of them in the registry of the
 # process end it at its start, so ours have a registry of their own.

@@ -5,7 +5,7 @@ set -e
 
 out=contract/src/main/proto
 rm -rf "$out"
-(cd ../../proto && find gateway millrace -name '*.proto') | while read -r file; do
+(cd ../../proto && find gateway millrace/v1 -name '*.proto') | while read -r file; do
   mkdir -p "$out/$(dirname "$file")"
   sed -e '/^option java_/d' \
     -e 's|^package gateway_protocol;|&\n\noption java_package = "dev.millrace.contract.gateway";\noption java_multiple_files = true;|' \

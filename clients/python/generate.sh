@@ -13,7 +13,7 @@ venv="$TOOLS/generate-$grpcio_tools"
 
 contract=src/millrace/_contract
 rm -rf "$contract/gateway" "$contract/millrace"
-PATH="$venv/bin:$PATH" buf generate ../../proto
+PATH="$venv/bin:$PATH" buf generate ../../proto --exclude-path ../../proto/millrace/fleet
 
 # The modules import each other from the top of the path, where a user may have a module `gateway`.
 # They also share one pool of names with all other generated code of the process: beside another

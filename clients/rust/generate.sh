@@ -11,4 +11,4 @@ root="$TOOLS/generate-$protoc_gen_prost-$protoc_gen_tonic"
 }
 
 rm -rf src/contract/gateway_protocol src/contract/millrace
-PATH="$root/bin:$PATH" buf generate ../../proto
+PATH="$root/bin:$PATH" buf generate ../../proto --exclude-path ../../proto/millrace/fleet
