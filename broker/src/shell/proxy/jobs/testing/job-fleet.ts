@@ -46,6 +46,7 @@ export class JobCluster {
   readonly seen = { messages: 0, activations: 0 };
   readonly #timers: Timers;
   readonly #dispatch: JobDispatch;
+  readonly #onTheWay: (() => void)[] = [];
   #serve: (call: unknown) => void = () => undefined;
   #lastJob = 0;
 
@@ -92,7 +93,14 @@ export class JobCluster {
 
   #connect(listener: StreamListener<unknown>): ChannelStream<never> {
     const { feed } = JobFeedService;
-    const carry = (arrive: () => void): void => void this.#timers.schedule(this.latencyMs, () => this.isCut || arrive());
+    // Timers that are due together run in any order, and a line keeps the order.
+    const carry = (arrive: () => void): void => {
+      this.#onTheWay.push(arrive);
+      this.#timers.schedule(this.latencyMs, () => {
+        const first = this.#onTheWay.shift();
+        if (!this.isCut) first?.();
+      });
+    };
     const call = Object.assign(new EventEmitter(), {
       sendHeaders: () => undefined,
       write: (response: Parameters<typeof feed.responseSerialize>[0], sent: () => void) => {
