@@ -15,6 +15,7 @@ import type { ControlledClock } from '../shell/platform/controlled-clock.ts';
 import type { HealthComponent } from '../shell/platform/health-component.ts';
 import type { Logger } from '../shell/platform/logger.ts';
 import type { Platform } from '../shell/platform/platform.ts';
+import type { ProxyContext, ProxyService } from '../shell/proxy/proxy-context.ts';
 import type { ReadModel } from '../shell/read-model/questions.ts';
 import type { OpenPartition } from '../shell/replica/open-options.ts';
 import type { LocalClusterView } from '../shell/service/admin/local-cluster-view.ts';
@@ -42,6 +43,9 @@ interface Provided {
   /** Missing with `--read-model off`. */
   readModel: ReadModel;
   gateway: Gateway;
+  /** These two are what a proxy has in place of `member` and `gateway`. */
+  proxy: ProxyService;
+  proxyGateway: Gateway<ProxyContext>;
   rest: Rest;
   security: SecurityFiles;
 }

@@ -1,4 +1,4 @@
-/** A broker and a gateway, each as a list of parts. README.md in this folder says how to add one. */
+/** A broker, a gateway and a proxy, each as a list of parts. README.md in this folder says how to add one. */
 
 import { createControlledClock } from '../shell/platform/controlled-clock.ts';
 import type { Logger } from '../shell/platform/logger.ts';
@@ -34,6 +34,9 @@ export interface Broker {
    */
   stop(): Promise<void>;
 }
+
+/** A running proxy. `startProxy` returns it when its ports are open. */
+export type FleetProxy = Omit<Broker, 'partitions'>;
 
 /** Replacements for parts of the broker. Tests use them. */
 export interface BrokerParts extends OwnParts {
@@ -89,6 +92,19 @@ export async function startGateway(config: Config, parts: BrokerParts = {}): Pro
   return await start(GATEWAY, config, parts);
 }
 
+/**
+ * Starts a proxy for the clusters of `config.clusters`, and founds their fleet if they have none. It also resolves while
+ * clusters are down; `/health/ready` says whether one is up. Rejects with {@link StartError}, for example if two clusters
+ * have the same id.
+ */
+export async function startProxy(config: Config, parts: BrokerParts = {}): Promise<FleetProxy> {
+  // A broker never loads these.
+  const { knownClusters, proxyClientPorts, proxyManagementPort, proxyService } = await import('./parts/proxy.ts');
+  const list = [access, exposureChecks, proxyService, proxyManagementPort, knownClusters, proxyClientPorts, securityFiles];
+  const assembly = await assemble(list, { ...config, clusterSize: 1, clock: 'system' }, parts);
+  return { ...running(assembly), gatewayAddress: assembly.get('proxyGateway').address };
+}
+
 const silent: Logger = { info: () => undefined, warn: () => undefined, error: () => undefined };
 
 /**
@@ -97,17 +113,25 @@ const silent: Logger = { info: () => undefined, warn: () => undefined, error: ()
  */
 const openOwnPartition: OpenPartition = async (options) => (await import('../shell/replica/open-partition.ts')).openPartition(options);
 
-async function start(parts: readonly Part[], config: Config, { log = silent, ...replacements }: BrokerParts): Promise<Broker> {
+async function start(parts: readonly Part[], config: Config, replacements: BrokerParts): Promise<Broker> {
+  const assembly = await assemble(parts, config, replacements);
+  const partitions = assembly.get('member').replicas.partitions.map(publicPartition);
+  return { ...running(assembly), gatewayAddress: assembly.get('gateway').address, partitions };
+}
+
+async function assemble(parts: readonly Part[], config: Config, { log = silent, ...replacements }: BrokerParts): Promise<Assembly> {
   const { platform: given = systemPlatform, openPartition = openOwnPartition } = completeParts(replacements);
   const controlledClock = config.clock === 'controlled' ? createControlledClock(given.clock) : undefined;
   const platform = controlledClock === undefined ? given : { ...given, clock: controlledClock };
   const assembly = new Assembly({ config, platform, log, controlledClock, openPartition, openChannel: channelsOf(config, platform) });
   await assembly.start(parts);
+  return assembly;
+}
+
+function running(assembly: Assembly): Omit<FleetProxy, 'gatewayAddress'> {
   return {
-    gatewayAddress: assembly.get('gateway').address,
     managementAddress: assembly.get('management').address,
     restAddress: assembly.get('rest').address,
-    partitions: assembly.get('member').replicas.partitions.map(publicPartition),
     readModel: assembly.find('readModel'),
     stop: () => assembly.stop(),
   };

@@ -1,6 +1,6 @@
-/** `millrace broker` and `millrace gateway`: run a broker, or a gateway alone. */
+/** `millrace broker`, `millrace gateway` and `millrace proxy`: run a broker, a gateway alone, or a proxy for several clusters. */
 import cluster from 'node:cluster';
-import type { Broker } from '../app/broker.ts';
+import type { FleetProxy } from '../app/broker.ts';
 import { type Config, ConfigError, type ConfigSources, resolveConfig } from '../app/config/config.ts';
 import { makeDataFolder } from '../app/data-folder.ts';
 import { leftOutProblem } from '../app/processes/process-folders.ts';
@@ -17,7 +17,11 @@ const EXIT_MS_MAX = 2_000;
  * Runs a broker or a gateway until SIGTERM or SIGINT, and resolves with the exit code. A second signal ends the
  * process at once.
  */
-export async function runServer(kind: 'broker' | 'gateway', flags: ConfigSources['flags'], file: string | undefined): Promise<number> {
+export async function runServer(
+  kind: 'broker' | 'gateway' | 'proxy',
+  flags: ConfigSources['flags'],
+  file: string | undefined,
+): Promise<number> {
   const sources = { flags, environment: process.env, file };
   let config: Config;
   try {
@@ -32,14 +36,14 @@ export async function runServer(kind: 'broker' | 'gateway', flags: ConfigSources
     process.stderr.write(`${unusable.problem}\n`);
     return EXIT.usage;
   }
-  if (config.processes > 1) return (await import('./processes-command.ts')).runProcesses(config, sources);
+  if (config.processes > 1 && kind !== 'proxy') return (await import('./processes-command.ts')).runProcesses(config, sources);
   const isAlone = kind === 'broker' && !cluster.isWorker;
   const leftOut = isAlone ? leftOutProblem(systemPlatform.disk, config.dataDir, 1) : undefined;
   if (leftOut !== undefined) {
     process.stderr.write(`${leftOut.problem}\n`);
     return EXIT.failure;
   }
-  const [{ SettingError, StartError, startBroker, startGateway }, { createLogger }] = await Promise.all([
+  const [{ SettingError, StartError, startBroker, startGateway, startProxy }, { createLogger }] = await Promise.all([
     import('../app/broker.ts'),
     import('./logger.ts'),
   ]);
@@ -57,9 +61,9 @@ export async function runServer(kind: 'broker' | 'gateway', flags: ConfigSources
     ended: () => undefined,
   };
   const starter = cluster.isWorker ? supervisor : terminal;
-  let broker: Broker;
+  let broker: FleetProxy;
   try {
-    broker = await (kind === 'broker' ? startBroker : startGateway)(config, { log });
+    broker = await { broker: startBroker, gateway: startGateway, proxy: startProxy }[kind](config, { log });
   } catch (error) {
     if (!(error instanceof StartError)) throw error;
     starter.failed(error.message);

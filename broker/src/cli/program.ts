@@ -27,6 +27,7 @@ export async function run(argv: readonly string[]): Promise<number> {
   addServer(program.command('broker').description('run a broker until SIGTERM or SIGINT'), 'broker', outcome);
   const summary = 'run a gateway for the brokers of a cluster, without data of its own';
   addServer(program.command('gateway').description(summary), 'gateway', outcome);
+  addServer(program.command('proxy').description('run one address for several clusters, without data of its own'), 'proxy', outcome);
   addProjectCommands(program, outcome);
   addLog(program, outcome);
   addBackupCommands(program, outcome);
@@ -57,7 +58,7 @@ interface ClientCommands {
  * Loads the commands that call a gateway. Other commands skip this, because it loads the client.
  */
 async function loadClientCommands(argv: readonly string[]): Promise<ClientCommands> {
-  if (['broker', 'gateway', 'log', 'backup', 'recover', 'types', 'convert', 'hash-password', 'bench'].includes(argv[0] ?? ''))
+  if (['broker', 'gateway', 'proxy', 'log', 'backup', 'recover', 'types', 'convert', 'hash-password', 'bench'].includes(argv[0] ?? ''))
     return { rpcCommands: [], questionCommands: [], adminCommands: [] };
   const [{ rpcCommands }, { questionCommands }, { adminCommands }] = await Promise.all([
     import('./rpc-commands.ts'),
@@ -96,10 +97,20 @@ const BROKER_ONLY: ReadonlySet<string> = new Set([
   'reset-log-time',
 ]);
 
-function addServer(server: Command, kind: 'broker' | 'gateway', outcome: { code: number }): void {
+/** Options that only `millrace proxy` has, and those that it shares with a broker. */
+const PROXY_ONLY = /^(clusters|site|silence-timeout-ms)$/;
+const OF_PROXY =
+  /^(host|(management-|rest-)?port|port-offset|transport|(tls|fleet)-.+|management-tls|access|multi-tenancy|time-zone|log-level)$/;
+
+function addServer(server: Command, kind: 'broker' | 'gateway' | 'proxy', outcome: { code: number }): void {
   server.option('--config <file>', 'YAML file; its keys are these options without the leading dashes', process.env['MILLRACE_CONFIG']);
   for (const { flag, argument, description, defaultValue, defaultText = defaultValue, repeatable } of Object.values(configOptions)) {
-    if (kind === 'gateway' && BROKER_ONLY.has(flag)) continue;
+    if (
+      kind === 'proxy'
+        ? !PROXY_ONLY.test(flag) && !OF_PROXY.test(flag)
+        : PROXY_ONLY.test(flag) || (kind === 'gateway' && BROKER_ONLY.has(flag))
+    )
+      continue;
     // An empty list is no default to tell.
     const shown = typeof defaultText === 'object' ? '' : ` (default: ${defaultText})`;
     const option = new Option(`--${flag} <${argument.toLowerCase()}>`, `${description}${shown} [${environmentName(flag)}]`);

@@ -1,21 +1,29 @@
 /** The parts that serve clients and operators: gRPC, REST and the management port. */
-import { type Gateway, openGateway } from '../../shell/api/grpc/gateway.ts';
-import { openManagement } from '../../shell/api/management/management.ts';
-import type { ManagementView } from '../../shell/api/management/page-request.ts';
+import { type Gateway, openGateway, type PortOptions } from '../../shell/api/grpc/gateway.ts';
+import { type Management, type ManagementOptions, openManagement } from '../../shell/api/management/management.ts';
+import type { ManagementView, ProcessView } from '../../shell/api/management/page-request.ts';
 import { openRest, type Rest } from '../../shell/api/rest/rest.ts';
+import type { ServiceContext } from '../../shell/service/gateway-context.ts';
 import type { Assembly } from '../assembly.ts';
 import { portOf } from '../config/config.ts';
 import { bind, isPortInUse } from './bind.ts';
 import { tlsOf } from './security.ts';
 
 /** Opens before the replicas do, so that probes get an answer during a long recovery. */
-export async function managementPort(assembly: Assembly): Promise<void> {
+export function managementPort(assembly: Assembly): Promise<void> {
+  const view = managementView(assembly);
+  return openManagementPort(assembly, (options) => openManagement({ ...options, view }));
+}
+
+export async function openManagementPort(
+  assembly: Assembly,
+  open: (options: Omit<ManagementOptions, 'view'>) => Promise<Management>,
+): Promise<void> {
   const { config, platform, log } = assembly.environment;
   const files = config.managementTls === 'on' ? tlsOf(config) : undefined;
   // Probes and Prometheus have no certificate of their own.
   const tls = files && { files: { ...files, clientAuthority: undefined }, timers: platform.timers, log };
-  const view = managementView(assembly);
-  const management = await bind(config, 'managementPort', (port) => openManagement({ host: config.host, port, view, tls }));
+  const management = await bind(config, 'managementPort', (port) => open({ host: config.host, port, tls }));
   assembly.provide('management', management);
   assembly.onStop(() => management.close());
 }
@@ -27,25 +35,25 @@ export async function clientPorts(assembly: Assembly): Promise<void> {
   assembly.provide('gateway', gateway);
   assembly.onStop(() => Promise.all([gateway.close(), assembly.find('rest')?.close()]));
   addresses.gateway = gateway.address;
-  const rest = await openRestPort(assembly, gateway);
+  const rest = await openRestPort(assembly, gateway.context);
   assembly.provide('rest', rest);
   addresses.rest = rest.address;
 }
 
+export function portOptions(assembly: Assembly): Omit<PortOptions, 'port'> {
+  const { config, platform, log } = assembly.environment;
+  const { host, transport } = config;
+  return { host, transport, clock: platform.clock, timers: platform.timers, log, tls: tlsOf(config), access: assembly.find('access') };
+}
+
 function openGrpcPort(assembly: Assembly): Promise<Gateway> {
-  const { config, platform, log, controlledClock } = assembly.environment;
+  const { config, controlledClock } = assembly.environment;
   const options = {
-    host: config.host,
+    ...portOptions(assembly),
     cluster: assembly.get('clusterView'),
     partitions: assembly.get('member').usable,
     firstPartitionCount: config.partitions,
-    clock: platform.clock,
-    timers: platform.timers,
     clockControl: controlledClock,
-    log,
-    transport: config.transport,
-    tls: tlsOf(config),
-    access: assembly.find('access'),
     isMultiTenant: config.multiTenancy === 'on',
     readModel: () => assembly.find('readModel'),
     archive: assembly.get('archive'),
@@ -57,7 +65,7 @@ function openGrpcPort(assembly: Assembly): Promise<Gateway> {
  * If the port is in use and nobody has asked for it, a free one takes its place: many programs use port 8080, and the
  * broker is useful without it.
  */
-async function openRestPort(assembly: Assembly, { context }: Gateway): Promise<Rest> {
+export async function openRestPort(assembly: Assembly, context: ServiceContext): Promise<Rest> {
   const { config, platform, log } = assembly.environment;
   const open = (port: number): Promise<Rest> =>
     openRest({
@@ -83,16 +91,28 @@ async function openRestPort(assembly: Assembly, { context }: Gateway): Promise<R
   }
 }
 
+/** What the management port shows of a broker and of a proxy. */
+export function processView(assembly: Assembly): Omit<ProcessView, 'started' | 'gateway'> {
+  const { config, platform } = assembly.environment;
+  return {
+    security: () => assembly.find('security'),
+    components: () => assembly.health(),
+    restPort: () => assembly.find('rest')?.port,
+    isRestEncrypted: tlsOf(config) !== undefined,
+    clock: platform.clock,
+    access: assembly.find('access'),
+    isMultiTenant: config.multiTenancy === 'on',
+  };
+}
+
 /** Most of what it shows is started later. */
 function managementView(assembly: Assembly): ManagementView {
-  const { config, platform } = assembly.environment;
   const cluster = assembly.get('clusterView');
   const { replicas } = assembly.get('member');
   return {
+    ...processView(assembly),
     cluster,
     groups: cluster,
-    security: () => assembly.find('security'),
-    components: () => assembly.health(),
     started: () => assembly.find('gateway') !== undefined,
     partitions: () => replicas.partitions,
     exporting: () => assembly.find('exporting'),
@@ -100,10 +120,5 @@ function managementView(assembly: Assembly): ManagementView {
     readModel: () => assembly.find('readModel'),
     partitionMetrics: (id) => replicas.metrics(id),
     gateway: () => assembly.find('gateway')?.context,
-    restPort: () => assembly.find('rest')?.port,
-    isRestEncrypted: tlsOf(config) !== undefined,
-    clock: platform.clock,
-    access: assembly.find('access'),
-    isMultiTenant: config.multiTenancy === 'on',
   };
 }

@@ -1,5 +1,7 @@
 /** The clusters that a proxy knows. All parts of the proxy reach them through these types. */
-import type { FleetEntry } from '../../core/protocol/fleet-list.ts';
+import type { ClusterReport } from '@millrace/proto/v1/fleet';
+import type { Claim } from '../../core/protocol/claim.ts';
+import type { FleetEntry, FleetList } from '../../core/protocol/fleet-list.ts';
 import type { Channel } from '../fleet/channel.ts';
 import type { Cancel } from '../platform/timers.ts';
 import type { CommandRpc } from '../service/command-rpc.ts';
@@ -7,15 +9,15 @@ import type { Refusal } from '../service/refusal.ts';
 import type { Requester, WrittenCommand } from '../service/submit.ts';
 import type { DefinitionKeys } from './definition-keys.ts';
 
-/** How a proxy judges a cluster. `silent`: it is connected, and does not answer. `down`: it cannot be reached, or has no leader. */
+/** How a proxy judges a cluster. `silent`: it does not answer. `down`: it refuses connections or calls, or is not the cluster of the list. */
 export type ClusterHealth = 'up' | 'silent' | 'down';
 
 /** What goes to a cluster with a command. */
 export interface ForwardOptions extends Requester {
-  /** The era in which the cluster was chosen for the text of the command. */
-  readonly era?: number | undefined;
-  /** The cluster runs the command only if it holds its text. */
-  readonly onlyIfHeld?: boolean | undefined;
+  /** What the proxy knows about the text of the command. */
+  readonly claim?: Claim | undefined;
+  /** Whether the caller has stopped waiting. The command then goes to no further cluster. */
+  readonly isOver?: boolean;
 }
 
 /** Gets the one answer to a command. A refusal with `isUnwritten` has certainly changed nothing. */
@@ -25,13 +27,16 @@ export type Answered<Response> = (result: Response | Refusal, written: WrittenCo
 export interface ProxiedCluster {
   /** From 0 to 15, as in the upper bits of keys. */
   readonly id: number;
-  /** Its entry in the newest list. */
   readonly entry: FleetEntry;
+  /** What it said of itself when it was last asked. Undefined before that, and for a foreign cluster. */
+  readonly report: ClusterReport | undefined;
   /** Only a cluster that is `up` gets calls; the others get probes. */
   readonly health: ClusterHealth;
   /** Its calls end with UNAVAILABLE when the cluster falls silent. */
   readonly channel: Channel;
   readonly definitionKeys: DefinitionKeys;
+  /** `failOvers`: commands that it did not take, and that went on to another cluster. */
+  readonly counts: { failOvers: number };
   /** Why the cluster gets no calls, as a refusal that names it. Undefined if it is up. */
   readonly unavailable: Refusal | undefined;
   /**
@@ -47,6 +52,8 @@ export interface ProxiedCluster {
 }
 
 export interface Clusters {
+  /** The newest list. Undefined until a cluster has sent one. */
+  readonly list: FleetList | undefined;
   /** Ordered by id. A change makes a new array. */
   readonly all: readonly ProxiedCluster[];
   /** The cluster that decides about deployments and the list. */
@@ -54,9 +61,14 @@ export interface Clusters {
   ofId(id: number): ProxiedCluster | Refusal;
   /** The cluster that has issued a key. */
   ofKey(key: bigint): ProxiedCluster | Refusal;
-  /** Chooses a cluster for new work, by weight and the own site first, among those that are active, up and not `tried`. */
-  pick(tried?: readonly ProxiedCluster[]): ProxiedCluster | undefined;
-  /** Asks the clusters that are up for their list, and resolves when they have answered or failed. Calls share one round. */
+  /**
+   * Chooses a cluster for new work, by weight and the own site first, among those that are active, up and not `tried`.
+   * A foreign one is chosen only with `mayBeForeign`.
+   */
+  pick(tried?: readonly ProxiedCluster[], mayBeForeign?: boolean): ProxiedCluster | undefined;
+  /** Why {@link pick} finds none. */
+  noneAvailable(): Refusal;
+  /** Asks the clusters that are up for their list, and resolves when they have answered or failed. Calls share rounds. */
   refresh(): Promise<void>;
   /** Calls `changed` after the list, or the health of a cluster, has changed. */
   onChange(changed: () => void): Cancel;

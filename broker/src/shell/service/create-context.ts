@@ -5,6 +5,7 @@ import type { Logger } from '../platform/logger.ts';
 import { SameDelay } from '../platform/same-delay.ts';
 import type { Timers } from '../platform/timers.ts';
 import type { PartitionList } from '../replica/partition-list.ts';
+import { moveClock } from './admin/clock-move.ts';
 import type { ClockControl, ClusterView, GatewayContext } from './gateway-context.ts';
 import { GatewayMetrics } from './gateway-metrics.ts';
 import { partitionSources } from './jobs/partition-sources.ts';
@@ -13,9 +14,9 @@ import { Router } from './router.ts';
 import { Submission } from './submit.ts';
 
 /** Default time-out of a command, ms. */
-const COMMAND_TIMEOUT_MS = 15_000;
+export const COMMAND_TIMEOUT_MS = 15_000;
 /** Default time that open calls have to end after the shutdown began, ms. */
-const SHUTDOWN_GRACE_MS = 5_000;
+export const SHUTDOWN_GRACE_MS = 5_000;
 
 /** Options of {@link createGatewayContext}. */
 export interface ContextOptions {
@@ -46,6 +47,8 @@ export function createGatewayContext(options: ContextOptions, shuttingDown: Abor
     jobSources: partitionSources(options.partitions, () => context),
     repairs: clusterRepairs(() => context),
     router: new Router(options.cluster.clusterId, options.firstPartitionCount, options.partitions),
+    moveClock: (move, requester) => moveClock(move, context, requester),
+    isFull: () => context.router.areAllFull,
     timers: options.timers,
     clock: options.clock,
     metrics: new GatewayMetrics(),

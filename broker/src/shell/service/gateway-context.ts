@@ -1,5 +1,6 @@
 /** Types that describe the gateway and the cluster to the handlers of calls. */
 
+import type { PinClockResponse } from '@millrace/proto/v1/commands';
 import type { Problem } from '../../core/protocol/problem.ts';
 import type { ClusterArchive } from '../archive/cluster-archive.ts';
 import type { BrokerView } from '../cluster/broker-view.ts';
@@ -10,11 +11,13 @@ import type { SameDelay } from '../platform/same-delay.ts';
 import type { Timers } from '../platform/timers.ts';
 import type { ReadModel } from '../read-model/questions.ts';
 import type { AddedPartition, MessageMove } from '../replica/partition-list.ts';
+import type { ClockMove } from './admin/clock-move.ts';
 import type { GatewayMetrics } from './gateway-metrics.ts';
 import type { JobSources } from './jobs/job-source.ts';
+import type { Refusal } from './refusal.ts';
 import type { Repairs } from './repairs.ts';
 import type { Router } from './router.ts';
-import type { Submit } from './submit.ts';
+import type { Requester, Submit } from './submit.ts';
 
 export type { BrokerView, ExporterView, ReplicaView } from '../cluster/broker-view.ts';
 
@@ -31,6 +34,11 @@ export interface ServiceContext {
   readonly timers: Timers;
   readonly clock: Clock;
   readonly metrics: GatewayMetrics;
+  readonly cluster: TopologyView;
+  /** Moves the controlled clock of every partition. */
+  moveClock(move: ClockMove, requester: Requester): Promise<PinClockResponse | Refusal>;
+  /** Whether no partition takes commands that begin work. Such calls are then refused unread. */
+  isFull(): boolean;
   /** After this time without an answer, a call ends with DEADLINE_EXCEEDED. Default 15 s, as in Zeebe. */
   readonly commandTimeout: SameDelay;
   /** How long open calls may continue after the shutdown began, ms. */
@@ -57,6 +65,10 @@ export interface GatewayContext extends ServiceContext {
   /** The archive of all partitions. Undefined in tests. */
   readonly archive?: Pick<ClusterArchive, 'status' | 'backUp'> | undefined;
 }
+
+/** What clients see as the topology. A proxy shows all its clusters as one. */
+export type TopologyView = Omit<ClusterView, 'restAddress' | 'replicaChanges' | 'addPartitions' | 'messageMove'> &
+  Partial<Pick<ClusterView, 'messageMove'>>;
 
 /** The cluster as this broker sees it. */
 export interface ClusterView {

@@ -2,6 +2,7 @@
  * The one way of a command to a partition: routing, permission, tenants, actor, time-out, fail-over and redirects.
  * Each command is answered exactly once: with the result, a refusal or a time-out.
  */
+import { type Claim, withClaim } from '../../core/protocol/claim.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../core/protocol/record.ts';
 import { status } from '../../core/protocol/status.ts';
@@ -26,10 +27,8 @@ export interface Requester {
 
 /** Who gives a command, and where its answer goes. */
 export interface CommandCaller<Response> extends Requester {
-  /** From a proxy: the era in which it chose this cluster for the text of the command. */
-  readonly era?: number | undefined;
-  /** From a proxy: the command runs only if this cluster holds its text. */
-  readonly onlyIfHeld?: boolean | undefined;
+  /** What a proxy knows about the text of the command. */
+  readonly claim?: Claim | undefined;
   /** Whether a batch has stopped waiting. Its commands are then not repeated. */
   readonly isOver?: boolean;
   /** Called when the command is valid, with the longest time until the answer, ms. */
@@ -104,12 +103,13 @@ export class Submission<Request, Response> {
   start(): void {
     const isAlone = this.#index === undefined;
     if (isAlone) this.#startedMs = this.#context.clock.monotonicMs();
-    const command = this.#rpc.prepare(this.#request, this.#context);
-    if (isProblem(command)) return this.#end(command, undefined);
+    const prepared = this.#rpc.prepare(this.#request, this.#context);
+    if (isProblem(prepared)) return this.#end(prepared, undefined);
     const partition = this.#route();
-    if (isProblem(partition)) return this.#end(partition, undefined);
+    if (isProblem(partition)) return this.#end({ ...partition, isUnwritten: true }, undefined);
     if (isAlone) this.#startTimeout();
-    const { caller, actor } = this.#caller;
+    const { caller, actor, claim } = this.#caller;
+    const command = claim === undefined ? prepared : withClaim(prepared, claim);
     if (caller === undefined) this.#try(withActor(command, actor), partition);
     else this.#authorize(command, partition, caller);
   }
@@ -223,7 +223,7 @@ export class Submission<Request, Response> {
     if (answer.kind === 'record' && answer.record.recordType === 'COMMAND_REJECTION' && this.#rpc.rejected !== undefined)
       return this.#rpc.rejected(answer.record);
     const record = recordOrRefusal(answer);
-    if (isProblem(record)) return record;
+    if (isProblem(record)) return isNotWritten(answer) ? { ...record, isUnwritten: true } : record;
     try {
       return this.#rpc.respond(record, partition, this.#context, this.#request, answer.kind === 'record' ? answer.position : 0);
     } catch (bug) {

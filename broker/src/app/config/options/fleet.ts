@@ -4,6 +4,7 @@ import { integer, list, type OptionTable, oneOf, text } from '../config-option.t
 /** Default of `--silence-timeout`, ms. */
 export const SILENCE_MS = 1000;
 
+const ADDRESS = String.raw`(\[[\da-fA-F:.]+\]|[\w.-]+):\d{1,5}`;
 const file = { argument: 'FILE', defaultValue: undefined, defaultText: 'none', ...text };
 
 export const fleetOptions = {
@@ -11,8 +12,8 @@ export const fleetOptions = {
     flag: 'clusters',
     argument: 'LIST',
     defaultValue: [],
-    description: 'proxy: gateway addresses of its clusters, one or more of each',
-    ...list(/^(\[[\da-fA-F:.]+\]|[\w.-]+):\d{1,5}$/, 'host:port, separated by commas'),
+    description: 'proxy: a gateway of each cluster; SITE= names its site, and + adds more gateways of it',
+    ...list(new RegExp(`^([\\w.-]+=)?${ADDRESS}(\\+${ADDRESS})*$`), '[SITE=]HOST:PORT[+HOST:PORT], separated by commas'),
   },
   site: {
     flag: 'site',

@@ -4,11 +4,12 @@ import type { Access } from '../../access/access.ts';
 import { listen } from '../../platform/listen.ts';
 import { createSharedAbort } from '../../platform/shared-abort.ts';
 import { type ContextOptions, createGatewayContext } from '../../service/create-context.ts';
-import type { GatewayContext } from '../../service/gateway-context.ts';
+import type { GatewayContext, ServiceContext } from '../../service/gateway-context.ts';
 import type { GatewayMetrics } from '../../service/gateway-metrics.ts';
 import type { HandlersOf, ServiceHost } from '../../wire/calls.ts';
 import { type ConnectionServer, GrpcServer } from '../../wire/grpc-server.ts';
 import { createListener, type TlsFiles } from '../../wire/listener.ts';
+import { addForwarding } from '../fleet/forwarding.ts';
 import { addMillraceServices } from '../v1/millrace-services.ts';
 import { gatewayService } from '../zeebe/gateway-service.ts';
 import { rpcs } from '../zeebe/rpc/rpcs.ts';
@@ -27,7 +28,10 @@ const FORCE_CLOSE_DELAY_MS = 250;
 export type Transport = 'millrace' | 'grpc-js';
 
 /** Options of {@link openGateway}. */
-export interface GatewayOptions extends ContextOptions {
+export interface GatewayOptions extends ContextOptions, PortOptions {}
+
+/** How the gRPC port of a broker or a proxy is opened. */
+export interface PortOptions extends Pick<ContextOptions, 'clock' | 'timers' | 'log'> {
   readonly host: string;
   /** Port to listen on. 0 takes a free one. */
   readonly port: number;
@@ -41,13 +45,13 @@ export interface GatewayOptions extends ContextOptions {
 }
 
 /** A running gateway. */
-export interface Gateway {
+export interface Gateway<Context extends ServiceContext = GatewayContext> {
   /** `host:port` that the gateway listens on. */
   readonly address: string;
   readonly port: number;
   readonly metrics: GatewayMetrics;
   /** What the REST API needs to make the same commands. */
-  readonly context: GatewayContext;
+  readonly context: Context;
   /**
    * Shuts down: accepts no new connection, ends waiting calls with UNAVAILABLE, and answers the
    * commands that are already in process.
@@ -59,12 +63,20 @@ export interface Gateway {
  * Starts a gateway. Rejects with the system's error when the port cannot be used, for example with
  * the code EADDRINUSE, and when the files for TLS cannot be used.
  */
-export async function openGateway(options: GatewayOptions): Promise<Gateway> {
+export function openGateway(options: GatewayOptions): Promise<Gateway> {
   const shuttingDown = createSharedAbort();
+  return serveGrpc(options, createGatewayContext(options, shuttingDown.signal), shuttingDown, addServices);
+}
 
-  const context = createGatewayContext(options, shuttingDown.signal);
+/** The same for any context. `shuttingDown` has the signal of the context. */
+export async function serveGrpc<Context extends ServiceContext>(
+  options: PortOptions,
+  context: Context,
+  shuttingDown: AbortController,
+  add: (server: ServiceHost, context: Context) => void,
+): Promise<Gateway<Context>> {
   const server = await createServer(options, context);
-  addServices(guardedServices(server, options.access), context);
+  add(guardedServices(server, options.access), context);
   const acceptor = await createListener(options, (socket) => server.accept(socket));
   const bound = await listen(acceptor, options.host, options.port);
   return {
@@ -80,7 +92,7 @@ export async function openGateway(options: GatewayOptions): Promise<Gateway> {
   };
 }
 
-async function createServer(options: GatewayOptions, context: GatewayContext): Promise<ConnectionServer> {
+async function createServer(options: PortOptions, context: ServiceContext): Promise<ConnectionServer> {
   if (options.transport !== 'grpc-js') return new GrpcServer({ ...options, refusalOf: refusalsOfWork(context) });
   const { GrpcJsServer } = await import('./grpc-js-server.ts');
   return new GrpcJsServer(options.timers);
@@ -88,9 +100,15 @@ async function createServer(options: GatewayOptions, context: GatewayContext): P
 
 /** Adds all services of a broker. */
 export function addServices(server: ServiceHost, context: GatewayContext): void {
+  addGatewayServices(server, context);
+  addMillraceServices(server, context);
+  addForwarding(server, context);
+}
+
+/** Adds Zeebe's service, health and reflection. */
+export function addGatewayServices(server: ServiceHost, context: ServiceContext): void {
   const handlers = Object.fromEntries(Object.entries(rpcs).map(([method, make]) => [method, make(context)]));
   server.addService(gatewayService, handlers as HandlersOf<typeof gatewayService>);
   server.addService(healthService, healthHandlers(context.shuttingDown));
-  addMillraceServices(server, context);
   addReflection(server);
 }

@@ -4,7 +4,7 @@ import type { ServiceDefinition } from '@grpc/grpc-js';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { Access } from '../../access/access.ts';
-import type { Caller } from '../../service/authorization/caller.ts';
+import type { AccessRule, Caller } from '../../service/authorization/caller.ts';
 import { callerOnBehalf } from '../../service/authorization/on-behalf-of.ts';
 import { type Operation, operationNamed, operations } from '../../service/operations.ts';
 import { type Refusal, refuse } from '../../service/refusal.ts';
@@ -18,6 +18,13 @@ type Respond = (failure: Failure) => void;
 type Handler = (call: { readonly credentials: Credentials } & Partial<ResponseStream<unknown>>, respond?: Respond) => void;
 
 const callers = new WeakMap<object, Caller>();
+
+const guards = new WeakMap<object, Access>();
+
+/** Returns the present rules of the broker that has accepted a call of `forward`. Undefined: it has none. */
+export function rulesAt(call: object): readonly AccessRule[] | undefined {
+  return guards.get(call)?.settings.rules;
+}
 
 /** Returns who makes a call. Undefined: the broker does not ask. */
 export function callerOf(call: object): Caller | undefined {
@@ -66,10 +73,11 @@ function guard(handler: Handler, operation: Operation, access: Access | undefine
           ? (sender as Caller)
           : (sender?.grant(operations.forward).refusal ?? callerOnBehalf(onBehalfOf, access?.settings.rules));
       if (isProblem(found)) return refuseCall(found);
-      // Who may forward was checked above. The handler checks the caller behind them.
-      const refusal = onBehalfOf !== undefined && operation.permission.includes('forward') ? undefined : found.grant(operation).refusal;
+      // What only proxies call is theirs to call, whoever it is for.
+      const refusal = (operation.permission.includes('forward') ? sender : found)?.grant(operation).refusal;
       if (refusal !== undefined) return refuseCall(refusal);
       callers.set(call, found);
+      if (operation === operations.forward && access !== undefined) guards.set(call, access);
       if (respond === undefined && access !== undefined)
         for (const caller of new Set([sender ?? found, found]))
           call.once?.(

@@ -6,7 +6,7 @@
 import { GatewayService } from '@millrace/proto/gateway';
 import { CommandsService } from '@millrace/proto/v1/commands';
 import { ALL_FULL, CREATE_INSTANCES_NAME } from '../../service/commands/create-instances.ts';
-import type { GatewayContext } from '../../service/gateway-context.ts';
+import type { ServiceContext } from '../../service/gateway-context.ts';
 import type { Failure } from '../../wire/calls.ts';
 import { grpcError } from './grpc-error.ts';
 
@@ -20,12 +20,12 @@ const NAMES: ReadonlyMap<string, string> = new Map([
 const FULL: Failure = grpcError(ALL_FULL);
 
 /** Returns what the gRPC server asks before it reads a request of this path. */
-export function refusalsOfWork({ router, metrics }: GatewayContext): (path: string) => (() => Failure | undefined) | undefined {
+export function refusalsOfWork({ isFull, metrics }: ServiceContext): (path: string) => (() => Failure | undefined) | undefined {
   return (path) => {
     const name = NAMES.get(path);
     if (name === undefined) return undefined;
     return () => {
-      if (!router.areAllFull) return undefined;
+      if (!isFull()) return undefined;
       metrics.method(name).ended(FULL.code, 0);
       return FULL;
     };

@@ -2,10 +2,10 @@
 
 import type { IncomingMessage } from 'node:http';
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
-import { type ClockMove, moveClock } from '../../service/admin/clock-move.ts';
+import type { ClockMove } from '../../service/admin/clock-move.ts';
 import { accepted, invalidRequest } from '../http/problem-document.ts';
 import { isoDurationMs } from './iso-duration.ts';
-import { answerJson, type PageRequest, startedGateway } from './page-request.ts';
+import { answerJson, type PageRequest, type ProcessView, startedGateway } from './page-request.ts';
 
 /** Largest request body, bytes. */
 const BODY_BYTES_MAX = 4096;
@@ -15,10 +15,10 @@ const EXPECTED = '{"advance":"PT3H"}, {"pin":"2026-01-01T00:00:00Z"} or {"reset"
  * Responds with the time after the move. The status is 400 when the body is not valid, and 409 when
  * the broker has no controlled clock.
  */
-export async function answerClock(page: PageRequest): Promise<void> {
+export async function answerClock(page: PageRequest<ProcessView>): Promise<void> {
   const move = moveOf(await bodyOf(page.request));
   if (isProblem(move)) throw invalidRequest(move.problem);
-  const moved = accepted(await moveClock(move, startedGateway(page), page));
+  const moved = accepted(await startedGateway(page).moveClock(move, page));
   answerJson(page.response, 200, { now: new Date(Number(moved.timeMs)).toISOString() });
 }
 

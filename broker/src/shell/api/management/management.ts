@@ -19,7 +19,7 @@ import { answerClock } from './clock-page.ts';
 import { answerCluster } from './cluster-page.ts';
 import { answerExporterChange, answerExporters } from './exporters-page.ts';
 import { answerHealth } from './health-page.ts';
-import { answerJson, type ManagementView, type PageRequest } from './page-request.ts';
+import { answerJson, type ManagementView, type PageRequest, type ProcessView } from './page-request.ts';
 import { areProcessMetricsPublic, isScrapeName } from './public-metrics.ts';
 import { answerRecords } from './records-page.ts';
 
@@ -32,22 +32,30 @@ export interface Management {
 }
 
 /** Where the server listens, and what it shows. */
-export interface ManagementOptions {
+export interface ManagementOptions<View extends ProcessView = ManagementView> {
   readonly host: string;
   readonly port: number;
-  readonly view: ManagementView;
+  readonly view: View;
   /** Encrypts the connections. Default: they are not encrypted. */
   readonly tls?: (Omit<ListenerOptions, 'tls'> & { readonly files: TlsFiles }) | undefined;
 }
 
-type Page = (request: PageRequest) => void | Promise<void>;
+type Page<View extends ProcessView> = (request: PageRequest<View>) => void | Promise<void>;
 
-/** The pages by method and path, each with the operation that it serves. */
-const pages: Readonly<Record<string, readonly [Operation, Page]>> = {
+/** Pages by method and path, each with the operation that it serves. */
+export type Pages<View extends ProcessView> = Readonly<Record<string, readonly [Operation, Page<View>]>>;
+
+/** The pages of brokers and proxies. */
+export const processPages: Pages<ProcessView> = {
   'GET /': [operations.locateWebPage, leadToWebPage],
   'GET /health/live': [operations.health, (request) => answerHealth(request, 'live')],
   'GET /health/ready': [operations.health, (request) => answerHealth(request, 'ready')],
   'GET /health/startup': [operations.health, (request) => answerHealth(request, 'startup')],
+  'POST /clock': [operations.advanceClock, answerClock],
+};
+
+export const brokerPages: Pages<ManagementView> = {
+  ...processPages,
   // Loaded with the first request. Its libraries are a seventh of all modules, and would slow down
   // the start.
   'GET /metrics': [operations.metrics, async (request) => (await import('./metrics-page.ts')).answerMetrics(request)],
@@ -56,16 +64,23 @@ const pages: Readonly<Record<string, readonly [Operation, Page]>> = {
   'GET /records': [operations.follow, answerRecords],
   'GET /exporters': [operations.listExporters, answerExporters],
   'POST /exporters': [operations.changeExporter, answerExporterChange],
-  'POST /clock': [operations.advanceClock, answerClock],
 };
 
 /**
  * Starts the server. Rejects with the system's error when the port cannot be used, for example with
  * the code EADDRINUSE, and when the files for TLS cannot be used.
  */
-export async function openManagement({ host, port, view, tls }: ManagementOptions): Promise<Management> {
+export function openManagement(options: ManagementOptions): Promise<Management> {
+  return servePages(brokerPages, options);
+}
+
+/** The same with other pages. */
+export async function servePages<View extends ProcessView>(
+  pages: Pages<View>,
+  { host, port, view, tls }: ManagementOptions<View>,
+): Promise<Management> {
   const closing = createSharedAbort();
-  const listener: RequestListener = (request, response) => void answerPage(request, response, view, closing.signal);
+  const listener: RequestListener = (request, response) => void answerPage(pages, { request, response, view, closing: closing.signal });
   const server =
     tls === undefined ? createServer(listener) : await secureServer((secure) => createSecureServer(secure, listener), tls.files, tls);
   const { address } = await listen(server, host, port, { exclusive: true });
@@ -82,7 +97,7 @@ export async function openManagement({ host, port, view, tls }: ManagementOption
 }
 
 /** Returns who asks for a page, or why they may not see it. Undefined: nobody needs to know. */
-async function callerOf(request: IncomingMessage, operation: Operation, view: ManagementView): Promise<Caller | Refusal | undefined> {
+async function callerOf(request: IncomingMessage, operation: Operation, view: ProcessView): Promise<Caller | Refusal | undefined> {
   const isOpen = operation.permission.includes('open');
   const isScrape = operation === operations.metrics;
   // Probes ask by any name of this machine. Their pages have no data of processes.
@@ -96,12 +111,12 @@ async function callerOf(request: IncomingMessage, operation: Operation, view: Ma
 }
 
 /** Metrics are about all tenants and processes, so a caller needs a rule without limits for those that name them. */
-function showsProcesses(caller: Caller | undefined, { access, isMultiTenant = false }: ManagementView): boolean {
+function showsProcesses(caller: Caller | undefined, { access, isMultiTenant = false }: ProcessView): boolean {
   if (access === undefined || areProcessMetricsPublic(access.settings, isMultiTenant)) return true;
   return caller !== undefined && caller.grant(operations.processMetrics).limits === undefined;
 }
 
-function sendRefusal(request: IncomingMessage, response: ServerResponse, refusal: Refusal, { access }: ManagementView): void {
+function sendRefusal(request: IncomingMessage, response: ServerResponse, refusal: Refusal, { access }: ProcessView): void {
   const { httpStatus, message } = refusedRequest(refusal);
   if (httpStatus === 401 && access !== undefined)
     response.setHeader('www-authenticate', challenges(request, { ...access.settings, signIn: undefined }));
@@ -109,7 +124,7 @@ function sendRefusal(request: IncomingMessage, response: ServerResponse, refusal
 }
 
 /** People who open this port in a browser want the web page, which is on the port of the REST API. */
-function leadToWebPage({ request, response, view }: PageRequest): void {
+function leadToWebPage({ request, response, view }: PageRequest<ProcessView>): void {
   const port = view.restPort();
   if (port === undefined) return answerJson(response, 503, { error: 'the web page is not open yet: the broker is starting' });
   const { hostname } = new URL(`http://${request.headers.host ?? 'localhost'}`);
@@ -118,15 +133,20 @@ function leadToWebPage({ request, response, view }: PageRequest): void {
 }
 
 /** The operation that decides who may learn that a path or a method is wrong. */
-function operationAt(path: string): Operation {
+function operationAt<View extends ProcessView>(pages: Pages<View>, path: string): Operation {
   return (
     (pages[`GET ${path}`] ?? pages[`POST ${path}`])?.[0] ?? (path.startsWith('/health/') ? operations.health : operations.inspectCluster)
   );
 }
 
-async function answerPage(request: IncomingMessage, response: ServerResponse, view: ManagementView, closing: AbortSignal): Promise<void> {
+async function answerPage<View extends ProcessView>(
+  pages: Pages<View>,
+  { request, response, view, closing }: Pick<PageRequest<View>, 'request' | 'response' | 'view' | 'closing'>,
+): Promise<void> {
   const url = urlOf(request);
-  const [operation, page] = pages[`${request.method === 'HEAD' ? 'GET' : request.method} ${url.pathname}`] ?? [operationAt(url.pathname)];
+  const [operation, page] = pages[`${request.method === 'HEAD' ? 'GET' : request.method} ${url.pathname}`] ?? [
+    operationAt(pages, url.pathname),
+  ];
   response.setHeader('x-content-type-options', 'nosniff');
   try {
     const caller = await callerOf(request, operation, view);

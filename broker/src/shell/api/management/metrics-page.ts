@@ -6,10 +6,10 @@
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import { statusName } from '../../../core/protocol/status.ts';
 import type { PartitionStatus } from '../../replica/partition.ts';
-import { type GatewayMetrics, LATENCY_BOUNDS_MS } from '../../service/gateway-metrics.ts';
+import { LATENCY_BOUNDS_MS, type MethodMetrics } from '../../service/gateway-metrics.ts';
 import { addArchiveMetrics } from './archive-metrics.ts';
 import { addGroupMetrics } from './group-metrics.ts';
-import type { ManagementView, PageRequest } from './page-request.ts';
+import type { ManagementView, PageRequest, ProcessView } from './page-request.ts';
 import { addExporterMetrics, addProcessMetrics } from './process-metrics.ts';
 import { withoutProcessSamples } from './public-metrics.ts';
 import { addSecurityMetrics } from './security-metrics.ts';
@@ -34,7 +34,7 @@ export async function answerMetrics({ response, view, showsProcesses }: PageRequ
   const { registry } = metrics;
   const text = await registry.metrics();
   response.writeHead(200, { 'content-type': registry.contentType, 'cache-control': 'no-store' });
-  response.end((showsProcesses ? text : withoutProcessSamples(text)) + latencyText(view.gateway()?.metrics));
+  response.end((showsProcesses ? text : withoutProcessSamples(text)) + gatewayLatencyText(view));
 }
 
 function createRegistry(view: ManagementView): Registry {
@@ -51,14 +51,14 @@ function createRegistry(view: ManagementView): Registry {
 }
 
 /** The library counts processor time from this call on, which is the first request. So the time before it is added. */
-function addDefaultMetrics(registry: Registry): void {
+export function addDefaultMetrics(registry: Registry): void {
   const { user, system } = process.cpuUsage();
   collectDefaultMetrics({ register: registry });
   for (const [name, micros] of Object.entries({ user_seconds: user, system_seconds: system, seconds: user + system }))
     (registry.getSingleMetric(`process_cpu_${name}_total`) as Counter).inc(micros / 1e6);
 }
 
-function addGateway(registry: Registry, view: ManagementView): void {
+export function addGateway(registry: Registry, view: ProcessView): void {
   new Counter({
     name: 'millrace_gateway_calls_total',
     help: 'Calls ended, by method and gRPC status',
@@ -183,21 +183,26 @@ function snakeCase(name: string): string {
   return name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
 }
 
+export function gatewayLatencyText(view: ProcessView): string {
+  const help = "Time from a call's arrival to its end";
+  return latencyText('millrace_gateway_call_seconds', help, 'method', view.gateway()?.metrics?.methods() ?? []);
+}
+
 /**
- * Writes the latency histogram. The gateway keeps the buckets, and the histogram type of
+ * Writes a latency histogram. The gateway keeps the buckets, and the histogram type of
  * prom-client cannot take them over.
  */
-function latencyText(metrics: GatewayMetrics | undefined): string {
-  const name = 'millrace_gateway_call_seconds';
-  const lines = [`# HELP ${name} Time from a call's arrival to its end`, `# TYPE ${name} histogram`];
-  for (const { method, byLatency, latencySumMs } of metrics?.methods() ?? []) {
+export function latencyText(name: string, help: string, label: string, series: Iterable<MethodMetrics>): string {
+  const lines = [`# HELP ${name} ${help}`, `# TYPE ${name} histogram`];
+  for (const { method, byLatency, latencySumMs } of series) {
+    const labels = `${label}="${method}"`;
     let sum = 0;
     for (const [index, count] of byLatency.entries()) {
       sum += count;
       const bound = LATENCY_BOUNDS_MS[index];
-      lines.push(`${name}_bucket{method="${method}",le="${bound === undefined ? '+Inf' : bound / 1000}"} ${sum}`);
+      lines.push(`${name}_bucket{${labels},le="${bound === undefined ? '+Inf' : bound / 1000}"} ${sum}`);
     }
-    lines.push(`${name}_sum{method="${method}"} ${latencySumMs / 1000}`, `${name}_count{method="${method}"} ${sum}`);
+    lines.push(`${name}_sum{${labels}} ${latencySumMs / 1000}`, `${name}_count{${labels}} ${sum}`);
   }
   return `${lines.join('\n')}\n`;
 }

@@ -10,7 +10,7 @@ import type { ReadModel } from '../../read-model/questions.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { ExporterHost } from '../../service/admin/exporters.ts';
 import type { Caller } from '../../service/authorization/caller.ts';
-import type { BrokerView, GatewayContext } from '../../service/gateway-context.ts';
+import type { BrokerView, GatewayContext, ServiceContext } from '../../service/gateway-context.ts';
 import { RequestError } from '../http/problem-document.ts';
 
 export type Component = HealthComponent;
@@ -23,24 +23,17 @@ interface GroupsView {
   clockOffsetMs(): number | undefined;
 }
 
-/** The state of the broker as the pages see it. The functions return the current values. */
-export interface ManagementView extends ExporterHost {
+/** The state of a broker or a proxy as the pages see it. The functions return the current values. */
+export interface ProcessView {
   readonly groups?: GroupsView;
-  /** The archive of the partitions that this broker leads. */
-  archive?(): readonly ArchiveStatus[];
-  /** Undefined until the broker has started. */
+  /** Undefined until the process has started. */
   security?(): SecurityView | undefined;
-  /** The gateway and the partitions. */
+  /** The gateway and the partitions, or the clusters. */
   components(): readonly Component[];
   /** Whether all partitions have recovered and the gateway has been started. */
   started(): boolean;
-  partitions(): readonly Partition[];
-  /** Undefined without a read model, and until it is open. */
-  readModel(): ReadModel | undefined;
-  /** Counters of a partition. */
-  partitionMetrics(id: number): Readonly<Record<string, number>>;
   /** The service layer. Undefined until the gateway has been started. */
-  gateway(): GatewayContext | undefined;
+  gateway(): ServiceContext | undefined;
   /** Port of the web page and the REST API. Undefined until it is open. */
   restPort(): number | undefined;
   /** Whether that port is encrypted. */
@@ -51,12 +44,24 @@ export interface ManagementView extends ExporterHost {
   readonly clock: Clock;
 }
 
+/** The same with what only a member of a cluster has. */
+export interface ManagementView extends ProcessView, ExporterHost {
+  /** The archive of the partitions that this broker leads. */
+  archive?(): readonly ArchiveStatus[];
+  partitions(): readonly Partition[];
+  /** Undefined without a read model, and until it is open. */
+  readModel(): ReadModel | undefined;
+  /** Counters of a partition. */
+  partitionMetrics(id: number): Readonly<Record<string, number>>;
+  gateway(): GatewayContext | undefined;
+}
+
 /** A request for a page, with everything that the page needs for its response. */
-export interface PageRequest {
+export interface PageRequest<View extends ProcessView = ManagementView> {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
   readonly url: URL;
-  readonly view: ManagementView;
+  readonly view: View;
   /** Undefined: the broker does not ask who calls, or the page is open to all. */
   readonly caller: Caller | undefined;
   /** Whether metrics that name processes are for this caller. */
@@ -72,7 +77,7 @@ export function answerJson(response: ServerResponse, statusCode: number, body: o
 }
 
 /** Returns the service layer. Throws a RequestError while the broker starts. */
-export function startedGateway({ view }: PageRequest): GatewayContext {
+export function startedGateway({ view }: PageRequest<ProcessView>): ServiceContext {
   const gateway = view.gateway();
   if (gateway === undefined) throw new RequestError(503, 'UNAVAILABLE', 'the broker is starting: retry when it is ready');
   return gateway;

@@ -1,14 +1,14 @@
 /** Metrics of the certificates in use, and of files whose change could not be loaded. */
 import { Gauge, type Registry } from 'prom-client';
 import type { Validity } from '../../platform/certificate-files.ts';
-import type { ManagementView } from './page-request.ts';
+import type { ProcessView } from './page-request.ts';
 
 const certificateGauges = {
   expiry_timestamp_seconds: ['When the certificate in use expires, in seconds since 1970', ({ untilMs }) => untilMs],
   lifetime_seconds: ['Time from the start to the end of its validity', ({ fromMs, untilMs }) => untilMs - fromMs],
 } as const satisfies Record<string, readonly [string, (validity: Validity) => number]>;
 
-export function addSecurityMetrics(registry: Registry, view: ManagementView): void {
+export function addSecurityMetrics(registry: Registry, view: ProcessView): void {
   for (const [name, [help, readMs]] of Object.entries(certificateGauges))
     new Gauge({
       name: `millrace_certificate_${name}`,

@@ -4,7 +4,7 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import type { Freshness, PositionToken, ReadModel } from '../../read-model/questions.ts';
 import type { Caller } from '../../service/authorization/caller.ts';
 import type { CommandRpc } from '../../service/command-rpc.ts';
-import type { GatewayContext } from '../../service/gateway-context.ts';
+import type { ServiceContext } from '../../service/gateway-context.ts';
 import { type OperationName, operations, type Operation as ServiceOperation } from '../../service/operations.ts';
 import type { Requester, WrittenCommand } from '../../service/submit.ts';
 import { refusedRequest } from '../http/problem-document.ts';
@@ -13,7 +13,7 @@ import type { Schema, Shape } from './shape.ts';
 
 /** What all operations work with. */
 export interface RestContext {
-  readonly gateway: GatewayContext;
+  readonly gateway: ServiceContext;
   /** Undefined: this broker keeps none, and questions answer 501. */
   readonly readModel: ReadModel | undefined;
   /** Time zone of expressions. */

@@ -61,7 +61,7 @@ function topologyOf(state: ClusterState, cluster: ClusterView): Omit<GetTopology
   return { ...state, zoneRisks, brokers: state.brokers.map((broker) => brokerOf(broker, cluster)), restAddress: cluster.restAddress() };
 }
 
-function brokerOf(broker: BrokerView, cluster: ClusterView): Broker {
+export function brokerOf(broker: BrokerView, cluster: Pick<ClusterView, 'clusterId'>): Broker {
   const { exporters = [] } = broker;
   return {
     nodeId: broker.nodeId,
@@ -83,7 +83,7 @@ function brokerOf(broker: BrokerView, cluster: ClusterView): Broker {
   };
 }
 
-function replicaOf(partition: ReplicaView, exporters: readonly ExporterView[], cluster: ClusterView): PartitionReplica {
+function replicaOf(partition: ReplicaView, exporters: readonly ExporterView[], cluster: Pick<ClusterView, 'clusterId'>): PartitionReplica {
   return {
     partitionId: partitionNumber(cluster.clusterId, partition.id),
     role: roles[partition.role],

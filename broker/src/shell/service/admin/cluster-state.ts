@@ -2,11 +2,11 @@
 
 import type { MemberBuild } from '../../cluster/upgrade/feature-level.ts';
 import type { MessageMove } from '../../replica/partition-list.ts';
-import type { BrokerView, ClusterView } from '../gateway-context.ts';
+import type { BrokerView, TopologyView } from '../gateway-context.ts';
 import { type ZoneRisk, zoneRisks } from './zone-risks.ts';
 
 export interface ClusterState
-  extends Pick<ClusterView, 'clusterId' | 'identity' | 'nodeId' | 'clusterSize' | 'partitionCount' | 'replicationFactor' | 'version'> {
+  extends Pick<TopologyView, 'clusterId' | 'identity' | 'nodeId' | 'clusterSize' | 'partitionCount' | 'replicationFactor' | 'version'> {
   readonly brokers: readonly BrokerView[];
   readonly messageMove: MessageMove | undefined;
   readonly zoneRisks: readonly ZoneRisk[];
@@ -16,8 +16,8 @@ export interface ClusterState
 }
 
 /** Returns the cluster with all brokers, the positions of their replicas, and messages that move to added partitions. */
-export async function clusterState(cluster: ClusterView): Promise<ClusterState> {
-  const [brokers, messageMove] = await Promise.all([cluster.askBrokers(), cluster.messageMove()]);
+export async function clusterState(cluster: TopologyView): Promise<ClusterState> {
+  const [brokers, messageMove] = await Promise.all([cluster.askBrokers(), cluster.messageMove?.()]);
   // The counts are read afterwards, because the answers of the brokers can change them.
   const { clusterId, identity, nodeId, clusterSize, partitionCount, replicationFactor, version } = cluster;
   const featureLevel = cluster.upgrade?.level ?? 0;

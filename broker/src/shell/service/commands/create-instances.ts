@@ -15,7 +15,7 @@ import { turn } from '../../platform/event-loop.ts';
 import type { Partition } from '../../replica/partition.ts';
 import { CommandBatch } from '../command-batch.ts';
 import type { CommandRpc } from '../command-rpc.ts';
-import type { GatewayContext } from '../gateway-context.ts';
+import type { GatewayContext, ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
 import { positionToken } from '../position-token.ts';
 import { type Refusal, refuse } from '../refusal.ts';
@@ -45,7 +45,7 @@ export const createInstance: Creation = {
 };
 
 /** One of many instances. The response to the batch has the positions. */
-const createItem: Creation = {
+export const createItem: Creation = {
   name: 'CreateProcessInstances',
   operation: operations.createProcessInstances,
   textOf,
@@ -101,7 +101,7 @@ function responseOf(
 /** Creates many instances. Each of them can fail on its own. */
 export function createInstances(
   { items }: CreateProcessInstancesRequest,
-  context: GatewayContext,
+  context: ServiceContext,
   requester: Requester,
 ): Promise<CreateProcessInstancesResponse | Refusal> {
   const metrics = context.metrics.method(CREATE_INSTANCES_NAME);
@@ -122,12 +122,12 @@ export function createInstances(
 async function addItems(
   batch: CommandBatch<CreateProcessInstanceResponse>,
   items: readonly CreateProcessInstanceRequest[],
-  { router }: GatewayContext,
+  context: ServiceContext,
 ): Promise<void> {
   let added = 0;
   for (const item of items) {
     // Calls that get nothing more must not wait for turns: the partitions would wait behind all of them for their own.
-    if (router.areAllFull) break;
+    if (context.isFull()) break;
     if (added > 0 && added % ITEMS_PER_TURN === 0) await turn();
     batch.add(createItem, item);
     added++;

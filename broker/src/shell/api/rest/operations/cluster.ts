@@ -1,7 +1,7 @@
 /** Operations about the cluster: topology, status, clock, and who the caller is. */
 
-import { type ClockMove, moveClock } from '../../../service/admin/clock-move.ts';
-import type { GatewayContext } from '../../../service/gateway-context.ts';
+import type { ClockMove } from '../../../service/admin/clock-move.ts';
+import type { ServiceContext } from '../../../service/gateway-context.ts';
 import { operations } from '../../../service/operations.ts';
 import { DEFAULT_TENANT } from '../../../service/request-fields.ts';
 import { accepted, RequestError } from '../../http/problem-document.ts';
@@ -26,7 +26,7 @@ const topology = object({
   lastCompletedChangeId: text,
 });
 
-function describeCluster({ cluster }: GatewayContext): object {
+function describeCluster({ cluster }: ServiceContext): object {
   return {
     brokers: cluster.brokers().map((broker) => ({
       nodeId: broker.nodeId,
@@ -47,14 +47,14 @@ function describeCluster({ cluster }: GatewayContext): object {
 }
 
 /** Whether at least one partition has a healthy leader, so that commands can succeed. */
-function isReady({ cluster, shuttingDown }: GatewayContext): boolean {
+function isReady({ cluster, shuttingDown }: ServiceContext): boolean {
   if (shuttingDown.aborted) return false;
   return cluster.brokers().some(({ partitions }) => partitions.some(({ role, health }) => role === 'leader' && health === 'healthy'));
 }
 
 /** Moves the clock. The answer comes when every partition has recorded the move. */
-async function move(to: ClockMove, request: RestRequest, gateway: GatewayContext): Promise<RestReply> {
-  const moved = accepted(await moveClock(to, gateway, requesterOf(request)));
+async function move(to: ClockMove, request: RestRequest, gateway: ServiceContext): Promise<RestReply> {
+  const moved = accepted(await gateway.moveClock(to, requesterOf(request)));
   return { headers: { [POSITION_HEADER]: moved.positions.map(({ partitionId, position }) => `${partitionId}=${position}`).join(',') } };
 }
 

@@ -1,80 +1,13 @@
 /** Deploys files, and deletes what was deployed. */
 
-import { isProblem } from '../../../../core/protocol/problem.ts';
-import type { Value } from '../../../../core/protocol/value-types.ts';
-import { type CommandRpc, expectRecord } from '../../../service/command-rpc.ts';
+import type { DeployResourceRequest } from '@millrace/proto/gateway';
+import { createDeployment } from '../../../service/commands/create-deployment.ts';
 import { deleteResource } from '../../../service/commands/delete-resource.ts';
-import { deployResource } from '../../../service/commands/deploy-resource.ts';
-import type { Router } from '../../../service/router.ts';
 import { invalidRequest } from '../../http/problem-document.ts';
 import { type FormPart, readForm } from '../multipart.ts';
 import { command, type Operation, positionHeaders, requesterOf, runRpc, writeJson } from '../operation.ts';
 import { flag, integer, key, list, nullable, object, optional, text } from '../shape.ts';
 import { operationReference, referenceOf } from './common-members.ts';
-
-type DeployRequest = Parameters<typeof deployResource.prepare>[0];
-
-/** DeployResource with the answer of the REST API, which also has generic resources. */
-const deploy: CommandRpc<DeployRequest, object> = {
-  ...deployResource,
-  respond(record, partition, context, request, position) {
-    // It logs the warnings of the deployment.
-    const response = deployResource.respond(record, partition, context, request, position);
-    if (isProblem(response)) return response;
-    const deployed = expectRecord(record, 'DEPLOYMENT');
-    if (isProblem(deployed)) return deployed;
-    return { deploymentKey: response.key, tenantId: response.tenantId, deployments: deploymentsOf(deployed.value, context.router) };
-  },
-};
-
-/** Every item has one of these members; the others are null. */
-const NONE = { processDefinition: null, decisionDefinition: null, decisionRequirements: null, form: null, resource: null };
-
-function deploymentsOf(value: Value<'DEPLOYMENT'>, router: Router): readonly object[] {
-  return [
-    ...value.processesMetadata.map(({ bpmnProcessId, version, resourceName, tenantId, processDefinitionKey }) => ({
-      ...NONE,
-      processDefinition: {
-        processDefinitionId: bpmnProcessId,
-        processDefinitionVersion: version,
-        processDefinitionKey: router.definitionKey(processDefinitionKey),
-        resourceName,
-        tenantId,
-      },
-    })),
-    ...value.decisionsMetadata.map(({ decisionId, decisionName: name, version, tenantId, ...keys }) => ({
-      ...NONE,
-      decisionDefinition: {
-        decisionDefinitionId: decisionId,
-        decisionDefinitionKey: router.definitionKey(keys.decisionKey),
-        name,
-        version,
-        decisionRequirementsId: keys.decisionRequirementsId,
-        decisionRequirementsKey: router.definitionKey(keys.decisionRequirementsKey),
-        tenantId,
-      },
-    })),
-    ...value.decisionRequirementsMetadata.map(({ decisionRequirementsVersion: version, resourceName, tenantId, ...requirements }) => ({
-      ...NONE,
-      decisionRequirements: {
-        decisionRequirementsId: requirements.decisionRequirementsId,
-        decisionRequirementsName: requirements.decisionRequirementsName,
-        decisionRequirementsKey: router.definitionKey(requirements.decisionRequirementsKey),
-        version,
-        resourceName,
-        tenantId,
-      },
-    })),
-    ...value.formMetadata.map(({ formId, version, formKey, resourceName, tenantId }) => ({
-      ...NONE,
-      form: { formId, version, formKey: router.definitionKey(formKey), resourceName, tenantId },
-    })),
-    ...value.resourceMetadata.map(({ resourceId, version, resourceKey, resourceName, tenantId }) => ({
-      ...NONE,
-      resource: { resourceId, version, resourceKey: router.definitionKey(resourceKey), resourceName, tenantId },
-    })),
-  ];
-}
 
 const processDefinition = object({
   processDefinitionId: text,
@@ -117,8 +50,8 @@ const answer = object({
   ),
 });
 
-function deployRequest(parts: readonly FormPart[]): DeployRequest {
-  const resources: DeployRequest['resources'] = [];
+function deployRequest(parts: readonly FormPart[]): DeployResourceRequest {
+  const resources: DeployResourceRequest['resources'] = [];
   let tenantId = '';
   for (const { name, fileName, content } of parts) {
     if (name === 'tenantId') tenantId = content.toString('utf8').trim();
@@ -133,7 +66,7 @@ function deployRequest(parts: readonly FormPart[]): DeployRequest {
 export const deploymentOperations: readonly Operation[] = [
   {
     id: 'createDeployment',
-    serves: deploy.operation,
+    serves: createDeployment.operation,
     method: 'POST',
     path: '/deployments',
     summary: 'Deploys processes, decisions, forms and other files, all or none.',
@@ -146,7 +79,7 @@ export const deploymentOperations: readonly Operation[] = [
     answer: answer.schema,
     run: async (request, body, context) => {
       const form = readForm(body, request.header('content-type') ?? '');
-      const { response, written } = await runRpc(deploy, deployRequest(form), context, requesterOf(request));
+      const { response, written } = await runRpc(createDeployment, deployRequest(form), context, requesterOf(request));
       return { headers: positionHeaders(written), body: writeJson(response) };
     },
   },

@@ -6,7 +6,7 @@ import { completeJob } from '../../../service/commands/complete-job.ts';
 import { updateJob } from '../../../service/commands/element-commands.ts';
 import { failJob } from '../../../service/commands/fail-job.ts';
 import { throwError } from '../../../service/commands/throw-error.ts';
-import type { GatewayContext } from '../../../service/gateway-context.ts';
+import type { ServiceContext } from '../../../service/gateway-context.ts';
 import { jobSubscription } from '../../../service/jobs/job-request.ts';
 import type { JobDetails } from '../../../service/jobs/job-source.ts';
 import { LongPoll } from '../../../service/jobs/long-poll.ts';
@@ -83,7 +83,7 @@ const activateOperation: Operation = {
   run: (request, bytes, { gateway }) => activateJobs(request, readBody(activationBody, bytes), gateway),
 };
 
-function activateJobs(request: RestRequest, body: ReturnType<typeof activationBody.read>, gateway: GatewayContext): Promise<RestReply> {
+function activateJobs(request: RestRequest, body: ReturnType<typeof activationBody.read>, gateway: ServiceContext): Promise<RestReply> {
   const subscription = jobSubscription(
     {
       type: body.type,

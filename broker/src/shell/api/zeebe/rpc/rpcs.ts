@@ -24,7 +24,7 @@ import { throwError } from '../../../service/commands/throw-error.ts';
 import { updateJobPriority } from '../../../service/commands/update-job-priority.ts';
 import { updateJobRetries } from '../../../service/commands/update-job-retries.ts';
 import { updateJobTimeout } from '../../../service/commands/update-job-timeout.ts';
-import type { GatewayContext } from '../../../service/gateway-context.ts';
+import type { ServiceContext } from '../../../service/gateway-context.ts';
 import type { HandlersOf } from '../../../wire/calls.ts';
 import { commandHandler } from '../../grpc/handlers.ts';
 import type { gatewayService } from '../gateway-service.ts';
@@ -36,11 +36,11 @@ type GatewayHandlers = HandlersOf<typeof gatewayService>;
 
 const command =
   <Request, Response>(rpc: CommandRpc<Request, Response>) =>
-  (context: GatewayContext) =>
+  (context: ServiceContext) =>
     commandHandler(rpc, context, { tellsPosition: true });
 
 /** Creates the handler of each method. */
-export const rpcs: { readonly [Method in keyof GatewayHandlers]: (context: GatewayContext) => GatewayHandlers[Method] } = {
+export const rpcs: { readonly [Method in keyof GatewayHandlers]: (context: ServiceContext) => GatewayHandlers[Method] } = {
   activateJobs,
   broadcastSignal: command(broadcastSignal),
   cancelProcessInstance: command(cancelProcessInstance),

@@ -9,14 +9,14 @@ import {
   type TopologyRequest,
   type TopologyResponse,
 } from '@millrace/proto/gateway';
-import type { BrokerView, GatewayContext } from '../../../service/gateway-context.ts';
+import type { BrokerView, ServiceContext } from '../../../service/gateway-context.ts';
 import type { UnaryHandler } from '../../../wire/calls.ts';
 
 const roles = { leader: Role.LEADER, follower: Role.FOLLOWER, learner: Role.FOLLOWER, inactive: Role.INACTIVE } as const;
 const healths = { healthy: Health.HEALTHY, unhealthy: Health.UNHEALTHY, dead: Health.DEAD } as const;
 
 /** Answers at once with what the gateway knows now. */
-export function topology(context: GatewayContext): UnaryHandler<TopologyRequest, TopologyResponse> {
+export function topology(context: ServiceContext): UnaryHandler<TopologyRequest, TopologyResponse> {
   const metrics = context.metrics.method('Topology');
   return (_call, respond) => {
     const { cluster } = context;

@@ -1,0 +1,90 @@
+/** The parts of a proxy. */
+import { serveGrpc } from '../../shell/api/grpc/gateway.ts';
+import { servePages } from '../../shell/api/management/management.ts';
+import { proxyPages } from '../../shell/api/management/proxy-pages.ts';
+import { addProxyServices } from '../../shell/api/proxy/proxy-services.ts';
+import type { HealthComponent } from '../../shell/platform/health-component.ts';
+import { until } from '../../shell/platform/timers.ts';
+import type { FleetClusters } from '../../shell/proxy/fleet-clusters.ts';
+import { openProxyService } from '../../shell/proxy/proxy-context.ts';
+import { seedOf } from '../../shell/proxy/seeds.ts';
+import type { Assembly } from '../assembly.ts';
+import { SILENCE_MS } from '../config/options/fleet.ts';
+import { SettingError } from '../start-error.ts';
+import { bind } from './bind.ts';
+import { openManagementPort, openRestPort, portOptions, processView } from './ports.ts';
+
+/** Longest wait of the start for a list of clusters, ms. Founding a fleet is part of it. */
+const LIST_WAIT_MS = 30_000;
+
+/** Begins to ask the clusters. It opens no port. */
+export function proxyService(assembly: Assembly): void {
+  const { config, platform, log, openChannel } = assembly.environment;
+  const { clusters = [], site, silenceTimeoutMs: silenceMs = SILENCE_MS } = config;
+  if (clusters.length === 0)
+    throw new SettingError('a proxy needs --clusters: the address of a gateway of each cluster, such as a:26500,b:26500');
+  const { clock, timers, random } = platform;
+  const isMultiTenant = config.multiTenancy === 'on';
+  const proxy = openProxyService({ clock, timers, random, log, openChannel, site, silenceMs, isMultiTenant, seeds: clusters.map(seedOf) });
+  assembly.provide('proxy', proxy);
+  assembly.provide('readModel', proxy.readModel);
+  assembly.reportHealth(() => components(assembly, proxy.context.clusters));
+  assembly.onStop(() => proxy.close());
+}
+
+export function proxyManagementPort(assembly: Assembly): Promise<void> {
+  const { context } = assembly.get('proxy');
+  const view = {
+    ...processView(assembly),
+    clusters: context.clusters,
+    gateway: () => context,
+    started: () => assembly.phase !== 'starting',
+  };
+  return openManagementPort(assembly, (options) => servePages(proxyPages, { ...options, view }));
+}
+
+/**
+ * Waits until the first calls can go where they belong. A proxy whose clusters are down starts all the same, and is not
+ * ready until one answers. What only an operator can cure ends the start.
+ */
+export async function knownClusters(assembly: Assembly): Promise<void> {
+  const { timers } = assembly.environment.platform;
+  const { clusters, cluster: topology } = assembly.get('proxy').context;
+  await until(timers, () => (clusters.list ?? clusters.seedProblem) !== undefined, LIST_WAIT_MS);
+  if (clusters.seedProblem?.isLasting === true) throw new SettingError(clusters.seedProblem.problem);
+  await until(timers, () => clusters.all.every(({ isJudged }) => isJudged), SILENCE_MS);
+  await Promise.all([clusters.refresh(), topology.refresh()]);
+  const { site } = assembly.environment.config;
+  if (site !== undefined && clusters.list?.clusters.every((entry) => entry.site !== site) === true)
+    assembly.environment.log.warn(
+      { site },
+      'no cluster is at the site of --site, so none is preferred: set sites with `millrace clusters add`',
+    );
+}
+
+export async function proxyClientPorts(assembly: Assembly): Promise<void> {
+  const { context, shuttingDown } = assembly.get('proxy');
+  const restAddress = (): string => assembly.find('rest')?.address ?? '';
+  const gateway = await bind(assembly.environment.config, 'port', (port) =>
+    serveGrpc({ ...portOptions(assembly), port }, context, shuttingDown, (server) => addProxyServices(server, context, restAddress)),
+  );
+  assembly.provide('proxyGateway', gateway);
+  assembly.onStop(() => Promise.all([gateway.close(), assembly.find('rest')?.close()]));
+  assembly.provide('rest', await openRestPort(assembly, context));
+}
+
+/** A proxy is ready while any cluster is up. */
+function components(assembly: Assembly, clusters: FleetClusters): readonly HealthComponent[] {
+  const reason = assembly.phase === 'running' ? '' : `the proxy is ${assembly.phase}`;
+  const isAnyUp = clusters.all.some(({ health }) => health === 'up');
+  return [
+    { name: 'gateway', healthy: reason === '', reason },
+    { name: 'clusters', healthy: isAnyUp, reason: isAnyUp ? '' : clusters.noneAvailable().problem },
+    ...clusters.all.map(({ id, health, problem }) => ({
+      name: `cluster-${id}`,
+      healthy: health === 'up',
+      reason: problem,
+      isOptional: true,
+    })),
+  ];
+}

@@ -1,0 +1,146 @@
+/** The service millrace.fleet.v1.Forwarding: runs the commands that a proxy sends. */
+import type { ForwardedAnswer, ForwardedCommand, ForwardRequest, ForwardResponse } from '@millrace/proto/fleet/v1/forward';
+import { CLAIMS } from '../../../core/protocol/claim.ts';
+import { isProblem } from '../../../core/protocol/problem.ts';
+import { status } from '../../../core/protocol/status.ts';
+import { BATCH_BYTES, forwardMethod } from '../../fleet/forward-method.ts';
+import { type ForwardedRpc, forwardedRpcNamed } from '../../fleet/forwarded-commands.ts';
+import type { AccessRule, Caller } from '../../service/authorization/caller.ts';
+import { callerOnBehalf } from '../../service/authorization/on-behalf-of.ts';
+import type { ServiceContext } from '../../service/gateway-context.ts';
+import { operations } from '../../service/operations.ts';
+import { type Refusal, refuse } from '../../service/refusal.ts';
+import type { WrittenCommand } from '../../service/submit.ts';
+import type { DuplexCall, ServiceHost } from '../../wire/calls.ts';
+import { callerOf, rulesAt } from '../grpc/guarded-services.ts';
+
+/** Most callers that one stream remembers. */
+const CALLERS_MAX = 1000;
+const NO_BYTES = Buffer.alloc(0);
+
+type Call = DuplexCall<ForwardRequest, ForwardResponse>;
+
+export function addForwarding(server: ServiceHost, context: ServiceContext): void {
+  server.addService({ forward: forwardMethod }, { forward: (call: Call) => new ForwardSession(call, context).start() });
+}
+
+class ForwardSession {
+  readonly #call: Call;
+  readonly #context: ServiceContext;
+  readonly #callers = new Map<string, Caller | Refusal>();
+  /** The rules by which `#callers` were made. */
+  #rules: readonly AccessRule[] | undefined;
+  #answers: ForwardedAnswer[] = [];
+  #answerBytes = 0;
+  #unanswered = 0;
+  #hasAllRequests = false;
+
+  constructor(call: Call, context: ServiceContext) {
+    this.#call = call;
+    this.#context = context;
+  }
+
+  start(): void {
+    const [call, { shuttingDown }] = [this.#call, this.#context];
+    // The proxy then ends its side, and the commands that are on their way are still answered.
+    const announceStop = (): void => this.#write({ answers: [] });
+    shuttingDown.addEventListener('abort', announceStop, { once: true });
+    call.on('cancelled', () => shuttingDown.removeEventListener('abort', announceStop));
+    call.on('drain', () => call.resume());
+    call.on('end', () => {
+      this.#hasAllRequests = true;
+      this.#flush();
+    });
+    call.on('data', (request: ForwardRequest) => this.#receive(request));
+  }
+
+  #receive({ commands, operations: names, callers: texts }: ForwardRequest): void {
+    if (commands.length === 0) {
+      const { cluster } = this.#context;
+      const hasLeader = cluster
+        .brokers()
+        .some(({ alive, partitions }) => alive && partitions.some(({ role, health }) => role === 'leader' && health !== 'dead'));
+      return this.#write({ answers: [], clusterId: cluster.clusterId, isLeaderless: !hasLeader });
+    }
+    const rpcs = names.map(forwardedRpcNamed);
+    const callers = texts.map((text) => this.#callerOf(text));
+    this.#unanswered += commands.length;
+    for (const command of commands) {
+      const forwarded = rpcs[command.operation];
+      const refusal =
+        forwarded === undefined
+          ? refuse(
+              status.UNIMPLEMENTED,
+              `the cluster does not know the command '${names[command.operation]}': upgrade it before its proxies`,
+            )
+          : this.#submit(command, forwarded, callers);
+      if (refusal !== undefined) this.#answer(command.id, { ...refusal, isUnwritten: true }, undefined);
+    }
+  }
+
+  #submit(command: ForwardedCommand, forwarded: ForwardedRpc, callers: readonly (Caller | Refusal)[]): Refusal | undefined {
+    const { id, operationReference, era } = command;
+    const { rpc } = forwarded;
+    const claim = CLAIMS[command.claim];
+    const named = callers[command.caller - 1];
+    if (claim === undefined || (named === undefined && command.caller !== 0))
+      return refuse(status.INVALID_ARGUMENT, 'the command names an unknown claim or caller: upgrade the cluster before its proxies');
+    if (isProblem<Refusal>(named)) return named;
+    let request: object;
+    try {
+      request = forwarded.request.read(command.request) as object;
+    } catch (error) {
+      return refuse(status.INVALID_ARGUMENT, `the request of ${forwarded.name} cannot be read: ${String(error)}`);
+    }
+    this.#context.submit(rpc, operationReference === undefined ? request : { ...request, operationReference }, {
+      // Any proxy may give back the jobs that it could not deliver.
+      caller: named ?? (rpc.operation === operations.giveBackJob ? undefined : callerOf(this.#call)),
+      actor: command.actor === '' ? undefined : command.actor,
+      claim: claim === 'NONE' ? undefined : { era, claim },
+      answer: (result, written) => this.#answer(id, isProblem<Refusal>(result) ? result : forwarded.response.write(result), written),
+    });
+    return undefined;
+  }
+
+  #callerOf(text: string): Caller | Refusal {
+    const rules = rulesAt(this.#call);
+    if (rules !== this.#rules || this.#callers.size >= CALLERS_MAX) this.#callers.clear();
+    this.#rules = rules;
+    const caller = this.#callers.get(text) ?? callerOnBehalf(text, rules);
+    this.#callers.set(text, caller);
+    return caller;
+  }
+
+  #answer(id: number, result: Buffer | Refusal, written: WrittenCommand | undefined): void {
+    const refusal = isProblem<Refusal>(result) ? result : undefined;
+    const response = refusal === undefined ? (result as Buffer) : NO_BYTES;
+    this.#unanswered--;
+    // The answers to one batch of the log come in one run of microtasks.
+    if (this.#answers.length === 0) queueMicrotask(() => this.#flush());
+    this.#answers.push({
+      id,
+      code: refusal?.code ?? status.OK,
+      problem: refusal?.problem ?? '',
+      response,
+      isUnwritten: refusal?.isUnwritten === true,
+      partitionNumber: written?.partitionNumber ?? 0,
+      position: written?.position ?? 0,
+    });
+    this.#answerBytes += response.length;
+    if (this.#answerBytes >= BATCH_BYTES) this.#flush();
+  }
+
+  #flush(): void {
+    const answers = this.#answers;
+    this.#answers = [];
+    this.#answerBytes = 0;
+    if (answers.length > 0) this.#write({ answers });
+    if (this.#hasAllRequests && this.#unanswered === 0 && !this.#call.cancelled) this.#call.end();
+  }
+
+  #write(response: Pick<ForwardResponse, 'answers'> & Partial<ForwardResponse>): void {
+    if (this.#call.cancelled) return;
+    // A proxy that does not read its answers gets no more commands run.
+    if (!this.#call.write({ isLeaderless: false, isClosing: this.#context.shuttingDown.aborted, ...response })) this.#call.pause();
+  }
+}

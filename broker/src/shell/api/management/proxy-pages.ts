@@ -1,0 +1,22 @@
+/** The management pages of a proxy. */
+
+import type { FleetClusters } from '../../proxy/fleet-clusters.ts';
+import { notInProxy } from '../../proxy/own-address.ts';
+import { operations } from '../../service/operations.ts';
+import { refusedRequest } from '../http/problem-document.ts';
+import { brokerPages, type Pages, processPages } from './management.ts';
+import type { PageRequest, ProcessView } from './page-request.ts';
+
+export interface ProxyView extends ProcessView {
+  readonly clusters: FleetClusters;
+}
+
+function refusePage({ url, view }: PageRequest<ProxyView>): void {
+  throw refusedRequest(notInProxy(`the management page ${url.pathname}`, view.clusters));
+}
+
+export const proxyPages: Pages<ProxyView> = {
+  ...Object.fromEntries(Object.entries(brokerPages).map(([name, [operation]]) => [name, [operation, refusePage] as const])),
+  ...processPages,
+  'GET /metrics': [operations.metrics, async (request) => (await import('./proxy-metrics.ts')).answerProxyMetrics(request)],
+};

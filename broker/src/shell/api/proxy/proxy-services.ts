@@ -1,0 +1,64 @@
+/** The gRPC services of a proxy. Most are those of a broker, on another context. */
+import { AdminService, GetTopologyResponse } from '@millrace/proto/v1/admin';
+import { type ClusterList, FleetService } from '@millrace/proto/v1/fleet';
+import type { ChannelMethod } from '../../fleet/channel.ts';
+import { changeFleet, listClusters } from '../../proxy/fleet-calls.ts';
+import { notInProxy } from '../../proxy/own-address.ts';
+import type { ProxyContext } from '../../proxy/proxy-context.ts';
+import type { Failure, HandlersOf, ResponseStream, ServiceHost, UnaryHandler } from '../../wire/calls.ts';
+import { addGatewayServices } from '../grpc/gateway.ts';
+import { grpcError } from '../grpc/grpc-error.ts';
+import { unaryHandler } from '../grpc/handlers.ts';
+import { brokerOf } from '../v1/admin.ts';
+import { addCommands } from '../v1/commands.ts';
+import { addRecords } from '../v1/follow-records.ts';
+import { addJobStream } from '../v1/job-stream.ts';
+import { addSuspensions } from '../v1/suspensions.ts';
+
+/** `restAddress` returns `host:port` of the proxy's REST API. */
+export function addProxyServices(server: ServiceHost, context: ProxyContext, restAddress: () => string): void {
+  addGatewayServices(server, context);
+  addJobStream(server, context);
+  addCommands(server, context);
+  addSuspensions(server, context);
+  addRecords(server, context);
+  addProxyAdmin(server, context, restAddress);
+  addProxyFleet(server, context);
+}
+
+/** Only the topology makes sense for a whole fleet. */
+function addProxyAdmin(server: ServiceHost, { cluster, clusters }: ProxyContext, restAddress: () => string): void {
+  const refusals = Object.entries(AdminService).map(([name, { path }]) => [
+    name,
+    (call: ResponseStream<unknown>, respond?: (failure: Failure) => void): void => {
+      const failure = grpcError(notInProxy(path.slice(path.lastIndexOf('/') + 1), clusters));
+      if (respond === undefined) call.emit('error', failure);
+      else respond(failure);
+    },
+  ]);
+  const getTopology = unaryHandler(async () => {
+    const { clusterId, nodeId, clusterSize, partitionCount, replicationFactor, version } = cluster;
+    // The partitions have their numbers already.
+    const brokers = (await cluster.askBrokers()).map((broker) => brokerOf(broker, { clusterId: 0 }));
+    const sizes = { clusterSize, partitionCount, replicationFactor };
+    return GetTopologyResponse.fromPartial({ ...sizes, clusterId, nodeId, version, brokers, restAddress: restAddress() });
+  });
+  server.addService(AdminService, { ...Object.fromEntries(refusals), getTopology } as HandlersOf<typeof AdminService>);
+}
+
+function addProxyFleet(server: ServiceHost, { clusters }: ProxyContext): void {
+  const change = <Request, Response extends { readonly list?: ClusterList | undefined }>(
+    method: ChannelMethod<Request, Response>,
+  ): UnaryHandler<Request, Response> => unaryHandler((request, requester) => changeFleet(clusters, method, request, requester));
+  server.addService(FleetService, {
+    listClusters: unaryHandler(() => listClusters(clusters)),
+    foundFleet: change(FleetService.foundFleet),
+    addCluster: change(FleetService.addCluster),
+    setClusterWeight: change(FleetService.setClusterWeight),
+    drainCluster: change(FleetService.drainCluster),
+    activateCluster: change(FleetService.activateCluster),
+    removeCluster: change(FleetService.removeCluster),
+    declareClusterLost: change(FleetService.declareClusterLost),
+    forceHome: change(FleetService.forceHome),
+  });
+}

@@ -1,0 +1,43 @@
+/** Runs a command that any cluster can take. It goes to a second one only if the first has certainly written nothing. */
+import { isNoCreates } from '../../core/protocol/fleet-refusals.ts';
+import { isProblem } from '../../core/protocol/problem.ts';
+import { status } from '../../core/protocol/status.ts';
+import type { CommandRpc } from '../service/command-rpc.ts';
+import type { Refusal } from '../service/refusal.ts';
+import type { Answered, Clusters, ForwardOptions, ProxiedCluster } from './clusters.ts';
+
+/** The rejections of a definition that is not deployed. */
+const NO_DEFINITION = /^Command '\w+' rejected with code '\w+': Expected to (find process definition|evaluate decision)/;
+
+/** Each cluster is tried at most once. */
+export function sendAnywhere<Request, Response>(
+  clusters: Clusters,
+  rpc: CommandRpc<Request, Response>,
+  request: Request,
+  options: ForwardOptions,
+  answered: Answered<Response>,
+): void {
+  const mayBeForeign = rpc.operation.name.startsWith('createProcessInstance');
+  const send = (cluster: ProxiedCluster, tried: readonly ProxiedCluster[]): void =>
+    cluster.forward(rpc, request, options, (result, written) => {
+      if (!isProblem<Refusal>(result)) return answered(result, written);
+      const all = [...tried, cluster];
+      const isClosed = result.code === status.FAILED_PRECONDITION && isNoCreates(result.problem);
+      const isBusy = result.isUnwritten === true && (result.code === status.UNAVAILABLE || result.code === status.RESOURCE_EXHAUSTED);
+      const next = isClosed || isBusy ? clusters.pick(all, mayBeForeign) : homeIfMissing(clusters, result, all);
+      if (next === undefined || options.isOver === true)
+        return isClosed ? answered({ ...result, code: status.UNAVAILABLE, isUnwritten: true }, undefined) : answered(result, written);
+      cluster.counts.failOvers++;
+      send(next, all);
+    });
+  const first = clusters.pick(undefined, mayBeForeign);
+  if (first === undefined) answered(clusters.noneAvailable(), undefined);
+  else send(first, []);
+}
+
+/** A cluster that was cut off may not know yet that it lacks a deployment. */
+function homeIfMissing(clusters: Clusters, { problem }: Refusal, tried: readonly ProxiedCluster[]): ProxiedCluster | undefined {
+  const home = clusters.home();
+  if (!NO_DEFINITION.test(problem) || isProblem<Refusal>(home)) return undefined;
+  return home.health === 'up' && home.entry.state === 'active' && !tried.includes(home) ? home : undefined;
+}

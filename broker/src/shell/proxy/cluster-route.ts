@@ -1,0 +1,189 @@
+/** One cluster behind a proxy: its entry in the list, the way to it, its health and its counts. */
+import type { ClusterReport } from '@millrace/proto/v1/fleet';
+import type { FleetEntry } from '../../core/protocol/fleet-list.ts';
+import { isProblem } from '../../core/protocol/problem.ts';
+import { status } from '../../core/protocol/status.ts';
+import type { Channel, OpenChannel } from '../fleet/channel.ts';
+import type { Clock } from '../platform/clock.ts';
+import type { Logger } from '../platform/logger.ts';
+import type { Random } from '../platform/random.ts';
+import type { Timers } from '../platform/timers.ts';
+import type { CommandRpc } from '../service/command-rpc.ts';
+import { MethodMetrics } from '../service/gateway-metrics.ts';
+import type { Refusal } from '../service/refusal.ts';
+import type { ClusterBackend } from './cluster-backend.ts';
+import { HealthJudge } from './cluster-health.ts';
+import type { Answered, ClusterHealth, ForwardOptions, ProxiedCluster } from './clusters.ts';
+import { type DefinitionKeys, definitionKeysOf } from './definition-keys.ts';
+import { OwnBackend } from './own-backend.ts';
+import { type Candidate, RAMP_MS } from './shares.ts';
+
+/** What all parts of a proxy are built from. */
+export interface ProxyParts {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly random: Random;
+  readonly log: Logger;
+  readonly openChannel: OpenChannel;
+  /** The site of this proxy. */
+  readonly site: string | undefined;
+  /** A cluster that has not answered for this time gets no calls, ms. */
+  readonly silenceMs: number;
+}
+
+export class ClusterRoute implements ProxiedCluster {
+  readonly id: number;
+  readonly definitionKeys: DefinitionKeys;
+  /** The commands that were sent, by status and latency. */
+  readonly calls: MethodMetrics;
+  /** Commands that went on to another cluster, and how often it has ceased to be up. */
+  readonly counts = { failOvers: 0, outages: 0 };
+  entry: FleetEntry;
+  channel: Channel;
+  report: ClusterReport | undefined;
+  readonly #parts: ProxyParts;
+  readonly #changed: () => void;
+  readonly #judge: HealthJudge;
+  #backend: ClusterBackend;
+  #lastHealth: ClusterHealth | undefined;
+  /** Why what answers at the addresses is not the cluster of the list. */
+  #mismatch: string | undefined;
+  /** When it was ready again after an outage. Infinity: it may still lack deployments. */
+  #returnedMs = Number.NEGATIVE_INFINITY;
+  #isClosed = false;
+
+  /** `changed` is called when its health has changed. */
+  constructor(entry: FleetEntry, keyClusterId: number, parts: ProxyParts, changed: () => void) {
+    this.id = entry.id;
+    this.entry = entry;
+    this.definitionKeys = definitionKeysOf(entry.id, keyClusterId);
+    this.calls = new MethodMetrics(String(entry.id));
+    this.#parts = parts;
+    this.#changed = changed;
+    this.#judge = new HealthJudge(parts.clock, parts.silenceMs, {
+      probe: () => this.#backend.probe(),
+      reset: (reason) => this.channel.reset(reason),
+      changed: () => this.#healthChanged(),
+    });
+    this.channel = parts.openChannel(entry.addresses);
+    this.#backend = this.#openBackend();
+  }
+
+  get health(): ClusterHealth {
+    return this.#mismatch === undefined ? this.#judge.health : 'down';
+  }
+
+  /** Why it is not up. Empty if it is. */
+  get problem(): string {
+    return this.#mismatch ?? this.#judge.reason;
+  }
+
+  /** Whether it answers probes, even if it gets no calls. */
+  get isAnswering(): boolean {
+    return this.#judge.health === 'up';
+  }
+
+  get isJudged(): boolean {
+    return this.#judge.isJudged;
+  }
+
+  get unavailable(): Refusal | undefined {
+    if (this.health === 'up') return undefined;
+    return { code: status.UNAVAILABLE, problem: `cluster ${this.id} is unavailable: ${this.problem}`, isUnwritten: true };
+  }
+
+  /** Undefined: it gets no new work. */
+  get candidate(): Candidate | undefined {
+    const { state, weight, site } = this.entry;
+    if (state !== 'active' || this.health !== 'up') return undefined;
+    const ramp = Math.max(0, Math.min(1, (this.#parts.clock.monotonicMs() - this.#returnedMs) / RAMP_MS));
+    const isDoubtful = this.#judge.isLeaderless || this.#returnedMs === Number.POSITIVE_INFINITY;
+    return { weight, isNear: site === this.#parts.site, ramp, isDoubtful };
+  }
+
+  forward<Request, Response>(
+    rpc: CommandRpc<Request, Response>,
+    request: Request,
+    options: ForwardOptions,
+    answered: Answered<Response>,
+  ): void {
+    const { unavailable } = this;
+    if (unavailable !== undefined) return answered(unavailable, undefined);
+    const { clock } = this.#parts;
+    const startedMs = clock.monotonicMs();
+    this.#backend.forward(rpc, request, options, (result, written) => {
+      this.calls.ended(isProblem<Refusal>(result) ? result.code : status.OK, clock.monotonicMs() - startedMs);
+      answered(result, written);
+    });
+  }
+
+  tick(): void {
+    this.#judge.tick();
+  }
+
+  /** Takes the entry of a newer list. */
+  update(entry: FleetEntry): void {
+    const isMoved = entry.addresses.join() !== this.entry.addresses.join();
+    this.entry = entry;
+    this.#compare();
+    if (!isMoved) return;
+    const [channel, backend] = [this.channel, this.#backend];
+    this.channel = this.#parts.openChannel(entry.addresses);
+    this.#backend = this.#openBackend();
+    this.#backend.probe();
+    backend.refuseWaiting({ code: status.UNAVAILABLE, problem: `the addresses of cluster ${this.id} have changed`, isUnwritten: true });
+    backend.retire(() => channel.close());
+  }
+
+  /** `revision`: the newest one that any cluster has reported. */
+  reported(report: ClusterReport, revision: bigint): void {
+    this.report = report;
+    this.#compare();
+    if (this.#returnedMs === Number.POSITIVE_INFINITY && report.revision >= revision) this.#returnedMs = this.#parts.clock.monotonicMs();
+  }
+
+  /** Closes the connection when the open commands are answered, or at once. */
+  close(when: 'answered' | 'now'): void {
+    this.#isClosed = true;
+    this.#judge.failed('the proxy has no connection to it any more');
+    const { channel } = this;
+    this.#backend.retire(() => channel.close());
+    if (when === 'now') channel.close();
+  }
+
+  #openBackend(): ClusterBackend {
+    return new OwnBackend(this.id, this.channel, this.definitionKeys, this.#judge);
+  }
+
+  #compare(): void {
+    const mismatch = this.report && mismatchOf(this.entry, this.report);
+    if (mismatch === this.#mismatch) return;
+    this.#mismatch = mismatch;
+    this.#healthChanged();
+  }
+
+  #healthChanged(): void {
+    const { health, unavailable, id: cluster } = this;
+    const before = this.#lastHealth;
+    this.#lastHealth = health;
+    if (this.#isClosed) return void (unavailable && this.#backend.refuseWaiting(unavailable));
+    const { log, clock } = this.#parts;
+    if (health === 'up' && before !== 'up' && before !== undefined) {
+      this.#returnedMs = this.entry.isForeign ? clock.monotonicMs() : Number.POSITIVE_INFINITY;
+      log.info({ cluster }, 'a cluster answers again; its share of new work grows');
+    } else if (health !== 'up' && (before === 'up' || before === undefined)) {
+      this.counts.outages++;
+      log.warn({ cluster, reason: this.problem }, 'a cluster is unavailable, and gets only probes');
+    }
+    this.#changed();
+    if (unavailable !== undefined) this.#backend.refuseWaiting(unavailable);
+  }
+}
+
+function mismatchOf({ id, identity, timeline }: FleetEntry, report: ClusterReport): string | undefined {
+  if (identity === '') return undefined;
+  if (report.identity !== identity)
+    return `its addresses lead to other data than the list names. If its data is gone, run \`millrace clusters lost ${id}\`, remove it, and add it again`;
+  if (Number(report.timeline) !== timeline) return `it was restored from a backup: accept that with \`millrace clusters activate ${id}\``;
+  return undefined;
+}

@@ -1,0 +1,210 @@
+/** Keeps the {@link Clusters} of a proxy up to date: takes the newest list, probes each cluster, and divides new work. */
+import { FleetService } from '@millrace/proto/v1/fleet';
+import { CLUSTERS_MAX, type FleetList, isNewerList } from '../../core/protocol/fleet-list.ts';
+import { PARTITIONS_PER_CLUSTER, partitionOfKey } from '../../core/protocol/key.ts';
+import { isProblem } from '../../core/protocol/problem.ts';
+import { status } from '../../core/protocol/status.ts';
+import type { CallFailure } from '../fleet/channel.ts';
+import { listOfMessage } from '../fleet/fleet-list.ts';
+import type { Cancel } from '../platform/timers.ts';
+import { type Refusal, refuse } from '../service/refusal.ts';
+import { PROBE_MS } from './cluster-health.ts';
+import { ClusterRoute, type ProxyParts } from './cluster-route.ts';
+import type { Clusters, ProxiedCluster } from './clusters.ts';
+import { REPORT_TIMEOUT_MS, type Seed, type SeedProblem, Seeds } from './seeds.ts';
+import { Rotation, sharesOf } from './shares.ts';
+
+/** The clusters are asked for their list and report with every so many probes. */
+const PROBES_PER_REPORT = 4;
+
+export class FleetClusters implements Clusters {
+  list: FleetList | undefined;
+  all: readonly ClusterRoute[] = [];
+  /** Why there is no list. Undefined until the addresses have been asked. */
+  seedProblem: SeedProblem | undefined;
+  readonly #parts: ProxyParts;
+  readonly #seeds: Seeds;
+  readonly #listeners = new Set<() => void>();
+  /** Of all clusters, and of those that are not foreign. */
+  readonly #rotations = { any: new Rotation<ClusterRoute>(), own: new Rotation<ClusterRoute>() };
+  /** The open question to each cluster, and the one that follows it. */
+  readonly #asking = new Map<ClusterRoute, { readonly now: Promise<void>; next?: Promise<void> }>();
+  /** Clusters that have left the list, and may still have open commands. */
+  readonly #removed = new Set<ClusterRoute>();
+  readonly #otherFleets = new Set<string>();
+  #isSeeking = false;
+  #ticks = 0;
+  #cancelTick: Cancel | undefined;
+
+  constructor(seeds: readonly Seed[], parts: ProxyParts) {
+    this.#parts = parts;
+    this.#seeds = new Seeds(seeds, parts.openChannel);
+    this.#tick();
+  }
+
+  home(): ClusterRoute | Refusal {
+    return this.ofId(this.list?.homeId ?? 0);
+  }
+
+  ofId(id: number): ClusterRoute | Refusal {
+    for (const cluster of this.all) if (cluster.id === id) return cluster;
+    return this.list === undefined ? this.noneAvailable() : refuse(status.NOT_FOUND, `the fleet has no cluster ${id}`);
+  }
+
+  ofKey(key: bigint): ClusterRoute | Refusal {
+    const partition = partitionOfKey(key);
+    const id = Math.floor(partition / PARTITIONS_PER_CLUSTER);
+    // A number that is no key gets the answer that one cluster would give.
+    if (partition <= 0 || id >= CLUSTERS_MAX) return this.home();
+    const cluster = this.ofId(id);
+    if (!isProblem<Refusal>(cluster) || this.list === undefined) return cluster;
+    return refuse(status.NOT_FOUND, `the key ${key} is of cluster ${id}, which is not in the fleet`);
+  }
+
+  pick(tried: readonly ProxiedCluster[] = [], mayBeForeign = false): ClusterRoute | undefined {
+    if (tried.length === 0) return this.#rotations[mayBeForeign ? 'any' : 'own'].next();
+    const shares = this.#shares((cluster) => !tried.includes(cluster) && (mayBeForeign || !cluster.entry.isForeign));
+    let left = this.#parts.random.fraction();
+    return (shares.find(([, share]) => (left -= share) < 0) ?? shares.at(-1))?.[0];
+  }
+
+  noneAvailable(): Refusal {
+    const reasons = this.all.map(
+      ({ id, entry, problem }) => `cluster ${id}: ${entry.state === 'active' ? problem || 'it is foreign' : `it is ${entry.state}`}`,
+    );
+    const problem =
+      this.list === undefined
+        ? `the proxy does not know its clusters yet: ${this.seedProblem?.problem ?? 'it is asking them'}`
+        : `no cluster takes new work (${reasons.join('; ')})`;
+    return { ...refuse(status.UNAVAILABLE, problem), isUnwritten: true };
+  }
+
+  /** From 0 to 1: the part of the new instances that a cluster gets. */
+  shareOf(cluster: ClusterRoute): number {
+    return this.#rotations.any.shareOf(cluster);
+  }
+
+  async refresh(): Promise<void> {
+    await Promise.all(this.all.map((cluster) => this.#askAnew(cluster)));
+  }
+
+  onChange(changed: () => void): Cancel {
+    this.#listeners.add(changed);
+    return () => void this.#listeners.delete(changed);
+  }
+
+  /** Takes a list if it is newer. `source` names where it is from. */
+  adopt(list: FleetList, source: string): void {
+    if (this.#cancelTick === undefined) return;
+    if (this.list !== undefined && list.fleetId !== this.list.fleetId) return this.#warnOfFleet(list, source);
+    if (!isNewerList(list, this.list)) return;
+    const before = this.all;
+    this.list = list;
+    this.seedProblem = undefined;
+    this.all = list.clusters.map((entry) => {
+      const known = before.find(({ id, entry: { isForeign } }) => id === entry.id && isForeign === entry.isForeign);
+      const cluster: ClusterRoute = known ?? new ClusterRoute(entry, list.keyClusterId, this.#parts, () => this.#healthChanged(cluster));
+      if (known === undefined) cluster.tick();
+      else known.update(entry);
+      return cluster;
+    });
+    for (const cluster of before) if (!this.all.includes(cluster)) this.#remove(cluster);
+    const clusters = list.clusters.map(({ id, state }) => `${id} ${state}`).join(', ');
+    this.#parts.log.info({ version: list.version, home: list.homeId, clusters }, 'the list of clusters is in use');
+    this.#changed();
+  }
+
+  close(): void {
+    this.#cancelTick?.();
+    this.#cancelTick = undefined;
+    this.#seeds.close();
+    for (const cluster of [...this.all, ...this.#removed]) cluster.close('now');
+  }
+
+  #remove(cluster: ClusterRoute): void {
+    cluster.close('answered');
+    this.#removed.add(cluster);
+    this.#parts.timers.schedule(REPORT_TIMEOUT_MS, () => {
+      this.#removed.delete(cluster);
+      cluster.close('now');
+    });
+  }
+
+  #tick(): void {
+    this.#cancelTick = this.#parts.timers.schedule(PROBE_MS, () => this.#tick());
+    for (const cluster of this.all) cluster.tick();
+    this.#divide();
+    if (this.#ticks++ % PROBES_PER_REPORT !== 0) return;
+    for (const cluster of this.all) void this.#ask(cluster);
+    // The addresses in the list may all be out of date.
+    if (!this.#isSeeking && !this.all.some(({ isAnswering, entry }) => isAnswering && !entry.isForeign)) void this.#seek();
+  }
+
+  async #seek(): Promise<void> {
+    this.#isSeeking = true;
+    const asked = await this.#seeds.ask((list, seed) => this.adopt(list, seed.addresses.join('+')));
+    const founded = this.list === undefined && this.#cancelTick !== undefined ? await this.#seeds.found(asked) : undefined;
+    this.#isSeeking = false;
+    if (isProblem<SeedProblem>(founded)) {
+      if (founded.problem !== this.seedProblem?.problem)
+        this.#parts.log.warn({ reason: founded.problem }, 'the proxy has no list of clusters');
+      this.seedProblem = founded;
+      return this.#changed();
+    }
+    if (founded !== undefined) this.adopt(founded, '--clusters');
+    this.#seeds.rest();
+  }
+
+  /** An answer that is on its way may be older than what the caller knows. */
+  #askAnew(cluster: ClusterRoute): Promise<void> {
+    const open = this.#asking.get(cluster);
+    if (open === undefined) return this.#ask(cluster);
+    open.next ??= open.now.then(() => this.#ask(cluster));
+    return open.next;
+  }
+
+  #ask(cluster: ClusterRoute): Promise<void> {
+    if (!cluster.isAnswering || cluster.entry.isForeign) return Promise.resolve();
+    const open = this.#asking.get(cluster);
+    if (open !== undefined) return open.now;
+    const now = cluster.channel.call(FleetService.listClusters, { localOnly: true }, { timeoutMs: REPORT_TIMEOUT_MS }).then((answer) => {
+      this.#asking.delete(cluster);
+      if (isProblem<CallFailure>(answer)) return;
+      if (answer.list !== undefined) this.adopt(listOfMessage(answer.list), `cluster ${cluster.id}`);
+      const revision = this.all.reduce(
+        (newest, { report }) => (report !== undefined && report.revision > newest ? report.revision : newest),
+        0n,
+      );
+      if (answer.reports[0] !== undefined) cluster.reported(answer.reports[0], revision);
+    });
+    this.#asking.set(cluster, { now });
+    return now;
+  }
+
+  #warnOfFleet({ fleetId }: FleetList, source: string): void {
+    if (this.#otherFleets.has(fleetId) || this.#otherFleets.size >= CLUSTERS_MAX) return;
+    this.#otherFleets.add(fleetId);
+    this.#parts.log.error({ source, fleetId }, 'a cluster belongs to another fleet, and its list is ignored: check --clusters');
+  }
+
+  #healthChanged(cluster: ClusterRoute): void {
+    void this.#ask(cluster);
+    this.#changed();
+  }
+
+  #changed(): void {
+    this.#divide();
+    for (const listener of [...this.#listeners]) listener();
+  }
+
+  #divide(): void {
+    this.#rotations.any.update(this.#shares(() => true));
+    this.#rotations.own.update(this.#shares(({ entry }) => !entry.isForeign));
+  }
+
+  #shares(counts: (cluster: ClusterRoute) => boolean): (readonly [ClusterRoute, number])[] {
+    const open = this.all.filter((cluster) => counts(cluster) && cluster.candidate !== undefined);
+    const shares = sharesOf(open.flatMap(({ candidate }) => candidate ?? []));
+    return open.map((cluster, index) => [cluster, shares[index] ?? 0]);
+  }
+}

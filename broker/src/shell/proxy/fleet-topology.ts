@@ -1,0 +1,107 @@
+/** Shows the brokers of all clusters as those of one, for clients that ask for the topology. */
+import {
+  GatewayService,
+  Partition_PartitionBrokerHealth as Health,
+  Partition_PartitionBrokerRole as Role,
+  type TopologyResponse,
+} from '@millrace/proto/gateway';
+import { partitionNumber } from '../../core/protocol/key.ts';
+import { isProblem } from '../../core/protocol/problem.ts';
+import type { CallFailure } from '../fleet/channel.ts';
+import type { Cancel, Timers } from '../platform/timers.ts';
+import type { BrokerView, TopologyView } from '../service/gateway-context.ts';
+import { brokerVersion } from '../version.ts';
+import type { Clusters, ProxiedCluster } from './clusters.ts';
+
+/** The clusters are asked this often, and after each change of the list or of their health, ms. */
+const ASK_MS = 5000;
+/** A broker is shown with this times its cluster id, plus its node id. */
+const NODES_PER_CLUSTER = 1000;
+
+/** Partitions have the numbers that keys have. Those of a cluster that is not up are shown as dead. */
+export class FleetTopology implements TopologyView {
+  readonly version = brokerVersion;
+  /** A proxy is no broker. */
+  readonly nodeId = -1;
+  readonly #clusters: Clusters;
+  readonly #answers = new WeakMap<ProxiedCluster, TopologyResponse>();
+  readonly #asking = new Map<ProxiedCluster, Promise<void>>();
+  readonly #stopListening: Cancel;
+  #cancelTimer: Cancel;
+
+  constructor(clusters: Clusters, timers: Timers) {
+    this.#clusters = clusters;
+    this.#stopListening = clusters.onChange(() => void this.refresh());
+    const ask = (): void => {
+      this.#cancelTimer = timers.schedule(ASK_MS, ask);
+      void this.refresh();
+    };
+    this.#cancelTimer = timers.schedule(ASK_MS, ask);
+  }
+
+  get clusterId(): number {
+    return this.#clusters.list?.keyClusterId ?? 0;
+  }
+
+  get clusterSize(): number {
+    return this.#known.reduce((sum, { clusterSize }) => sum + clusterSize, 0);
+  }
+
+  get partitionCount(): number {
+    return this.#known.reduce((sum, { partitionsCount }) => sum + partitionsCount, 0);
+  }
+
+  /** The lowest one. */
+  get replicationFactor(): number {
+    const factors = this.#known.map(({ replicationFactor }) => replicationFactor);
+    return factors.length === 0 ? 0 : Math.min(...factors);
+  }
+
+  brokers(): readonly BrokerView[] {
+    return this.#clusters.all.flatMap((cluster) => {
+      const alive = cluster.health === 'up';
+      return (this.#answers.get(cluster)?.brokers ?? []).map(({ nodeId, host, port, version, partitions }) => ({
+        nodeId: cluster.id * NODES_PER_CLUSTER + nodeId,
+        host,
+        internalPort: port,
+        gatewayAddress: '',
+        version,
+        alive,
+        partitions: partitions.map(({ partitionId, role, health }) => ({
+          id: partitionNumber(cluster.id, partitionId),
+          role: role === Role.LEADER ? 'leader' : role === Role.FOLLOWER ? 'follower' : 'inactive',
+          health: !alive || health === Health.DEAD ? 'dead' : health === Health.HEALTHY ? 'healthy' : 'unhealthy',
+          term: 0,
+          reason: cluster.unavailable?.problem ?? '',
+        })),
+      }));
+    });
+  }
+
+  async askBrokers(): Promise<readonly BrokerView[]> {
+    await this.refresh();
+    return this.brokers();
+  }
+
+  /** Resolves when the clusters that are up have answered or failed. */
+  async refresh(): Promise<void> {
+    for (const cluster of this.#clusters.all)
+      if (cluster.health === 'up' && !this.#asking.has(cluster)) this.#asking.set(cluster, this.#ask(cluster));
+    await Promise.all(this.#asking.values());
+  }
+
+  close(): void {
+    this.#stopListening();
+    this.#cancelTimer();
+  }
+
+  get #known(): readonly TopologyResponse[] {
+    return this.#clusters.all.flatMap((cluster) => this.#answers.get(cluster) ?? []);
+  }
+
+  async #ask(cluster: ProxiedCluster): Promise<void> {
+    const answer = await cluster.channel.call(GatewayService.topology, {}, { timeoutMs: ASK_MS });
+    this.#asking.delete(cluster);
+    if (!isProblem<CallFailure>(answer)) this.#answers.set(cluster, answer);
+  }
+}

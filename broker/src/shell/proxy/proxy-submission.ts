@@ -1,0 +1,106 @@
+/** The way of a command through a proxy: routing, time-out and counting. The cluster checks the request and the caller's limits. */
+import { isNotHome } from '../../core/protocol/fleet-refusals.ts';
+import { isProblem } from '../../core/protocol/problem.ts';
+import { status } from '../../core/protocol/status.ts';
+import { forwardedRpc } from '../fleet/forwarded-commands.ts';
+import type { Cancel } from '../platform/timers.ts';
+import type { Caller } from '../service/authorization/caller.ts';
+import type { CommandRpc } from '../service/command-rpc.ts';
+import type { ServiceContext } from '../service/gateway-context.ts';
+import { type Refusal, refuse } from '../service/refusal.ts';
+import { durationMs } from '../service/request-fields.ts';
+import type { CommandCaller, WrittenCommand } from '../service/submit.ts';
+import { sendAnywhere } from './anywhere.ts';
+import type { Clusters, ForwardOptions, ProxiedCluster } from './clusters.ts';
+import { inEveryCluster } from './everywhere.ts';
+
+interface ProxyContext extends ServiceContext {
+  readonly clusters: Clusters;
+}
+
+/** One command on its way to a cluster. It is answered exactly once. */
+export class ProxySubmission<Request, Response> implements ForwardOptions {
+  readonly caller: Caller | undefined;
+  readonly actor: string | undefined;
+  readonly #rpc: CommandRpc<Request, Response>;
+  readonly #context: ProxyContext;
+  readonly #request: Request;
+  readonly #asker: CommandCaller<Response>;
+  readonly #index: number | undefined;
+  #startedMs = 0;
+  #cancelTimeout: Cancel | undefined;
+  #isAnswered = false;
+
+  constructor(
+    rpc: CommandRpc<Request, Response>,
+    context: ProxyContext,
+    request: Request,
+    asker: CommandCaller<Response>,
+    index: number | undefined,
+  ) {
+    this.caller = asker.caller;
+    this.actor = asker.actor;
+    this.#rpc = rpc;
+    this.#context = context;
+    this.#request = request;
+    this.#asker = asker;
+    this.#index = index;
+  }
+
+  get isOver(): boolean {
+    return this.#isAnswered || this.#asker.isOver === true;
+  }
+
+  start(): void {
+    if (this.#index === undefined) this.#startTimeout();
+    const [rpc, request, { clusters }] = [this.#rpc, this.#request, this.#context];
+    if (rpc.keyOf !== undefined) return this.#sendTo(() => clusters.ofKey(rpc.keyOf(request)));
+    const merge = forwardedRpc(rpc)?.everywhere;
+    if (merge !== undefined) return void this.#sendEverywhere(merge);
+    if (rpc.operation.routing === 'home') return this.#sendTo(() => clusters.home());
+    sendAnywhere(clusters, rpc, request, this, this.#end);
+  }
+
+  /** If the list of this proxy is out of date, the command is routed once more with the newest one. */
+  #sendTo(find: () => ProxiedCluster | Refusal, isListNew = false): void {
+    const again = (): void => void this.#context.clusters.refresh().then(() => this.isOver || this.#sendTo(find, true));
+    const cluster = find();
+    if (isProblem<Refusal>(cluster)) return isListNew ? this.#end(cluster, undefined) : again();
+    cluster.forward(this.#rpc, this.#request, this, (result, written) => {
+      const isMoved = isProblem<Refusal>(result) && result.code === status.FAILED_PRECONDITION && isNotHome(result.problem);
+      if (!isMoved) this.#end(result, written);
+      else if (isListNew) this.#end(refuse(status.UNAVAILABLE, 'the home of the fleet is changing; repeat the call'), undefined);
+      else again();
+    });
+  }
+
+  async #sendEverywhere(merge: (responses: readonly Response[]) => Response): Promise<void> {
+    const responses = await inEveryCluster<Response>(
+      this.#context.clusters,
+      (cluster) => new Promise((resolve) => cluster.forward(this.#rpc, this.#request, this, resolve)),
+    );
+    this.#end(isProblem<Refusal>(responses) ? responses : merge(responses), undefined);
+  }
+
+  #startTimeout(): void {
+    const { commandTimeout, timers, clock } = this.#context;
+    this.#startedMs = clock.monotonicMs();
+    const resultTimeout = this.#rpc.resultTimeoutOf?.(this.#request) ?? 0n;
+    const timeoutMs = resultTimeout > 0n ? durationMs(resultTimeout) : commandTimeout.delayMs;
+    const expire = (): void =>
+      this.#end(refuse(status.DEADLINE_EXCEEDED, `no answer within ${timeoutMs} ms; the command may still take effect`), undefined);
+    this.#cancelTimeout = timeoutMs === commandTimeout.delayMs ? commandTimeout.schedule(expire) : timers.schedule(timeoutMs, expire);
+    this.#asker.waits?.(timeoutMs);
+  }
+
+  readonly #end = (result: Response | Refusal, written: WrittenCommand | undefined): void => {
+    if (this.#isAnswered) return;
+    this.#isAnswered = true;
+    if (this.#index === undefined) {
+      const { metrics, clock } = this.#context;
+      this.#cancelTimeout?.();
+      metrics.method(this.#rpc.name).ended(isProblem<Refusal>(result) ? result.code : status.OK, clock.monotonicMs() - this.#startedMs);
+    }
+    this.#asker.answer(result, written, this.#index);
+  };
+}

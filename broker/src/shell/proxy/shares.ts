@@ -1,0 +1,75 @@
+/** Divides new work among the clusters that can take it. */
+
+/** The share of a cluster that has returned grows to its full size in this time, ms. */
+export const RAMP_MS = 30_000;
+
+/** A cluster that is active and up. */
+export interface Candidate {
+  readonly weight: number;
+  /** Whether it is at the site of the proxy. */
+  readonly isNear: boolean;
+  /** From 0 to 1: how much of its full share it gets. */
+  readonly ramp: number;
+  /** It has no leader, or may lack deployments. */
+  readonly isDoubtful: boolean;
+}
+
+/**
+ * Returns the share of each candidate. They add up to 1. The first group that has a member gets all: those of the own
+ * site, the others, those with the weight 0, the doubtful ones. What a growing share leaves goes to the clusters at full
+ * size in the first group that has one.
+ */
+export function sharesOf(candidates: readonly Candidate[]): number[] {
+  const first = byWeight(candidates, () => true);
+  const ramped = first.map((share, index) => share * (candidates[index]?.ramp ?? 0));
+  const left = 1 - sum(ramped);
+  const steady = byWeight(candidates, (candidate) => candidate.ramp >= 1 && rankOf(candidate) < 2);
+  if (sum(steady) === 0) return sum(ramped) === 0 ? first : ramped.map((share) => share / sum(ramped));
+  return ramped.map((share, index) => share + left * (steady[index] ?? 0));
+}
+
+function rankOf({ weight, isNear, isDoubtful }: Candidate): number {
+  if (isDoubtful) return 3;
+  return weight === 0 ? 2 : Number(!isNear);
+}
+
+function byWeight(candidates: readonly Candidate[], counts: (candidate: Candidate) => boolean): number[] {
+  const best = Math.min(...candidates.filter(counts).map(rankOf));
+  const weights = candidates.map((candidate) => (counts(candidate) && rankOf(candidate) === best ? candidate.weight || 1 : 0));
+  const total = sum(weights) || 1;
+  return weights.map((weight) => weight / total);
+}
+
+function sum(numbers: readonly number[]): number {
+  return numbers.reduce((total, one) => total + one, 0);
+}
+
+/** Chooses by share, evenly spread: the smooth weighted round robin of nginx. */
+export class Rotation<T> {
+  readonly #credits = new Map<T, number>();
+  #shares: readonly (readonly [T, number])[] = [];
+
+  /** Members that stay keep their place in the turn. */
+  update(shares: readonly (readonly [T, number])[]): void {
+    this.#shares = shares.filter(([, share]) => share > 0);
+    for (const member of this.#credits.keys()) if (this.shareOf(member) === 0) this.#credits.delete(member);
+  }
+
+  shareOf(member: T): number {
+    return this.#shares.find(([one]) => one === member)?.[1] ?? 0;
+  }
+
+  next(): T | undefined {
+    let chosen: T | undefined;
+    let highest = Number.NEGATIVE_INFINITY;
+    for (const [member, share] of this.#shares) {
+      const credit = (this.#credits.get(member) ?? 0) + share;
+      this.#credits.set(member, credit);
+      if (credit <= highest) continue;
+      chosen = member;
+      highest = credit;
+    }
+    if (chosen !== undefined) this.#credits.set(chosen, highest - 1);
+    return chosen;
+  }
+}
