@@ -1,0 +1,66 @@
+/** Tests who owns a text, and who is asked before. */
+import { expect, test } from 'vitest';
+import { verdict, verdictOf } from './claim.ts';
+import { formerOwnersOf, ownerOf, settled, type TextHolders, withEra } from './text-owner.ts';
+
+const TEXTS = Array.from({ length: 4_000 }, (_, index) => `order-${index}`);
+
+function changed(before: TextHolders | undefined, ...states: readonly string[]): TextHolders {
+  const clusters = states.map((state, id) => ({ id, state, isForeign: false, formerSets: before?.clusters[id]?.formerSets ?? [] }));
+  return withEra(before, { era: before?.era ?? 1, clusters });
+}
+
+function allSettled(list: TextHolders): TextHolders {
+  return list.clusters.reduce((next, { id }) => settled(next, id, list.era), list);
+}
+
+test('the owners of texts never change from build to build', () => {
+  const list = changed(undefined, ...Array<string>(16).fill('active'));
+  expect(['', 'a', 'order-1', 'ü', '😀', '\ud83d', '\ufffd'].map((text) => ownerOf(list, text))).toMatchInlineSnapshot(`
+    [
+      3,
+      0,
+      6,
+      2,
+      11,
+      7,
+      7,
+    ]
+  `);
+});
+
+test('clusters share the texts evenly, and a drain moves and asks about only those of its cluster', () => {
+  const before = allSettled(changed(undefined, 'active', 'active', 'active', 'active'));
+  const after = changed(before, 'active', 'draining', 'active', 'active');
+  for (const { id } of before.clusters)
+    expect(Math.abs(TEXTS.filter((text) => ownerOf(before, text) === id).length - 1_000)).toBeLessThan(100);
+  const moved = TEXTS.filter((text) => ownerOf(after, text) !== ownerOf(before, text));
+  expect(moved).toEqual(TEXTS.filter((text) => ownerOf(before, text) === 1));
+  expect(TEXTS.filter((text) => formerOwnersOf(after, text).length > 0)).toEqual(moved);
+  expect(after.era).toBe(before.era + 1);
+  expect(settled(after, 1, before.era)).toBe(after);
+});
+
+test('founders are asked about every text but one that names its cluster, and a lost cluster about none', () => {
+  const founded = changed(undefined, 'active', 'active');
+  expect(formerOwnersOf(founded, 'x')).toEqual([1 - ownerOf(founded, 'x')]);
+  expect([ownerOf(founded, '@1:x'), formerOwnersOf(founded, '@1:x')]).toEqual([1, []]);
+  const drained = changed(founded, 'active', 'draining');
+  expect([ownerOf(drained, '@1:x'), formerOwnersOf(drained, '@1:x')]).toEqual([0, [1]]);
+  expect(formerOwnersOf(changed(drained, 'active', 'lost'), '@1:x')).toEqual([]);
+});
+
+test('after many changes, a cluster is still asked about what it owned first', () => {
+  let list = changed(undefined, ...Array<string>(12).fill('active'));
+  for (let count = 2; count <= 12; count++)
+    list = changed(list, ...Array.from({ length: 12 }, (_, id) => (id > 0 && id < count ? 'draining' : 'active')));
+  list = changed(list, 'draining', 'active');
+  expect(list.clusters[0]?.formerSets.length).toBeLessThan(9);
+  expect(TEXTS.every((text) => formerOwnersOf(list, text).includes(0))).toBe(true);
+});
+
+test('a verdict that a refusal only quotes is none', () => {
+  const { problem } = verdict('notHeld');
+  expect(verdictOf(`Command 'CREATE' rejected with code 'INVALID_STATE': ${problem}`)).toBe('notHeld');
+  expect(verdictOf(`Command 'CREATE' rejected with code 'INVALID_STATE': Expected process '${problem}'`)).toBeUndefined();
+});
