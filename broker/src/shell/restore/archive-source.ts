@@ -75,12 +75,18 @@ export async function archiveSource(store: ArchiveStore, point: RestorePoint): P
 
 function earlyEnds(timeline: TimelineCatalogue): readonly string[] {
   const newestMs = newestOf(timeline);
-  return timeline.partitions.flatMap(({ partitionId, runs }) => {
-    const { untilMs = newestMs } = runs.findLast(({ bases }) => bases.length > 0) ?? {};
+  return timeline.partitions.flatMap(({ partitionId, runs, addedMs }) => {
+    const run = runs.findLast(({ bases }) => bases.length > 0);
+    const untilMs = run === undefined ? newestMs : endOf(run, addedMs);
     return untilMs < newestMs - USUAL_LOSS_MS
       ? `partition ${partitionId} ends at ${timeText(untilMs)}, and the archive at ${timeText(newestMs)}`
       : [];
   });
+}
+
+/** The first chunk of an added partition may have no record, and so no time. */
+function endOf({ untilMs }: LogRun, addedMs: number): number {
+  return Math.max(untilMs, addedMs);
 }
 
 function newestOf({ partitions }: TimelineCatalogue): number {
@@ -123,8 +129,8 @@ async function checkEnd(store: ArchiveStore, timeline: TimelineCatalogue, firstP
     // A broker that still runs may have written a chunk and a mark since the listing.
     if (marked > last.lastPosition && !(await hasChunkUpTo(partition, last, marked)))
       throw fail(`lacks positions ${last.lastPosition + 1} to ${marked}`);
-    if (last.untilMs < newestMs - LOSS_MS_MAX)
-      throw fail(`ends at ${timeText(last.untilMs)}, and others go on until ${timeText(newestMs)}`);
+    const untilMs = endOf(last, addedMs);
+    if (untilMs < newestMs - LOSS_MS_MAX) throw fail(`ends at ${timeText(untilMs)}, and others go on until ${timeText(newestMs)}`);
   }
 }
 
