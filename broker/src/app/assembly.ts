@@ -10,6 +10,7 @@ import type { ClusterConnection } from '../shell/cluster/cluster-connection.ts';
 import type { Member } from '../shell/cluster/member.ts';
 import type { Exporting } from '../shell/exporters/exporting.ts';
 import type { OpenChannel } from '../shell/fleet/channel.ts';
+import type { FleetLink } from '../shell/link/fleet-link.ts';
 import type { MemberCredentials } from '../shell/peers/member-credentials.ts';
 import type { ControlledClock } from '../shell/platform/controlled-clock.ts';
 import type { HealthComponent } from '../shell/platform/health-component.ts';
@@ -38,6 +39,7 @@ interface Provided {
   management: Management;
   exporting: Exporting;
   archive: ClusterArchive;
+  fleetLink: FleetLink;
   /** Missing without `--archive`. */
   archiver: Archiver;
   /** Missing with `--read-model off`. */

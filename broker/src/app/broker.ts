@@ -11,6 +11,7 @@ import { completeParts, type OwnParts, type PublicPartition, publicPartition } f
 import { archive, lastLogChunks } from './parts/archive.ts';
 import { batchOperations, dataFolder, leaderHandOver, replicas, singleUpgrade, storage } from './parts/data.ts';
 import { exporters, readModel } from './parts/exporters.ts';
+import { fleetLink } from './parts/fleet.ts';
 import { brokerMember, clusterView, gatewayMember, knownLeaders } from './parts/member.ts';
 import { clientPorts, managementPort } from './parts/ports.ts';
 import { access, channelsOf, exposureChecks, securityFiles } from './parts/security.ts';
@@ -54,6 +55,7 @@ const BROKER: readonly Part[] = [
   storage,
   exporters,
   archive,
+  fleetLink,
   // A part that observes the replicas comes before this one.
   replicas,
   singleUpgrade,
@@ -74,6 +76,7 @@ const GATEWAY: readonly Part[] = [
   managementPort,
   knownLeaders,
   archive,
+  fleetLink,
   readModel,
   clientPorts,
   securityFiles,

@@ -7,6 +7,7 @@ import type { ServiceContext } from '../../shell/service/gateway-context.ts';
 import type { Assembly } from '../assembly.ts';
 import { portOf } from '../config/config.ts';
 import { bind, isPortInUse } from './bind.ts';
+import { fleetServices } from './fleet.ts';
 import { tlsOf } from './security.ts';
 
 /** Opens before the replicas do, so that probes get an answer during a long recovery. */
@@ -57,6 +58,7 @@ function openGrpcPort(assembly: Assembly): Promise<Gateway> {
     isMultiTenant: config.multiTenancy === 'on',
     readModel: () => assembly.find('readModel'),
     archive: assembly.get('archive'),
+    ...fleetServices(assembly),
   };
   return bind(config, 'port', (port) => openGateway({ ...options, port }));
 }

@@ -67,6 +67,8 @@ export class LocalReplicas {
   readonly featureLevel: FeatureLevel;
   /** The exporters set it before the replicas are opened. */
   exportProgress: ExportProgress = NO_EXPORTERS;
+  /** The link to other clusters sets it before the replicas are opened. */
+  fleetLink: OpenPartitionOptions['fleetLink'];
   readonly #settings: ReplicaSettings;
   readonly #openPartition: OpenPartition;
   readonly #log: Logger;
@@ -156,6 +158,7 @@ export class LocalReplicas {
       exportedPosition: () => this.exportProgress.neededAfter(id),
       levels: this.featureLevel.build.levels,
       firstLevel: () => this.featureLevel.common,
+      fleetLink: this.fleetLink,
       metrics,
     });
     if (isProblem(opened)) return opened;

@@ -5,12 +5,14 @@
  * Brokers of different releases exchange these types. So a row only gains optional fields, and any other change is a
  * new row with a new level. This file imports types only, which is why it may name the layers above it.
  */
+import type { ReportDetails } from '../../core/engine/fleet/report.ts';
 import { type Location } from '../../core/membership/properties.ts';
 import type { ArchiveStatus, TakenBase } from '../archive/writing/partition-archiver.ts';
 import type { Group, GroupRequest, Step } from '../cluster/groups/group-changes.ts';
 import type { GroupReport } from '../cluster/groups/group-reports.ts';
 import type { ExporterStatus } from '../exporters/exporter-thread.ts';
 import type { ExporterChange } from '../exporters/exporters.ts';
+import type { Carried, LeaderReport, LinkAddress } from '../link/member-cluster.ts';
 import type { GivenHistory } from '../read-model/copy/copied-pages.ts';
 import type { PartialAnswer } from '../read-model/local-answers.ts';
 import type { Question } from '../read-model/questions/thread-messages.ts';
@@ -114,6 +116,13 @@ export const REQUESTS = {
   takeBase: since<OfPartition, TakenBase>(1),
   /** To a leader: answers when it has seen in the archive that a time can be restored. */
   archiveUpTo: since<OfPartition & { readonly timeMs: number }, Empty>(1),
+
+  /** What the partitions that the broker leads add to the report of the cluster. */
+  fleetReports: since<ReportDetails, readonly LeaderReport[]>(2),
+  /** To a leader: commands of another cluster, in base64. */
+  linkCommands: since<{ readonly address: LinkAddress; readonly commands: string }, Carried>(2),
+  /** Another cluster may have lost commands, so the broker's partitions repeat their requests. */
+  linkReturned: since<Empty, Empty>(2),
 
   /** A query of the read model of one partition. */
   query: since<Query, QueryResult>(0),

@@ -1,4 +1,5 @@
 /** What the broker passes to a partition when it opens it, and what it gets back. */
+import type { PartitionReport, ReportDetails } from '../../core/engine/fleet/report.ts';
 import type { State } from '../../core/engine/state/state.ts';
 import type { DiskState } from '../../core/membership/properties.ts';
 import type { FeatureLevels } from '../../core/protocol/levels.ts';
@@ -138,6 +139,15 @@ export interface OpenPartitionOptions {
   outdated?(reason: string): void;
   /** Called when this replica leads and `OpenedPartition.addition` has changed. */
   partitionsChanged?(): void;
+  /** How a leader reaches the other clusters of its fleet. Default: it does not. */
+  readonly fleetLink?:
+    | {
+        /** As {@link send}, from the partition with an id to the one with a number. */
+        send(fromId: number, toNumber: number, command: AnyCommand): void;
+        /** See the effect `fleetChanged`. */
+        changed(isAwaited: boolean): void;
+      }
+    | undefined;
   /** Counters of this partition. Each becomes the metric `millrace_partition_<snake_case>`. */
   readonly metrics: Record<string, number>;
   readonly log: Logger;
@@ -178,6 +188,8 @@ export type OpenedPartition =
       activationsAnswered(): Promise<void>;
       /** What the log adds up to, as far as this replica has applied it. */
       state(): State;
+      /** What this partition adds to the report of its cluster. */
+      fleetReport?(details: ReportDetails): PartitionReport;
       /** The members of the group, as this replica knows them. */
       members(): Members;
       /** The other replicas, as this one knows them while it leads. */

@@ -1,4 +1,5 @@
 /** Opens the replica of a partition on this broker. */
+import { partitionReport } from '../../core/engine/fleet/report.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
 import { EMPTY_CONFIGURATION } from '../../core/raft/configuration.ts';
 import { openRocksStore } from '../store/rocksdb-store.ts';
@@ -55,6 +56,7 @@ export async function openPartition(
     leases: () => replica.state.jobs.leases.dueDates(),
     activationsAnswered: () => replica.dispatch.answered(),
     state: () => replica.state,
+    fleetReport: (details) => partitionReport(replica.state, engineConfigOf(options), platform.clock.nowMs(), details),
     members: () => replica.consensus.members,
     others: () => replica.consensus.handOver.others,
     handOver: (to) => replica.handOver(to),

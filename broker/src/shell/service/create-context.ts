@@ -32,6 +32,8 @@ export interface ContextOptions {
   /** Whether requests can name other tenants than the default one. Default: false. */
   readonly isMultiTenant?: boolean;
   readonly archive?: GatewayContext['archive'];
+  readonly fleet?: GatewayContext['fleet'];
+  readonly link?: GatewayContext['link'];
   /** See {@link GatewayContext.readModel}. */
   readonly readModel?: GatewayContext['readModel'];
   /** Default {@link COMMAND_TIMEOUT_MS}. */
@@ -61,6 +63,8 @@ export function createGatewayContext(options: ContextOptions, shuttingDown: Abor
     log: options.log,
     readModel: options.readModel,
     archive: options.archive,
+    fleet: options.fleet,
+    link: options.link,
   };
   return context;
 }

@@ -5,6 +5,8 @@ import type { Problem } from '../../core/protocol/problem.ts';
 import type { ClusterArchive } from '../archive/cluster-archive.ts';
 import type { BrokerView } from '../cluster/broker-view.ts';
 import type { MemberBuild } from '../cluster/upgrade/feature-level.ts';
+import type { FleetService } from '../fleet/fleet-service.ts';
+import type { FleetLink } from '../link/fleet-link.ts';
 import type { Clock } from '../platform/clock.ts';
 import type { Logger } from '../platform/logger.ts';
 import type { SameDelay } from '../platform/same-delay.ts';
@@ -52,6 +54,8 @@ export interface ServiceContext {
   readonly isMultiTenant: boolean;
   /** The history of instances. Rules that limit callers to some processes need it. */
   readonly readModel?: (() => ReadModel | undefined) | undefined;
+  /** Reads and changes the list of clusters. Undefined in tests. */
+  readonly fleet?: FleetService | undefined;
   /** Log of the broker. Undefined in tests. */
   readonly log?: Logger | undefined;
 }
@@ -62,6 +66,8 @@ export interface GatewayContext extends ServiceContext {
   readonly cluster: ClusterView;
   /** Moves the clock. Undefined unless the broker was started with a controlled clock. */
   readonly clockControl?: ClockControl | undefined;
+  /** Serves the other clusters of a fleet. Undefined in tests. */
+  readonly link?: Pick<FleetLink, 'own' | 'status'> | undefined;
   /** The archive of all partitions. Undefined in tests. */
   readonly archive?: Pick<ClusterArchive, 'status' | 'backUp'> | undefined;
 }

@@ -149,7 +149,21 @@ const rows = {
   webPage: { permission: ['read'], routing: 'local' },
   serverReflectionInfo: { permission: ['read'], routing: 'local' },
 
+  // The list of clusters. A proxy reads it, and founds the fleet at its first start.
+  listClusters: { permission: ['anyRule'], routing: 'cluster' },
+  foundFleet: { permission: ['administer', 'forward'], routing: 'cluster' },
+  addCluster: { permission: ['administer'], routing: 'cluster' },
+  setClusterWeight: { permission: ['administer'], routing: 'cluster' },
+  drainCluster: { permission: ['administer'], routing: 'cluster' },
+  activateCluster: { permission: ['administer'], routing: 'cluster' },
+  removeCluster: { permission: ['administer'], routing: 'cluster' },
+  declareClusterLost: { permission: ['administer'], routing: 'cluster' },
+  forceHome: { permission: ['administer'], routing: 'cluster' },
+
   // What proxies and other clusters call
+  inspectMember: { permission: ['forward'], routing: 'cluster' },
+  submitToMember: { permission: ['forward'], routing: 'home' },
+  carryCommands: { permission: ['forward'], routing: 'cluster' },
   forward: { permission: ['forward'], routing: 'cluster' },
   // What proxies ask of a cluster for queries and repairs. The rules for the caller behind it apply, too.
   ask: { permission: ['forward'], routing: 'all' },

@@ -87,7 +87,6 @@ function join(p: Processing, { value: { list, succession, identity, digest } }: 
   if (list.homeId === clusterId) {
     const own = { ...entry, identity, timeline: timelineOf(p.state) };
     const revision = p.nextKey();
-    if (!isHome(p)) takeHome(p, succession);
     const first = { ...withEntry(list, own), version: list.version + 1 };
     changeFleet(p, { ...fleet.codec.initial, list: first, identity, revision, knownRevision: revision });
   } else {

@@ -6,11 +6,12 @@ import { fleet } from '../../protocol/values/fleet.ts';
 import { distribute } from '../lifecycle/distribution.ts';
 import { followFleet } from '../lifecycle/linked-clusters.ts';
 import type { Processing } from '../processing.ts';
+import { timelineOf } from './membership.ts';
 
 /** On the deployment partition: changes some members, on all partitions. Returns the event. */
 export function changeFleet(p: Processing, changes: Partial<Value<'FLEET'>>): RecordOf<'FLEET'> {
   const key = p.nextKey();
-  const value = { ...(p.state.fleet.value ?? fleet.codec.initial), ...changes };
+  const value = { ...(p.state.fleet.value ?? fleet.codec.initial), ...changes, timeline: timelineOf(p.state) };
   distribute(p, 'FLEET', 'DISTRIBUTE', key, value);
   return storeFleet(p, key, value);
 }

@@ -27,6 +27,7 @@ export function refuseCreate(p: Processing): Rejection | undefined {
   const state = entryOf(value.list, clusterId)?.state;
   if (state === undefined) return noCreates(clusterId, 'was removed from its fleet');
   if (state !== 'active') return noCreates(clusterId, state === 'lost' ? 'was declared lost' : `is ${state}`);
+  if (p.state.fleet.isRestored) return noCreates(clusterId, "was restored from a backup, and waits for 'millrace clusters activate'");
   return value.isBehind ? noCreates(clusterId, 'lacks deployments of its fleet') : undefined;
 }
 

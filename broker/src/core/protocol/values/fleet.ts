@@ -47,7 +47,7 @@ const succession = shape({
 
 /**
  * FLEET: what a partition knows of its fleet. CHANGED has all of it: `list` and `succession`, which the home decides;
- * the `identity` of the own cluster; the `revision` of the home's definitions that the cluster has, and the highest one
+ * the `identity` and `timeline` of the own cluster; the `revision` of the home's definitions that the cluster has, and the highest one
  * that it has heard of (`knownRevision`); and whether it takes no creates until it has that one (`isBehind`).
  *
  * - JOIN makes a cluster a member, if its definitions still have the `digest`. ADOPT brings it a newer list.
@@ -88,6 +88,7 @@ export const fleet = valueType({
     cluster: clusterEntry,
     listVersion: int(),
     digest: text(),
+    timeline: int(),
   },
 });
 

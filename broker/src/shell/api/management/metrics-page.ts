@@ -9,6 +9,7 @@ import type { PartitionStatus } from '../../replica/partition.ts';
 import { LATENCY_BOUNDS_MS, type MethodMetrics } from '../../service/gateway-metrics.ts';
 import { addArchiveMetrics } from './archive-metrics.ts';
 import { addGroupMetrics } from './group-metrics.ts';
+import { addLinkMetrics } from './link-metrics.ts';
 import type { ManagementView, PageRequest, ProcessView } from './page-request.ts';
 import { addExporterMetrics, addProcessMetrics } from './process-metrics.ts';
 import { withoutProcessSamples } from './public-metrics.ts';
@@ -45,6 +46,7 @@ function createRegistry(view: ManagementView): Registry {
   addGroupMetrics(registry, view);
   addExporterMetrics(registry, view);
   addArchiveMetrics(registry, view);
+  addLinkMetrics(registry, view);
   addProcessMetrics(registry, view);
   addSecurityMetrics(registry, view);
   return registry;
@@ -138,6 +140,7 @@ const totals: Readonly<Record<string, { readonly name: string; readonly help: st
 
 /** Descriptions of the other numbers of a partition. */
 const gaugeHelp: Readonly<Record<string, string>> = {
+  creates: 'Creates that this broker has processed as the leader since its start, rejected ones included',
   diskFull: '1 while the disk is nearly full and new work is refused',
   replicationStopped: "1 while a follower's disk is full, so that it does not count as a replica",
   logTimeAheadSeconds: 'How far the time of the log is ahead of the clocks',

@@ -6,8 +6,10 @@ import { addJobFeed } from '../fleet/job-feed.ts';
 import { addFleetQueries } from '../fleet/queries.ts';
 import { addAdmin } from './admin.ts';
 import { addCommands } from './commands.ts';
+import { addFleet } from './fleet.ts';
 import { addRecords } from './follow-records.ts';
 import { addJobStream } from './job-stream.ts';
+import { addLink } from './link.ts';
 import { addSuspensions } from './suspensions.ts';
 
 export function addMillraceServices(server: ServiceHost, context: GatewayContext): void {
@@ -17,5 +19,7 @@ export function addMillraceServices(server: ServiceHost, context: GatewayContext
   addSuspensions(server, context);
   addRecords(server, context);
   addAdmin(server, context);
+  addFleet(server, context);
+  addLink(server, context);
   addFleetQueries(server, context);
 }

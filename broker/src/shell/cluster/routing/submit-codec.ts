@@ -122,7 +122,7 @@ export function outcomeOf(answer: Answer): Outcome {
 }
 
 /** A command in the form of a record that is not in the log yet. */
-function commandRecord(command: AnyCommand, requestId: number): AnyRecord {
+export function commandRecord(command: AnyCommand, requestId: number): AnyRecord {
   const { valueType, intent, key, value, operationReference } = command;
   const record = {
     position: 0,

@@ -7,7 +7,7 @@ import { type AnyRecord, variablesOf } from '../../../core/protocol/record.ts';
 import { JobForecast } from '../jobs/job-forecast.ts';
 import { proofOf, withCause } from './causes.ts';
 import type { DueCommands } from './due-commands.ts';
-import type { PartitionLoopParts } from './loop-parts.ts';
+import { count, type PartitionLoopParts } from './loop-parts.ts';
 import type { LoopPhase } from './loop-phase.ts';
 import type { NextBatch } from './next-batch.ts';
 import type { Outbox } from './outbox.ts';
@@ -77,7 +77,8 @@ export class CommittedCommands {
   get hasLargeModel(): boolean {
     return this.#waiting.some(
       (command) =>
-        command.valueType === 'DEPLOYMENT' && command.value.resources.some(({ resource }) => resource.length > LARGE_MODEL_BYTES),
+        (command.valueType === 'FLEET_COPY' && command.value.deployment.length > LARGE_MODEL_BYTES) ||
+        (command.valueType === 'DEPLOYMENT' && command.value.resources.some(({ resource }) => resource.length > LARGE_MODEL_BYTES)),
     );
   }
 
@@ -124,6 +125,7 @@ export class CommittedCommands {
     this.#processedPosition = command.position;
     if (step.records.length > 0) this.#recordedPosition = command.position;
     this.#stages.due.processed(command);
+    if (command.valueType === 'PROCESS_INSTANCE_CREATION') count(this.#parts.metrics, 'creates', 1);
     this.#finish(step, variablesOf(command));
     return undefined;
   }

@@ -1,5 +1,6 @@
 /** Carries out what the engine asks for besides records and answers. */
 import type { Effect } from '../../../core/engine/step.ts';
+import { PARTITIONS_PER_CLUSTER } from '../../../core/protocol/key.ts';
 import type { JobDispatch } from '../jobs/job-dispatch.ts';
 import type { OpenPartitionOptions } from '../open-options.ts';
 import type { ReplicaHealth } from '../replica-health.ts';
@@ -25,6 +26,7 @@ export class Effects {
     else if (effect.kind === 'resumed') this.#dispatch.resume();
     else if (effect.kind === 'send') this.#send(effect);
     else if (effect.kind === 'partitionsChanged') this.#options.partitionsChanged?.();
+    else if (effect.kind === 'fleetChanged') this.#options.fleetLink?.changed(effect.isAwaited);
     else if (effect.kind === 'failed') this.#health.commandFailed(effect.processInstanceKey, effect.reason);
   }
 
@@ -34,7 +36,9 @@ export class Effects {
   }
 
   #send({ partitionId, command, delayMs }: Extract<Effect, { kind: 'send' }>): void {
-    const { platform, send } = this.#options;
+    const { platform, send, fleetLink, id, number } = this.#options;
+    // Ids count from the own cluster, so those of other clusters are outside of its range.
+    if (partitionId < 1 || partitionId >= PARTITIONS_PER_CLUSTER) return fleetLink?.send(id, number - id + partitionId, command);
     if (delayMs !== undefined) return void platform.timers.schedule(delayMs, () => send(partitionId, command));
     send(partitionId, command);
     this.forwarded.sent(partitionId, command);

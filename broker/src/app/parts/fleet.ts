@@ -1,0 +1,18 @@
+/** The part that connects a broker or a gateway with the other clusters of its fleet. */
+import { FleetLink } from '../../shell/link/fleet-link.ts';
+import type { ContextOptions } from '../../shell/service/create-context.ts';
+import type { Assembly } from '../assembly.ts';
+
+/** It observes the replicas, so it comes before them. */
+export function fleetLink(assembly: Assembly): void {
+  const { config, platform, log, openChannel } = assembly.environment;
+  const link = new FleetLink({ clusterId: config.clusterId, member: assembly.get('member'), platform, log, openChannel });
+  assembly.provide('fleetLink', link);
+  assembly.onStop(() => link.close());
+}
+
+/** What the service layer needs of it. */
+export function fleetServices(assembly: Assembly): Pick<ContextOptions, 'fleet' | 'link'> {
+  const link = assembly.get('fleetLink');
+  return { fleet: link.service, link };
+}

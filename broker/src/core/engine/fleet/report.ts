@@ -1,0 +1,86 @@
+/** What one partition adds to the report of its cluster. It only reads the state, and travels between brokers as JSON. */
+import type { Value } from '../../protocol/value-types.ts';
+import { definitionKeys, definitionsDigest } from '../deployment/stored-deployments.ts';
+import { MessagesLeft, type MessagesReport } from '../messages-left.ts';
+import type { EngineConfig } from '../processing.ts';
+import type { State } from '../state/state.ts';
+import { timelineOf } from './membership.ts';
+import { startTimerKeys } from './succession.ts';
+
+/** See `Definition` in `link.proto`. */
+interface Definition {
+  readonly key: number;
+  readonly name: string;
+  readonly checksum: string;
+}
+
+/** What only the deployment partition adds, on request. */
+export interface ReportDetails {
+  readonly withKeys: boolean;
+  readonly withDefinitions: boolean;
+}
+
+export interface PartitionReport extends MessagesReport {
+  readonly fleet: Value<'FLEET'> | undefined;
+  readonly level: number;
+  /** False while the log has not named its level. */
+  readonly isUsed: boolean;
+  /** That of the cluster, if this is the deployment partition. */
+  readonly timeline: number;
+  readonly routedCount: number;
+  readonly instances: number;
+  readonly startTimers: number;
+  readonly batchOperations: number;
+  readonly keys: readonly number[];
+  readonly definitions: readonly Definition[];
+  readonly digest: string;
+}
+
+/** Each goes on with its search from one report to the next. */
+const searches = new WeakMap<State, MessagesLeft>();
+
+/** `nowMs`: milliseconds since 1970. */
+export function partitionReport(state: State, config: EngineConfig, nowMs: number, asked: ReportDetails): PartitionReport {
+  const messages = searches.get(state) ?? new MessagesLeft({ state, config });
+  searches.set(state, messages);
+  const withDefinitions = asked.withDefinitions && state.ownsDefinitions;
+  let instances = 0;
+  for (const [key] of state.definitions.table.entries()) instances += state.elements.instanceCount(key);
+  return {
+    ...messages.report(nowMs),
+    fleet: state.fleet.value,
+    level: state.partition.level,
+    isUsed: state.partition.isUsed,
+    timeline: timelineOf(state),
+    routedCount: state.routing.row?.partitionCount ?? config.firstPartitionCount,
+    instances,
+    startTimers: state.ownsDefinitions ? startTimerKeys(state).length : 0,
+    batchOperations: state.batchOperations.table.size,
+    keys: asked.withKeys && state.ownsDefinitions ? definitionKeys(state) : [],
+    definitions: withDefinitions ? definitionsOf(state) : [],
+    digest: withDefinitions ? definitionsDigest(state) : '',
+  };
+}
+
+type Stored = Pick<Value<'PROCESS'>, 'tenantId' | 'checksum' | 'deploymentKey'>;
+
+function definitionsOf({ definitions, decisions, forms, resources }: State): readonly Definition[] {
+  const of = <V extends Stored>(
+    table: { entries(): Iterable<[number, { readonly value: V }]> },
+    nameOf: (value: V) => string,
+  ): Definition[] =>
+    [...table.entries()].map(([key, { value }]) => ({
+      key,
+      name: value.tenantId === '<default>' ? nameOf(value) : `${nameOf(value)} of tenant '${value.tenantId}'`,
+      checksum: `${value.checksum} ${value.deploymentKey}`,
+    }));
+  return [
+    ...of(definitions.table, ({ bpmnProcessId, version }) => `process '${bpmnProcessId}' version ${version}`),
+    ...of(
+      decisions.requirements,
+      (graph) => `decision graph '${graph.decisionRequirementsId}' version ${graph.decisionRequirementsVersion}`,
+    ),
+    ...of(forms.table, ({ formId, version }) => `form '${formId}' version ${version}`),
+    ...of(resources.table, ({ resourceId, version }) => `resource '${resourceId}' version ${version}`),
+  ].sort((left, right) => left.key - right.key);
+}

@@ -1,0 +1,44 @@
+/** Metrics of the link to the other clusters of a fleet. A broker that is in no fleet has no samples. */
+import { Counter, Gauge, type Registry } from 'prom-client';
+import type { ManagementView } from './page-request.ts';
+
+const counters = {
+  sent: ['commands_sent', 'Commands that another cluster has taken from this broker'],
+  dropped: ['commands_dropped', 'Commands for another cluster that were dropped, and that their partitions repeat'],
+  failures: ['failures', 'Calls with commands for another cluster that have failed'],
+} as const;
+
+const gauges = {
+  queuedBytes: ['queued_bytes', 'Bytes of the commands that wait for another cluster'],
+  up: ['up', '1 while another cluster answers and is the one that the list means; only the leader of partition 1 has it'],
+  behind: ['behind', '1 while another cluster lacks deployments; only the leader of partition 1 of the home has it'],
+} as const;
+
+export function addLinkMetrics(registry: Registry, view: ManagementView): void {
+  const samples = (member: keyof typeof counters | keyof typeof gauges): (readonly [{ cluster: string }, number])[] =>
+    (view.gateway()?.link?.status() ?? []).flatMap((status) => {
+      const value = status[member];
+      return value === undefined ? [] : [[{ cluster: String(status.clusterId) }, Number(value)] as const];
+    });
+  const common = { labelNames: ['cluster'], registers: [registry] };
+  for (const [member, [name, help]] of Object.entries(counters))
+    new Counter({
+      ...common,
+      name: `millrace_link_${name}_total`,
+      help,
+      collect() {
+        this.reset();
+        for (const [labels, value] of samples(member as keyof typeof counters)) this.inc(labels, value);
+      },
+    });
+  for (const [member, [name, help]] of Object.entries(gauges))
+    new Gauge({
+      ...common,
+      name: `millrace_link_${name}`,
+      help,
+      collect() {
+        this.reset();
+        for (const [labels, value] of samples(member as keyof typeof gauges)) this.set(labels, value);
+      },
+    });
+}

@@ -1,0 +1,93 @@
+/** Puts together all that a broker or gateway does for a fleet. While its cluster is in none, nothing runs. */
+import { isNewerList } from '../../core/protocol/fleet-list.ts';
+import type { AnyCommand } from '../../core/protocol/record.ts';
+import type { Member } from '../cluster/member.ts';
+import type { OpenChannel } from '../fleet/channel.ts';
+import type { FleetService } from '../fleet/fleet-service.ts';
+import type { Logger } from '../platform/logger.ts';
+import type { Platform } from '../platform/platform.ts';
+import { BrokerFleet } from './broker-fleet.ts';
+import { Clusters } from './clusters.ts';
+import { FleetKeeper } from './fleet-keeper.ts';
+import { answerAsLeader } from './leader-answers.ts';
+import { LinkSender } from './link-sender.ts';
+import type { Fleet, LinkStatus } from './member-cluster.ts';
+import { OwnCluster } from './own-cluster.ts';
+
+export interface FleetLinkParts {
+  readonly clusterId: number;
+  /** Its replicas must not be open yet. */
+  readonly member: Member;
+  readonly platform: Pick<Platform, 'clock' | 'timers' | 'random'>;
+  readonly log: Logger;
+  readonly openChannel: OpenChannel;
+}
+
+export class FleetLink {
+  readonly own: OwnCluster;
+  readonly service: FleetService;
+  readonly #member: Member;
+  readonly #clusters: Clusters;
+  readonly #sender: LinkSender;
+  readonly #keeper: FleetKeeper;
+  /** Who was linked with whom at the last change. */
+  #links = '';
+
+  constructor({ clusterId, member, platform, log, openChannel }: FleetLinkParts) {
+    const { replicas, requests } = member;
+    this.#member = member;
+    this.own = new OwnCluster(clusterId, member, platform.timers);
+    const clusters = new Clusters(this.own, openChannel);
+    this.#clusters = clusters;
+    this.service = new BrokerFleet(clusters, platform);
+    this.#keeper = new FleetKeeper({ clusters, platform, log, state: () => replicas.leading(1)?.state() });
+    this.#sender = new LinkSender({
+      platform,
+      log,
+      fleet: () => this.#newest(),
+      carry: (entry, address, commands) => clusters.remote(entry).carry(address, commands),
+      returned: () => replicas.repeatRequests(),
+    });
+    answerAsLeader(member, platform.clock, () => this.#keeper.problems());
+    requests.answer('linkReturned', async () => {
+      replicas.repeatRequests();
+      return {};
+    });
+    replicas.fleetLink = { send: (from, to, command) => this.#send(from, to, command), changed: (isAwaited) => this.#changed(isAwaited) };
+    replicas.observe({ roleChanged: () => this.#changed(false) });
+  }
+
+  status(): readonly LinkStatus[] {
+    return [...this.#sender.status(), ...this.#keeper.status()];
+  }
+
+  close(): void {
+    this.#keeper.close();
+    this.#sender.close();
+    this.#clusters.close();
+  }
+
+  /** A partition that was restored must not speak for the timeline that the others know. */
+  #send(fromId: number, toNumber: number, command: AnyCommand): void {
+    if (this.#member.replicas.byId.get(fromId)?.state().fleet.isRestored === false) this.#sender.send(toNumber, command);
+  }
+
+  #changed(isAwaited: boolean): void {
+    this.#keeper.wake(isAwaited);
+    const list = this.#newest()?.list;
+    const links = list?.clusters.map(({ id, identity, joinedAt }) => `${id} ${identity} ${joinedAt}`).join() ?? '';
+    if (list === undefined || links === this.#links) return;
+    this.#links = links;
+    this.#clusters.keepOnly(list);
+    this.#member.replicas.repeatRequests();
+  }
+
+  #newest(): Fleet | undefined {
+    let newest: Fleet | undefined;
+    for (const replica of this.#member.replicas.byId.values()) {
+      const { value } = replica.state().fleet;
+      if (value !== undefined && isNewerList(value.list, newest?.list)) newest = value;
+    }
+    return newest;
+  }
+}

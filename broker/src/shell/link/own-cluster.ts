@@ -1,0 +1,162 @@
+/** The cluster of this broker or gateway, as its fleet sees it. It asks the leaders of the partitions, wherever they are. */
+import type { ClusterReport } from '@millrace/proto/v1/fleet';
+import type { ReportDetails } from '../../core/engine/fleet/report.ts';
+import { isNewerList } from '../../core/protocol/fleet-list.ts';
+import { isProblem } from '../../core/protocol/problem.ts';
+import type { AnyCommand, AnyRecord } from '../../core/protocol/record.ts';
+import { status } from '../../core/protocol/status.ts';
+import type { Member } from '../cluster/member.ts';
+import { raiseLevelCommand } from '../cluster/upgrade/raise-level.ts';
+import type { Timers } from '../platform/timers.ts';
+import { type Refusal, recordOrRefusal, refuse } from '../service/refusal.ts';
+import type { Fleet, Inspection, LeaderReport, LinkAddress, MemberCluster } from './member-cluster.ts';
+import { NO_LEADERS } from './remote-cluster.ts';
+
+/** A leader that is slower is left out of a report, so that the cluster does not seem silent. Milliseconds. */
+const REPORT_MS = 400;
+/** Time-out of all else, in milliseconds. */
+const ANSWER_MS = 4_000;
+
+export class OwnCluster implements MemberCluster {
+  readonly id: number;
+  readonly #member: Member;
+  readonly #timers: Timers;
+
+  constructor(id: number, member: Member, timers: Timers) {
+    this.id = id;
+    this.#member = member;
+    this.#timers = timers;
+  }
+
+  async inspect({ withKeys = false, withDefinitions = false }: Partial<ReportDetails> = {}): Promise<Inspection | Refusal> {
+    const { usable, requests, replicas, clusterIdentity, addresses } = this.#member;
+    const isDetailed = withKeys || withDefinitions;
+    const ids = usable.all.map(({ id }) => id);
+    const leaders = new Set(ids.flatMap((id) => this.#leaderOf(id) ?? []));
+    const answers = await Promise.all(
+      [...leaders].map((leader) => requests.ask(leader, 'fleetReports', { withKeys, withDefinitions }, isDetailed ? ANSWER_MS : REPORT_MS)),
+    );
+    // A former leader may not know of its successor yet.
+    const all = answers.flatMap((answer) => (isProblem(answer) ? [] : answer)).sort((left, right) => right.term - left.term);
+    const reports = ids.flatMap((id) => all.find(({ partitionId }) => partitionId === id) ?? []);
+    const first = reports.find(({ partitionId }) => partitionId === 1);
+    let fleet = first?.fleet;
+    for (const { fleet: one } of first === undefined ? reports : [])
+      if (one !== undefined && isNewerList(one.list, fleet?.list)) fleet = one;
+    if (reports.length === 0) return refuse(status.UNAVAILABLE, NO_LEADERS);
+    if (first === undefined && (isDetailed || fleet === undefined))
+      return refuse(status.UNAVAILABLE, 'partition 1 has no leader that answers');
+    const others = this.#member.otherBrokers().map(({ gatewayAddress }) => gatewayAddress);
+    return {
+      report: this.#reportOf(ids, reports, fleet, first),
+      fleet,
+      origin: clusterIdentity ?? replicas.folder?.id ?? '',
+      addresses: others.length === 0 ? [] : [addresses.gateway, ...others].filter((address) => address !== ''),
+      leaders: reports.map(({ partitionId, term }) => `${partitionId}:${term}`).join(),
+      owedClusters: [...new Set(reports.flatMap(({ owed }) => owed))],
+      keys: first?.keys ?? [],
+      definitions: first?.definitions ?? [],
+      digest: first?.digest ?? '',
+    };
+  }
+
+  async submit(command: AnyCommand): Promise<Fleet | Refusal> {
+    const refusal = command.intent === 'JOIN' ? await this.#fixLevel() : undefined;
+    const answer = refusal ?? (await this.#process(command));
+    return isProblem(answer) ? answer : (answer.value as Fleet);
+  }
+
+  /** A partition writes its level with its first command, and takes none of a higher level before. So all are told now. */
+  async #fixLevel(): Promise<Refusal | undefined> {
+    const seen = await this.inspect();
+    if (isProblem(seen)) return seen;
+    const raised = await this.#process(raiseLevelCommand(seen.report.level));
+    if (isProblem(raised)) return raised;
+    this.#member.replicas.featureLevel.learn(seen.report.level);
+    return undefined;
+  }
+
+  /** A new cluster begins at the level that all its members support. */
+  #levelOf({ level, isUsed }: LeaderReport): number {
+    return isUsed ? level : this.#member.replicas.featureLevel.common;
+  }
+
+  #process(command: AnyCommand): Promise<AnyRecord | Refusal> {
+    const partition = this.#member.usable.all[0];
+    if (partition?.id !== 1) return Promise.resolve(refuse(status.UNAVAILABLE, 'partition 1 is not open yet'));
+    return new Promise((resolve) => {
+      const cancel = this.#timers.schedule(ANSWER_MS, () => resolve(refuse(status.UNAVAILABLE, 'partition 1 has not answered in time')));
+      // A cluster that is overloaded must still be drained, and must not fall behind with the deployments.
+      void partition.submit(command, { exempt: true }).then((answer) => {
+        cancel();
+        const record = recordOrRefusal(answer);
+        if (!isProblem(record)) resolve(record);
+        else resolve(answer.kind === 'record' ? refuse(record.code, answer.record.rejectionReason) : record);
+      });
+    });
+  }
+
+  /** Hands commands of another cluster to the leader of their partition. */
+  async carry(address: LinkAddress, commands: Buffer): Promise<object | Refusal> {
+    const leader = this.#leaderOf(address.partitionId);
+    if (leader === undefined) return refuse(status.UNAVAILABLE, `partition ${address.partitionId} has no leader`);
+    const answer = await this.#member.requests.ask(leader, 'linkCommands', { address, commands: commands.toString('base64') }, ANSWER_MS);
+    if (isProblem(answer)) return refuse(status.UNAVAILABLE, answer.problem);
+    return answer.refusal === undefined ? {} : refuse(answer.refusal.code, answer.refusal.text);
+  }
+
+  /** Makes all partitions repeat their requests now, because another cluster may have lost them. */
+  repeatRequests(): void {
+    const { requests, usable } = this.#member;
+    for (const leader of new Set(usable.all.flatMap(({ id }) => this.#leaderOf(id) ?? [])))
+      void requests.ask(leader, 'linkReturned', {}, ANSWER_MS);
+  }
+
+  #leaderOf(partitionId: number): string | undefined {
+    const { replicas, nodeId } = this.#member;
+    if (replicas.leading(partitionId) !== undefined) return String(nodeId);
+    const claims = this.#member
+      .otherBrokers()
+      .flatMap((broker) =>
+        broker.partitions.flatMap(({ id, role, term }) =>
+          broker.alive && id === partitionId && role === 'leader' ? { broker, term } : [],
+        ),
+      );
+    return claims.sort((left, right) => right.term - left.term)[0]?.broker.nodeId.toString();
+  }
+
+  #reportOf(
+    ids: readonly number[],
+    reports: readonly LeaderReport[],
+    fleet: Fleet | undefined,
+    first: LeaderReport | undefined,
+  ): ClusterReport {
+    const sum = (read: (report: LeaderReport) => number): number => reports.reduce((total, report) => total + read(report), 0);
+    const lowest = (read: (report: LeaderReport) => number | undefined): number => Math.min(...reports.map((report) => read(report) ?? 0));
+    const silentPartitions = ids.filter((id) => !reports.some(({ partitionId }) => partitionId === id));
+    return {
+      clusterId: this.id,
+      identity: fleet?.identity ?? '',
+      timeline: BigInt((first ?? fleet)?.timeline ?? 0),
+      level: this.#levelOf(first ?? (reports[0] as LeaderReport)),
+      partitionCount: ids.length,
+      routedPartitionCount: lowest(({ routedCount }) => routedCount),
+      silentPartitions,
+      listVersion: lowest((report) => report.fleet?.list.version),
+      revision: BigInt(lowest((report) => report.fleet?.revision)),
+      instancesPerSecond: sum(({ instancesPerSecond }) => instancesPerSecond),
+      backlog: BigInt(sum(({ backlog }) => backlog)),
+      left: {
+        instances: BigInt(sum(({ instances }) => instances)),
+        messages: BigInt(sum(({ bufferedMessages }) => bufferedMessages)),
+        ids: BigInt(sum(({ requestIds }) => requestIds)),
+        deliveries: BigInt(sum(({ deliveries }) => deliveries)),
+        startTimers: BigInt(sum(({ startTimers }) => startTimers)),
+        batchOperations: BigInt(sum(({ batchOperations }) => batchOperations)),
+      },
+      problems: [...(first?.problems ?? [])],
+      settledEra: silentPartitions.length > 0 ? 0 : lowest(({ settledEra }) => settledEra),
+      uninformedClusters: [...new Set(reports.flatMap(({ behind }) => behind))],
+    };
+  }
+}
