@@ -13,6 +13,8 @@ import type { CommandCaller, WrittenCommand } from '../service/submit.ts';
 import { sendAnywhere } from './anywhere.ts';
 import type { Clusters, ForwardOptions, ProxiedCluster } from './clusters.ts';
 import { inEveryCluster } from './everywhere.ts';
+import { subjectOf } from './texts/subject.ts';
+import { TextCall } from './texts/text-call.ts';
 
 interface ProxyContext extends ServiceContext {
   readonly clusters: Clusters;
@@ -58,7 +60,9 @@ export class ProxySubmission<Request, Response> implements ForwardOptions {
     const merge = forwardedRpc(rpc)?.everywhere;
     if (merge !== undefined) return void this.#sendEverywhere(merge);
     if (rpc.operation.routing === 'home') return this.#sendTo(() => clusters.home());
-    sendAnywhere(clusters, rpc, request, this, this.#end);
+    const subject = subjectOf(rpc, request);
+    if (subject === undefined) sendAnywhere(clusters, rpc, request, this, this.#end);
+    else new TextCall(this.#context, rpc, request, subject, this).start(this.#end);
   }
 
   /** If the list of this proxy is out of date, the command is routed once more with the newest one. */
