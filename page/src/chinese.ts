@@ -7,6 +7,23 @@ export const chinese = {
   continued: '已继续',
   'Cancel {n} instances': '取消 {n} 个实例',
   cancelled: '已取消',
+  suspended: '已挂起',
+  Suspended: '已挂起',
+  Suspend: '挂起',
+  'Suspend…': '挂起…',
+  'Resume…': '恢复…',
+  Reason: '原因',
+  'Suspend {name}': '挂起 {name}',
+  'Resume {name}': '恢复 {name}',
+  'Suspended since {time}': '自 {time} 起挂起',
+  'Suspended with its process or a caller': '随其流程或调用方挂起',
+  'What was kept meanwhile takes effect in its order.': '期间保留的内容将按原顺序生效。',
+  'The instance and all that it called stand still. Timers, messages and results of running jobs are kept until the resume.':
+    '该实例及其调用的所有实例将暂停。定时器、消息和运行中作业的结果会保留到恢复时。',
+  'All instances of all versions stand still, also new ones. Timers, messages and results of running jobs are kept until the resume.':
+    '所有版本的实例（包括新实例）将暂停。定时器、消息和运行中作业的结果会保留到恢复时。',
+  'Workers get no jobs of this type until the resume. Running jobs may finish.':
+    '恢复之前，Worker 不会获得此类型的作业。运行中的作业可以完成。',
   'Migrate {n} instances': '迁移 {n} 个实例',
   'Delete {n} instances': '删除 {n} 个实例',
   deleted: '已删除',

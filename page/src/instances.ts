@@ -11,6 +11,7 @@ const OF_STATE: Readonly<Record<State, InstanceFilter>> = {
   running: { state: 'ACTIVE', hasIncident: false },
   retrying: { state: 'ACTIVE', hasIncident: false, hasRetriesLeft: true },
   incident: { state: 'ACTIVE', hasIncident: true },
+  suspended: { state: 'SUSPENDED' },
   completed: { state: 'COMPLETED' },
   cancelled: { state: 'TERMINATED' },
 };

@@ -19,7 +19,7 @@ const SEEDS = Number(process.env['SEEDS'] ?? 15);
 
 /** Commands whose answer differs by design while an instance is suspended, and those that change the processes. */
 const NOT_SUSPENDED = /^(JOB_BATCH|USER_TASK|AD_HOC_SUB_PROCESS_INSTRUCTION|PROCESS_INSTANCE_MIGRATION|DEPLOYMENT|RESOURCE_DELETION)$/;
-const COMPARED = /PROCESS_INSTANCE |VARIABLE |JOB |INCIDENT |USER_TASK |TIMER TRIGGERED/;
+const OF_SUSPENSIONS = /^\["(SUSPENSION|HELD_COMMAND|PARTITION)"/;
 
 const { process: processCommand } = Engine.prototype;
 let heldCount = 0;
@@ -27,7 +27,8 @@ let heldCount = 0;
 /** Does in one step what operators and the leader do in several. */
 function processSuspended(this: Engine, record: AnyRecord): Step {
   const steps: Step[] = [];
-  const run = (command: AnyCommand): void => void steps.push(processCommand.call(this, { ...record, requestId: 0, ...command } as AnyRecord));
+  const run = (command: AnyCommand): void =>
+    void steps.push(processCommand.call(this, { ...record, requestId: 0, ...command } as AnyRecord));
   const { partition, definitions, suspensions } = this.state;
   if (partition.level < 2) run({ valueType: 'PARTITION', intent: 'RAISE_LEVEL', key: -1, value: { ...partition.configuration, level: 2 } });
   const processes = NOT_SUSPENDED.test(record.valueType) ? [] : [...definitions.table.entries()];
@@ -52,7 +53,7 @@ function whileSuspended<T>(run: () => Promise<T>): Promise<T> {
 /** What each step came to. Tokens that move at the same time may take turns in another order. */
 function resultsOf({ steps }: Trace): readonly string[] {
   return steps.map(({ step, status, events }) => {
-    const compared = events.map((event) => JSON.stringify(event)).filter((text) => COMPARED.test(text));
+    const compared = events.map((event) => JSON.stringify(event).replace(/\d{16}/g, 'KEY')).filter((text) => !OF_SUSPENSIONS.test(text));
     return [step, status, ...compared.sort()].join('\n');
   });
 }
@@ -75,9 +76,13 @@ test.each(Array.from({ length: SEEDS }, (_, index) => index + 1))('random model 
 
 test('commands are held in these runs, and a release that forgets them is found', async () => {
   const plain = await drawAndPlay(1, { elements: 15, commands: 20 });
+  // Later lines name jobs that are never created.
+  const beginning = { ...plain, lines: plain.lines.slice(0, 3) };
   const forget = (p: Processing, { key }: AnyRecord): void => void p.emit('HELD_COMMAND', 'RELEASED', key, {});
   heldCount = 0;
-  const broken = await withMember([heldCommandCommands, 'RELEASE', { value: forget, configurable: true }], () => whileSuspended(() => playOnOurs(plain)));
+  const broken = await withMember([heldCommandCommands, 'RELEASE', { value: forget, configurable: true }], () =>
+    whileSuspended(() => playOnOurs(beginning)),
+  );
   expect(heldCount).toBeGreaterThan(0);
-  expect(resultsOf(broken.trace)).not.toEqual(resultsOf(plain.trace));
+  expect(resultsOf(broken.trace)).not.toEqual(resultsOf(plain.trace).slice(0, 3));
 });

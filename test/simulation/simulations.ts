@@ -1,4 +1,5 @@
 /** What can be simulated: how a seed runs, what is counted, and the planted bugs that must be found. */
+
 import { Membership } from '../../broker/src/core/membership/membership.ts';
 import { Raft } from '../../broker/src/core/raft/raft.ts';
 import { plantedBugs as clusterBugs } from './brokers/planted-bugs.ts';
@@ -15,6 +16,8 @@ import { plantedBugs as replicaBugs } from './replicas/planted-bugs.ts';
 import { runSeed as runReplicas } from './replicas/world.ts';
 import { plantedBugs as restoreBugs, runPlanted as runPlantedRestore } from './restores/planted-bugs.ts';
 import { runSeed as runRestores } from './restores/world.ts';
+import { plantedBugs as suspensionBugs } from './suspensions/planted-bugs.ts';
+import { runSeed as runSuspensions } from './suspensions/world.ts';
 import { runPlanted as runPlantedUpgrade, plantedBugs as upgradeBugs } from './upgrades/planted-bugs.ts';
 import { runSeed as runUpgrades } from './upgrades/world.ts';
 
@@ -76,6 +79,11 @@ const simulations: Readonly<Record<string, Simulation>> = {
     run: (seed) => runRestores(seed),
     counts: ['commands', 'crashes', 'restores', 'movedCuts'],
     bugs: restoreBugs.map((bug) => ({ name: bug.name, plant: () => (seed) => runPlantedRestore(bug, seed) })),
+  },
+  suspensions: {
+    run: (seed) => runSuspensions(seed),
+    counts: ['held', 'crashes'],
+    bugs: suspensionBugs.map(({ name, member }) => ({ name, plant: () => (seed) => withMember(member, () => runSuspensions(seed)) })),
   },
   upgrades: {
     run: (seed) => runUpgrades(seed),

@@ -38,7 +38,9 @@ const PLACES_MAX = 1_000;
 
 /** Adds to running instances where they are. */
 export async function withPlaces(instances: readonly Instance[]): Promise<readonly ListedInstance[]> {
-  const keys = instances.filter(({ state }) => state === 'ACTIVE').map(({ processInstanceKey }) => processInstanceKey);
+  const keys = instances
+    .filter(({ state }) => state === 'ACTIVE' || state === 'SUSPENDED')
+    .map(({ processInstanceKey }) => processInstanceKey);
   if (keys.length === 0) return instances.map((instance) => ({ ...instance, places: [], isRetrying: false }));
   const filter = { processInstanceKey: { $in: keys }, state: 'ACTIVE' as const };
   const retried = { processInstanceKey: { $in: keys }, hasFailedWithRetriesLeft: true, endTime: { $exists: false } };

@@ -1,4 +1,5 @@
 /** The actions on one instance, each with a question that says what will happen. */
+
 import type { JSX } from 'preact';
 import { cancel, migrate, move, setVariable } from '../actions.ts';
 import type { Item } from '../api.ts';
@@ -8,6 +9,7 @@ import { ActionButton } from '../parts/action-button.tsx';
 import { ask } from '../parts/dialog.tsx';
 import { AROUND_OTHERS } from '../parts/instance-table.tsx';
 import { MigrationFields, readMigration } from '../parts/migration-fields.tsx';
+import { SuspendButton } from '../parts/suspension.tsx';
 import { clock, t } from '../words.ts';
 import type { Details } from './instance.tsx';
 
@@ -88,6 +90,7 @@ export function Actions({ details: { instance, elements } }: ActionsProps): JSX.
     });
   return (
     <span class="right">
+      <SuspendButton target={{ kind: 'PROCESS_INSTANCE', processInstanceKey }} isCovered={instance.state === 'SUSPENDED'} />
       <ActionButton onClick={askToMove}>{t('Move…')}</ActionButton>
       <ActionButton onClick={askToMigrate}>{t('Migrate…')}</ActionButton>
       <ActionButton onClick={() => askToCancel(instance)}>{t('Cancel…')}</ActionButton>

@@ -173,7 +173,7 @@ export function Variables({ details: { instance, variables, elements } }: Props)
                   </pre>
                 </td>
                 <td>
-                  {instance.state === 'ACTIVE' && !ended.has(variable.scopeKey) && (
+                  {(instance.state === 'ACTIVE' || instance.state === 'SUSPENDED') && !ended.has(variable.scopeKey) && (
                     <ActionButton
                       class="plain"
                       aria-label={`${t('Edit…')} ${variable.name}`}
@@ -188,7 +188,7 @@ export function Variables({ details: { instance, variables, elements } }: Props)
           </tbody>
         </table>
       )}
-      {instance.state === 'ACTIVE' && (
+      {(instance.state === 'ACTIVE' || instance.state === 'SUSPENDED') && (
         <p>
           <ActionButton class="plain" onClick={() => askForVariable(instance)}>
             {t('Add a variable…')}

@@ -116,7 +116,7 @@ function Heading({ details }: { readonly details: Details }): JSX.Element {
           ))}
         </span>
       )}
-      {instance.state === 'ACTIVE' && <Actions details={details} />}
+      {(instance.state === 'ACTIVE' || instance.state === 'SUSPENDED') && <Actions details={details} />}
     </div>
   );
 }

@@ -1,9 +1,11 @@
 /** Job types: how many jobs wait, for how long, and which workers were seen. */
+
 import type { JSX } from 'preact';
 import { link, type Query } from '../address.ts';
 import { type Page, type Statistics, search, statistics } from '../api.ts';
 import { Command, SameCommand } from '../parts/command.tsx';
 import { Pending } from '../parts/pending.tsx';
+import { SuspendButton } from '../parts/suspension.tsx';
 import { Row } from '../parts/table.tsx';
 import { terminalCommand } from '../terminal.ts';
 import { useAnswer } from '../use-answer.ts';
@@ -106,6 +108,7 @@ function TypePanel({ type }: { readonly type: string }): JSX.Element {
       <h2>
         <code>{type}</code>
       </h2>
+      <SuspendButton target={{ kind: 'JOB_TYPE', name: type }} />
       {value !== undefined && value.items.length > 0 && (
         <table class="fixed">
           <thead>

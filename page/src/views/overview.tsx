@@ -14,6 +14,7 @@ import { InstanceTable, type ListedInstance, withPlaces } from '../parts/instanc
 import { LatestActions } from '../parts/latest-actions.tsx';
 import { Pending } from '../parts/pending.tsx';
 import { Mark } from '../parts/state.tsx';
+import { SuspendedList } from '../parts/suspension.tsx';
 import { Row } from '../parts/table.tsx';
 import { figuresNow } from '../process-figures.ts';
 import { type Process, processesOf } from '../processes.ts';
@@ -292,6 +293,7 @@ export function Overview(): JSX.Element {
     <>
       <AnswerLine {...value} elements={elements} />
       <Causes {...value} elements={elements} />
+      <SuspendedList />
       <div class="split">
         <Processes processes={processes} chosen={chosen} choose={choose} />
         <LiveDiagram process={chosen} />

@@ -1,4 +1,5 @@
 /** One version of a process: its diagram with running instances or as a heat map, and the same figures as a table. */
+
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { publish, start } from '../actions.ts';
@@ -13,6 +14,7 @@ import { Diagram } from '../parts/diagram.tsx';
 import { ask, attempt } from '../parts/dialog.tsx';
 import { MigrationFields, readMigration } from '../parts/migration-fields.tsx';
 import { Pending } from '../parts/pending.tsx';
+import { SuspendButton } from '../parts/suspension.tsx';
 import { Row } from '../parts/table.tsx';
 import { figuresNow, heatMap, meanMs, type Shown } from '../process-figures.ts';
 import { terminalCommand } from '../terminal.ts';
@@ -98,6 +100,7 @@ function Heading({ definition, versions, shown }: HeadingProps): JSX.Element {
         </select>
       </label>
       <a href={link('/instances', { process: processDefinitionId })}>{t('Instances')}</a>
+      <SuspendButton target={{ kind: 'PROCESS', name: processDefinitionId, tenantId: definition.tenantId }} />
       <span class="right">
         <nav class="segments" aria-label={t('What the diagram shows')}>
           {(['now', 'passes', 'duration'] as const).map((one) => (

@@ -1,4 +1,4 @@
-/** Processor of HELD_COMMAND RELEASE: after a resume, each step gives an instance the oldest entry of its queue. */
+/** Processor of HELD_COMMAND RELEASE: after a resume, each step gives an instance the oldest entries of its queue. */
 import type { CommandIntent } from '../../protocol/command-intents.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value, ValueTypeName } from '../../protocol/value-types.ts';
@@ -10,6 +10,9 @@ import type { Processing, Processors } from '../processing.ts';
 import { suspensionOf } from '../suspension/holding.ts';
 
 type Held = Value<'HELD_COMMAND'>;
+
+/** Most entries that one step releases. */
+const RELEASED_AT_ONCE_MAX = 100;
 
 export const heldCommandCommands: Processors<'HELD_COMMAND'> = { RELEASE: release };
 
@@ -23,11 +26,22 @@ function release(p: Processing, command: RecordOf<'HELD_COMMAND'>): Rejection | 
     return undefined;
   }
   // An older entry may have waited for another suspension. It goes first, and the named one stays due.
-  const key = suspensions.firstHeldOf(named.processInstanceKey) ?? command.key;
-  const held = suspensions.held.get(key)?.value ?? named;
-  p.emit('HELD_COMMAND', 'RELEASED', key, { ...held, commandValue: new Uint8Array(0), variables: '{}' });
-  if (!p.state.partition.isBanned(held.processInstanceKey)) carryOut(p, key, held);
+  releaseOldest(p, named.processInstanceKey);
   return undefined;
+}
+
+/** What one step has held is released in one step, so that tokens take turns as they would have. */
+function releaseOldest(p: Processing, processInstanceKey: number): void {
+  const { suspensions, partition } = p.state;
+  let sourcePosition: number | undefined;
+  for (let left = RELEASED_AT_ONCE_MAX; left > 0; left--) {
+    const key = suspensions.firstHeldOf(processInstanceKey) ?? -1;
+    const held = suspensions.held.get(key)?.value;
+    sourcePosition ??= held?.sourcePosition;
+    if (held === undefined || held.sourcePosition !== sourcePosition || !p.hasRoom) return;
+    p.emit('HELD_COMMAND', 'RELEASED', key, { ...held, commandValue: new Uint8Array(0), variables: '{}' });
+    if (!partition.isBanned(processInstanceKey)) carryOut(p, key, held);
+  }
 }
 
 function carryOut(p: Processing, key: number, held: Held): void {

@@ -15,7 +15,10 @@ test.each(['COMPLETE', 'FAIL', 'THROW_ERROR'] as const)('%s needs the token of t
   cluster.pass(11);
   const [second] = cluster.activate('work', { withLease: true });
   const report = (leaseToken = '') => cluster.ask('JOB', intent, first?.key ?? -1, { leaseToken });
-  expect(report(first?.leaseToken)).toMatchObject({ rejectionType: 'INVALID_STATE', rejectionReason: expect.stringContaining('does not match') });
+  expect(report(first?.leaseToken)).toMatchObject({
+    rejectionType: 'INVALID_STATE',
+    rejectionReason: expect.stringContaining('does not match'),
+  });
   expect(report()?.rejectionReason).toContain('must be provided');
   expect(report(second?.leaseToken)?.recordType).toBe('EVENT');
 });

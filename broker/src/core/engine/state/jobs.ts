@@ -74,8 +74,8 @@ export class Jobs {
 
 interface Queue {
   readonly heap: Heap<WaitingJob>;
-  /** The keys that really wait; the heap may hold older copies. */
-  readonly waiting: PagedMap<number, true>;
+  /** The priorities of the keys that really wait; the heap may hold older copies. */
+  readonly waiting: PagedMap<number, number>;
 }
 
 /**
@@ -117,7 +117,7 @@ export class JobQueue {
     while (taken.size < max) {
       const entry = queue.heap.pop();
       if (entry === undefined) break;
-      if (queue.waiting.get(entry.key) === true) taken.set(entry.key, entry);
+      if (queue.waiting.get(entry.key) === entry.priority) taken.set(entry.key, entry);
     }
     for (const entry of taken.values()) queue.heap.push(entry);
     if (queue.waiting.size === 0 && this.#queues.size > QUEUES_KEPT) this.#queues.delete(name);
@@ -127,12 +127,12 @@ export class JobQueue {
   #add(name: string, entry: WaitingJob): void {
     let queue = this.#queues.get(name);
     if (queue === undefined) {
-      const waiting = new PagedMap<number, true>();
-      const isCurrent = ({ key }: WaitingJob): boolean => waiting.get(key) === true;
+      const waiting = new PagedMap<number, number>();
+      const isCurrent = ({ key, priority }: WaitingJob): boolean => waiting.get(key) === priority;
       queue = { heap: new Heap((a, b) => compareJobs(a, b) < 0, isCurrent), waiting };
       this.#queues.set(name, queue);
     }
-    queue.waiting.set(entry.key, true);
+    queue.waiting.set(entry.key, entry.priority);
     queue.heap.push(entry);
   }
 

@@ -1,6 +1,18 @@
 /** What each thing does while an instance, a process or a job type is suspended, and after the resume. */
 import { describe, expect, test } from 'vitest';
-import { between, definitions, extended, file, message, path, referring, serviceTask, tag, timer, withBoundary } from '../../model/testing/bpmn-xml.ts';
+import {
+  between,
+  definitions,
+  extended,
+  file,
+  message,
+  path,
+  referring,
+  serviceTask,
+  tag,
+  timer,
+  withBoundary,
+} from '../../model/testing/bpmn-xml.ts';
 import { partitionOfMessage } from '../../protocol/partition-of-message.ts';
 import { ControlledCluster } from '../testing/suspension.suite.ts';
 import { HELD_EVENTS_MAX } from './holding.ts';
@@ -185,10 +197,17 @@ describe('commands of people', () => {
   });
 
   test('a modification enters its elements, which go on after the resume', () => {
-    const steps = [tag('bpmn:startEvent', { id: 'start' }), serviceTask('work'), tag('bpmn:task', { id: 'next' }), tag('bpmn:endEvent', { id: 'end' })];
+    const steps = [
+      tag('bpmn:startEvent', { id: 'start' }),
+      serviceTask('work'),
+      tag('bpmn:task', { id: 'next' }),
+      tag('bpmn:endEvent', { id: 'end' }),
+    ];
     const { cluster, instance } = suspended(file([...steps, path('start', 'work', 'next', 'end')]));
     const activateInstructions = [{ elementId: 'next', ancestorScopeKey: -1, variableInstructions: [] }];
-    expect(cluster.ask('PROCESS_INSTANCE_MODIFICATION', 'MODIFY', instance, { processInstanceKey: instance, activateInstructions })?.intent).toBe('MODIFIED');
+    expect(
+      cluster.ask('PROCESS_INSTANCE_MODIFICATION', 'MODIFY', instance, { processInstanceKey: instance, activateInstructions })?.intent,
+    ).toBe('MODIFIED');
     expect(cluster.elements('ELEMENT_ACTIVATING').at(-1)).toBe('next');
     cluster.resume(instance);
     expect(completed(cluster)).toEqual(['start', 'next', 'end']);
@@ -198,7 +217,8 @@ describe('commands of people', () => {
     const { cluster, instance } = suspended(notified);
     publish(cluster, 1);
     cluster.deployResource('2.bpmn', new TextEncoder().encode(notified.replaceAll(/"boundary(?=["-])/g, '"renamed')));
-    const targetProcessDefinitionKey = cluster.engines[0]?.state.definitions.latest('<default>', 'process')?.value.processDefinitionKey ?? -1;
+    const targetProcessDefinitionKey =
+      cluster.engines[0]?.state.definitions.latest('<default>', 'process')?.value.processDefinitionKey ?? -1;
     const migrate = (...pairs: readonly (readonly [string, string])[]) =>
       cluster.ask('PROCESS_INSTANCE_MIGRATION', 'MIGRATE', instance, {
         processInstanceKey: instance,

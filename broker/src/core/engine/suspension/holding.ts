@@ -47,7 +47,7 @@ export function holderOf(state: State, processInstanceKey: number): string | und
 
 /** Appends to the queue of the instance of an element. */
 export function hold(p: Processing, { processInstanceKey, tenantId }: ElementInstanceRow, heldBy: string, held: Held): void {
-  p.emit('HELD_COMMAND', 'HELD', p.nextKey(), { ...held, processInstanceKey, tenantId, heldBy });
+  p.emit('HELD_COMMAND', 'HELD', p.nextKey(), { ...held, processInstanceKey, tenantId, heldBy, sourcePosition: p.command.position });
 }
 
 /** The members of an entry that keep a command. */

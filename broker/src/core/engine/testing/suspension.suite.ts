@@ -11,7 +11,13 @@ export class ControlledCluster extends EngineCluster {
     for (const [index, xml] of files.entries()) this.deployResource(`${index}.bpmn`, new TextEncoder().encode(xml));
   }
 
-  ask<T extends ValueTypeName>(valueType: T, intent: Intent<T>, key: number, value: Partial<Value<T>> = {}, partitionId = 1): AnyRecord | undefined {
+  ask<T extends ValueTypeName>(
+    valueType: T,
+    intent: Intent<T>,
+    key: number,
+    value: Partial<Value<T>> = {},
+    partitionId = 1,
+  ): AnyRecord | undefined {
     const whole = (valueTypes[valueType].codec as { complete(draft: object): object }).complete(value);
     const answer = this.run(partitionId, { valueType, intent, key, value: whole, actor: 'ada' } as AnyCommand);
     this.deliver();
@@ -53,12 +59,16 @@ export class ControlledCluster extends EngineCluster {
 
   /** Ids of the elements with an event, in their order. */
   elements(intent: 'ELEMENT_ACTIVATING' | 'ELEMENT_COMPLETED' | 'ELEMENT_TERMINATED'): readonly string[] {
-    return this.records.flatMap(({ record }) => (record.valueType === 'PROCESS_INSTANCE' && record.intent === intent ? [record.value.elementId] : []));
+    return this.records.flatMap(({ record }) =>
+      record.valueType === 'PROCESS_INSTANCE' && record.intent === intent ? [record.value.elementId] : [],
+    );
   }
 
   /** The values that a variable has had. */
   values(name: string): readonly string[] {
-    return this.records.flatMap(({ record }) => (record.valueType === 'VARIABLE' && record.value.name === name ? [record.value.value] : []));
+    return this.records.flatMap(({ record }) =>
+      record.valueType === 'VARIABLE' && record.value.name === name ? [record.value.value] : [],
+    );
   }
 
   #change(intent: 'SUSPEND' | 'RESUME', target: number | string): AnyRecord | undefined {

@@ -1,5 +1,5 @@
 /** Records of suspensions, and of what waits for their end. */
-import { bytes, documentText, key, text, word } from '../field.ts';
+import { bytes, documentText, int, key, text, word } from '../field.ts';
 import { valueType } from '../value-type.ts';
 
 /** What can be suspended. */
@@ -40,7 +40,8 @@ export type HeldKind = (typeof HELD_KINDS)[number];
  *
  * `heldBy`: the id of the suspension; empty if it only waits behind others. `targetKey`: the key of the command, or the
  * element instance of an event. `commandValue`: the value of the command in its binary form. `elementId`, `variables`:
- * of an event. `endsKey`: the element instance that it will certainly complete or interrupt.
+ * of an event. `endsKey`: the element instance that it will certainly complete or interrupt. `sourcePosition`: of the
+ * command whose step has held it.
  */
 export const heldCommand = valueType({
   number: 238,
@@ -58,5 +59,6 @@ export const heldCommand = valueType({
     elementId: text(),
     variables: documentText(),
     tenantId: text('<default>'),
+    sourcePosition: int(-1),
   },
 });

@@ -1,0 +1,133 @@
+/** Suspensions on the page: the button that suspends or resumes an instance, a process or a job type, and what is suspended. */
+import type { JSX } from 'preact';
+import { link } from '../address.ts';
+import { command, type Filter, type Item, ownCommand, search } from '../api.ts';
+import { person } from '../person.ts';
+import { useAnswer } from '../use-answer.ts';
+import { clock, t } from '../words.ts';
+import { ActionButton } from './action-button.tsx';
+import { ask } from './dialog.tsx';
+
+type Suspension = Item<'suspensions'>;
+
+/** What is suspended. Without a tenant, it is that of the person. */
+export type Target =
+  | { readonly kind: 'PROCESS_INSTANCE'; readonly processInstanceKey: string }
+  | { readonly kind: 'PROCESS' | 'JOB_TYPE'; readonly name: string; readonly tenantId?: string };
+
+/** Suspensions that the overview lists, the newest first. */
+const LISTED_MAX = 20;
+
+const PREVIEWS = {
+  PROCESS_INSTANCE:
+    'The instance and all that it called stand still. Timers, messages and results of running jobs are kept until the resume.',
+  PROCESS:
+    'All instances of all versions stand still, also new ones. Timers, messages and results of running jobs are kept until the resume.',
+  JOB_TYPE: 'Workers get no jobs of this type until the resume. Running jobs may finish.',
+} as const;
+
+const KINDS = { PROCESS_INSTANCE: 'Instance', PROCESS: 'Process', JOB_TYPE: 'Job type' } as const;
+
+function withTenant(target: Target): Target {
+  return target.kind === 'PROCESS_INSTANCE' ? target : { ...target, tenantId: target.tenantId ?? (person.value.tenantId || '<default>') };
+}
+
+async function change(target: Target, verb: 'suspension' | 'resumption', more: object = {}): Promise<void> {
+  if (target.kind === 'PROCESS_INSTANCE') await command('POST', `/process-instances/${target.processInstanceKey}/${verb}`, more);
+  else if (target.kind === 'PROCESS')
+    await ownCommand(`/processes/${verb}`, { processDefinitionId: target.name, tenantId: target.tenantId, ...more });
+  else await ownCommand(`/job-types/${verb}`, { type: target.name, tenantId: target.tenantId, ...more });
+}
+
+function nameOf(target: Target): string {
+  return target.kind === 'PROCESS_INSTANCE' ? target.processInstanceKey : target.name;
+}
+
+function askToSuspend(target: Target): void {
+  ask({
+    title: t('Suspend {name}', { name: nameOf(target) }),
+    preview: t(PREVIEWS[target.kind]),
+    fields: [{ name: 'reason', label: t('Reason') }],
+    button: t('Suspend'),
+    run: ({ reason = '' }) => change(target, 'suspension', { reason }),
+  });
+}
+
+function askToResume(target: Target): void {
+  ask({
+    title: t('Resume {name}', { name: nameOf(target) }),
+    preview: t('What was kept meanwhile takes effect in its order.'),
+    button: t('Resume'),
+    run: () => change(target, 'resumption'),
+  });
+}
+
+function useSuspensions(filter: Filter<'suspensions'>): readonly Suspension[] | undefined {
+  const sort = [{ field: 'startDate', order: 'DESC' }] as const;
+  const about = { filter: { ...filter, endDate: { $exists: false } }, sort, page: { limit: LISTED_MAX } };
+  return useAnswer(JSON.stringify(filter), () => search('suspensions', about)).value?.items;
+}
+
+function noteOf({ startDate, suspendedBy, reason }: Suspension): string {
+  const since = t('Suspended since {time}', { time: clock(startDate) });
+  return [since, suspendedBy, reason].filter(Boolean).join(' · ');
+}
+
+/** The button, and beside it since when and why. `isCovered`: the instance is suspended, perhaps with its process or a caller. */
+export function SuspendButton({
+  isCovered = false,
+  ...props
+}: {
+  readonly target: Target;
+  readonly isCovered?: boolean;
+}): JSX.Element | null {
+  const target = withTenant(props.target);
+  const found = useSuspensions(target);
+  if (found === undefined) return null;
+  const [own] = found;
+  return (
+    <span class="suspension">
+      {own !== undefined && <span class="dim">{noteOf(own)} </span>}
+      {own === undefined && isCovered && <span class="dim">{t('Suspended with its process or a caller')} </span>}
+      <ActionButton onClick={() => (own === undefined ? askToSuspend(target) : askToResume(target))}>
+        {t(own === undefined ? 'Suspend…' : 'Resume…')}
+      </ActionButton>
+    </span>
+  );
+}
+
+function targetOf({ kind, name, processInstanceKey, tenantId }: Suspension): Target {
+  return kind === 'PROCESS_INSTANCE' ? { kind, processInstanceKey: processInstanceKey ?? '' } : { kind, name, tenantId };
+}
+
+function addressOf({ kind, name, processInstanceKey }: Suspension): string {
+  if (kind === 'PROCESS_INSTANCE') return link(`/instances/${processInstanceKey}`);
+  return kind === 'PROCESS' ? link('/instances', { process: name, state: 'suspended' }) : link('/jobs', { type: name });
+}
+
+/** What is suspended. It shows nothing while nothing is. */
+export function SuspendedList(): JSX.Element | null {
+  const found = useSuspensions({}) ?? [];
+  if (found.length === 0) return null;
+  return (
+    <section>
+      <h2>{t('Suspended')}</h2>
+      <table>
+        <tbody>
+          {found.map((suspension) => (
+            <tr key={suspension.suspensionKey}>
+              <th scope="row">{t(KINDS[suspension.kind])}</th>
+              <td>
+                <a href={addressOf(suspension)}>{nameOf(targetOf(suspension))}</a>
+              </td>
+              <td class="dim">{noteOf(suspension)}</td>
+              <td class="number">
+                <ActionButton onClick={() => askToResume(targetOf(suspension))}>{t('Resume…')}</ActionButton>
+              </td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </section>
+  );
+}

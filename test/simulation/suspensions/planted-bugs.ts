@@ -1,0 +1,35 @@
+/** Faults of suspensions that the simulation must find. */
+import { heldCommandEvents } from '../../../broker/src/core/engine/events/suspension.ts';
+import type { State } from '../../../broker/src/core/engine/state/state.ts';
+import { Suspensions } from '../../../broker/src/core/engine/state/suspensions.ts';
+import type { AnyRecord } from '../../../broker/src/core/protocol/record.ts';
+import type { PlantedMember } from '../planted-member.ts';
+
+function replacing(owner: object, name: string, value: unknown): PlantedMember {
+  return [owner, name, { value, configurable: true }];
+}
+
+function newestHeldOf(this: Suspensions, processInstanceKey: number): number | undefined {
+  return this.heldOf(processInstanceKey).at(-1);
+}
+
+/** `found`: what the failure says. */
+export const plantedBugs: readonly { readonly name: string; readonly found: RegExp; readonly member: PlantedMember }[] = [
+  { name: 'a suspended process goes on', found: /was suspended/, member: replacing(Suspensions.prototype, 'ofProcess', () => undefined) },
+  {
+    name: 'jobs of a suspended type are activated',
+    found: /its type/,
+    member: replacing(Suspensions.prototype, 'hasJobType', () => false),
+  },
+  {
+    name: 'the newest held command is released first',
+    found: /has handled/,
+    member: replacing(Suspensions.prototype, 'firstHeldOf', newestHeldOf),
+  },
+  { name: 'a new partition is not told what is suspended', found: /differ/, member: replacing(Suspensions.prototype, 'named', () => []) },
+  {
+    name: 'a job that was set aside is not put back',
+    found: /do not end/,
+    member: replacing(heldCommandEvents, 'RELEASED', (state: State, { key }: AnyRecord) => state.suspensions.held.delete(key)),
+  },
+];
