@@ -27,8 +27,7 @@ let heldCount = 0;
 /** Does in one step what operators and the leader do in several. */
 function processSuspended(this: Engine, record: AnyRecord): Step {
   const steps: Step[] = [];
-  const run = (command: AnyCommand): void =>
-    void steps.push(processCommand.call(this, { ...record, requestId: 0, ...command } as AnyRecord));
+  const run = (command: AnyCommand): void => void steps.push(processCommand.call(this, { ...record, requestId: 0, ...command }));
   const { partition, definitions, suspensions } = this.state;
   if (partition.level < 2) run({ valueType: 'PARTITION', intent: 'RAISE_LEVEL', key: -1, value: { ...partition.configuration, level: 2 } });
   const processes = NOT_SUSPENDED.test(record.valueType) ? [] : [...definitions.table.entries()];

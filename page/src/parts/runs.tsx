@@ -29,6 +29,10 @@ function titleOf({ batchOperationType, operationsTotalCount: n, plan }: Batch): 
       return t('Retry {n} incidents: {where}', { n, where: label ?? t('selected instances') });
     case 'CANCEL_PROCESS_INSTANCE':
       return t('Cancel {n} instances', { n });
+    case 'SUSPEND_PROCESS_INSTANCE':
+      return t('Suspend {n} instances', { n });
+    case 'RESUME_PROCESS_INSTANCE':
+      return t('Resume {n} instances', { n });
     case 'DELETE_PROCESS_INSTANCE':
       return t('Delete {n} instances', { n });
     case 'MIGRATE_PROCESS_INSTANCE':
@@ -42,6 +46,8 @@ function titleOf({ batchOperationType, operationsTotalCount: n, plan }: Batch): 
 
 const DONE = {
   CANCEL_PROCESS_INSTANCE: 'cancelled',
+  SUSPEND_PROCESS_INSTANCE: 'suspended',
+  RESUME_PROCESS_INSTANCE: 'resumed',
   DELETE_PROCESS_INSTANCE: 'deleted',
   MIGRATE_PROCESS_INSTANCE: 'migrated',
   MODIFY_PROCESS_INSTANCE: 'moved',

@@ -36,6 +36,7 @@ export const rpcRemarks: Readonly<Record<keyof typeof rpcs, Remark>> = {
   failJob: { since: '8.2', command: 'JOB FAIL', remark: 'With retries, back-off and variables' },
   throwError: { since: '8.2', command: 'JOB THROW_ERROR', remark: 'With variables' },
   updateJobRetries: { since: '8.2', command: 'JOB UPDATE_RETRIES', remark: '' },
+  updateJobPriority: { since: '8.10', command: 'JOB UPDATE', remark: '' },
   updateJobTimeout: { since: '8.4', command: 'JOB UPDATE_TIMEOUT', remark: '' },
   createProcessInstance: {
     since: '8.2',

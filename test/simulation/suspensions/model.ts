@@ -24,6 +24,8 @@ export const MODEL = definitions(
     tag('bpmn:boundaryEvent', { id: 'late', attachedToRef: 'call', cancelActivity: 'false' }, timer('timeDuration', 'PT0.3S')),
     tag('bpmn:intermediateCatchEvent', { id: 'finished' }, referring('signal', 's')),
     eventSubProcess('noted', referring('message', 'm'), { isInterrupting: 'false' }),
+    tag('bpmn:endEvent', { id: 'reminded' }),
+    path('late', 'reminded'),
     path('ordered', 'call', 'finished'),
   ),
 );

@@ -2,6 +2,7 @@
  * Operators suspend and resume instances, processes and a job type at random, while brokers have faults, instances are
  * paged out and partitions are added. Nothing moves while it is suspended, and after the last resume all comes to its end.
  */
+
 import * as gateway from '@millrace/proto/gateway';
 import { Engine } from '../../../broker/src/core/engine/engine.ts';
 import type { Step } from '../../../broker/src/core/engine/step.ts';
@@ -19,6 +20,7 @@ import { deployResource } from '../../../broker/src/shell/service/commands/deplo
 import { publishMessage } from '../../../broker/src/shell/service/commands/publish-message.ts';
 import * as control from '../../../broker/src/shell/service/commands/suspension-commands.ts';
 import type { GatewayContext } from '../../../broker/src/shell/service/gateway-context.ts';
+import type { Refusal } from '../../../broker/src/shell/service/refusal.ts';
 import { failureOf } from '../broken-promise.ts';
 import { drawKnobs, Faults } from '../brokers/faults.ts';
 import { SimBrokers } from '../brokers/sim-brokers.ts';
@@ -34,7 +36,7 @@ const STEP_MS_MAX = 60;
 const LEASE_MS = 1_000n;
 const ROUND_MS = 500;
 /** More than the longest pause between two repeats of a request to another partition. */
-const ROUNDS_MAX = 240;
+const ROUNDS_MAX = 90;
 const PROCESSES = ['order', 'shipping'] as const;
 
 /** What a run has shown. */
@@ -197,11 +199,16 @@ class World {
 
   async #insist<Request, Response>(what: string, rpc: CommandRpc<Request, Response>, request: Request): Promise<void> {
     let isDone = false;
+    let refusal = 'no answer';
+    const answer = (result: Response | Refusal): void => {
+      if (isProblem<Refusal>(result)) refusal = result.problem;
+      else isDone = true;
+    };
     const attempt = (): boolean => {
-      if (!isDone) this.#send(rpc, request, () => (isDone = true));
+      if (!isDone) this.#anyGateway()?.submit(rpc, request, { answer });
       return isDone;
     };
-    await this.#until(attempt, () => `the cluster does not accept ${what}`);
+    await this.#until(attempt, () => `the cluster does not accept ${what}: ${refusal}`);
   }
 
   async #until(isTrue: () => boolean, problem: () => string): Promise<void> {
@@ -211,8 +218,8 @@ class World {
     }
   }
 
-  #send<Request, Response>(rpc: CommandRpc<Request, Response>, request: Request, accepted = (): unknown => undefined): void {
-    this.#anyGateway()?.submit(rpc, request, { answer: (result) => void (isProblem(result) || accepted()) });
+  #send<Request, Response>(rpc: CommandRpc<Request, Response>, request: Request): void {
+    this.#anyGateway()?.submit(rpc, request, { answer: () => undefined });
   }
 
   #keys(of: (checker: SuspensionChecker) => Iterable<number>): readonly bigint[] {

@@ -196,5 +196,6 @@ if (server !== undefined) {
   await import('./read-model-writer.test.ts');
   await import('./retention.test.ts');
   await import('./read-model.test.ts');
+  await import('./suspensions.test.ts');
   await import('./cluster-read-model.test.ts');
 }

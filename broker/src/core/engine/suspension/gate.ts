@@ -57,7 +57,7 @@ function holdTimer(p: Processing, command: RecordOf<'TIMER'>): Verdict {
   const context = heldBy === undefined ? undefined : contextOf(p, timer.value.elementInstanceKey);
   if (heldBy === undefined || context === undefined) return undefined;
   const endsKey = endedBy(context, p.models.element(timer.value.processDefinitionKey, timer.value.targetElementId));
-  hold(p, context.instance, heldBy, { kind: 'TIMER', endsKey, ...commandOf(command as AnyRecord) });
+  hold(p, context.instance, heldBy, { kind: 'TIMER', endsKey, ...commandOf(command) });
   return 'held';
 }
 

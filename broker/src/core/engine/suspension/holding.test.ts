@@ -204,7 +204,7 @@ describe('commands of people', () => {
       tag('bpmn:endEvent', { id: 'end' }),
     ];
     const { cluster, instance } = suspended(file([...steps, path('start', 'work', 'next', 'end')]));
-    const activateInstructions = [{ elementId: 'next', ancestorScopeKey: -1, variableInstructions: [] }];
+    const activateInstructions = [{ elementId: 'next', ancestorScopeKey: -1, ancestorScopeKeys: [], variableInstructions: [] }];
     expect(
       cluster.ask('PROCESS_INSTANCE_MODIFICATION', 'MODIFY', instance, { processInstanceKey: instance, activateInstructions })?.intent,
     ).toBe('MODIFIED');

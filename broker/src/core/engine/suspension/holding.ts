@@ -93,7 +93,7 @@ export function holdOutcome(context: ElementContext, command: RecordOf<'JOB'>, j
   hold(p, context.instance, heldBy, {
     kind: 'OUTCOME',
     endsKey: ended === undefined ? -1 : context.key,
-    ...commandOf(command as AnyRecord),
+    ...commandOf(command),
   });
   p.answer(p.compose('JOB', isError ? 'ERROR_THROWN' : 'COMPLETED', command.key, job));
   return true;

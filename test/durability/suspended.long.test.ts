@@ -1,0 +1,72 @@
+/** A real broker is killed while an instance and a process are suspended. The command `millrace` drives it. */
+import { firstPage } from '../../broker/src/cli/questions/first-page.ts';
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { createClient, type Job } from '@millrace/client';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { file, message, referring, withBoundary } from '../../broker/src/core/model/testing/bpmn-xml.ts';
+import { freePorts } from '../../broker/src/shell/platform/free-ports.ts';
+
+const PROGRAM = fileURLToPath(new URL('../../bin/millrace.js', import.meta.url));
+const WAIT = { timeout: 60_000, interval: 200 };
+const MODEL = file(withBoundary(referring('message', 'm'), { cancelActivity: 'false' }), message('m', 'note', '=id'));
+
+/** Resolves with a function that kills the broker, once that is ready. */
+async function startBroker(dataDir: string, port: number): Promise<() => Promise<unknown>> {
+  const flags = ['--data-dir', dataDir, '--port', String(port), '--management-port', '0', '--rest-port', '0', '--partitions', '2'];
+  const child = spawn(process.execPath, [PROGRAM, 'broker', ...flags], { stdio: ['ignore', 'pipe', 'pipe'] });
+  const ended = once(child, 'close');
+  const kill = (): Promise<unknown> => {
+    child.kill('SIGKILL');
+    return ended;
+  };
+  onTestFinished(async () => void (await kill()));
+  let output = '';
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (part: Buffer) => (output += part.toString()));
+  await vi.waitFor(() => expect(output).toContain('ready'), WAIT);
+  return kill;
+}
+
+test('suspensions, and what was held, outlast a kill', { timeout: 180_000 }, async () => {
+  const dataDir = mkdtempSync(join(tmpdir(), 'millrace-suspended-'));
+  onTestFinished(() => rmSync(dataDir, { recursive: true, force: true }));
+  const [port = 0] = await freePorts(1);
+  const address = `127.0.0.1:${port}`;
+  const millrace = async (...argv: string[]): Promise<string> =>
+    (await promisify(execFile)(process.execPath, [PROGRAM, ...argv, '--address', address])).stdout;
+  const kill = await startBroker(dataDir, port);
+  const before = createClient({ address, env: {} });
+  await before.deploy([{ name: 'process.bpmn', content: MODEL }]);
+  const { processInstanceKey } = await before.createInstance({ processId: 'process', variables: { id: 'a' }, businessId: 'A' });
+  const jobs: Job[] = [];
+  for await (const job of before.activateJobs({ type: 'work', lease: '1m', max: 1 })) jobs.push(job);
+  await vi.waitFor(() => before.instances.get(processInstanceKey), WAIT);
+  expect(await millrace('suspend', 'A', '--reason', 'wrong address')).toContain('Instance A is suspended');
+  await before.correlateMessage({ name: 'note', correlationKey: 'a', variables: { note: 1 } });
+  await before.completeJob({ jobKey: jobs[0]?.key ?? '' });
+  await before.suspend({ processId: 'process' });
+  await before.createInstance({ processId: 'process', variables: { id: 'b' }, businessId: 'B' });
+  await before.close();
+  await kill();
+
+  await startBroker(dataDir, port);
+  const after = createClient({ address, env: {} });
+  onTestFinished(() => after.close());
+  const states = async (): Promise<readonly string[]> => {
+    const found = (await firstPage(after.instances.search({ sort: [{ field: 'businessId' }] }))).items;
+    return found.map(({ state }) => state);
+  };
+  await vi.waitFor(async () => expect(await states()).toEqual(['SUSPENDED', 'SUSPENDED']), WAIT);
+  expect(await millrace('suspended')).toMatch(/process +process .*\ninstance +\d+ \(process\) .*wrong address/);
+  expect(await millrace('resume', '--process', 'process')).toContain('Process process is resumed');
+  await vi.waitFor(async () => expect(await states()).toEqual(['SUSPENDED', 'ACTIVE']), WAIT);
+  await after.resume({ processInstanceKey });
+  await vi.waitFor(async () => expect(await states()).toEqual(['COMPLETED', 'ACTIVE']), WAIT);
+  const { items: elements } = await firstPage(after.elementInstances.search({ filter: { processInstanceKey } }));
+  expect(elements.map(({ elementId }) => elementId)).toEqual(['start', 'work', 'boundary', 'other', 'end']);
+});
