@@ -1,5 +1,5 @@
 /** A real broker is killed while an instance and a process are suspended. The command `millrace` drives it. */
-import { firstPage } from '../../broker/src/cli/questions/first-page.ts';
+
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { createClient, type Job } from '@millrace/client';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { firstPage } from '../../broker/src/cli/questions/first-page.ts';
 import { file, message, referring, withBoundary } from '../../broker/src/core/model/testing/bpmn-xml.ts';
 import { freePorts } from '../../broker/src/shell/platform/free-ports.ts';
 

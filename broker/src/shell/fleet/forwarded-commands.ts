@@ -28,6 +28,7 @@ import { resolveIncident, resolveIncidentRpc } from '../service/commands/resolve
 import { setVariables } from '../service/commands/set-variables.ts';
 import * as suspension from '../service/commands/suspension-commands.ts';
 import { throwError } from '../service/commands/throw-error.ts';
+import { updateJobPriority } from '../service/commands/update-job-priority.ts';
 import { updateJobRetries } from '../service/commands/update-job-retries.ts';
 import { updateJobTimeout } from '../service/commands/update-job-timeout.ts';
 import { assignUserTask, claimUserTask, completeUserTask, updateUserTask } from '../service/commands/user-task-commands.ts';
@@ -129,6 +130,7 @@ const rows: readonly ForwardedRpc[] = [
   row(giveBackJob, LeaseChange as Message<LeaseChange & { timeout: bigint; deadline: number }>, ChangedLease, outcome),
   row(extendLease, LeaseChange as Message<LeaseChange & { timeout: bigint; deadline: number }>, ChangedLease as Message<object>, outcome),
   row(updateJob, v1.UpdateJobRequest, v1.UpdateJobResponse),
+  row(updateJobPriority, zeebe.UpdateJobPriorityRequest, zeebe.UpdateJobPriorityResponse),
   row(updateJobRetries, zeebe.UpdateJobRetriesRequest, zeebe.UpdateJobRetriesResponse),
   row(updateJobTimeout, zeebe.UpdateJobTimeoutRequest, zeebe.UpdateJobTimeoutResponse),
 
