@@ -80,10 +80,10 @@ function components(assembly: Assembly, clusters: FleetClusters): readonly Healt
   return [
     { name: 'gateway', healthy: reason === '', reason },
     { name: 'clusters', healthy: isAnyUp, reason: isAnyUp ? '' : clusters.noneAvailable().problem },
-    ...clusters.all.map(({ id, health, problem }) => ({
+    ...clusters.all.map(({ id, health, reason: why }) => ({
       name: `cluster-${id}`,
       healthy: health === 'up',
-      reason: problem,
+      reason: why,
       isOptional: true,
     })),
   ];

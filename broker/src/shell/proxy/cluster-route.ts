@@ -74,7 +74,7 @@ export class ClusterRoute implements ProxiedCluster {
   }
 
   /** Why it is not up. Empty if it is. */
-  get problem(): string {
+  get reason(): string {
     return this.#mismatch ?? this.#judge.reason;
   }
 
@@ -89,7 +89,7 @@ export class ClusterRoute implements ProxiedCluster {
 
   get unavailable(): Refusal | undefined {
     if (this.health === 'up') return undefined;
-    return { code: status.UNAVAILABLE, problem: `cluster ${this.id} is unavailable: ${this.problem}`, isUnwritten: true };
+    return { code: status.UNAVAILABLE, problem: `cluster ${this.id} is unavailable: ${this.reason}`, isUnwritten: true };
   }
 
   /** Undefined: it gets no new work. */
@@ -173,7 +173,7 @@ export class ClusterRoute implements ProxiedCluster {
       log.info({ cluster }, 'a cluster answers again; its share of new work grows');
     } else if (health !== 'up' && (before === 'up' || before === undefined)) {
       this.counts.outages++;
-      log.warn({ cluster, reason: this.problem }, 'a cluster is unavailable, and gets only probes');
+      log.warn({ cluster, reason: this.reason }, 'a cluster is unavailable, and gets only probes');
     }
     this.#changed();
     if (unavailable !== undefined) this.#backend.refuseWaiting(unavailable);

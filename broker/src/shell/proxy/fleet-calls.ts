@@ -21,7 +21,7 @@ export async function listClusters(clusters: FleetClusters): Promise<ListCluster
     health: all.map((cluster) => ({
       clusterId: cluster.id,
       reachable: cluster.health === 'up',
-      problem: cluster.problem,
+      problem: cluster.reason,
       share: clusters.shareOf(cluster),
     })),
     fromProxy: true,

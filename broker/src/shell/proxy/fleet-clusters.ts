@@ -70,7 +70,7 @@ export class FleetClusters implements Clusters {
 
   noneAvailable(): Refusal {
     const reasons = this.all.map(
-      ({ id, entry, problem }) => `cluster ${id}: ${entry.state === 'active' ? problem || 'it is foreign' : `it is ${entry.state}`}`,
+      ({ id, entry, reason }) => `cluster ${id}: ${entry.state === 'active' ? reason || 'it is foreign' : `it is ${entry.state}`}`,
     );
     const problem =
       this.list === undefined

@@ -15,6 +15,8 @@ import { ForwardStream, type Outgoing } from './forward-stream.ts';
 /** Most commands of one cluster without an answer, and most bytes that wait to be sent to it. */
 const OPEN_COMMANDS_MAX = 100_000;
 const WAITING_BYTES_MAX = 64 * 1024 * 1024;
+/** Streams that are opened at once after the loss of one that has worked. The first may still reach the broker that stops. */
+const REOPENINGS_MAX = 2;
 
 export class OwnBackend implements ClusterBackend {
   readonly #id: number;
@@ -24,6 +26,7 @@ export class OwnBackend implements ClusterBackend {
   #stream: ForwardStream | undefined;
   /** Whether the broker has answered on `#stream`. Until then commands wait here, so they can still go elsewhere. */
   #isConfirmed = false;
+  #triesLeft = 0;
   #waiting: Outgoing[] = [];
   #waitingBytes = 0;
   #retired: (() => void) | undefined;
@@ -123,12 +126,13 @@ export class OwnBackend implements ClusterBackend {
     }
     if (clusterId !== undefined && clusterId !== this.#id) {
       stream.finish();
-      this.#isConfirmed = false;
+      this.#triesLeft = 0;
       const reason = `one of its addresses leads to cluster ${clusterId}: correct them with \`millrace clusters add\``;
       this.#leave(reason);
       return this.#channel.reset(reason);
     }
     this.#isConfirmed = true;
+    this.#triesLeft = REOPENINGS_MAX;
     this.#signs.heard(clusterId === undefined ? undefined : isLeaderless);
     if (this.#waiting.length > 0) for (const outgoing of this.#takeWaiting()) stream.send(outgoing);
   }
@@ -142,10 +146,9 @@ export class OwnBackend implements ClusterBackend {
 
   /** The loss of a stream that has worked says nothing about the other brokers, so one of them is tried at once. */
   #leave(reason: string): void {
-    const hasWorked = this.#isConfirmed;
     this.#stream = undefined;
     this.#isConfirmed = false;
-    if (hasWorked) this.probe();
+    if (this.#triesLeft-- > 0) this.probe();
     else this.#signs.failed(reason);
   }
 }

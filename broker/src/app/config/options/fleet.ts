@@ -28,7 +28,7 @@ export const fleetOptions = {
     argument: 'MS',
     defaultValue: SILENCE_MS,
     description: 'proxy: a cluster that has not answered for this time gets no calls',
-    ...integer(500, 60_000),
+    ...integer(750, 60_000),
   },
   fleetTls: {
     flag: 'fleet-tls',
