@@ -93,3 +93,9 @@ test('a single broker raises its level when it starts, and cannot skip one', asy
   await clientOf(cluster.brokers[0]).broadcastSignal({ signalName: 'go' });
   await expect(cluster.replace(0, OLD)).rejects.toThrow('is at feature level 2');
 });
+
+test('the very first command of a new cluster may need the highest level', async () => {
+  const cluster = await LocalCluster.start(1, { partitions: '2', readModel: 'off' }, NEW);
+  onTestFinished(() => cluster.stop());
+  await expect(clientOf(cluster.brokers[0]).broadcastSignal({ signalName: 'go' })).resolves.toBeDefined();
+});

@@ -68,10 +68,11 @@ export class Engine {
 
   /**
    * Returns the rejection of a command that the feature level does not allow. Such a command must not be appended,
-   * because a replica with an older build could not read it.
+   * because a replica with an older build could not read it. `comingLevel`: that of a PARTITION CONFIGURE which will be
+   * in the log before the command.
    */
-  refusalOf(command: AnyCommand): AnyRecord | undefined {
-    return levelRejection(this.#levels, this.state.partition.level, command);
+  refusalOf(command: AnyCommand, comingLevel = 0): AnyRecord | undefined {
+    return levelRejection(this.#levels, Math.max(this.state.partition.level, comingLevel), command);
   }
 
   /**

@@ -12,6 +12,8 @@ const COMMANDS_BYTES_MAX = 1024 * 1024;
 const COMMAND_BYTES_MAX = 4 * 1024 * 1024;
 
 export class Admission {
+  /** The feature level of the settings that go in front of the next command. An unused partition has no level before that. */
+  comingLevel = 0;
   readonly #parts: PartitionLoopParts;
   readonly #queues: LoopQueues;
   readonly #pacer: Pacer;
@@ -36,7 +38,7 @@ export class Admission {
     if (bytes > COMMAND_BYTES_MAX) {
       return Promise.resolve({ kind: 'tooLarge', reason: `the command is too large: it has ${bytes} bytes (limit ${COMMAND_BYTES_MAX})` });
     }
-    const rejection = engine.refusalOf(command);
+    const rejection = engine.refusalOf(command, this.comingLevel);
     if (rejection !== undefined) return Promise.resolve({ kind: 'record', record: rejection, position: 0 });
     const exempt = options.exempt === true;
     const reason = this.#exhaustion(bytes, exempt);

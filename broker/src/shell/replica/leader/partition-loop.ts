@@ -110,6 +110,7 @@ export class PartitionLoop {
   /** See {@link NextBatch.configuration}. */
   configure(command: AnyCommand | undefined): void {
     this.#next.configuration = command;
+    if (command?.valueType === 'PARTITION') this.#admission.comingLevel = command.value.level;
   }
 
   /** See {@link DueCommands.repeatRequests}. */
@@ -137,7 +138,7 @@ export class PartitionLoop {
    * dropped: its partition is ahead of this one, and repeats it.
    */
   submitInternal(command: AnyCommand): void {
-    if (!this.isOpen || this.#parts.engine.refusalOf(command) !== undefined) return;
+    if (!this.isOpen || this.#parts.engine.refusalOf(command, this.#admission.comingLevel) !== undefined) return;
     this.#next.addInternal(command);
     this.wake();
   }
