@@ -2,10 +2,20 @@
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnswerSource, Gathered } from '../../read-model/answer-source.ts';
 import { MergedReadModel } from '../../read-model/merged-read-model.ts';
-import { isObject, testsOf } from '../../read-model/questions/conditions.ts';
+import { isObject, type Test, testsOf } from '../../read-model/questions/conditions.ts';
 import type { Question } from '../../read-model/questions/thread-messages.ts';
 import type { Freshness, QuestionOptions, QuestionProblem, ReadModel } from '../../read-model/questions.ts';
-import { absentClusters, byOperation, clustersOf, filtersOf, findParts, operationKeyOf, type Part, totalsOf } from './batch-parts.ts';
+import {
+  absentClusters,
+  byOperation,
+  clustersOf,
+  filtersOf,
+  findParts,
+  hasEnded,
+  operationKeyOf,
+  type Part,
+  totalsOf,
+} from './batch-parts.ts';
 import type { ClusterAnswers } from './cluster-answers.ts';
 import { clusterOfKey } from './coverage.ts';
 import { itemsOf, NO_KEY, questionWith, withKeys } from './translated-keys.ts';
@@ -96,7 +106,7 @@ export class BatchAnswers implements AnswerSource {
   async #ofFirstParts(question: Extract<Question, { kind: 'search' }>, options: QuestionOptions): Promise<Question | QuestionProblem> {
     const { filter = {} } = question.search;
     if (!isObject(filter)) return question;
-    const differing = JSON.stringify(filter).includes('"state"') ? await this.#differingStates(options) : new Map<string, string>();
+    const differing = /"state"|"endDate"/.test(JSON.stringify(filter)) ? await this.#differingStates(options) : new Map<string, string>();
     if (isProblem<QuestionProblem>(differing)) return differing;
     const whole = { $and: [differing.size === 0 ? filter : withWholeStates(filter, differing)], partOf: { $exists: false } };
     return { ...question, search: { ...question.search, filter: whole } } as Question;
@@ -117,20 +127,27 @@ export class BatchAnswers implements AnswerSource {
   }
 }
 
-/** Returns a filter whose conditions on `state` use these states for these operations. */
+/** Returns a filter whose conditions on `state`, and on whether there is an `endDate`, use these states for these operations. */
 function withWholeStates(filter: unknown, states: ReadonlyMap<string, string>): unknown {
   if (!isObject(filter)) return filter;
-  const inner = (list: unknown): unknown => (Array.isArray(list) ? list.map((one) => withWholeStates(one, states)) : list);
-  const { state, ...others } = filter;
-  const rest = { ...others, $or: inner(filter['$or']), $and: inner(filter['$and']) };
-  const tests = state === undefined ? undefined : testsOf('batchOperations.state', state);
-  if (tests === undefined || isProblem(tests) || !tests.every((test) => 'values' in test)) return { ...rest, state };
-  const matches = (whole: string): boolean =>
-    tests.every(({ operator, values }) => values.some((value) => String(value).toUpperCase() === whole) === (operator === '$in'));
-  const matching = [...states].flatMap(([key, whole]) => (matches(whole) ? [key] : []));
-  const alternatives = [
-    { state, batchOperationKey: { $notIn: [...states.keys()] } },
-    { batchOperationKey: { $in: [NO_KEY, ...matching] } },
-  ];
-  return { $and: [rest], $or: alternatives };
+  const parts = Object.entries(filter).map(([name, condition]) => {
+    if (name === '$or' || name === '$and')
+      return { [name]: Array.isArray(condition) ? condition.map((one) => withWholeStates(one, states)) : condition };
+    const tests = name === 'state' || name === 'endDate' ? testsOf(name, condition) : undefined;
+    if (tests === undefined || isProblem(tests) || tests.some((test) => meets(name, test, '') === undefined)) return { [name]: condition };
+    const matching = [...states].flatMap(([key, state]) => (tests.every((test) => meets(name, test, state)) ? [key] : []));
+    return {
+      $or: [
+        { [name]: condition, batchOperationKey: { $notIn: [...states.keys()] } },
+        { batchOperationKey: { $in: [NO_KEY, ...matching] } },
+      ],
+    };
+  });
+  return { $and: parts };
+}
+
+/** Whether an operation in a state passes a test of a field. Undefined: the state does not tell. */
+function meets(field: string, test: Test, state: string): boolean | undefined {
+  if (field === 'endDate') return test.operator === '$exists' ? test.exists === hasEnded(state) : undefined;
+  return 'values' in test ? test.values.some((value) => String(value).toUpperCase() === state) === (test.operator === '$in') : undefined;
 }

@@ -99,6 +99,10 @@ export function absentClusters(key: string, parts: readonly Part[], unavailable:
   return unavailable.filter((id) => needed.includes(id));
 }
 
+export function hasEnded(state: string): boolean {
+  return state === 'COMPLETED' || state === 'CANCELED';
+}
+
 /** Returns what is true of a whole operation. One with a part that nobody can see has not completed. */
 export function totalsOf(parts: readonly Part[], hasAbsentPart: boolean): Partial<Part> & Pick<Part, 'state'> {
   const known = PRECEDENCE.find((state) => parts.some((part) => part.state === state)) ?? 'CREATED';
@@ -107,7 +111,7 @@ export function totalsOf(parts: readonly Part[], hasAbsentPart: boolean): Partia
   const ends = parts.flatMap(({ endDate }) => endDate ?? []).sort();
   return {
     state,
-    endDate: state === 'COMPLETED' || state === 'CANCELED' ? (ends.at(-1) ?? null) : null,
+    endDate: hasEnded(state) ? (ends.at(-1) ?? null) : null,
     operationsTotalCount: sum((part) => part.operationsTotalCount),
     operationsCompletedCount: sum((part) => part.operationsCompletedCount),
     operationsFailedCount: sum((part) => part.operationsFailedCount),

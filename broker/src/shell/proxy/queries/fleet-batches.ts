@@ -39,7 +39,6 @@ export async function startParts(
   };
   for (const [cluster, own] of shares) {
     const ownPlan = planFor(cluster, plan);
-    if (isProblem<Refusal>(ownPlan)) return await giveUp(ownPlan);
     const { operationType: type, bpmnProcessId: processId, tenantId } = head;
     const part = await write(
       cluster,
@@ -102,12 +101,9 @@ function sharesOf(clusters: Clusters, items: readonly BatchItem[]): ReadonlyMap<
   return isProblem(any) ? any : shares.set(any, []);
 }
 
-function planFor({ definitionKeys }: ProxiedCluster, plan: BatchPlan): BatchPlan | Refusal {
+function planFor({ definitionKeys }: ProxiedCluster, plan: BatchPlan): BatchPlan {
   const target = plan.targetProcessDefinitionKey;
-  if (target === undefined) return plan;
-  const own = definitionKeys.toCluster(BigInt(target));
-  if (own !== undefined) return { ...plan, targetProcessDefinitionKey: String(own) };
-  return refuse(status.NOT_FOUND, `there is no process definition with key ${target}`);
+  return target === undefined ? plan : { ...plan, targetProcessDefinitionKey: String(definitionKeys.toCluster(BigInt(target))) };
 }
 
 async function setState(

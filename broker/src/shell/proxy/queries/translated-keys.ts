@@ -1,6 +1,6 @@
 /** Translates the definition keys in questions and answers between the fleet and one cluster. */
 
-import { partitionNumber, wireKey } from '../../../core/protocol/key.ts';
+import { partitionNumber, partitionOfKey, wireKey } from '../../../core/protocol/key.ts';
 import { isAboutDeployed } from '../../read-model/answer-source.ts';
 import { DEFINITION_KEYS } from '../../read-model/questions/columns.ts';
 import { isObject, type LooseFilter } from '../../read-model/questions/conditions.ts';
@@ -55,9 +55,12 @@ export function patternProblem(question: Question): QuestionProblem | undefined 
 
 /** Returns a question as one cluster gets it. */
 export function questionFor(question: Question, { id, definitionKeys }: ProxiedCluster): Question {
-  const lowest = definitionKeys.toFleet(wireKey(partitionNumber(id, 1), 0)) ?? 0n;
-  // A key of no definition stays below or above all of them.
-  const translate: Translate = (key) => String(definitionKeys.toCluster(BigInt(key)) ?? (BigInt(key) < lowest ? NO_KEY : ABOVE_ALL));
+  const shown = partitionOfKey(definitionKeys.toFleet(wireKey(partitionNumber(id, 1), 0)));
+  const translate: Translate = (digits) => {
+    const [key, partition] = [BigInt(digits), partitionOfKey(BigInt(digits))];
+    // A key of no definition stays below or above all of them.
+    return partition === shown ? String(definitionKeys.toCluster(key)) : partition < shown ? NO_KEY : ABOVE_ALL;
+  };
   if ((question.kind === 'get' || question.kind === 'file') && isAboutDeployed(question))
     return { ...question, key: withKeys(question.key, translate) as string };
   return questionWith(question, (name, condition) => (DEFINITION_KEYS.has(name) ? withKeys(condition, translate) : condition));
@@ -68,7 +71,7 @@ export function translateAnswers(kind: Question['kind'], answers: readonly Answe
   for (const item of answers.flatMap((answer) => itemsOf(kind, answer)) as Record<string, unknown>[])
     for (const name of DEFINITION_KEYS) {
       const key = item[name];
-      if (typeof key === 'string' && KEY.test(key)) item[name] = String(definitionKeys.toFleet(BigInt(key)) ?? key);
+      if (typeof key === 'string' && KEY.test(key)) item[name] = String(definitionKeys.toFleet(BigInt(key)));
     }
 }
 
