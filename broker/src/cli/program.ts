@@ -52,6 +52,7 @@ interface ClientCommands {
   readonly rpcCommands: readonly RpcCommand[];
   readonly questionCommands: readonly ClientCommand[];
   readonly adminCommands: readonly ClientCommand[];
+  readonly clustersCommands: readonly ClientCommand[];
 }
 
 /**
@@ -59,13 +60,14 @@ interface ClientCommands {
  */
 async function loadClientCommands(argv: readonly string[]): Promise<ClientCommands> {
   if (['broker', 'gateway', 'proxy', 'log', 'backup', 'recover', 'types', 'convert', 'hash-password', 'bench'].includes(argv[0] ?? ''))
-    return { rpcCommands: [], questionCommands: [], adminCommands: [] };
-  const [{ rpcCommands }, { questionCommands }, { adminCommands }] = await Promise.all([
+    return { rpcCommands: [], questionCommands: [], adminCommands: [], clustersCommands: [] };
+  const [{ rpcCommands }, { questionCommands }, { adminCommands }, { clustersCommands }] = await Promise.all([
     import('./rpc-commands.ts'),
     import('./questions/question-commands.ts'),
     import('./admin-commands.ts'),
+    import('./clusters/clusters-commands.ts'),
   ]);
-  return { rpcCommands, questionCommands, adminCommands };
+  return { rpcCommands, questionCommands, adminCommands, clustersCommands };
 }
 
 function exitCodeOf(error: unknown): number {
@@ -274,10 +276,11 @@ broker can use. Run it while the machine does nothing else.`,
     });
 }
 
-function addClients(program: Command, outcome: { code: number }, { rpcCommands, questionCommands, adminCommands }: ClientCommands): void {
+function addClients(program: Command, outcome: { code: number }, commands: ClientCommands): void {
+  const { rpcCommands, questionCommands, adminCommands, clustersCommands } = commands;
   const connected = (name: string, description: string, parent = program): Command =>
     parent
-      .command(name)
+      .command(name, { isDefault: name === 'list' })
       .description(description)
       .option('--address <list>', 'gateways, host:port separated by commas (default: MILLRACE_ADDRESS, else 127.0.0.1:26500)')
       .option('--json', 'print one line of JSON');
@@ -296,6 +299,8 @@ function addClients(program: Command, outcome: { code: number }, { rpcCommands, 
   const admin = program.command('admin').description('change partitions, their replicas and exporters, while the brokers run');
   for (const command of adminCommands) addClientCommand(connected(command.name, command.description, admin), command, outcome);
   addExporter(admin);
+  const clusters = program.command('clusters').description('show the clusters behind a proxy; add, weight, drain or remove one');
+  for (const command of clustersCommands) addClientCommand(connected(command.name, command.description, clusters), command, outcome);
   for (const command of rpcCommands) addRpc(connected(command.name, command.description), command);
 }
 

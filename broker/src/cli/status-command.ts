@@ -4,6 +4,7 @@ import type { Client, ClusterState } from '@millrace/client';
 import { describeUnderReplicated, isBrokerDown, underReplicated } from '../shell/service/admin/wanted-replicas.ts';
 import { describeZoneRisk } from '../shell/service/admin/zone-risks.ts';
 import { describeArchive, describeArchiveFaults } from './backup/archive-status.ts';
+import { describeFleet, localFleet, printProxyStatus } from './clusters/proxy-status.ts';
 import { UsageError } from './exit.ts';
 import { printError, printTable } from './output.ts';
 import { shownId, withShownIds } from './partition-ids.ts';
@@ -26,6 +27,8 @@ export async function printStatus(
   { json, comparesReplicas }: { readonly json: boolean; readonly comparesReplicas: boolean },
 ): Promise<boolean> {
   const topology = await client.topology();
+  const fleet = await localFleet(client);
+  if (fleet?.fromProxy === true) return await printProxyStatus(client, topology.gatewayVersion, { json, comparesReplicas });
   const answer = await client.clusterState().catch(() => undefined);
   const state = answer && withShownIds(answer);
   if (comparesReplicas && state === undefined) throw new UsageError('--hash needs a gateway of Millrace');
@@ -38,7 +41,7 @@ export async function printStatus(
     process.stdout.write(describeBuilds(state));
     if (state === undefined) printPlain(topology);
     else printState(state);
-    for (const line of describeZones(state)) process.stdout.write(`${line}\n`);
+    for (const line of [...describeZones(state), ...describeFleet(fleet)]) process.stdout.write(`${line}\n`);
     if (state?.messageMove !== undefined) process.stdout.write(`${describeMove(state.messageMove)}\n`);
     for (const line of describePause(state)) process.stdout.write(`${line}\n`);
     for (const line of state === undefined ? [] : describeArchive(state)) process.stdout.write(`${line}\n`);

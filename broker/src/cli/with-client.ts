@@ -2,6 +2,7 @@
 import { type Client, type ClientOptions, createClient, type Duration, MillraceError } from '@millrace/client';
 import { positiveNumber } from './arguments.ts';
 import type { CommandCall } from './client-command.ts';
+import { partialFetch } from './clusters/partial-answers.ts';
 import { print, printError, printResult } from './output.ts';
 import type { CommandOptions, RpcCommand } from './rpc-command.ts';
 import { runWorker } from './worker-command.ts';
@@ -21,7 +22,7 @@ export async function withClient<T>(
   const chosen = addresses === undefined ? {} : { addresses: addresses.split(',').map((address) => address.trim()) };
   // grpc-js gives an IP address as the name of a TLS server. Node warns of it (DEP0123), and the person can change nothing.
   (process as { noDeprecation?: boolean }).noDeprecation ||= true;
-  const client = createClient({ ...chosen, ...options });
+  const client = createClient({ fetch: partialFetch(), ...chosen, ...options });
   try {
     return await use(client);
   } catch (error) {

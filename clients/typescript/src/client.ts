@@ -16,6 +16,7 @@ import { type Duration, parseDuration } from './duration.ts';
 import { Endpoint } from './endpoint.ts';
 import { optionsFromEnvironment } from './environment.ts';
 import { invalidArgument } from './errors.ts';
+import { createFleetCommands, type FleetCommands } from './fleet-commands.ts';
 import { GatewayList } from './gateway-list.ts';
 import { GrpcTransport } from './grpc-transport.ts';
 import { createInstanceCommands, type InstanceCommands } from './instance-commands.ts';
@@ -52,6 +53,7 @@ export interface Client
     UserTaskCommands,
     ClusterCommands,
     BackupCommands,
+    FleetCommands,
     SuspensionCommands,
     DeprecatedClientMembers,
     Questions {
@@ -189,6 +191,7 @@ function clientOver(
       ...createUserTaskCommands(transport),
       ...createClusterCommands(transport),
       ...createBackupCommands(transport),
+      ...createFleetCommands(transport),
       ...createSuspensionCommands(transport),
     }),
     tenantId: transport.tenantId,

@@ -18,6 +18,7 @@ export { type Duration, parseDuration } from './duration.ts';
 export { type ErrorCode, type ErrorDetails, MillraceError } from './errors.ts';
 export type { ExporterHealth } from './exporter-health.ts';
 export { failureBackoff } from './failure-backoff.ts';
+export type { AddClusterRequest, ClusterRequest, FleetCluster, FleetClusterReport, FleetCommands, FleetState } from './fleet-commands.ts';
 export type {
   AwaitResultRequest,
   CompletedInstance,
@@ -98,6 +99,7 @@ export type {
   Comparison,
   FieldFilter,
   Freshness,
+  MissingCluster,
   QuestionOptions,
   SearchPage,
   SearchRequest,

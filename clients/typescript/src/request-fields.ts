@@ -6,6 +6,7 @@
 import type { BackupCommands } from './backup-commands.ts';
 import type { ClusterCommands } from './cluster-commands.ts';
 import { invalidArgument } from './errors.ts';
+import type { FleetCommands } from './fleet-commands.ts';
 import type { AwaitResultRequest, InstanceCommands } from './instance-commands.ts';
 import type { JobCommands } from './job-commands.ts';
 import type { JobSources } from './job-sources.ts';
@@ -24,6 +25,7 @@ type Commands = InstanceCommands &
   UserTaskCommands &
   SuspensionCommands &
   ClusterCommands &
+  FleetCommands &
   BackupCommands;
 /** Methods whose first argument is no request. */
 type WithoutRequest = 'createInstances' | 'deploy' | 'takeBackup' | 'topology' | 'resetClock' | 'resumeCluster';
@@ -126,6 +128,15 @@ const REQUEST_FIELDS: RequestFields = {
   claimUserTask: { ...OF_USER_TASK, assignee: REQUIRED },
   updateUserTask: { ...OF_USER_TASK, changes: REQUIRED },
   stateHash: { partitionId: REQUIRED, position: OPTIONAL, timeout: OPTIONAL },
+  listClusters: { localOnly: OPTIONAL },
+  foundFleet: { clusters: REQUIRED },
+  addCluster: { addresses: REQUIRED, site: OPTIONAL, weight: OPTIONAL, foreign: OPTIONAL, foreignId: OPTIONAL },
+  setClusterWeight: { clusterId: REQUIRED, weight: REQUIRED },
+  drainCluster: { clusterId: REQUIRED },
+  activateCluster: { clusterId: REQUIRED },
+  removeCluster: { clusterId: REQUIRED, confirmEmpty: OPTIONAL },
+  declareClusterLost: { clusterId: REQUIRED },
+  forceHome: { clusterId: REQUIRED },
   pinClock: { time: REQUIRED },
   advanceClock: { by: REQUIRED },
 };
@@ -143,6 +154,7 @@ const ITERATIONS: ReadonlySet<string> = new Set<keyof Commands>([
 /** Their request can be left out. */
 const REQUEST_OPTIONAL: ReadonlySet<string> = new Set<keyof Commands>([
   'clusterState',
+  'listClusters',
   'listSuspensions',
   'finalizeUpgrade',
   'followRecords',

@@ -1,5 +1,6 @@
 /** Finds the partitions that have no leader. The history still answers for them, and does not know that it is old. */
 import type { Client } from '@millrace/client';
+import { PARTITIONS_PER_CLUSTER } from '../../core/protocol/key.ts';
 import { printError } from '../output.ts';
 
 /** Returns their ids. Returns none if the gateway does not tell: the question that follows says why. */
@@ -8,7 +9,10 @@ export async function leaderlessPartitions(client: Client): Promise<readonly num
   if (topology === undefined) return [];
   const replicas = topology.brokers.flatMap(({ partitions }) => partitions);
   const led = new Set(replicas.filter(({ role }) => role === 'leader').map(({ partitionId }) => partitionId));
-  return Array.from({ length: topology.partitionsCount }, (_, index) => index + 1).filter((id) => !led.has(id));
+  const listed = [...new Set(replicas.map(({ partitionId }) => partitionId))].sort((left, right) => left - right);
+  // A proxy shows the partitions of all clusters by their numbers, which have gaps.
+  const isProxy = listed.some((id) => id > PARTITIONS_PER_CLUSTER);
+  return (isProxy ? listed : Array.from({ length: topology.partitionsCount }, (_, index) => index + 1)).filter((id) => !led.has(id));
 }
 
 /** `partition 2 has no leader`, `partitions 2, 3 have no leader`. */

@@ -1,6 +1,5 @@
 /** `millrace retry`: tries failed steps again, for one instance or for all that match. */
 import { userInfo } from 'node:os';
-import { createInterface } from 'node:readline/promises';
 import { setTimeout as wait } from 'node:timers/promises';
 import {
   type Client,
@@ -15,6 +14,8 @@ import { PARTITIONS_PER_CLUSTER, partitionOfKey } from '../../core/protocol/key.
 import { errorPattern } from '../../shell/read-model/error-pattern.ts';
 import { positiveNumber } from '../arguments.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
+import { localFleet } from '../clusters/proxy-status.ts';
+import { isConfirmed } from '../confirmation.ts';
 import { UsageError } from '../exit.ts';
 import { print, printError, printResult } from '../output.ts';
 import { withClient } from '../with-client.ts';
@@ -77,7 +78,7 @@ async function retry(question: CommandCall): Promise<boolean> {
     throw new Error(`${none}, and no failed job that waits for its next try`);
   }
   if (!json) preview(incidents, jobs);
-  if (!options.isSet('yes') && !(await isConfirmed(json))) {
+  if (!options.isSet('yes') && !(await isConfirmed('Retry them?', json))) {
     (json ? printError : print)('Nothing was changed. Add --yes to retry them.');
     return false;
   }
@@ -100,6 +101,8 @@ async function retry(question: CommandCall): Promise<boolean> {
 
 /** The gateways of all brokers, as this machine probably reaches them: each listens on some host, and tells others another one. */
 async function gatewaysOf(client: Client): Promise<readonly string[]> {
+  // Each broker behind a proxy reaches only its own cluster.
+  if ((await localFleet(client))?.fromProxy === true) return [];
   const { brokers } = await client.clusterState();
   return brokers.flatMap(({ alive, gatewayAddress, internalAddress }) =>
     alive && gatewayAddress !== '' ? [internalAddress.replace(/\d+$/, gatewayAddress.replace(/^.*:/, ''))] : [],
@@ -179,35 +182,42 @@ function printSteps(title: string, steps: readonly FailedStep[]): void {
   printQuestionTable(['COUNT', 'AT', 'ERROR'], rows, ['COUNT']);
 }
 
-async function isConfirmed(json: boolean): Promise<boolean> {
-  if (json || !process.stdin.isTTY) return false;
-  const terminal = createInterface({ input: process.stdin, output: process.stdout });
-  try {
-    return /^y(es)?$/i.test((await terminal.question('Retry them? [y/N] ')).trim());
-  } finally {
-    terminal.close();
+/** Says why the broker cannot go on with some incidents; undefined if it can. */
+async function obstacleTo(client: Client, incidents: readonly Incident[]): Promise<string | undefined> {
+  const numbers = incidents.map(({ incidentKey }) => partitionOfKey(BigInt(incidentKey)));
+  if ((await localFleet(client))?.fromProxy === true) {
+    const ids = new Set(numbers.map((number) => Math.floor(number / PARTITIONS_PER_CLUSTER)));
+    const stuck = (await client.listClusters()).clusters.find(
+      ({ clusterId, reachable, report }) => ids.has(clusterId) && (reachable === false || (report?.silentPartitions.length ?? 0) > 0),
+    );
+    return (
+      stuck &&
+      `cluster ${stuck.clusterId} does not answer for all its partitions. It continues by itself when it is back: see millrace clusters`
+    );
   }
+  const needed = new Set([DEPLOYMENT_PARTITION, ...numbers.map((number) => number % PARTITIONS_PER_CLUSTER)]);
+  const leaderless = (await leaderlessPartitions(client)).filter((id) => needed.has(id));
+  if (leaderless.length === 0) return undefined;
+  return `${haveNoLeader(leaderless)}. The broker continues by itself when the leaders are back: see millrace status`;
 }
 
-/** Waits until the broker has done it, was told to pause, or cannot go on. In that case, it returns the partitions that lack a leader. */
-async function waitForBroker(client: Client, batchOperationKey: Key, incidents: readonly Incident[]): Promise<readonly number[]> {
-  const partitions = incidents.map(({ incidentKey }) => partitionOfKey(BigInt(incidentKey)) % PARTITIONS_PER_CLUSTER);
-  const needed = new Set([DEPLOYMENT_PARTITION, ...partitions]);
+/** Waits until the broker has done it, was told to pause, or cannot go on. In that case, it returns the reason. */
+async function waitForBroker(client: Client, batchOperationKey: Key, incidents: readonly Incident[]): Promise<string | undefined> {
   let last = { done: 0, atMs: Date.now() };
   for (;;) {
     const { state, operationsCompletedCount, operationsFailedCount } = await client.batchOperations.get(batchOperationKey);
-    if (state !== 'CREATED' && state !== 'ACTIVE') return [];
+    if (state !== 'CREATED' && state !== 'ACTIVE') return undefined;
     const done = operationsCompletedCount + operationsFailedCount;
-    const missing = done > last.done ? [] : (await leaderlessPartitions(client)).filter((id) => needed.has(id));
-    if (missing.length === 0) last = { done, atMs: Date.now() };
-    else if (Date.now() - last.atMs >= LEADERLESS_MS_MAX) return missing;
+    const obstacle = done > last.done ? undefined : await obstacleTo(client, incidents);
+    if (obstacle === undefined) last = { done, atMs: Date.now() };
+    else if (Date.now() - last.atMs >= LEADERLESS_MS_MAX) return obstacle;
     await wait(WATCH_INTERVAL_MS);
   }
 }
 
 /** Waits for the broker, and then until the instances have left the step. */
 async function watch(client: Client, batchOperationKey: Key, incidents: readonly Incident[]): Promise<ResolvedIncidents> {
-  const leaderless = await waitForBroker(client, batchOperationKey, incidents);
+  const obstacle = await waitForBroker(client, batchOperationKey, incidents);
   const deadlineMs = Date.now() + WATCH_MS;
   let retries = { wentOn: 0, failedAgain: 0, waiting: 0 };
   do {
@@ -219,7 +229,7 @@ async function watch(client: Client, batchOperationKey: Key, incidents: readonly
     operationsCompletedCount,
     operationsFailedCount: refused,
   } = await client.batchOperations.get(batchOperationKey);
-  const postponed = leaderless.length === 0 ? 0 : operationsTotalCount - operationsCompletedCount - refused;
+  const postponed = obstacle === undefined ? 0 : operationsTotalCount - operationsCompletedCount - refused;
   const reasons = new Set<string>();
   if (refused > 0)
     for await (const { errorMessage } of client.batchOperations.items({
@@ -229,10 +239,7 @@ async function watch(client: Client, batchOperationKey: Key, incidents: readonly
       reasons.add(errorMessage ?? '');
       if (reasons.size === REASONS_MAX) break;
     }
-  if (postponed > 0)
-    reasons.add(
-      `${count(postponed, 'incident')} not retried yet: ${haveNoLeader(leaderless)}. The broker continues by itself when the leaders are back: see millrace status`,
-    );
+  if (postponed > 0) reasons.add(`${count(postponed, 'incident')} not retried yet: ${obstacle}`);
   return { wentOn: retries.wentOn, failedAgain: retries.failedAgain, notDone: retries.waiting, refused, postponed, reasons: [...reasons] };
 }
 

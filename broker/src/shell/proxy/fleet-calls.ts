@@ -1,9 +1,10 @@
 /** The service Fleet in a proxy: it shows what the proxy knows, and passes changes to a cluster. */
-import type { ClusterList, ListClustersResponse } from '@millrace/proto/v1/fleet';
+import { type ClusterList, type ListClustersResponse, FleetService as methods } from '@millrace/proto/v1/fleet';
 import { isProblem } from '../../core/protocol/problem.ts';
 import { status } from '../../core/protocol/status.ts';
 import type { CallFailure, ChannelMethod } from '../fleet/channel.ts';
 import { listMessage, listOfMessage } from '../fleet/fleet-list.ts';
+import type { FleetService } from '../fleet/fleet-service.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
 import type { Requester } from '../service/submit.ts';
 import type { FleetClusters } from './fleet-clusters.ts';
@@ -11,8 +12,22 @@ import type { FleetClusters } from './fleet-clusters.ts';
 /** A change waits for other clusters, ms. */
 const CHANGE_TIMEOUT_MS = 30_000;
 
-export async function listClusters(clusters: FleetClusters): Promise<ListClustersResponse | Refusal> {
-  await clusters.refresh();
+export function proxyFleet(clusters: FleetClusters): FleetService {
+  return {
+    listClusters: ({ localOnly }) => listClusters(clusters, localOnly),
+    foundFleet: (request, requester) => changeFleet(clusters, methods.foundFleet, request, requester),
+    addCluster: (request, requester) => changeFleet(clusters, methods.addCluster, request, requester),
+    setClusterWeight: (request, requester) => changeFleet(clusters, methods.setClusterWeight, request, requester),
+    drainCluster: (request, requester) => changeFleet(clusters, methods.drainCluster, request, requester),
+    activateCluster: (request, requester) => changeFleet(clusters, methods.activateCluster, request, requester),
+    removeCluster: (request, requester) => changeFleet(clusters, methods.removeCluster, request, requester),
+    declareClusterLost: (request, requester) => changeFleet(clusters, methods.declareClusterLost, request, requester),
+    forceHome: (request, requester) => changeFleet(clusters, methods.forceHome, request, requester),
+  };
+}
+
+async function listClusters(clusters: FleetClusters, isLocal: boolean): Promise<ListClustersResponse | Refusal> {
+  if (!isLocal) await clusters.refresh();
   const { list, all } = clusters;
   if (list === undefined) return clusters.noneAvailable();
   return {
@@ -29,7 +44,7 @@ export async function listClusters(clusters: FleetClusters): Promise<ListCluster
 }
 
 /** Every cluster of ours serves every change. The home is asked if it is up. */
-export async function changeFleet<Request, Response extends { readonly list?: ClusterList | undefined }>(
+async function changeFleet<Request, Response extends { readonly list?: ClusterList | undefined }>(
   clusters: FleetClusters,
   method: ChannelMethod<Request, Response>,
   request: Request,

@@ -13,6 +13,7 @@ import type { Requester } from '../service/submit.ts';
 import type { ProxyParts } from './cluster-route.ts';
 import type { Clusters } from './clusters.ts';
 import { askEverywhere } from './everywhere.ts';
+import { proxyFleet } from './fleet-calls.ts';
 import { FleetClusters } from './fleet-clusters.ts';
 import { FleetTopology } from './fleet-topology.ts';
 import { FleetJobs } from './jobs/fleet-jobs.ts';
@@ -54,6 +55,7 @@ export function openProxyService(options: ProxyOptions): ProxyService {
     submit: (rpc, request, caller, index) => new ProxySubmission(rpc, context, request, caller, index).start(),
     jobSources: jobs,
     repairs,
+    fleet: proxyFleet(clusters),
     readModel: () => readModel,
     moveClock: (move, requester) => moveClocks(clusters, move, requester),
     // Each cluster refuses for itself.

@@ -21,6 +21,7 @@ import { askRest, type RestSettings } from './rest-calls.ts';
 import {
   type FieldFilter,
   type Freshness,
+  type MissingCluster,
   type QuestionOptions,
   type SearchPage,
   type SearchRequest,
@@ -95,7 +96,7 @@ export interface Questions {
   statistics<S extends keyof Statistics>(name: S, about?: Statistics[S]['about']): Promise<StatisticsAnswer<Statistics[S]['item']>>;
 }
 
-const QUESTION_OPTION_NAMES: NamesOf<QuestionOptions> = { after: true, signal: true };
+const QUESTION_OPTION_NAMES: NamesOf<QuestionOptions> = { after: true, partial: true, signal: true };
 const SEARCH_FIELDS: NamesOf<SearchRequest<unknown>> = { ...QUESTION_OPTION_NAMES, filter: true, sort: true, pageSize: true };
 const PAGE_SIZE = 100;
 const PAGE_SIZE_MAX = 10_000;
@@ -154,7 +155,13 @@ type WireAnswer<T> = { readonly items: readonly T[] } & ({ readonly page: WirePa
 
 function freshnessOf(headers: Headers): Freshness {
   const behind = headers.get('millrace-behind-ms');
+  const missingClusters = headers
+    .get('millrace-missing-clusters')
+    ?.split(',')
+    .map((entry) => entry.split('='))
+    .map(([id, cause]) => ({ clusterId: Number(id), cause: cause as MissingCluster['cause'] }));
   return {
+    ...(missingClusters && { missingClusters }),
     behindMs: behind === null ? undefined : Number(behind),
     completeSince: headers.get('millrace-complete-since') ?? undefined,
   };
@@ -168,10 +175,10 @@ function afterHeader(positions: readonly PositionToken[] = []): Readonly<Record<
 
 function search<T>(path: string, request: SearchRequest<T, unknown>, settings: RestSettings): SearchResult<T> {
   checkNames('fields of a search', request, SEARCH_FIELDS);
-  const { filter = {}, sort = [], pageSize = PAGE_SIZE, after, signal } = request;
+  const { filter = {}, sort = [], pageSize = PAGE_SIZE, after, partial = false, signal } = request;
   if (!Number.isInteger(pageSize) || pageSize < 1 || pageSize > PAGE_SIZE_MAX)
     throw invalidArgument(`Expected pageSize to be from 1 to ${PAGE_SIZE_MAX}, but it is ${pageSize}`);
-  const headers = afterHeader(after);
+  const headers = { ...afterHeader(after), ...(partial && { 'millrace-partial': 'true' }) };
   const fetchPage = async (cursor: string | undefined): Promise<SearchPage<T> & { readonly endCursor: string | null }> => {
     const question = { filter, sort, page: { limit: pageSize, ...(cursor === undefined ? {} : { after: cursor }) } };
     const answer = await askRest({ method: 'POST', path, body: question, headers, signal }, settings);

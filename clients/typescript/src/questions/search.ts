@@ -36,6 +36,11 @@ export interface QuestionOptions {
    * than Millrace ignore it.
    */
   readonly after?: readonly PositionToken[] | undefined;
+  /**
+   * At a proxy: answers without the clusters that cannot be asked, and names them in `missingClusters` of each page.
+   * Default: false, and the search fails with RESOURCE_EXHAUSTED. A `get` needs only the cluster of its key.
+   */
+  readonly partial?: boolean | undefined;
   /** Ends the question when it is aborted. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -55,6 +60,15 @@ export interface Freshness {
   readonly behindMs: number | undefined;
   /** Instances that ended before this time may be missing, ISO 8601. Undefined: none is missing. */
   readonly completeSince: string | undefined;
+  /** The clusters behind a proxy that the answer does not cover. Absent if there are none. */
+  readonly missingClusters?: readonly MissingCluster[];
+}
+
+/** A cluster that is not in an answer. */
+export interface MissingCluster {
+  readonly clusterId: number;
+  /** `unavailable`: only in a `partial` answer. Queries never cover a `foreign` cluster, or one that is declared `lost`. */
+  readonly cause: 'unavailable' | 'foreign' | 'lost';
 }
 
 export interface SearchPage<T> extends Freshness {

@@ -1,16 +1,14 @@
 /** The gRPC services of a proxy. Most are those of a broker, on another context. */
 import { AdminService, GetTopologyResponse } from '@millrace/proto/v1/admin';
-import { type ClusterList, FleetService } from '@millrace/proto/v1/fleet';
-import type { ChannelMethod } from '../../fleet/channel.ts';
-import { changeFleet, listClusters } from '../../proxy/fleet-calls.ts';
 import { notInProxy } from '../../proxy/own-address.ts';
 import type { ProxyContext } from '../../proxy/proxy-context.ts';
-import type { Failure, HandlersOf, ResponseStream, ServiceHost, UnaryHandler } from '../../wire/calls.ts';
+import type { Failure, HandlersOf, ResponseStream, ServiceHost } from '../../wire/calls.ts';
 import { addGatewayServices } from '../grpc/gateway.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
 import { unaryHandler } from '../grpc/handlers.ts';
 import { brokerOf } from '../v1/admin.ts';
 import { addCommands } from '../v1/commands.ts';
+import { addFleet } from '../v1/fleet.ts';
 import { addRecords } from '../v1/follow-records.ts';
 import { addJobStream } from '../v1/job-stream.ts';
 import { addSuspensions } from '../v1/suspensions.ts';
@@ -23,7 +21,7 @@ export function addProxyServices(server: ServiceHost, context: ProxyContext, res
   addSuspensions(server, context);
   addRecords(server, context);
   addProxyAdmin(server, context, restAddress);
-  addProxyFleet(server, context);
+  addFleet(server, context);
 }
 
 /** Only the topology makes sense for a whole fleet. */
@@ -44,21 +42,4 @@ function addProxyAdmin(server: ServiceHost, { cluster, clusters }: ProxyContext,
     return GetTopologyResponse.fromPartial({ ...sizes, clusterId, nodeId, version, brokers, restAddress: restAddress() });
   });
   server.addService(AdminService, { ...Object.fromEntries(refusals), getTopology } as HandlersOf<typeof AdminService>);
-}
-
-function addProxyFleet(server: ServiceHost, { clusters }: ProxyContext): void {
-  const change = <Request, Response extends { readonly list?: ClusterList | undefined }>(
-    method: ChannelMethod<Request, Response>,
-  ): UnaryHandler<Request, Response> => unaryHandler((request, requester) => changeFleet(clusters, method, request, requester));
-  server.addService(FleetService, {
-    listClusters: unaryHandler(() => listClusters(clusters)),
-    foundFleet: change(FleetService.foundFleet),
-    addCluster: change(FleetService.addCluster),
-    setClusterWeight: change(FleetService.setClusterWeight),
-    drainCluster: change(FleetService.drainCluster),
-    activateCluster: change(FleetService.activateCluster),
-    removeCluster: change(FleetService.removeCluster),
-    declareClusterLost: change(FleetService.declareClusterLost),
-    forceHome: change(FleetService.forceHome),
-  });
 }

@@ -1,13 +1,14 @@
 /** Finds the operation for a method and a path. */
 
 import { invalidRequest, RequestError } from '../http/problem-document.ts';
-import { openApiOperation } from './openapi.ts';
+import { OWN_API, openApiOperation } from './openapi.ts';
 import type { Operation } from './operation.ts';
 import { batchOperations, ownBatchOperations } from './operations/batch-operations.ts';
 import { clusterOperations } from './operations/cluster.ts';
 import { deploymentOperations } from './operations/deployments.ts';
 import { elementCommands } from './operations/element-commands.ts';
 import { evaluations } from './operations/evaluation.ts';
+import { fleetOperations } from './operations/fleet.ts';
 import { instanceDeletion } from './operations/instance-deletion.ts';
 import { jobCommands } from './operations/job-commands.ts';
 import { messageCommands } from './operations/message-commands.ts';
@@ -36,7 +37,13 @@ export const operations: readonly Operation[] = [
 /** The operations by the beginning of their path. */
 export const apis: Readonly<Record<string, readonly Operation[]>> = {
   '/v2': operations,
-  '/millrace/v1': [...ownQuestions, ...ownSuspensions, ...ownBatchOperations],
+  '/millrace/v1': [
+    ...ownQuestions,
+    ...ownSuspensions,
+    ...ownBatchOperations,
+    ...fleetOperations,
+    openApiOperation(() => apis['/millrace/v1'] ?? [], OWN_API),
+  ],
 };
 
 /** A path with its placeholders as a pattern. */

@@ -54,8 +54,20 @@ const SCHEMAS: Readonly<Record<string, Schema>> = {
   },
 };
 
+/** Where some operations are, and what they have in common. */
+interface Api {
+  readonly url: string;
+  readonly description: string;
+}
+
+const COMPATIBLE_API: Api = {
+  url: '/v2',
+  description: "The operations of Camunda 8's REST API that Millrace has. Names and paths are the same, so its clients work unchanged.",
+};
+export const OWN_API: Api = { url: '/millrace/v1', description: 'The operations that only Millrace has.' };
+
 /** The operation that answers with the document itself. */
-export function openApiOperation(operations: () => readonly Operation[]): Operation {
+export function openApiOperation(operations: () => readonly Operation[], api = COMPATIBLE_API): Operation {
   let text: string | undefined;
   return {
     id: 'getOpenApi',
@@ -63,12 +75,12 @@ export function openApiOperation(operations: () => readonly Operation[]): Operat
     path: '/openapi.json',
     summary: 'Returns this document.',
     answer: { type: 'object' },
-    run: () => ({ body: (text ??= JSON.stringify(openApiDocument(operations()))) }),
+    run: () => ({ body: (text ??= JSON.stringify(openApiDocument(operations(), api))) }),
   };
 }
 
 /** Returns the document for these operations. */
-export function openApiDocument(operations: readonly Operation[]): object {
+export function openApiDocument(operations: readonly Operation[], { url, description } = COMPATIBLE_API): object {
   const paths: Record<string, Record<string, unknown>> = {};
   for (const operation of operations) {
     const methods = (paths[operation.path] ??= {});
@@ -79,10 +91,10 @@ export function openApiDocument(operations: readonly Operation[]): object {
     info: {
       title: 'Millrace REST API',
       version: brokerVersion,
-      description: "The operations of Camunda 8's REST API that Millrace has. Names and paths are the same, so its clients work unchanged.",
+      description,
       license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
     },
-    servers: [{ url: '/v2' }],
+    servers: [{ url }],
     paths,
     components: { schemas: SCHEMAS },
   };

@@ -1,0 +1,76 @@
+/** Prints the clusters of a fleet for people. */
+import type { FleetCluster, FleetState } from '@millrace/client';
+import { print, printError, printTable } from '../output.ts';
+import { count } from '../questions/text.ts';
+
+/** `3 instances, 1 message`, `nothing`. Undefined: the cluster has not said it, or not for all its partitions. */
+export function describeLeft({ report }: FleetCluster): string | undefined {
+  if (report === undefined) return undefined;
+  const { instances, messages, ids, deliveries, batchOperations, startTimers } = report.left;
+  const parts = [
+    count(instances, 'instance'),
+    count(messages, 'message'),
+    count(ids, 'request id'),
+    `${deliveries} to deliver`,
+    count(batchOperations, 'batch operation'),
+    count(startTimers, 'start timer'),
+  ].filter((part) => !part.startsWith('0 '));
+  if (report.silentPartitions.length === 0) return parts.join(', ') || 'nothing';
+  return parts.length === 0 ? undefined : `at least ${parts.join(', ')}`;
+}
+
+function healthOf({ reachable, report, problems }: FleetCluster): string {
+  if (reachable === false) return 'unreachable';
+  if (problems.length > 0 || (report?.silentPartitions.length ?? 0) > 0) return 'unhealthy';
+  return report?.behind === true ? 'catching up' : 'healthy';
+}
+
+/** What is wrong with a cluster, and what to do. Nobody waits for a lost one. */
+function faultsOf({ clusterId, state, reachable, problems, report, addresses }: FleetCluster): readonly string[] {
+  if (state === 'lost') return [];
+  const status = `millrace status --address ${addresses.join(',')}`;
+  const silent = report?.silentPartitions ?? [];
+  const faults = problems.map((problem) =>
+    problem.toLowerCase().startsWith(`cluster ${clusterId} `) ? problem : `cluster ${clusterId}: ${problem}`,
+  );
+  if (silent.length > 0) faults.push(`cluster ${clusterId} has partitions that do not answer: ${silent.join(', ')}. See '${status}'`);
+  if (reachable === false)
+    faults.push(
+      `The instances of cluster ${clusterId} wait for it. See '${status}'; if it will not come back, see 'millrace help clusters lost'`,
+    );
+  return faults;
+}
+
+/** Prints one line for each cluster, and what is wrong on standard error. Returns whether all is well. */
+export function printClusters(fleet: FleetState): boolean {
+  const rows = fleet.clusters.map((cluster) => {
+    const { clusterId, state, foreign, site, weight, share, report, addresses } = cluster;
+    return [
+      String(clusterId),
+      [state, ...(clusterId === fleet.homeId ? ['home'] : []), ...(foreign ? ['foreign'] : [])].join(', '),
+      healthOf(cluster),
+      site || '-',
+      String(weight),
+      share === undefined ? '-' : `${Math.round(share * 100)}%`,
+      report === undefined ? '-' : report.instancesPerSecond.toFixed(1),
+      report === undefined ? '-' : String(report.backlog),
+      describeLeft(cluster) ?? 'unknown',
+      addresses.join(','),
+    ];
+  });
+  printTable(['ID', 'STATE', 'HEALTH', 'SITE', 'WEIGHT', 'SHARE', 'STARTS/S', 'BACKLOG', 'LEFT', 'ADDRESSES'], rows);
+  for (const cluster of fleet.clusters)
+    if (cluster.state === 'draining' && describeLeft(cluster) === 'nothing') print(drainedText(cluster.clusterId));
+  return printFaults(fleet);
+}
+
+/** Prints what is wrong on standard error. Returns whether all is well. */
+export function printFaults({ clusters }: FleetState): boolean {
+  const faults = clusters.flatMap(faultsOf);
+  for (const fault of faults) printError(fault);
+  return faults.length === 0;
+}
+
+export function drainedText(clusterId: number): string {
+  return `cluster ${clusterId} is drained: 'millrace clusters remove ${clusterId}' takes it out of the list`;
+}

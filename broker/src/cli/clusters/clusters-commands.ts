@@ -1,0 +1,167 @@
+/** `millrace clusters`: shows and changes the list of the clusters behind a proxy, at a proxy or at any broker of the fleet. */
+import { type FleetCluster, type FleetState, MillraceError } from '@millrace/client';
+import { wholeNumber } from '../arguments.ts';
+import type { ClientCommand, CommandCall } from '../client-command.ts';
+import { isConfirmed } from '../confirmation.ts';
+import { print, printError, printResult } from '../output.ts';
+import { printClusters, printFaults } from './cluster-table.ts';
+import { drain } from './drain.ts';
+
+const NO_FLEET = "this cluster is in no fleet: 'millrace proxy --clusters ADDRESS,ADDRESS' founds one";
+const YES = ['--yes', 'do not ask'] as const;
+
+const commands: readonly ClientCommand[] = [
+  {
+    name: 'list',
+    description: 'show state, health, site, weight, share and load of each cluster, and what is left in it; this is the default',
+    async run({ client, json }) {
+      const fleet = await client.listClusters();
+      if (json) printResult(fleet, true);
+      else if (fleet.clusters.length === 0) print(NO_FLEET);
+      else return printClusters(fleet);
+      return printFaults(fleet);
+    },
+  },
+  {
+    name: 'add',
+    description: 'add a cluster, or change the addresses and the site of one; it gets new instances when it has all deployments',
+    arguments: '<addresses...>',
+    options: [
+      ['--site <name>', 'proxies prefer the clusters of their own site'],
+      ['--weight <n>', 'its share of new instances, in proportion to the weights of the others; default 100'],
+      ['--foreign', "use only Zeebe's protocol with it; default: only if it knows nothing else"],
+      ['--foreign-id <n>', 'the id of a foreign cluster; default: 0 if it is free, which leaves its keys as they are'],
+    ],
+    async run({ client, positional, options, json }) {
+      const added = await client.addCluster({
+        addresses: positional.flatMap((text) => text.split(',')).map((address) => address.trim()),
+        site: options.text('site'),
+        weight: wholeNumber(options.text('weight'), '--weight'),
+        foreign: options.isSet('foreign'),
+        foreignId: wholeNumber(options.text('foreignId'), '--foreign-id'),
+      });
+      const joining = added.state === 'joining' ? ": it becomes active when it has all deployments, see 'millrace clusters'" : '';
+      return done(json, `${added.foreign ? 'foreign ' : ''}cluster ${added.clusterId} is ${added.state}${joining}`, added);
+    },
+  },
+  {
+    name: 'weight',
+    description: 'set the share of new instances that a cluster gets, in proportion to the weights of the others',
+    arguments: '<id> <weight>',
+    async run(call) {
+      const change = { clusterId: idOf(call), weight: wholeNumber(call.positional[1], 'the weight') ?? 0 };
+      await call.client.setClusterWeight(change);
+      const ids = change.weight === 0 ? "; it still gets the instances whose business or request ids it owns, unless you 'drain' it" : '';
+      return done(call.json, `cluster ${change.clusterId} has the weight ${change.weight}${ids}`, change);
+    },
+  },
+  {
+    name: 'drain',
+    description: 'stop new instances in a cluster, and let it finish those that it has',
+    arguments: '<id>',
+    options: [
+      ['--wait', 'count down what is left, and end when it is nothing; the drain goes on if you stop the command'],
+      ['--timeout <duration>', 'wait at most so long, such as 10m, then exit with 1; default 24h'],
+    ],
+    run: (call) => drain(call, idOf(call)),
+  },
+  {
+    name: 'activate',
+    description: 'end a drain, take a lost cluster back, or accept one that was restored from a backup',
+    arguments: '<id>',
+    async run(call) {
+      const clusterId = idOf(call);
+      await call.client.activateCluster({ clusterId });
+      const state = (await call.client.listClusters()).clusters.find((cluster) => cluster.clusterId === clusterId)?.state;
+      const line = state === 'joining' ? 'becomes active when it has all deployments' : 'is active';
+      return done(call.json, `cluster ${clusterId} ${line}`, { clusterId, state });
+    },
+  },
+  {
+    name: 'remove',
+    description: 'take a drained or lost cluster out of the list; it is refused while something is left',
+    arguments: '<id>',
+    options: [['--confirm-empty', 'for a foreign cluster, which cannot say what it has left']],
+    async run(call) {
+      const clusterId = idOf(call);
+      await call.client.removeCluster({ clusterId, confirmEmpty: call.options.isSet('confirmEmpty') });
+      return done(call.json, `cluster ${clusterId} is out of the list: you can stop its brokers`, { clusterId });
+    },
+  },
+  {
+    name: 'lost',
+    description: 'stop waiting for a cluster that does not come back; ids that it holds can then be used twice; says what that means first',
+    arguments: '<id>',
+    options: [YES],
+    async run(call) {
+      const { clusterId, reachable } = listed(await call.client.listClusters(), idOf(call));
+      const lines = [
+        ...(reachable === true
+          ? [`Cluster ${clusterId} still answers. 'millrace clusters drain ${clusterId}' retires it without any loss.`]
+          : []),
+        `If you declare cluster ${clusterId} lost, you accept this:`,
+        '- Request, business and message ids that it holds can be used a second time, so a repeated call can start a second instance.',
+        '- Its instances, and the messages that it has accepted, are out of reach. Searches leave it out.',
+        `Nothing is deleted. If it returns, 'millrace clusters activate ${clusterId}' takes it back.`,
+      ];
+      if (!(await isAccepted(call, lines, 'Declare it lost?'))) return false;
+      await call.client.declareClusterLost({ clusterId });
+      return done(call.json, `cluster ${clusterId} is lost: calls with ids no longer wait for it`, { clusterId });
+    },
+  },
+  {
+    name: 'force-home',
+    description: 'make a cluster the home while the present one is down, so that deployments and changes of the list go on',
+    arguments: '<id>',
+    options: [YES],
+    async run(call) {
+      const fleet = await call.client.listClusters();
+      const { clusterId } = listed(fleet, idOf(call));
+      if (clusterId === fleet.homeId) return done(call.json, `nothing to do: cluster ${clusterId} is the home`, { clusterId });
+      const lines = [
+        `If cluster ${clusterId} becomes the home in place of cluster ${fleet.homeId}, you accept this:`,
+        `- Deployments that cluster ${clusterId} has not received are deleted everywhere: deploy them again.`,
+        '- The next version of each process, decision and form is 1,000 higher.',
+        `- A timer start event can fire twice, if cluster ${fleet.homeId} still runs and is only cut off.`,
+      ];
+      if (!(await isAccepted(call, lines, 'Force it?'))) return false;
+      await call.client.forceHome({ clusterId });
+      return done(call.json, `cluster ${clusterId} is the home`, { clusterId });
+    },
+  },
+];
+
+export const clustersCommands: readonly ClientCommand[] = commands.map((command) => ({
+  ...command,
+  run: (call) => command.run(call).catch(explainError),
+}));
+
+function explainError(error: unknown): never {
+  if (!MillraceError.is(error) || error.code !== 'UNIMPLEMENTED') throw error;
+  throw new Error('this gateway knows no fleets: name a proxy or an upgraded broker with --address', { cause: error });
+}
+
+function idOf({ positional: [id] }: CommandCall): number {
+  return wholeNumber(id, 'the id of the cluster') ?? 0;
+}
+
+function listed({ clusters }: FleetState, id: number): FleetCluster {
+  const cluster = clusters.find(({ clusterId }) => clusterId === id);
+  if (cluster !== undefined) return cluster;
+  const ids = clusters.map(({ clusterId }) => clusterId).join(', ');
+  throw new Error(clusters.length === 0 ? NO_FLEET : `there is no cluster ${id} in the list: use one of ${ids}`);
+}
+
+async function isAccepted({ options, json }: CommandCall, lines: readonly string[], question: string): Promise<boolean> {
+  const say = json ? printError : print;
+  for (const line of lines) say(line);
+  if (options.isSet('yes') || (await isConfirmed(question, json))) return true;
+  say('Nothing was changed. Add --yes to accept this.');
+  return false;
+}
+
+function done(json: boolean, line: string, result: object): true {
+  if (json) printResult(result, true);
+  else print(line);
+  return true;
+}

@@ -1,0 +1,58 @@
+/** `millrace clusters drain`: stops new instances in a cluster, and counts what is left down to zero. */
+import { setTimeout as wait } from 'node:timers/promises';
+import { type Client, type Duration, type FleetCluster, MillraceError, parseDuration } from '@millrace/client';
+import type { CommandCall } from '../client-command.ts';
+import { UsageError } from '../exit.ts';
+import { print, printError, printResult } from '../output.ts';
+import { describeLeft, drainedText } from './cluster-table.ts';
+
+/** Time between two looks at what is left, ms. */
+const LOOK_MS = 1_000;
+/** Longest wait without `--timeout`. Instances can run for months. */
+const TIMEOUT_DEFAULT: Duration = '24h';
+
+/** Resolves with false if it was asked to wait, and the cluster has not become empty. */
+export async function drain({ client, options, json }: CommandCall, clusterId: number): Promise<boolean> {
+  const timeout = options.text('timeout');
+  const waits = options.isSet('wait') || timeout !== undefined;
+  const deadlineMs = Date.now() + parseDuration((timeout ?? TIMEOUT_DEFAULT) as Duration);
+  const foreign = `cluster ${clusterId} is foreign, and cannot say what it has left: look there, then run 'millrace clusters remove ${clusterId} --confirm-empty'`;
+  if (waits && (await find(client, clusterId))?.foreign === true) throw new UsageError(`--wait is not possible: ${foreign}`);
+  await client.drainCluster({ clusterId });
+  if (!json) print(`cluster ${clusterId} gets no new instances, and finishes those that it has`);
+  for (let shown = ''; ; await wait(LOOK_MS)) {
+    const cluster = await find(client, clusterId).catch(unlessPassing);
+    if (cluster === undefined) return said(json, `cluster ${clusterId} was removed from the list`, cluster);
+    const left = cluster === null ? undefined : describeLeft(cluster);
+    if (cluster !== null && cluster.state !== 'draining')
+      return failed(`cluster ${clusterId} is ${cluster.state}: somebody has ended the drain`);
+    if (left === 'nothing') return said(json, drainedText(clusterId), cluster);
+    if (cluster?.foreign === true) return said(json, foreign, cluster);
+    const line = left === undefined ? 'left: unknown, because the cluster does not answer' : `left: ${left}`;
+    if (!waits) return said(json, `${line}. 'millrace clusters drain ${clusterId} --wait' counts down to zero`, cluster);
+    if (!json && line !== shown) print(line);
+    shown = line;
+    if (Date.now() >= deadlineMs) return failed(`the time is over, and the drain goes on; ${line}`);
+  }
+}
+
+async function find(client: Client, id: number): Promise<FleetCluster | undefined> {
+  return (await client.listClusters()).clusters.find(({ clusterId }) => clusterId === id);
+}
+
+/** A drain can take days, in which the proxy is restarted. */
+function unlessPassing(error: unknown): null {
+  if (MillraceError.is(error) && (error.code === 'UNAVAILABLE' || error.code === 'DEADLINE_EXCEEDED')) return null;
+  throw error;
+}
+
+function said(json: boolean, line: string, cluster: FleetCluster | null | undefined): true {
+  if (json) printResult(cluster, true);
+  else print(line);
+  return true;
+}
+
+function failed(reason: string): false {
+  printError(reason);
+  return false;
+}

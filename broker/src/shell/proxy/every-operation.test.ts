@@ -1,0 +1,186 @@
+/**
+ * A proxy answers each row of the table of operations as a cluster does, or refuses it and says where to go. The requests
+ * are made from the contracts, and name things of the cluster that is not the home.
+ */
+import { readdirSync, readFileSync } from 'node:fs';
+import { credentials, Client as GrpcClient, type MethodDefinition, type StatusObject } from '@grpc/grpc-js';
+import { createClient } from '@millrace/client';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { Broker } from '../../app/broker.ts';
+import { LocalFleet } from '../../app/local-fleet.suite.ts';
+import { partitionNumber, wireKey } from '../../core/protocol/key.ts';
+import { status } from '../../core/protocol/status.ts';
+import { operationOf } from '../api/grpc/guarded-services.ts';
+import { brokerPages } from '../api/management/management.ts';
+import { apis } from '../api/rest/api.ts';
+import { servedBy } from '../api/rest/operation.ts';
+import type { Schema } from '../api/rest/shape.ts';
+import { operations } from '../service/operations.ts';
+
+/** These are about one cluster. All others must work. */
+const REFUSED: ReadonlySet<string> = new Set([
+  ...['addReplica', 'removeReplica', 'addPartitions', 'balanceReplicas', 'takeBackup', 'finalizeUpgrade', 'getStateHash'],
+  ...['resumeCluster', 'inspectCluster', 'listBannedInstances', 'listExporters', 'changeExporter'],
+]);
+/** Rows that are no call of their own, each with the one that it is part of. */
+const PART_OF: Readonly<Record<string, string>> = {
+  giveBackJob: 'work',
+  extendLease: 'work',
+  feed: 'work',
+  moveReplicas: 'balanceReplicas',
+  processMetrics: 'metrics',
+  updateJobPriority: 'updateJob',
+};
+const ABSENT_KEY = wireKey(partitionNumber(1, 1), 999_999);
+const ABSENT_DEFINITION = wireKey(partitionNumber(0, 1), 999_999);
+
+type Method = MethodDefinition<object, object>;
+const contracts = readdirSync(new URL('../../../../proto/millrace/v1/', import.meta.url));
+const packages = ['gateway', ...contracts.map((name) => `v1/${name.replace('.proto', '')}`)];
+const methods = (
+  await Promise.all(packages.map((name) => import(/* @vite-ignore */ `@millrace/proto/${name}`) as Promise<Record<string, object>>))
+)
+  .flatMap((exports) => Object.entries(exports).filter(([name]) => name.endsWith('Service')))
+  .flatMap(([, service]) => Object.values(service) as Method[]);
+const routes = Object.entries(apis).flatMap(([base, listed]) => listed.map((route) => ({ ...route, path: base + route.path })));
+const pages = Object.entries(brokerPages).map(([line, [{ name }]]) => ({ line, name }));
+
+let fleet: LocalFleet;
+let cluster: Broker;
+/** Keys of what exists in that cluster, by the names that paths have for them. */
+const existing = new Map<string, string>();
+
+beforeAll(async () => {
+  fleet = await LocalFleet.start(2);
+  cluster = fleet.brokers[1] as Broker;
+  const proxy = createClient({ address: fleet.proxy.gatewayAddress, env: {} });
+  const direct = createClient({ address: cluster.gatewayAddress, env: {} });
+  const content = readFileSync(new URL('../../../../test/models/service-task.bpmn', import.meta.url));
+  await proxy.deploy({ name: 'task.bpmn', content });
+  const { processInstanceKey, positions: after } = await direct.createInstance({ processId: 'service-task', variables: { a: 1 } });
+  existing.set('processInstanceKey', processInstanceKey);
+  for await (const { variableKey } of direct.variables.search({ after })) existing.set('variableKey', variableKey);
+  for await (const { elementInstanceKey } of direct.elementInstances.search()) existing.set('elementInstanceKey', elementInstanceKey);
+  await Promise.all([proxy.close(), direct.close()]);
+});
+afterAll(() => fleet.stop());
+
+/** Gives each field a value that gets a request past the first checks. */
+function filled(empty: object): object {
+  const valueOf = (name: string, value: unknown): unknown => {
+    if (name === 'clusterId') return 9;
+    if (name === 'requestTimeout') return -1n;
+    if (name === 'resourceKey') return ABSENT_DEFINITION;
+    if (typeof value === 'bigint')
+      return name.endsWith('Key') && !name.endsWith('DefinitionKey') ? ABSENT_KEY : name === 'timeToLive' ? 0n : 1n;
+    if (typeof value === 'string') return name === 'variables' ? '{}' : name === 'tenantId' ? '' : 'x';
+    return typeof value === 'number' && name !== 'tenantFilter' ? 1 : value;
+  };
+  return Object.fromEntries(Object.entries(empty).map(([name, value]) => [name, valueOf(name, value)]));
+}
+
+/** A stream that stays open until the deadline was accepted. */
+function callGrpc(address: string, method: Method): Promise<StatusObject> {
+  const client = new GrpcClient(address, credentials.createInsecure());
+  const isEndless = method.path.endsWith('/StreamActivatedJobs');
+  const options = { deadline: Date.now() + (isEndless ? 300 : 30_000) };
+  const call = client.makeBidiStreamRequest(method.path, method.requestSerialize, method.responseDeserialize, options);
+  if (!method.requestStream) call.write(filled(method.requestDeserialize(Buffer.alloc(0))));
+  call.end();
+  return new Promise<StatusObject>((resolve) =>
+    call
+      .on('error', () => undefined)
+      .on('status', resolve)
+      .resume(),
+  ).finally(() => client.close());
+}
+
+function expectOwnAddress(text: string): void {
+  expect(text).toContain('this is a proxy');
+  expect(text).toContain(cluster.gatewayAddress);
+}
+
+test.each(methods.map((method) => [method.path, method] as const))('gRPC %s', async (path, method) => {
+  const { code, details } = await callGrpc(fleet.proxy.gatewayAddress, method);
+  if (REFUSED.has(operationOf(path).name)) return expectOwnAddress(details);
+  expect([status.UNIMPLEMENTED, status.INTERNAL, status.UNAVAILABLE], details).not.toContain(code);
+  const direct = await callGrpc((operationOf(path).routing === 'home' ? (fleet.brokers[0] as Broker) : cluster).gatewayAddress, method);
+  expect(code, `the proxy says '${details}', the cluster '${direct.details}'`).toBe(direct.code);
+});
+
+/** The smallest value that a schema allows. A filter must not be empty. */
+function exampleOf(schema: Schema, name = ''): unknown {
+  const { type, enum: words, properties = {}, required = [], items = {}, format } = schema as Readonly<Record<string, never>>;
+  if (name === 'filter' && required.length === 0) return { processDefinitionId: 'absent' };
+  if (type === 'object')
+    return Object.fromEntries((required as string[]).map((member) => [member, exampleOf(properties[member] ?? {}, member)]));
+  if (type === 'array') return [exampleOf(items, name)];
+  if (type === 'integer') return 1;
+  if (format === 'date-time') return '2026-01-01T00:00:00Z';
+  return (words as string[] | undefined)?.[0] ?? (name.endsWith('Key') ? String(ABSENT_KEY) : 'x');
+}
+
+test.each(routes.map((route) => [`${route.method} ${route.path}`, route] as const))('REST %s', async (_line, route) => {
+  const served = servedBy(route);
+  const isQuery = served.permission.includes('read');
+  const names: Readonly<Record<string, string>> = {
+    clusterId: '9',
+    resourceKey: String(ABSENT_DEFINITION),
+    collection: 'jobs',
+    name: 'jobs',
+  };
+  const valueOf = (name: string): string =>
+    names[name] ?? (isQuery || route.method === 'GET' ? existing.get(name) : undefined) ?? String(ABSENT_KEY);
+  const path = route.path.replace(/\{(\w+)\}/g, (_, name: string) => valueOf(name));
+  const example =
+    route.body === undefined
+      ? undefined
+      : { ...(exampleOf(route.body) as object), ...(route.id === 'activateJobs' && { requestTimeout: -1 }) };
+  const call = async (address: string): Promise<{ readonly status: number; readonly text: string }> => {
+    const response = await fetch(`http://${address}${path}`, {
+      method: route.method,
+      body: example === undefined ? null : JSON.stringify(example),
+    });
+    return { status: response.status, text: await response.text() };
+  };
+  const answer = await call(fleet.proxy.restAddress);
+  const direct = await call(
+    (served.routing === 'home' && !route.path.includes('{processInstanceKey}') ? (fleet.brokers[0] as Broker) : cluster).restAddress,
+  );
+  expect(answer.status, `the proxy says ${answer.text}, the cluster ${direct.text}`).toBe(direct.status);
+  expect(answer.status, answer.text).toBeLessThan(500);
+  // Only the keys of definitions differ.
+  const plain = (text: string): string => text.replace(/("processDefinitionKey":")\d+/g, '$1');
+  if (isQuery && path !== route.path && path.startsWith('/v2') && answer.status === 200)
+    expect(plain(answer.text)).toBe(plain(direct.text));
+});
+
+test.each(pages.map(({ line, name }) => [line, name] as const))('management %s', async (line, name) => {
+  const [method = '', path = ''] = line.split(' ');
+  const call = (address: string): Promise<Response> => fetch(`http://${address}${path}`, { method, redirect: 'manual' });
+  const answer = await call(fleet.proxy.managementAddress);
+  if (REFUSED.has(name) || answer.status === 501) expectOwnAddress(await answer.text());
+  else expect(answer.status).toBe((await call(cluster.managementAddress)).status);
+});
+
+test('the page, its changes and reflection are served, and no row is left out', async () => {
+  for (const path of ['/', '/millrace/v1/changes']) {
+    const response = await fetch(`http://${fleet.proxy.restAddress}${path}`);
+    expect(response.status).toBe(200);
+    await response.body?.cancel();
+  }
+  const raw = { requestSerialize: () => Buffer.alloc(0), responseDeserialize: () => ({}), requestStream: true };
+  const reflection = { ...raw, path: '/grpc.reflection.v1.ServerReflection/ServerReflectionInfo' } as unknown as Method;
+  expect(await callGrpc(fleet.proxy.gatewayAddress, reflection)).toMatchObject({ code: status.OK });
+  const tried = new Set([
+    ...['webPage', 'changes', 'serverReflectionInfo'],
+    ...methods.map(({ path }) => operationOf(path).name),
+    ...routes.map((route) => servedBy(route).name),
+    ...pages.map(({ name }) => name),
+  ]);
+  // Clients do not call what needs `forward`.
+  const left = Object.values(operations).filter(
+    ({ name, permission }) => !tried.has(PART_OF[name] ?? name) && !permission.includes('forward'),
+  );
+  expect(left.map(({ name }) => name)).toEqual([]);
+});

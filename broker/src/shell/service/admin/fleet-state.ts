@@ -1,0 +1,28 @@
+/** The clusters of a fleet as the REST API and the page have them. `FleetState` of the client explains the members. */
+
+export interface FleetJson {
+  readonly fromProxy: boolean;
+  readonly homeId: number | null;
+  readonly clusters: readonly {
+    readonly clusterId: number;
+    readonly addresses: readonly string[];
+    readonly site: string;
+    readonly weight: number;
+    readonly state: 'joining' | 'active' | 'draining' | 'lost';
+    readonly foreign: boolean;
+    readonly reachable: boolean | null;
+    readonly problems: readonly string[];
+    readonly share: number | null;
+    readonly report: ReportJson | null;
+  }[];
+}
+
+export interface ReportJson {
+  readonly level: number;
+  readonly partitionCount: number;
+  readonly silentPartitions: readonly number[];
+  readonly behind: boolean;
+  readonly instancesPerSecond: number;
+  readonly backlog: number;
+  readonly left: Readonly<Record<'instances' | 'messages' | 'ids' | 'deliveries' | 'batchOperations' | 'startTimers', number>>;
+}
