@@ -4,9 +4,11 @@ import { decodeStoredXml } from '../../broker/src/core/model/xml/xml-encoding.ts
 import type { MemberBuild } from '../../broker/src/shell/cluster/upgrade/feature-level.ts';
 import type { CollectionName, Item } from '../../broker/src/shell/read-model/collections.ts';
 import type { Filter, Freshness, Page, Search, Statistics } from '../../broker/src/shell/read-model/questions.ts';
+import type { FleetJson } from '../../broker/src/shell/service/admin/fleet-state.ts';
 import type { ZoneRisk } from '../../broker/src/shell/service/admin/zone-risks.ts';
 import type { BrokerView, ClusterView } from '../../broker/src/shell/service/gateway-context.ts';
 import { noteAnswer, noteLost } from './connection.ts';
+import { server } from './fleet.ts';
 import { longNumbersIn, parseWithAllDigits } from './long-numbers.ts';
 import { isSignedOut, personHeader } from './person.ts';
 import { t } from './words.ts';
@@ -19,6 +21,9 @@ export type ClusterState = Omit<ClusterView, 'brokers' | 'askBrokers' | 'message
   readonly zoneRisks: readonly ZoneRisk[];
   readonly messageMove?: Awaited<ReturnType<ClusterView['messageMove']>>;
 };
+
+export type Fleet = FleetJson;
+export type FleetCluster = Fleet['clusters'][number];
 
 export type { CollectionName, Filter, Item, Page, Statistics };
 
@@ -41,7 +46,7 @@ async function send(method: string, path: string, body: unknown, headers: Readon
   // The browser writes the type of a form itself, with its border between the parts.
   const type = isForm ? {} : { 'content-type': 'application/json' };
   // A page of another site cannot send this header, so the broker can tell that the request is ours.
-  const all = { ...type, ...headers, 'x-requested-with': 'millrace' };
+  const all = { ...type, ...headers, 'x-requested-with': 'millrace', 'millrace-partial': 'true' };
   const response = await fetch(path, { method, headers: all, ...content }).catch(() => {
     noteLost();
     throw new NoConnection(t('the broker is not responding'));
@@ -188,6 +193,19 @@ export function recordsOf(processInstanceKey: string): Promise<{ readonly isComp
 /** The brokers with their replicas. */
 export function clusterOf(): Promise<ClusterState> {
   return read('/millrace/v1/cluster');
+}
+
+/** The clusters of the fleet. With `isLocal`, none of the others is asked. */
+export async function fleetOf(isLocal: boolean): Promise<Fleet> {
+  const fleet = await read<Fleet>(`/millrace/v1/clusters?localOnly=${isLocal}`);
+  server.value = fleet.fromProxy ? 'proxy' : fleet.clusters.length > 0 ? 'member' : 'alone';
+  return fleet;
+}
+
+/** Says what has served the page. It asks only until that is known. */
+export async function serverKind(): Promise<typeof server.value> {
+  if (server.peek() === undefined) await fleetOf(true);
+  return server.peek();
 }
 
 /** Returns the form of a user task; undefined if it has none. */

@@ -1,6 +1,7 @@
 /** Knows whether the broker answers, how far its history is behind, and when answers can have changed. */
 import { signal } from '@preact/signals';
 import type { Freshness } from '../../broker/src/shell/read-model/questions.ts';
+import { noteMissing, noteUnreached } from './fleet.ts';
 
 /** Counts up when answers can have changed. */
 export const changes = signal(0);
@@ -19,7 +20,8 @@ export const connection = signal<Connection>({ behindMs: 0, answeredAtMs: Date.n
 /** Answers are asked again at least this often, ms, also without an event: ages and lags grow by themselves. */
 const REFRESH_MS = 5_000;
 
-export function noteAnswer({ behindMs, completeSince }: Freshness): void {
+export function noteAnswer({ behindMs, completeSince, missingClusters }: Freshness): void {
+  noteMissing(missingClusters);
   connection.value = { behindMs, completeSince, answeredAtMs: Date.now(), isLost: false };
 }
 
@@ -37,7 +39,9 @@ function listen(): void {
   changes.value++;
   events = new EventSource('/millrace/v1/changes');
   events.addEventListener('change', (event: MessageEvent<string>) => {
-    noteAnswer(JSON.parse(event.data) as Freshness);
+    const freshness = JSON.parse(event.data) as Freshness;
+    noteUnreached(freshness.missingClusters);
+    noteAnswer(freshness);
     changes.value++;
   });
   events.addEventListener('error', () => {

@@ -4,15 +4,19 @@ import { effect, signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { address, go, link } from './address.ts';
-import { search } from './api.ts';
+import { search, serverKind } from './api.ts';
 import { connection } from './connection.ts';
+import { server } from './fleet.ts';
 import { followKeys, showKeys } from './keys.ts';
+import { later } from './later.ts';
 import { Dialog } from './parts/dialog.tsx';
 import { Leaderless } from './parts/leaderless.tsx';
+import { MissingClusters } from './parts/missing-clusters.tsx';
 import { Runs } from './parts/runs.tsx';
 import { SessionEnded, SignOut } from './parts/session.tsx';
 import { useAnswer } from './use-answer.ts';
 import { Brokers } from './views/brokers.tsx';
+import { Clusters } from './views/clusters.tsx';
 import { Incidents } from './views/incidents.tsx';
 import { Instance } from './views/instance.tsx';
 import { Instances } from './views/instances.tsx';
@@ -47,7 +51,13 @@ const VIEWS = [
   ['tasks', 'Tasks'],
   ['jobs', 'Jobs'],
   ['brokers', 'Brokers'],
+  ['clusters', 'Clusters'],
 ] as const;
+
+/** A proxy has no brokers of its own, and most clusters are in no fleet. */
+function isOffered(view: string): boolean {
+  return view === 'clusters' ? server.value === 'proxy' || server.value === 'member' : view !== 'brokers' || server.value !== 'proxy';
+}
 
 function View(): JSX.Element {
   const {
@@ -65,6 +75,7 @@ function View(): JSX.Element {
   if (view === 'processes') return key === undefined ? <Processes /> : <Process key={key} processDefinitionKey={key} query={query} />;
   if (view === 'incidents') return <Incidents query={query} />;
   if (view === 'tasks') return <Tasks query={query} />;
+  if (view === 'clusters' || (view === 'brokers' && server.value === 'proxy')) return <Clusters />;
   if (view === 'brokers') return <Brokers />;
   if (view === 'jobs') return <Jobs query={query} />;
   return (
@@ -117,6 +128,7 @@ function Search(): JSX.Element {
 function Header(): JSX.Element {
   const shown = address.value.path[0] ?? '';
   const incidents = useAnswer('incidents', () => search('incidents', { filter: { state: 'ACTIVE' }, page: { limit: 0 } })).value;
+  useAnswer('server', () => later().then(serverKind));
   const other = language.value === 'zh' ? 'en' : 'zh';
   return (
     <header>
@@ -124,7 +136,7 @@ function Header(): JSX.Element {
         Millrace
       </a>
       <nav aria-label={t('Views')}>
-        {VIEWS.map(([view, name]) => (
+        {VIEWS.filter(([view]) => isOffered(view)).map(([view, name]) => (
           <a key={view} href={`/${view}`} aria-current={view === shown ? 'page' : undefined}>
             {t(name)}
             {view === 'incidents' && incidents !== undefined && incidents.totalItems > 0 && (
@@ -174,6 +186,7 @@ export function Frame(): JSX.Element {
       <Header />
       <SessionEnded />
       <Notice />
+      <MissingClusters />
       <Runs />
       <main id="main" tabIndex={-1}>
         <View />

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type BrowserContextOptions, chromium, type Page } from 'playwright-core';
-import { startBroker } from '../../broker/src/app/broker.ts';
+import { type Broker, startBroker } from '../../broker/src/app/broker.ts';
 import { resolveConfig } from '../../broker/src/app/config/config.ts';
 
 /** Longest wait for something to appear, ms. */
@@ -42,10 +42,19 @@ export interface Operator {
   close(): Promise<void>;
 }
 
-export async function startOperator(): Promise<Operator> {
+/** What serves the page. */
+type Server = Pick<Broker, 'gatewayAddress' | 'restAddress' | 'stop'>;
+
+async function startOwnBroker(): Promise<Server> {
   const dataDir = mkdtempSync(join(tmpdir(), 'millrace-page-'));
   const flags = { dataDir, port: '0', managementPort: '0', restPort: '0', partitions: '2' };
   const broker = await startBroker(resolveConfig({ flags, environment: {} }));
+  return { ...broker, stop: () => broker.stop().then(() => rmSync(dataDir, { recursive: true, force: true })) };
+}
+
+/** Without a `server`, it starts a broker. `close` stops either. */
+export async function startOperator(server?: Server): Promise<Operator> {
+  const broker = server ?? (await startOwnBroker());
   const browser = await chromium.launch({
     executablePath: process.env['MILLRACE_TEST_BROWSER'] ?? 'chromium',
     // Containers often run as root, where Chromium has no sandbox.
@@ -92,7 +101,6 @@ export async function startOperator(): Promise<Operator> {
     async close() {
       await browser.close();
       await broker.stop();
-      rmSync(dataDir, { recursive: true, force: true });
     },
   };
 }

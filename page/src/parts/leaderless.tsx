@@ -1,6 +1,6 @@
 /** Says which partitions have no leader, or are paused. A broker can run while its partitions do not. */
 import type { JSX } from 'preact';
-import { type ClusterState, clusterOf } from '../api.ts';
+import { type ClusterState, clusterOf, serverKind } from '../api.ts';
 import { later } from '../later.ts';
 import { useAnswer } from '../use-answer.ts';
 import { t } from '../words.ts';
@@ -28,10 +28,10 @@ export function pausedText(): string {
   );
 }
 
-async function clusterNow(): Promise<ClusterState> {
+async function clusterNow(): Promise<ClusterState | undefined> {
   // Asked together with others, it would delay their answers: the broker asks all others for this one.
   await later();
-  return clusterOf();
+  return (await serverKind()) === 'proxy' ? undefined : clusterOf();
 }
 
 /** A line above a view that is about something else. */

@@ -1,0 +1,38 @@
+/** The page of a proxy: it shows and changes the clusters, and says on each view when one is missing. */
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { LocalFleet } from '../../broker/src/app/local-fleet.suite.ts';
+import { findBarriers, type Operator, startOperator } from './operator.ts';
+
+let fleet: LocalFleet;
+let operator: Operator;
+
+beforeAll(async () => {
+  fleet = await LocalFleet.start(2);
+  const { gatewayAddress, restAddress } = fleet.proxy;
+  operator = await startOperator({ gatewayAddress, restAddress, stop: () => fleet.stop() });
+  await operator.deploy();
+  for (const broker of fleet.brokers)
+    await fetch(`http://${broker.restAddress}/v2/process-instances`, { method: 'POST', body: '{"processDefinitionId":"order"}' });
+});
+afterAll(() => operator.close());
+
+test('a cluster is drained, then goes down, and is declared lost', async () => {
+  const page = await operator.open('/');
+  await page.getByRole('link', { name: 'Clusters' }).click();
+  await page.getByRole('heading', { name: 'All 2 clusters are up' }).waitFor();
+  const row = page.getByRole('row', { name: /^Cluster 1/ });
+  await row.getByRole('button', { name: 'Drain…' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Drain' }).click();
+  await page.getByRole('row', { name: /^Cluster 1 .* draining healthy .* 0% .* 1 instance/ }).waitFor();
+  expect(await findBarriers(page)).toEqual([]);
+
+  await fleet.brokers[1]?.stop();
+  await page.getByRole('link', { name: 'Instances', exact: true }).click();
+  await page.getByRole('status').getByText('Cluster 1 cannot be asked').waitFor();
+  await expect.poll(() => page.getByRole('row', { name: /Charge card/ }).count(), { timeout: 20_000 }).toBe(1);
+  await page.getByRole('status').getByRole('link', { name: 'Clusters' }).click();
+  await row.getByRole('button', { name: 'Lost…' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Accept this' }).click();
+  await page.getByRole('status').getByText('Cluster 1 is declared lost').waitFor();
+  expect(operator.errors).toEqual([]);
+});
