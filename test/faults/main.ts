@@ -5,6 +5,7 @@
 import { parseArgs } from 'node:util';
 import { archiveRows } from './archive-rows.ts';
 import { fleetRows } from './fleet-rows.ts';
+import { foreignRow } from './foreign-row.ts';
 import { hasGo } from './history.ts';
 import { type AnyRow, type Row, runRow } from './row.ts';
 import { allRows } from './rows.ts';
@@ -17,7 +18,7 @@ const SHOWN_MAX = 10;
 const { values: flags } = parseArgs({
   options: { row: { type: 'string', multiple: true }, rounds: { type: 'string', default: ROUNDS_DEFAULT }, from: { type: 'string' } },
 });
-const known = [...allRows, ...upgradeRows, ...archiveRows, ...fleetRows];
+const known = [...allRows, ...upgradeRows, ...archiveRows, ...fleetRows, foreignRow(flags.from)];
 const rows = flags.row === undefined ? known : known.filter(({ number }) => flags.row?.includes(String(number)));
 const rounds = Number(flags.rounds);
 if (rows.length === 0 || !(rounds > 0)) {

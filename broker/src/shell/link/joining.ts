@@ -93,7 +93,8 @@ async function foreignCandidate({ channel }: RemoteCluster, given: FleetEntry, {
       `it has ${topology.partitionsCount} partitions, and keys have room for ${PARTITIONS_PER_CLUSTER - 1}`,
     );
   // Earlier releases of Millrace name the id that their keys have.
-  const id = foreignId ?? (/^(\d|1[0-5])$/.test(topology.clusterId) ? Number(topology.clusterId) : 0);
+  const id =
+    foreignId ?? (topology.gatewayVersion.startsWith('0.') && /^(\d|1[0-5])$/.test(topology.clusterId) ? Number(topology.clusterId) : 0);
   return { entry: { ...given, id, isForeign: true, state: 'active' }, seen: undefined };
 }
 

@@ -12,7 +12,7 @@ import type { Refusal } from '../service/refusal.ts';
 export type Fleet = Value<'FLEET'>;
 
 /** See `InspectMemberResponse` in `link.proto`. */
-export interface Inspection extends Pick<PartitionReport, 'fleet' | 'keys' | 'definitions' | 'digest'> {
+export interface Inspection extends Pick<PartitionReport, 'fleet' | 'keys' | 'definitions' | 'digest' | 'startEvents'> {
   readonly report: ClusterReport;
   readonly origin: string;
   readonly addresses: readonly string[];

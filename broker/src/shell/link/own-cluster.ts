@@ -28,13 +28,19 @@ export class OwnCluster implements MemberCluster {
     this.#timers = timers;
   }
 
-  async inspect({ withKeys = false, withDefinitions = false }: Partial<ReportDetails> = {}): Promise<Inspection | Refusal> {
+  async inspect({
+    withKeys = false,
+    withDefinitions = false,
+    withStartEvents = false,
+  }: Partial<ReportDetails> = {}): Promise<Inspection | Refusal> {
     const { usable, requests, replicas, clusterIdentity, addresses } = this.#member;
     const isDetailed = withKeys || withDefinitions;
     const ids = usable.all.map(({ id }) => id);
     const leaders = new Set(ids.flatMap((id) => this.#leaderOf(id) ?? []));
     const answers = await Promise.all(
-      [...leaders].map((leader) => requests.ask(leader, 'fleetReports', { withKeys, withDefinitions }, isDetailed ? ANSWER_MS : REPORT_MS)),
+      [...leaders].map((leader) =>
+        requests.ask(leader, 'fleetReports', { withKeys, withDefinitions, withStartEvents }, isDetailed ? ANSWER_MS : REPORT_MS),
+      ),
     );
     // A former leader may not know of its successor yet.
     const all = answers.flatMap((answer) => (isProblem(answer) ? [] : answer)).sort((left, right) => right.term - left.term);
@@ -57,6 +63,7 @@ export class OwnCluster implements MemberCluster {
       keys: first?.keys ?? [],
       definitions: first?.definitions ?? [],
       digest: first?.digest ?? '',
+      startEvents: first?.startEvents ?? [],
     };
   }
 

@@ -27,7 +27,11 @@ export class RemoteCluster implements MemberCluster {
 
   async inspect({ withKeys = false, withDefinitions = false }: Partial<ReportDetails> = {}): Promise<Inspection | Refusal> {
     const timeoutMs = withKeys || withDefinitions ? CALL_MS : INSPECT_MS;
-    const response = await this.channel.call(LinkService.inspectMember, { withKeys, withDefinitions }, { timeoutMs });
+    const response = await this.channel.call(
+      LinkService.inspectMember,
+      { withKeys, withDefinitions, withStartEvents: false },
+      { timeoutMs },
+    );
     return isProblem(response) ? this.#failed(response) : inspectionOf(response);
   }
 

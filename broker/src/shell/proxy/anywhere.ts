@@ -5,6 +5,7 @@ import { status } from '../../core/protocol/status.ts';
 import type { CommandRpc } from '../service/command-rpc.ts';
 import type { Refusal } from '../service/refusal.ts';
 import type { Answered, Clusters, ForwardOptions, ProxiedCluster } from './clusters.ts';
+import { isPlainCreate } from './foreign/plain-create.ts';
 
 /** The rejections of a definition that is not deployed. */
 const NO_DEFINITION = /^Command '\w+' rejected with code '\w+': Expected to (find process definition|evaluate decision)/;
@@ -17,14 +18,14 @@ export function sendAnywhere<Request, Response>(
   options: ForwardOptions,
   answered: Answered<Response>,
 ): void {
-  const mayBeForeign = rpc.operation.name.startsWith('createProcessInstance');
+  const mayBeForeign = isPlainCreate(rpc.operation, request, options.caller);
   const send = (cluster: ProxiedCluster, tried: readonly ProxiedCluster[]): void =>
     cluster.forward(rpc, request, options, (result, written) => {
       if (!isProblem<Refusal>(result)) return answered(result, written);
       const all = [...tried, cluster];
       const isClosed = result.code === status.FAILED_PRECONDITION && isNoCreates(result.problem);
       const isBusy = result.isUnwritten === true && (result.code === status.UNAVAILABLE || result.code === status.RESOURCE_EXHAUSTED);
-      const next = isClosed || isBusy ? clusters.pick(all, mayBeForeign) : homeIfMissing(clusters, result, all);
+      const next = isClosed || isBusy ? clusters.pick(all, mayBeForeign) : otherIfMissing(clusters, result, all, mayBeForeign);
       if (next === undefined || options.isOver === true)
         return isClosed ? answered({ ...result, code: status.UNAVAILABLE, isUnwritten: true }, undefined) : answered(result, written);
       cluster.counts.failOvers++;
@@ -35,9 +36,15 @@ export function sendAnywhere<Request, Response>(
   else send(first, []);
 }
 
-/** A cluster that was cut off may not know yet that it lacks a deployment. */
-function homeIfMissing(clusters: Clusters, { problem }: Refusal, tried: readonly ProxiedCluster[]): ProxiedCluster | undefined {
+/** A cluster that was cut off may not know yet that it lacks a deployment. A foreign one has definitions of its own. */
+function otherIfMissing(
+  clusters: Clusters,
+  { problem }: Refusal,
+  tried: readonly ProxiedCluster[],
+  mayBeForeign: boolean,
+): ProxiedCluster | undefined {
   const home = clusters.home();
   if (!NO_DEFINITION.test(problem) || isProblem<Refusal>(home)) return undefined;
-  return home.health === 'up' && home.entry.state === 'active' && !tried.includes(home) ? home : undefined;
+  const others = [home, ...clusters.all.filter(({ entry }) => mayBeForeign && entry.isForeign)];
+  return others.find((other) => other.health === 'up' && other.entry.state === 'active' && !tried.includes(other));
 }

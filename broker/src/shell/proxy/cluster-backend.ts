@@ -10,7 +10,7 @@ export interface HealthSigns {
   failed(reason: string): void;
 }
 
-export interface ClusterBackend extends Pick<ProxiedCluster, 'forward'> {
+export interface ClusterBackend extends Pick<ProxiedCluster, 'forward' | 'foreignJobs'> {
   /** Asks for a sign of life. */
   probe(): void;
   /** Answers the commands that still wait to be sent. */

@@ -15,6 +15,7 @@ import type { ClusterBackend } from './cluster-backend.ts';
 import { HealthJudge } from './cluster-health.ts';
 import type { Answered, ClusterHealth, ForwardOptions, ProxiedCluster } from './clusters.ts';
 import { type DefinitionKeys, definitionKeysOf } from './definition-keys.ts';
+import { ForeignBackend } from './foreign/foreign-backend.ts';
 import { OwnBackend } from './own-backend.ts';
 import { type Candidate, RAMP_MS } from './shares.ts';
 
@@ -81,6 +82,10 @@ export class ClusterRoute implements ProxiedCluster {
   /** Whether it answers probes, even if it gets no calls. */
   get isAnswering(): boolean {
     return this.#judge.health === 'up';
+  }
+
+  get foreignJobs(): ProxiedCluster['foreignJobs'] {
+    return this.#backend.foreignJobs;
   }
 
   get isJudged(): boolean {
@@ -152,6 +157,7 @@ export class ClusterRoute implements ProxiedCluster {
   }
 
   #openBackend(): ClusterBackend {
+    if (this.entry.isForeign) return new ForeignBackend(this, this.#judge, this.#parts);
     return new OwnBackend(this.id, this.channel, this.definitionKeys, this.#judge);
   }
 

@@ -8,6 +8,7 @@ import type { CommandRpc } from '../service/command-rpc.ts';
 import type { Refusal } from '../service/refusal.ts';
 import type { Requester, WrittenCommand } from '../service/submit.ts';
 import type { DefinitionKeys } from './definition-keys.ts';
+import type { ClusterJobs } from './jobs/cluster-jobs.ts';
 
 /** How a proxy judges a cluster. `silent`: it does not answer. `down`: it refuses connections or calls, or is not the cluster of the list. */
 export type ClusterHealth = 'up' | 'silent' | 'down';
@@ -35,6 +36,8 @@ export interface ProxiedCluster {
   /** Its calls end with UNAVAILABLE when the cluster falls silent. */
   readonly channel: Channel;
   readonly definitionKeys: DefinitionKeys;
+  /** How jobs come from a foreign cluster. Undefined for ours. */
+  readonly foreignJobs?: ClusterJobs | undefined;
   /** `failOvers`: commands that it did not take, and that went on to another cluster. */
   readonly counts: { failOvers: number };
   /** Why the cluster gets no calls, as a refusal that names it. Undefined if it is up. */

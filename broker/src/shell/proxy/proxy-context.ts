@@ -9,13 +9,14 @@ import { COMMAND_TIMEOUT_MS, SHUTDOWN_GRACE_MS } from '../service/create-context
 import type { ServiceContext } from '../service/gateway-context.ts';
 import { GatewayMetrics } from '../service/gateway-metrics.ts';
 import type { Refusal } from '../service/refusal.ts';
-import type { Requester } from '../service/submit.ts';
+import type { Requester, Submit } from '../service/submit.ts';
 import type { ProxyParts } from './cluster-route.ts';
 import type { Clusters } from './clusters.ts';
 import { askEverywhere } from './everywhere.ts';
 import { proxyFleet } from './fleet-calls.ts';
 import { FleetClusters } from './fleet-clusters.ts';
 import { FleetTopology } from './fleet-topology.ts';
+import { withForeignClusters } from './foreign/foreign-routing.ts';
 import { FleetJobs } from './jobs/fleet-jobs.ts';
 import { ProxySubmission } from './proxy-submission.ts';
 import { fleetQueries } from './queries/fleet-queries.ts';
@@ -49,10 +50,11 @@ export function openProxyService(options: ProxyOptions): ProxyService {
   const topology = new FleetTopology(clusters, timers);
   const jobs = new FleetJobs({ clusters, timers, clock, metrics, log });
   const { readModel, repairs } = fleetQueries(clusters, { timers, metrics, shuttingDown: shuttingDown.signal });
+  const submit: Submit = (rpc, request, caller, index) => new ProxySubmission(rpc, context, request, caller, index).start();
   const context: ProxyContext = {
     clusters,
     cluster: topology,
-    submit: (rpc, request, caller, index) => new ProxySubmission(rpc, context, request, caller, index).start(),
+    submit: withForeignClusters(submit, { clusters, timers, clock, metrics }),
     jobSources: jobs,
     repairs,
     fleet: proxyFleet(clusters),

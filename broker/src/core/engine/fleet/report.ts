@@ -5,6 +5,7 @@ import { MessagesLeft, type MessagesReport } from '../messages-left.ts';
 import type { EngineConfig } from '../processing.ts';
 import type { State } from '../state/state.ts';
 import { timelineOf } from './membership.ts';
+import { type StartEvent, startEventsOf } from './start-events.ts';
 import { startTimerKeys } from './succession.ts';
 
 /** See `Definition` in `link.proto`. */
@@ -18,6 +19,7 @@ interface Definition {
 export interface ReportDetails {
   readonly withKeys: boolean;
   readonly withDefinitions: boolean;
+  readonly withStartEvents?: boolean;
 }
 
 export interface PartitionReport extends MessagesReport {
@@ -34,6 +36,7 @@ export interface PartitionReport extends MessagesReport {
   readonly keys: readonly number[];
   readonly definitions: readonly Definition[];
   readonly digest: string;
+  readonly startEvents: StartEvent[];
 }
 
 /** Each goes on with its search from one report to the next. */
@@ -59,6 +62,7 @@ export function partitionReport(state: State, config: EngineConfig, nowMs: numbe
     keys: asked.withKeys && state.ownsDefinitions ? definitionKeys(state) : [],
     definitions: withDefinitions ? definitionsOf(state) : [],
     digest: withDefinitions ? definitionsDigest(state) : '',
+    startEvents: asked.withStartEvents === true && state.ownsDefinitions ? startEventsOf(state) : [],
   };
 }
 

@@ -83,7 +83,9 @@ export class FleetJobs implements JobSources, JobSource<RelayedJob> {
 
   async #setClusters(all: readonly ProxiedCluster[]): Promise<void> {
     const former = this.#clusters;
-    this.#clusters = new Map(all.map((cluster) => [cluster, former.get(cluster) ?? new Feeds(cluster, this.#parts.timers)]));
+    this.#clusters = new Map(
+      all.map((cluster) => [cluster, cluster.foreignJobs ?? former.get(cluster) ?? new Feeds(cluster, this.#parts.timers)]),
+    );
     const clusters = [...this.#clusters.values()];
     for (const siblings of this.#kinds.values()) for (const kind of siblings.values()) kind.setClusters(clusters);
     await Promise.all([...former.values()].filter((jobs) => !clusters.includes(jobs)).map((jobs) => jobs.close()));

@@ -10,8 +10,8 @@ const DEFINITION_KEY_FIELD = 6;
 const writer = new BinaryWriter();
 
 export function withFleetKeys({ job, definitionKey, formKey }: FeedJob, keys: Pick<DefinitionKeys, 'toFleet'>): Buffer {
-  const processDefinitionKey = keys.toFleet(definitionKey) ?? definitionKey;
-  const fleetFormKey = formKey === 0n ? 0n : (keys.toFleet(formKey) ?? formKey);
+  const processDefinitionKey = keys.toFleet(definitionKey);
+  const fleetFormKey = formKey === 0n ? 0n : keys.toFleet(formKey);
   if (fleetFormKey !== formKey)
     return Buffer.from(ActivatedJob.encode({ ...withFormKey(ActivatedJob.decode(job), fleetFormKey), processDefinitionKey }).finish());
   if (processDefinitionKey === definitionKey) return Buffer.from(job.buffer, job.byteOffset, job.byteLength);
