@@ -11,6 +11,7 @@ import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import type { RecordOf, Rejection } from '../../../broker/src/core/protocol/record.ts';
 import type { ValueTypeName } from '../../../broker/src/core/protocol/value-types.ts';
 import { FleetClusters } from '../../../broker/src/shell/proxy/fleet-clusters.ts';
+import type { Refusal } from '../../../broker/src/shell/service/refusal.ts';
 import type { PlantedMember } from '../planted-member.ts';
 
 /** Replaces a processor by one that may call the sound one. */
@@ -81,7 +82,7 @@ const { ofId } = FleetClusters.prototype;
 /** A call whose owner is silent goes to another cluster. */
 function stepAside(this: FleetClusters, id: number): ReturnType<typeof ofId> {
   const cluster = ofId.call(this, id);
-  return isProblem(cluster) || cluster.health === 'up' ? cluster : (this.pick() ?? cluster);
+  return isProblem<Refusal>(cluster) || cluster.health === 'up' ? cluster : (this.pick() ?? cluster);
 }
 
 export const refutedDesigns = {

@@ -1,4 +1,5 @@
 /** Tests subscriptions and signals over several clusters, on a network that loses, repeats and delays. */
+import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { partitionOfMessage } from '../protocol/partition-of-message.ts';
@@ -67,6 +68,7 @@ test('each message reaches one instance, and each instance gets one, whatever th
       }
       expect(fleet.events('PROCESS_EVENT', 'TRIGGERED')).toHaveLength(taken(fleet).length);
       expect(subscriptionRows(fleet)).toBe(2 * waiting.length);
+      fleet.checkReplay();
     }),
     { numRuns: 12 },
   );
@@ -94,6 +96,40 @@ test('a non-interrupting event takes the messages of all clusters', () => {
   fleet.deliver();
   expect(taken(fleet)).toHaveLength(5);
   expect(new Set(taken(fleet)).size).toBe(5);
+});
+
+test('a migrated instance waits in all clusters as its new process', () => {
+  const xml = readFileSync(new URL('../../../../test/models/message-catch.bpmn', import.meta.url), 'utf8');
+  const fleet = fleetOf([1, 2], ['message-catch', xml.replace('id="message-catch"', 'id="target"')]);
+  const processInstanceKey = create(fleet, 0, 'k');
+  fleet.deliver();
+  const targetProcessDefinitionKey = fleet.engine(0).state.definitions.latest('<default>', 'target')?.value.processDefinitionKey ?? -1;
+  const migration = {
+    processInstanceKey,
+    targetProcessDefinitionKey,
+    mappingInstructions: [{ sourceElementId: 'wait', targetElementId: 'wait' }],
+  };
+  expect(fleet.submit(0, 'PROCESS_INSTANCE_MIGRATION', 'MIGRATE', migration, 1, processInstanceKey)?.rejectionReason).toBe('');
+  create(fleet, 1, 'k');
+  fleet.deliver();
+  publish(fleet, 1, 'k', 0);
+  fleet.deliver();
+  expect(taken(fleet)).toHaveLength(2);
+  expect(subscriptionRows(fleet)).toBe(0);
+});
+
+test.each([2, 4, 8])('with %i clusters, a wait costs four commands over the link for each other cluster', (count) => {
+  const fleet = fleetOf(Array<number>(count).fill(1));
+  let sent = 0;
+  fleet.network = () => {
+    sent++;
+    return [0];
+  };
+  create(fleet, 0, 'k');
+  fleet.deliver();
+  publish(fleet, 1, 'k', 0);
+  fleet.pass(60);
+  expect([taken(fleet).length, sent]).toEqual([1, 4 * (count - 1)]);
 });
 
 test('a correlation in one cluster is answered with the instance of another', () => {
@@ -166,6 +202,7 @@ test.each(['lost', 'removed'] as const)('a %s cluster leaves no rows and no repe
   expect([...tables, linkedClusters.table].map(({ size }) => size)).toEqual([0, 0, 0, 0, 0]);
   expect([messageSubscriptions.table.size, processMessageSubscriptions.table.size]).toEqual([2, 2]);
   expect(survivor.nextDueAtMs()).toBeUndefined();
+  fleet.checkReplay();
 
   fleet.begin(1, 1);
   fleet.cut.clear();
@@ -250,8 +287,10 @@ test('the signal of a draining cluster starts its instance in an active one', ()
   const fleet = fleetOf([1, 1, 1], ['signal-start']);
   fleet.change({ 0: 'draining' });
   fleet.submit(0, 'SIGNAL', 'BROADCAST', { signalName: 'begin' });
+  const { owed } = new MessagesLeft(fleet.engine(0)).report(fleet.nowMs);
   fleet.deliver();
-  expect(fleet.events('PROCESS_EVENT', 'TRIGGERING').map(({ clusterId }) => clusterId > 0)).toEqual([true]);
+  expect(owed).toHaveLength(1);
+  expect(fleet.events('PROCESS_EVENT', 'TRIGGERING').map(({ clusterId }) => clusterId)).toEqual(owed);
 });
 
 test('few of many signals are repeated to a silent cluster, and all arrive', () => {

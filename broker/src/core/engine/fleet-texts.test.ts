@@ -253,6 +253,7 @@ test('with changing owners, stale proxies and a bad network, one instance runs f
         expect(locks(fleet).length).toBeLessThan(2);
         endInstances(fleet);
       }
+      fleet.checkReplay();
       expect(starts(fleet)).toHaveLength(accepted.filter((id, index) => id === '' || accepted.indexOf(id) === index).length);
     }),
     { numRuns: 12 },

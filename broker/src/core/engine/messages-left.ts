@@ -23,7 +23,7 @@ export interface MessagesReport {
   readonly settledEra: number;
   /** Ids of the clusters that lack subscriptions of this partition. A message there could miss its instance. */
   readonly behind: readonly number[];
-  /** Ids of the clusters that have not acknowledged a message of this partition. To remove one could deliver it twice. */
+  /** Ids of the clusters that have not acknowledged a message, or a signal whose instances they start. They must not be removed yet. */
   readonly owed: readonly number[];
 }
 
@@ -53,7 +53,7 @@ export class MessagesLeft {
       requestIds: requests.creates.size + requests.table.size,
       settledEra: this.#settledEra(),
       behind: ids.filter((id) => this.#isBehind(id, nowMs)),
-      owed: ids.filter((id) => fleetDeliveries.hasMessagesFor(id - clusterIdOf(this.#config))),
+      owed: ids.filter((id) => fleetDeliveries.owes(id - clusterIdOf(this.#config))),
     };
   }
 

@@ -71,7 +71,7 @@ export class FleetDeliveries {
   readonly received: HandledRequests;
   readonly #byPartition;
   readonly #unsent;
-  readonly #messagesByCluster;
+  readonly #owedByCluster;
 
   constructor(undoLog: UndoLog) {
     this.table = new Table('fleet-deliveries', undoLog);
@@ -79,7 +79,7 @@ export class FleetDeliveries {
     this.received = new HandledRequests(undoLog, { handled: 'received-deliveries', acknowledged: 'acknowledged-deliveries' });
     this.#byPartition = indexBy(this.table, ({ value }) => value.partitionId);
     this.#unsent = indexBy(this.table, ({ value, sent }) => (sent === undefined ? value.partitionId : undefined));
-    this.#messagesByCluster = indexBy(this.table, ({ value }) => (value.kind === 'MESSAGE' ? clustersAway(value.partitionId) : undefined));
+    this.#owedByCluster = indexBy(this.table, ({ value }) => (value.startsNothing ? undefined : clustersAway(value.partitionId)));
   }
 
   /** The lowest key that a partition has not acknowledged. */
@@ -95,8 +95,8 @@ export class FleetDeliveries {
     return this.#byPartition.count(partitionId) - this.#unsent.count(partitionId);
   }
 
-  /** `distance`: the id of the other cluster minus that of this one. */
-  hasMessagesFor(distance: number): boolean {
-    return this.#messagesByCluster.has(distance);
+  /** Whether a message, or a signal that starts instances, is on its way to a cluster. `distance`: the id of the other cluster minus that of this one. */
+  owes(distance: number): boolean {
+    return this.#owedByCluster.has(distance);
   }
 }

@@ -1,4 +1,5 @@
 /** Runs the engines of several clusters as a fleet. The test plays the home, and decides what the network does. For tests only. */
+import { deepStrictEqual } from 'node:assert';
 import { readFileSync } from 'node:fs';
 import type { CommandIntent } from '../../protocol/command-intents.ts';
 import type { FleetEntry, FleetList } from '../../protocol/fleet-list.ts';
@@ -20,7 +21,7 @@ const HOME_ID = 15;
 export class EngineFleet {
   /** By partition number. */
   readonly engines = new Map<number, Engine>();
-  readonly records: { readonly clusterId: number; readonly record: AnyRecord }[] = [];
+  readonly records: { readonly clusterId: number; readonly engine: Engine; readonly record: AnyRecord }[] = [];
   readonly answers: AnyRecord[] = [];
   /** Ids of the clusters whose links are cut. */
   readonly cut = new Set<number>();
@@ -146,13 +147,23 @@ export class EngineFleet {
       .map(({ clusterId, record }) => ({ clusterId, value: record.value as Value<T> }));
   }
 
+  /** Throws unless the events of each partition lead a new engine to the same state. */
+  checkReplay(): void {
+    for (const engine of this.engines.values()) {
+      const follower = new Engine(engine.config);
+      for (const written of this.records) if (written.engine === engine) follower.replay(written.record);
+      for (const [id, table] of engine.state.tables)
+        deepStrictEqual(new Map(follower.state.tables.get(id)?.entries()), new Map(table.entries()));
+    }
+  }
+
   #run(number: number, first: AnyCommand, requestId: number): AnyRecord | undefined {
     const engine = this.engines.get(number);
     const clusterId = clustersAway(number);
     const answered = this.answers.length;
     for (const queue = [first]; engine !== undefined && queue.length > 0; ) {
       const step = engine.process(this.#recordOf(queue.shift() as AnyCommand, requestId));
-      for (const record of step.records) this.records.push({ clusterId, record });
+      for (const record of step.records) this.records.push({ clusterId, engine, record });
       queue.push(...step.followUps);
       this.answers.push(...step.answers.map(({ record }) => record));
       for (const effect of step.effects) {
