@@ -231,7 +231,7 @@ test('with changing owners, stale proxies and a bad network, one instance runs f
       const accepted: string[] = [];
       for (const { kind, cluster, pick } of steps) {
         const list = lists.at(-1 - (pick % 2)) ?? fleet.list;
-        const id = ['', 'x', 'y'][pick % 3] as string;
+        const id = ['', 'x', 'y'].at(pick % 3) ?? '';
         const isOnlyOwner = fleet.list.clusters.every((entry) => entry.id === cluster || entry.state !== 'active');
         if (kind === 'change') fleet.change({ [cluster]: pick > 1 && !isOnlyOwner ? 'draining' : 'active' }, [pick]);
         if (kind === 'tell') fleet.tell(cluster);

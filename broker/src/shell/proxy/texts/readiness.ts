@@ -5,17 +5,21 @@ import type { Subject } from './subject.ts';
 /** A message that is buffered for so long can wait in its cluster for the subscriptions that are on their way. Milliseconds. */
 const PATIENT_MS = 60_000;
 
+/** What a silent cluster has reported is out of date, and it cannot help. */
+function isWitness({ health, entry }: ProxiedCluster): boolean {
+  return health === 'up' && entry.state !== 'lost';
+}
+
+export function lacksDeployments({ all }: Pick<Clusters, 'all'>, { report }: ProxiedCluster): boolean {
+  return report !== undefined && all.some((other) => isWitness(other) && (other.report?.revision ?? 0n) > report.revision);
+}
+
 /** Says what a cluster lacks for a command; undefined if nothing. */
-export function lackOf({ all }: Pick<Clusters, 'all'>, cluster: ProxiedCluster, { kind, timeToLiveMs }: Subject): string | undefined {
-  const needsSubscriptions = kind !== 'creation' && timeToLiveMs < PATIENT_MS;
-  for (const { id, health, report, entry } of all) {
-    // What a silent cluster has reported is out of date, and it cannot help.
-    if (health !== 'up' || report === undefined || entry.state === 'lost') continue;
-    if (cluster.report !== undefined && report.revision > cluster.report.revision) return 'has not received all deployments yet';
-    if (needsSubscriptions && report.uninformedClusters.includes(cluster.id))
-      return `has not received all message subscriptions of cluster ${id} yet`;
-  }
-  return undefined;
+export function lackOf(clusters: Pick<Clusters, 'all'>, cluster: ProxiedCluster, { kind, timeToLiveMs }: Subject): string | undefined {
+  if (lacksDeployments(clusters, cluster)) return 'has not received all deployments yet';
+  if (kind === 'creation' || timeToLiveMs >= PATIENT_MS) return undefined;
+  const sender = clusters.all.find((other) => isWitness(other) && other.report?.uninformedClusters.includes(cluster.id) === true);
+  return sender && `has not received all message subscriptions of cluster ${sender.id} yet`;
 }
 
 /** Says why a message that met no subscription in a cluster may have one that waits for it; undefined if it has none. */

@@ -177,6 +177,14 @@ test('an owner that lacks a deployment gets the call when it has it', async () =
   expect(fleet.calls).toEqual(['0 AS_OWNER']);
 });
 
+test('a former owner that lacks a deployment is not believed about start locks', async () => {
+  const fleet = new Fleet(DRAINED);
+  fleet.answers.set('0 IF_HELD', saying('notHeld'));
+  fleet.reports[1] = { revision: 2n };
+  expect(await fleet.publish({ messageId: 'm' })).toMatchObject({ ...UNWRITTEN, problem: expect.stringContaining('cluster 0 may hold') });
+  expect(await fleet.create()).toEqual({ id: 1 });
+});
+
 test('a correlation says NOT_FOUND only while all clusters answer', async () => {
   const fleet = new Fleet([{}, {}, {}]);
   fleet.answers.set('0 AS_OWNER', rejected('CORRELATE', 'NOT_FOUND', 'none'));

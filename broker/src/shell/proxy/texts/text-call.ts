@@ -13,7 +13,7 @@ import type { CommandRpc } from '../../service/command-rpc.ts';
 import { type Refusal, refuse } from '../../service/refusal.ts';
 import type { WrittenCommand } from '../../service/submit.ts';
 import type { Answered, Clusters, ForwardOptions, ProxiedCluster } from '../clusters.ts';
-import { doubtOf, lackOf } from './readiness.ts';
+import { doubtOf, lackOf, lacksDeployments } from './readiness.ts';
 import type { Subject } from './subject.ts';
 
 /** Pauses before a call is routed again because a list or a cluster was out of date, in milliseconds. Then it is refused. */
@@ -122,6 +122,9 @@ export class TextCall<Request, Response> {
       for (const id of ids) {
         const cluster = this.#parts.clusters.ofId(id);
         if (isProblem<Refusal>(cluster)) note(id, early(cluster.problem));
+        // It would not know which of its start locks a message needs.
+        else if (this.#subject.kind !== 'creation' && cluster.health === 'up' && lacksDeployments(this.#parts.clusters, cluster))
+          note(id, early(`cluster ${id} may hold the correlation key of this call, and has not received all deployments yet`));
         else this.#ask(cluster, { era, claim: 'IF_HELD' }).then((outcome) => note(id, outcome), reject);
       }
     });
