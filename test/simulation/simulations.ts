@@ -4,6 +4,8 @@ import { Membership } from '../../broker/src/core/membership/membership.ts';
 import { Raft } from '../../broker/src/core/raft/raft.ts';
 import { plantedBugs as clusterBugs } from './brokers/planted-bugs.ts';
 import { runSeed as runBrokers, shortestRun } from './brokers/world.ts';
+import { plantedBugs as limitBugs, runPlanted as runPlantedLimit } from './limits/planted-bugs.ts';
+import { runSeed as runLimits } from './limits/world.ts';
 import { plantedBugs as membershipBugs } from './membership/planted-bugs.ts';
 import { runSeed as runMembers } from './membership/world.ts';
 import { plantedBugs as operationBugs, runPlanted } from './operations/planted-bugs.ts';
@@ -89,6 +91,11 @@ const simulations: Readonly<Record<string, Simulation>> = {
     run: (seed) => runUpgrades(seed),
     counts: ['commands', 'answers', 'crashes', 'changes', 'finalized', 'handOvers'],
     bugs: upgradeBugs.map((bug) => ({ name: bug.name, plant: () => (seed) => runPlantedUpgrade(bug, seed) })),
+  },
+  limits: {
+    run: (seed) => runLimits(seed),
+    counts: ['commands', 'activations', 'restarts', 'changes'],
+    bugs: limitBugs.map((bug) => ({ name: bug.name, plant: () => (seed) => runPlantedLimit(bug, seed) })),
   },
   membership: {
     run: (seed, isTold) => runMembers(seed, Membership, isTold),

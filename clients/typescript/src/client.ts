@@ -26,6 +26,7 @@ import { createJobSources, type JobSources } from './job-sources.ts';
 import { openJobStream } from './job-stream.ts';
 import type { JobStream, JobStreamOptions } from './job-stream-types.ts';
 import { checkNames, checkNamesOfCall, type NamesOf } from './known-names.ts';
+import { createLimitCommands, type LimitCommands } from './limit-commands.ts';
 import { createMessageCommands, type MessageCommands } from './message-commands.ts';
 import { GATEWAY_BYTES_MAX } from './message-size.ts';
 import type { CallOptions, ClientOptions, CloseOptions } from './options.ts';
@@ -55,6 +56,7 @@ export interface Client
     BackupCommands,
     FleetCommands,
     SuspensionCommands,
+    LimitCommands,
     DeprecatedClientMembers,
     Questions {
   /** The gateways of the client, host:port. */
@@ -193,6 +195,7 @@ function clientOver(
       ...createBackupCommands(transport),
       ...createFleetCommands(transport),
       ...createSuspensionCommands(transport),
+      ...createLimitCommands(transport),
     }),
     tenantId: transport.tenantId,
     openJobStream: (options) => openJobStream(transport, options ?? {}),

@@ -70,6 +70,7 @@ export {
   type UserTaskKey,
 } from './keys.ts';
 export { checkNames, checkNamesOfCall, type NamesOf } from './known-names.ts';
+export type { JobLimit, JobLimitUse, JobRate, LimitCommands } from './limit-commands.ts';
 export type {
   BroadcastSignalRequest,
   CorrelateMessageRequest,

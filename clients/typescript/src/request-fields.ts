@@ -11,6 +11,7 @@ import type { AwaitResultRequest, InstanceCommands } from './instance-commands.t
 import type { JobCommands } from './job-commands.ts';
 import type { JobSources } from './job-sources.ts';
 import { type NamesOf, unknownField, unknownName } from './known-names.ts';
+import type { LimitCommands } from './limit-commands.ts';
 import type { MessageCommands } from './message-commands.ts';
 import type { CallOptions } from './options.ts';
 import type { ResourceCommands } from './resource-commands.ts';
@@ -24,6 +25,7 @@ type Commands = InstanceCommands &
   JobSources &
   UserTaskCommands &
   SuspensionCommands &
+  LimitCommands &
   ClusterCommands &
   FleetCommands &
   BackupCommands;
@@ -123,6 +125,9 @@ const REQUEST_FIELDS: RequestFields = {
   suspend: { ...OF_SUSPENSION, reason: OPTIONAL },
   resume: OF_SUSPENSION,
   listSuspensions: { tenantId: OPTIONAL, includeEnded: OPTIONAL, limit: OPTIONAL, after: OPTIONAL },
+  setJobLimit: { type: REQUIRED, concurrency: OPTIONAL, rate: OPTIONAL, by: OPTIONAL },
+  removeJobLimit: { type: REQUIRED },
+  listJobLimits: { type: OPTIONAL },
   completeUserTask: { ...OF_USER_TASK, variables: OPTIONAL },
   assignUserTask: { ...OF_USER_TASK, assignee: REQUIRED, allowOverride: OPTIONAL },
   claimUserTask: { ...OF_USER_TASK, assignee: REQUIRED },
@@ -156,6 +161,7 @@ const REQUEST_OPTIONAL: ReadonlySet<string> = new Set<keyof Commands>([
   'clusterState',
   'listClusters',
   'listSuspensions',
+  'listJobLimits',
   'finalizeUpgrade',
   'followRecords',
   'balanceReplicas',

@@ -1,6 +1,7 @@
 /** All commands that answer questions of people. */
 
 import type { ClientCommand } from '../client-command.ts';
+import { limitCommands } from '../limit-commands.ts';
 import { suspensionCommands } from '../suspension-commands.ts';
 import { incidentsCommand } from './incidents.ts';
 import { instancesCommand } from './instances.ts';
@@ -16,6 +17,7 @@ export const questionCommands: readonly ClientCommand[] = [
   ...workCommands,
   retryCommand,
   ...suspensionCommands,
+  ...limitCommands,
 ].map(withWarning);
 
 function withWarning(command: ClientCommand): ClientCommand {

@@ -41,6 +41,10 @@ export function dueCommands(state: State, nowMs: number, max: number, lostBefore
   const messageKeys = state.messages.deadlines.due(untilMs, max);
   if (messageKeys.length > 0) commands.push({ valueType: 'MESSAGE_BATCH', intent: 'EXPIRE', key: -1, value: { messageKeys } });
   addMessageRequests(state, requests, commands);
+  if ([state.jobs.lanes.returns, state.permitPools.schedule].some((due) => (due.next() ?? Number.POSITIVE_INFINITY) <= untilMs))
+    commands.push({ valueType: 'JOB_PERMIT', intent: 'SETTLE', key: -1, value: valueTypes.JOB_PERMIT.codec.initial });
+  for (const partitionId of requests(state.permitLinks.due, (row) => row.sentAtMs))
+    commands.push({ valueType: 'JOB_PERMIT', intent: 'RETRY', key: -1, value: valueTypes.JOB_PERMIT.codec.complete({ partitionId }) });
   for (const partitionId of requests(state.distributions.due, (row) => row.sentAtMs)) {
     const row = state.distributions.sent.get(partitionId);
     const value = valueTypes.COMMAND_DISTRIBUTION.codec.complete({ partitionId });

@@ -7,6 +7,7 @@ import { processorOf } from './commands/index.ts';
 import { dueCommands, nextDueAtMs } from './due.ts';
 import { applyEvent } from './events/index.ts';
 import { testConditions } from './lifecycle/conditions.ts';
+import { announcePermits } from './limits/job-selection.ts';
 import { Models } from './models.ts';
 import { missingRowsOf } from './paging.ts';
 import { type EngineConfig, OversizedRecord, Processing, RecordAboveLevel } from './processing.ts';
@@ -56,6 +57,7 @@ export class Engine {
     try {
       const followUps = this.#run(p);
       this.state.residency.check();
+      announcePermits(p);
       this.state.partition.commitKeys();
       this.state.undoLog.commit();
       return { records: p.records, followUps, answers: p.answers, effects: p.effects, missing: undefined };

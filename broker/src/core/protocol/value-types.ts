@@ -11,6 +11,7 @@ import { fleet, fleetCopy } from './values/fleet.ts';
 import { historyDeletion } from './values/history-deletion.ts';
 import { error, incident } from './values/incident.ts';
 import { job, jobBatch, userTask } from './values/job.ts';
+import { jobLimit, jobLimitKey, jobLimitUse, jobPermit } from './values/job-limit.ts';
 import { fleetDelivery, linkedCluster } from './values/linked-cluster.ts';
 import {
   forwardedCommand,
@@ -102,6 +103,10 @@ export const valueTypes = {
   FLEET_DELIVERY: fleetDelivery,
   REQUEST_BATCH: requestBatch,
   TIMELINE: timeline,
+  JOB_LIMIT: jobLimit,
+  JOB_LIMIT_KEY: jobLimitKey,
+  JOB_PERMIT: jobPermit,
+  JOB_LIMIT_USE: jobLimitUse,
   FLEET: fleet,
   FLEET_COPY: fleetCopy,
 } as const;

@@ -4,6 +4,7 @@ import { encodeMessage, type MessageEncoder } from '@millrace/proto/fast-writer'
 import { ChangedLease, LeaseChange } from '@millrace/proto/fleet/v1/forward';
 import * as zeebe from '@millrace/proto/gateway';
 import * as v1 from '@millrace/proto/v1/commands';
+import * as limits from '@millrace/proto/v1/limits';
 import * as suspensions from '@millrace/proto/v1/suspensions';
 import type { CommandRpc } from '../service/command-rpc.ts';
 import { broadcastSignal } from '../service/commands/broadcast-signal.ts';
@@ -20,6 +21,7 @@ import { activateAdHocElements, evaluateConditionals, updateJob } from '../servi
 import { evaluateConditional } from '../service/commands/evaluate-conditional.ts';
 import { evaluateDecision } from '../service/commands/evaluate-decision.ts';
 import { failJob } from '../service/commands/fail-job.ts';
+import { removeJobLimit, setJobLimit } from '../service/commands/job-limit-commands.ts';
 import { correlate, publish } from '../service/commands/message-commands.ts';
 import { migrateProcessInstance } from '../service/commands/migrate-process-instance.ts';
 import { modifyProcessInstance } from '../service/commands/modify-process-instance.ts';
@@ -140,6 +142,11 @@ const rows: readonly ForwardedRpc[] = [
   row(suspension.resumeProcess, suspensions.ResumeProcessRequest, suspensions.ResumeProcessResponse, inAll),
   row(suspension.suspendJobType, suspensions.SuspendJobTypeRequest, suspensions.SuspendJobTypeResponse, inAll),
   row(suspension.resumeJobType, suspensions.ResumeJobTypeRequest, suspensions.ResumeJobTypeResponse, inAll),
+
+  row(setJobLimit, limits.SetJobLimitRequest, limits.SetJobLimitResponse, { everywhere: () => ({}) }),
+  row(removeJobLimit, limits.RemoveJobLimitRequest, limits.RemoveJobLimitResponse, {
+    everywhere: (responses) => ({ removed: responses.some(({ removed }) => removed) }),
+  }),
 
   row(deployProcess, zeebe.DeployProcessRequest, zeebe.DeployProcessResponse, ofDeployment),
   row(deployResource, zeebe.DeployResourceRequest, zeebe.DeployResourceResponse, ofDeployment),

@@ -1,5 +1,7 @@
 /** Builds the service layer of a proxy on the clusters of its fleet. */
+
 import { CommandsService, type PinClockResponse } from '@millrace/proto/v1/commands';
+import { LimitsService } from '@millrace/proto/v1/limits';
 import { isProblem } from '../../core/protocol/problem.ts';
 import { SameDelay } from '../platform/same-delay.ts';
 import { createSharedAbort } from '../platform/shared-abort.ts';
@@ -8,6 +10,7 @@ import type { ClockMove } from '../service/admin/clock-move.ts';
 import { COMMAND_TIMEOUT_MS, SHUTDOWN_GRACE_MS } from '../service/create-context.ts';
 import type { ServiceContext } from '../service/gateway-context.ts';
 import { GatewayMetrics } from '../service/gateway-metrics.ts';
+import { mergeJobLimits } from '../service/list-job-limits.ts';
 import type { Refusal } from '../service/refusal.ts';
 import type { Requester, Submit } from '../service/submit.ts';
 import type { ProxyParts } from './cluster-route.ts';
@@ -60,6 +63,10 @@ export function openProxyService(options: ProxyOptions): ProxyService {
     fleet: proxyFleet(clusters),
     readModel: () => readModel,
     moveClock: (move, requester) => moveClocks(clusters, move, requester),
+    async listJobLimits(request, { caller }) {
+      const answers = await askEverywhere(clusters, LimitsService.listJobLimits, request, caller);
+      return isProblem<Refusal>(answers) ? answers : mergeJobLimits(answers);
+    },
     // Each cluster refuses for itself.
     isFull: () => false,
     timers,

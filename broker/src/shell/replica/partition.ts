@@ -2,7 +2,9 @@
  * The interface of a partition for the rest of the broker: submit commands, get jobs, follow
  * records.
  */
+
 import type { AnyCommand, AnyRecord, RecordOf } from '../../core/protocol/record.ts';
+import type { LimitUse } from '../../core/protocol/values/job-limit.ts';
 import type { PinStatus } from './pin.ts';
 
 /** One partition of this broker. */
@@ -33,6 +35,8 @@ export interface Partition {
   readRecords(position: number): RecordReader;
   /** The status of the replica of this broker. See {@link refreshStatus}. */
   status(): PartitionStatus;
+  /** The limits of job types with their use here. Empty unless this broker leads. */
+  limitUse?(): readonly LimitUse[];
   /**
    * Asks the leader for the status when this member has no replica of the partition. Without it,
    * {@link status} is that of the last answer. Rejects with `SilentLeader` when there is no new one.

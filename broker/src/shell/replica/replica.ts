@@ -3,6 +3,8 @@
  * leads, it applies the log. When this broker leads, a {@link PartitionLoop} processes commands on the same state.
  */
 
+import { offeredJobs } from '../../core/engine/limits/job-selection.ts';
+import { limitUse } from '../../core/engine/limits/limit-use.ts';
 import type { State } from '../../core/engine/state/state.ts';
 import type { DiskState } from '../../core/membership/properties.ts';
 import type { Problem } from '../../core/protocol/problem.ts';
@@ -89,11 +91,8 @@ export class Replica implements Partition, CommittedLog {
     this.#health = this.#contents.health;
     this.sender = new SnapshotSender({ timers, store: () => this.#contents.store, ended: (to) => this.consensus.snapshotEnded(to) });
     this.dispatch = new JobDispatch({
-      countWaiting: (tenantId, type) =>
-        this.#loop === undefined || this.state.timeline.isPaused || this.state.suspensions.hasJobType(tenantId, type)
-          ? 0
-          : this.state.jobs.queue.count(tenantId, type),
       hasLeaseTokens: () => this.state.partition.level >= 2,
+      countWaiting: (tenantId, type) => (this.#loop === undefined ? 0 : offeredJobs(this.state, tenantId, type)),
       submit: (command) => this.submit(command, { exempt: true }),
       timers,
     });
@@ -191,6 +190,8 @@ export class Replica implements Partition, CommittedLog {
       inbox: { commands: loop?.inbox.commands ?? 0, bytes: loop?.inbox.bytes ?? 0 },
     };
   }
+
+  readonly limitUse: NonNullable<Partition['limitUse']> = () => (this.#loop === undefined ? [] : limitUse(this.state));
 
   /** Appends a command of another partition. Without the lead it is lost, and its sender repeats it. */
   receive(command: AnyCommand): void {

@@ -9,6 +9,7 @@ import { moveClock } from './admin/clock-move.ts';
 import type { ClockControl, ClusterView, GatewayContext } from './gateway-context.ts';
 import { GatewayMetrics } from './gateway-metrics.ts';
 import { partitionSources } from './jobs/partition-sources.ts';
+import { listJobLimits } from './list-job-limits.ts';
 import { clusterRepairs } from './repairs.ts';
 import { Router } from './router.ts';
 import { Submission } from './submit.ts';
@@ -49,6 +50,7 @@ export function createGatewayContext(options: ContextOptions, shuttingDown: Abor
     jobSources: partitionSources(options.partitions, () => context),
     repairs: clusterRepairs(() => context),
     router: new Router(options.cluster.clusterId, options.firstPartitionCount, options.partitions),
+    listJobLimits: (request, requester) => listJobLimits(request, context, requester),
     moveClock: (move, requester) => moveClock(move, context, requester),
     isFull: () => context.router.areAllFull,
     timers: options.timers,

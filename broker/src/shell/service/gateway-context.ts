@@ -1,6 +1,7 @@
 /** Types that describe the gateway and the cluster to the handlers of calls. */
 
 import type { PinClockResponse } from '@millrace/proto/v1/commands';
+import type { ListJobLimitsRequest, ListJobLimitsResponse } from '@millrace/proto/v1/limits';
 import type { Problem } from '../../core/protocol/problem.ts';
 import type { ClusterArchive } from '../archive/cluster-archive.ts';
 import type { BrokerView } from '../cluster/broker-view.ts';
@@ -37,6 +38,7 @@ export interface ServiceContext {
   readonly clock: Clock;
   readonly metrics: GatewayMetrics;
   readonly cluster: TopologyView;
+  listJobLimits(request: ListJobLimitsRequest, requester: Requester): Promise<ListJobLimitsResponse | Refusal>;
   /** Moves the controlled clock of every partition. */
   moveClock(move: ClockMove, requester: Requester): Promise<PinClockResponse | Refusal>;
   /** Whether no partition takes commands that begin work. Such calls are then refused unread. */

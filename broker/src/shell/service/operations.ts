@@ -94,6 +94,11 @@ const rows = {
   updateJobPriority: { permission: ['operate'], routing: 'key' },
   updateJobRetries: { permission: ['operate'], routing: 'key' },
 
+  // Limits of job types
+  setJobLimit: { permission: ['administer'], routing: 'home', endsWork: true },
+  removeJobLimit: { permission: ['administer'], routing: 'home', endsWork: true },
+  listJobLimits: { permission: ['read', 'administer'], routing: 'all' },
+
   // Deployments
   deployProcess: { permission: ['deploy'], routing: 'home' },
   deployResource: { permission: ['deploy'], routing: 'home' },

@@ -21,6 +21,7 @@ import { historyDeletionCommands } from './history-deletion.ts';
 import { incidentCommands } from './incident.ts';
 import { jobCommands } from './job.ts';
 import { jobBatchCommands } from './job-batch.ts';
+import { jobLimitCommands, jobLimitUseCommands, jobPermitCommands } from './job-limit.ts';
 import { fleetDeliveryCommands, linkedClusterCommands } from './linked-cluster.ts';
 import { messageBatchCommands, messageCommands } from './message.ts';
 import { messageCorrelationCommands } from './message-correlation.ts';
@@ -98,6 +99,10 @@ const processors: { readonly [T in ValueTypeName]: Processors<T> } = {
   FLEET_DELIVERY: fleetDeliveryCommands,
   REQUEST_BATCH: requestBatchCommands,
   TIMELINE: timelineCommands,
+  JOB_LIMIT: jobLimitCommands,
+  JOB_LIMIT_KEY: {},
+  JOB_PERMIT: jobPermitCommands,
+  JOB_LIMIT_USE: jobLimitUseCommands,
   FLEET: fleetCommands,
   FLEET_COPY: fleetCopyCommands,
 };

@@ -7,6 +7,9 @@ import { contextOf, failure } from '../lifecycle/element-context.ts';
 import { raiseIncident } from '../lifecycle/incident.ts';
 import { leasePrefix, withLeaseTokens } from '../lifecycle/lease-tokens.ts';
 import { visibleVariables } from '../lifecycle/variables.ts';
+import { ask } from '../limits/borrower.ts';
+import { tellLender } from '../limits/exchange.ts';
+import { selectJobs } from '../limits/job-selection.ts';
 import type { Processing, Processors } from '../processing.ts';
 import { collectPastSuspended, holdJob } from '../suspension/holding.ts';
 
@@ -41,6 +44,7 @@ function activateJobs(p: Processing, command: Command): Rejection | undefined {
     truncated,
     leasePrefix: leasePrefix(p, command),
   });
+  if (collected.buckets.length > 0) tellLender(p, ask(p, collected.buckets));
   // The log needs only the keys. The worker gets the jobs with their variables.
   p.answer({ ...event, value: { ...event.value, jobs: withLeaseTokens(jobs, event.value) } });
   return undefined;
@@ -49,37 +53,42 @@ function activateJobs(p: Processing, command: Command): Rejection | undefined {
 interface Collected {
   readonly jobs: Job[];
   readonly jobKeys: number[];
+  /** More jobs wait: the message is full, or their permits are on the way. */
   truncated: boolean;
+  readonly buckets: readonly string[];
 }
 
 function collect(p: Processing, command: Command): Collected {
   const { type, worker, timeout, maxJobsToActivate, fetchVariables } = command.value;
-  const collected: Collected = { jobs: [], jobKeys: [], truncated: false };
-  if (p.state.timeline.isPaused) return collected;
+  if (p.state.timeline.isPaused) return { jobs: [], jobKeys: [], truncated: false, buckets: [] };
   let room = p.config.messageBytesMax - RESERVE_BYTES;
-  for (const tenantId of command.value.tenantIds.length === 0 ? ['<default>'] : command.value.tenantIds) {
-    if (p.state.suspensions.hasJobType(tenantId, type)) continue;
-    const left = maxJobsToActivate - collected.jobs.length;
-    // A message has no room for more, so the queue need not name more.
-    const keys = p.state.jobs.queue.first(tenantId, type, Math.min(left, Math.ceil(room / JOB_OVERHEAD_BYTES) + 1));
-    for (let index = 0; index < keys.length; index++) {
-      const key = keys[index] as number;
-      p.state.jobs.requireFrom(keys, index);
-      const row = p.state.jobs.get(key);
-      if (row === undefined || holdJob(p, key, row.value)) continue;
-      const variables = variablesOf(p, row.value, fetchVariables);
-      const size = Math.ceil(variables.length * 1.02) + JOB_OVERHEAD_BYTES;
-      if (size > room) {
-        if (collected.jobs.length === 0 && size > p.config.messageBytesMax - RESERVE_BYTES) tooLarge(p, key, row.value, size);
-        collected.truncated = true;
-        return collected;
-      }
-      room -= size;
-      collected.jobKeys.push(key);
-      collected.jobs.push({ ...row.value, worker, timeout, deadline: p.nowMs + timeout, variables });
+  // A message has no room for more, so the queues need not name more.
+  const max = Math.min(maxJobsToActivate, Math.ceil(room / JOB_OVERHEAD_BYTES) + 1);
+  const { keys, buckets, isPending } = selectJobs(p, type, tenantsOf(p, command), max);
+  const collected: Collected = { jobs: [], jobKeys: [], truncated: isPending, buckets };
+  for (let index = 0; index < keys.length; index++) {
+    const key = keys[index] as number;
+    p.state.jobs.requireFrom(keys, index);
+    const row = p.state.jobs.get(key);
+    if (row === undefined || holdJob(p, key, row.value)) continue;
+    const variables = variablesOf(p, row.value, fetchVariables);
+    const size = Math.ceil(variables.length * 1.02) + JOB_OVERHEAD_BYTES;
+    if (size > room) {
+      if (collected.jobs.length === 0 && size > p.config.messageBytesMax - RESERVE_BYTES) tooLarge(p, key, row.value, size);
+      collected.truncated = true;
+      return collected;
     }
+    room -= size;
+    collected.jobKeys.push(key);
+    collected.jobs.push({ ...row.value, worker, timeout, deadline: p.nowMs + timeout, variables });
   }
   return collected;
+}
+
+/** Each tenant once, but for those whose jobs of the type are suspended. */
+function tenantsOf(p: Processing, { value: { type, tenantIds } }: Command): readonly string[] {
+  const named = tenantIds.length > 1 ? [...new Set(tenantIds)] : [tenantIds[0] ?? '<default>'];
+  return named.filter((tenantId) => !p.state.suspensions.hasJobType(tenantId, type));
 }
 
 function variablesOf(p: Processing, job: Job, fetchVariables: readonly string[]): string {

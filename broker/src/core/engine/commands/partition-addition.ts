@@ -10,6 +10,7 @@ import { valueTypes } from '../../protocol/value-types.ts';
 import { definitionKeys, nextDeployment } from '../deployment/stored-deployments.ts';
 import { acknowledge, distribute, distributeAfter, isProcessedDistribution } from '../lifecycle/distribution.ts';
 import type { Processing, Processors } from '../processing.ts';
+import { copyLimits } from './job-limit.ts';
 import { raiseLevel } from './partition.ts';
 import { changeRouting } from './routing.ts';
 import { copySuspensions } from './suspension.ts';
@@ -34,6 +35,7 @@ function add(p: Processing, { value }: Command): Rejection | undefined {
   const announced = { partitionCount, previousCount, routedCount: p.routing.partitionCount, level: p.state.partition.level };
   distribute(p, 'PARTITION_ADDITION', 'ANNOUNCE', key, valueTypes.PARTITION_ADDITION.codec.complete(announced));
   copySuspensions(p, previousCount);
+  copyLimits(p, previousCount);
   const fleet = p.state.fleet.value;
   if (fleet !== undefined) distributeAfter(p, previousCount, 'FLEET', 'DISTRIBUTE', p.nextKey(), fleet);
   p.effects.push({ kind: 'partitionsChanged' });

@@ -15,6 +15,7 @@ import {
 } from './deployment.ts';
 import { fleetEvents } from './fleet.ts';
 import { incidentEvents, jobBatchEvents, jobEvents, userTaskEvents } from './job.ts';
+import { jobLimitEvents, jobLimitKeyEvents, jobPermitEvents } from './job-limit.ts';
 import { fleetDeliveryEvents, linkedClusterEvents } from './linked-cluster.ts';
 import {
   messageEvents,
@@ -44,6 +45,10 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
   MESSAGE_SUBSCRIPTION: messageSubscriptionEvents,
   PROCESS_MESSAGE_SUBSCRIPTION: processMessageSubscriptionEvents,
   JOB_BATCH: jobBatchEvents,
+  JOB_LIMIT: jobLimitEvents,
+  JOB_LIMIT_KEY: jobLimitKeyEvents,
+  JOB_PERMIT: jobPermitEvents,
+  JOB_LIMIT_USE: { INSPECTED: noStateChange },
   TIMER: timerEvents,
   MESSAGE_START_EVENT_SUBSCRIPTION: messageStartEventSubscriptionEvents,
   VARIABLE: variableEvents,

@@ -37,7 +37,10 @@ export const jobEvents: Appliers<'JOB'> = {
     else removeJob(state, record);
   },
   RECURRED_AFTER_BACKOFF: (state, record) => updateJob(state, record, 'ACTIVATABLE'),
-  YIELDED: (state, record) => updateJob(state, record, 'ACTIVATABLE'),
+  YIELDED(state, record) {
+    updateJob(state, record, 'ACTIVATABLE');
+    state.jobs.lanes.refund(state.jobs.get(record.key), record.timestampMs);
+  },
   TIMEOUT_UPDATED: updateValue,
   MIGRATED: updateValue,
   UPDATED: updateValue,

@@ -5,6 +5,7 @@ import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { integerOf, scopeOf, stringOf } from '../expressions.ts';
+import { assignBuckets } from '../limits/job-keys.ts';
 import type { Processing } from '../processing.ts';
 import { bindingText, boundVersion } from './bound-version.ts';
 import { type ElementContext, type Failure, failure } from './element-context.ts';
@@ -46,7 +47,7 @@ export function planJob(context: ElementContext, definition: JobDefinition): Job
  */
 export function createJob(context: ElementContext, plan: JobPlan, members: Partial<Value<'JOB'>> = {}): void {
   const { p, instance } = context;
-  const { value } = p.emit('JOB', 'CREATED', p.nextKey(), {
+  const { key, value } = p.emit('JOB', 'CREATED', p.nextKey(), {
     type: plan.type,
     retries: plan.retries,
     priority: plan.priority,
@@ -61,6 +62,8 @@ export function createJob(context: ElementContext, plan: JobPlan, members: Parti
     tags: p.state.creations.get(instance.processInstanceKey)?.value.tags ?? [],
     ...members,
   });
+  const limit = p.state.jobLimits.get(plan.type);
+  if (limit !== undefined) assignBuckets(p, limit, [key]);
   announceJob(p, value);
 }
 

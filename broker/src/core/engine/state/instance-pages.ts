@@ -3,6 +3,7 @@
  * only there is a row of an instance that is paged out.
  */
 import type { ElementInstanceRow, ElementInstances } from './element-instances.ts';
+import { laneOf } from './job-lanes.ts';
 import { type JobRow, type Jobs, queueName, type UserTasks } from './jobs.ts';
 import type { WaitingJob } from './paged-jobs.ts';
 import { PagedMap } from './paged-map.ts';
@@ -282,7 +283,8 @@ export function pageIndexOf(instance: number, rows: readonly PageRow[]): PageInd
       const { state, value } = row as JobRow;
       if (state === 'ACTIVATED' || (state === 'FAILED' && value.recurringTime >= 0)) return undefined;
       keys.push(key);
-      if (state === 'ACTIVATABLE') jobs.push({ key, priority: value.priority, queue: queueName(value.tenantId, value.type) });
+      if (state === 'ACTIVATABLE')
+        jobs.push({ key, priority: value.priority, queue: laneOf(row as JobRow) ?? queueName(value.tenantId, value.type) });
     }
   }
   return processDefinitionKey < 0 ? undefined : { instance, processDefinitionKey, keys, jobs };

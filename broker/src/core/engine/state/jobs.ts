@@ -2,9 +2,11 @@
 import type { Value } from '../../protocol/value-types.ts';
 import { indexBy } from './group-index.ts';
 import { DueIndex, Heap } from './heap.ts';
+import { type JobLanes, laneOf } from './job-lanes.ts';
 import { compareJobs, PagedJobs, type WaitingJob } from './paged-jobs.ts';
 import { PagedMap } from './paged-map.ts';
 import type { Residency } from './residency.ts';
+import { SortedKeys } from './sorted-keys.ts';
 import { Table } from './table.ts';
 import { type TenantName, tenantNames } from './tenant-names.ts';
 import type { UndoLog } from './undo-log.ts';
@@ -16,6 +18,8 @@ export type JobState = 'ACTIVATABLE' | 'ACTIVATED' | 'FAILED' | 'ERROR_THROWN' |
 export interface JobRow {
   readonly state: JobState;
   readonly value: Value<'JOB'>;
+  /** What it counts for under the limit of its type. Then it waits in a lane, not in the queue of the type. */
+  readonly bucket?: string;
 }
 
 /** Jobs that are read from the store together when the first of them is needed. */
@@ -27,6 +31,7 @@ const QUEUES_KEPT = 1_000;
 export class Jobs {
   readonly table: Table<number, JobRow>;
   readonly queue: JobQueue;
+  readonly lanes: JobLanes;
   /** Leases of activated jobs. */
   readonly leases: DueIndex<JobRow>;
   /** Failed jobs that become activatable again. */
@@ -36,8 +41,12 @@ export class Jobs {
   /**
    * `isBanned` tells of a process instance that takes no more commands: its jobs never come due.
    */
-  constructor(undoLog: UndoLog, residency: Residency, isBanned: (processInstanceKey: number) => boolean) {
+  constructor(undoLog: UndoLog, residency: Residency, isBanned: (processInstanceKey: number) => boolean, lanes: JobLanes) {
     this.table = new Table('jobs', undoLog);
+    this.lanes = lanes;
+    this.table.watch((key, before, after) => {
+      if (before?.bucket !== undefined || after?.bucket !== undefined) lanes.jobChanged(key, before, after);
+    });
     this.#residency = residency;
     this.queue = new JobQueue(this.table, residency);
     this.leases = new DueIndex(this.table, (row) =>
@@ -62,13 +71,22 @@ export class Jobs {
     if (isMissing(keys[index] ?? -1)) this.#residency.stop(keys.slice(index, index + JOBS_AHEAD).filter(isMissing));
   }
 
-  put(key: number, state: JobState, value: Value<'JOB'>): void {
+  /** Without a `bucket`, a job keeps the one that it has, as long as its limit has the same expression. */
+  put(key: number, state: JobState, value: Value<'JOB'>, bucket?: string): void {
     if (this.#residency.isUnknown(key)) this.get(key);
-    this.table.put(key, { state, value });
+    if (!this.lanes.isUsed) return this.table.put(key, { state, value });
+    const before = this.table.get(key);
+    const name = bucket ?? before?.bucket;
+    const row = name !== undefined && this.lanes.isCurrent(name, value.type) ? { state, value, bucket: name } : { state, value };
+    this.table.put(key, row);
+    this.lanes.move(before, row);
   }
 
   delete(key: number): void {
-    if (this.get(key) !== undefined) this.table.delete(key);
+    const before = this.get(key);
+    if (before === undefined) return;
+    this.table.delete(key);
+    if (before.bucket !== undefined) this.lanes.move(before, undefined);
   }
 }
 
@@ -80,24 +98,26 @@ interface Queue {
 
 /**
  * A derived index: the activatable jobs of each tenant and type, highest priority first, then
- * oldest key first. It watches the jobs table.
+ * oldest key first; and those of each lane, oldest first. It watches the jobs table.
  */
 export class JobQueue {
   /** Jobs of process instances that are paged out. They are in no other index. */
   readonly paged: PagedJobs;
   readonly #queues = new Map<string, Queue>();
+  readonly #lanes = new Map<string, SortedKeys>();
 
   constructor(jobs: Table<number, JobRow>, residency: Residency) {
     this.paged = new PagedJobs(residency);
     jobs.watch((key, before, after) => {
-      const was = before?.state === 'ACTIVATABLE';
-      const is = after?.state === 'ACTIVATABLE';
+      const was = before?.state === 'ACTIVATABLE' && before.bucket === undefined;
+      const is = after?.state === 'ACTIVATABLE' && after.bucket === undefined;
+      if (before?.bucket !== undefined || after?.bucket !== undefined) this.#changeLane(key, laneOf(before), laneOf(after));
       if (is && !was) this.#add(queueName(after.value.tenantId, after.value.type), { key, priority: after.value.priority });
       else if (was && !is) this.#remove(queueName(before.value.tenantId, before.value.type), key);
     });
   }
 
-  /** Jobs of this type that wait for a worker. */
+  /** Jobs of this type that wait for a worker, and are in no lane. */
   count(tenantId: string, type: string): number {
     const name = queueName(tenantId, type);
     return (this.#queues.get(name)?.waiting.size ?? 0) + this.paged.count(name);
@@ -108,6 +128,42 @@ export class JobQueue {
     const name = queueName(tenantId, type);
     const resident = this.#first(name, max);
     return this.paged.count(name) === 0 ? resident.map(({ key }) => key) : this.paged.merge(name, resident, max);
+  }
+
+  /** The oldest `max` keys of each lane. */
+  firstOfLanes(lanes: readonly { readonly name: string; readonly priority: number; readonly max: number }[]): number[][] {
+    this.paged.require(lanes);
+    return lanes.map(({ name, priority, max }) => {
+      const keys = this.#lanes.get(name)?.first(max) ?? [];
+      if (this.paged.count(name) === 0) return keys;
+      const resident = keys.map((key) => ({ key, priority }));
+      return this.paged.merge(name, resident, max);
+    });
+  }
+
+  /** The sum of {@link count} over all tenants, by job type. */
+  countsByType(): ReadonlyMap<string, number> {
+    const counts = new Map<string, number>();
+    const add = (name: string, count: number): void => {
+      const start = name.indexOf('\n');
+      if (start > 0) counts.set(name.slice(start + 1), (counts.get(name.slice(start + 1)) ?? 0) + count);
+    };
+    for (const [name, { waiting }] of this.#queues) add(name, waiting.size);
+    for (const [name, count] of this.paged.counts()) add(name, count);
+    return counts;
+  }
+
+  #changeLane(key: number, from: string | undefined, to: string | undefined): void {
+    if (from === to) return;
+    if (from !== undefined) {
+      const keys = this.#lanes.get(from);
+      keys?.delete(key);
+      if (keys?.size === 0) this.#lanes.delete(from);
+    }
+    if (to === undefined) return;
+    const keys = this.#lanes.get(to);
+    if (keys === undefined) this.#lanes.set(to, new SortedKeys(key));
+    else keys.add(key);
   }
 
   #first(name: string, max: number): readonly WaitingJob[] {

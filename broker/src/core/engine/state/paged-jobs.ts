@@ -40,6 +40,17 @@ export class PagedJobs {
     return this.#queues.get(name)?.count ?? 0;
   }
 
+  /** Names and counts of all queues, in any order. */
+  *counts(): Iterable<readonly [string, number]> {
+    for (const [name, { count }] of this.#queues) yield [name, count];
+  }
+
+  /** Stops the step unless the first `max` jobs of each of these queues are known. So they are read together. */
+  require(queues: readonly { readonly name: string; readonly max: number }[]): void {
+    const unknown = queues.filter(({ name, max }) => (this.#queues.get(name)?.first.length ?? 0) < Math.min(max, this.count(name)));
+    if (unknown.length > 0) this.#residency.stopForQueues(unknown.map(({ name }) => name));
+  }
+
   /** The last job of a queue that is known, to read on behind it. */
   until(name: string): WaitingJob | undefined {
     return this.#queues.get(name)?.until;
@@ -88,7 +99,7 @@ export class PagedJobs {
     const keys: number[] = [];
     let [nextResident, nextPaged] = [0, 0];
     while (keys.length < max) {
-      if (nextPaged === first.length && nextPaged < count) this.#residency.stopForQueue(name);
+      if (nextPaged === first.length && nextPaged < count) this.#residency.stopForQueues([name]);
       const [a, b] = [resident[nextResident], first[nextPaged]];
       if (a === undefined && b === undefined) break;
       if (b === undefined || (a !== undefined && compareJobs(a, b) < 0)) {

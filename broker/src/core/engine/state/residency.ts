@@ -48,10 +48,10 @@ export class Residency {
     throw new RowsMissing(`Expected the rows of ${keys.join(', ')} in memory, but they are in the store`);
   }
 
-  /** Stops the step, because the next jobs of a queue are needed. */
-  stopForQueue(name: string): never {
-    this.#queues.push(name);
-    throw new RowsMissing(`Expected the next jobs of ${name} in memory, but they are in the store`);
+  /** Stops the step, because the next jobs of these queues are needed. */
+  stopForQueues(names: readonly string[]): never {
+    for (const name of names) this.#queues.push(name);
+    throw new RowsMissing(`Expected the next jobs of ${names.join(', ')} in memory, but they are in the store`);
   }
 
   /** Stops a step that went on although something was missing. */

@@ -10,6 +10,8 @@ import { ElementInstances } from './element-instances.ts';
 import { FleetState } from './fleet.ts';
 import { InstancePages } from './instance-pages.ts';
 import { InstanceSizes } from './instance-sizes.ts';
+import { JobLanes } from './job-lanes.ts';
+import { JobLimits } from './job-limits.ts';
 import { Incidents, Jobs, UserTasks } from './jobs.ts';
 import { FleetDeliveries, LinkedClusters } from './linked-clusters.ts';
 import {
@@ -21,6 +23,8 @@ import {
 import { MessageTransfers } from './message-transfers.ts';
 import { Messages } from './messages.ts';
 import { PartitionState } from './partition-state.ts';
+import { PermitLinks } from './permit-links.ts';
+import { PermitPools } from './permit-pools.ts';
 import { HandledRequests, MessageDeliveries, Signals } from './remote-requests.ts';
 import { Requests } from './requests.ts';
 import { Residency } from './residency.ts';
@@ -57,7 +61,10 @@ export class State {
   readonly elements = new ElementInstances(this.undoLog, this.residency);
   readonly variables = new Variables(this.undoLog, (scopeKey) => this.elements.require(scopeKey));
   readonly sizes = new InstanceSizes(this.undoLog, this.elements, this.variables);
-  readonly jobs = new Jobs(this.undoLog, this.residency, this.#isBanned);
+  readonly jobLimits = new JobLimits(this.undoLog);
+  readonly permitPools = new PermitPools(this.undoLog, this.jobLimits);
+  readonly permitLinks = new PermitLinks(this.undoLog);
+  readonly jobs = new Jobs(this.undoLog, this.residency, this.#isBanned, new JobLanes(this.undoLog, this.jobLimits, this.partition));
   readonly userTasks = new UserTasks(this.undoLog, this.residency);
   readonly pages = new InstancePages(this.residency, this);
   readonly incidents = new Incidents(this.undoLog);
@@ -98,6 +105,7 @@ export class State {
     this.messageSubscriptions.offers,
     this.processMessageSubscriptions.requests,
     this.distributions.due,
+    this.permitLinks.due,
     this.signals.unacknowledged,
     this.messageDeliveries.unacknowledged,
     this.linkedClusters,
@@ -111,6 +119,8 @@ export class State {
     this.suspensions,
     this.jobs.leases,
     this.jobs.backoffs,
+    this.jobs.lanes.returns,
+    this.permitPools.schedule,
     this.messages.deadlines,
     this.routing.settling,
     ...this.repeatIndexes,

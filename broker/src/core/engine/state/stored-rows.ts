@@ -122,6 +122,11 @@ const COMPLETIONS: Readonly<Record<TableName, Complete | undefined>> = {
   'acknowledged-deliveries': undefined,
   'called-instances': undefined,
   timeline: undefined,
+  'job-limits': (row) => completeValue('JOB_LIMIT', row),
+  'job-lanes': undefined,
+  'permit-holdings': undefined,
+  'permit-pools': undefined,
+  'permit-links': undefined,
   fleet: keeping('FLEET'),
 };
 

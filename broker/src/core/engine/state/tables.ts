@@ -62,6 +62,11 @@ export const TABLES = {
   'fleet-deliveries': 86,
   'received-deliveries': 87,
   'acknowledged-deliveries': 88,
+  'job-limits': 90,
+  'job-lanes': 91,
+  'permit-holdings': 92,
+  'permit-pools': 93,
+  'permit-links': 94,
 } as const;
 
 export type TableName = keyof typeof TABLES;

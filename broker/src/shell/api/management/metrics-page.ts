@@ -9,6 +9,7 @@ import type { PartitionStatus } from '../../replica/partition.ts';
 import { LATENCY_BOUNDS_MS, type MethodMetrics } from '../../service/gateway-metrics.ts';
 import { addArchiveMetrics } from './archive-metrics.ts';
 import { addGroupMetrics } from './group-metrics.ts';
+import { addLimitMetrics } from './limit-metrics.ts';
 import { addLinkMetrics } from './link-metrics.ts';
 import type { ManagementView, PageRequest, ProcessView } from './page-request.ts';
 import { addExporterMetrics, addProcessMetrics } from './process-metrics.ts';
@@ -47,6 +48,7 @@ function createRegistry(view: ManagementView): Registry {
   addExporterMetrics(registry, view);
   addArchiveMetrics(registry, view);
   addLinkMetrics(registry, view);
+  addLimitMetrics(registry, view);
   addProcessMetrics(registry, view);
   addSecurityMetrics(registry, view);
   return registry;

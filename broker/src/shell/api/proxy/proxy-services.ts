@@ -1,4 +1,5 @@
 /** The gRPC services of a proxy. Most are those of a broker, on another context. */
+
 import { AdminService, GetTopologyResponse } from '@millrace/proto/v1/admin';
 import { notInProxy } from '../../proxy/own-address.ts';
 import type { ProxyContext } from '../../proxy/proxy-context.ts';
@@ -11,6 +12,7 @@ import { addCommands } from '../v1/commands.ts';
 import { addFleet } from '../v1/fleet.ts';
 import { addRecords } from '../v1/follow-records.ts';
 import { addJobStream } from '../v1/job-stream.ts';
+import { addLimits } from '../v1/limits.ts';
 import { addSuspensions } from '../v1/suspensions.ts';
 
 /** `restAddress` returns `host:port` of the proxy's REST API. */
@@ -19,6 +21,7 @@ export function addProxyServices(server: ServiceHost, context: ProxyContext, res
   addJobStream(server, context);
   addCommands(server, context);
   addSuspensions(server, context);
+  addLimits(server, context);
   addRecords(server, context);
   addProxyAdmin(server, context, restAddress);
   addFleet(server, context);

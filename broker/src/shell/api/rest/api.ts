@@ -11,6 +11,7 @@ import { evaluations } from './operations/evaluation.ts';
 import { fleetOperations } from './operations/fleet.ts';
 import { instanceDeletion } from './operations/instance-deletion.ts';
 import { jobCommands } from './operations/job-commands.ts';
+import { jobLimitOperations } from './operations/job-limits.ts';
 import { messageCommands } from './operations/message-commands.ts';
 import { processInstanceCommands } from './operations/process-instance-commands.ts';
 import { instanceSuspensions, ownSuspensions } from './operations/suspensions.ts';
@@ -40,6 +41,7 @@ export const apis: Readonly<Record<string, readonly Operation[]>> = {
   '/millrace/v1': [
     ...ownQuestions,
     ...ownSuspensions,
+    ...jobLimitOperations,
     ...ownBatchOperations,
     ...fleetOperations,
     openApiOperation(() => apis['/millrace/v1'] ?? [], OWN_API),

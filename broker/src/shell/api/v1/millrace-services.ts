@@ -9,6 +9,7 @@ import { addCommands } from './commands.ts';
 import { addFleet } from './fleet.ts';
 import { addRecords } from './follow-records.ts';
 import { addJobStream } from './job-stream.ts';
+import { addLimits } from './limits.ts';
 import { addLink } from './link.ts';
 import { addSuspensions } from './suspensions.ts';
 
@@ -17,6 +18,7 @@ export function addMillraceServices(server: ServiceHost, context: GatewayContext
   addJobFeed(server, context);
   addCommands(server, context);
   addSuspensions(server, context);
+  addLimits(server, context);
   addRecords(server, context);
   addAdmin(server, context);
   addFleet(server, context);

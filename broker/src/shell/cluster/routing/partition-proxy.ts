@@ -64,6 +64,8 @@ export class PartitionProxy implements Partition {
 
   status: Partition['status'] = () => this.#local?.status() ?? this.#records.status;
 
+  limitUse: NonNullable<Partition['limitUse']> = () => this.#local?.limitUse?.() ?? [];
+
   refreshStatus: Partition['refreshStatus'] = () => this.#local?.refreshStatus() ?? this.#records.refreshStatus();
 
   /** The state of the replica of this member, or of the leader when it has none. */

@@ -12,6 +12,10 @@ import { type ActivatedJob, type Answer, type JobDemand, type JobSubscription, R
 const JOBS_PER_COMMAND_MAX = 500;
 /** Pause before the next try after a refused activation, in milliseconds. */
 const RETRY_PAUSE_MS = 200;
+/** How long a poll that does not wait for jobs waits for the permits of a limit that it has asked for, in milliseconds. */
+const PERMIT_WAIT_MS = 250;
+/** Job types for which the tenant that was served last is remembered. */
+const LAST_TENANTS_MAX = 10_000;
 
 /** What the dispatch needs of its partition. */
 export interface JobDispatchParts {
@@ -54,6 +58,10 @@ export class JobDispatch {
   readonly #reserved = new TransientMap<string, number>();
   /** Activations that are not answered yet, by their commands. */
   readonly #underWay = new TransientMap<AnyCommand, Promise<void>>();
+  /** By job type, the tenant that a worker of several tenants got a job of last. The next one has the first turn. */
+  readonly #lastTenants = new Map<string, string>();
+  /** Whether a worker has named another tenant than the default one. Until then, all waiters of a type want the same jobs. */
+  #hasTenants = false;
 
   constructor(parts: JobDispatchParts) {
     this.#parts = parts;
@@ -61,6 +69,7 @@ export class JobDispatch {
 
   open(subscription: JobSubscription): JobDemand {
     const tenantIds = subscription.tenantIds.length === 0 ? ['<default>'] : subscription.tenantIds;
+    this.#hasTenants ||= tenantIds.some((tenantId) => tenantId !== '<default>');
     const waiter: Waiter = { subscription, tenantIds, credits: 0, requested: 0, isClosed: false, probes: [], idle: [] };
     const peers = this.#waiters.get(subscription.type);
     if (peers === undefined) this.#waiters.set(subscription.type, new Set([waiter]));
@@ -93,8 +102,9 @@ export class JobDispatch {
     if (peers === undefined) return;
     for (const waiter of [...peers]) {
       if (waiter.credits === 0) continue;
-      if (!this.#serve(waiter, expected)) return;
-      if (peers.size === 1) continue;
+      const isServed = this.#serve(waiter, expected);
+      if (!isServed && !this.#hasTenants) return;
+      if (!isServed || peers.size === 1) continue;
       peers.delete(waiter);
       if (!waiter.isClosed) peers.add(waiter);
     }
@@ -121,7 +131,7 @@ export class JobDispatch {
       worker,
       timeout: timeoutMs,
       maxJobsToActivate: count,
-      tenantIds: waiter.tenantIds,
+      tenantIds: this.#inTurn(waiter),
       fetchVariables,
       withLease: waiter.subscription.withLease === true && this.#parts.hasLeaseTokens?.() === true,
     });
@@ -132,6 +142,24 @@ export class JobDispatch {
     });
     this.#underWay.set(command, answered);
     return true;
+  }
+
+  /** The tenants of a waiter, beginning behind the one that was served last. */
+  #inTurn({ tenantIds, subscription }: Waiter): readonly string[] {
+    if (tenantIds.length === 1) return tenantIds;
+    const first = tenantIds.indexOf(this.#lastTenants.get(subscription.type) ?? '') + 1;
+    return [...tenantIds.slice(first), ...tenantIds.slice(0, first)];
+  }
+
+  /** Remembers whose turn is over. A waiter that has got nothing keeps its turn, or it could ask for the permits that others use. */
+  #endTurn(waiter: Waiter, { jobs }: JobBatch): void {
+    const { type } = waiter.subscription;
+    const last = jobs.at(-1);
+    const peers = this.#waiters.get(type);
+    if (last === undefined && peers?.has(waiter) === true) this.#waiters.set(type, new Set([waiter, ...peers]));
+    if (last === undefined || waiter.tenantIds.length === 1) return;
+    if (this.#lastTenants.size >= LAST_TENANTS_MAX) this.#lastTenants.clear();
+    this.#lastTenants.set(type, last.value.tenantId);
   }
 
   #answered(waiter: Waiter, count: number, answer: Answer): void {
@@ -146,7 +174,10 @@ export class JobDispatch {
     // it must request again.
     if (!waiter.isClosed && (delivered || batch === undefined || batch.jobs.length === 0))
       waiter.credits += count - (batch?.jobs.length ?? 0);
-    for (const probe of waiter.probes.splice(0)) probe(delivered);
+    if (batch !== undefined && this.#hasTenants) this.#endTurn(waiter, batch);
+    if (batch?.truncated === true && batch.jobs.length === 0 && waiter.probes.length > 0)
+      this.#parts.timers.schedule(PERMIT_WAIT_MS, () => waiter.requested === 0 && endProbes(waiter, false));
+    else endProbes(waiter, delivered);
     if (waiter.requested === 0) for (const resolve of waiter.idle.splice(0)) resolve();
     // Without jobs, another one may have come meanwhile, or wait behind one that was too large for a message.
     if (delivered || waiter.isClosed || batch?.jobs.length === 0) this.available(type);
@@ -189,6 +220,10 @@ export class JobDispatch {
     if (waiter.requested === 0) return Promise.resolve();
     return new Promise((resolve) => waiter.idle.push(resolve));
   }
+}
+
+function endProbes(waiter: Waiter, isFound: boolean): void {
+  for (const probe of waiter.probes.splice(0)) probe(isFound);
 }
 
 function accepts(subscription: JobSubscription, { jobs, truncated }: JobBatch): boolean | Promise<boolean> {

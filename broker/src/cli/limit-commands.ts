@@ -1,0 +1,73 @@
+/** `millrace limit` and `millrace limits`. */
+import type { JobLimitUse, JobRate } from '@millrace/client';
+import { positiveNumber } from './arguments.ts';
+import type { ClientCommand, CommandCall } from './client-command.ts';
+import { UsageError } from './exit.ts';
+import { print, printResult } from './output.ts';
+import { printQuestionTable } from './questions/text.ts';
+
+async function limit({ client, positional: [type = ''], options, json }: CommandCall): Promise<boolean> {
+  const concurrency = positiveNumber(options.text('concurrency'), '--concurrency');
+  const [rate, by] = [options.text('rate') as JobRate | undefined, options.text('by')];
+  const isEmpty = concurrency === undefined && rate === undefined && by === undefined;
+  if (isEmpty !== options.isSet('remove')) throw new UsageError('use either --remove, or at least one of --concurrency, --rate and --by');
+  if (isEmpty) {
+    const { removed } = await client.removeJobLimit({ type });
+    if (json) printResult({ type, removed }, true);
+    else print(removed ? `The limit of job type ${type} is removed.` : `Job type ${type} has no limit: \`millrace limits\` lists them.`);
+    return true;
+  }
+  await client.setJobLimit({ type, concurrency, rate, by });
+  const bounds = [...(concurrency === undefined ? [] : [`${concurrency} at once`]), ...(rate === undefined ? [] : [rate])].join(' and ');
+  if (json) printResult({ type, concurrency, rate, by }, true);
+  else if (bounds === '') print(`Job type ${type} serves the values of ${by} in turn.`);
+  else print(`Job type ${type} is limited to ${bounds}${by === undefined ? '' : ` for each value of ${by}`}.`);
+  return true;
+}
+
+async function list({ client, positional: [type], json }: CommandCall): Promise<boolean> {
+  const { limits, isIncomplete } = await client.listJobLimits({ type });
+  if (json) for (const one of limits) printResult({ ...one, isIncomplete }, true);
+  else if (limits.length === 0) print(type === undefined ? 'No job type has a limit.' : `Job type ${type} has no limit.`);
+  else printLimits(limits, isIncomplete);
+  return true;
+}
+
+function printLimits(limits: readonly JobLimitUse[], isIncomplete: boolean): void {
+  const numbers = ['CONCURRENCY', 'RUNNING', 'WAITING'];
+  const rows = limits.map(({ type, concurrency, rate, by, running, waiting }) => [type, concurrency, rate, by, running, waiting]);
+  const texts = rows.map((row) => row.map((cell) => String(cell ?? '-')));
+  printQuestionTable(['TYPE', 'CONCURRENCY', 'RATE', 'BY', 'RUNNING', 'WAITING'], texts, numbers);
+  const keys = limits.flatMap((one) => one.keys).map(({ key, running, waiting }) => [key || '(no value)', `${running}`, `${waiting}`]);
+  if (keys.length > 0) {
+    print('');
+    printQuestionTable(['KEY', 'RUNNING', 'WAITING'], keys, numbers);
+  }
+  for (const { type, awaitedPartitions, differsBetweenClusters } of limits) {
+    if (awaitedPartitions.length > 0)
+      print(`No job of ${type} starts until partition ${awaitedPartitions.join(' and ')} has the new limit.`);
+    if (differsBetweenClusters) print(`The limit of ${type} is not the same in all clusters: set it again.`);
+  }
+  if (isIncomplete) print('A partition has not answered, so its jobs are missing here: see `millrace status`.');
+}
+
+export const limitCommands: readonly ClientCommand[] = [
+  {
+    name: 'limit',
+    description: 'set or remove the limit of a job type, which holds for all workers together',
+    arguments: '<type>',
+    options: [
+      ['--concurrency <n>', 'most jobs that run at once'],
+      ['--rate <rate>', 'most jobs that start in a time, such as 50/s, 100/m or 5/10s'],
+      ['--by <expression>', "count for each value of a FEEL expression, such as '=customer', and serve the values in turn"],
+      ['--remove', 'remove the limit'],
+    ],
+    run: limit,
+  },
+  {
+    name: 'limits',
+    description: 'list the limits of job types with their use; for one type, also its keys',
+    arguments: '[type]',
+    run: list,
+  },
+];

@@ -1,0 +1,132 @@
+/** Processors of limits and their permits. See the README of `../limits`. */
+import { isProblem } from '../../protocol/problem.ts';
+import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
+import { LENDER_PARTITION_ID } from '../../protocol/values/job-limit.ts';
+import { acknowledge, answerWhenDistributed, distribute, distributeAfter, isProcessedDistribution } from '../lifecycle/distribution.ts';
+import { adopt, returnDue, takeGrants } from '../limits/borrower.ts';
+import { tellBorrowers, tellLender } from '../limits/exchange.ts';
+import { assignBuckets, compileKey } from '../limits/job-keys.ts';
+import { lendDue, takeRequests } from '../limits/lender.ts';
+import { limitUse } from '../limits/limit-use.ts';
+import { receiveNotes, repeatNotes } from '../limits/link.ts';
+import type { Processing, Processors } from '../processing.ts';
+import type { Limit } from '../state/job-limits.ts';
+
+type Command = RecordOf<'JOB_LIMIT'>;
+
+/** Most job types with a limit. */
+const LIMITS_MAX = 1_000;
+/** Longest job type and longest expression of a limit, in UTF-16 units. */
+const TEXT_LENGTH_MAX = 1_000;
+const CONCURRENCY_MAX = 1_000_000;
+/** Highest rate. Up to here, whole microseconds between starts are exact to 1 %. */
+const STARTS_PER_MS_MAX = 10;
+const RATE_PERIOD_MS_MAX = 24 * 3_600_000;
+
+export const jobLimitCommands: Processors<'JOB_LIMIT'> = {
+  SET: setLimit,
+  REMOVE: removeLimit,
+  DISTRIBUTE_SET(p, { key, value }) {
+    if (!isProcessedDistribution(p, key)) change(p, key, value);
+    acknowledge(p, key);
+    return undefined;
+  },
+  DISTRIBUTE_REMOVE(p, { key, value }) {
+    if (!isProcessedDistribution(p, key)) p.emit('JOB_LIMIT', 'REMOVED', key, value);
+    acknowledge(p, key);
+    return undefined;
+  },
+};
+
+export const jobPermitCommands: Processors<'JOB_PERMIT'> = {
+  EXCHANGE(p, { value }) {
+    const notes = receiveNotes(p, value);
+    if (value.partitionId === LENDER_PARTITION_ID) takeGrants(p, notes);
+    else tellBorrowers(p, takeRequests(p, value.partitionId, notes));
+    return undefined;
+  },
+  RETRY: (p, { value }) => void repeatNotes(p, value.partitionId),
+  SETTLE(p) {
+    tellLender(p, returnDue(p));
+    tellBorrowers(p, lendDue(p));
+    return undefined;
+  },
+};
+
+export const jobLimitUseCommands: Processors<'JOB_LIMIT_USE'> = {
+  INSPECT: (p, { value: { type } }) =>
+    void p.answer(p.compose('JOB_LIMIT_USE', 'INSPECTED', -1, { type, limits: limitUse(p.state, type) })),
+};
+
+/** Sends all limits to the partitions behind `partitionId`, which are being added. They get them before any process. */
+export function copyLimits(p: Processing, partitionId: number): void {
+  for (const limit of p.state.jobLimits.all())
+    distributeAfter(p, partitionId, 'JOB_LIMIT', 'DISTRIBUTE_SET', p.nextKey(), { ...limit, awaited: [] });
+}
+
+function setLimit(p: Processing, { value }: Command): Rejection | undefined {
+  const problem = problemOf(value);
+  if (problem !== undefined) return rejection('INVALID_ARGUMENT', problem);
+  const { type, concurrency, rateCount, by } = value;
+  const ratePeriodMs = rateCount === 0 ? 0 : value.ratePeriodMs;
+  const before = p.state.jobLimits.get(type);
+  if (before === undefined && p.state.jobLimits.table.size >= LIMITS_MAX)
+    return rejection('INVALID_STATE', `Expected at most ${LIMITS_MAX} job types with a limit, but there are so many: remove one`);
+  // A program that sets its limits at each start must not reset the rate.
+  if (before?.concurrency === concurrency && before.rateCount === rateCount && before.ratePeriodMs === ratePeriodMs && before.by === by) {
+    answerWhenDistributed(p, p.compose('JOB_LIMIT', 'CHANGED', before.revision, before));
+    return undefined;
+  }
+  const revision = p.nextKey();
+  const keyRevision = before?.by === by ? before.keyRevision : revision;
+  const limit = { type, concurrency, rateCount, ratePeriodMs, by, revision, keyRevision, awaited: [] };
+  const awaited = concurrency === 0 ? [] : Array.from({ length: p.partitionCount }, (_, index) => index + 1);
+  const changed = change(p, revision, { ...limit, awaited });
+  distribute(p, 'JOB_LIMIT', 'DISTRIBUTE_SET', revision, limit);
+  answerWhenDistributed(p, changed);
+  return undefined;
+}
+
+function removeLimit(p: Processing, { value: { type } }: Command): Rejection | undefined {
+  const limit = p.state.jobLimits.get(type);
+  if (limit === undefined) return void answerWhenDistributed(p, p.compose('JOB_LIMIT', 'REMOVED', -1, { type }));
+  const removed = p.emit('JOB_LIMIT', 'REMOVED', p.nextKey(), limit);
+  distribute(p, 'JOB_LIMIT', 'DISTRIBUTE_REMOVE', removed.key, limit);
+  answerWhenDistributed(p, removed);
+  return undefined;
+}
+
+/** Jobs that run count from now on. Those that wait get their buckets when a worker asks, because they may be paged out. */
+function change(p: Processing, key: number, limit: Limit): Command {
+  const { jobs, jobLimits } = p.state;
+  const changed = p.emit('JOB_LIMIT', 'CHANGED', key, limit);
+  const uncounted = jobs.leases.keys().filter((jobKey) => {
+    const job = jobs.get(jobKey);
+    return job?.value.type === limit.type && jobLimits.ofBucket(job.bucket ?? '') === undefined;
+  });
+  assignBuckets(
+    p,
+    changed.value,
+    uncounted.sort((a, b) => a - b),
+  );
+  tellLender(p, adopt(p, changed.value));
+  return changed;
+}
+
+function problemOf({ type, concurrency, rateCount, ratePeriodMs, by }: Limit): string | undefined {
+  if (type.trim() === '') return 'Expected the job type of a limit, but it is blank';
+  if (type.length > TEXT_LENGTH_MAX || by.length > TEXT_LENGTH_MAX)
+    return `Expected a job type and an expression of at most ${TEXT_LENGTH_MAX} characters each, but one is longer`;
+  if (concurrency === 0 && rateCount === 0 && by === '')
+    return 'Expected a concurrency, a rate or an expression for the limit, but there is none: to end a limit, remove it';
+  if (concurrency < 0 || concurrency > CONCURRENCY_MAX)
+    return `Expected a concurrency from 1 to ${CONCURRENCY_MAX}, but it is ${concurrency}`;
+  if (rateCount !== 0 && (ratePeriodMs < 1 || ratePeriodMs > RATE_PERIOD_MS_MAX))
+    return `Expected a rate with a period from 1 ms to 24 hours, but it is ${ratePeriodMs} ms`;
+  if (rateCount < 0 || (rateCount > 0 && rateCount > ratePeriodMs * STARTS_PER_MS_MAX))
+    return `Expected a rate above 0 and of at most ${STARTS_PER_MS_MAX * 1000} jobs a second, but it is ${rateCount} in ${ratePeriodMs} ms`;
+  if (by === '') return undefined;
+  if (!by.startsWith('=')) return `Expected a FEEL expression that begins with '=', but it is '${by}': write '=${by}'`;
+  const expression = compileKey(by);
+  return isProblem(expression) ? `Expected a valid FEEL expression for the limit, but '${by}' is not: ${expression.problem}` : undefined;
+}

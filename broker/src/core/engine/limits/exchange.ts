@@ -1,0 +1,19 @@
+/** Brings notes from a borrower to the lender and back. The partition of the lender borrows within the step. */
+import { LENDER_PARTITION_ID, type PermitNote } from '../../protocol/values/job-limit.ts';
+import type { Processing } from '../processing.ts';
+import { takeGrants } from './borrower.ts';
+import { type Grants, takeRequests } from './lender.ts';
+import { sendNotes } from './link.ts';
+
+export function tellLender(p: Processing, notes: readonly PermitNote[]): void {
+  if (notes.length === 0) return;
+  if (p.config.partitionId === LENDER_PARTITION_ID) tellBorrowers(p, takeRequests(p, LENDER_PARTITION_ID, notes));
+  else sendNotes(p, LENDER_PARTITION_ID, notes);
+}
+
+export function tellBorrowers(p: Processing, grants: Grants): void {
+  for (const [partitionId, notes] of grants) {
+    if (partitionId === LENDER_PARTITION_ID) takeGrants(p, notes);
+    else sendNotes(p, partitionId, notes);
+  }
+}

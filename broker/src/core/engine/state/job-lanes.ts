@@ -1,0 +1,215 @@
+/**
+ * The jobs of types with a limit. Lanes count the jobs that wait, and holdings the permits of this partition. Both are
+ * always in memory, so the order of service never depends on which jobs are paged out.
+ */
+import type { Holding } from '../../protocol/values/job-limit.ts';
+import { type Bucket, NO_HOLDING, returnAtMs } from './job-buckets.ts';
+import { type JobLimits, keyRevisionOf } from './job-limits.ts';
+import { type Group, type LaneRow, Turns } from './job-turns.ts';
+import type { PartitionState } from './partition-state.ts';
+import { Schedule } from './schedule.ts';
+import { Table } from './table.ts';
+import type { UndoLog } from './undo-log.ts';
+
+/** Name of the counter that the turns of lanes come from. */
+const LAST_TURN = 'lastTurn';
+
+/** What lanes read of a job. */
+interface Job {
+  readonly state: string;
+  readonly value: { readonly tenantId: string; readonly type: string; readonly priority: number; readonly processInstanceKey: number };
+  readonly bucket?: string;
+}
+
+type OwnBucket = { -readonly [N in keyof Bucket]: Bucket[N] } & { readonly groups: Group[] };
+
+/** Names a lane. No tenant is empty, so no queue of a job type has such a name. */
+export function laneName({ tenantId, priority }: Pick<LaneRow, 'tenantId' | 'priority'>, bucket: string): string {
+  return `\n${tenantId}\n${priority}\n${bucket}`;
+}
+
+/** The name of the lane in which a job waits; undefined if it does not. */
+export function laneOf(job: Job | undefined): string | undefined {
+  return job?.bucket !== undefined && job.state === 'ACTIVATABLE' ? laneName(job.value, job.bucket) : undefined;
+}
+
+/** Lanes and holdings, and the buckets that they add up to. */
+export class JobLanes {
+  readonly holdings: Table<string, Holding>;
+  /** When free permits go back to the lender, by bucket. */
+  readonly returns = new Schedule();
+  /** Queues that offer more than before. Whoever tells the workers empties it. */
+  readonly opened = new Set<Turns>();
+  readonly #lanes: Table<string, LaneRow>;
+  readonly #limits: JobLimits;
+  readonly #partition: PartitionState;
+  readonly #buckets = new Map<string, OwnBucket>();
+  /** By job type: those of all tenants, also of earlier limits. */
+  readonly #turns = new Map<string, Map<string, Turns[]>>();
+  /** The activated jobs that count, by key. Those of banned instances never end, so they do not. */
+  readonly #running = new Map<number, Job>();
+
+  constructor(undoLog: UndoLog, limits: JobLimits, partition: PartitionState) {
+    this.#lanes = new Table('job-lanes', undoLog);
+    this.holdings = new Table('permit-holdings', undoLog);
+    this.#limits = limits;
+    this.#partition = partition;
+    this.#lanes.watch((_name, before, after) => this.#laneChanged(before, after));
+    this.holdings.watch((name, _before, after) => {
+      const bucket = this.#open(name);
+      bucket.holding = after ?? NO_HOLDING;
+      this.#refresh(bucket);
+    });
+    limits.table.watch(() => {
+      for (const bucket of this.#buckets.values()) {
+        const limit = limits.ofBucket(bucket.name);
+        if (limit === bucket.limit) continue;
+        bucket.limit = limit;
+        this.#refresh(bucket);
+      }
+    });
+    partition.banned.watch((instance) => {
+      for (const [key, job] of this.#running) if (job.value.processInstanceKey === instance) this.jobChanged(key, job, job);
+    });
+  }
+
+  /** False: no job waits in a lane, and none will. */
+  get isUsed(): boolean {
+    return this.#limits.table.size > 0 || this.#lanes.size > 0;
+  }
+
+  bucket(name: string): Bucket {
+    return this.#buckets.get(name) ?? { name, limit: this.#limits.ofBucket(name), running: 0, waiting: 0, holding: NO_HOLDING };
+  }
+
+  /** All that have jobs or permits, in any order. */
+  buckets(): Iterable<Bucket> {
+    return this.#buckets.values();
+  }
+
+  /** The queues with waiting jobs: that of the present limit, and those of earlier ones. The oldest comes first. */
+  turnsOf(tenantId: string, type: string): readonly Turns[] {
+    return this.#turns.get(type)?.get(tenantId) ?? [];
+  }
+
+  /** Activated jobs of a type, and those that wait in its lanes. */
+  countsOf(type: string): { running: number; waiting: number } {
+    const counts = { running: 0, waiting: 0 };
+    for (const { value } of this.#running.values()) if (value.type === type) counts.running++;
+    for (const turns of this.#turns.get(type)?.values() ?? []) for (const { waiting } of turns) counts.waiting += waiting;
+    return counts;
+  }
+
+  /** Whether a job of this type in this bucket belongs to the limit in force. */
+  isCurrent(bucket: string, type: string): boolean {
+    return this.#limits.ofBucket(bucket)?.type === type;
+  }
+
+  putHolding(holding: Holding): void {
+    if (holding.slots === 0 && holding.starts === 0 && holding.wanted === 0) this.holdings.delete(holding.bucket);
+    else this.holdings.put(holding.bucket, holding);
+  }
+
+  /** For appliers: a job has changed. An activation spends a start, and ends the turn of its lane. */
+  move(before: Job | undefined, after: Job | undefined): void {
+    const [from, to] = [laneOf(before), laneOf(after)];
+    if (from === to) return;
+    const isActivation = from !== undefined && after?.state === 'ACTIVATED';
+    if (from !== undefined) this.#leave(from, isActivation);
+    if (to !== undefined && after?.bucket !== undefined) this.#enter(to, after, after.bucket);
+    const holding = isActivation ? this.holdings.get(before?.bucket ?? '') : undefined;
+    if (holding !== undefined && (holding.starts > 0 || !holding.isUsed))
+      this.putHolding({ ...holding, starts: Math.max(0, holding.starts - 1), isUsed: true });
+  }
+
+  /** For appliers: a job was given back before it began, so it does not count for the rate. */
+  refund(job: Job | undefined, nowMs: number): void {
+    if (job?.bucket === undefined) return;
+    const { limit, holding } = this.bucket(job.bucket);
+    if (limit === undefined || limit.rateCount === 0) return;
+    this.putHolding({ ...holding, bucket: job.bucket, starts: holding.starts + 1, grantedAtMs: holding.grantedAtMs || nowMs });
+  }
+
+  /** Must be called with each change of the table of jobs in which one has a bucket, also with loads. */
+  jobChanged(key: number, before: Job | undefined, after: Job | undefined): void {
+    const was = this.#running.delete(key) ? before?.bucket : undefined;
+    const is = after?.state === 'ACTIVATED' && !this.#partition.isBanned(after.value.processInstanceKey) ? after.bucket : undefined;
+    if (after !== undefined && is !== undefined) this.#running.set(key, after);
+    if (was === is) return;
+    if (was !== undefined) this.#countRunning(was, -1);
+    if (is !== undefined) this.#countRunning(is, 1);
+  }
+
+  #countRunning(name: string, more: number): void {
+    const bucket = this.#open(name);
+    bucket.running += more;
+    this.#refresh(bucket);
+  }
+
+  #enter(name: string, { value: { tenantId, type, priority } }: Job, bucket: string): void {
+    const lane = this.#lanes.get(name);
+    this.#lanes.put(name, { tenantId, type, bucket, priority, waiting: (lane?.waiting ?? 0) + 1, turn: lane?.turn ?? this.#nextTurn() });
+  }
+
+  #leave(name: string, isServed: boolean): void {
+    const { tenantId, type, bucket, priority, waiting, turn } = this.#lanes.get(name) as LaneRow;
+    if (waiting === 1) this.#lanes.delete(name);
+    else this.#lanes.put(name, { tenantId, type, bucket, priority, waiting: waiting - 1, turn: isServed ? this.#nextTurn() : turn });
+  }
+
+  #nextTurn(): number {
+    const value = (this.#partition.counters.get(LAST_TURN)?.value ?? 0) + 1;
+    this.#partition.counters.put(LAST_TURN, { value });
+    return value;
+  }
+
+  #laneChanged(before: LaneRow | undefined, after: LaneRow | undefined): void {
+    const lane = (after ?? before) as LaneRow;
+    const bucket = this.#open(lane.bucket);
+    let group = bucket.groups.find(({ turns }) => turns.tenantId === lane.tenantId);
+    if (group === undefined) {
+      group = { bucket, turns: this.#openTurns(lane), lanes: [], waiting: 0, offered: 0, place: undefined };
+      bucket.groups.push(group);
+    }
+    group.turns.change(group, before, after);
+    bucket.waiting += (after?.waiting ?? 0) - (before?.waiting ?? 0);
+    this.#refresh(bucket);
+    if (group.waiting === 0) bucket.groups.splice(bucket.groups.indexOf(group), 1);
+    if (group.turns.waiting === 0) this.#closeTurns(group.turns);
+  }
+
+  #openTurns({ tenantId, type, bucket }: LaneRow): Turns {
+    const keyRevision = keyRevisionOf(bucket);
+    const all = this.turnsOf(tenantId, type);
+    const found = all.find((turns) => turns.keyRevision === keyRevision);
+    if (found !== undefined) return found;
+    const turns = new Turns(tenantId, type, keyRevision);
+    const sorted = [...all, turns].sort((a, b) => a.keyRevision - b.keyRevision);
+    this.#turns.set(type, (this.#turns.get(type) ?? new Map<string, Turns[]>()).set(tenantId, sorted));
+    return turns;
+  }
+
+  #closeTurns(closed: Turns): void {
+    const tenants = this.#turns.get(closed.type);
+    const rest = this.turnsOf(closed.tenantId, closed.type).filter((turns) => turns !== closed);
+    if (rest.length > 0) tenants?.set(closed.tenantId, rest);
+    else tenants?.delete(closed.tenantId);
+    if (tenants?.size === 0) this.#turns.delete(closed.type);
+    this.opened.delete(closed);
+  }
+
+  #open(name: string): OwnBucket {
+    let bucket = this.#buckets.get(name);
+    if (bucket === undefined) {
+      bucket = { name, limit: this.#limits.ofBucket(name), running: 0, waiting: 0, holding: NO_HOLDING, groups: [] };
+      this.#buckets.set(name, bucket);
+    }
+    return bucket;
+  }
+
+  #refresh(bucket: OwnBucket): void {
+    for (const group of bucket.groups) if (group.turns.refresh(group)) this.opened.add(group.turns);
+    this.returns.set(bucket.name, returnAtMs(bucket));
+    if (bucket.running === 0 && bucket.waiting === 0 && bucket.holding === NO_HOLDING) this.#buckets.delete(bucket.name);
+  }
+}

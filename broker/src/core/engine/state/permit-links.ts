@@ -1,0 +1,55 @@
+/** The messages about permits between this partition and others. Each is handled once, and in its order. */
+import type { PermitNote } from '../../protocol/values/job-limit.ts';
+import { DueIndex } from './heap.ts';
+import { Table } from './table.ts';
+import type { UndoLog } from './undo-log.ts';
+
+/** Time until messages without an acknowledgement are repeated, in milliseconds. It doubles up to the second one. */
+const RETRY_FIRST_MS = 500;
+const RETRY_LAST_MS = 4_000;
+
+/** Both directions between two partitions. */
+export interface LinkRow {
+  /** The sequence of the last message in each direction. */
+  readonly sent: number;
+  readonly received: number;
+  /** The last messages that were sent. At most two of them speak of a bucket before the other side answers. */
+  readonly unacknowledged: readonly (readonly PermitNote[])[];
+  readonly sentAtMs: number;
+  readonly waitMs: number;
+}
+
+const NEW_LINK: LinkRow = { sent: 0, received: 0, unacknowledged: [], sentAtMs: 0, waitMs: RETRY_FIRST_MS };
+
+/** Links by the id of the other partition. */
+export class PermitLinks {
+  readonly #table: Table<number, LinkRow>;
+  readonly due: DueIndex<LinkRow>;
+
+  constructor(undoLog: UndoLog) {
+    this.#table = new Table('permit-links', undoLog);
+    this.due = new DueIndex(this.#table, (row) => (row.unacknowledged.length > 0 ? row.sentAtMs + row.waitMs : undefined));
+  }
+
+  get(partitionId: number): LinkRow {
+    return this.#table.get(partitionId) ?? NEW_LINK;
+  }
+
+  sent(partitionId: number, notes: readonly PermitNote[], nowMs: number): void {
+    const row = this.get(partitionId);
+    const sentAtMs = row.unacknowledged.length === 0 ? nowMs : row.sentAtMs;
+    this.#table.put(partitionId, { ...row, sent: row.sent + 1, unacknowledged: [...row.unacknowledged, notes], sentAtMs });
+  }
+
+  received(partitionId: number, received: number, acknowledged: number, nowMs: number): void {
+    const row = this.get(partitionId);
+    const done = row.unacknowledged.length - (row.sent - acknowledged);
+    const rest = done > 0 ? { unacknowledged: row.unacknowledged.slice(done), sentAtMs: nowMs, waitMs: RETRY_FIRST_MS } : {};
+    this.#table.put(partitionId, { ...row, received, ...rest });
+  }
+
+  repeated(partitionId: number, nowMs: number): void {
+    const row = this.get(partitionId);
+    this.#table.put(partitionId, { ...row, sentAtMs: nowMs, waitMs: Math.min(2 * row.waitMs, RETRY_LAST_MS) });
+  }
+}

@@ -1,0 +1,73 @@
+/** The state of the lender: which partition has how many permits of each bucket, and which ones want more. */
+import type { Pool } from '../../protocol/values/job-limit.ts';
+import type { JobLimits, Limit } from './job-limits.ts';
+import { Schedule } from './schedule.ts';
+import { Table } from './table.ts';
+import type { UndoLog } from './undo-log.ts';
+
+/** The starts of so many milliseconds may come at once. Then a late timer or a slow message does not lower the rate. */
+const BURST_MS = 200;
+/** Starts are lent together at multiples of this time, in milliseconds. */
+const TICK_MS = 20;
+/** Unused pools are removed together at multiples of this time, in milliseconds. */
+const SWEEP_MS = 1_000;
+
+/** Microseconds from one start to the next. 0 without a rate. */
+export function intervalUsOf({ rateCount, ratePeriodMs }: Limit): number {
+  return rateCount === 0 ? 0 : Math.ceil((ratePeriodMs * 1000) / rateCount);
+}
+
+/** Starts that the rate allows at `nowMs`. */
+export function startsAllowed(limit: Limit, arrivalUs: number, nowMs: number): number {
+  if (limit.rateCount === 0) return Number.POSITIVE_INFINITY;
+  const aheadUs = Math.max(0, arrivalUs - nowMs * 1000);
+  return Math.max(0, Math.floor((BURST_MS * 1000 - aheadUs) / intervalUsOf(limit)) + 1);
+}
+
+/** Slots that no partition has. Below 0 while more jobs run than a new limit allows. */
+export function slotsLeft({ concurrency }: Limit, shares: Pool['shares']): number {
+  return concurrency === 0 ? Number.POSITIVE_INFINITY : shares.reduce((left, { slots }) => left - slots, concurrency);
+}
+
+/** Whether a partition has slots that another one waits for, or that the limit does not have. */
+export function mustReturn(limit: Limit, shares: Pool['shares'], share: Pool['shares'][number]): boolean {
+  if (share.slots === 0) return false;
+  const left = slotsLeft(limit, shares);
+  return left < 0 || (left === 0 && shares.some((other) => other !== share && other.wanted > 0));
+}
+
+export function roundUp(ms: number, stepMs: number): number {
+  return Math.ceil(ms / stepMs) * stepMs;
+}
+
+/** Pools by bucket. A bucket that nobody uses has none. */
+export class PermitPools {
+  readonly table: Table<string, Pool>;
+  /** When there is something to lend, to recall or to remove. */
+  readonly schedule = new Schedule();
+
+  constructor(undoLog: UndoLog, limits: JobLimits) {
+    this.table = new Table('permit-pools', undoLog);
+    const plan = (bucket: string, pool: Pool | undefined): void => {
+      const limit = limits.ofBucket(bucket);
+      this.schedule.set(bucket, pool && limit && dueAtMs(limit, pool));
+    };
+    this.table.watch((bucket, _before, after) => plan(bucket, after));
+    limits.table.watch(() => {
+      for (const [bucket, pool] of this.table.entries()) plan(bucket, pool);
+    });
+  }
+
+  put(pool: Pool, nowMs: number): void {
+    if (pool.shares.length === 0 && pool.arrivalUs <= nowMs * 1000) this.table.delete(pool.bucket);
+    else this.table.put(pool.bucket, pool);
+  }
+}
+
+function dueAtMs(limit: Limit, { shares, arrivalUs }: Pool): number | undefined {
+  if (shares.length === 0) return roundUp(arrivalUs / 1000, SWEEP_MS);
+  if (limit.awaited.length > 0) return undefined;
+  if (shares.some((share) => share.isRecalled !== mustReturn(limit, shares, share))) return 0;
+  if (slotsLeft(limit, shares) <= 0 || shares.every(({ wanted }) => wanted === 0)) return undefined;
+  return limit.rateCount === 0 ? 0 : roundUp(arrivalUs / 1000 - BURST_MS, TICK_MS);
+}

@@ -1,0 +1,124 @@
+/** Records of limits for a job type: the limit, the keys of its jobs, and the permits that partitions borrow. */
+import { type FieldValue, flag, int, key, list, shape, text } from '../field.ts';
+import { valueType } from '../value-type.ts';
+
+/** The deployment partition decides about limits, and lends the permits. */
+export const LENDER_PARTITION_ID = 1;
+
+const limitFields = {
+  type: text(),
+  /** Most activated jobs; 0: any number. */
+  concurrency: int(),
+  /** Most activations in `ratePeriodMs`; 0: any number. */
+  rateCount: int(),
+  ratePeriodMs: int(),
+  /** A FEEL expression with its `=`. The limit counts for each of its values. Empty: for the whole type. */
+  by: text(),
+};
+
+/**
+ * JOB_LIMIT: how many jobs of a type may run, and how fast they may start.
+ *
+ * - `revision` is new with each change. Permits count only for the revision that they were lent in.
+ * - `keyRevision` is the revision since which `by` is the same. So long, jobs keep their keys.
+ * - `awaited`: the partitions that have not told the lender yet which jobs run there.
+ */
+export const jobLimit = valueType({
+  number: 231,
+  level: 2,
+  keyOwner: 'deployment',
+  intents: { SET: 0, CHANGED: 1, REMOVE: 2, REMOVED: 3, DISTRIBUTE_SET: 4, DISTRIBUTE_REMOVE: 5, ADOPTED: 6 },
+  fields: { ...limitFields, revision: int(), keyRevision: int(), awaited: list(int()) },
+});
+
+/**
+ * JOB_LIMIT_KEY: jobs get their buckets. A bucket is what a limit counts for: the `keyRevision`, a blank, and the value
+ * of `by`. An empty one takes a job out of a limit that was removed.
+ */
+export const jobLimitKey = valueType({
+  number: 232,
+  level: 2,
+  intents: { ASSIGNED: 0 },
+  fields: { jobKeys: list(key()), buckets: list(text()) },
+});
+
+/** What a partition and the lender tell each other about one bucket. */
+const note = shape({
+  revision: int(),
+  bucket: text(),
+  /** To the lender: slots that are given back. Negative for jobs that ran when the limit was set. */
+  slots: int(),
+  /** To the lender: starts that are given back unused. */
+  starts: int(),
+  /** To the lender: so many permits are wanted from now on. */
+  wanted: int(),
+  /** To the lender: the partition works with this revision, and has reported all its running jobs. */
+  isAdoption: flag(),
+  /** From the lender: new permits. Each is a slot of the concurrency and a start of the rate. */
+  granted: int(),
+  /** From the lender: another partition waits for the slots. */
+  isRecalled: flag(),
+});
+export type PermitNote = FieldValue<typeof note>;
+
+/** What a partition has borrowed for one bucket. */
+const holding = shape({
+  bucket: text(),
+  /** With those of running jobs. */
+  slots: int(),
+  starts: int(),
+  /** Permits that were asked for and have not come. */
+  wanted: int(),
+  isRecalled: flag(),
+  grantedAtMs: int(),
+  /** Whether a job was activated since then. */
+  isUsed: flag(),
+});
+export type Holding = FieldValue<typeof holding>;
+
+/** What the lender knows of one bucket. */
+const pool = shape({
+  bucket: text(),
+  /** In the order in which they are served. */
+  shares: list(shape({ partitionId: int(), slots: int(), wanted: int(), isRecalled: flag() })),
+  /** The theoretical arrival time of the generic cell rate algorithm, in microseconds since 1970. */
+  arrivalUs: int(),
+});
+export type Pool = FieldValue<typeof pool>;
+
+/**
+ * JOB_PERMIT: partitions borrow the right to activate jobs from the lender.
+ *
+ * - EXCHANGE brings the message `sequence` of partition `partitionId`, and says that this one has all messages up to
+ *   `acknowledged`. With the sequence 0 it says only that. `isRepeat` asks for such an answer.
+ * - SETTLE is due when permits can be lent or must be given back.
+ */
+export const jobPermit = valueType({
+  number: 233,
+  level: 2,
+  intents: { EXCHANGE: 0, SENT: 1, RECEIVED: 2, RETRY: 3, REPEATED: 4, SETTLE: 5, HOLDINGS_CHANGED: 6, POOLS_CHANGED: 7 },
+  fields: {
+    partitionId: int(),
+    sequence: int(),
+    acknowledged: int(),
+    isRepeat: flag(),
+    notes: list(note),
+    holdings: list(holding),
+    pools: list(pool),
+  },
+});
+
+/** The keys of a limit that are listed: those with the most jobs. */
+export const LISTED_KEYS_MAX = 100;
+
+const useFields = { running: int(), waiting: int() };
+const use = shape({ ...limitFields, ...useFields, awaited: list(int()), keys: list(shape({ key: text(), ...useFields })) });
+export type LimitUse = FieldValue<typeof use>;
+
+/** JOB_LIMIT_USE: asks a partition for its limits and their use. With a `type`: for that one, with its busiest keys. INSPECTED is only an answer. */
+export const jobLimitUse = valueType({
+  number: 234,
+  level: 2,
+  intents: { INSPECT: 0, INSPECTED: 1 },
+  fields: { type: text(), limits: list(use) },
+});

@@ -1,0 +1,38 @@
+/** Metrics of the limits of job types. Only the leader of a partition has its samples, so a sum over all brokers is right. */
+import { Gauge, type Registry } from 'prom-client';
+import { LENDER_PARTITION_ID, type LimitUse } from '../../../core/protocol/values/job-limit.ts';
+import type { ManagementView } from './page-request.ts';
+
+/** Undefined: the partition has no sample. */
+type Read = (use: LimitUse, isLender: boolean) => number | undefined;
+
+const gauges: Readonly<Record<string, readonly [help: string, read: Read]>> = {
+  running_jobs: ['Activated jobs of a type with a limit', ({ running }) => running],
+  waiting_jobs: ['Jobs of a type with a limit that wait for it, or for a worker', ({ waiting }) => waiting],
+  concurrency: [
+    'The concurrency of a limit, for the type or for each key; only partition 1 has it',
+    ({ concurrency }, isLender) => (isLender && concurrency > 0 ? concurrency : undefined),
+  ],
+  rate_per_second: [
+    'The rate of a limit, for the type or for each key; only partition 1 has it',
+    ({ rateCount, ratePeriodMs }, isLender) => (isLender && rateCount > 0 ? (rateCount * 1000) / ratePeriodMs : undefined),
+  ],
+};
+
+export function addLimitMetrics(registry: Registry, view: ManagementView): void {
+  for (const [name, [help, read]] of Object.entries(gauges))
+    new Gauge({
+      name: `millrace_limit_${name}`,
+      help,
+      labelNames: ['partition', 'type'],
+      registers: [registry],
+      collect() {
+        this.reset();
+        for (const partition of view.partitions())
+          for (const use of partition.limitUse?.() ?? []) {
+            const value = read(use, partition.id === LENDER_PARTITION_ID);
+            if (value !== undefined) this.set({ partition: String(partition.id), type: use.type }, value);
+          }
+      },
+    });
+}

@@ -1,0 +1,58 @@
+/** Sets, removes and lists the limits of job types. A job type can be any text, so it is in no path. */
+import { removeJobLimit, setJobLimit } from '../../../service/commands/job-limit-commands.ts';
+import { accepted } from '../../http/problem-document.ts';
+import { command, type Operation, requesterOf, writeJson } from '../operation.ts';
+import { flag, integer, list, object, optional, text } from '../shape.ts';
+
+const limitMembers = { type: text, concurrency: integer, rateCount: integer, ratePeriodMs: integer, by: text };
+const useMembers = { running: integer, waiting: integer };
+const limitUse = object({
+  ...limitMembers,
+  ...useMembers,
+  keys: list(object({ key: text, ...useMembers })),
+  awaitedPartitions: list(integer),
+  differsBetweenClusters: flag,
+});
+const count = optional(integer);
+
+/** A proxy sends 32 bits. What does not fit must stay out of range. */
+const int32 = (value: number): number => Math.max(-1, Math.min(value, 2 ** 31 - 1));
+
+export const jobLimitOperations: readonly Operation[] = [
+  {
+    id: 'listJobLimits',
+    method: 'GET',
+    path: '/job-limits',
+    summary: 'Lists the limits of job types with their use. With a type: that one, with its busiest keys.',
+    query: { type: text.schema },
+    answer: object({ items: list(limitUse), isIncomplete: flag }).schema,
+    async run(request, _body, { gateway }) {
+      const { limits, isIncomplete } = accepted(
+        await gateway.listJobLimits({ type: request.query.get('type') ?? '' }, requesterOf(request)),
+      );
+      return { body: writeJson({ items: limits.map(({ limit, ...use }) => ({ ...limit, ...use })), isIncomplete }) };
+    },
+  },
+  command({
+    id: 'setJobLimit',
+    method: 'PUT',
+    path: '/job-limits',
+    summary: 'Sets the concurrency, the rate and the key of a job type, for all workers. The default of ratePeriodMs is 1000.',
+    rpc: setJobLimit,
+    body: object({ type: text, concurrency: count, rateCount: count, ratePeriodMs: count, by: optional(text) }),
+    request: ({ type, concurrency = 0, rateCount = 0, ratePeriodMs = 1_000, by = '' }) => ({
+      limit: { type, concurrency: int32(concurrency), rateCount: int32(rateCount), ratePeriodMs: int32(ratePeriodMs), by },
+    }),
+  }),
+  command({
+    id: 'removeJobLimit',
+    method: 'POST',
+    path: '/job-limits/removal',
+    summary: 'Removes the limit of a job type.',
+    rpc: removeJobLimit,
+    body: object({ type: text }),
+    request: (body) => body,
+    answer: object({ removed: flag }).schema,
+    reply: ({ removed }) => ({ removed }),
+  }),
+];

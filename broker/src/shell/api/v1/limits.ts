@@ -1,0 +1,14 @@
+/** The service millrace.v1.Limits, in a broker and in a proxy. */
+import { LimitsService } from '@millrace/proto/v1/limits';
+import { removeJobLimit, setJobLimit } from '../../service/commands/job-limit-commands.ts';
+import type { ServiceContext } from '../../service/gateway-context.ts';
+import type { ServiceHost } from '../../wire/calls.ts';
+import { commandHandler, unaryHandler } from '../grpc/handlers.ts';
+
+export function addLimits(server: ServiceHost, context: ServiceContext): void {
+  server.addService(LimitsService, {
+    setJobLimit: commandHandler(setJobLimit, context),
+    removeJobLimit: commandHandler(removeJobLimit, context),
+    listJobLimits: unaryHandler(context.listJobLimits),
+  });
+}

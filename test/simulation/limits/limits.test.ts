@@ -1,0 +1,151 @@
+/** What limits promise, with several engines on virtual time. */
+import { expect, test } from 'vitest';
+import { limitUse } from '../../../broker/src/core/engine/limits/limit-use.ts';
+import { LimitChecker } from './checker.ts';
+import { commandOf, SimCluster, type Surroundings } from './sim-cluster.ts';
+
+function start(partitionCount: number, { workMs = 50, ...rest }: Partial<Surroundings> & { workMs?: number } = {}) {
+  const checker = new LimitChecker();
+  const cluster = new SimCluster({
+    partitionCount,
+    tenantIds: ['<default>'],
+    hasTwins: false,
+    commitMs: () => 2,
+    deliveries: () => [1],
+    work: ({ key }) => [workMs, commandOf('JOB', 'COMPLETE', key, {})],
+    seen: (partitionId, record, jobs) => checker.seen(partitionId, record, jobs),
+    ...rest,
+  });
+  cluster.pass(100);
+  const create = (count: number, customer: string, partitionId?: number, options?: object): void => {
+    for (let index = 0; index < count; index++) cluster.create(partitionId ?? 1 + (index % partitionCount), customer, options);
+    cluster.pass(10);
+  };
+  const limit = (value: Parameters<SimCluster['setLimit']>[0]): void => {
+    cluster.setLimit(value);
+    cluster.pass(50);
+  };
+  const order = (): string => cluster.started.map(({ customer }) => customer).join('');
+  return { cluster, checker, create, limit, order };
+}
+
+test('a concurrency is fully used when work waits at one partition, also after others had the slots', () => {
+  const { cluster, checker, create, limit } = start(3, { workMs: 500 });
+  limit({ concurrency: 7 });
+  cluster.addWorkers(50);
+  create(7, 'a', 2);
+  cluster.pass(600);
+  checker.peak = 0;
+  create(30, 'a', 3);
+  cluster.pass(100);
+  expect(checker.peak).toBe(7);
+});
+
+test('one slot goes round all partitions that have work', () => {
+  const { cluster, create, limit } = start(3);
+  limit({ concurrency: 1 });
+  create(120, 'a');
+  cluster.addWorkers(10);
+  cluster.pass(3_000);
+  for (const id of [1, 2, 3]) expect(cluster.started.filter(({ partitionId }) => partitionId === id).length).toBeGreaterThan(12);
+});
+
+test('keys are served in turn, oldest first, also jobs that were paged out before the limit was set', () => {
+  const { cluster, create, limit, order } = start(1, { hasTwins: true });
+  create(510, 'a');
+  create(3, 'b');
+  create(1, 'c');
+  cluster.partitions[0]?.pageOut();
+  limit({ by: '=customer' });
+  cluster.addWorkers(1);
+  cluster.pass(200);
+  cluster.partitions[0]?.pageOut();
+  cluster.addWorkers(2);
+  cluster.pass(200);
+  expect(order()).toMatch(/^abcababaaa/);
+  const keys = cluster.started.filter(({ customer }) => customer === 'a').map(({ key }) => key);
+  expect(keys).toEqual(keys.toSorted((a, b) => a - b));
+});
+
+test('a higher priority comes first, over all keys and within one', () => {
+  const { cluster, create, limit, order } = start(1);
+  limit({ by: '=customer', concurrency: 5 });
+  create(2, 'a');
+  create(1, 'b');
+  create(2, 'b', 1, { priority: 5 });
+  cluster.addWorkers(1);
+  cluster.pass(1_000);
+  expect(order()).toBe('bbaba');
+});
+
+test.each([undefined, { concurrency: 3 }])('tenants are served in turn, with the limit %j', (value) => {
+  const { cluster, create, limit, order } = start(1, { tenantIds: ['<default>', 'other'] });
+  if (value !== undefined) limit(value);
+  create(9, 'a', 1, { priority: 9 });
+  create(4, 'b', 1, { tenantId: 'other' });
+  cluster.addWorkers(3);
+  cluster.pass(1_000);
+  expect(order()).toBe('ababababaaaaa');
+});
+
+test.each([{}, { concurrency: 20 }])('a rate holds over three partitions, with %j', (more) => {
+  const { cluster, create, limit } = start(3);
+  limit({ rateCount: 100, ratePeriodMs: 1_000, ...more });
+  create(480, 'a');
+  cluster.addWorkers(32);
+  cluster.pass(4_000);
+  expect(cluster.started.length).toBeGreaterThanOrEqual(400);
+  expect(cluster.started.length).toBeLessThanOrEqual(421);
+});
+
+test('a job that is given back does not use up the rate', () => {
+  let outcomes = 0;
+  const { cluster, create, limit } = start(2, {
+    work: ({ key }) => [1, commandOf('JOB', outcomes++ === 0 ? 'YIELD' : 'COMPLETE', key, {})],
+  });
+  limit({ rateCount: 1, ratePeriodMs: 60_000 });
+  create(2, 'a', 2);
+  cluster.addWorkers(5);
+  cluster.pass(50_000);
+  expect(cluster.started.map(({ key }) => key)).toEqual([cluster.started[0]?.key, cluster.started[0]?.key]);
+});
+
+test('a raised or removed limit frees jobs that wait, and an added partition has the limit', () => {
+  const { cluster, checker, create, limit } = start(2, { workMs: 2_500 });
+  limit({ concurrency: 1, by: '=customer' });
+  cluster.submit(1, commandOf('PARTITION_ADDITION', 'ADD', -1, { partitionCount: 3 }));
+  cluster.pass(100);
+  create(9, 'a', 3);
+  cluster.addWorkers(20);
+  cluster.pass(100);
+  expect(checker.peak).toBe(1);
+  limit({ concurrency: 4, by: '=customer' });
+  const state = cluster.partitions[2]?.state;
+  expect(state && limitUse(state, 'work')).toMatchObject([{ running: 4, waiting: 5, keys: [{ key: 'a', running: 4, waiting: 5 }] }]);
+  cluster.removeLimit();
+  cluster.pass(50);
+  expect(checker.peak).toBe(9);
+});
+
+test('without a worker, waiting jobs cause no command', () => {
+  const { cluster, create, limit } = start(3);
+  limit({ concurrency: 1, rateCount: 1, ratePeriodMs: 1_000, by: '=customer' });
+  create(9, 'a');
+  cluster.pass(5_000);
+  expect(cluster.partitions.map(({ state }) => limitUse(state)[0]?.waiting)).toEqual([3, 3, 3]);
+  expect(cluster.isQuiet).toBe(true);
+});
+
+test.each([
+  [{}, /a concurrency, a rate or an expression/],
+  [{ type: ' ', concurrency: 1 }, /blank/],
+  [{ concurrency: -1 }, /concurrency from 1/],
+  [{ rateCount: 5 }, /period from 1 ms/],
+  [{ rateCount: 10_001, ratePeriodMs: 1_000 }, /at most 10000 jobs a second/],
+  [{ by: 'customer' }, /write '=customer'/],
+  [{ by: '=a +' }, /valid FEEL expression.*column 4/],
+])('the limit %j is rejected', (value, reason) => {
+  const { cluster, limit } = start(1);
+  limit(value);
+  expect(cluster.rejections).toEqual([expect.stringMatching(reason)]);
+});

@@ -1,0 +1,55 @@
+/** Faults of limits that the simulation must find, each with the invariant that it breaks. */
+import { JobLanes } from '../../../broker/src/core/engine/state/job-lanes.ts';
+import { PermitLinks } from '../../../broker/src/core/engine/state/permit-links.ts';
+import { PermitPools } from '../../../broker/src/core/engine/state/permit-pools.ts';
+import type { Holding, Pool } from '../../../broker/src/core/protocol/values/job-limit.ts';
+import { type PlantedMember, withMember } from '../planted-member.ts';
+import { type LimitsOutcome, runSeed } from './world.ts';
+
+export interface PlantedLimitBug {
+  readonly name: string;
+  /** Other failures do not count. */
+  readonly breaks: RegExp;
+  readonly member: PlantedMember;
+}
+
+const { put } = PermitPools.prototype;
+const { putHolding } = JobLanes.prototype;
+
+function forgetArrival(this: PermitPools, pool: Pool, nowMs: number): void {
+  put.call(this, { ...pool, arrivalUs: 0 }, nowMs);
+}
+
+function keepSlots(this: JobLanes, holding: Holding): void {
+  putHolding.call(this, { ...holding, slots: Math.max(holding.slots, this.holdings.get(holding.bucket)?.slots ?? 0) });
+}
+
+const { sent } = PermitLinks.prototype;
+
+function repeatNothing(this: PermitLinks, partitionId: number, _notes: unknown, nowMs: number): void {
+  sent.call(this, partitionId, [], nowMs);
+}
+
+export const plantedBugs: readonly PlantedLimitBug[] = [
+  {
+    name: 'a partition goes on using slots that it gave back',
+    breaks: /^concurrency/,
+    member: [JobLanes.prototype, 'putHolding', { value: keepSlots }],
+  },
+  {
+    name: 'jobs that ran before a limit do not count',
+    breaks: /^concurrency/,
+    member: [JobLanes.prototype, 'buckets', { value: () => [] }],
+  },
+  { name: 'the lender forgets earlier starts', breaks: /^rate/, member: [PermitPools.prototype, 'put', { value: forgetArrival }] },
+  {
+    name: 'a lost message is repeated without its notes',
+    breaks: /^never ends/,
+    member: [PermitLinks.prototype, 'sent', { value: repeatNothing }],
+  },
+];
+
+export async function runPlanted({ member, breaks }: PlantedLimitBug, seed: number): Promise<LimitsOutcome> {
+  const outcome = await withMember(member, async () => runSeed(seed));
+  return breaks.test(outcome.failure) ? outcome : { ...outcome, failure: '' };
+}
