@@ -9,7 +9,7 @@ import type { DuplexHandler, ServiceHost } from '../../wire/calls.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
 import { unaryHandler } from '../grpc/handlers.ts';
 
-export function addLink(server: ServiceHost, { link }: GatewayContext): void {
+export function addLink(server: ServiceHost, { link }: Pick<GatewayContext, 'link'>): void {
   if (link === undefined) return;
   const { own } = link;
   server.addService(LinkService, {

@@ -1,0 +1,92 @@
+/** Founding a fleet, and adding clusters to it. */
+import { expect, test } from 'vitest';
+import { LinkedClusters, model, problemOf, spec } from './linked-clusters.suite.ts';
+
+async function alone(...ids: readonly number[]): Promise<LinkedClusters> {
+  const clusters = new LinkedClusters();
+  for (const [index, id] of ids.entries()) await clusters.start('abcd'.charAt(index), { clusterId: String(id) });
+  return clusters;
+}
+
+function found(clusters: LinkedClusters, at: string, names: string) {
+  return clusters.fleet(at).foundFleet({ clusters: names.split('').map((name) => spec(name)) }, {});
+}
+
+test('callers that found at once, with lists in different order, get one fleet', async () => {
+  const clusters = await alone(0, 1, 2);
+  await clusters.deploy('c', model('service-task.bpmn'));
+  const answers = await clusters.run(Promise.all([found(clusters, 'a', 'abc'), found(clusters, 'c', 'cba'), found(clusters, 'b', 'bcab')]));
+  const { fleetId } = clusters.list('a');
+  const active = { state: 2, partitionCount: 2 };
+  for (const answer of answers) expect(answer).toMatchObject({ list: { fleetId, homeId: 2, keyClusterId: 2, clusters: [active, active, active] } });
+  for (const name of 'abc') expect(clusters.state(name, 2).fleet.list).toMatchObject({ fleetId, era: 3 });
+  expect((await clusters.create('a', 'service-task')).intent).toBe('CREATED');
+});
+
+test('founding again changes nothing, also while a cluster is down or a removed one is named', async () => {
+  const clusters = await LinkedClusters.founded('a', 'b', 'c');
+  await clusters.ok(clusters.fleet('a').drainCluster({ clusterId: 2 }, {}));
+  await clusters.ok(clusters.fleet('a').removeCluster({ clusterId: 2, confirmEmpty: false }, {}));
+  clusters.kill('a');
+  const { list } = await clusters.ok(found(clusters, 'c', 'abc'));
+  expect(list).toMatchObject({ fleetId: clusters.list('b').fleetId, clusters: [{ id: 0 }, { id: 1 }] });
+});
+
+test('two clusters with one id, and one that does not answer, are refused by name, and nothing is stored', async () => {
+  const clusters = await alone(0, 0);
+  expect(problemOf(await clusters.run(found(clusters, 'a', 'ab')))).toMatch(/a:1 and b:1 both have the id 0: .*--cluster-id/);
+  expect(problemOf(await clusters.run(found(clusters, 'a', 'az')))).toMatch(/cluster at z:1 does not answer/);
+  expect(clusters.list('a')).toBeUndefined();
+  await clusters.ok(found(clusters, 'a', 'a'));
+  expect(problemOf(await clusters.run(clusters.fleet('a').addCluster({ cluster: spec('b') }, {})))).toMatch(/a:1 and b:1 both have the id 0/);
+});
+
+test.each([
+  [{ addresses: [] }, /1 to 32 addresses/],
+  [{ addresses: ['https://b'] }, /host:port/],
+  [{ addresses: ['b:70000'] }, /host:port/],
+  [{ site: 'two words' }, /a site has/],
+  [{ weight: -1 }, /a weight is/],
+  [{ foreignId: 16 }, /from 0 to 15/],
+])('a cluster with %o is refused', async (fields, problem) => {
+  const clusters = await alone(0);
+  expect(problemOf(await clusters.run(clusters.fleet('a').addCluster({ cluster: spec('b', fields) }, {})))).toMatch(problem);
+});
+
+test('a cluster of another fleet is refused', async () => {
+  const clusters = await alone(0, 1);
+  await clusters.ok(found(clusters, 'a', 'a'));
+  await clusters.ok(found(clusters, 'b', 'b'));
+  expect(problemOf(await clusters.run(found(clusters, 'a', 'ab')))).toMatch(/cluster 1 at b:1 belongs to another fleet/);
+  expect(problemOf(await clusters.run(clusters.fleet('a').addCluster({ cluster: spec('b') }, {})))).toMatch(/another fleet: drain/);
+});
+
+test('a cluster with other deployments joins only when they are deleted, and one with the same ones at once', async () => {
+  const clusters = await alone(0, 1, 2);
+  for (const name of 'ac') await clusters.deploy(name, model('service-task.bpmn'));
+  const own = await clusters.deploy('b', model('service-task-changed.bpmn'));
+  expect(problemOf(await clusters.run(found(clusters, 'a', 'ab')))).toMatch(/b:1 has deployments of its own.*'service-task' version 1/);
+  await clusters.ok(found(clusters, 'a', 'ac'));
+  const add = () => clusters.run(clusters.fleet('c').addCluster({ cluster: spec('b', { site: 'basel', weight: 7 }) }, {}));
+  expect(problemOf(await add())).toMatch(/b:1 has deployments of its own.*Delete them/);
+  await clusters.submit('b', 1, 'RESOURCE_DELETION', 'DELETE', { resourceKey: own.value.processesMetadata[0]?.processDefinitionKey ?? -1 });
+  expect(await add()).toMatchObject({ clusterId: 1, list: { clusters: [{}, { state: 2, site: 'basel', weight: 7 }, { state: 2 }] } });
+  for (const name of 'bc') expect(clusters.definitions(name, 2)).toEqual(clusters.definitions('a'));
+});
+
+test('a cluster that returns without its data gets nothing until it is given up and added again', async () => {
+  const clusters = await LinkedClusters.founded('a', 'b');
+  const fleet = clusters.fleet('a');
+  clusters.kill('b');
+  await clusters.start('b', { clusterId: '1' });
+  await clusters.deploy('a', model('service-task.bpmn'));
+  const { health, reports } = await clusters.ok(fleet.listClusters({ localOnly: false }, {}));
+  expect(health[1]?.problem).toMatch(/b:1 is not the cluster that has joined.*clusters lost 1/);
+  expect(reports).toMatchObject([{ problems: [{ clusterId: 1 }] }]);
+  expect(problemOf(await clusters.run(fleet.addCluster({ cluster: spec('b') }, {})))).toMatch(/is not the cluster that has joined/);
+  expect(clusters.definitions('b')).toEqual([]);
+  await clusters.ok(fleet.declareClusterLost({ clusterId: 1 }, {}));
+  await clusters.ok(fleet.removeCluster({ clusterId: 1, confirmEmpty: false }, {}));
+  await clusters.ok(fleet.addCluster({ cluster: spec('b') }, {}));
+  expect((await clusters.create('b', 'service-task')).intent).toBe('CREATED');
+});
