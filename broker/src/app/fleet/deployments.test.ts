@@ -15,7 +15,11 @@ test('when a deployment or a deletion is answered, all partitions of all cluster
   expect(clusters.definitions('a')).toHaveLength(6);
   expect(everywhere()).toEqual(Array(4).fill(clusters.definitions('a')));
   const { processesMetadata, decisionRequirementsMetadata, formMetadata, resourceMetadata } = value;
-  const keys = [processesMetadata[0]?.processDefinitionKey, decisionRequirementsMetadata[0]?.decisionRequirementsKey, formMetadata[0]?.formKey];
+  const keys = [
+    processesMetadata[0]?.processDefinitionKey,
+    decisionRequirementsMetadata[0]?.decisionRequirementsKey,
+    formMetadata[0]?.formKey,
+  ];
   for (const resourceKey of [...keys, resourceMetadata[0]?.resourceKey])
     await clusters.submit('a', 1, 'RESOURCE_DELETION', 'DELETE', { resourceKey: resourceKey ?? -1 });
   expect(everywhere()).toMatchObject(Array(4).fill([{ tenantId: 'acme', version: 1 }]));
@@ -57,9 +61,15 @@ test('a cluster that is not the home refuses deployments and deletions, and name
 });
 
 test('a deployment of the largest size reaches a cluster that joins later', async () => {
-  const clusters = await LinkedClusters.founded('a');
+  const clusters = new LinkedClusters();
+  clusters.segmentBytes = 10 * 1024 * 1024;
+  await clusters.start('a', { partitions: '1' });
+  await clusters.ok(clusters.fleet('a').foundFleet({ clusters: [spec('a')] }, {}));
   const large = script('x'.repeat(4 * 1024 * 1024 - 900));
-  const forms = Array.from({ length: 9 }, (_, index) => ({ resourceName: `${index}.form`, resource: new TextEncoder().encode(`{"id":"f${index}"}`) }));
+  const forms = Array.from({ length: 9 }, (_, index) => ({
+    resourceName: `${index}.form`,
+    resource: new TextEncoder().encode(`{"id":"f${index}"}`),
+  }));
   expect((await clusters.deploy('a', large, ...forms)).rejectionReason).toBe('');
   await clusters.start('b', { clusterId: '1', partitions: '1' });
   await clusters.ok(clusters.fleet('a').addCluster({ cluster: spec('b') }, {}));
@@ -87,6 +97,8 @@ test('a step of the copy that comes late does not bring a deleted definition bac
   const { value } = await clusters.deploy('a', version(1));
   await clusters.submit('a', 1, 'RESOURCE_DELETION', 'DELETE', { resourceKey: value.processesMetadata[0]?.processDefinitionKey ?? -1 });
   const copy = sent.find(({ valueType }) => valueType === 'FLEET_COPY');
-  expect(copy && (await clusters.run(submit(copy)))).toMatchObject({ problem: expect.stringMatching(/Expected definitions of revision/) as string });
+  expect(copy && (await clusters.run(submit(copy)))).toMatchObject({
+    problem: expect.stringMatching(/Expected definitions of revision/) as string,
+  });
   expect(clusters.definitions('b')).toEqual([]);
 });

@@ -1,4 +1,5 @@
 /** Founding a fleet, and adding clusters to it. */
+import type { ClusterSpec } from '@millrace/proto/v1/fleet';
 import { expect, test } from 'vitest';
 import { LinkedClusters, model, problemOf, spec } from './linked-clusters.suite.ts';
 
@@ -18,7 +19,8 @@ test('callers that found at once, with lists in different order, get one fleet',
   const answers = await clusters.run(Promise.all([found(clusters, 'a', 'abc'), found(clusters, 'c', 'cba'), found(clusters, 'b', 'bcab')]));
   const { fleetId } = clusters.list('a');
   const active = { state: 2, partitionCount: 2 };
-  for (const answer of answers) expect(answer).toMatchObject({ list: { fleetId, homeId: 2, keyClusterId: 2, clusters: [active, active, active] } });
+  for (const answer of answers)
+    expect(answer).toMatchObject({ list: { fleetId, homeId: 2, keyClusterId: 2, clusters: [active, active, active] } });
   for (const name of 'abc') expect(clusters.state(name, 2).fleet.list).toMatchObject({ fleetId, era: 3 });
   expect((await clusters.create('a', 'service-task')).intent).toBe('CREATED');
 });
@@ -38,19 +40,22 @@ test('two clusters with one id, and one that does not answer, are refused by nam
   expect(problemOf(await clusters.run(found(clusters, 'a', 'az')))).toMatch(/cluster at z:1 does not answer/);
   expect(clusters.list('a')).toBeUndefined();
   await clusters.ok(found(clusters, 'a', 'a'));
-  expect(problemOf(await clusters.run(clusters.fleet('a').addCluster({ cluster: spec('b') }, {})))).toMatch(/a:1 and b:1 both have the id 0/);
+  expect(problemOf(await clusters.run(clusters.fleet('a').addCluster({ cluster: spec('b') }, {})))).toMatch(
+    /a:1 and b:1 both have the id 0/,
+  );
 });
 
-test.each([
-  [{ addresses: [] }, /1 to 32 addresses/],
-  [{ addresses: ['https://b'] }, /host:port/],
-  [{ addresses: ['b:70000'] }, /host:port/],
-  [{ site: 'two words' }, /a site has/],
-  [{ weight: -1 }, /a weight is/],
-  [{ foreignId: 16 }, /from 0 to 15/],
-])('a cluster with %o is refused', async (fields, problem) => {
-  const clusters = await alone(0);
-  expect(problemOf(await clusters.run(clusters.fleet('a').addCluster({ cluster: spec('b', fields) }, {})))).toMatch(problem);
+test('bad addresses, sites, weights and ids are refused', async () => {
+  const fleet = (await alone(0)).fleet('a');
+  const cases: [Partial<ClusterSpec>, RegExp][] = [
+    [{ addresses: [] }, /1 to 32 addresses/],
+    [{ addresses: ['https://b'] }, /host:port/],
+    [{ addresses: ['b:70000'] }, /host:port/],
+    [{ site: 'two words' }, /a site has/],
+    [{ weight: -1 }, /a weight is/],
+    [{ foreignId: 16 }, /from 0 to 15/],
+  ];
+  for (const [fields, problem] of cases) expect(problemOf(await fleet.addCluster({ cluster: spec('b', fields) }, {}))).toMatch(problem);
 });
 
 test('a cluster of another fleet is refused', async () => {

@@ -9,7 +9,10 @@ const timed = (timer: string) =>
   model('service-task.bpmn', (text) =>
     text
       .replaceAll('"service-task"', '"timed"')
-      .replace(/<bpmn:startEvent id="(\w+)"[^>]*?(\/>|>.*?<\/bpmn:startEvent>)/s, `<bpmn:startEvent id="$1"><bpmn:timerEventDefinition>${timer}</bpmn:timerEventDefinition></bpmn:startEvent>`),
+      .replace(
+        /<bpmn:startEvent id="(\w+)"[^>]*?(\/>|>.*?<\/bpmn:startEvent>)/s,
+        `<bpmn:startEvent id="$1"><bpmn:timerEventDefinition>${timer}</bpmn:timerEventDefinition></bpmn:startEvent>`,
+      ),
   );
 
 function started(clusters: LinkedClusters, name: string): number {
@@ -84,13 +87,17 @@ test('a draining home hands over: each due date fires once, and versions and key
   expect(clusters.definitions('a')).toEqual(clusters.definitions('c'));
 });
 
-test('an empty home is drained and removed in two calls', async () => {
+test('an empty home is drained and removed in two calls, and can go on alone', async () => {
   const clusters = await LinkedClusters.founded('a', 'b');
   await clusters.deploy('a', timed('<bpmn:timeCycle>R/PT1H</bpmn:timeCycle>'));
   await clusters.ok(clusters.fleet('a').drainCluster({ clusterId: 0 }, {}));
   const { list } = await clusters.ok(clusters.fleet('a').removeCluster({ clusterId: 0, confirmEmpty: false }, {}));
   expect(list).toMatchObject({ homeId: 1, keyClusterId: 0, clusters: [{ id: 1 }] });
   expect(['a', 'b'].map((name) => clusters.state(name).timers.table.size)).toEqual([0, 1]);
+  await clusters.ok(clusters.fleet('a').forceHome({ clusterId: 0, alone: true }, {}));
+  expect((await clusters.deploy('a', version(1))).intent).toBe('CREATED');
+  expect((await clusters.create('a', 'service-task')).intent).toBe('CREATED');
+  expect([clusters.state('a').timers.table.size, clusters.definitions('b').length]).toEqual([1, 1]);
 });
 
 test('a forced home skips versions and keys, and the former home yields and drops what only it had', async () => {
@@ -122,12 +129,18 @@ test('two homes that were forced on both sides of a cut become one', async () =>
   await clusters.deploy('a', timed('<bpmn:timeCycle>R/PT1H</bpmn:timeCycle>'));
   clusters.kill('a');
   clusters.cutOff.add('b');
-  for (const [clusterId, name] of [[1, 'b'], [2, 'c']] as const) {
+  for (const [clusterId, name] of [
+    [1, 'b'],
+    [2, 'c'],
+  ] as const) {
     await clusters.ok(clusters.fleet(name).forceHome({ clusterId }, {}));
     await clusters.deploy(name, version(clusterId));
   }
   clusters.cutOff.clear();
   await clusters.scheduler.runFor(5_000);
-  expect(['b', 'c'].map((name) => [clusters.list(name).homeId, clusters.state(name).timers.table.size])).toEqual([[2, 0], [2, 1]]);
+  expect(['b', 'c'].map((name) => [clusters.list(name).homeId, clusters.state(name).timers.table.size])).toEqual([
+    [2, 0],
+    [2, 1],
+  ]);
   expect(clusters.definitions('b', 2)).toEqual(clusters.definitions('c'));
 });

@@ -4,7 +4,11 @@ import { partitionOfMessage } from '../../core/protocol/partition-of-message.ts'
 import { LinkedClusters, model, problemOf, spec } from './linked-clusters.suite.ts';
 
 function publish(clusters: LinkedClusters, name: string, correlationKey: string, partitionCount = 2) {
-  return clusters.submit(name, partitionOfMessage(correlationKey, partitionCount), 'MESSAGE', 'PUBLISH', { name: 'paid', correlationKey, timeToLive: 600_000 });
+  return clusters.submit(name, partitionOfMessage(correlationKey, partitionCount), 'MESSAGE', 'PUBLISH', {
+    name: 'paid',
+    correlationKey,
+    timeToLive: 600_000,
+  });
 }
 
 function running(clusters: LinkedClusters, name: string, partitionId: number): number {
@@ -21,7 +25,10 @@ test('what waited during a long cut is repeated as soon as the link returns', as
   await publish(clusters, 'b', 'one');
   await clusters.scheduler.runFor(200_000);
   expect(running(clusters, 'a', 2)).toBe(1);
-  expect(clusters.broker('b').link.status()).toMatchObject([{ clusterId: 0, failures: expect.any(Number) as number }, { clusterId: 0, up: false }]);
+  expect(clusters.broker('b').link.status()).toMatchObject([
+    { clusterId: 0, failures: expect.any(Number) as number },
+    { clusterId: 0, up: false },
+  ]);
   expect(clusters.broker('b').link.status()[0]?.dropped).toBeGreaterThan(0);
   clusters.cutOff.clear();
   expect(await clusters.until(() => running(clusters, 'a', 2) === 0)).toBeLessThan(7_000);
@@ -29,9 +36,13 @@ test('what waited during a long cut is repeated as soon as the link returns', as
 
 test('a partition takes commands only from a member of its fleet, and only commands', async () => {
   const clusters = await LinkedClusters.founded('a', 'b');
-  const { fleetId, clusters: [a, b] } = clusters.list('a');
+  const {
+    fleetId,
+    clusters: [a, b],
+  } = clusters.list('a');
   const address = { fleetId, fromIdentity: a?.identity ?? '', fromTimeline: 0, toIdentity: b?.identity ?? '', partitionId: 2 };
-  const carry = async (changes: object, bytes = Buffer.alloc(0)) => problemOf(await clusters.run(clusters.broker('b').link.own.carry({ ...address, ...changes }, bytes)));
+  const carry = async (changes: object, bytes = Buffer.alloc(0)) =>
+    problemOf(await clusters.run(clusters.broker('b').link.own.carry({ ...address, ...changes }, bytes)));
   expect(await carry({})).toBe('no problem');
   for (const changes of [{ fleetId: 'other' }, { toIdentity: 'other' }]) expect(await carry(changes)).toMatch(/another cluster/);
   for (const changes of [{ fromIdentity: 'other' }, { fromTimeline: 7 }]) expect(await carry(changes)).toMatch(/the sender is/);
@@ -43,7 +54,13 @@ test('lists, deployments and messages go on after the leaders of both clusters h
   const clusters = new LinkedClusters();
   const brokers = { a: ['a0', 'a1', 'a2'], b: ['b0', 'b1', 'b2'] };
   const opened = Object.values(brokers).flatMap((names, clusterId) => {
-    const flags = { clusterId: String(clusterId), clusterSize: '3', replicationFactor: '3', partitions: '1', contactPoints: names.map((name) => `${name}:2`) };
+    const flags = {
+      clusterId: String(clusterId),
+      clusterSize: '3',
+      replicationFactor: '3',
+      partitions: '1',
+      contactPoints: names.map((name) => `${name}:2`),
+    };
     return names.map((name, nodeId) => clusters.open(name, { ...flags, nodeId: String(nodeId) }));
   });
   await clusters.run(Promise.all(opened));

@@ -52,15 +52,18 @@ export class LinkedClusters {
   readonly scheduler = createSimScheduler(createSeededRandom(1));
   /** Machines that reach no other cluster, and that none reaches. */
   readonly cutOff = new Set<string>();
+  /** Small segments make a simulated disk fast. */
+  segmentBytes = 64 * 1024;
   readonly #random = createSeededRandom(2);
   readonly #network = createSimNetwork(this.scheduler, this.#random);
   readonly #machines = new Map<string, Machine>();
 
   /** Starts single brokers with two partitions and the ids from 0, and founds their fleet. */
-  static async founded(...names: readonly string[]): Promise<LinkedClusters> {
+  static async founded(first: string, ...others: readonly string[]): Promise<LinkedClusters> {
+    const names = [first, ...others];
     const clusters = new LinkedClusters();
     for (const [clusterId, name] of names.entries()) await clusters.start(name, { clusterId: String(clusterId) });
-    await clusters.ok(clusters.fleet(names[0] as string).foundFleet({ clusters: names.map((name) => spec(name)) }, {}));
+    await clusters.ok(clusters.fleet(first).foundFleet({ clusters: names.map((name) => spec(name)) }, {}));
     return clusters;
   }
 
@@ -84,7 +87,7 @@ export class LinkedClusters {
       platform,
       log: { info: () => undefined, warn: () => undefined, error: () => undefined },
       controlledClock: undefined,
-      openPartition: (options) => openPartition({ ...options, segmentBytes: 16 * 1024 * 1024 }, (folder) => stores.open(folder)),
+      openPartition: (options) => openPartition({ ...options, segmentBytes: this.segmentBytes }, (folder) => stores.open(folder)),
       openChannel: (addresses) => this.#channel(name, platform, addresses),
     });
     assembly.provide('folder', accepted(await openDataFolder(platform, config, 'simulated')));
@@ -138,7 +141,7 @@ export class LinkedClusters {
   }
 
   /** The same, and throws if the result is a problem. */
-  async ok<T>(promise: Promise<T | Problem>): Promise<T> {
+  async ok<T>(promise: Promise<T>): Promise<Exclude<T, Problem>> {
     return accepted(await this.run(promise));
   }
 
@@ -153,9 +156,20 @@ export class LinkedClusters {
   }
 
   /** Resolves with the event or the rejection. */
-  async submit<T extends ValueTypeName>(name: string, partitionId: number, valueType: T, intent: Intent<T>, draft: Partial<Value<T>>, key = -1) {
+  async submit<T extends ValueTypeName>(
+    name: string,
+    partitionId: number,
+    valueType: T,
+    intent: Intent<T>,
+    draft: Partial<Value<T>>,
+    key = -1,
+  ) {
     const value = (valueTypes[valueType].codec as { complete(given: object): unknown }).complete(draft);
-    const answer = await this.run(this.broker(name).member.usable.all[partitionId - 1]?.submit({ valueType, intent, key, value } as AnyCommand) as Promise<{ record?: AnyRecord }>);
+    const answer = await this.run(
+      this.broker(name).member.usable.all[partitionId - 1]?.submit({ valueType, intent, key, value } as AnyCommand) as Promise<{
+        record?: AnyRecord;
+      }>,
+    );
     if (answer.record === undefined) throw new Error(`Expected a record, but the answer is ${JSON.stringify(answer)}`);
     return answer.record as Extract<AnyRecord, { valueType: T }>;
   }
@@ -172,7 +186,9 @@ export class LinkedClusters {
   definitions(name: string, partitionId = 1): readonly object[] {
     const { definitions, decisions, forms, resources } = this.state(name, partitionId);
     const tables = [definitions.table, decisions.requirements, decisions.table, forms.table, resources.table];
-    return tables.flatMap((table) => [...table.entries()].sort(([a], [b]) => a - b).map(([key, { value }]) => ({ ...value, key, resource: undefined })));
+    return tables.flatMap((table) =>
+      [...table.entries()].sort(([a], [b]) => a - b).map(([key, { value }]) => ({ ...value, key, resource: undefined })),
+    );
   }
 
   #channel(from: string, { timers }: SimPlatform, addresses: readonly string[]): Channel {
@@ -188,11 +204,16 @@ export class LinkedClusters {
           listener.ended(failure);
         };
         const end = (): void => {
-          timers.schedule(timeoutMs, () => finish({ code: status.DEADLINE_EXCEEDED, problem: 'no answer', isUnwritten: false, isAnswer: false }));
-          timers.schedule(1, () => this.#serve(from, addresses, method.path, requests, (...result) => timers.schedule(1, () => finish(...result))));
+          timers.schedule(timeoutMs, () =>
+            finish({ code: status.DEADLINE_EXCEEDED, problem: 'no answer', isUnwritten: false, isAnswer: false }),
+          );
+          timers.schedule(1, () =>
+            this.#serve(from, addresses, method.path, requests, (...result) => timers.schedule(1, () => finish(...result))),
+          );
         };
         const nothing = (): void => undefined;
-        const write = (request: Parameters<typeof method.requestSerialize>[0]): void => void requests.push(Buffer.from(method.requestSerialize(request)));
+        const write = (request: Parameters<typeof method.requestSerialize>[0]): void =>
+          void requests.push(Buffer.from(method.requestSerialize(request)));
         return { waitingBytes: 0, write, end, pause: nothing, resume: nothing, cancel: nothing };
       },
       reset: () => undefined,
@@ -201,7 +222,13 @@ export class LinkedClusters {
     return channel;
   }
 
-  #serve(from: string, addresses: readonly string[], path: string, requests: Buffer[], finish: (failure?: CallFailure, response?: Buffer) => void): void {
+  #serve(
+    from: string,
+    addresses: readonly string[],
+    path: string,
+    requests: Buffer[],
+    finish: (failure?: CallFailure, response?: Buffer) => void,
+  ): void {
     const name = addresses.map((address) => address.slice(0, -2)).find((one) => this.#machines.get(one)?.running !== undefined);
     if (name === undefined) return finish({ code: status.UNAVAILABLE, problem: 'connection refused', isUnwritten: true, isAnswer: false });
     if (name !== from && (this.cutOff.has(from) || this.cutOff.has(name))) return;
@@ -218,9 +245,9 @@ export class LinkedClusters {
   }
 }
 
-function accepted<T>(result: T | Problem): T {
+function accepted<T>(result: T): Exclude<T, Problem> {
   if (isProblem(result)) throw new Error(result.problem);
-  return result;
+  return result as Exclude<T, Problem>;
 }
 
 /** The text of a refusal; that of another result fails any expectation. */

@@ -11,9 +11,9 @@ import type { FleetService, ListAfterwards } from '../fleet/fleet-service.ts';
 import type { Platform } from '../platform/platform.ts';
 import { jumpFrom } from '../restore/jump.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
-import { refuseForce, refuseRemoval } from './change-checks.ts';
+import { refuseCopy, refuseForce, refuseRemoval } from './change-checks.ts';
 import type { Clusters } from './clusters.ts';
-import { found } from './founding.ts';
+import { found, foundAlone } from './founding.ts';
 import { candidateOf, refuseSameId, refuseSpec, refuseWeight } from './joining.ts';
 import { joinProblem, nameOf } from './member-checks.ts';
 import { adoptCommand, changeCommand, type Fleet, fleetCommand, type MemberCluster } from './member-cluster.ts';
@@ -66,12 +66,14 @@ export class BrokerFleet implements FleetService {
   declareClusterLost: FleetService['declareClusterLost'] = ({ clusterId: id }, requester) => this.#simpleChange('LOSE', { id }, requester);
 
   activateCluster: FleetService['activateCluster'] = async ({ clusterId: id }, requester) => {
-    const changed = await this.#change(requester, (survey) => {
+    const changed = await this.#change(requester, async (survey) => {
       const { list } = survey.fleet;
       const entry = entryOf(list, id);
       if (entry === undefined || entry.isForeign) return changeCommand('ACTIVATE', list, { id });
       const seen = survey.identified(entry);
-      return isProblem(seen) ? seen : changeCommand('ACTIVATE', list, { id, timeline: Number(seen.report.timeline) });
+      if (isProblem(seen)) return seen;
+      const timeline = Number(seen.report.timeline);
+      return (await refuseCopy(this.#clusters, entry, timeline)) ?? changeCommand('ACTIVATE', list, { id, timeline });
     });
     return isProblem(changed) ? changed : { list: listMessage(await this.#whenActive(changed.list, [id])) };
   };
@@ -85,17 +87,20 @@ export class BrokerFleet implements FleetService {
     return afterwards(changed);
   };
 
-  forceHome: FleetService['forceHome'] = async ({ clusterId: id }, { caller }) => {
+  forceHome: FleetService['forceHome'] = async ({ clusterId: id, alone }, { caller }) => {
+    if (alone === true) return afterwards(await foundAlone(this.#clusters.own, id, this.#platform.random));
     const survey = await this.#survey();
     if (isProblem(survey)) return survey;
     const { list, succession, knownRevision } = survey.fleet;
     const entry = entryOf(list, id);
     if (entry === undefined) return refuse(status.NOT_FOUND, `the fleet has no cluster ${id}: 'millrace clusters' lists them`);
-    const refusal = refuseForce(survey, entry);
+    const seen = survey.identified(entry);
+    if (isProblem(seen)) return seen;
+    const refusal = (await refuseCopy(this.#clusters, entry, Number(seen.report.timeline))) ?? refuseForce(survey, entry, seen);
     if (refusal !== undefined) return refusal;
     // The former home has given out keys that nobody else has seen, as a cluster has before its restore.
     const nowMs = this.#platform.clock.nowMs();
-    const highest = Math.max(knownRevision, ...survey.members().map(({ seen }) => seen.fleet?.knownRevision ?? 0));
+    const highest = Math.max(knownRevision, ...survey.members().map((member) => member.seen.fleet?.knownRevision ?? 0));
     const command = fleetCommand('FORCE', { list, succession, revision: jumpFrom(highest, { nowMs, newestMs: nowMs }) });
     const forced = await this.#clusters.of(entry).submit({ ...command, actor: caller?.name });
     if (!isProblem(forced)) await this.#spread(survey, forced);

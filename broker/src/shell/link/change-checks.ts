@@ -4,7 +4,9 @@ import { entryOf, type FleetEntry } from '../../core/protocol/fleet-list.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
 import { status } from '../../core/protocol/status.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
+import type { Clusters } from './clusters.ts';
 import { nameOf } from './member-checks.ts';
+import type { Inspection } from './member-cluster.ts';
 import type { Survey } from './survey.ts';
 
 const REMAINDERS: Readonly<Record<Exclude<keyof ClusterRemainder, 'startTimers'>, string>> = {
@@ -49,9 +51,7 @@ export function refuseRemoval(survey: Survey, entry: FleetEntry, isConfirmedEmpt
 }
 
 /** Why a cluster should not be made the home by force. */
-export function refuseForce(survey: Survey, entry: FleetEntry): Refusal | undefined {
-  const seen = survey.identified(entry);
-  if (isProblem(seen)) return seen;
+export function refuseForce(survey: Survey, entry: FleetEntry, seen: Inspection): Refusal | undefined {
   const { list } = survey.fleet;
   const members = survey.members();
   const isWorking = members.some((one) => one.entry.id === list.homeId && !one.seen.report.silentPartitions.includes(1));
@@ -69,6 +69,16 @@ export function refuseForce(survey: Survey, entry: FleetEntry): Refusal | undefi
   return (
     better &&
     precondition(`${nameOf(better.entry)} has newer deployments than cluster ${entry.id}, which would be deleted: choose that one`)
+  );
+}
+
+/** A copy of a cluster that still runs must not take its place. `timeline`: that of the cluster that is to be accepted. */
+export async function refuseCopy(clusters: Clusters, entry: FleetEntry, timeline: number): Promise<Refusal | undefined> {
+  if (timeline === entry.timeline) return undefined;
+  const other = await clusters.visit(entry, (cluster) => cluster.inspect());
+  if (isProblem(other) || other.report.identity !== entry.identity || Number(other.report.timeline) === timeline) return undefined;
+  return precondition(
+    `this is a restored copy, and ${nameOf(entry)} still runs: stop that one, or part the copy from the fleet with 'millrace clusters force-home ${entry.id} --alone'`,
   );
 }
 

@@ -210,7 +210,10 @@ export class FleetKeeper {
     const command = this.#isDeciding ? undefined : nextChange(fleet, seen);
     if (command === undefined) return;
     this.#isDeciding = true;
-    await own.submit(command);
+    const changed = await own.submit(command);
     this.#isDeciding = false;
+    // No deployment is possible until the next home has heard of it.
+    const next = isProblem(changed) || changed.list.homeId === own.id ? undefined : this.#entry(changed.list.homeId);
+    if (next !== undefined) await this.#parts.clusters.of(next).submit(adoptCommand(changed as Fleet));
   }
 }

@@ -7,13 +7,14 @@ import { CLUSTERS_MAX, entryOf, isNewerList } from '../../core/protocol/fleet-li
 import { isProblem } from '../../core/protocol/problem.ts';
 import { status } from '../../core/protocol/status.ts';
 import { withEra } from '../../core/protocol/text-owner.ts';
-import { clusterList, fleet } from '../../core/protocol/values/fleet.ts';
+import { clusterEntry, clusterList, fleet } from '../../core/protocol/values/fleet.ts';
 import type { Random } from '../platform/random.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
 import type { Clusters } from './clusters.ts';
 import { type Candidate, candidateOf, joinCommand, randomId, refuseSameId, refuseSpec } from './joining.ts';
 import { fleetIdOf, joinProblem, nameOf, otherFleetProblem } from './member-checks.ts';
 import type { Fleet, Inspection } from './member-cluster.ts';
+import type { OwnCluster } from './own-cluster.ts';
 
 type Member = Candidate & { readonly seen: Inspection };
 
@@ -37,6 +38,27 @@ export async function found(
   const first = existing ?? answers.find(isProblem<Refusal>) ?? (await storeFirstList(clusters, candidates, random));
   const known = isProblem(first) ? first : await joinHome(clusters, first, random);
   return isProblem(known) ? known : { fleet: known, ids: candidates.map(({ entry }) => entry.id) };
+}
+
+/** Makes a removed or restored cluster the only one of a new fleet, so that it takes creates and deployments again. */
+export async function foundAlone(own: OwnCluster, clusterId: number, random: Random): Promise<Fleet | Refusal> {
+  if (clusterId !== own.id)
+    return refuse(status.FAILED_PRECONDITION, `this is cluster ${own.id}: send the request to the own address of cluster ${clusterId}`);
+  const seen = await own.inspect({ withDefinitions: true });
+  if (isProblem(seen)) return seen;
+  if (seen.fleet === undefined) return refuse(status.FAILED_PRECONDITION, `cluster ${own.id} is in no fleet`);
+  const { list: before } = seen.fleet;
+  const known = entryOf(before, own.id);
+  const { timeline, partitionCount, routedPartitionCount: routedCount } = seen.report;
+  if (known?.timeline === Number(timeline))
+    return before.clusters.length === 1
+      ? seen.fleet
+      : refuse(status.FAILED_PRECONDITION, `cluster ${own.id} is a member of its fleet: drain and remove it first`);
+  // The former addresses may be those of the original.
+  const entry = clusterEntry.complete({ id: own.id, addresses: [own.address], state: 'active', partitionCount, routedCount, joinedAt: 1 });
+  const numbers = { forcedBy: own.id, homeId: own.id, keyClusterId: own.id, era: before.era + 1 };
+  const list = clusterList.complete({ ...numbers, fleetId: randomId(random), clusters: [entry] });
+  return await own.submit(joinCommand({ ...fleet.codec.initial, list }, seen, random));
 }
 
 function isMember(candidate: Candidate): candidate is Member {

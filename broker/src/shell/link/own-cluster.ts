@@ -3,10 +3,9 @@ import type { ClusterReport } from '@millrace/proto/v1/fleet';
 import type { ReportDetails } from '../../core/engine/fleet/report.ts';
 import { isNewerList } from '../../core/protocol/fleet-list.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
-import type { AnyCommand, AnyRecord } from '../../core/protocol/record.ts';
+import type { AnyCommand } from '../../core/protocol/record.ts';
 import { status } from '../../core/protocol/status.ts';
 import type { Member } from '../cluster/member.ts';
-import { raiseLevelCommand } from '../cluster/upgrade/raise-level.ts';
 import type { Timers } from '../platform/timers.ts';
 import { type Refusal, recordOrRefusal, refuse } from '../service/refusal.ts';
 import type { Fleet, Inspection, LeaderReport, LinkAddress, MemberCluster } from './member-cluster.ts';
@@ -26,6 +25,11 @@ export class OwnCluster implements MemberCluster {
     this.id = id;
     this.#member = member;
     this.#timers = timers;
+  }
+
+  /** The gateway of this member. */
+  get address(): string {
+    return this.#member.addresses.gateway;
   }
 
   async inspect({
@@ -67,28 +71,7 @@ export class OwnCluster implements MemberCluster {
     };
   }
 
-  async submit(command: AnyCommand): Promise<Fleet | Refusal> {
-    const refusal = command.intent === 'JOIN' ? await this.#fixLevel() : undefined;
-    const answer = refusal ?? (await this.#process(command));
-    return isProblem(answer) ? answer : (answer.value as Fleet);
-  }
-
-  /** A partition writes its level with its first command, and takes none of a higher level before. So all are told now. */
-  async #fixLevel(): Promise<Refusal | undefined> {
-    const seen = await this.inspect();
-    if (isProblem(seen)) return seen;
-    const raised = await this.#process(raiseLevelCommand(seen.report.level));
-    if (isProblem(raised)) return raised;
-    this.#member.replicas.featureLevel.learn(seen.report.level);
-    return undefined;
-  }
-
-  /** A new cluster begins at the level that all its members support. */
-  #levelOf({ level, isUsed }: LeaderReport): number {
-    return isUsed ? level : this.#member.replicas.featureLevel.common;
-  }
-
-  #process(command: AnyCommand): Promise<AnyRecord | Refusal> {
+  submit(command: AnyCommand): Promise<Fleet | Refusal> {
     const partition = this.#member.usable.all[0];
     if (partition?.id !== 1) return Promise.resolve(refuse(status.UNAVAILABLE, 'partition 1 is not open yet'));
     return new Promise((resolve) => {
@@ -97,7 +80,7 @@ export class OwnCluster implements MemberCluster {
       void partition.submit(command, { exempt: true }).then((answer) => {
         cancel();
         const record = recordOrRefusal(answer);
-        if (!isProblem(record)) resolve(record);
+        if (!isProblem(record)) resolve(record.value as Fleet);
         else resolve(answer.kind === 'record' ? refuse(record.code, answer.record.rejectionReason) : record);
       });
     });
@@ -117,6 +100,11 @@ export class OwnCluster implements MemberCluster {
     const { requests, usable } = this.#member;
     for (const leader of new Set(usable.all.flatMap(({ id }) => this.#leaderOf(id) ?? [])))
       void requests.ask(leader, 'linkReturned', {}, ANSWER_MS);
+  }
+
+  /** A new cluster begins at the level that all its members support. */
+  #levelOf({ level, isUsed }: LeaderReport): number {
+    return isUsed ? level : this.#member.replicas.featureLevel.common;
   }
 
   #leaderOf(partitionId: number): string | undefined {

@@ -75,7 +75,8 @@ function answer(p: Processing): undefined {
 function join(p: Processing, { value: { list, succession, identity, digest } }: Command): Rejection | undefined {
   const clusterId = clusterIdOf(p.config);
   const known = p.state.fleet.list;
-  if (known !== undefined && (known.fleetId === list.fleetId || entryOf(known, clusterId) !== undefined)) return answer(p);
+  const isLeaving = p.state.fleet.isRestored && list.clusters.length === 1;
+  if (known !== undefined && (known.fleetId === list.fleetId || (entryOf(known, clusterId) !== undefined && !isLeaving))) return answer(p);
   const entry = entryOf(list, clusterId);
   if (entry === undefined || entry.identity !== '')
     return rejection('INVALID_STATE', `Expected a list with a free place for cluster ${clusterId}, but it has none`);
@@ -88,6 +89,7 @@ function join(p: Processing, { value: { list, succession, identity, digest } }: 
     const own = { ...entry, identity, timeline: timelineOf(p.state) };
     const revision = p.nextKey();
     const first = { ...withEntry(list, own), version: list.version + 1 };
+    if (!isHome(p)) takeHome(p, succession);
     changeFleet(p, { ...fleet.codec.initial, list: first, identity, revision, knownRevision: revision });
   } else {
     giveUpHome(p);

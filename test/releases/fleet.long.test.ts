@@ -1,0 +1,105 @@
+/** A cluster with the data of the last release becomes the home of a fleet, and is replaced by a new cluster. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type Client, createClient } from '@millrace/client';
+import { FleetService } from '@millrace/proto/v1/fleet';
+import { expect, onTestFinished, test } from 'vitest';
+import { LocalFleet } from '../../broker/src/app/local-fleet.suite.ts';
+import { SERVICE_TASK } from '../../broker/src/app/restore/restore.suite.ts';
+import { restore } from '../../broker/src/app/restore/restore.ts';
+import { grpcChannels } from '../../broker/src/shell/fleet/grpc-channel.ts';
+import { systemTimers } from '../../broker/src/shell/platform/timers.ts';
+import { unpackFixture } from './fixture.ts';
+import { fixtureFile, type Release, releases } from './releases.ts';
+
+const timeout = 60_000;
+
+function setUp(): { fleet: LocalFleet; place: (name: string) => string } {
+  const [fleet, folder] = [new LocalFleet(), mkdtempSync(join(tmpdir(), 'millrace-fleet-'))];
+  onTestFinished(async () => {
+    await fleet.stop();
+    rmSync(folder, { recursive: true });
+  });
+  return { fleet, place: (name) => join(folder, name) };
+}
+
+function connect({ gatewayAddress }: { readonly gatewayAddress: string }) {
+  const client: Client = createClient({ address: gatewayAddress, env: {}, retry: false, deadline: '1m' });
+  const channel = grpcChannels(systemTimers)([gatewayAddress]);
+  onTestFinished(async () => {
+    channel.close();
+    await client.close();
+  });
+  return { client, channel };
+}
+
+test('a new cluster gets the deployments of one with data of the last release, and takes over as the home', async () => {
+  const { fleet, place } = setUp();
+  const { waiting } = unpackFixture(fixtureFile(releases.at(-1) as Release), place('old'));
+  const [old, fresh] = await Promise.all([
+    fleet.addCluster({ dataDir: place('old'), partitions: '2', clock: 'controlled' }),
+    fleet.addCluster(),
+  ]);
+  const { client, channel } = connect(await fleet.addProxy());
+  const definitions = async ({ restAddress }: typeof old): Promise<string[]> => {
+    const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{"page":{"limit":1000}}' };
+    const answer = await fetch(`http://${restAddress}/v2/process-definitions/search`, request);
+    const { items = [] } = (await answer.json()) as { items?: Record<string, string>[] };
+    return items
+      .map((item) => `${item['processDefinitionId']} ${item['version']} ${BigInt(item['processDefinitionKey'] ?? 0) % 2n ** 51n}`)
+      .sort();
+  };
+  await expect.poll(() => definitions(old), { timeout }).not.toEqual([]);
+  await expect.poll(() => definitions(fresh), { timeout }).toEqual(await definitions(old));
+
+  await channel.call(FleetService.drainCluster, { clusterId: 0 });
+  const removal = await channel.call(FleetService.removeCluster, { clusterId: 0, confirmEmpty: false });
+  const left = /running process instances: (\d+)/.exec('problem' in removal ? removal.problem : '');
+  expect(Number(left?.[1])).toBeGreaterThanOrEqual(waiting.length);
+  await expect
+    .poll(() => channel.call(FleetService.listClusters, { localOnly: false }), { timeout })
+    .toMatchObject({ list: { homeId: 1 } });
+  await client.deploy(SERVICE_TASK);
+  const { processInstanceKey } = await client.createInstance({ processId: 'service-task' });
+  expect(BigInt(processInstanceKey) >> 57n).toBe(1n);
+  await expect(connect(old).client.createInstance({ processId: 'service-task' })).rejects.toThrow('cluster 0 is draining');
+  const metrics = await (await fetch(`http://${fresh.managementAddress}/metrics`)).text();
+  expect(metrics).toContain('millrace_link_up{cluster="0"} 1');
+}, 180_000);
+
+test('a restored cluster stays outside until it is activated, and a restored copy cannot take the place of its original', async () => {
+  const { fleet, place } = setUp();
+  const flags = { readModel: 'off', partitions: '2' };
+  const [home, second] = await Promise.all([
+    fleet.addCluster(flags),
+    fleet.addCluster({ ...flags, dataDir: place('1'), archive: place('archive') }),
+  ]);
+  const atHome = connect(home);
+  const clusters = [home, second].map(({ gatewayAddress }) => ({ addresses: [gatewayAddress], site: '', foreign: false }));
+  await atHome.channel.call(FleetService.foundFleet, { clusters });
+  await connect(second).client.takeBackup();
+
+  await restore({ locations: [place('archive')], mode: 'restore', dataDir: place('copy') });
+  const copy = connect(await fleet.addCluster({ ...flags, clusterId: '1', dataDir: place('copy') }));
+  expect(await copy.channel.call(FleetService.activateCluster, { clusterId: 1 })).toMatchObject({
+    problem: expect.stringMatching(/still runs/) as string,
+  });
+  await copy.client.resumeCluster();
+  expect(await copy.channel.call(FleetService.forceHome, { clusterId: 1, alone: true })).toMatchObject({ list: { clusters: [{ id: 1 }] } });
+  await copy.client.deploy(SERVICE_TASK);
+  await copy.client.createInstance({ processId: 'service-task' });
+
+  await atHome.client.deploy(SERVICE_TASK);
+  await second.stop();
+  rmSync(place('1'), { recursive: true });
+  await restore({ locations: [place('archive')], mode: 'restore', dataDir: place('1') });
+  const { client } = connect(await fleet.startCluster(1));
+  await client.resumeCluster();
+  await expect(client.createInstance({ processId: 'service-task' })).rejects.toThrow(/restored from a backup/);
+  await expect
+    .poll(() => atHome.channel.call(FleetService.listClusters, { localOnly: false }), { timeout })
+    .toMatchObject({ health: [{ reachable: true }, { problem: expect.stringMatching(/restored.*clusters activate 1/) as string }] });
+  await atHome.channel.call(FleetService.activateCluster, { clusterId: 1 }, { timeoutMs: timeout });
+  await expect.poll(() => client.createInstance({ processId: 'service-task' }), { timeout }).toMatchObject({ version: 1 });
+}, 180_000);
