@@ -31,7 +31,9 @@ export class LocalFleet {
 
   /** The first proxy. */
   get proxy(): FleetProxy {
-    return this.proxies[0];
+    const [first] = this.proxies;
+    if (first === undefined) throw new Error('Expected a proxy, but none was started');
+    return first;
   }
 
   /** Starts a cluster that is in no fleet. */

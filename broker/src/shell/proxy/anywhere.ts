@@ -10,7 +10,7 @@ import { isPlainCreate } from './foreign/plain-create.ts';
 /** The rejections of a definition that is not deployed. */
 const NO_DEFINITION = /^Command '\w+' rejected with code '\w+': Expected to (find process definition|evaluate decision)/;
 
-/** Each cluster is tried at most once. */
+/** Each cluster is tried at most once. If the list names none that takes the command, a newer list is asked for, once. */
 export function sendAnywhere<Request, Response>(
   clusters: Clusters,
   rpc: CommandRpc<Request, Response>,
@@ -19,6 +19,15 @@ export function sendAnywhere<Request, Response>(
   answered: Answered<Response>,
 ): void {
   const mayBeForeign = isPlainCreate(rpc.operation, request, options.caller);
+  let isListNew = false;
+  const sendByNewList = (tried: readonly ProxiedCluster[], refusal: () => Refusal): void => {
+    if (isListNew) return answered(refusal(), undefined);
+    isListNew = true;
+    void clusters.refresh().then(() => {
+      const next = options.isOver === true ? undefined : clusters.pick(tried, mayBeForeign);
+      return next === undefined ? answered(refusal(), undefined) : send(next, tried);
+    });
+  };
   const send = (cluster: ProxiedCluster, tried: readonly ProxiedCluster[]): void =>
     cluster.forward(rpc, request, options, (result, written) => {
       if (!isProblem<Refusal>(result)) return answered(result, written);
@@ -27,12 +36,14 @@ export function sendAnywhere<Request, Response>(
       const isBusy = result.isUnwritten === true && (result.code === status.UNAVAILABLE || result.code === status.RESOURCE_EXHAUSTED);
       const next = isClosed || isBusy ? clusters.pick(all, mayBeForeign) : otherIfMissing(clusters, result, all, mayBeForeign);
       if (next === undefined || options.isOver === true)
-        return isClosed ? answered({ ...result, code: status.UNAVAILABLE, isUnwritten: true }, undefined) : answered(result, written);
+        return isClosed
+          ? sendByNewList(all, () => ({ ...result, code: status.UNAVAILABLE, isUnwritten: true }))
+          : answered(result, written);
       cluster.counts.failOvers++;
       send(next, all);
     });
   const first = clusters.pick(undefined, mayBeForeign);
-  if (first === undefined) answered(clusters.noneAvailable(), undefined);
+  if (first === undefined) sendByNewList([], () => clusters.noneAvailable());
   else send(first, []);
 }
 

@@ -100,9 +100,9 @@ export class ClusterRoute implements ProxiedCluster {
   /** Undefined: it gets no new work. */
   get candidate(): Candidate | undefined {
     const { state, weight, site } = this.entry;
-    if (state !== 'active' || this.health !== 'up') return undefined;
+    if (state !== 'active' || (this.health !== 'up' && !this.#isConnecting)) return undefined;
     const ramp = Math.max(0, Math.min(1, (this.#parts.clock.monotonicMs() - this.#returnedMs) / RAMP_MS));
-    const isDoubtful = this.#judge.isLeaderless || this.#returnedMs === Number.POSITIVE_INFINITY;
+    const isDoubtful = this.#isConnecting || this.#judge.isLeaderless || this.#returnedMs === Number.POSITIVE_INFINITY;
     return { weight, isNear: site === this.#parts.site, ramp, isDoubtful };
   }
 
@@ -113,7 +113,7 @@ export class ClusterRoute implements ProxiedCluster {
     answered: Answered<Response>,
   ): void {
     const { unavailable } = this;
-    if (unavailable !== undefined) return answered(unavailable, undefined);
+    if (unavailable !== undefined && !this.#isConnecting) return answered(unavailable, undefined);
     const { clock } = this.#parts;
     const startedMs = clock.monotonicMs();
     this.#backend.forward(rpc, request, options, (result, written) => {
@@ -156,6 +156,11 @@ export class ClusterRoute implements ProxiedCluster {
     if (when === 'now') channel.close();
   }
 
+  /** A cluster that is new in the list has not had the time to answer. Its commands wait for the first probe. */
+  get #isConnecting(): boolean {
+    return !this.isJudged && !this.entry.isForeign;
+  }
+
   #openBackend(): ClusterBackend {
     if (this.entry.isForeign) return new ForeignBackend(this, this.#judge, this.#parts);
     return new OwnBackend(this.id, this.channel, this.definitionKeys, this.#judge);
@@ -169,10 +174,17 @@ export class ClusterRoute implements ProxiedCluster {
   }
 
   #healthChanged(): void {
-    const { health, unavailable, id: cluster } = this;
-    const before = this.#lastHealth;
-    this.#lastHealth = health;
-    if (this.#isClosed) return void (unavailable && this.#backend.refuseWaiting(unavailable));
+    const { health, unavailable } = this;
+    if (!this.#isClosed) {
+      this.#note(this.#lastHealth, health);
+      this.#lastHealth = health;
+      this.#changed();
+    }
+    if (unavailable !== undefined) this.#backend.refuseWaiting(unavailable);
+  }
+
+  #note(before: ClusterHealth | undefined, health: ClusterHealth): void {
+    const cluster = this.id;
     const { log, clock } = this.#parts;
     if (health === 'up' && before !== 'up' && before !== undefined) {
       this.#returnedMs = this.entry.isForeign ? clock.monotonicMs() : Number.POSITIVE_INFINITY;
@@ -181,8 +193,6 @@ export class ClusterRoute implements ProxiedCluster {
       this.counts.outages++;
       log.warn({ cluster, reason: this.reason }, 'a cluster is unavailable, and gets only probes');
     }
-    this.#changed();
-    if (unavailable !== undefined) this.#backend.refuseWaiting(unavailable);
   }
 }
 

@@ -43,7 +43,7 @@ describe('new work', () => {
 
   test('avoids a cluster without a leader, which still gets the calls with its keys', async () => {
     const fleet = await started();
-    fleet.clusters[1].hasLeader = false;
+    fleet.cluster(1).hasLeader = false;
     await fleet.scheduler.runFor(300);
     void cancel(fleet, 65);
     expect(await fleet.spread(10)).toEqual([10, 1]);
@@ -58,8 +58,22 @@ describe('new work', () => {
     ['rejects it', rejected('CREATE', 'INVALID_ARGUMENT', 'Expected a start event'), 5],
   ])('when a cluster %s', async (_name, refusal, atOther) => {
     const fleet = await started();
-    fleet.clusters[1].refusal = refusal;
+    fleet.cluster(1).refusal = refusal;
     expect(await fleet.spread(10)).toEqual([atOther, 5]);
+  });
+
+  test('reaches a cluster that has replaced the only one since the last list', async () => {
+    const fleet = new ScriptedFleet([{}, {}]);
+    const both = fleet.list;
+    fleet.list = { ...both, clusters: both.clusters.slice(0, 1) };
+    await fleet.scheduler.runFor(100);
+    fleet.list = {
+      ...both,
+      version: 2,
+      clusters: both.clusters.map((entry) => (entry.id === 0 ? { ...entry, state: 'draining' } : entry)),
+    };
+    fleet.cluster(0).refusal = rejected('CREATE', 'INVALID_STATE', draining.problem);
+    expect(await fleet.spread(10)).toEqual([10, 10]);
   });
 
   test('is tried once in each cluster', async () => {
@@ -75,8 +89,8 @@ test('definition keys are translated both ways, and in rejections', async () => 
   const created = fleet.create({ processDefinitionKey: shown });
   await fleet.scheduler.runFor(20);
   expect(await created).toMatchObject({ processDefinitionKey: shown, processInstanceKey: wireKey(65, 9) });
-  expect(fleet.clusters[1].commands).toMatchObject([{ processDefinitionKey: own }]);
-  fleet.clusters[1].refusal = refuse(status.FAILED_PRECONDITION, `definition ${own} is suspended`);
+  expect(fleet.cluster(1).commands).toMatchObject([{ processDefinitionKey: own }]);
+  fleet.cluster(1).refusal = refuse(status.FAILED_PRECONDITION, `definition ${own} is suspended`);
   const refused = fleet.create({ processDefinitionKey: shown });
   await fleet.scheduler.runFor(20);
   expect(await refused).toMatchObject({ problem: `definition ${shown} is suspended` });
@@ -87,10 +101,10 @@ describe('when the home at the own site', () => {
 
   test('dies, new work goes to the other site at once, and open calls are not repeated', async () => {
     const fleet = await started(sites, 'east');
-    fleet.clusters[0].state = 'frozen';
+    fleet.cluster(0).state = 'frozen';
     const open = fleet.create();
     await fleet.scheduler.runFor(5);
-    fleet.clusters[0].kill();
+    fleet.cluster(0).kill();
     expect(await fleet.spread(10)).toEqual([0, 10]);
     expect(await open).toEqual({ code: status.UNAVAILABLE, problem: expect.stringContaining('may still take effect') });
     expect(await cancel(fleet, 1)).toMatchObject({ problem: 'cluster 0 is unavailable: connection refused', isUnwritten: true });
@@ -100,7 +114,7 @@ describe('when the home at the own site', () => {
     const fleet = await started(sites, 'east');
     await fleet.scheduler.runFor(150 + offsetMs);
     await fleet.spread(1);
-    fleet.clusters[0].state = 'frozen';
+    fleet.cluster(0).state = 'frozen';
     const ended: unknown[] = [];
     void fleet.create().then((result) => ended.push(result));
     await fleet.scheduler.runFor(1150);
@@ -109,18 +123,18 @@ describe('when the home at the own site', () => {
     expect(ended).toEqual([
       { code: status.UNAVAILABLE, problem: 'cluster 0: it has not answered for 1000 ms; the command may still take effect' },
     ]);
-    const before = fleet.clusters[0].contacts;
+    const before = fleet.cluster(0).contacts;
     for (let second = 0; second < 10; second++) await fleet.spread(20).then(() => fleet.scheduler.runFor(980));
-    expect(fleet.clusters[0].contacts - before).toBeLessThanOrEqual(50);
-    expect(fleet.context.clusters.all[0].health).toBe('silent');
+    expect(fleet.cluster(0).contacts - before).toBeLessThanOrEqual(50);
+    expect(fleet.context.clusters.all[0]?.health).toBe('silent');
   });
 
   test('stands still for less than the time-out, no call fails', async () => {
     const fleet = await started(sites, 'east');
-    fleet.clusters[0].state = 'frozen';
+    fleet.cluster(0).state = 'frozen';
     const open = fleet.create();
     await fleet.scheduler.runFor(600);
-    fleet.clusters[0].state = 'running';
+    fleet.cluster(0).state = 'running';
     await fleet.scheduler.runFor(100);
     expect(await open).toMatchObject({ version: 1 });
     expect(await fleet.spread(10)).toEqual([10, 0]);
@@ -128,24 +142,24 @@ describe('when the home at the own site', () => {
 
   test('returns, it gets nothing before it has the deployments, and then its share grows over 30 s', async () => {
     const fleet = await started(sites, 'east');
-    fleet.clusters[0].kill();
-    fleet.clusters[1].revision = 2n;
+    fleet.cluster(0).kill();
+    fleet.cluster(1).revision = 2n;
     await fleet.scheduler.runFor(2000);
-    fleet.clusters[0].state = 'running';
+    fleet.cluster(0).state = 'running';
     await fleet.scheduler.runFor(5000);
     expect(await fleet.spread(100)).toEqual([0, 100]);
-    fleet.clusters[0].revision = 2n;
+    fleet.cluster(0).revision = 2n;
     const shares: number[] = [];
     for (let step = 0; step < 4; step++) {
       await fleet.scheduler.runFor(10_000);
-      shares.push(Math.round((await fleet.spread(90))[0] / 30));
+      shares.push(Math.round(Number((await fleet.spread(90))[0]) / 30));
     }
     expect(shares).toEqual([1, 2, 3, 3]);
   });
 
   test('is frozen before the proxy starts, the proxy serves the other site', async () => {
     const fleet = new ScriptedFleet(sites, 'east');
-    fleet.clusters[0].state = 'frozen';
+    fleet.cluster(0).state = 'frozen';
     await fleet.scheduler.runFor(20);
     expect(await fleet.spread(10)).toEqual([0, 10]);
   });
@@ -155,7 +169,7 @@ describe('when the home at the own site', () => {
     const results: Promise<unknown>[] = [];
     for (let step = 0; step < 12; step++) {
       results.push(fleet.create());
-      if (step === 3) fleet.clusters[0].replaceBroker();
+      if (step === 3) fleet.cluster(0).replaceBroker();
       await fleet.scheduler.runFor(1);
     }
     await fleet.scheduler.runFor(50);
@@ -172,7 +186,7 @@ test('a cluster with other data than the list names gets no calls', async () => 
 
 test('without a cluster, the refusal names each one and its reason', async () => {
   const fleet = await started([{}, { state: 'draining' }]);
-  fleet.clusters[0].kill();
+  fleet.cluster(0).kill();
   await fleet.scheduler.runFor(20);
   expect(await fleet.create()).toMatchObject({
     problem: 'no cluster takes new work (cluster 0: connection refused; cluster 1: it is draining)',

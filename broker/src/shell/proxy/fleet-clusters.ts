@@ -99,6 +99,8 @@ export class FleetClusters implements Clusters {
     if (this.list !== undefined && list.fleetId !== this.list.fleetId) return this.#warnOfFleet(list, source);
     if (!isNewerList(list, this.list)) return;
     const before = this.all;
+    // A forced home counts its revisions anew.
+    if (list.epoch !== this.list?.epoch || list.forcedBy !== this.list.forcedBy) for (const cluster of before) cluster.report = undefined;
     this.list = list;
     this.seedProblem = undefined;
     this.all = list.clusters.map((entry) => {
@@ -142,6 +144,7 @@ export class FleetClusters implements Clusters {
 
   async #seek(): Promise<void> {
     this.#isSeeking = true;
+    const isFirst = this.list === undefined;
     const asked = await this.#seeds.ask((list, seed) => this.adopt(list, seed.addresses.join('+')));
     const founded = this.list === undefined && this.#cancelTick !== undefined ? await this.#seeds.found(asked) : undefined;
     this.#isSeeking = false;
@@ -152,6 +155,15 @@ export class FleetClusters implements Clusters {
       return this.#changed();
     }
     if (founded !== undefined) this.adopt(founded, '--clusters');
+    // It may have been removed on purpose, so it is not added.
+    if (isFirst)
+      for (const { addresses, answer } of asked)
+        if (
+          !isProblem(answer) &&
+          answer.list === undefined &&
+          this.all.every(({ entry }) => !entry.addresses.some((one) => addresses.includes(one)))
+        )
+          this.#parts.log.warn({ addresses }, 'a cluster of --clusters is not in the fleet: add it with `millrace clusters add ADDRESS`');
     this.#seeds.rest();
   }
 
@@ -170,12 +182,16 @@ export class FleetClusters implements Clusters {
     const now = cluster.channel.call(FleetService.listClusters, { localOnly: true }, { timeoutMs: REPORT_TIMEOUT_MS }).then((answer) => {
       this.#asking.delete(cluster);
       if (isProblem<CallFailure>(answer)) return;
-      if (answer.list !== undefined) this.adopt(listOfMessage(answer.list), `cluster ${cluster.id}`);
+      const list = answer.list && listOfMessage(answer.list);
+      if (list !== undefined) this.adopt(list, `cluster ${cluster.id}`);
+      // The revision of a cluster that has not heard of a forced home cannot be compared.
+      const isStale = list !== undefined && (list.epoch !== this.list?.epoch || list.forcedBy !== this.list.forcedBy);
       const revision = this.all.reduce(
         (newest, { report }) => (report !== undefined && report.revision > newest ? report.revision : newest),
         0n,
       );
-      if (answer.reports[0] !== undefined) cluster.reported(answer.reports[0], revision);
+      if (answer.reports[0] !== undefined)
+        cluster.reported(isStale ? { ...answer.reports[0], revision: -1n } : answer.reports[0], revision);
     });
     this.#asking.set(cluster, { now });
     return now;

@@ -18,7 +18,7 @@ const ASK_MS = 5000;
 /** A broker is shown with this times its cluster id, plus its node id. */
 const NODES_PER_CLUSTER = 1000;
 
-/** Partitions have the numbers that keys have. Those of a cluster that is not up are shown as dead. */
+/** The partitions of a cluster that is not up are shown as dead. */
 export class FleetTopology implements TopologyView {
   readonly version = brokerVersion;
   /** A proxy is no broker. */
@@ -57,7 +57,15 @@ export class FleetTopology implements TopologyView {
     return factors.length === 0 ? 0 : Math.min(...factors);
   }
 
+  /** Zeebe's clients expect partitions from 1 to their count, so they are numbered through. */
   brokers(): readonly BrokerView[] {
+    const countBefore = ({ id }: ProxiedCluster): number =>
+      this.#clusters.all.reduce((sum, other) => sum + (other.id < id ? (this.#answers.get(other)?.partitionsCount ?? 0) : 0), 0);
+    return this.#brokers(countBefore);
+  }
+
+  /** `offsetOf`: what is added to the ids of a cluster's partitions. */
+  #brokers(offsetOf: (cluster: ProxiedCluster) => number): readonly BrokerView[] {
     return this.#clusters.all.flatMap((cluster) => {
       const alive = cluster.health === 'up';
       return (this.#answers.get(cluster)?.brokers ?? []).map(({ nodeId, host, port, version, partitions }) => ({
@@ -68,7 +76,7 @@ export class FleetTopology implements TopologyView {
         version,
         alive,
         partitions: partitions.map(({ partitionId, role, health }) => ({
-          id: partitionNumber(cluster.id, partitionId),
+          id: offsetOf(cluster) + partitionId,
           role: role === Role.LEADER ? 'leader' : role === Role.FOLLOWER ? 'follower' : 'inactive',
           health: !alive || health === Health.DEAD ? 'dead' : health === Health.HEALTHY ? 'healthy' : 'unhealthy',
           term: 0,
@@ -78,9 +86,10 @@ export class FleetTopology implements TopologyView {
     });
   }
 
+  /** Here, partitions have the numbers that keys have. */
   async askBrokers(): Promise<readonly BrokerView[]> {
     await this.refresh();
-    return this.brokers();
+    return this.#brokers(({ id }) => partitionNumber(id, 0));
   }
 
   /** Resolves when the clusters that are up have answered or failed. */

@@ -3,12 +3,13 @@
 import { CommandsService, type PinClockResponse } from '@millrace/proto/v1/commands';
 import { LimitsService } from '@millrace/proto/v1/limits';
 import { isProblem } from '../../core/protocol/problem.ts';
+import { createControlledClock } from '../platform/controlled-clock.ts';
 import { SameDelay } from '../platform/same-delay.ts';
 import { createSharedAbort } from '../platform/shared-abort.ts';
 import type { ReadModel } from '../read-model/questions.ts';
-import type { ClockMove } from '../service/admin/clock-move.ts';
+import { applyMove, type ClockMove } from '../service/admin/clock-move.ts';
 import { COMMAND_TIMEOUT_MS, SHUTDOWN_GRACE_MS } from '../service/create-context.ts';
-import type { ServiceContext } from '../service/gateway-context.ts';
+import type { ClockControl, ServiceContext } from '../service/gateway-context.ts';
 import { GatewayMetrics } from '../service/gateway-metrics.ts';
 import { mergeJobLimits } from '../service/list-job-limits.ts';
 import type { Refusal } from '../service/refusal.ts';
@@ -53,6 +54,8 @@ export function openProxyService(options: ProxyOptions): ProxyService {
   const topology = new FleetTopology(clusters, timers);
   const jobs = new FleetJobs({ clusters, timers, clock, metrics, log });
   const { readModel, repairs } = fleetQueries(clusters, { timers, metrics, shuttingDown: shuttingDown.signal });
+  // Expressions that the proxy evaluates itself see the moves that it has passed on.
+  const ownClock = createControlledClock(clock);
   const submit: Submit = (rpc, request, caller, index) => new ProxySubmission(rpc, context, request, caller, index).start();
   const context: ProxyContext = {
     clusters,
@@ -62,7 +65,7 @@ export function openProxyService(options: ProxyOptions): ProxyService {
     repairs,
     fleet: proxyFleet(clusters),
     readModel: () => readModel,
-    moveClock: (move, requester) => moveClocks(clusters, move, requester),
+    moveClock: (move, requester) => moveClocks(clusters, ownClock, move, requester),
     async listJobLimits(request, { caller }) {
       const answers = await askEverywhere(clusters, LimitsService.listJobLimits, request, caller);
       return isProblem<Refusal>(answers) ? answers : mergeJobLimits(answers);
@@ -70,7 +73,7 @@ export function openProxyService(options: ProxyOptions): ProxyService {
     // Each cluster refuses for itself.
     isFull: () => false,
     timers,
-    clock,
+    clock: ownClock,
     metrics,
     commandTimeout: new SameDelay(COMMAND_TIMEOUT_MS, clock, timers),
     shutdownGraceMs: SHUTDOWN_GRACE_MS,
@@ -91,12 +94,13 @@ export function openProxyService(options: ProxyOptions): ProxyService {
   };
 }
 
-async function moveClocks(clusters: Clusters, move: ClockMove, { caller }: Requester): Promise<PinClockResponse | Refusal> {
+async function moveClocks(clusters: Clusters, own: ClockControl, move: ClockMove, { caller }: Requester): Promise<PinClockResponse | Refusal> {
   const moved = await (move.kind === 'PIN'
     ? askEverywhere(clusters, CommandsService.pinClock, { timeMs: BigInt(move.atMs) }, caller)
     : move.kind === 'ADVANCE'
       ? askEverywhere(clusters, CommandsService.advanceClock, { durationMs: BigInt(move.byMs) }, caller)
       : askEverywhere(clusters, CommandsService.resetClock, {}, caller));
   if (isProblem<Refusal>(moved)) return moved;
+  applyMove(own, move);
   return { timeMs: moved[0]?.timeMs ?? 0n, positions: moved.flatMap(({ positions }) => positions) };
 }

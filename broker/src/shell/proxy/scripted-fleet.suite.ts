@@ -85,8 +85,14 @@ export class ScriptedFleet {
     this.list = { ...clusterList.initial, fleetId: 'fleet', clusters };
     const log = { info: () => undefined, warn: () => undefined, error: () => undefined };
     const seeds = clusters.map(({ addresses }) => ({ site: '', addresses }));
-    const openChannel = ([address]: readonly string[]): Channel => this.#channel(this.clusters[Number(address)]);
+    const openChannel = ([address]: readonly string[]): Channel => this.#channel(this.cluster(Number(address)));
     this.context = openProxyService({ ...this.#platform, log, openChannel, seeds, site, silenceMs: 1000, isMultiTenant: false }).context;
+  }
+
+  cluster(id: number): ScriptedCluster {
+    const cluster = this.clusters[id];
+    if (cluster === undefined) throw new Error(`Expected a cluster ${id}, but there is none`);
+    return cluster;
   }
 
   create(request: Partial<CreateProcessInstanceRequest> = {}): Promise<CreateProcessInstanceResponse | Refusal> {
@@ -98,7 +104,7 @@ export class ScriptedFleet {
     const before = this.clusters.map(({ commands }) => commands.length);
     for (let made = 0; made < count; made++) void this.create();
     await this.scheduler.runFor(20);
-    return this.clusters.map(({ commands }, id) => commands.length - before[id]);
+    return this.clusters.map(({ commands }, id) => commands.length - (before[id] ?? 0));
   }
 
   #channel(cluster: ScriptedCluster): Channel {

@@ -6,6 +6,7 @@ import { operations } from '../../service/operations.ts';
 import { refusedRequest } from '../http/problem-document.ts';
 import { brokerPages, type Pages, processPages } from './management.ts';
 import type { PageRequest, ProcessView } from './page-request.ts';
+import { answerProxyRecords } from './proxy-records.ts';
 
 export interface ProxyView extends ProcessView {
   readonly clusters: FleetClusters;
@@ -18,5 +19,6 @@ function refusePage({ url, view }: PageRequest<ProxyView>): void {
 export const proxyPages: Pages<ProxyView> = {
   ...Object.fromEntries(Object.entries(brokerPages).map(([name, [operation]]) => [name, [operation, refusePage] as const])),
   ...processPages,
+  'GET /records': [operations.follow, answerProxyRecords],
   'GET /metrics': [operations.metrics, async (request) => (await import('./proxy-metrics.ts')).answerProxyMetrics(request)],
 };

@@ -14,7 +14,8 @@ const BATCH_RECORDS = 256;
 /**
  * Response header with the first position of the log, as `partition=position` for each partition.
  */
-const FIRST_POSITION_HEADER = 'millrace-first-position';
+export const FIRST_POSITION_HEADER = 'millrace-first-position';
+export const RECORDS_HEADERS = { 'content-type': 'application/x-ndjson; charset=utf-8', 'cache-control': 'no-store' };
 
 /**
  * Query parameters: `partition` (default: all), `from` (first position; default: the first one of
@@ -32,11 +33,7 @@ export async function answerRecords({ response, url, view, closing }: PageReques
   const stop = (): void => stopped.abort();
   closing.addEventListener('abort', stop, { once: true });
   const firsts = partitions.map((partition) => `${partition.id}=${partition.status().firstPosition}`);
-  response.writeHead(200, {
-    'content-type': 'application/x-ndjson; charset=utf-8',
-    'cache-control': 'no-store',
-    [FIRST_POSITION_HEADER]: firsts.join(','),
-  });
+  response.writeHead(200, { ...RECORDS_HEADERS, [FIRST_POSITION_HEADER]: firsts.join(',') });
   response.flushHeaders();
   const follow = url.searchParams.get('follow') === 'true';
   try {

@@ -42,7 +42,7 @@ export async function moveClock(move: ClockMove, context: GatewayContext, reques
   return { timeMs: BigInt(clock.nowMs()), positions: results.flatMap((result) => (isProblem(result) ? [] : result)) };
 }
 
-function applyMove(control: ClockControl, move: ClockMove): Problem | undefined {
+export function applyMove(control: ClockControl, move: ClockMove): Problem | undefined {
   if (move.kind === 'PIN') return control.pin(move.atMs);
   if (move.kind === 'ADVANCE') return control.advance(move.byMs);
   control.reset();
