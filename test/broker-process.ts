@@ -54,8 +54,8 @@ export function startGatewayProcess(flags: readonly string[]): Promise<BrokerPro
 }
 
 /** Starts a proxy in front of clusters. */
-export function startProxyProcess(flags: readonly string[]): Promise<BrokerProcess> {
-  return startServer(['proxy', ...flags], [], undefined);
+export function startProxyProcess(flags: readonly string[], nodeFlags: readonly string[] = []): Promise<BrokerProcess> {
+  return startServer(['proxy', ...flags], nodeFlags, undefined);
 }
 
 async function startServer(

@@ -11,10 +11,11 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Broker, startBroker } from '../../../broker/src/app/broker.ts';
 import { resolveConfig } from '../../../broker/src/app/config/config.ts';
 import { operations } from '../../../broker/src/shell/api/rest/api.ts';
+import { CLUSTERS, startFleet } from '../runner/our-fleet.ts';
 import { openRecorder, type Recorder } from './recorder.ts';
 
 const dataDir = mkdtempSync(join(tmpdir(), 'millrace-rest-'));
-let broker: Broker;
+let broker: Pick<Broker, 'restAddress' | 'stop'>;
 let recorder: Recorder;
 let client: ReturnType<typeof createCamundaClientLoose>;
 /** Accepts members that it does not know, which version 8.10 of the API has added to some answers. */
@@ -22,7 +23,7 @@ let tolerant: typeof client;
 
 beforeAll(async () => {
   const flags = { dataDir, port: '0', managementPort: '0', restPort: '0', partitions: '2', clock: 'controlled' };
-  broker = await startBroker(resolveConfig({ flags, environment: {} }));
+  broker = await (CLUSTERS > 0 ? startFleet('controlled') : startBroker(resolveConfig({ flags, environment: {} })));
   recorder = await openRecorder(broker.restAddress);
   const open = (CAMUNDA_SDK_VALIDATION: string): typeof client =>
     createCamundaClientLoose({
@@ -60,7 +61,7 @@ async function deploy(...paths: string[]): Promise<Awaited<ReturnType<CamundaCli
 
 test('the cluster describes itself', async () => {
   const topology = await client.getTopology();
-  expect(topology).toMatchObject({ clusterSize: 1, partitionsCount: 2 });
+  expect(topology).toMatchObject({ clusterSize: CLUSTERS || 1, partitionsCount: 2 });
   await client.getStatus();
   expect(await client.getLicense()).toMatchObject({ isCommercial: false });
   expect(await client.getAuthentication()).toMatchObject({ username: 'anonymous' });

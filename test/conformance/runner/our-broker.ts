@@ -1,6 +1,6 @@
 /**
  * Starts our broker in its own process, by default with a clock that the test moves. With BROKERS=3 it
- * is a cluster, which has as many partitions, or PARTITIONS.
+ * is a cluster, which has as many partitions, or PARTITIONS. With CLUSTERS=2 it is a proxy.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { TestCluster } from '../../faults/cluster.ts';
+import { CLUSTERS, startFleet } from './our-fleet.ts';
 
 /** A running broker of ours. */
 export interface OurBroker {
@@ -20,7 +21,7 @@ export interface OurBroker {
   stop(): Promise<void>;
 }
 
-export const BROKERS = Number(process.env.BROKERS ?? 1);
+export const BROKERS = Number(process.env.BROKERS ?? (CLUSTERS || 1));
 export const PARTITIONS = Number(process.env.PARTITIONS ?? BROKERS);
 const REPLICAS_MAX = 3;
 /** Long, because the machine may be busy with other tests. */
@@ -32,10 +33,18 @@ const mainPath = fileURLToPath(new URL('../../../broker/dist/main.js', import.me
  * within 60 s.
  */
 export function startBroker(clock: Clock = 'controlled'): Promise<OurBroker> {
+  if (CLUSTERS > 0) return startProxy(clock);
   return BROKERS === 1 ? startOne(clock) : startCluster(clock);
 }
 
 type Clock = 'controlled' | 'system';
+
+async function startProxy(clock: Clock): Promise<OurBroker> {
+  const fleet = await startFleet(clock);
+  const { managementAddress: management } = fleet;
+  if (clock === 'controlled') await moveClock(management, { pin: new Date().toISOString() });
+  return { ...fleet, recordsUrl: `http://${management}/records`, advanceClock: (ms) => moveClock(management, { advance: `PT${ms / 1000}S` }) };
+}
 
 /** Tests use the first broker of the cluster. */
 async function startCluster(clock: Clock): Promise<OurBroker> {

@@ -84,7 +84,8 @@ async function partitionsAt(recordsUrl: string): Promise<readonly string[]> {
   return firstPositions.split(',').map((entry) => entry.split('=')[0] ?? '');
 }
 
-// Keys of the partitions 1 to 3 lie below 2^53, so plain JSON numbers keep all their digits here.
+// Keys of the partitions 1 to 3 lie below 2^53. Larger ones become text, so that they keep their digits.
 function parseRecord(line: string): LogRecord {
-  return JSON.parse(line) as LogRecord;
+  const quoted = line.replace(/(?<=[kK]ey":)\d{16,}/g, (digits) => (Number.isSafeInteger(Number(digits)) ? digits : `"${digits}"`));
+  return JSON.parse(quoted) as LogRecord;
 }
