@@ -10,25 +10,18 @@
  * brokers), `--processes 1,2` and `--partitions 2` of a single broker (default: one partition for each
  * process), `--profile DIR` (writes a CPU profile of each process there).
  */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { CreateProcessInstanceRequest, DeployResourceRequest, StreamActivatedJobsRequest } from '@millrace/proto/gateway';
-import { CreateProcessInstancesRequest, CreateProcessInstancesResponse } from '@millrace/proto/v1/commands';
-import { type DeepPartial, WorkRequest, WorkResponse } from '@millrace/proto/v1/job_stream';
 import { type BrokerProcess, hasFlag, startBrokerProcess } from '../broker-process.ts';
 import { TestCluster } from '../faults/cluster.ts';
 import { type BareConnection, connectBare } from './load/bare-grpc.ts';
 import { ClosedLoop } from './load/closed-loop.ts';
-import { createClient, worker } from './load/sdk.ts';
-import { slotOf, slotPayload, withSlot } from './load/slot-payload.ts';
+import { deploy, drivers } from './load/one-task-drivers.ts';
 import { caughtUp } from './read-model/load.ts';
 
-const LEASE_MS = 60_000;
-/** Jobs that our worker has at the same time. */
-const SDK_JOBS_MAX = 256;
 /** Wait before the memory of an idle broker is read. Milliseconds. */
 const IDLE_MS = 2_000;
 
@@ -45,120 +38,6 @@ const { values: flags } = parseArgs({
     profile: { type: 'string' },
   },
 });
-
-/**
- * What drives the broker: starts an instance for a slot, tells when its job and its end have come.
- */
-type Driver = (
-  connections: readonly BareConnection[],
-  loop: ClosedLoop,
-  gateway: string,
-) => { start(slot: number): void; close?(): Promise<unknown> };
-
-const gatewayPath = (method: string): string => `/gateway_protocol.Gateway/${method}`;
-const createTemplate = Buffer.from(
-  CreateProcessInstanceRequest.encode(
-    CreateProcessInstanceRequest.fromPartial({ bpmnProcessId: 'service-task', version: -1, variables: slotPayload() }),
-  ).finish(),
-);
-
-/** Zeebe's protocol: a push stream, and one call for each command. */
-const zeebe: Driver = ([commands, work], loop) => {
-  const variables = Buffer.concat([Buffer.from([0x12, 0xcc, 0x03]), Buffer.from(slotPayload())]);
-  const request = StreamActivatedJobsRequest.fromPartial({ type: 'work', worker: 'bench', timeout: BigInt(LEASE_MS) });
-  const stream = work?.stream(gatewayPath('StreamActivatedJobs'), (message) => {
-    const slot = slotOf(message);
-    loop.job(slot);
-    // The key is the first field of both messages: its bytes are taken as they are.
-    let end = 1;
-    while ((message[end++] ?? 0) >= 0x80);
-    const complete = Buffer.concat([message.subarray(0, end), variables]);
-    work.unary(gatewayPath('CompleteJob'), complete, (code) => loop.ended(slot, code === 0));
-  });
-  stream?.send(StreamActivatedJobsRequest.encode(request).finish());
-  stream?.end();
-  return {
-    start: (slot) =>
-      commands?.unary(gatewayPath('CreateProcessInstance'), withSlot(createTemplate, slot), (code) => loop.created(slot, code === 0)),
-  };
-};
-
-/**
- * Ours: creates of one turn of the event loop go in one call, jobs and outcomes in batches over one
- * stream.
- */
-const millrace: Driver = ([commands, work], loop) => {
-  const slots: number[] = [];
-  const batches = new Map<bigint, number[]>();
-  let lastBatch = 0n;
-  const stream = work?.stream('/millrace.v1.JobStream/Work', (message) => {
-    const { jobs, results } = WorkResponse.decode(message);
-    if (results !== undefined) {
-      const done = batches.get(results.batch) ?? [];
-      batches.delete(results.batch);
-      for (const [index, slot] of done.entries()) loop.ended(slot, results.results[index]?.code === 0);
-    }
-    if (jobs === undefined) return;
-    const taken = jobs.jobs.map((job) => Number((JSON.parse(job.variables) as { slot: string }).slot));
-    for (const slot of taken) loop.job(slot);
-    batches.set(++lastBatch, taken);
-    const outcomes = jobs.jobs.map((job) => ({ jobKey: job.key, complete: { variables: slotPayload() } }));
-    send({ outcomes: { batch: lastBatch, outcomes } });
-    send({ deliveryAck: { subscription: 1, sequence: jobs.sequence } });
-    send({ credit: { subscription: 1, count: taken.length } });
-  });
-  const send = (frame: DeepPartial<WorkRequest>): void => stream?.send(WorkRequest.encode(WorkRequest.fromPartial(frame)).finish());
-  send({ subscribe: { subscription: 1, type: 'work', worker: 'bench', leaseMs: BigInt(LEASE_MS), credits: 256 } });
-  const flush = (): void => {
-    const taken = slots.splice(0);
-    const items = taken.map((slot) => ({ instance: CreateProcessInstanceRequest.decode(withSlot(createTemplate, slot)) }));
-    const request = CreateProcessInstancesRequest.encode(CreateProcessInstancesRequest.fromPartial({ items })).finish();
-    commands?.unary('/millrace.v1.Commands/CreateProcessInstances', request, (code, answer) => {
-      const results = code === 0 ? CreateProcessInstancesResponse.decode(answer).results : [];
-      for (const [index, slot] of taken.entries()) loop.created(slot, results[index]?.code === 0);
-    });
-  };
-  return {
-    start(slot) {
-      if (slots.push(slot) === 1) setImmediate(flush);
-    },
-  };
-};
-
-/** Our client and worker, whose processor time is that of the driver. An instance counts as completed when its handler returns. */
-const sdk: Driver = (_, loop, address) => {
-  const client = createClient({ address, env: {} });
-  const running = worker({ address, source: 'job-stream', max: SDK_JOBS_MAX })
-    .task('work', ({ variables }) => {
-      const slot = Number(variables['slot']);
-      loop.job(slot);
-      loop.ended(slot, true);
-      return variables;
-    })
-    .run();
-  const create = async (slot: number): Promise<void> => {
-    await client.createInstance({ processId: 'service-task', variables: JSON.parse(slotPayload(slot)) as Record<string, string> });
-    loop.created(slot, true);
-  };
-  return {
-    start: (slot) => void create(slot),
-    async close() {
-      await running.drain();
-      await client.close();
-    },
-  };
-};
-
-const drivers: Readonly<Record<string, Driver>> = { zeebe, millrace, sdk };
-
-async function deploy(connection: BareConnection): Promise<void> {
-  const content = readFileSync(new URL('../models/service-task.bpmn', import.meta.url));
-  const request = DeployResourceRequest.fromPartial({ resources: [{ name: 'service-task.bpmn', content }] });
-  const code = await new Promise((resolve) =>
-    connection.unary(gatewayPath('DeployResource'), DeployResourceRequest.encode(request).finish(), resolve),
-  );
-  if (code !== 0) throw new Error(`Expected to deploy, but the gateway answered ${String(code)}`);
-}
 
 /** Counters of the partition from the HTTP endpoint. */
 async function counters(broker: BrokerProcess): Promise<{ readonly batches: number; readonly commands: number; readonly records: number }> {

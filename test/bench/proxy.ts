@@ -1,0 +1,160 @@
+/**
+ * What a proxy adds, in pairs against a direct connection to one broker: `npm run bench proxy [-- flags]`. Every cluster
+ * is one broker with one partition. Each line has the medians of its pairs.
+ *
+ * - `cpu`: processor time of an instance with one task, with two clusters. `proxyShare` is that of the proxy, and
+ *   `addedShare` that of proxy and clusters beyond the direct broker's, both as parts of the direct broker's.
+ * - `latency`: the same with one instance at a time. `addedToJobMs` is what the proxy adds to the median time from the
+ *   create to its job, which crosses it twice.
+ * - `messages`: processor time of an instance that waits for a message, by the number of clusters.
+ *
+ * Flags: `--only cpu,latency,messages`, `--protocol zeebe,millrace`, `--clusters 2,4,8`, `--in-flight 128`, `--rounds 5`
+ * (pairs), `--seconds 4`, `--warm-up 15` (seconds), `--read-model off`, `--profile DIR` (writes a CPU profile of the proxy).
+ */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { CreateProcessInstanceRequest, PublishMessageRequest } from '@millrace/proto/gateway';
+import { type BrokerProcess, startBrokerProcess, startProxyProcess } from '../broker-process.ts';
+import { type BareConnection, connectBare } from './load/bare-grpc.ts';
+import { ClosedLoop, type LoopFigures } from './load/closed-loop.ts';
+import { type Driver, deploy, drivers, gatewayPath } from './load/one-task-drivers.ts';
+
+const { values: flags } = parseArgs({
+  options: {
+    only: { type: 'string', default: 'cpu,latency,messages' },
+    protocol: { type: 'string', default: 'zeebe,millrace' },
+    clusters: { type: 'string', default: '2,4,8' },
+    'in-flight': { type: 'string', default: '128' },
+    rounds: { type: 'string', default: '5' },
+    seconds: { type: 'string', default: '4' },
+    'warm-up': { type: 'string', default: '15' },
+    'read-model': { type: 'string', default: 'off' },
+    profile: { type: 'string' },
+  },
+});
+
+/** An instance waits for a message, which is published when the instance has been created. */
+const messageWait: Driver = ([commands], loop) => {
+  let count = 0;
+  return {
+    start(slot) {
+      const correlationKey = `order-${count++}`;
+      const variables = JSON.stringify({ orderId: correlationKey });
+      const create = CreateProcessInstanceRequest.fromPartial({ bpmnProcessId: 'message-catch', version: -1, variables });
+      const message = PublishMessageRequest.fromPartial({ name: 'paid', correlationKey, timeToLive: 2000n });
+      commands?.unary(gatewayPath('CreateProcessInstance'), CreateProcessInstanceRequest.encode(create).finish(), (code) => {
+        loop.created(slot, code === 0);
+        commands.unary(gatewayPath('PublishMessage'), PublishMessageRequest.encode(message).finish(), (last) =>
+          loop.ended(slot, last === 0),
+        );
+      });
+    },
+  };
+};
+
+interface Figures extends LoopFigures {
+  /** Its part of `brokerCpuMicros`. */
+  readonly proxyCpuMicros: number;
+}
+
+/** Brokers under a load that runs only while it is measured. */
+interface Side {
+  measure(seconds: number): Promise<Figures>;
+  stop(): Promise<void>;
+}
+
+/** `clusters` 0: one broker without a proxy. */
+async function startSide(clusters: number, driver: Driver, inFlight: number): Promise<Side> {
+  const folder = mkdtempSync(join(tmpdir(), 'millrace-bench-'));
+  const options = ['--read-model', flags['read-model'], '--partitions', '1', '--rest-port', '0'];
+  const brokers = await Promise.all(
+    Array.from({ length: clusters || 1 }, (_, id) =>
+      startBrokerProcess(join(folder, String(id)), [...options, '--cluster-id', String(id)]),
+    ),
+  );
+  const profile = flags.profile === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${flags.profile}`];
+  // All processes share a few processors, so a cluster may be late without being at fault.
+  const proxyFlags = ['--rest-port', '0', '--silence-timeout-ms', '10000', '--clusters', brokers.map(({ gateway }) => gateway).join()];
+  const proxy = clusters === 0 ? undefined : await startProxyProcess(proxyFlags, profile);
+  const all = proxy === undefined ? brokers : [proxy, ...brokers];
+  const { gateway } = all[0] as BrokerProcess;
+  const connections = [connectBare(gateway), connectBare(gateway)];
+  for (const name of ['service-task.bpmn', 'message-catch.bpmn']) await deploy(connections[0] as BareConnection, name);
+  const loop = new ClosedLoop(inFlight);
+  const { start, close } = driver(connections, loop, gateway);
+  loop.run(start);
+  return {
+    async measure(seconds) {
+      const proxyMicros: number[] = [];
+      const cpuMicros = (): number => {
+        proxyMicros.push(proxy?.cpuMicros() ?? 0);
+        return all.reduce((sum, one) => sum + one.cpuMicros(), 0);
+      };
+      const figures = await loop.measure(seconds, cpuMicros, () => Promise.resolve());
+      const [before = 0, after = 0] = proxyMicros;
+      return { ...figures, proxyCpuMicros: Math.round((after - before) / loop.completed) };
+    },
+    async stop() {
+      await close?.();
+      for (const connection of connections) connection.close();
+      for (const one of all) await one.stop();
+      rmSync(folder, { recursive: true, force: true });
+    },
+  };
+}
+
+type Pair = readonly [direct: Figures, proxied: Figures];
+
+async function measurePairs(clusters: number, driver: Driver, inFlight: number): Promise<readonly Pair[]> {
+  const direct = await startSide(0, driver, inFlight);
+  await direct.measure(Number(flags['warm-up']));
+  const proxied = await startSide(clusters, driver, inFlight);
+  await proxied.measure(Number(flags['warm-up']));
+  const pairs: Pair[] = [];
+  for (let round = 0; round < Number(flags.rounds); round++)
+    pairs.push([await direct.measure(Number(flags.seconds)), await proxied.measure(Number(flags.seconds))]);
+  await Promise.all([direct.stop(), proxied.stop()]);
+  return pairs;
+}
+
+type Columns = Readonly<Record<string, (direct: Figures, proxied: Figures) => number>>;
+
+function print(labels: object, pairs: readonly Pair[], columns: Columns): void {
+  const all: Columns = { ...columns, othersShare: (direct, proxied) => Math.max(direct.othersShare, proxied.othersShare) };
+  const medians = Object.entries(all).map(([name, read]) => {
+    const values = pairs.map((pair) => read(...pair)).sort((left, right) => left - right);
+    return [name, Number(values[values.length >> 1]?.toFixed(2))];
+  });
+  console.log(
+    JSON.stringify({ ...labels, ...Object.fromEntries(medians), errors: pairs.flat().reduce((sum, { errors }) => sum + errors, 0) }),
+  );
+}
+
+const cpu: Columns = {
+  directCpuMicros: (direct) => direct.brokerCpuMicros,
+  clustersCpuMicros: (_, proxied) => proxied.brokerCpuMicros - proxied.proxyCpuMicros,
+  proxyCpuMicros: (_, proxied) => proxied.proxyCpuMicros,
+  proxyShare: (direct, proxied) => proxied.proxyCpuMicros / direct.brokerCpuMicros,
+  addedShare: (direct, proxied) => proxied.brokerCpuMicros / direct.brokerCpuMicros - 1,
+  instancesPerSecond: (_, proxied) => proxied.instancesPerSecond,
+};
+
+const latency: Columns = {
+  directToJobMs: (direct) => direct.createToJobMs.p50,
+  addedToJobMs: (direct, proxied) => proxied.createToJobMs.p50 - direct.createToJobMs.p50,
+  directToCompletedMs: (direct) => direct.createToCompletedMs.p50,
+  addedToCompletedMs: (direct, proxied) => proxied.createToCompletedMs.p50 - direct.createToCompletedMs.p50,
+};
+
+const [only, inFlight] = [flags.only.split(','), Number(flags['in-flight'])];
+for (const protocol of flags.protocol.split(',')) {
+  const driver = drivers[protocol];
+  if (driver === undefined) throw new Error(`Expected a protocol of ${Object.keys(drivers).join(', ')}, but got ${protocol}`);
+  if (only.includes('cpu')) print({ what: 'cpu', protocol, inFlight }, await measurePairs(2, driver, inFlight), cpu);
+  if (only.includes('latency')) print({ what: 'latency', protocol }, await measurePairs(2, driver, 1), latency);
+}
+if (only.includes('messages'))
+  for (const clusters of flags.clusters.split(',').map(Number))
+    print({ what: 'messages', clusters, inFlight }, await measurePairs(clusters, messageWait, inFlight), cpu);
