@@ -43,7 +43,11 @@ async function startProxy(clock: Clock): Promise<OurBroker> {
   const fleet = await startFleet(clock);
   const { managementAddress: management } = fleet;
   if (clock === 'controlled') await moveClock(management, { pin: new Date().toISOString() });
-  return { ...fleet, recordsUrl: `http://${management}/records`, advanceClock: (ms) => moveClock(management, { advance: `PT${ms / 1000}S` }) };
+  return {
+    ...fleet,
+    recordsUrl: `http://${management}/records`,
+    advanceClock: (ms) => moveClock(management, { advance: `PT${ms / 1000}S` }),
+  };
 }
 
 /** Tests use the first broker of the cluster. */

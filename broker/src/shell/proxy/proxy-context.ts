@@ -94,7 +94,12 @@ export function openProxyService(options: ProxyOptions): ProxyService {
   };
 }
 
-async function moveClocks(clusters: Clusters, own: ClockControl, move: ClockMove, { caller }: Requester): Promise<PinClockResponse | Refusal> {
+async function moveClocks(
+  clusters: Clusters,
+  own: ClockControl,
+  move: ClockMove,
+  { caller }: Requester,
+): Promise<PinClockResponse | Refusal> {
   const moved = await (move.kind === 'PIN'
     ? askEverywhere(clusters, CommandsService.pinClock, { timeMs: BigInt(move.atMs) }, caller)
     : move.kind === 'ADVANCE'
