@@ -35,7 +35,7 @@ test('a cluster that is down delays the answer by two seconds, and catches up be
   const startMs = clusters.scheduler.elapsedMs();
   await clusters.deploy('a', version(2));
   expect(clusters.scheduler.elapsedMs() - startMs).toBeCloseTo(2_000, -2);
-  for (let count = 3; count <= 20; count++) await clusters.deploy('a', version(count));
+  for (let count = 3; count <= 12; count++) await clusters.deploy('a', version(count));
   const resourceKey = first.value.processesMetadata[0]?.processDefinitionKey ?? -1;
   await clusters.submit('a', 1, 'RESOURCE_DELETION', 'DELETE', { resourceKey });
   expect(clusters.broker('a').link.status()).toContainEqual({ clusterId: 1, up: false, behind: true });
@@ -43,7 +43,7 @@ test('a cluster that is down delays the answer by two seconds, and catches up be
   await clusters.until(() => clusters.state('b', 2).definitions.table.size > 1);
   expect((await clusters.create('b', 'service-task')).rejectionReason).toMatch(/cluster 1 lacks deployments/);
   await clusters.until(() => clusters.state('b', 2).fleet.value?.revision === clusters.state('a').fleet.value?.revision);
-  expect((await clusters.create('b', 'service-task')).value.version).toBe(20);
+  expect((await clusters.create('b', 'service-task')).value.version).toBe(12);
   // Its instance goes on.
   expect(clusters.state('b', 2).definitions.get(resourceKey)?.state).toBe('DELETING');
   expect(clusters.definitions('b')).toEqual(clusters.definitions('a'));

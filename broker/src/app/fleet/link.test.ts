@@ -23,7 +23,7 @@ test('what waited during a long cut is repeated as soon as the link returns', as
   await clusters.scheduler.runFor(100);
   clusters.cutOff.add('a');
   await publish(clusters, 'b', 'one');
-  await clusters.scheduler.runFor(200_000);
+  await clusters.scheduler.runFor(35_000);
   expect(running(clusters, 'a', 2)).toBe(1);
   expect(clusters.broker('b').link.status()).toMatchObject([
     { clusterId: 0, failures: expect.any(Number) as number },

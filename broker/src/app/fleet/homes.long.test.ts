@@ -26,7 +26,7 @@ test('a draining cluster refuses creates, counts down, and is removed only when 
   const remove = () => clusters.run(fleet.removeCluster({ clusterId: 1, confirmEmpty: true }, {}));
   await clusters.deploy('a', version(1));
   const { value } = await clusters.create('b', 'service-task');
-  await clusters.submit('b', 1, 'MESSAGE', 'PUBLISH', { name: 'paid', timeToLive: 20_000 });
+  await clusters.submit('b', 1, 'MESSAGE', 'PUBLISH', { name: 'paid', timeToLive: 3_000 });
   expect(problemOf(await remove())).toMatch(/it is active: run 'millrace clusters drain 1'/);
   await clusters.ok(fleet.drainCluster({ clusterId: 1 }, {}));
   expect(isNoCreates((await clusters.create('b', 'service-task')).rejectionReason)).toBe(true);
@@ -34,7 +34,7 @@ test('a draining cluster refuses creates, counts down, and is removed only when 
   expect(problemOf(await remove())).toMatch(/not empty \(running process instances: 1, buffered messages: 1/);
   await clusters.submit('b', 2, 'PROCESS_INSTANCE', 'CANCEL', {}, value.processInstanceKey);
   expect(problemOf(await remove())).toMatch(/not empty \(buffered messages: 1/);
-  await clusters.scheduler.runFor(20_000);
+  await clusters.scheduler.runFor(3_000);
   expect(await remove()).toMatchObject({ list: { clusters: [{ id: 0 }] } });
   expect((await clusters.create('b', 'service-task')).rejectionReason).toMatch(/was removed from its fleet/);
   await clusters.deploy('a', version(2));
@@ -73,13 +73,13 @@ test('a draining home hands over: each due date fires once, and versions and key
   await clusters.start('c', { clusterId: '2' });
   await clusters.ok(clusters.fleet('a').addCluster({ cluster: spec('c') }, {}));
   await clusters.ok(clusters.fleet('a').drainCluster({ clusterId: 1 }, {}));
-  await clusters.deploy('a', timed('<bpmn:timeCycle>R5/PT10S</bpmn:timeCycle>'));
-  await clusters.scheduler.runFor(25_000);
+  await clusters.deploy('a', timed('<bpmn:timeCycle>R5/PT1S</bpmn:timeCycle>'));
+  await clusters.scheduler.runFor(2_400);
   const [before] = [...clusters.state('a').timers.table.entries()].map(([, { value }]) => value);
   await clusters.ok(clusters.fleet('b').drainCluster({ clusterId: 0 }, {}));
   await clusters.until(() => clusters.list('c').homeId === 2);
   expect([...clusters.state('c').timers.table.entries()].map(([, { value }]) => value)).toEqual([before]);
-  await clusters.scheduler.runFor(60_000);
+  await clusters.scheduler.runFor(5_000);
   expect(['a', 'b', 'c'].map((name) => started(clusters, name))).toEqual([2, 0, 3]);
   const [third] = (await clusters.deploy('c', version(3))).value.processesMetadata;
   expect(third?.version).toBe(3);
