@@ -1,7 +1,7 @@
 /** A broker that is too old to join a fleet stands behind a proxy as a foreign cluster, and is drained into a new one. */
 import type { Client, Job } from '@millrace/client';
 import type { FleetLoad } from './fleet-load.ts';
-import { allWork, type Findings, type RunningFleet, runInFleet, until } from './fleet-row.ts';
+import { type Findings, type RunningFleet, runInFleet, until } from './fleet-row.ts';
 import type { LoadVariables } from './job-sources.ts';
 import type { FleetRow } from './row.ts';
 import { olderProgram } from './upgrade-rows.ts';
@@ -14,6 +14,8 @@ const WAITING = 20;
 const IN_FLIGHT = 5;
 /** Above a minute, so that a job that is leased to nobody counts as lost. */
 const LEASE_MS = 600_000;
+/** No cluster fails in this row, and on a busy machine a broker can stand still for over a second. */
+const PATIENT = ['--silence-timeout-ms', '5000'];
 
 /** Takes jobs at the old cluster's own address. Resolves with a function that completes them, with the same keys, elsewhere. */
 async function takeJobs({ ledger }: FleetLoad, direct: Client): Promise<(later: Client) => Promise<void>> {
@@ -40,6 +42,15 @@ async function runningInstances(rest: string | undefined): Promise<string | unde
   return items.length === 0 ? undefined : `the old cluster has ${items.length} running instances`;
 }
 
+/** Resolves when these clusters have confirmed creates that were sent after this call. */
+function getInstances({ creates, failures }: FleetLoad, clusterIds: readonly number[]): Promise<void> {
+  const { length } = creates;
+  return until(() => {
+    const idle = clusterIds.find((id) => !creates.slice(length).some(({ confirmed }) => confirmed?.clusterId === id));
+    return idle === undefined ? undefined : `cluster ${idle} confirms no create. The last failure: ${failures.at(-1)}`;
+  });
+}
+
 async function drainForeign({ fleet, load, startLoad }: RunningFleet): Promise<Findings> {
   const old = fleet.cluster(0);
   const direct = old.connect();
@@ -58,7 +69,7 @@ async function drainForeign({ fleet, load, startLoad }: RunningFleet): Promise<F
   await supplyOlder(client);
   const supplyNewer = await load.leaveWaiting(client, WAITING);
   await fleet.command('clusters', 'weight', '1', '100');
-  await allWork(load, [0, 1]);
+  await getInstances(load, [0, 1]);
   await fleet.command('clusters', 'drain', '0');
   const drainedAtMs = performance.now();
   await supplyNewer(client);
@@ -68,7 +79,7 @@ async function drainForeign({ fleet, load, startLoad }: RunningFleet): Promise<F
   await fleet.command('clusters', 'remove', '0', '--confirm-empty');
   const remarks = [`the drain took ${Math.round((performance.now() - drainedAtMs) / 1000)} s`];
   await old.broker(0).stop();
-  await allWork(load, [1]);
+  await getInstances(load, [1]);
   await load.finish();
   // Only its history is read.
   await old.startBroker(0);
@@ -82,7 +93,7 @@ export function foreignRow(from = OLD_RELEASE): FleetRow {
     fault: 'a foreign cluster is drained',
     runRounds: async () => {
       const clusters = [{ program: (await olderProgram(from)) as string }, {}];
-      return runInFleet({ clusters, leaseMs: LEASE_MS, timeToLive: '1h' }, 1, drainForeign);
+      return runInFleet({ clusters, proxyFlags: PATIENT, leaseMs: LEASE_MS, timeToLive: '1h' }, 1, drainForeign);
     },
   };
 }

@@ -36,7 +36,7 @@ const adapters = new Map<string, Adapter>([
   ['ExtendLease', extendLease],
   ['v1.UpdateJob', updateJob],
   ['v1.CreateProcessInstance', createInstance],
-  ['CreateProcessInstances', createInstance],
+  ['CreateProcessInstances', createItem],
 ]);
 
 /** A foreign cluster cannot tell the proxy the process or the tenant of a key, so rules that name some cannot be applied. */
@@ -99,4 +99,9 @@ async function createInstance(
     ? await gateway.call(GatewayService.createProcessInstanceWithResult, { request: instance, requestTimeout, fetchVariables }, timeoutMs)
     : await gateway.call(GatewayService.createProcessInstance, instance, timeoutMs);
   return isProblem(created) ? created : { variables: '', ...created, repeated: false, positions: [] };
+}
+
+function createItem(request: v1.CreateProcessInstanceRequest, parts: CommandParts, timeoutMs: number): Promise<Result> {
+  if (!request.awaitResult) return createInstance(request, parts, timeoutMs);
+  return Promise.resolve(refuse(status.INVALID_ARGUMENT, 'an item of a batch cannot await its result; create that instance by itself'));
 }

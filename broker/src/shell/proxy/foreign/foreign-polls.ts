@@ -48,7 +48,10 @@ export class ForeignPolls implements ClusterJobs {
 
   close(): Promise<void> {
     const { leases, timers } = this.#parts;
-    return new Promise((resolve) => void leases.settled().then(timers.schedule(CLOSE_MS_MAX, resolve)).then(resolve));
+    return new Promise((resolve) => {
+      const cancel = timers.schedule(CLOSE_MS_MAX, resolve);
+      void leases.settled().finally(cancel).then(resolve);
+    });
   }
 }
 

@@ -18,9 +18,11 @@ import { clusterOfKey } from './foreign-keys.ts';
 import { creationOf } from './plain-create.ts';
 import { START_EVENTS_AGE_MS, StartEvents } from './start-events.ts';
 
-/** A copy that was certainly not written is tried so often, with this pause in ms. */
-const COPY_TRIES_MAX = 20;
+/** A call waits for a silent cluster, and tries a copy that did not arrive, so often and with this pause in ms. */
+const COPY_TRIES_MAX = 50;
 const COPY_PAUSE_MS = 100;
+/** An id counts only while its message lives, so one that lives for less is not copied again after a lost answer, ms. */
+const REPEATABLE_TTL_MS = 60_000n;
 
 type Parts = Pick<ServiceContext, 'timers' | 'clock' | 'metrics'> & { readonly clusters: Clusters };
 type Result<Response> = readonly [result: Response | Refusal, written?: WrittenCommand | undefined];
@@ -31,6 +33,8 @@ interface Copy {
   readonly request: unknown;
   /** Undefined for a deployment. */
   readonly event?: StartEvent;
+  /** Whether a second copy has no effect. */
+  readonly isRepeatable: boolean;
 }
 
 /** Returns a `submit` that also serves foreign clusters. Without one in the list, it is `inner`. */
@@ -87,11 +91,11 @@ function sendToOwner<Request, Response>(
 }
 
 function copyOf<Request>(rpc: CommandRpc<Request, unknown>, request: Request): Copy | undefined {
-  const copy = { rpc: rpc as CommandRpc<never, unknown>, request };
+  const copy = { rpc: rpc as CommandRpc<never, unknown>, request, isRepeatable: false };
   switch (rpc.name) {
     case 'DeployResource':
     case 'DeployProcess':
-      return copy;
+      return { ...copy, isRepeatable: true };
     case 'BroadcastSignal': {
       const { signalName: name, tenantId } = request as BroadcastSignalRequest;
       return { ...copy, event: { kind: 'signal', name, tenantId: tenantId || DEFAULT_TENANT } };
@@ -109,7 +113,8 @@ function copyOf<Request>(rpc: CommandRpc<Request, unknown>, request: Request): C
 }
 
 function messageCopy(request: PublishMessageRequest): Copy {
-  return { rpc: publishMessage, request, event: { kind: 'message', name: request.name, tenantId: request.tenantId || DEFAULT_TENANT } };
+  const event = { kind: 'message', name: request.name, tenantId: request.tenantId || DEFAULT_TENANT };
+  return { rpc: publishMessage, request, event, isRepeatable: request.messageId !== '' && request.timeToLive >= REPEATABLE_TTL_MS };
 }
 
 /** Our clusters come first, because they check the request and the rights of its caller. */
@@ -127,6 +132,8 @@ async function sendWithCopies<Response>(
   if (isProblem<Refusal>(starts)) return [starts];
   // It would start an instance in each cluster.
   if (starts || targets.length === 0) return send();
+  for (let tries = 1; tries < COPY_TRIES_MAX && targets.some(({ health }) => health === 'silent'); tries++)
+    await pause(parts, COPY_PAUSE_MS);
   const away = targets.find(({ health }) => health !== 'up');
   const cure = ({ id }: ProxiedCluster): string =>
     event === undefined ? `\`millrace clusters drain ${id}\` ends its deployments` : `\`millrace clusters lost ${id}\` gives it up`;
@@ -148,14 +155,15 @@ async function sendWithCopies<Response>(
 }
 
 /** Resolves with the reason if the cluster may lack what it needs. */
-async function copyTo(cluster: ProxiedCluster, { rpc, request, event }: Copy, parts: Parts): Promise<Refusal | undefined> {
+async function copyTo(cluster: ProxiedCluster, { rpc, request, event, isRepeatable }: Copy, parts: Parts): Promise<Refusal | undefined> {
   for (let tries = 1; ; tries++) {
     const result = await new Promise((resolve) => cluster.forward(rpc, request as never, {}, resolve));
     if (!isProblem<Refusal>(result) || result.code === status.ALREADY_EXISTS) return undefined;
     // Nothing waits in a cluster that lacks signals, or the tenant.
     const lacksTenant = result.code === status.INVALID_ARGUMENT && event?.tenantId !== DEFAULT_TENANT;
     if (event !== undefined && (result.code === status.UNIMPLEMENTED || lacksTenant)) return undefined;
-    if (result.isUnwritten !== true || tries === COPY_TRIES_MAX) return result;
+    const mayRepeat = result.isUnwritten === true || (isRepeatable && result.code === status.UNAVAILABLE);
+    if (!mayRepeat || tries === COPY_TRIES_MAX) return result;
     await pause(parts, COPY_PAUSE_MS);
   }
 }
