@@ -3,6 +3,7 @@ import type { BalanceRequest } from '@millrace/client';
 import { type Client, type ClusterState, type Duration, MillraceError } from '@millrace/client';
 import { nodeIdList, wholeNumber } from './arguments.ts';
 import type { ClientCommand } from './client-command.ts';
+import { isProxy } from './clusters/proxy-status.ts';
 import { UsageError } from './exit.ts';
 import { finalizeCommand } from './finalize-command.ts';
 import { shownId, withShownIds } from './partition-ids.ts';
@@ -29,9 +30,8 @@ export const adminCommands: readonly ClientCommand[] = [
     async run({ client, options }) {
       const without = nodeIdList(options.list('without'), '--without');
       const replicas = wholeNumber(options.text('replicas'), '--replicas');
-      await balance(client, { ...(replicas !== undefined && { replicas }), without, dryRun: options.isSet('dryRun') }).catch(
-        explainBalanceError,
-      );
+      const request = { ...(replicas !== undefined && { replicas }), without, dryRun: options.isSet('dryRun') };
+      await balance(client, request).catch((error: unknown) => explainBalanceError(error, client));
       return true;
     },
   },
@@ -72,10 +72,10 @@ async function balance(client: Client, request: BalanceRequest): Promise<void> {
   if (!hasSteps) process.stdout.write('nothing to do: the replicas are spread evenly\n');
 }
 
-function explainBalanceError(error: unknown): never {
+async function explainBalanceError(error: unknown, client: Client): Promise<never> {
   if (!MillraceError.is(error)) throw error;
   if (error.code === 'INVALID_ARGUMENT') throw new UsageError(error.details.reason ?? error.message);
-  if (error.code !== 'UNIMPLEMENTED') throw error;
+  if (error.code !== 'UNIMPLEMENTED' || (await isProxy(client))) throw error;
   throw new Error('this broker is of an earlier release: name an upgraded one with --address, or use the `millrace` of that release', {
     cause: error,
   });
@@ -89,7 +89,8 @@ function placeCommand(change: Change, description: string): ClientCommand {
     async run({ client, positional: [partition, broker] }) {
       const [partitionId = 0, nodeId = 0] = [wholeNumber(partition, 'the partition'), wholeNumber(broker, 'the broker')];
       const place = { partitionId, nodeId };
-      if (change === 'remove') checkOthersStay(withShownIds(await client.clusterState()), shownId(partitionId));
+      // A proxy shows the replicas of all clusters, and refuses the change itself.
+      if (change === 'remove' && !(await isProxy(client))) checkOthersStay(withShownIds(await client.clusterState()), shownId(partitionId));
       const options = { deadline: CALL_DEADLINE };
       await repeated(() => (change === 'add' ? client.addReplica(place, options) : client.removeReplica(place, options)));
       process.stdout.write(`done: ${describe(change, place)}\n`);

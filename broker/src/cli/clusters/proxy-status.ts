@@ -10,6 +10,10 @@ export function localFleet(client: Client): Promise<FleetState | undefined> {
   return client.listClusters({ localOnly: true }, { retry: false }).catch(() => undefined);
 }
 
+export async function isProxy(client: Client): Promise<boolean> {
+  return (await localFleet(client))?.fromProxy === true;
+}
+
 /** A proxy has no replicas, so its status is that of its clusters. Resolves with false when one of them has a fault. */
 export async function printProxyStatus(
   client: Client,

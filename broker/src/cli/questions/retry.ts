@@ -14,7 +14,7 @@ import { PARTITIONS_PER_CLUSTER, partitionOfKey } from '../../core/protocol/key.
 import { errorPattern } from '../../shell/read-model/error-pattern.ts';
 import { positiveNumber } from '../arguments.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
-import { localFleet } from '../clusters/proxy-status.ts';
+import { isProxy } from '../clusters/proxy-status.ts';
 import { isConfirmed } from '../confirmation.ts';
 import { UsageError } from '../exit.ts';
 import { print, printError, printResult } from '../output.ts';
@@ -102,7 +102,7 @@ async function retry(question: CommandCall): Promise<boolean> {
 /** The gateways of all brokers, as this machine probably reaches them: each listens on some host, and tells others another one. */
 async function gatewaysOf(client: Client): Promise<readonly string[]> {
   // Each broker behind a proxy reaches only its own cluster.
-  if ((await localFleet(client))?.fromProxy === true) return [];
+  if (await isProxy(client)) return [];
   const { brokers } = await client.clusterState();
   return brokers.flatMap(({ alive, gatewayAddress, internalAddress }) =>
     alive && gatewayAddress !== '' ? [internalAddress.replace(/\d+$/, gatewayAddress.replace(/^.*:/, ''))] : [],
@@ -185,7 +185,7 @@ function printSteps(title: string, steps: readonly FailedStep[]): void {
 /** Says why the broker cannot go on with some incidents; undefined if it can. */
 async function obstacleTo(client: Client, incidents: readonly Incident[]): Promise<string | undefined> {
   const numbers = incidents.map(({ incidentKey }) => partitionOfKey(BigInt(incidentKey)));
-  if ((await localFleet(client))?.fromProxy === true) {
+  if (await isProxy(client)) {
     const ids = new Set(numbers.map((number) => Math.floor(number / PARTITIONS_PER_CLUSTER)));
     const stuck = (await client.listClusters()).clusters.find(
       ({ clusterId, reachable, report }) => ids.has(clusterId) && (reachable === false || (report?.silentPartitions.length ?? 0) > 0),
