@@ -449,6 +449,7 @@ export const chinese = {
   'Starts/s': '每秒启动',
   Left: '剩余',
   Change: '修改',
+  'Nothing needs attention in the other clusters.': '其他集群中没有需要处理的事项。',
 } as const;
 
 /** A text of the page in English. */

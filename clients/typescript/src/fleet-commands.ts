@@ -34,7 +34,7 @@ export interface FleetCluster {
   readonly foreign: boolean;
   /** Undefined with `localOnly`. */
   readonly reachable: boolean | undefined;
-  /** Why it cannot be reached, or why the home cannot work with it. */
+  /** Why it cannot be reached, or why another cluster cannot work with it. */
   readonly problems: readonly string[];
   /** The part of the proxy's new instances that go there, from 0 to 1. Undefined from a broker. */
   readonly share: number | undefined;
@@ -152,22 +152,24 @@ export interface FleetCommands {
   declareClusterLost(request: ClusterRequest, options?: CallOptions): Promise<void>;
   /**
    * Makes a cluster the home while the present one does not answer. Deployments that the new home lacks are deleted
-   * everywhere, and version numbers skip 1,000.
+   * everywhere, and version numbers skip 1,000. With `alone`, sent to the cluster itself, a removed cluster or a restored
+   * copy becomes the only cluster of a new fleet.
    *
    * @example
    * await client.forceHome({ clusterId: 1 });
    */
-  forceHome(request: ClusterRequest, options?: CallOptions): Promise<void>;
+  forceHome(request: ClusterRequest & { readonly alone?: boolean | undefined }, options?: CallOptions): Promise<void>;
 }
 
 export function createFleetCommands(transport: Transport): FleetCommands {
   const change =
-    (method: 'drainCluster' | 'activateCluster' | 'declareClusterLost' | 'forceHome') =>
+    (method: 'drainCluster' | 'activateCluster' | 'declareClusterLost') =>
     async ({ clusterId }: ClusterRequest, options?: CallOptions): Promise<void> => {
       await transport.unary(FleetService[method], { clusterId: checkedId(clusterId) }, CHANGE, options);
     };
   return {
-    async listClusters({ localOnly = false } = {}, options = undefined) {
+    async listClusters(request, options) {
+      const localOnly = request?.localOnly === true;
       return fleetFromWire(await transport.unary(FleetService.listClusters, { localOnly }, { idempotent: true }, options));
     },
     async foundFleet({ clusters }, options) {
@@ -189,7 +191,9 @@ export function createFleetCommands(transport: Transport): FleetCommands {
     drainCluster: change('drainCluster'),
     activateCluster: change('activateCluster'),
     declareClusterLost: change('declareClusterLost'),
-    forceHome: change('forceHome'),
+    async forceHome({ clusterId, alone }, options) {
+      await transport.unary(FleetService.forceHome, { clusterId: checkedId(clusterId), alone }, CHANGE, options);
+    },
   };
 }
 
@@ -220,7 +224,7 @@ function stateOf({ state }: ClusterEntry): FleetCluster['state'] {
 }
 
 function fleetFromWire({ list, reports, health, fromProxy }: ListClustersResponse): FleetState {
-  const homeProblems = reports.flatMap(({ problems }) => problems);
+  const others = reports.flatMap(({ problems }) => problems);
   const clusters = (list?.clusters ?? []).map((entry): FleetCluster => {
     const isOwn = ({ clusterId }: ClusterRequest): boolean => clusterId === entry.id;
     const [seen, report] = [health.find(isOwn), reports.find(isOwn)];
@@ -232,7 +236,10 @@ function fleetFromWire({ list, reports, health, fromProxy }: ListClustersRespons
       state: stateOf(entry),
       foreign: entry.foreign,
       reachable: seen?.reachable,
-      problems: [seen?.problem ?? '', ...homeProblems.filter(isOwn).map(({ text }) => text)].filter((text) => text !== ''),
+      problems:
+        seen?.reachable === false
+          ? [seen.problem]
+          : [...new Set([seen?.problem ?? '', ...others.filter(isOwn).map((problem) => problem.text)])].filter(Boolean),
       share: seen?.share,
       report: report && reportFromWire(report, reports),
     };

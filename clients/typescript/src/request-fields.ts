@@ -141,7 +141,7 @@ const REQUEST_FIELDS: RequestFields = {
   activateCluster: { clusterId: REQUIRED },
   removeCluster: { clusterId: REQUIRED, confirmEmpty: OPTIONAL },
   declareClusterLost: { clusterId: REQUIRED },
-  forceHome: { clusterId: REQUIRED },
+  forceHome: { clusterId: REQUIRED, alone: OPTIONAL },
   pinClock: { time: REQUIRED },
   advanceClock: { by: REQUIRED },
 };

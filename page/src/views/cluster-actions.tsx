@@ -105,16 +105,18 @@ const askToForceHome: Ask = ({ clusterId: id }) =>
 
 /** The buttons for what is possible with one cluster. */
 export function ClusterActions({ cluster, fleet }: { readonly cluster: FleetCluster; readonly fleet: Fleet }): JSX.Element {
-  const { clusterId, state, reachable, foreign } = cluster;
+  const { clusterId, state, reachable, foreign, problems } = cluster;
+  const isHome = clusterId === fleet.homeId;
+  // Such a cluster stays active in the list, and is refused until somebody accepts it.
+  const isRestored = problems.some((problem) => problem.includes('restored from a backup'));
   const isHomeDown = fleet.clusters.some((one) => one.clusterId === fleet.homeId && one.reachable === false);
   const actions = [
     ['Weight…', askForWeight, state === 'active' || state === 'joining'],
     ['Drain…', askToDrain, state === 'active' || state === 'joining'],
-    // One that was restored from a backup is active, and is refused until it is activated.
-    ['Activate…', askToActivate, state === 'draining' || state === 'lost' || reachable === false],
+    ['Activate…', askToActivate, state === 'draining' || state === 'lost' || (isRestored && !isHome)],
     ['Remove…', askToRemove, state === 'draining' || state === 'lost'],
-    ['Lost…', askIfLost, state !== 'lost' && reachable === false && clusterId !== fleet.homeId],
-    ['Make home…', askToForceHome, isHomeDown && reachable === true && state === 'active' && !foreign],
+    ['Lost…', askIfLost, state !== 'lost' && reachable === false && !isHome],
+    ['Make home…', askToForceHome, isHome ? isRestored : isHomeDown && reachable === true && state === 'active' && !foreign],
   ] as const;
   return (
     <span class="row">

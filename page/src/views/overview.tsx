@@ -7,6 +7,7 @@ import { link } from '../address.ts';
 import { type Statistics, search, statistics } from '../api.ts';
 import { causeAddress, type ErrorGroup, errorText } from '../causes.ts';
 import { type Elements, nameOf, useElements } from '../elements.ts';
+import { missingClusters } from '../fleet.ts';
 import { titleOf } from '../instances.ts';
 import { later } from '../later.ts';
 import { Diagram } from '../parts/diagram.tsx';
@@ -130,7 +131,8 @@ function AnswerLine({ incidents, jobs, firstTask: task, elements }: SituationPro
         {incidents[0] !== undefined && <LargestCause group={incidents[0]} elements={elements} />}
       </div>
     );
-  if (task === undefined) return <h1>{t('Nothing needs attention.')}</h1>;
+  if (task === undefined)
+    return <h1>{t(missingClusters.value.length === 0 ? 'Nothing needs attention.' : 'Nothing needs attention in the other clusters.')}</h1>;
   return (
     <div class="lead">
       <h1>{t('{instance} waits for you.', { instance: task.title })}</h1>

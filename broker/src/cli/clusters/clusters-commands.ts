@@ -3,9 +3,11 @@ import { type FleetCluster, type FleetState, MillraceError } from '@millrace/cli
 import { wholeNumber } from '../arguments.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
 import { isConfirmed } from '../confirmation.ts';
+import { UsageError } from '../exit.ts';
 import { print, printError, printResult } from '../output.ts';
 import { printClusters, printFaults } from './cluster-table.ts';
 import { drain } from './drain.ts';
+import { isProxy } from './proxy-status.ts';
 
 const NO_FLEET = "this cluster is in no fleet: 'millrace proxy --clusters ADDRESS,ADDRESS' founds one";
 const YES = ['--yes', 'do not ask'] as const;
@@ -113,23 +115,39 @@ const commands: readonly ClientCommand[] = [
     name: 'force-home',
     description: 'make a cluster the home while the present one is down, so that deployments and changes of the list go on',
     arguments: '<id>',
-    options: [YES],
-    async run(call) {
-      const fleet = await call.client.listClusters();
-      const { clusterId } = listed(fleet, idOf(call));
-      if (clusterId === fleet.homeId) return done(call.json, `nothing to do: cluster ${clusterId} is the home`, { clusterId });
-      const lines = [
-        `If cluster ${clusterId} becomes the home in place of cluster ${fleet.homeId}, you accept this:`,
-        `- Deployments that cluster ${clusterId} has not received are deleted everywhere: deploy them again.`,
-        '- The next version of each process, decision and form is 1,000 higher.',
-        `- A timer start event can fire twice, if cluster ${fleet.homeId} still runs and is only cut off.`,
-      ];
-      if (!(await isAccepted(call, lines, 'Force it?'))) return false;
-      await call.client.forceHome({ clusterId });
-      return done(call.json, `cluster ${clusterId} is the home`, { clusterId });
-    },
+    options: [['--alone', 'at its own address: make a removed cluster, or a restored copy, the only cluster of a new fleet'], YES],
+    run: (call) => (call.options.isSet('alone') ? standAlone(call) : forceHome(call)),
   },
 ];
+
+async function forceHome(call: CommandCall): Promise<boolean> {
+  const fleet = await call.client.listClusters();
+  const { clusterId } = listed(fleet, idOf(call));
+  // A home that was restored from a backup is forced in its own place.
+  const isOther = clusterId !== fleet.homeId;
+  const lines = [
+    `If cluster ${clusterId} becomes the home ${isOther ? `in place of cluster ${fleet.homeId}` : 'again after a restore'}, you accept this:`,
+    `- Deployments that cluster ${clusterId} does not have are deleted everywhere: deploy them again.`,
+    '- The next version of each process, decision and form is 1,000 higher.',
+    isOther
+      ? `- A timer start event can fire twice, if cluster ${fleet.homeId} is only cut off.`
+      : 'If it works as the home, nothing changes.',
+  ];
+  if (!(await isAccepted(call, lines, 'Force it?'))) return false;
+  await call.client.forceHome({ clusterId });
+  return done(call.json, `cluster ${clusterId} is the home`, { clusterId });
+}
+
+async function standAlone(call: CommandCall): Promise<boolean> {
+  const clusterId = idOf(call);
+  if (await isProxy(call.client)) throw new UsageError(`--alone is not for a proxy: name a broker of cluster ${clusterId} with --address`);
+  const lines = [
+    `Cluster ${clusterId} will take new instances and deployments by itself. It no longer gets the messages of its former fleet.`,
+  ];
+  if (!(await isAccepted(call, lines, 'Part it from the fleet?'))) return false;
+  await call.client.forceHome({ clusterId, alone: true });
+  return done(call.json, `cluster ${clusterId} is the only cluster of a new fleet`, { clusterId });
+}
 
 export const clustersCommands: readonly ClientCommand[] = commands.map((command) => ({
   ...command,

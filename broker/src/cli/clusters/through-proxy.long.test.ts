@@ -145,6 +145,10 @@ test('a cluster is weighted, drained to zero, removed, and another one is added'
   await client.cancelInstance({ processInstanceKey });
   expect(await millrace('clusters', 'drain', '1', '--wait')).toMatch(/^0 .*cluster 1 is drained/s);
   expect(await millrace('clusters', 'remove', '1')).toMatch(/^0 cluster 1 is out of the list/);
+  expect(await millrace('clusters', 'force-home', '1', '--alone', '--yes')).toMatch(/^2 --alone is not for a proxy/);
+  const removed = fleet.brokers[1]?.gatewayAddress;
+  await expect.poll(() => millraceAt(removed, 'clusters', 'force-home', '1', '--alone', '--yes'), PATIENT).toMatch(/^0 .*a new fleet/s);
+  expect(await millraceAt(removed, 'create', 'child')).toMatch(/^0 /);
   const { gatewayAddress } = await fleet.addCluster();
   expect(await millrace('clusters', 'add', gatewayAddress, '--site', 'south', '--weight', '50')).toBe('0 cluster 2 is active\n');
   await expect.poll(() => millrace('clusters'), PATIENT).toMatch(/^0 .*\n0 .*\n2 +active +healthy +south +50 /);

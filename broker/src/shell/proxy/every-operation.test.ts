@@ -113,7 +113,9 @@ function exampleOf(schema: Schema, name = ''): unknown {
   const { type, enum: words, properties = {}, required = [], items = {}, format } = schema as Readonly<Record<string, never>>;
   if (name === 'filter' && required.length === 0) return { processDefinitionId: 'absent' };
   if (type === 'object')
-    return Object.fromEntries((required as string[]).map((member) => [member, exampleOf(properties[member] ?? {}, member)]));
+    return Object.fromEntries(
+      (required as string[]).map((member) => [member, exampleOf((properties as Record<string, Schema>)[member] ?? {}, member)]),
+    );
   if (type === 'array') return [exampleOf(items, name)];
   if (type === 'integer') return 1;
   if (format === 'date-time') return '2026-01-01T00:00:00Z';

@@ -14,6 +14,7 @@ import {
   hasEnded,
   operationKeyOf,
   type Part,
+  shownParts,
   totalsOf,
 } from './batch-parts.ts';
 import type { ClusterAnswers } from './cluster-answers.ts';
@@ -83,7 +84,7 @@ export class BatchAnswers implements AnswerSource {
     const found = await this.#source.ask(question, options);
     if (isProblem<QuestionProblem>(found)) return found;
     const items = found.answers.flatMap((answer) => itemsOf(question.kind, answer)) as Part[];
-    const spread = items.filter((item) => clustersOf(item).length > 0);
+    const spread = items.filter((item) => clustersOf(item).length > 0 && operationKeyOf(item) === item.batchOperationKey);
     const known = await findParts(this.parts, filtersOf(spread.map(operationKeyOf)), options);
     if (isProblem<QuestionProblem>(known)) return known;
     const operations = byOperation(known.parts);
@@ -108,7 +109,7 @@ export class BatchAnswers implements AnswerSource {
     if (!isObject(filter)) return question;
     const differing = /"state"|"endDate"/.test(JSON.stringify(filter)) ? await this.#differingStates(options) : new Map<string, string>();
     if (isProblem<QuestionProblem>(differing)) return differing;
-    const whole = { $and: [differing.size === 0 ? filter : withWholeStates(filter, differing)], partOf: { $exists: false } };
+    const whole = { $and: [differing.size === 0 ? filter : withWholeStates(filter, differing), shownParts(this.#source.askableIds())] };
     return { ...question, search: { ...question.search, filter: whole } } as Question;
   }
 

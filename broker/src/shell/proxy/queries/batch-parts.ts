@@ -2,6 +2,7 @@
  * A batch operation with items in several clusters has one part in each, which that cluster works on by itself. Clients
  * know it by the key of the first part. The plan of each part says to which operation it belongs.
  */
+import { partitionNumber, wireKey } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { BatchOperationState } from '../../../core/protocol/values/batch-operation.ts';
 import type { Item } from '../../read-model/collections.ts';
@@ -84,6 +85,16 @@ export function filtersOf(keys: readonly string[]): readonly Filter<'batchOperat
     const $in = distinct.slice(index * KEYS_PER_QUESTION, (index + 1) * KEYS_PER_QUESTION);
     return { $or: [{ batchOperationKey: { $in } }, { partOf: { $in: $in.map(padded) } }] };
   });
+}
+
+/**
+ * Returns the filter for the parts that a search shows as operations: the first ones, and those whose first part is in
+ * none of these clusters. They would otherwise run where nobody can see or stop them.
+ */
+export function shownParts(clusterIds: readonly number[]): Filter<'batchOperations'> {
+  const lowestKey = (id: number): string => padded(String(wireKey(partitionNumber(id, 0), 0)));
+  const $and = clusterIds.map((id) => ({ $or: [{ partOf: { $lt: lowestKey(id) } }, { partOf: { $gte: lowestKey(id + 1) } }] }));
+  return { $or: [{ partOf: { $exists: false } }, { $and }] };
 }
 
 /** Returns the parts by the key of their operation. */

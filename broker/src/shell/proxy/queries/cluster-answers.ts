@@ -61,6 +61,10 @@ export class ClusterAnswers implements AnswerSource {
     return { answers: gathered.flatMap(({ answers }) => answers), freshness: oldestOf(freshnesses, missing) };
   }
 
+  askableIds(): readonly number[] {
+    return this.#clusters.all.flatMap((cluster) => (missingNow(cluster) === undefined ? [cluster.id] : []));
+  }
+
   freshness(): Freshness {
     return this.#notices.freshness();
   }

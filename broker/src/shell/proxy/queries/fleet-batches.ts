@@ -34,7 +34,7 @@ export async function startParts(
   const created: Placed[] = [];
   const giveUp = async ({ code, problem }: Refusal): Promise<Refusal> => {
     // A cluster that misses this cancels its part after ten minutes.
-    await setState(created, 'CANCELED', requester);
+    await setState(created, { state: 'CANCELED', endsStart: true }, requester);
     return refuse(code, `the batch operation was not started: ${problem}`);
   };
   for (const [cluster, own] of shares) {
@@ -53,7 +53,7 @@ export async function startParts(
     }
   }
   const batchOperationKey = created[0]?.key ?? 0n;
-  const { positions, failures } = await setState(created, 'ACTIVE', requester);
+  const { positions, failures } = await setState(created, { state: 'ACTIVE', endsStart: true }, requester);
   if (failures[0] === undefined) return { batchOperationKey, positions };
   return refuse(
     status.UNAVAILABLE,
@@ -72,14 +72,15 @@ export async function changeParts(
     const known = await findParts(parts, filtersOf([String(key)]), options);
     return isProblem<QuestionProblem>(known) ? known : { ...known, ...oldestOf([], []) };
   });
+  // The key of a later part means that part alone.
   const own = found.parts.filter((part) => operationKeyOf(part) === String(key));
-  const changeable = own.flatMap(({ state, batchOperationKey }) => {
+  const changeable = found.parts.flatMap(({ state, batchOperationKey }) => {
     const cluster = clusters.ofKey(BigInt(batchOperationKey));
     return canChange(state, to) && !isProblem(cluster) ? [{ cluster, key: BigInt(batchOperationKey) }] : [];
   });
   const absent = absentClusters(String(key), own, found.unavailable).map((id) => `cluster ${id} cannot be reached`);
   if (changeable.length === 0 && absent.length === 0) return notChangeable(key, to);
-  const { positions, failures } = await setState(changeable, to, requester);
+  const { positions, failures } = await setState(changeable, { state: to, endsStart: false }, requester);
   const [failure] = [...absent, ...failures];
   if (failure === undefined) return { batchOperationKey: key, positions };
   const done = positions.length === 0 ? 'was not changed' : `is ${to} only in some clusters`;
@@ -108,10 +109,10 @@ function planFor({ definitionKeys }: ProxiedCluster, plan: BatchPlan): BatchPlan
 
 async function setState(
   parts: readonly Placed[],
-  state: string,
+  change: Pick<WriteBatchOperationRequest, 'state' | 'endsStart'>,
   requester: Requester,
 ): Promise<{ readonly positions: readonly PositionToken[]; readonly failures: readonly string[] }> {
-  const results = await Promise.all(parts.map(({ cluster, key }) => write(cluster, { key, state }, requester)));
+  const results = await Promise.all(parts.map(({ cluster, key }) => write(cluster, { key, ...change }, requester)));
   return {
     positions: results.flatMap((result) => (isProblem(result) ? [] : (result.position ?? []))),
     failures: results.flatMap((result) => (isProblem(result) ? [result.problem] : [])),

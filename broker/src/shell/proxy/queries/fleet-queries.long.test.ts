@@ -163,6 +163,8 @@ test('incidents of all clusters are one group, and one batch operation retries t
     items: [{ batchOperationKey, operationsTotalCount: 8 }],
     page: { totalItems: 1 },
   });
+  const actions = await call('/millrace/v1/search/actions', { filter: { valueType: 'BATCH_OPERATION' } });
+  expect(keysOf(actions, 'intent')).toEqual(['CREATE', 'CREATE']);
   const items = await call('/v2/batch-operation-items/search', { filter: { batchOperationKey } });
   expect(keysOf(items, 'batchOperationKey')).toEqual(instances.map(() => batchOperationKey));
   expect((await search({ filter: { batchOperationKey } })).page.totalItems).toBe(8);
@@ -235,6 +237,8 @@ test('without the home, a search fails and names it, unless a partial answer is 
   expect(await call(`/v2/process-definitions/${definitionKey}`)).toMatchObject({ processDefinitionKey: definitionKey, version: 1 });
   expect((await call(`/v2/process-definitions/${definitionKey}/xml`))['text']).toBe(model('order').content);
 
+  const orphans = await call('/v2/batch-operations/search', { filter: { operationType: 'RESOLVE_INCIDENT' } }, PARTIAL);
+  expect(orphans.items).toMatchObject([{ operationsTotalCount: 4 }]);
   const cancellation = { type: 'CANCEL_PROCESS_INSTANCE', instances: { processDefinitionId: 'order' } };
   expect(await call('/millrace/v1/batch-operations', cancellation)).toMatchObject({ status: 503 });
   const started = await call('/millrace/v1/batch-operations', cancellation, PARTIAL);

@@ -34,7 +34,7 @@ export async function writeBatchStep(
     return await writeBatch(context, 'CREATE', head, { actor });
   }
   if (!context.router.isDefinitionKey(key)) return wrong(`${key} is not the key of a batch operation of this cluster`);
-  if (isBatchControl(state)) return await changeBatchState(context, key, state, actor);
+  if (isBatchControl(state)) return await changeBatchState(context, key, state, request.endsStart ? undefined : actor);
   if (items.length === 0) return wrong('the request has no operation, no items and no state that can be set');
   const stray = items.find(({ place, itemKey }) => place < 0 || place >= BATCH_ITEMS_MAX || isProblem(context.router.ofKey(itemKey)));
   if (stray !== undefined) return wrong(`item ${stray.itemKey} is not of this cluster, or its place is not below ${BATCH_ITEMS_MAX}`);

@@ -51,7 +51,7 @@ const fleet: Shape<FleetJson> = object({
 
 function fleetJson({ list: message, reports, health, fromProxy }: ListClustersResponse): FleetJson {
   const known = message && listOfMessage(message);
-  const homeProblems = reports.flatMap(({ problems }) => problems);
+  const others = reports.flatMap(({ problems }) => problems);
   const clusters = (known?.clusters ?? []).map(({ id, addresses, site, weight, state, isForeign }) => {
     const isOwn = ({ clusterId }: { readonly clusterId: number }): boolean => clusterId === id;
     const [seen, report] = [health.find(isOwn), reports.find(isOwn)];
@@ -63,7 +63,10 @@ function fleetJson({ list: message, reports, health, fromProxy }: ListClustersRe
       state,
       foreign: isForeign,
       reachable: seen?.reachable ?? null,
-      problems: [seen?.problem ?? '', ...homeProblems.filter(isOwn).map((problem) => problem.text)].filter((problem) => problem !== ''),
+      problems:
+        seen?.reachable === false
+          ? [seen.problem]
+          : [...new Set([seen?.problem ?? '', ...others.filter(isOwn).map((problem) => problem.text)])].filter(Boolean),
       share: seen?.share ?? null,
       report: report === undefined ? null : reportJson(report, reports),
     };
@@ -113,7 +116,7 @@ const small: Shape<number> = {
 const NOTHING = object({});
 
 /** Describes a change that needs only the id. */
-function change(id: 'drainCluster' | 'activateCluster' | 'declareClusterLost' | 'forceHome', name: string, summary: string): Operation {
+function change(id: 'drainCluster' | 'activateCluster' | 'declareClusterLost', name: string, summary: string): Operation {
   return {
     id,
     method: 'POST',
@@ -135,6 +138,7 @@ const addition = object({
   foreignId: optional(small),
 });
 const weighting = object({ weight: small });
+const forcing = object({ alone: optional(flag) });
 const removal = object({ confirmEmpty: optional(flag) });
 
 export const fleetOperations: readonly Operation[] = [
@@ -190,5 +194,15 @@ export const fleetOperations: readonly Operation[] = [
     },
   },
   change('declareClusterLost', 'loss', 'Stops waiting for a cluster. Request, business and message ids that it holds can be used twice.'),
-  change('forceHome', 'forced-home', 'Makes a cluster the home while the present one is down. Deployments that it lacks are deleted.'),
+  {
+    id: 'forceHome',
+    method: 'POST',
+    path: '/clusters/{clusterId}/forced-home',
+    summary: 'Makes a cluster the home while the present one is down. Deployments that it lacks are deleted.',
+    body: forcing.schema,
+    run: async (request, bytes, context) => {
+      accepted(await fleetOf(context).forceHome({ clusterId: idOf(request), ...readBody(forcing, bytes) }, requesterOf(request)));
+      return {};
+    },
+  },
 ];
