@@ -280,10 +280,11 @@ test('one call acts on many instances, and says how far it is', async () => {
   const moved = await client.modifyProcessInstancesBatchOperation({ filter, moveInstructions: mappingInstructions });
   const batchOperationKey = String(moved.batchOperationKey);
   await client.suspendBatchOperation({ batchOperationKey });
-  await client.resumeBatchOperation({ batchOperationKey });
   await client.cancelBatchOperation({ batchOperationKey });
   expect(await client.getBatchOperation({ batchOperationKey }, soon)).toMatchObject({ state: 'CANCELED', operationsTotalCount: 1 });
   const cancelled = await client.cancelProcessInstancesBatchOperation({ filter });
+  await client.suspendBatchOperation({ batchOperationKey: String(cancelled.batchOperationKey) });
+  await client.resumeBatchOperation({ batchOperationKey: String(cancelled.batchOperationKey) });
   const done = { state: 'COMPLETED' as const, batchOperationKey: branded<never>(cancelled.batchOperationKey) };
   expect((await client.searchBatchOperations({ filter: done }, soon)).items).toMatchObject([
     { batchOperationType: 'CANCEL_PROCESS_INSTANCE', operationsCompletedCount: 1, operationsFailedCount: 0 },
