@@ -31,12 +31,12 @@ import { SuspensionChecker } from './checker.ts';
 import { MODEL } from './model.ts';
 
 /** Virtual times, in milliseconds: with faults, between two calls at most, of a lease, and of a round in the healed cluster. */
-const FAULTS_MS = 3_000;
-const STEP_MS_MAX = 60;
-const LEASE_MS = 1_000n;
-const ROUND_MS = 500;
+const FAULTS_MS = 1_500;
+const STEP_MS_MAX = 40;
+const LEASE_MS = 500n;
+const ROUND_MS = 250;
 /** More than the longest pause between two repeats of a request to another partition. */
-const ROUNDS_MAX = 90;
+const ROUNDS_MAX = 160;
 const PROCESSES = ['order', 'shipping'] as const;
 
 /** What a run has shown. */
@@ -102,7 +102,8 @@ class World {
       await this.#insist('the deployment', deployResource, gateway.DeployResourceRequest.fromPartial({ resources }));
       for (const endMs = scheduler.elapsedMs() + FAULTS_MS; scheduler.elapsedMs() < endMs; ) {
         const stepMs = 1 + this.#random.integer(STEP_MS_MAX);
-        this.#faults.draw(stepMs);
+        // The run is short, so faults come twice as often.
+        this.#faults.draw(2 * stepMs);
         this.#act();
         await scheduler.runFor(stepMs);
       }

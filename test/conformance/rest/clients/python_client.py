@@ -182,6 +182,36 @@ def people() -> None:
     call("activate_ad_hoc_sub_process_activities", {"elements": [{"elementId": "act"}]}, ad_hoc_sub_process_instance_key=element.element_instance_key)
 
 
+def control() -> None:
+    """Suspensions, lease tokens and priorities."""
+    key = create("child", {"order": "S-1"})
+    call("suspend_process_instance", {}, process_instance_key=key)
+    search("search_process_instances", {"processInstanceKey": key, "state": "SUSPENDED"})
+    call("resume_process_instance", {}, process_instance_key=key)
+    for name, before, after in (("suspend", "ACTIVE", "SUSPENDED"), ("resume", "SUSPENDED", "ACTIVE")):
+        search("search_process_instances", {"processInstanceKey": key, "state": before})
+        call(f"{name}_process_instances_batch_operation", {"filter": {"processInstanceKey": key}})
+        search("search_process_instances", {"processInstanceKey": key, "state": after})
+    waiting = search("search_jobs", {"processInstanceKey": key}).job_key
+    call("update_job", {"changeset": {"priority": 1_000}}, job_key=waiting)
+    activation = {"type": "work", "timeout": 60_000, "maxJobsToActivate": 50, "requestTimeout": 5_000, "withLease": True}
+
+    def leased():
+        return next(job for job in call("activate_jobs", activation).jobs if job.job_key == waiting)
+
+    first = leased()
+    assert first.priority == 1_000, f"the priority is {first.priority}"
+    call("fail_job", {"retries": 1, "jobLeaseToken": first.job_lease_token}, job_key=waiting)
+    second = leased()
+    try:
+        client.complete_job(job_key=waiting, data=read("complete_job", {"jobLeaseToken": first.job_lease_token}))
+    except Exception as error:  # noqa: BLE001 - the text says which refusal it is
+        assert "does not match" in str(error), error
+    else:
+        raise AssertionError("a stale lease token was accepted")
+    call("complete_job", {"jobLeaseToken": second.job_lease_token}, job_key=waiting)
+
+
 def definitions(deployed) -> None:
     definition = search("search_process_definitions", {"processDefinitionId": "child"}).process_definition_key
     for name in ("get_process_definition", "get_process_definition_xml"):
@@ -207,7 +237,7 @@ def definitions(deployed) -> None:
 
 cluster()
 deployed = deployments()
-for story in (instances, many, messages, people, lambda: definitions(deployed)):
+for story in (instances, many, messages, people, control, lambda: definitions(deployed)):
     try:
         story()
     except Exception as error:  # noqa: BLE001
