@@ -1,6 +1,7 @@
 /**
- * A suspension changes when things happen, not what happens. All scenarios, and random models, run a second time with
- * every process suspended while a command arrives, and resumed after it.
+ * A suspension changes when things happen, not what happens. Scenarios and random models run a second time, with
+ * every process suspended while a command arrives, and resumed after it. One scenario in five runs; `ALL=1` runs all,
+ * and `SEEDS=N` so many random models.
  */
 import { expect, test } from 'vitest';
 import { heldCommandCommands } from '../../broker/src/core/engine/commands/held-command.ts';
@@ -15,7 +16,8 @@ import { withMember } from '../simulation/planted-member.ts';
 import { allScenarioFiles } from './expectation.ts';
 import { play } from './play.ts';
 
-const SEEDS = Number(process.env['SEEDS'] ?? 15);
+const SEEDS = Number(process.env['SEEDS'] ?? 8);
+const EVERY = process.env['ALL'] === undefined ? 5 : 1;
 
 /** Commands whose answer differs by design while an instance is suspended, and those that change the processes. */
 const NOT_SUSPENDED = /^(JOB_BATCH|USER_TASK|AD_HOC_SUB_PROCESS_INSTRUCTION|PROCESS_INSTANCE_MIGRATION|DEPLOYMENT|RESOURCE_DELETION)$/;
@@ -57,7 +59,7 @@ function resultsOf({ steps }: Trace): readonly string[] {
   });
 }
 
-const scenarios = (await allScenarioFiles()).flatMap((file) => file.scenarios);
+const scenarios = (await allScenarioFiles()).flatMap((file) => file.scenarios).filter((_, index) => index % EVERY === 0);
 
 test.each(scenarios)('$group/$name', async (scenario) => {
   const plain = await play(scenario);

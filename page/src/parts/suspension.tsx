@@ -1,4 +1,5 @@
 /** Suspensions on the page: the button that suspends or resumes an instance, a process or a job type, and what is suspended. */
+import { distinctSuspensions } from '../../../broker/src/shell/read-model/distinct-suspensions.ts';
 import type { JSX } from 'preact';
 import { link } from '../address.ts';
 import { command, type Filter, type Item, ownCommand, search } from '../api.ts';
@@ -107,7 +108,7 @@ function addressOf({ kind, name, processInstanceKey }: Suspension): string {
 
 /** What is suspended. It shows nothing while nothing is. */
 export function SuspendedList(): JSX.Element | null {
-  const found = useSuspensions({}) ?? [];
+  const found = distinctSuspensions(useSuspensions({}) ?? []);
   if (found.length === 0) return null;
   return (
     <section>

@@ -144,7 +144,7 @@ and all known differences from Zeebe 8.6.0. "Zeebe since" is the first version o
 
 ## Gateway RPCs
 
-Service \`gateway_protocol.Gateway\`, with all methods and fields of Zeebe 8.9.
+Service \`gateway_protocol.Gateway\`, with all methods and fields of Zeebe 8.9, and the lease tokens and job priorities of 8.10.
 
 ${rpcTable()}
 

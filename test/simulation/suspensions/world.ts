@@ -31,8 +31,8 @@ import { SuspensionChecker } from './checker.ts';
 import { MODEL } from './model.ts';
 
 /** Virtual times, in milliseconds: with faults, between two calls at most, of a lease, and of a round in the healed cluster. */
-const FAULTS_MS = 1_500;
-const STEP_MS_MAX = 40;
+const FAULTS_MS = 1_000;
+const STEP_MS_MAX = 30;
 const LEASE_MS = 500n;
 const ROUND_MS = 250;
 /** More than the longest pause between two repeats of a request to another partition. */
@@ -102,8 +102,8 @@ class World {
       await this.#insist('the deployment', deployResource, gateway.DeployResourceRequest.fromPartial({ resources }));
       for (const endMs = scheduler.elapsedMs() + FAULTS_MS; scheduler.elapsedMs() < endMs; ) {
         const stepMs = 1 + this.#random.integer(STEP_MS_MAX);
-        // The run is short, so faults come twice as often.
-        this.#faults.draw(2 * stepMs);
+        // The run is short, so faults come more often.
+        this.#faults.draw(3 * stepMs);
         this.#act();
         await scheduler.runFor(stepMs);
       }

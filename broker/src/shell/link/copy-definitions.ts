@@ -36,6 +36,7 @@ export async function copyDefinitions(state: State, cluster: MemberCluster, isBe
       homeId,
       revision,
       isBehind,
+      suspensions: next === undefined && isBehind ? state.suspensions.named().map((row) => row.value) : [],
       digest: next === undefined ? digest : '',
     });
     const known = await cluster.submit({ valueType: 'FLEET_COPY', intent: 'APPLY', key: -1, value });

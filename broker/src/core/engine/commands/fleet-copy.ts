@@ -2,6 +2,7 @@
  * Processor of FLEET_COPY: the deployment partition takes over the definitions of the home, with their keys. A step may
  * come late or twice. The digest of the last one shows whether the result is right; if not, the home compares again.
  */
+import { adoptSuspensions } from './suspension.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { storeDeployment } from '../deployment/store-deployment.ts';
@@ -28,6 +29,7 @@ function apply(p: Processing, { value: step }: RecordOf<'FLEET_COPY'>): Rejectio
   const tenantId = tenantOfResource(p.state, step.deletedKey);
   if (tenantId !== undefined && isStored(p.state, step.deletedKey)) deleteEverywhere(p, { resourceKey: step.deletedKey, tenantId });
   const isWhole = step.digest !== '' && step.digest === definitionsDigest(p.state);
+  if (isWhole && step.isBehind) adoptSuspensions(p, step.suspensions);
   const next = {
     knownRevision: step.revision,
     revision: isWhole ? step.revision : known.revision,

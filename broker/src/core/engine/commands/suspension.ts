@@ -1,4 +1,6 @@
 /** Processors that suspend and resume: INSTANCE_SUSPENSION for one instance, SUSPENSION for a process or a job type. */
+import { definitionsChanged } from '../fleet/definitions.ts';
+import { isHome } from '../fleet/membership.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
@@ -69,10 +71,26 @@ function decide(p: Processing, command: RecordOf<'SUSPENSION'>): Rejection | und
   }
   if (suspends && suspensions.named().length >= NAMED_SUSPENSIONS_MAX)
     return rejection('INVALID_STATE', `Expected at most ${NAMED_SUSPENSIONS_MAX} suspended processes and job types: resume some first`);
-  const event = apply(p, suspends, p.nextKey(), value);
-  distribute(p, 'SUSPENSION', suspends ? 'SUSPEND' : 'RESUME', event.key, value);
+  const event = applyEverywhere(p, suspends, value);
+  // The new revision brings the change to a cluster of the fleet that cannot be reached now.
+  if (isHome(p)) definitionsChanged(p);
   answerWhenDistributed(p, event);
   return undefined;
+}
+
+function applyEverywhere(p: Processing, suspends: boolean, value: Value<'SUSPENSION'>): RecordOf<'SUSPENSION'> {
+  const event = apply(p, suspends, p.nextKey(), value);
+  distribute(p, 'SUSPENSION', suspends ? 'SUSPEND' : 'RESUME', event.key, value);
+  return event;
+}
+
+/** A cluster that joins a fleet, or returns to it, takes over the suspended processes and job types of the home. */
+export function adoptSuspensions(p: Processing, ofHome: readonly Value<'SUSPENSION'>[]): void {
+  const { suspensions } = p.state;
+  const wanted = new Set(ofHome.map(suspensionId));
+  for (const { value } of suspensions.named())
+    if (!wanted.has(suspensionId(value))) applyEverywhere(p, false, { ...value, reason: '', actor: '' });
+  for (const value of ofHome) if (!suspensions.table.has(suspensionId(value))) applyEverywhere(p, true, value);
 }
 
 function apply(p: Processing, suspends: boolean, key: number, value: Value<'SUSPENSION'>): RecordOf<'SUSPENSION'> {

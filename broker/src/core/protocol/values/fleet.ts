@@ -1,4 +1,5 @@
 /** Records of a cluster in a fleet: the list of clusters, and the definitions that the home sends. */
+import { suspensionFields } from './suspension.ts';
 import { bytes, definitionKey, flag, int, list, shape, text, word } from '../field.ts';
 import { valueType } from '../value-type.ts';
 
@@ -111,5 +112,7 @@ export const fleetCopy = valueType({
     deletedKey: definitionKey(),
     digest: text(),
     isBehind: flag(),
+    /** Of the last step for a cluster that is behind: the processes and job types that the home has suspended. */
+    suspensions: list(shape(suspensionFields)),
   },
 });

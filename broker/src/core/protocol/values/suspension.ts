@@ -12,7 +12,7 @@ export const SUSPENSION_REASON_MAX = 1_000;
 const intents = { SUSPEND: 0, SUSPENDED: 1, RESUME: 2, RESUMED: 3 } as const;
 
 /** `name`: the id of a process, or a job type. `actor`: who gave the command; empty if that is not known. */
-const fields = {
+export const suspensionFields = {
   kind: word(SUSPENSION_KINDS, 'PROCESS_INSTANCE'),
   processInstanceKey: key(),
   name: text(),
@@ -22,10 +22,10 @@ const fields = {
 };
 
 /** INSTANCE_SUSPENSION: of one process instance and all that it has called. The key is that of the instance. */
-export const instanceSuspension = valueType({ number: 236, level: 2, intents, fields });
+export const instanceSuspension = valueType({ number: 236, level: 2, intents, fields: suspensionFields });
 
 /** SUSPENSION: of a process with all its versions, or of a job type. The deployment partition distributes it. */
-export const suspension = valueType({ number: 237, level: 2, keyOwner: 'deployment', intents, fields });
+export const suspension = valueType({ number: 237, level: 2, keyOwner: 'deployment', intents, fields: suspensionFields });
 
 /**
  * What is held: the activation of a JOB, the OUTCOME that a worker reported, a TIMER that is due, an EVENT (message or

@@ -1,0 +1,61 @@
+/** Suspensions and lease tokens through a proxy, with clusters that return or join meanwhile. */
+import { credentials } from '@grpc/grpc-js';
+import { AddClusterRequest, FleetClient } from '@millrace/proto/v1/fleet';
+import { createClient } from '@millrace/client';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { between, file, serviceTask } from '../core/model/testing/bpmn-xml.ts';
+import type { Broker } from './broker.ts';
+import { LocalFleet } from './local-fleet.suite.ts';
+
+const WAIT = { timeout: 60_000, interval: 100 };
+const timeout = 180_000;
+let fleet: LocalFleet;
+
+beforeAll(async () => {
+  fleet = await LocalFleet.start(2);
+  const client = createClient({ address: fleet.proxy.gatewayAddress, env: {} });
+  await client.deploy([{ name: 'process.bpmn', content: file(between('work', serviceTask('work'))) }]);
+  await client.close();
+}, timeout);
+afterAll(() => fleet.stop());
+
+function clientOf({ gatewayAddress }: Pick<Broker, 'gatewayAddress'>): ReturnType<typeof createClient> {
+  const client = createClient({ address: gatewayAddress, env: {} });
+  onTestFinished(() => client.close());
+  return client;
+}
+
+async function expectSuspended(member: Pick<Broker, 'gatewayAddress'> | undefined, names: readonly string[]): Promise<void> {
+  const client = clientOf(member ?? { gatewayAddress: '' });
+  await vi.waitFor(async () => expect((await client.listSuspensions()).suspensions.map(({ name }) => name).toSorted()).toEqual(names), WAIT);
+}
+
+function rest(path: string, body: object, method = 'POST'): Promise<Response> {
+  return fetch(`http://${fleet.proxy.restAddress}${path}`, { method, body: JSON.stringify(body) });
+}
+
+test('a job gets a lease token through the proxy, and needs it', { timeout }, async () => {
+  await clientOf(fleet.proxy).createInstance({ processId: 'process' });
+  const activation = { type: 'work', timeout: 60_000, maxJobsToActivate: 1, requestTimeout: WAIT.timeout, withLease: true };
+  const { jobs } = (await (await rest('/v2/jobs/activation', activation)).json()) as { readonly jobs: readonly Record<string, string>[] };
+  const { jobKey, jobLeaseToken } = jobs[0] ?? {};
+  expect((await rest(`/v2/jobs/${jobKey}`, { changeset: { priority: 3 }, jobLeaseToken }, 'PATCH')).status).toBe(204);
+  expect((await rest(`/v2/jobs/${jobKey}/completion`, {})).status).toBe(409);
+  expect((await rest(`/v2/jobs/${jobKey}/completion`, { jobLeaseToken })).status).toBe(204);
+});
+
+test('a process is suspended in all clusters, also in one that returns or joins', { timeout }, async () => {
+  const client = clientOf(fleet.proxy);
+  await client.suspend({ processId: 'process' });
+  for (const member of [...fleet.brokers, fleet.proxy]) await expectSuspended(member, ['process']);
+  await fleet.brokers[1]?.stop();
+  await clientOf(fleet.brokers[0] ?? fleet.proxy).suspend({ jobType: 'work' });
+  await expectSuspended(await fleet.startCluster(1), ['process', 'work']);
+  const added = await fleet.addCluster();
+  const operator = new FleetClient(fleet.proxy.gatewayAddress, credentials.createInsecure());
+  onTestFinished(() => operator.close());
+  const request = AddClusterRequest.fromPartial({ cluster: { addresses: [added.gatewayAddress] } });
+  expect(await new Promise((resolve) => operator.addCluster(request, resolve))).toBeNull();
+  await expectSuspended(added, ['process', 'work']);
+  await vi.waitFor(() => client.resume({ processId: 'process' }).then(() => expectSuspended(added, ['work'])), WAIT);
+});
