@@ -1,7 +1,7 @@
 /** Suspensions and lease tokens through a proxy, with clusters that return or join meanwhile. */
 import { credentials } from '@grpc/grpc-js';
-import { AddClusterRequest, FleetClient } from '@millrace/proto/v1/fleet';
 import { createClient } from '@millrace/client';
+import { AddClusterRequest, FleetClient } from '@millrace/proto/v1/fleet';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { between, file, serviceTask } from '../core/model/testing/bpmn-xml.ts';
 import type { Broker } from './broker.ts';
@@ -27,7 +27,10 @@ function clientOf({ gatewayAddress }: Pick<Broker, 'gatewayAddress'>): ReturnTyp
 
 async function expectSuspended(member: Pick<Broker, 'gatewayAddress'> | undefined, names: readonly string[]): Promise<void> {
   const client = clientOf(member ?? { gatewayAddress: '' });
-  await vi.waitFor(async () => expect((await client.listSuspensions()).suspensions.map(({ name }) => name).toSorted()).toEqual(names), WAIT);
+  await vi.waitFor(
+    async () => expect((await client.listSuspensions()).suspensions.map(({ name }) => name).toSorted()).toEqual(names),
+    WAIT,
+  );
 }
 
 function rest(path: string, body: object, method = 'POST'): Promise<Response> {

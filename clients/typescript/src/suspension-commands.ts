@@ -42,7 +42,7 @@ export interface ListSuspensionsRequest {
   readonly after?: readonly PositionToken[] | undefined;
 }
 
-/** One suspension. */
+/** What was suspended, when, by whom and why. */
 export interface Suspension {
   readonly kind: 'instance' | 'process' | 'jobType';
   /** The job type, or the id of the process, also of an instance. */

@@ -1,8 +1,9 @@
 /** Lists suspensions from the history. */
-import { distinctSuspensions } from '../read-model/distinct-suspensions.ts';
+
 import { type ListSuspensionsRequest, type ListSuspensionsResponse, type Suspension, SuspensionKind } from '@millrace/proto/v1/suspensions';
 import { isProblem } from '../../core/protocol/problem.ts';
 import type { Item } from '../read-model/collections.ts';
+import { distinctSuspensions } from '../read-model/distinct-suspensions.ts';
 import type { QuestionProblem } from '../read-model/questions.ts';
 import type { ServiceContext } from './gateway-context.ts';
 import { NO_HISTORY, refusalOfQuery } from './queries.ts';
@@ -29,7 +30,10 @@ export async function listSuspensions(
   const search = { filter, sort: [{ field: 'startDate', order: 'DESC' }], page: { limit: limit || LIMIT_DEFAULT } } as const;
   const page = await readModel.search('suspensions', search, { after, visible: caller?.visible });
   if (isProblem<QuestionProblem>(page)) return refusalOfQuery(page);
-  return { suspensions: distinctSuspensions(page.items).map(toWire), hasMore: page.hasMoreTotalItems || page.totalItems > page.items.length };
+  return {
+    suspensions: distinctSuspensions(page.items).map(toWire),
+    hasMore: page.hasMoreTotalItems || page.totalItems > page.items.length,
+  };
 }
 
 function toWire(item: Item<'suspensions'>): Suspension {

@@ -2,7 +2,7 @@
  * Processor of FLEET_COPY: the deployment partition takes over the definitions of the home, with their keys. A step may
  * come late or twice. The digest of the last one shows whether the result is right; if not, the home compares again.
  */
-import { adoptSuspensions } from './suspension.ts';
+
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { storeDeployment } from '../deployment/store-deployment.ts';
@@ -13,6 +13,7 @@ import { answerWhenDistributed, decode, distribute } from '../lifecycle/distribu
 import type { Processing, Processors } from '../processing.ts';
 import { tenantOfResource } from '../target-tenant.ts';
 import { deleteEverywhere } from './resource-deletion.ts';
+import { adoptSuspensions } from './suspension.ts';
 
 type Deployment = Value<'DEPLOYMENT'>;
 

@@ -1,9 +1,10 @@
 /** Processors that suspend and resume: INSTANCE_SUSPENSION for one instance, SUSPENSION for a process or a job type. */
-import { definitionsChanged } from '../fleet/definitions.ts';
-import { isHome } from '../fleet/membership.ts';
+
 import { wireKey } from '../../protocol/key.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
+import { definitionsChanged } from '../fleet/definitions.ts';
+import { isHome } from '../fleet/membership.ts';
 import { acknowledge, answerWhenDistributed, distribute, distributeAfter, isProcessedDistribution } from '../lifecycle/distribution.ts';
 import type { Processing, Processors } from '../processing.ts';
 import type { ElementInstanceRow } from '../state/element-instances.ts';

@@ -18,7 +18,6 @@ export interface HeldRow {
   readonly value: Value<'HELD_COMMAND'>;
 }
 
-/** The id of the suspension of an instance. */
 export function instanceSuspensionId(processInstanceKey: number): string {
   return String(processInstanceKey);
 }

@@ -1,7 +1,8 @@
 /** Records of a cluster in a fleet: the list of clusters, and the definitions that the home sends. */
-import { suspensionFields } from './suspension.ts';
+
 import { bytes, definitionKey, flag, int, list, shape, text, word } from '../field.ts';
 import { valueType } from '../value-type.ts';
+import { suspensionFields } from './suspension.ts';
 
 /** The feature level from which a cluster can be a member of a fleet. */
 export const FLEET_LEVEL = 2;
