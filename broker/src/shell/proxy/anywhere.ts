@@ -24,8 +24,8 @@ export function sendAnywhere<Request, Response>(
     if (isListNew) return answered(refusal(), undefined);
     isListNew = true;
     void clusters.refresh().then(() => {
-      const next = options.isOver === true ? undefined : clusters.pick(tried, mayBeForeign);
-      return next === undefined ? answered(refusal(), undefined) : send(next, tried);
+      const other = options.isOver === true ? undefined : clusters.pick(tried, mayBeForeign);
+      return other === undefined ? answered(refusal(), undefined) : send(other, tried);
     });
   };
   const send = (cluster: ProxiedCluster, tried: readonly ProxiedCluster[]): void =>

@@ -188,7 +188,9 @@ test('without a cluster, the refusal names each one and its reason', async () =>
   const fleet = await started([{}, { state: 'draining' }]);
   fleet.cluster(0).kill();
   await fleet.scheduler.runFor(20);
-  expect(await fleet.create()).toMatchObject({
+  const refused = fleet.create();
+  await fleet.scheduler.runFor(20);
+  expect(await refused).toMatchObject({
     problem: 'no cluster takes new work (cluster 0: connection refused; cluster 1: it is draining)',
   });
 });
