@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -125,6 +126,19 @@ var tooLarge = regexp.MustCompile(`(?i)larger than max|exceeds maximum|message (
 // IsTooLarge reports whether a call failed because of the size of its message.
 func (e *Error) IsTooLarge() bool {
 	return e.Code == ResourceExhausted && tooLarge.MatchString(e.Reason)
+}
+
+var retryAfter = regexp.MustCompile(`retry after (\d{1,9}) ms`)
+
+// RetryAfter returns how long a caller that has exceeded its commands a second must wait. It is 0
+// for all other errors.
+func (e *Error) RetryAfter() time.Duration {
+	found := retryAfter.FindStringSubmatch(e.Reason)
+	if e.Code != ResourceExhausted || found == nil {
+		return 0
+	}
+	wait, _ := time.ParseDuration(found[1] + "ms") // The pattern allows only digits.
+	return wait
 }
 
 // errorFrom makes an Error of what a gRPC call returned.

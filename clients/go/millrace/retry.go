@@ -15,7 +15,8 @@ import (
 // once.
 type Retry struct {
 	// Attempts is the number of attempts at most, the first one included. Those that reached no
-	// gateway do not count. Default: 7.
+	// gateway do not count, nor do refusals that name a time to wait. 1 switches retries off.
+	// Default: 7.
 	Attempts int
 	// BackoffMin bounds the first wait. The bound doubles with each attempt. Default: 100 ms.
 	BackoffMin time.Duration
@@ -45,6 +46,7 @@ func (r Retry) withDefaults() Retry {
 func withRetries(ctx context.Context, policy callPolicy, isRepeatable bool, attempt func(context.Context) *Error) error {
 	endsAt := time.Now().Add(policy.retry.Budget)
 	maybeWritten := false
+	counted := 0
 	for attempts := 1; ; attempts++ {
 		limited, cancel := context.WithTimeout(ctx, policy.timeout)
 		failure := attempt(limited)
@@ -56,12 +58,16 @@ func withRetries(ctx context.Context, policy callPolicy, isRepeatable bool, atte
 		isWaitOver := policy.isAwaited && failure.Code == DeadlineExceeded
 		failure.Retryable = failure.Retryable && (failure.Unsent || failure.Code == ResourceExhausted || (isRepeatable && !isWaitOver))
 		failure.MaybeWritten = maybeWritten
+		pause := failure.RetryAfter()
+		if pause == 0 || policy.retry.Attempts == 1 {
+			counted++
+		}
 		// An attempt waits for a connection. When its time was not enough for one, the caller decides.
-		if !failure.Retryable || failure.Unsent || attempts >= policy.retry.Attempts || ctx.Err() != nil {
+		if !failure.Retryable || failure.Unsent || counted >= policy.retry.Attempts || ctx.Err() != nil {
 			return failure
 		}
 		maybeWritten = maybeWritten || failure.Code != ResourceExhausted
-		wait := rand.N(min(policy.retry.BackoffMax, policy.retry.BackoffMin<<min(attempts-1, 20)))
+		wait := pause + rand.N(min(policy.retry.BackoffMax, policy.retry.BackoffMin<<min(attempts-1, 20)))
 		if time.Now().Add(wait).After(endsAt) {
 			return failure
 		}

@@ -56,3 +56,26 @@ async def test_a_task_that_is_cancelled_stays_cancelled(silent: str) -> None:
         call.cancel()
         with pytest.raises(asyncio.CancelledError):
             await call
+
+
+async def test_the_time_that_a_gateway_names_is_obeyed() -> None:
+    waits = [1, 61_000]
+
+    async def refuse(_: object, context: grpc.aio.ServicerContext[object, bytes]) -> None:
+        await context.abort(grpc.StatusCode.RESOURCE_EXHAUSTED, f"retry after {waits.pop(0)} ms")
+
+    class Handlers(grpc.GenericRpcHandler):
+        def service(self, _: object) -> grpc.RpcMethodHandler[object, bytes]:
+            return grpc.unary_unary_rpc_method_handler(refuse)
+
+    server = grpc.aio.server(handlers=[Handlers()])
+    port = server.add_insecure_port("127.0.0.1:0")
+    await server.start()
+    try:
+        async with Client(f"127.0.0.1:{port}") as client:
+            with pytest.raises(MillraceError) as error:
+                await client.cancel_instance(7)
+    finally:
+        await server.stop(0)
+    # The second wait would exceed the budget, so no third attempt is made.
+    assert (error.value.retry_after, error.value.retryable) == (61, True)

@@ -2,6 +2,7 @@
 
 use std::error::Error as StdError;
 use std::fmt;
+use std::time::Duration;
 
 use tonic::{Code, ConnectError, Status};
 
@@ -46,6 +47,13 @@ impl Error {
     /// The call never left, because no gateway was reached.
     pub fn is_unsent(&self) -> bool {
         self.unsent
+    }
+
+    /// How long a caller that has exceeded its commands a second must wait.
+    pub fn retry_after(&self) -> Option<Duration> {
+        let (millis, _) = self.message.rsplit_once("retry after ")?.1.split_once(" ms")?;
+        let millis: u32 = millis.parse().ok()?;
+        (self.code == Code::ResourceExhausted).then(|| Duration::from_millis(millis.into()))
     }
 
     /// The text of the gateway or of a library.

@@ -37,6 +37,8 @@ export interface ErrorDetails {
    * `connectTimeout`, as when a broker stands still or a firewall drops the packets. Undefined for all other errors.
    */
   readonly connect?: 'failed' | 'timedOut' | undefined;
+  /** The caller or its tenant has exceeded its commands a second, and may try again after so many ms. */
+  readonly retryAfterMs?: number | undefined;
 }
 
 /** Codes by the number of their gRPC status. */
@@ -56,6 +58,9 @@ const TOO_LARGE = /message (?:larger than max|exceeds maximum size)|refused for 
  * after the gateway has stopped.
  */
 const NOT_SENT = /^(?:No connection established|Name resolution failed)/;
+
+/** How a gateway names the time to wait. Only the text reaches the items of a batch, and passes all proxies. */
+const RETRY_AFTER = /retry after (\d{1,9}) ms/;
 
 /** The name of a gRPC status number; UNKNOWN when there is none. */
 export function codeOf(number: number): ErrorCode {
@@ -88,7 +93,8 @@ export class MillraceError extends Error {
     super(message, 'cause' in settings ? { cause: settings.cause } : undefined);
     this.code = code;
     this.retryable = settings.retryable ?? false;
-    this.details = settings.details ?? {};
+    const retryAfter = code === 'RESOURCE_EXHAUSTED' ? RETRY_AFTER.exec(message) : null;
+    this.details = retryAfter === null ? (settings.details ?? {}) : { ...settings.details, retryAfterMs: Number(retryAfter[1]) };
   }
 
   /** Whether a value is an error of this class, from any copy of the package. */

@@ -13,7 +13,7 @@ import type { TlsOptions } from './tls.ts';
 export interface RetryOptions {
   /**
    * Attempts at most, the first one included. 1 switches retries off. Default: 7, which takes about
-   * 3 s.
+   * 3 s. Refusals that name a time to wait do not count: only `budget` ends them.
    */
   readonly attemptsMax?: number | undefined;
   /**

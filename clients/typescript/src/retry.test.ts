@@ -32,6 +32,15 @@ describe('retry', () => {
     expect(attempt).toHaveBeenCalledOnce();
   });
 
+  it('waits as long as a gateway says, however often, unless that exceeds the budget', async () => {
+    const waits = [900, 900, 900, 61_000];
+    const attempt = (): Promise<never> => Promise.reject(new MillraceError('RESOURCE_EXHAUSTED', `retry after ${waits.shift()} ms`));
+    const pause = vi.fn<(spanMs: number) => Promise<void>>(async () => {});
+    const limits = { policy: retryPolicy({ attemptsMax: 2, backoffMax: 1 }), deadlineMs: 50, idempotent: false, pause };
+    await expect(callWithRetries(attempt, limits)).rejects.toMatchObject({ retryable: true, details: { retryAfterMs: 61_000 } });
+    expect(pause.mock.calls).toEqual([[901], [901], [901]]);
+  });
+
   it('waits a random part of a bound that doubles up to its limit', () => {
     const policy = retryPolicy(undefined);
     expect([1, 2, 3, 6, 7, 50].map((attempt) => backoffMs(policy, attempt, () => 1))).toEqual([100, 200, 400, 3_200, 5_000, 5_000]);

@@ -106,16 +106,18 @@ export async function callWithRetries<A>(attempt: () => Promise<A>, limits: Retr
       const retryable = mayRetry(error, idempotent && !isWaitOver);
       // DEADLINE_EXCEEDED: the attempt ended while it waited for the connection.
       const isUnsent = (error.code === 'UNAVAILABLE' || error.code === 'DEADLINE_EXCEEDED') && error.details.notWritten === true;
-      if (!isUnsent) sent += 1;
+      // A caller who is told to slow down goes on until its budget is spent.
+      const { retryAfterMs = 0 } = error.details;
+      if (!isUnsent && retryAfterMs === 0) sent += 1;
       const budgetMs = isUnsent ? (policy.unsentBudgetMs ?? deadlineMs) : policy.budgetMs;
       const leftMs = startedAtMs + budgetMs - Date.now();
-      if (!retryable || policy.attemptsMax === 1 || sent >= policy.attemptsMax || leftMs <= 0) {
+      if (!retryable || policy.attemptsMax === 1 || sent >= policy.attemptsMax || leftMs <= retryAfterMs) {
         const details = attempts === 1 ? {} : { attempts, ...(maybeWritten ? { maybeWritten } : {}) };
         throw withRetryable(error, retryable, details);
       }
       maybeWritten ||= error.code !== 'RESOURCE_EXHAUSTED' && error.details.notWritten !== true;
       const longestMs = isUnsent ? Math.min(leftMs, UNSENT_BACKOFF_MAX_MS) : leftMs;
-      await pause(Math.min(backoffMs(policy, attempts, Math.random), longestMs));
+      await pause(Math.min(retryAfterMs + backoffMs(policy, attempts, Math.random), longestMs));
     }
   }
 }

@@ -23,7 +23,9 @@ export class LimitChecker {
     const { valueType, intent } = record;
     if (valueType === 'JOB_LIMIT') this.#limits.set(partitionId, intent === 'REMOVED' ? undefined : record.value);
     else if (valueType === 'JOB_BATCH') for (const job of jobs) this.#start(job);
-    else if (valueType === 'JOB' && intent !== 'CREATED') {
+    else if (valueType === 'HELD_COMMAND' && intent === 'HELD' && record.value.kind === 'OUTCOME')
+      this.#running.delete(nameOf(partitionId, record.value.targetKey));
+    else if (valueType === 'JOB' && intent !== 'CREATED' && intent !== 'PRIORITY_UPDATED') {
       const name = nameOf(partitionId, record.key);
       if (intent === 'YIELDED') this.#starts.delete(this.#running.get(name) as SimJob);
       this.#running.delete(name);

@@ -2,7 +2,7 @@
 import { JobLanes } from '../../../broker/src/core/engine/state/job-lanes.ts';
 import { PermitLinks } from '../../../broker/src/core/engine/state/permit-links.ts';
 import { PermitPools } from '../../../broker/src/core/engine/state/permit-pools.ts';
-import type { Holding, Pool } from '../../../broker/src/core/protocol/values/job-limit.ts';
+import type { Pool } from '../../../broker/src/core/protocol/values/job-limit.ts';
 import { type PlantedMember, withMember } from '../planted-member.ts';
 import { type LimitsOutcome, runSeed } from './world.ts';
 
@@ -14,14 +14,13 @@ export interface PlantedLimitBug {
 }
 
 const { put } = PermitPools.prototype;
-const { putHolding } = JobLanes.prototype;
 
 function forgetArrival(this: PermitPools, pool: Pool, nowMs: number): void {
   put.call(this, { ...pool, arrivalUs: 0 }, nowMs);
 }
 
-function keepSlots(this: JobLanes, holding: Holding): void {
-  putHolding.call(this, { ...holding, slots: Math.max(holding.slots, this.holdings.get(holding.bucket)?.slots ?? 0) });
+function forgetHolders(this: PermitPools, pool: Pool, nowMs: number): void {
+  put.call(this, { ...pool, shares: pool.shares.filter(({ wanted }) => wanted > 0) }, nowMs);
 }
 
 const { sent } = PermitLinks.prototype;
@@ -32,9 +31,9 @@ function repeatNothing(this: PermitLinks, partitionId: number, _notes: unknown, 
 
 export const plantedBugs: readonly PlantedLimitBug[] = [
   {
-    name: 'a partition goes on using slots that it gave back',
+    name: 'the lender forgets the slots of a partition that wants no more',
     breaks: /^concurrency/,
-    member: [JobLanes.prototype, 'putHolding', { value: keepSlots }],
+    member: [PermitPools.prototype, 'put', { value: forgetHolders }],
   },
   {
     name: 'jobs that ran before a limit do not count',
@@ -50,6 +49,6 @@ export const plantedBugs: readonly PlantedLimitBug[] = [
 ];
 
 export async function runPlanted({ member, breaks }: PlantedLimitBug, seed: number): Promise<LimitsOutcome> {
-  const outcome = await withMember(member, async () => runSeed(seed));
+  const outcome = await withMember(member, async () => runSeed(seed, false));
   return breaks.test(outcome.failure) ? outcome : { ...outcome, failure: '' };
 }

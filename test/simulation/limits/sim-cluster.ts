@@ -11,7 +11,7 @@ import { SimPartition } from './sim-partition.ts';
 export const JOB_TYPE = 'work';
 export const LEASE_MS = 3_000;
 /** More commands in one run mean that something goes round in circles. */
-const COMMANDS_MAX = 40_000;
+const COMMANDS_MAX = 15_000;
 
 const definitions = [tag('zeebe:taskDefinition', { type: JOB_TYPE }), tag('zeebe:jobPriorityDefinition', { priority: '=priority' })];
 const MODEL = new TextEncoder().encode(file(between('work', tag('bpmn:serviceTask', { id: 'work' }, extended(...definitions)))));

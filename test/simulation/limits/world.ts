@@ -4,7 +4,7 @@ import type { AnyCommand } from '../../../broker/src/core/protocol/record.ts';
 import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
 import { failureOf } from '../broken-promise.ts';
 import { LimitChecker } from './checker.ts';
-import { commandOf, SimCluster, type SimJob } from './sim-cluster.ts';
+import { commandOf, JOB_TYPE, SimCluster, type SimJob } from './sim-cluster.ts';
 
 /** Virtual times, in milliseconds. */
 const FAULTS_MS = 6_000;
@@ -52,7 +52,7 @@ class World {
   readonly #slots: number;
   #hasFaults = false;
 
-  constructor(seed: number) {
+  constructor(seed: number, hasTwins: boolean) {
     const random = createSeededRandom(seed);
     const [commitMs, lossShare, workMs] = [pick(random, 2, 10, 10, 400), pick(random, 0, 0.05, 0.3), pick(random, 5, 100, 600)];
     const delay = (): number => 1 + random.integer(this.#hasFaults && random.fraction() < lossShare ? 1_500 : 3);
@@ -62,7 +62,7 @@ class World {
     this.cluster = new SimCluster({
       partitionCount: pick(random, 1, 2, 3, 3, 4),
       tenantIds: this.#tenantIds,
-      hasTwins: true,
+      hasTwins,
       commitMs: () => 1 + random.integer(this.#hasFaults ? commitMs : 5),
       deliveries: () => (this.#hasFaults && random.fraction() < lossShare ? pick(random, [], [delay(), delay()]) : [delay()]),
       work: (job) => [random.integer(workMs), drawOutcome(random, job)],
@@ -105,6 +105,8 @@ class World {
     often(1, () => this.#change(drawLimit(random)), 1_000);
     often(pick(random, 0, 1, 4), () => this.#change(random.integer(4) === 0 ? undefined : drawLimit(random)));
     often(pick(random, 0, 6), () => this.#restart(anyPartition()));
+    often(pick(random, 0, 20), () => this.#changePriority(anyPartition()));
+    often(pick(random, 0, 0, 2), () => this.#suspendBriefly(pick(random, 'PROCESS', 'JOB_TYPE')));
     often(12, () => cluster.partitions[anyPartition() - 1]?.pageOut());
     often(pick(random, 0, 0, 1), () => {
       this.#tell('a partition is added');
@@ -119,6 +121,19 @@ class World {
     else this.cluster.setLimit(limit);
   }
 
+  #changePriority(partitionId: number): void {
+    const keys = [...(this.cluster.partitions[partitionId - 1]?.state.jobs.table.entries() ?? [])].map(([key]) => key);
+    const key = pick(this.#random, -1, ...keys.sort((a, b) => a - b));
+    this.cluster.submit(partitionId, commandOf('JOB', 'UPDATE', key, { changedAttributes: ['priority'], priority: this.#random.integer(3) }));
+  }
+
+  #suspendBriefly(kind: 'PROCESS' | 'JOB_TYPE'): void {
+    const value = { kind, name: kind === 'PROCESS' ? 'process' : JOB_TYPE };
+    this.#tell(`${value.name} is suspended`);
+    this.cluster.submit(1, commandOf('SUSPENSION', 'SUSPEND', -1, value));
+    this.cluster.after(this.#random.integer(3_000), () => this.cluster.submit(1, commandOf('SUSPENSION', 'RESUME', -1, value)));
+  }
+
   #restart(partitionId: number): void {
     this.restarts++;
     this.#tell(`partition ${partitionId} gets another leader`);
@@ -130,8 +145,9 @@ class World {
   }
 }
 
-export function runSeed(seed: number): LimitsOutcome {
-  const world = new World(seed);
+/** Without twins, a seed has the same story in half of the time. */
+export function runSeed(seed: number, hasTwins = true): LimitsOutcome {
+  const world = new World(seed, hasTwins);
   const { cluster, story } = world;
   const startMs = cluster.nowMs;
   let failure = '';

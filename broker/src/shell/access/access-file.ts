@@ -1,5 +1,6 @@
 /** Reads the file of `--access`: who may connect, and what they may do. */
 
+import type { RateRule } from '../service/authorization/command-rates.ts';
 import { dirname, resolve } from 'node:path';
 import { readTextFile, readYamlFile } from '../platform/text-file.ts';
 import type { AccessRule } from '../service/authorization/caller.ts';
@@ -48,6 +49,8 @@ export interface AccessSettings {
   /** Whether a scrape without credentials gets the metrics of processes. Undefined: unless tenants or rules keep callers apart. */
   readonly publicMetrics?: boolean | undefined;
   readonly rules: readonly AccessRule[];
+  /** Commands a second for callers and tenants. Undefined: any number. */
+  readonly rates?: readonly RateRule[] | undefined;
 }
 
 /** Permissions that a rule cannot limit to processes: jobs and files of all processes come together. */
@@ -72,12 +75,13 @@ export function readAccessFile(path: string): AccessSettings {
     throw fault(error instanceof Error ? error.message : String(error));
   }
   try {
-    const { users, tokens, signIn, publicMetrics, rules } = members(content, 'the file', [
+    const { users, tokens, signIn, publicMetrics, rules, rates } = members(content, 'the file', [
       'users',
       'tokens',
       'signIn',
       'publicMetrics',
       'rules',
+      'rates',
     ]);
     if (signIn !== undefined && tokens === undefined) throw new Error("'signIn' needs 'tokens', which names the issuer and the claims");
     if (!Array.isArray(rules) || rules.length === 0) throw new Error("'rules' is missing: without one, nobody may do anything");
@@ -87,6 +91,7 @@ export function readAccessFile(path: string): AccessSettings {
       signIn: signIn === undefined ? undefined : readSignIn(signIn, dirname(path)),
       publicMetrics: publicMetrics === undefined ? undefined : flag(publicMetrics, "'publicMetrics'"),
       rules: rules.map((rule, index) => readRule(rule, `rule ${index + 1}`)),
+      rates: rates === undefined ? undefined : [rates].flat().map((rate, index) => readRate(rate, `entry ${index + 1} of 'rates'`)),
     };
   } catch (error) {
     throw fault(error instanceof Error ? error.message : String(error));
@@ -214,4 +219,15 @@ function readRule(value: unknown, what: string): AccessRule {
   const wrong = tenants?.find((tenant) => !isTenantId(tenant));
   if (wrong !== undefined) throw new Error(`${what} has the tenant '${wrong}': use 1 to 31 letters, digits, dots, hyphens and underscores`);
   return { who: list('who'), may, processes, tenants };
+}
+
+function readRate(value: unknown, what: string): RateRule {
+  const rate = members(value, what, ['who', 'tenants', 'commandsPerSecond']);
+  const [who, tenants] = [textsIn(rate, 'who', what), textsIn(rate, 'tenants', what)];
+  if ((who === undefined) === (tenants === undefined)) throw new Error(`${what} needs either 'who' or 'tenants'`);
+  const wrong = tenants?.find((tenant) => tenant !== '*' && !isTenantId(tenant));
+  if (wrong !== undefined) throw new Error(`${what} has the tenant '${wrong}': use the id of a tenant, or '*' for each`);
+  const commandsPerSecond = Number(rate['commandsPerSecond']);
+  if (commandsPerSecond >= 0.001 && commandsPerSecond <= 1e6) return { who, tenants, commandsPerSecond };
+  throw new Error(`${what} needs 'commandsPerSecond' as a number from 0.001 to 1000000`);
 }

@@ -1,4 +1,5 @@
 /** Finds out who calls: by a password, a bearer token, or the certificate of the client. */
+import { CommandRates } from '../service/authorization/command-rates.ts';
 import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import { isProblem } from '../../core/protocol/problem.ts';
@@ -30,6 +31,7 @@ interface Remembered {
 
 /** Who may connect, and what they may do. */
 export class Access {
+  readonly rates: CommandRates;
   readonly #clock: Clock;
   readonly #log: Logger | undefined;
   readonly #remembered = new Map<string, Remembered>();
@@ -44,6 +46,7 @@ export class Access {
     this.#settings = settings;
     this.#clock = clock;
     this.#log = log;
+    this.rates = new CommandRates(clock, () => this.#settings.rates);
     this.#keys = settings.tokens && new IssuerKeys(settings.tokens, clock, log);
   }
 
@@ -100,7 +103,7 @@ export class Access {
   }
 
   #ofCertificate(name: string): Caller {
-    const known = this.#byCertificate.get(name) ?? new Caller(name, [], this.#settings.rules);
+    const known = this.#byCertificate.get(name) ?? new Caller(name, [], this.#settings.rules, undefined, this.rates);
     if (this.#byCertificate.size < REMEMBERED_MAX) this.#byCertificate.set(name, known);
     return known;
   }
@@ -126,7 +129,7 @@ export class Access {
     const hash = Object.hasOwn(this.#settings.users, name) ? this.#settings.users[name] : undefined;
     const isRight = await isPassword(text.slice(colon + 1), hash ?? NO_HASH);
     if (!isRight || hash === undefined) return refuse(status.UNAUTHENTICATED, 'the name or the password is wrong');
-    return { caller: new Caller(name, [], this.#settings.rules), untilMs: this.#clock.nowMs() + REMEMBERED_MS };
+    return { caller: new Caller(name, [], this.#settings.rules, undefined, this.rates), untilMs: this.#clock.nowMs() + REMEMBERED_MS };
   }
 
   async #ofToken(token: string): Promise<Remembered | Refusal> {
@@ -135,7 +138,7 @@ export class Access {
       return refuse(status.UNAUTHENTICATED, "the broker does not take the authorization 'Bearer': --access has no 'tokens'");
     const found = await verifyToken(token, tokens, this.#keys.keyOf, this.#clock.nowMs());
     if (isProblem(found)) return found;
-    const caller = new Caller(found.name, found.groups, rules, 'token');
+    const caller = new Caller(found.name, found.groups, rules, 'token', this.rates);
     return { caller, untilMs: Math.min(this.#clock.nowMs() + REMEMBERED_MS, found.expiresMs) };
   }
 }

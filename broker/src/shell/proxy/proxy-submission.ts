@@ -1,4 +1,5 @@
 /** The way of a command through a proxy: routing, time-out and counting. The cluster checks the request and the caller's limits. */
+import { tooFast } from '../service/submit.ts';
 import { isNotHome } from '../../core/protocol/fleet-refusals.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
 import { status } from '../../core/protocol/status.ts';
@@ -56,6 +57,8 @@ export class ProxySubmission<Request, Response> implements ForwardOptions {
   start(): void {
     if (this.#index === undefined) this.#startTimeout();
     const [rpc, request, { clusters }] = [this.#rpc, this.#request, this.#context];
+    const refusal = tooFast(rpc, request, this);
+    if (refusal !== undefined) return this.#end(refusal, undefined);
     if (rpc.keyOf !== undefined) return this.#sendTo(() => clusters.ofKey(rpc.keyOf(request)));
     const merge = forwardedRpc(rpc)?.everywhere;
     if (merge !== undefined) return void this.#sendEverywhere(merge);

@@ -14,6 +14,8 @@ const LONE_SURROGATE = /\p{Surrogate}/gu;
 /** Why a call is refused: the status that it ends with. */
 export interface Refusal extends Problem {
   readonly code: Status;
+  /** The caller is too fast, and may try again after so many milliseconds. */
+  readonly retryAfterMs?: number | undefined;
   /** The command has certainly changed nothing and never will, so it may go to another cluster. */
   readonly isUnwritten?: boolean;
 }

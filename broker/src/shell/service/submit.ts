@@ -2,6 +2,7 @@
  * The one way of a command to a partition: routing, permission, tenants, actor, time-out, fail-over and redirects.
  * Each command is answered exactly once: with the result, a refusal or a time-out.
  */
+import type { Operation } from './operations.ts';
 import { type Claim, withClaim } from '../../core/protocol/claim.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../core/protocol/record.ts';
@@ -65,6 +66,11 @@ export function submitCommand<Request, Response>(
   return new Promise((resolve) => context.submit(rpc, request, { caller, actor, answer: resolve }));
 }
 
+/** Counts a command for the `rates` of `--access`. Returns a refusal if it exceeds one. */
+export function tooFast({ operation }: { readonly operation: Operation }, request: unknown, { caller }: Requester): Refusal | undefined {
+  return caller?.rates?.spend(caller, operation, request);
+}
+
 const LATE_REASON = 'the partition has not received the latest deployments yet: repeat the call';
 
 /** One command on its way to a partition of this cluster. */
@@ -103,7 +109,7 @@ export class Submission<Request, Response> {
   start(): void {
     const isAlone = this.#index === undefined;
     if (isAlone) this.#startedMs = this.#context.clock.monotonicMs();
-    const prepared = this.#rpc.prepare(this.#request, this.#context);
+    const prepared = tooFast(this.#rpc, this.#request, this.#caller) ?? this.#rpc.prepare(this.#request, this.#context);
     if (isProblem(prepared)) return this.#end(prepared, undefined);
     const partition = this.#route();
     if (isProblem(partition)) return this.#end({ ...partition, isUnwritten: true }, undefined);

@@ -321,8 +321,8 @@ export class CallStream implements CallOutput, SendOwner, UnaryCall<unknown> {
   }
 
   readonly #respond = (failure: Failure | null, response?: unknown, trailer?: Trailer): void => {
-    if (failure !== null) return this.finish(failure.code, failure.details);
     this.#trailer = trailer;
+    if (failure !== null) return this.finish(failure.code, failure.details);
     this.sendMessage(response);
     this.finish(status.OK, '');
   };

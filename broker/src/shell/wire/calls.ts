@@ -70,7 +70,6 @@ export interface Trailer {
   readonly value: string;
 }
 
-/** A failure has no trailer. */
 export type UnaryHandler<Request, Response> = (
   call: UnaryCall<Request>,
   respond: (failure: Failure | null, response?: Response, trailer?: Trailer) => void,

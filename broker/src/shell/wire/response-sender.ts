@@ -54,7 +54,7 @@ export class ResponseSender {
   /** Ends a call. Nothing of it may wait any more. */
   end(stream: SendStream, failure: Failure | undefined, trailer: Trailer | undefined): void {
     const block = this.headers.end(failure, !stream.hasHead);
-    if (failure !== undefined || trailer === undefined) return this.#block(stream.id, FLAG.endStream, block);
+    if (trailer === undefined) return this.#block(stream.id, FLAG.endStream, block);
     // The value is another one each time. The table and the Huffman code would take more time than its few bytes are
     // worth, so it is a literal field without indexing (RFC 7541, section 6.2.2).
     const { name, value } = trailer;

@@ -139,17 +139,19 @@ class Connection:
                 # Closing a channel cancels its calls, but not the task that waits for them.
                 raise _closed() from error
             except MillraceError as error:
-                sent += not error.not_written
+                # A caller who is told to slow down goes on until its budget is spent.
+                pause = error.retry_after
+                sent += not error.not_written and pause == 0
                 budget = limit if error.not_written else _RETRY_BUDGET
                 left = started_at + budget - time.monotonic()
                 error.retryable = _may_repeat(error, is_idempotent=is_idempotent)
                 error.maybe_written = maybe_written
-                if not error.retryable or not is_repeated or sent >= _ATTEMPTS_MAX or left <= 0:
+                if not error.retryable or not is_repeated or sent >= _ATTEMPTS_MAX or left <= pause:
                     raise
                 maybe_written |= error.code != "RESOURCE_EXHAUSTED" and not error.not_written
                 longest = _UNSENT_BACKOFF_MAX if error.not_written else _BACKOFF_MAX
             bound = min(longest, _BACKOFF_MIN * 2 ** min(attempts - 1, 10))
-            await asyncio.sleep(min(left, random.random() * bound))
+            await asyncio.sleep(min(left, pause + random.random() * bound))
 
     async def open(
         self, method: Method[Q, A], request: Q | None = None, *, deadline: float | None = None

@@ -15,6 +15,7 @@ if TYPE_CHECKING:
 _RETRYABLE_CODES = frozenset({"RESOURCE_EXHAUSTED", "UNAVAILABLE", "DEADLINE_EXCEEDED"})
 # These texts have the status of an overload, but the message is as large the next time.
 _TOO_LARGE = re.compile(r"larger than max|exceeds maximum|refused for its size", re.IGNORECASE)
+_RETRY_AFTER = re.compile(r"retry after (\d{1,9}) ms")
 # These are about calls that gRPC could not send. Its channel can count as connected for a moment
 # after the gateway has stopped.
 _NOT_SENT = re.compile(
@@ -67,6 +68,12 @@ class MillraceError(Exception):
     def is_too_large(self) -> bool:
         """Whether a message was too large. Sending it again does not help."""
         return self.code == "RESOURCE_EXHAUSTED" and _TOO_LARGE.search(self.reason) is not None
+
+    @property
+    def retry_after(self) -> float:
+        """Seconds to wait for a caller that has exceeded its commands a second; otherwise 0."""
+        found = _RETRY_AFTER.search(self.reason) if self.code == "RESOURCE_EXHAUSTED" else None
+        return 0 if found is None else int(found[1]) / 1000
 
 
 def invalid_argument(reason: str) -> MillraceError:

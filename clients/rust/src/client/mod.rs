@@ -260,9 +260,11 @@ impl Client {
             };
             let is_wait_over = policy.is_awaited && error.code() == Code::DeadlineExceeded;
             error.limit_retries(policy.is_repeatable && !is_wait_over, is_maybe_written);
-            sent += u32::from(!error.is_unsent());
+            // A caller who is told to slow down goes on until its budget is spent.
+            let retry_after = error.retry_after();
+            sent += u32::from(!error.is_unsent() && retry_after.is_none());
             let bound = if error.is_unsent() { UNSENT_BACKOFF_MAX } else { BACKOFF_MAX };
-            let wait = random_part(bound.min(BACKOFF_MIN * 2u32.pow(attempt.min(10))));
+            let wait = retry_after.unwrap_or_default() + random_part(bound.min(BACKOFF_MIN * 2u32.pow(attempt.min(10))));
             // While no gateway is reached, the time of one attempt is the limit.
             let budget = if error.is_unsent() { policy.timeout } else { BUDGET };
             if !error.is_retryable() || sent >= ATTEMPTS_MAX || began_at.elapsed() + wait >= budget {
@@ -405,5 +407,18 @@ mod tests {
             assert_eq!(result.map_err(|error| error.is_retryable()), if is_awaited { Err(false) } else { Ok(()) });
             assert_eq!(calls.into_inner(), expected);
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_time_that_a_gateway_names_is_obeyed() {
+        let client = Client::builder().address("grpc://127.0.0.1:1").auth(Auth::none()).build().unwrap();
+        let calls = AtomicU32::new(0);
+        let answer = |_: Request<()>| {
+            let millis = if calls.fetch_add(1, Ordering::Relaxed) < 8 { 1 } else { 61_000 };
+            async move { Err::<Response<()>, _>(Status::resource_exhausted(format!("retry after {millis} ms"))) }
+        };
+        let error = client.repeat(client.policy("CreateProcessInstance", false), (), answer).await.unwrap_err();
+        // The last wait would exceed the budget, and the others do not count as attempts.
+        assert_eq!((error.retry_after(), calls.into_inner()), (Some(Duration::from_secs(61)), 9));
     }
 }

@@ -27,11 +27,16 @@ export function commandHandler<Request, Response>(
         if (timeoutMs > PING_INTERVAL_MS) call.sendHeaders();
       },
       answer: (result, written) => {
-        if (isProblem(result)) respond(grpcError(result));
+        if (isProblem(result)) respond(grpcError(result), undefined, pushbackOf(result));
         else respond(null, result, tellsPosition && written !== undefined ? positionTrailer(written) : undefined);
       },
     });
   };
+}
+
+/** The retry policies of gRPC libraries wait as long as this trailer says (gRFC A6). */
+function pushbackOf({ retryAfterMs }: Refusal): Trailer | undefined {
+  return retryAfterMs === undefined ? undefined : { name: 'grpc-retry-pushback-ms', value: String(retryAfterMs) };
 }
 
 function positionTrailer(written: WrittenCommand): Trailer {

@@ -10,9 +10,12 @@ export class RequestError extends Error {
   readonly httpStatus: number;
   /** The kind of problem in capitals. Clients repeat a call when it is RESOURCE_EXHAUSTED. */
   readonly title: string;
+  /** For the header Retry-After. */
+  readonly retryAfterMs: number | undefined;
 
-  constructor(httpStatus: number, title: string, detail: string) {
+  constructor(httpStatus: number, title: string, detail: string, retryAfterMs?: number) {
     super(detail);
+    this.retryAfterMs = retryAfterMs;
     this.httpStatus = httpStatus;
     this.title = title;
   }
@@ -39,8 +42,9 @@ const BY_CODE: Readonly<Record<string, readonly [httpStatus: number, title: stri
 };
 
 /** Returns the error for a refusal of the gateway. */
-export function refusedRequest({ code, problem }: Refusal): RequestError {
+export function refusedRequest({ code, problem, retryAfterMs }: Refusal): RequestError {
   const name = statusName(code);
+  if (retryAfterMs !== undefined) return new RequestError(429, name, problem, retryAfterMs);
   const [httpStatus, title] = BY_CODE[name] ?? [500, name];
   return new RequestError(httpStatus, title, problem);
 }

@@ -235,6 +235,7 @@ function sendProblem(response: ServerResponse, thrown: unknown, path: string, lo
   if (response.headersSent || isGone) return void response.destroy();
   const error = thrown instanceof RequestError ? thrown : new RequestError(500, 'INTERNAL', `internal error: ${String(thrown)}`);
   // The rest of a body that is too large is not read, so the connection cannot be used again.
+  if (error.retryAfterMs !== undefined) response.setHeader('retry-after', Math.ceil(error.retryAfterMs / 1000));
   if (error.httpStatus === 413) response.setHeader('connection', 'close');
   send(response, { httpStatus: error.httpStatus, contentType: 'application/problem+json', body: problemDocument(error, path) });
 }

@@ -46,7 +46,7 @@ export class SignInRoutes {
   async callerOf(request: IncomingMessage, response: ServerResponse): Promise<Caller | undefined> {
     const { identity, cookies } = await this.#sessions.resume(request.headers.cookie);
     if (cookies.length > 0) response.setHeader('set-cookie', cookies);
-    return identity && new Caller(identity.name, identity.groups, this.#access.settings.rules, 'session');
+    return identity && new Caller(identity.name, identity.groups, this.#access.settings.rules, 'session', this.#access.rates);
   }
 
   /** Sends a browser without a session to the public address first, because the cookies must belong to that one. */

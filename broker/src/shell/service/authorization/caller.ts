@@ -31,12 +31,18 @@ export interface Grant {
 }
 
 /** Returns the rules that are about a caller. */
-export function rulesOf(name: string, groups: readonly string[], rules: readonly AccessRule[]): readonly AccessRule[] {
+export function rulesOf<R extends { readonly who?: readonly string[] | undefined }>(name: string, groups: readonly string[], rules: readonly R[]): readonly R[] {
   // Keycloak sends the path of a group, `/operators`, unless its mapper is told otherwise.
   const groupNames = groups.flatMap((group) => (group.startsWith('/') ? [group, group.slice(1)] : [group]));
   // People can choose their names at some issuers, and must not choose a group.
   const names = new Set(['*', ...(name.startsWith(GROUP) ? [] : [name]), ...groupNames.map((group) => GROUP + group)]);
-  return rules.filter(({ who }) => who.some((one) => names.has(one)));
+  return rules.filter(({ who = [] }) => who.some((one) => names.has(one)));
+}
+
+/** Keeps callers and tenants to their commands a second. */
+export interface RateCounter {
+  /** Counts a command. Returns a refusal with the time to wait if its caller or its tenant is too fast. */
+  spend(caller: Caller, operation: Operation, request: unknown): Refusal | undefined;
 }
 
 export class Caller {
@@ -47,9 +53,12 @@ export class Caller {
   readonly proof: 'token' | 'session' | undefined;
   /** The rules that are about this caller. */
   readonly rules: readonly AccessRule[];
+  /** Undefined for a caller whom a proxy has identified, and counted. */
+  readonly rates: RateCounter | undefined;
   readonly #grants = new Map<Operation, Grant>();
 
-  constructor(name: string, groups: readonly string[], rules: readonly AccessRule[], proof?: 'token' | 'session') {
+  constructor(name: string, groups: readonly string[], rules: readonly AccessRule[], proof?: 'token' | 'session', rates?: RateCounter) {
+    this.rates = rates;
     this.name = name;
     this.groups = groups;
     this.proof = proof;

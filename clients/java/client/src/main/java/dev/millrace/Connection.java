@@ -240,11 +240,14 @@ final class Connection implements AutoCloseable {
       } catch (MillraceException e) {
         failure = e.limited(isRepeatable.test(e), isMaybeWritten);
       }
-      sent += failure.isUnsent() ? 0 : 1;
+      // A caller who is told to slow down goes on until its budget is spent.
+      var retryAfterMs = failure.getRetryAfter().toMillis();
+      sent += failure.isUnsent() || retryAfterMs > 0 ? 0 : 1;
       var bound = failure.isUnsent() ? UNSENT_BACKOFF_MAX_MS : BACKOFF_MAX_MS;
-      var waitMs =
+      var backoffMs =
           ThreadLocalRandom.current()
               .nextLong(Math.min(bound, BACKOFF_MIN_MS << Math.min(attempt, 10)) + 1);
+      var waitMs = retryAfterMs + backoffMs;
       // While no gateway is reached, the time of one attempt is the limit.
       var budget = failure.isUnsent() ? timeout : BUDGET;
       var takenMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganAt);

@@ -3,6 +3,7 @@ package dev.millrace;
 import io.grpc.Status;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
+import java.time.Duration;
 import java.util.regex.Pattern;
 
 /**
@@ -27,6 +28,8 @@ public final class MillraceException extends RuntimeException {
       Pattern.compile(
           "larger than max|exceeds maximum|message (size|length)|refused for its size",
           Pattern.CASE_INSENSITIVE);
+
+  private static final Pattern RETRY_AFTER = Pattern.compile("retry after (\\d{1,9}) ms");
 
   private final ErrorCode code;
   private final String method;
@@ -123,6 +126,13 @@ public final class MillraceException extends RuntimeException {
   /** The call never left, because no gateway was reached. */
   public boolean isUnsent() {
     return unsent;
+  }
+
+  /** How long a caller that has exceeded its commands a second must wait. Otherwise zero. */
+  public Duration getRetryAfter() {
+    var found = RETRY_AFTER.matcher(getReason());
+    var isNamed = code == ErrorCode.RESOURCE_EXHAUSTED && found.find();
+    return isNamed ? Duration.ofMillis(Long.parseLong(found.group(1))) : Duration.ZERO;
   }
 
   /** The text of the gateway or of a library, without the code. */

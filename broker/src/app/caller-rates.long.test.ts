@@ -1,0 +1,74 @@
+/** `rates` of `--access` in a real broker and a proxy: what gRPC and REST answer, and what the client makes of it. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type ClientOptions, createClient, type MillraceError } from '@millrace/client';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { between, file, serviceTask } from '../core/model/testing/bpmn-xml.ts';
+import { readAccessFile } from '../shell/access/access-file.ts';
+import { hashPassword } from '../shell/access/password.ts';
+import { LocalFleet } from './local-fleet.suite.ts';
+
+const timeout = 120_000;
+const folder = mkdtempSync(join(tmpdir(), 'millrace-rates-'));
+const fleet = new LocalFleet();
+let access = '';
+
+function accessFile(name: string, content: object): string {
+  writeFileSync(join(folder, name), JSON.stringify({ rules: [{ who: ['*'], may: ['operate', 'deploy'] }], ...content }));
+  return join(folder, name);
+}
+
+beforeAll(async () => {
+  const hash = await hashPassword('secret');
+  const rates = [
+    { who: ['slow'], commandsPerSecond: 0.01 },
+    { who: ['fast'], commandsPerSecond: 10 },
+  ];
+  access = accessFile('access.yaml', { users: { slow: hash, fast: hash }, rates });
+}, timeout);
+
+afterAll(async () => {
+  await fleet.stop();
+  rmSync(folder, { recursive: true });
+}, timeout);
+
+function connect(address: string, username: string, options: ClientOptions = {}) {
+  const client = createClient({ address, env: {}, auth: { kind: 'basic', username, password: 'secret' }, ...options });
+  onTestFinished(() => client.close());
+  return client;
+}
+
+test.each(['broker', 'proxy'])('a %s refuses a caller who is too fast, and names the time to wait', { timeout }, async (kind) => {
+  const own = kind === 'broker' ? new LocalFleet() : fleet;
+  if (own !== fleet) onTestFinished(() => own.stop());
+  const broker = await own.addCluster({ readModel: 'off', ...(kind === 'broker' ? { access } : {}) });
+  const { gatewayAddress, restAddress } = kind === 'broker' ? broker : await own.addProxy({ access });
+  const fast = connect(gatewayAddress, 'fast', { retry: { attemptsMax: 2, backoffMax: '50ms' } });
+  await connect(broker.gatewayAddress, 'fast').deploy([{ name: 'p.bpmn', content: file(between('work', serviceTask('work'))) }]);
+  expect(await Promise.all(Array.from({ length: 15 }, () => fast.createInstance({ processId: 'process' })))).toHaveLength(15);
+
+  const slow = connect(gatewayAddress, 'slow');
+  await slow.createInstance({ processId: 'process' });
+  const error = (await slow.createInstance({ processId: 'process' }).catch((thrown: unknown) => thrown)) as MillraceError;
+  expect(error).toMatchObject({ code: 'RESOURCE_EXHAUSTED', retryable: true, message: expect.stringContaining("the caller 'slow' may") });
+  expect(error.details.retryAfterMs).toBeGreaterThan(60_000);
+  const { metadata } = error.cause as { readonly metadata: { get(name: string): string[] } };
+  expect(metadata.get('grpc-retry-pushback-ms')).toEqual([String(error.details.retryAfterMs)]);
+
+  const headers = { 'content-type': 'application/json', authorization: `Basic ${btoa('slow:secret')}` };
+  const body = JSON.stringify({ processDefinitionId: 'process' });
+  const response = await fetch(`http://${restAddress}/v2/process-instances`, { method: 'POST', headers, body });
+  expect([response.status, await response.json()]).toMatchObject([429, { title: 'RESOURCE_EXHAUSTED' }]);
+  expect(Number(response.headers.get('retry-after'))).toBeGreaterThan(1);
+});
+
+test.each([
+  [{ commandsPerSecond: 5 }, "entry 1 of 'rates' needs either 'who' or 'tenants'"],
+  [{ who: ['a'], tenants: ['b'], commandsPerSecond: 5 }, "either 'who' or 'tenants'"],
+  [{ who: ['a'], commandsPerSecond: '5/s' }, "'commandsPerSecond' as a number from 0.001"],
+  [{ who: ['a'], commandsPerSecond: 0 }, "'commandsPerSecond' as a number from 0.001"],
+  [{ tenants: ['a b'], commandsPerSecond: 1 }, "has the tenant 'a b'"],
+])('the rate %j is refused', (rate, text) => {
+  expect(() => readAccessFile(accessFile('wrong.yaml', { rates: [rate] }))).toThrow(text);
+});
