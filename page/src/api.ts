@@ -148,8 +148,8 @@ export function command(method: string, path: string, body: object | string): Pr
 }
 
 /** Sends a command that only Millrace has. */
-export function ownCommand(path: string, body: object | string): Promise<Readonly<Record<string, unknown>>> {
-  return change('POST', `/millrace/v1${path}`, body);
+export function ownCommand(path: string, body: object | string, method = 'POST'): Promise<Readonly<Record<string, unknown>>> {
+  return change(method, `/millrace/v1${path}`, body);
 }
 
 async function change(method: string, path: string, body: object | string): Promise<Readonly<Record<string, unknown>>> {
@@ -170,7 +170,7 @@ export async function signOut(): Promise<void> {
 }
 
 /** Reads the answer to a question that has only an address. */
-async function read<T>(path: string, parse: (text: string) => unknown = JSON.parse): Promise<T> {
+export async function read<T>(path: string, parse: (text: string) => unknown = JSON.parse): Promise<T> {
   const response = await send('GET', path, undefined, {});
   if (!response.ok) throw await refusalOf(response);
   return parse(await response.text()) as T;

@@ -21,6 +21,7 @@ import { Incidents } from './views/incidents.tsx';
 import { Instance } from './views/instance.tsx';
 import { Instances } from './views/instances.tsx';
 import { Jobs } from './views/jobs.tsx';
+import { Limits } from './views/limits.tsx';
 import { Overview } from './views/overview.tsx';
 import { Process } from './views/process.tsx';
 import { Processes } from './views/processes.tsx';
@@ -50,6 +51,7 @@ const VIEWS = [
   ['incidents', 'Incidents'],
   ['tasks', 'Tasks'],
   ['jobs', 'Jobs'],
+  ['limits', 'Limits'],
   ['brokers', 'Brokers'],
   ['clusters', 'Clusters'],
 ] as const;
@@ -77,6 +79,7 @@ function View(): JSX.Element {
   if (view === 'tasks') return <Tasks query={query} />;
   if (view === 'clusters' || (view === 'brokers' && server.value === 'proxy')) return <Clusters />;
   if (view === 'brokers') return <Brokers />;
+  if (view === 'limits') return <Limits query={query} />;
   if (view === 'jobs') return <Jobs query={query} />;
   return (
     <>

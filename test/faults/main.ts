@@ -2,11 +2,13 @@
  * `npm run faults [-- --row N --rounds N --from COMMIT]` causes faults in clusters of real brokers, and prints a table
  * of what was seen. The exit code is 1 if something was lost, doubled or did not go on. See README.md.
  */
+
 import { parseArgs } from 'node:util';
 import { archiveRows } from './archive-rows.ts';
 import { fleetRows } from './fleet-rows.ts';
 import { foreignRow } from './foreign-row.ts';
 import { hasGo } from './history.ts';
+import { limitRows } from './limit-rows.ts';
 import { type AnyRow, type Row, runRow } from './row.ts';
 import { allRows } from './rows.ts';
 import { olderProgram, upgradeRows } from './upgrade-rows.ts';
@@ -18,7 +20,7 @@ const SHOWN_MAX = 10;
 const { values: flags } = parseArgs({
   options: { row: { type: 'string', multiple: true }, rounds: { type: 'string', default: ROUNDS_DEFAULT }, from: { type: 'string' } },
 });
-const known = [...allRows, ...upgradeRows, ...archiveRows, ...fleetRows, foreignRow(flags.from)];
+const known = [...allRows, ...upgradeRows, ...archiveRows, ...fleetRows, ...limitRows, foreignRow(flags.from)];
 const rows = flags.row === undefined ? known : known.filter(({ number }) => flags.row?.includes(String(number)));
 const rounds = Number(flags.rounds);
 if (rows.length === 0 || !(rounds > 0)) {

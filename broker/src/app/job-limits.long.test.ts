@@ -5,16 +5,18 @@ import { promisify } from 'node:util';
 import { type Client, createClient, type Job } from '@millrace/client';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { between, file, serviceTask } from '../core/model/testing/bpmn-xml.ts';
+import type { Broker } from './broker.ts';
 import { LocalFleet } from './local-fleet.suite.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../../bin/millrace.js', import.meta.url));
 const WAIT = { timeout: 30_000, interval: 50 };
 const timeout = 120_000;
 const fleet = new LocalFleet();
+let broker: Broker;
 
 beforeAll(async () => {
-  await fleet.addCluster({ partitions: '2', readModel: 'off' });
-  await connect(fleet.brokers[0].gatewayAddress, false).deploy([{ name: 'p.bpmn', content: file(between('work', serviceTask('work'))) }]);
+  broker = await fleet.addCluster({ partitions: '2', readModel: 'off' });
+  await connect(broker.gatewayAddress, false).deploy([{ name: 'p.bpmn', content: file(between('work', serviceTask('work'))) }]);
 }, timeout);
 
 const clients: Client[] = [];
@@ -31,12 +33,12 @@ function connect(address: string, isOfTest = true): Client {
 }
 
 async function millrace(...argv: string[]): Promise<string> {
-  return (await promisify(execFile)(process.execPath, [PROGRAM, ...argv, '--address', fleet.brokers[0].gatewayAddress])).stdout;
+  return (await promisify(execFile)(process.execPath, [PROGRAM, ...argv, '--address', broker.gatewayAddress])).stdout;
 }
 
 async function rest(method: string, path: string, body?: object): Promise<readonly [number, unknown]> {
   const headers = { 'content-type': 'application/json' };
-  const response = await fetch(`http://${fleet.brokers[0].restAddress}/millrace/v1${path}`, {
+  const response = await fetch(`http://${broker.restAddress}/millrace/v1${path}`, {
     method,
     headers,
     body: JSON.stringify(body),
@@ -55,7 +57,7 @@ async function take(client: Client, count: number): Promise<Job[]> {
 }
 
 test('a limit holds for jobs that wait, shows its use, and outlasts a restart', { timeout }, async () => {
-  const before = connect(fleet.brokers[0].gatewayAddress);
+  const before = connect(broker.gatewayAddress);
   for (const customer of 'aaaaaab') await before.createInstance({ processId: 'process', variables: { customer } });
   expect(await millrace('limit', 'work', '--concurrency', '2', '--rate', '600/m', '--by', '=customer')).toBe(
     'Job type work is limited to 2 at once and 600/m for each value of =customer.\n',
@@ -63,13 +65,13 @@ test('a limit holds for jobs that wait, shows its use, and outlasts a restart', 
   const jobs = await take(before, 3);
   expect(jobs.map(({ variables }) => variables['customer']).sort()).toEqual(['a', 'a', 'b']);
   expect(await millrace('limits', 'work')).toMatch(/work +2 +600\/m +=customer +3 +4\n[^]*\na +2 +4\nb +1 +0/);
-  const metrics = await (await fetch(`http://${fleet.brokers[0].managementAddress}/metrics`)).text();
+  const metrics = await (await fetch(`http://${broker.managementAddress}/metrics`)).text();
   expect(metrics).toContain('millrace_limit_rate_per_second{partition="1",type="work"} 10\n');
   expect([...metrics.matchAll(/^millrace_limit_waiting_jobs\S+ (\d+)/gm)].reduce((sum, [, count]) => sum + Number(count), 0)).toBe(4);
 
-  await fleet.brokers[0].stop();
-  await fleet.startCluster(0);
-  const after = connect(fleet.brokers[0].gatewayAddress);
+  await broker.stop();
+  broker = await fleet.startCluster(0);
+  const after = connect(broker.gatewayAddress);
   expect(await take(after, 0)).toEqual([]);
   await after.completeJob({ jobKey: jobs.find(({ variables }) => variables['customer'] === 'a')?.key ?? '' });
   expect(await take(after, 1)).toHaveLength(1);
@@ -90,7 +92,7 @@ test('REST sets, lists and removes a limit, and names what is wrong', { timeout 
 });
 
 test.each(['fast', '0/s', '1.5/s', '5/0s', '5/w'])('the client refuses the rate %s', async (rate) => {
-  const client = connect(fleet.brokers[0].gatewayAddress);
+  const client = connect(broker.gatewayAddress);
   await expect(client.setJobLimit({ type: 'work', rate: rate as never })).rejects.toThrow(/Expected a rate of whole numbers/);
 });
 

@@ -127,6 +127,19 @@ test('a raised or removed limit frees jobs that wait, and an added partition has
   expect(checker.peak).toBe(9);
 });
 
+test('while more jobs run than a new limit allows, none takes the place of one that ends', () => {
+  let workMs = 0;
+  const { cluster, create, limit } = start(2, { work: ({ key }) => [(workMs += 200), commandOf('JOB', 'COMPLETE', key, {})] });
+  create(10, 'a', 2);
+  cluster.addWorkers(5);
+  cluster.pass(20);
+  limit({ concurrency: 2 });
+  cluster.pass(650);
+  expect(cluster.started).toHaveLength(5);
+  cluster.pass(200);
+  expect(cluster.started).toHaveLength(6);
+});
+
 test('without a worker, waiting jobs cause no command', () => {
   const { cluster, create, limit } = start(3);
   limit({ concurrency: 1, rateCount: 1, ratePeriodMs: 1_000, by: '=customer' });

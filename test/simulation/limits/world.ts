@@ -124,7 +124,10 @@ class World {
   #changePriority(partitionId: number): void {
     const keys = [...(this.cluster.partitions[partitionId - 1]?.state.jobs.table.entries() ?? [])].map(([key]) => key);
     const key = pick(this.#random, -1, ...keys.sort((a, b) => a - b));
-    this.cluster.submit(partitionId, commandOf('JOB', 'UPDATE', key, { changedAttributes: ['priority'], priority: this.#random.integer(3) }));
+    this.cluster.submit(
+      partitionId,
+      commandOf('JOB', 'UPDATE', key, { changedAttributes: ['priority'], priority: this.#random.integer(3) }),
+    );
   }
 
   #suspendBriefly(kind: 'PROCESS' | 'JOB_TYPE'): void {

@@ -1,9 +1,9 @@
 /** Reads the file of `--access`: who may connect, and what they may do. */
 
-import type { RateRule } from '../service/authorization/command-rates.ts';
 import { dirname, resolve } from 'node:path';
 import { readTextFile, readYamlFile } from '../platform/text-file.ts';
 import type { AccessRule } from '../service/authorization/caller.ts';
+import type { RateRule } from '../service/authorization/command-rates.ts';
 import type { Permission } from '../service/operations.ts';
 import { isTenantId } from '../service/request-fields.ts';
 import { isHash } from './password.ts';

@@ -1,5 +1,5 @@
 /** Finds out who calls: by a password, a bearer token, or the certificate of the client. */
-import { CommandRates } from '../service/authorization/command-rates.ts';
+
 import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import { isProblem } from '../../core/protocol/problem.ts';
@@ -8,6 +8,7 @@ import type { Clock } from '../platform/clock.ts';
 import type { Logger } from '../platform/logger.ts';
 import type { Cancel } from '../platform/timers.ts';
 import { Caller, rulesOf } from '../service/authorization/caller.ts';
+import { CommandRates } from '../service/authorization/command-rates.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
 import type { Credentials } from '../wire/calls.ts';
 import type { AccessSettings } from './access-file.ts';

@@ -1,5 +1,5 @@
 /** The way of a command through a proxy: routing, time-out and counting. The cluster checks the request and the caller's limits. */
-import { tooFast } from '../service/submit.ts';
+
 import { isNotHome } from '../../core/protocol/fleet-refusals.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
 import { status } from '../../core/protocol/status.ts';
@@ -11,6 +11,7 @@ import type { ServiceContext } from '../service/gateway-context.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
 import { durationMs } from '../service/request-fields.ts';
 import type { CommandCaller, WrittenCommand } from '../service/submit.ts';
+import { tooFast } from '../service/submit.ts';
 import { sendAnywhere } from './anywhere.ts';
 import type { Clusters, ForwardOptions, ProxiedCluster } from './clusters.ts';
 import { inEveryCluster } from './everywhere.ts';

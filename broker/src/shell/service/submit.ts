@@ -2,7 +2,7 @@
  * The one way of a command to a partition: routing, permission, tenants, actor, time-out, fail-over and redirects.
  * Each command is answered exactly once: with the result, a refusal or a time-out.
  */
-import type { Operation } from './operations.ts';
+
 import { type Claim, withClaim } from '../../core/protocol/claim.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../core/protocol/record.ts';
@@ -14,6 +14,7 @@ import { limitedToTenants, refusalOfTarget } from './authorization/command-limit
 import type { CommandRpc } from './command-rpc.ts';
 import type { GatewayContext } from './gateway-context.ts';
 import { hasCaughtUp } from './late-definitions.ts';
+import type { Operation } from './operations.ts';
 import { followRedirections, isRedirection } from './redirects.ts';
 import { type Refusal, recordOrRefusal, refuse } from './refusal.ts';
 import { durationMs } from './request-fields.ts';

@@ -26,7 +26,7 @@ export function adopt(p: Processing, limit: Limit): PermitNote[] {
   busy.sort((a, b) => (a.name < b.name ? -1 : 1));
   change(
     p,
-    busy.map(({ name, running }) => ({ ...NO_HOLDING, bucket: name, slots: running })),
+    busy.map(({ name, running }) => ({ ...NO_HOLDING, bucket: name, slots: running, isClaimed: true })),
   );
   const claims = busy.map(({ name, running }) => noteOf(limit, name, { slots: -running }));
   return [...claims, noteOf(limit, bucketName(limit, ''), { isAdoption: true })];
@@ -46,6 +46,8 @@ export function takeGrants(p: Processing, notes: readonly PermitNote[]): void {
       isRecalled,
       grantedAtMs: granted > 0 ? p.nowMs : holding.grantedAtMs,
       isUsed: granted === 0 && holding.isUsed,
+      // The lender grants only while all slots together are within the limit.
+      isClaimed: granted === 0 && holding.isClaimed,
     });
   }
   change(p, holdings);

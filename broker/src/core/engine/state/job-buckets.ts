@@ -22,10 +22,11 @@ export interface Bucket {
 }
 
 /** The holding of a bucket that has no row. */
-export const NO_HOLDING: Holding = { bucket: '', slots: 0, starts: 0, wanted: 0, isRecalled: false, grantedAtMs: 0, isUsed: false };
+export const NO_HOLDING: Holding = { bucket: '', slots: 0, starts: 0, wanted: 0, isRecalled: false, grantedAtMs: 0, isUsed: false, isClaimed: false };
 
 /** Jobs that may be activated without asking. */
 export function usablePermits({ limit, running, holding }: Bucket): number {
+  if (holding.isClaimed) return 0;
   const slots = limit === undefined || limit.concurrency === 0 ? Number.POSITIVE_INFINITY : Math.max(0, holding.slots - running);
   return limit === undefined || limit.rateCount === 0 ? slots : Math.min(slots, holding.starts);
 }
@@ -43,7 +44,7 @@ export function missingPermits(bucket: Bucket): number {
 export function returnAtMs(bucket: Bucket): number | undefined {
   const { running, waiting, holding } = bucket;
   if (holding.slots <= running && holding.starts === 0) return undefined;
-  if (holding.isRecalled && (waiting === 0 || usablePermits(bucket) === 0)) return 0;
+  if (holding.isClaimed || (holding.isRecalled && (waiting === 0 || usablePermits(bucket) === 0))) return 0;
   // A permit that was not used yet stays, however slow the disk is. Otherwise it could go round for ever.
   return holding.isRecalled && holding.isUsed ? holding.grantedAtMs + SLICE_MS : roundUp(holding.grantedAtMs + KEPT_MS, SWEEP_MS);
 }

@@ -73,6 +73,8 @@ const holding = shape({
   grantedAtMs: int(),
   /** Whether a job was activated since then. */
   isUsed: flag(),
+  /** The slots are those of jobs that ran before the limit. They may be more than it allows, so no other job gets them. */
+  isClaimed: flag(),
 });
 export type Holding = FieldValue<typeof holding>;
 

@@ -31,7 +31,11 @@ export interface Grant {
 }
 
 /** Returns the rules that are about a caller. */
-export function rulesOf<R extends { readonly who?: readonly string[] | undefined }>(name: string, groups: readonly string[], rules: readonly R[]): readonly R[] {
+export function rulesOf<R extends { readonly who?: readonly string[] | undefined }>(
+  name: string,
+  groups: readonly string[],
+  rules: readonly R[],
+): readonly R[] {
   // Keycloak sends the path of a group, `/operators`, unless its mapper is told otherwise.
   const groupNames = groups.flatMap((group) => (group.startsWith('/') ? [group, group.slice(1)] : [group]));
   // People can choose their names at some issuers, and must not choose a group.

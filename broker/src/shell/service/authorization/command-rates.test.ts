@@ -54,6 +54,9 @@ test('nobody spends the rate of a tenant that they may not use', () => {
   expect(burst('ada', { tenantId: 'other' })).toBe(4);
 });
 
-test.each([operations.completeJob, operations.updateJobTimeout, operations.cancelProcessInstance])('$name is never refused', (operation) => {
-  expect(gateway([{ who: ['*'], commandsPerSecond: 1 }]).burst('ada', {}, operation)).toBe(100);
-});
+test.each([operations.completeJob, operations.updateJobTimeout, operations.cancelProcessInstance])(
+  '$name is never refused',
+  (operation) => {
+    expect(gateway([{ who: ['*'], commandsPerSecond: 1 }]).burst('ada', {}, operation)).toBe(100);
+  },
+);

@@ -69,7 +69,8 @@ export class CommandRates implements RateCounter {
 /** The first entry about the caller counts, and the first one about the tenant. */
 function spendersOf(rules: readonly RateRule[], { name, groups }: Caller, tenantId: string | undefined): Spender[] {
   const [own] = rulesOf(name, groups, rules);
-  const ofTenant = tenantId === undefined ? undefined : rules.find(({ tenants = [] }) => tenants.includes(tenantId) || tenants.includes('*'));
+  const ofTenant =
+    tenantId === undefined ? undefined : rules.find(({ tenants = [] }) => tenants.includes(tenantId) || tenants.includes('*'));
   return [
     ...(own === undefined ? [] : [{ name: `the caller '${name}'`, commandsPerSecond: own.commandsPerSecond }]),
     ...(ofTenant === undefined ? [] : [{ name: `the tenant '${tenantId}'`, commandsPerSecond: ofTenant.commandsPerSecond }]),

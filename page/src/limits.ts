@@ -1,0 +1,42 @@
+/** The limits of job types: reads and changes them. */
+import { signal } from '@preact/signals';
+import { ownCommand, read } from './api.ts';
+
+interface Use {
+  readonly running: number;
+  readonly waiting: number;
+}
+
+/** 0 and '' stand for "none". */
+export interface JobLimit {
+  readonly type: string;
+  readonly concurrency: number;
+  readonly rateCount: number;
+  readonly ratePeriodMs: number;
+  readonly by: string;
+}
+
+export interface JobLimitUse extends JobLimit, Use {
+  readonly keys: readonly (Use & { readonly key: string })[];
+  readonly awaitedPartitions: readonly number[];
+  readonly differsBetweenClusters: boolean;
+}
+
+/** Counts the changes by this page. The history knows no limits, so it tells of none. */
+export const limitChanges = signal(0);
+
+/** With a type: only its limit, with the busiest keys. */
+export function limitsOf(type = ''): Promise<{ readonly items: readonly JobLimitUse[]; readonly isIncomplete: boolean }> {
+  return read(`/millrace/v1/job-limits?${new URLSearchParams({ type })}`);
+}
+
+/** The broker says what is wrong with the values. */
+export async function setLimit(limit: Readonly<Record<keyof JobLimit, unknown>>): Promise<void> {
+  await ownCommand('/job-limits', limit, 'PUT');
+  limitChanges.value++;
+}
+
+export async function removeLimit(type: string): Promise<void> {
+  await ownCommand('/job-limits/removal', { type });
+  limitChanges.value++;
+}
