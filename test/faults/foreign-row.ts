@@ -64,6 +64,8 @@ async function drainForeign({ fleet, load, startLoad }: RunningFleet): Promise<F
   const early = fleet.connect();
   await load.deploy(early);
   await early.close();
+  // The time until the load begins is no pause.
+  load.creates.length = 0;
   const client = startLoad();
   await completeOlder(client);
   await supplyOlder(client);

@@ -1,4 +1,5 @@
 /** The way of a proxy to a cluster that speaks only Zeebe's protocol: commands, probes and jobs. */
+import { status } from '../../../core/protocol/status.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Timers } from '../../platform/timers.ts';
 import type { CommandRpc } from '../../service/command-rpc.ts';
@@ -9,6 +10,9 @@ import { type CommandParts, runCommand } from './foreign-commands.ts';
 import { ForeignGateway } from './foreign-gateway.ts';
 import { ForeignLeases } from './foreign-leases.ts';
 import { ForeignPolls } from './foreign-polls.ts';
+
+/** Most commands of one cluster without an answer. */
+const OPEN_CALLS_MAX = 10_000;
 
 export class ForeignBackend implements ClusterBackend {
   readonly foreignJobs: ClusterJobs;
@@ -47,6 +51,10 @@ export class ForeignBackend implements ClusterBackend {
     options: ForwardOptions,
     answered: Answered<Response>,
   ): void {
+    if (this.#openCalls >= OPEN_CALLS_MAX) {
+      const problem = `too many commands wait for cluster ${this.#parts.gateway.id}; retry later`;
+      return answered({ code: status.RESOURCE_EXHAUSTED, problem, isUnwritten: true }, undefined);
+    }
     this.#openCalls++;
     void runCommand(rpc, request, options.caller, this.#parts).then((result) => {
       answered(result, undefined);

@@ -69,7 +69,7 @@ test('the lease is short until the job has reached a worker, and its extension i
   send(jobKey);
   await run(1_000);
   expect([polls[0]?.timeout, calls]).toEqual([BigInt(SHORT_LEASE_MS), []]);
-  expect(ActivatedJob.decode(jobs[0]?.bytes as Buffer).key).toBe(wireKey(129, 9));
+  expect(jobs.map(({ bytes }) => ActivatedJob.decode(bytes).key)).toEqual([wireKey(129, 9)]);
   failures.push({ code: status.RESOURCE_EXHAUSTED, problem: 'back pressure' });
   jobs[0]?.confirm();
   await run(SHORT_LEASE_MS);
