@@ -7,9 +7,9 @@ import type { ClusterJobs, Offer, OfferListener, RelayedJob } from './cluster-jo
 /** Most unused credits of one offer. */
 export const OFFER_CREDITS_MAX = 1_000;
 /** How long a cluster that does not answer keeps credits from the others, ms. A slow one gets three times its usual time. */
-export const PATIENCE_MS = 250;
+export const ANSWER_TIMEOUT_MS = 250;
 /** Nobody waits longer for the answer of a cluster, ms. */
-export const PATIENCE_MS_MAX = 1_000;
+export const ANSWER_TIMEOUT_MS_MAX = 1_000;
 /** First and longest pause after an offer has failed, ms. */
 const RETRY_MS_MIN = 100;
 const RETRY_MS_MAX = 2_000;
@@ -59,8 +59,8 @@ export class ClusterLane implements OfferListener {
     return this.#offer !== undefined;
   }
 
-  get patienceMs(): number {
-    return Math.min(Math.max(PATIENCE_MS, 3 * this.#responseMs), PATIENCE_MS_MAX);
+  get timeoutMs(): number {
+    return Math.min(Math.max(ANSWER_TIMEOUT_MS, 3 * this.#responseMs), ANSWER_TIMEOUT_MS_MAX);
   }
 
   /** How long the cluster has owed a response, ms. -1: it owes none. */
@@ -126,7 +126,7 @@ export class ClusterLane implements OfferListener {
     this.#retryMs = RETRY_MS_MIN;
     if (this.#askedAtMs === undefined) return;
     const nowMs = this.#host.nowMs();
-    this.#responseMs = (this.#responseMs + Math.min(nowMs - this.#askedAtMs, PATIENCE_MS_MAX)) / 2;
+    this.#responseMs = (this.#responseMs + Math.min(nowMs - this.#askedAtMs, ANSWER_TIMEOUT_MS_MAX)) / 2;
     this.#askedAtMs = isComplete ? undefined : nowMs;
   }
 

@@ -12,7 +12,7 @@ import type { JobDemand } from '../../replica/partition.ts';
 import type { GatewayMetrics } from '../../service/gateway-metrics.ts';
 import type { JobSelection, SourceSubscription } from '../../service/jobs/job-source.ts';
 import type { ClusterJobs, RelayedJob } from './cluster-jobs.ts';
-import { ClusterLane, type LaneHost, OFFER_CREDITS_MAX, PATIENCE_MS_MAX } from './cluster-lane.ts';
+import { ANSWER_TIMEOUT_MS_MAX, ClusterLane, type LaneHost, OFFER_CREDITS_MAX } from './cluster-lane.ts';
 
 /** How long parked jobs, and offers that have brought jobs, wait for a credit, ms. */
 const LINGER_MS = 50;
@@ -123,7 +123,7 @@ export class DemandKind {
   /** Gives back what it holds, unless somebody waits for jobs. A cluster whose answer is overdue keeps its offer. */
   release(): void {
     const nowMs = this.#host.nowMs();
-    this.#release((lane) => lane.silentMs(nowMs) < lane.patienceMs);
+    this.#release((lane) => lane.silentMs(nowMs) < lane.timeoutMs);
   }
 
   #release(mayEnd: (lane: ClusterLane) => boolean): void {
@@ -192,7 +192,7 @@ export class DemandKind {
   }
 
   #offer(nowMs: number): void {
-    const usable = this.#lanes.filter((lane) => lane.isUsable && lane.silentMs(nowMs) < lane.patienceMs);
+    const usable = this.#lanes.filter((lane) => lane.isUsable && lane.silentMs(nowMs) < lane.timeoutMs);
     const standing = Math.min(Math.ceil(this.#credits / usable.length), OFFER_CREDITS_MAX);
     const after = this.#probes.reduce((latest, probe) => Math.max(latest, probe.after), 0);
     const backlogged: ClusterLane[] = [];
@@ -231,7 +231,7 @@ export class DemandKind {
     const isDone = (lane: ClusterLane): boolean =>
       !lane.isUsable ||
       (!lane.hasBacklog && lane.lastAnswer > after) ||
-      Math.max(lane.silentMs(nowMs), nowMs - startedMs) >= (waiter.deliveries > 0 ? lane.patienceMs : PATIENCE_MS_MAX);
+      Math.max(lane.silentMs(nowMs), nowMs - startedMs) >= (waiter.deliveries > 0 ? lane.timeoutMs : ANSWER_TIMEOUT_MS_MAX);
     if (waiter.credits > 0 && !this.#lanes.every(isDone)) return false;
     resolve(waiter.deliveries > deliveries);
     return true;
@@ -240,7 +240,7 @@ export class DemandKind {
   #needsSweep(nowMs: number): boolean {
     if (this.#parked.length > 0 || this.#probes.length > 0) return true;
     if (this.#credits === 0) return this.#lanes.some(({ isOpen }) => isOpen);
-    return this.#lanes.some((lane) => lane.hasBacklog && lane.credits > 0 && lane.silentMs(nowMs) < lane.patienceMs);
+    return this.#lanes.some((lane) => lane.hasBacklog && lane.credits > 0 && lane.silentMs(nowMs) < lane.timeoutMs);
   }
 
   #sweep(): void {

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { status } from '../../../core/protocol/status.ts';
 import { clusterOfKey } from '../foreign/foreign-keys.ts';
-import { PATIENCE_MS, PATIENCE_MS_MAX } from './cluster-lane.ts';
+import { ANSWER_TIMEOUT_MS, ANSWER_TIMEOUT_MS_MAX } from './cluster-lane.ts';
 import { openJobFleet } from './testing/job-fleet.ts';
 
 type Fleet = ReturnType<typeof openJobFleet>;
@@ -114,8 +114,8 @@ test('a silent cluster delays others once, and not at all when it is known', asy
   cluster(1).isCut = true;
   cluster(0).add(3);
   expect(await settle(poll(2))).toMatchObject({ jobs: [{}, {}], tookMs: expect.toSatisfy((ms) => ms < 10) });
-  expect(await settle(poll(2))).toMatchObject({ jobs: [{}], tookMs: expect.toSatisfy((ms) => ms < PATIENCE_MS + 30) });
-  expect((await settle(poll(2))).tookMs).toBeLessThan(PATIENCE_MS_MAX + 30);
+  expect(await settle(poll(2))).toMatchObject({ jobs: [{}], tookMs: expect.toSatisfy((ms) => ms < ANSWER_TIMEOUT_MS + 30) });
+  expect((await settle(poll(2))).tookMs).toBeLessThan(ANSWER_TIMEOUT_MS_MAX + 30);
   cluster(1).health = 'silent';
   changed();
   expect((await settle(poll(2))).tookMs).toBeLessThan(10);
