@@ -74,9 +74,9 @@ export class FleetLoad {
     this.#workers = [...jobSources].map(([name, source]) => this.#work(client, name, source));
   }
 
-  /** Names of the job sources that have brought no job since this time of the monotonic clock. */
+  /** Names of the job sources that have brought no job since this time. Short polls are left out: waiting workers are quicker. */
   idleSources(timeMs: number): readonly string[] {
-    return [...jobSources.keys()].filter((name) => (this.#newestJobMs.get(name) ?? 0) < timeMs);
+    return [...jobSources.keys()].filter((name) => name !== 'short polls' && (this.#newestJobMs.get(name) ?? 0) < timeMs);
   }
 
   /** Creates no further instances, and waits for the jobs of all that are known to exist. The workers go on. */

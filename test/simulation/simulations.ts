@@ -4,6 +4,8 @@ import { Membership } from '../../broker/src/core/membership/membership.ts';
 import { Raft } from '../../broker/src/core/raft/raft.ts';
 import { plantedBugs as clusterBugs } from './brokers/planted-bugs.ts';
 import { runSeed as runBrokers, shortestRun } from './brokers/world.ts';
+import { plantedBugs as fleetBugs, runPlanted as runPlantedFleet } from './fleet/planted-bugs.ts';
+import { runSeed as runFleet } from './fleet/world.ts';
 import { plantedBugs as limitBugs, runPlanted as runPlantedLimit } from './limits/planted-bugs.ts';
 import { runSeed as runLimits } from './limits/world.ts';
 import { plantedBugs as membershipBugs } from './membership/planted-bugs.ts';
@@ -96,6 +98,11 @@ const simulations: Readonly<Record<string, Simulation>> = {
     run: (seed) => runLimits(seed),
     counts: ['commands', 'activations', 'restarts', 'changes'],
     bugs: limitBugs.map((bug) => ({ name: bug.name, plant: () => (seed) => runPlantedLimit(bug, seed) })),
+  },
+  fleet: {
+    run: (seed) => runFleet(seed),
+    counts: ['calls', 'instances', 'faults', 'changes'],
+    bugs: fleetBugs.map((bug) => ({ name: bug.name, plant: () => (seed) => runPlantedFleet(bug, seed) })),
   },
   membership: {
     run: (seed, isTold) => runMembers(seed, Membership, isTold),

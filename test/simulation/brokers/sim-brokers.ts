@@ -9,6 +9,7 @@ import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord } from '../../../broker/src/core/protocol/record.ts';
 import { fakeCluster } from '../../../broker/src/shell/api/testing/fake-gateway.ts';
 import type { ClusterMember } from '../../../broker/src/shell/cluster/cluster-member.ts';
+import { grpcChannels } from '../../../broker/src/shell/fleet/grpc-channel.ts';
 import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
 import { createSharedAbort } from '../../../broker/src/shell/platform/shared-abort.ts';
 import { createSimDisk, type SimDisk } from '../../../broker/src/shell/platform/simulated/sim-disk.ts';
@@ -181,6 +182,8 @@ export class SimBrokers {
       platform,
       log: { info: (_, text) => log(text), warn: (_, text) => log(text), error: (_, text) => log(text) },
       controlledClock: undefined,
+      // These brokers are in no fleet, so they open no channel.
+      openChannel: grpcChannels(platform.timers),
       openPartition: async (options) => {
         const send: typeof options.send = (to, command) => {
           options.send(to, command);

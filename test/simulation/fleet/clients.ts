@@ -1,0 +1,194 @@
+/** The clients of a simulated fleet. They call any proxy by the public contract, and remember what it has answered. */
+import { BroadcastSignalRequest, DeployResourceRequest, GatewayService } from '@millrace/proto/gateway';
+import { CommandsService, CorrelateMessageRequest, CreateProcessInstanceRequest, PublishMessageRequest } from '@millrace/proto/v1/commands';
+import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
+import { status } from '../../../broker/src/core/protocol/status.ts';
+import type { CallFailure } from '../../../broker/src/shell/fleet/channel.ts';
+import type { Random } from '../../../broker/src/shell/platform/random.ts';
+import type { Outcome } from '../../durability/promises.ts';
+import { MODEL, plainModel } from './models.ts';
+import type { SimFleet } from './sim-fleet.ts';
+
+/** Longer than a seed takes, in milliseconds. */
+const TIME_TO_LIVE_MS = 3_600_000n;
+/** So few business ids, and keys of start messages, that calls compete for them. */
+const SHARED_TEXTS = 3;
+/** After these, a call may have taken effect. */
+const UNKNOWN: ReadonlySet<number> = new Set([status.UNAVAILABLE, status.DEADLINE_EXCEEDED]);
+/** All other codes are faults of the fleet. Only a correlation may find nothing. */
+const REFUSED: ReadonlySet<number> = new Set([status.ALREADY_EXISTS, status.RESOURCE_EXHAUSTED]);
+
+/** What a client has asked for, perhaps several times. */
+export interface Ask {
+  readonly label: number;
+  /** The process that gets one instance of it, or `paid`: a message for one instance of `wait`. */
+  readonly effect: string;
+  /** The correlation key, if it has one. */
+  readonly key: string;
+  /** Whether it has a request id or a message id, and is sent several times. */
+  readonly hasId: boolean;
+  /** `refused`: each attempt was. */
+  outcome: Outcome;
+}
+
+/** A version of a process, as an answer or a job has named it. */
+export interface SeenVersion {
+  readonly bpmnProcessId: string;
+  readonly version: number;
+  readonly processDefinitionKey: bigint;
+}
+
+export class Clients {
+  readonly asks: Ask[] = [];
+  /** The versions of `plain` whose deployment was acknowledged, with their models. */
+  readonly deployed: (SeenVersion & { readonly model: string })[] = [];
+  readonly seenVersions: SeenVersion[] = [];
+  /** Answers that must not be given, as sentences. */
+  readonly faults: string[] = [];
+  readonly #fleet: SimFleet;
+  readonly #random: Random;
+  /** Sends a call with an id again. */
+  readonly #repeats: (() => Promise<unknown>)[] = [];
+  /** Correlation keys that have an instance or a message, and get the other one soon. */
+  readonly #halves: (() => Promise<unknown>)[] = [];
+  #open = 0;
+  #models = 0;
+
+  constructor(fleet: SimFleet, random: Random) {
+    this.#fleet = fleet;
+    this.#random = random;
+  }
+
+  /** Calls without an answer. */
+  get open(): number {
+    return this.#open;
+  }
+
+  /** Does what one client would do next. */
+  act(): void {
+    const shared = `s${this.#random.integer(SHARED_TEXTS)}`;
+    const half = (): unknown => this.#halves.splice(this.#random.integer(this.#halves.length || 1), 1)[0]?.();
+    const repeat = (): unknown => this.#repeats[this.#random.integer(this.#repeats.length || 1)]?.();
+    const actions: readonly (readonly [weight: number, run: () => unknown])[] = [
+      [4, () => this.create('plain', { definitionKey: this.#random.integer(3) === 0 ? this.deployed.at(-1)?.processDefinitionKey : 0n })],
+      [3, () => this.create('plain', { requestId: `r${this.asks.length}` })],
+      [2, () => this.create('plain', { businessId: shared })],
+      [3, () => this.#beginMeeting()],
+      [6, half],
+      [6, repeat],
+      [2, () => this.publish('order', shared, this.#random.integer(2) === 0)],
+      [1, () => this.create('throw', { key: shared })],
+      [1, () => this.create('listen', {})],
+      [1, () => this.signal()],
+      [1, () => this.deployPlain()],
+    ];
+    let draw = this.#random.integer(actions.reduce((sum, [weight]) => sum + weight, 0));
+    for (const [weight, run] of actions) {
+      if (draw < weight) return void run();
+      draw -= weight;
+    }
+  }
+
+  /** Deploys the processes that have one version. */
+  async deployModel(): Promise<boolean> {
+    return !isProblem(await this.#deploy(MODEL));
+  }
+
+  async deployPlain(): Promise<boolean> {
+    const model = plainModel(++this.#models);
+    const result = await this.#deploy(model);
+    const process = isProblem(result) ? undefined : result.deployments[0]?.process;
+    if (process === undefined) return false;
+    this.deployed.push({ ...process, model });
+    this.seenVersions.push(process);
+    return true;
+  }
+
+  create(
+    processId: string,
+    options: { key?: string; requestId?: string; businessId?: string; definitionKey?: bigint | undefined },
+  ): Promise<Ask> {
+    const { key = '', requestId = '', businessId, definitionKey = 0n } = options;
+    const process = definitionKey > 0n ? { processDefinitionKey: definitionKey } : { bpmnProcessId: processId, version: -1 };
+    return this.#ask(processId, key, requestId !== '', async (label) => {
+      const instance = { ...process, businessId, variables: JSON.stringify({ label, key, businessId }) };
+      const request = CreateProcessInstanceRequest.fromPartial({ instance, requestId });
+      const result = await this.#fleet.call(CommandsService.createProcessInstance, request);
+      if (!isProblem(result)) this.seenVersions.push(result);
+      // A cluster may not have the newest version yet, and a forced home deletes what it lacks.
+      return definitionKey > 0n && isProblem(result) && result.code === status.NOT_FOUND ? { ...result, isUnwritten: true } : result;
+    });
+  }
+
+  publish(name: 'paid' | 'order', key: string, hasId: boolean): Promise<Ask> {
+    return this.#ask(name === 'paid' ? name : 'ordered', key, hasId, async (label) => {
+      const variables = JSON.stringify(name === 'paid' ? { paid: label } : { label, key });
+      const id = hasId ? `m${label}` : '';
+      const [messageId, requestId] = label % 2 === 0 ? [id, ''] : ['', id];
+      const message = { name, correlationKey: key, timeToLive: TIME_TO_LIVE_MS, variables, messageId };
+      const result = await this.#fleet.call(CommandsService.publishMessage, PublishMessageRequest.fromPartial({ message, requestId }));
+      return isProblem(result) && result.code === status.ALREADY_EXISTS && hasId ? {} : result;
+    });
+  }
+
+  signal(): Promise<Ask> {
+    return this.#ask('audit', '', false, (label) => {
+      const request = BroadcastSignalRequest.fromPartial({ signalName: 'booked', variables: JSON.stringify({ signal: label }) });
+      return this.#fleet.call(GatewayService.broadcastSignal, request);
+    });
+  }
+
+  /** One or two instances and one or two messages with a new correlation key, in any order. */
+  #beginMeeting(): void {
+    const key = `k${this.asks.length}`;
+    const instance = (): Promise<Ask> => this.create('wait', { key });
+    const message = (): Promise<Ask> => {
+      const kind = this.#random.integer(6);
+      return kind === 0 ? this.#correlate(key) : this.publish('paid', key, kind < 3);
+    };
+    const further = [instance, message].filter(() => this.#random.integer(2) === 0);
+    const [first, second] = this.#random.integer(2) === 0 ? [instance, message] : [message, instance];
+    this.#halves.push(second, ...further);
+    void first();
+  }
+
+  #correlate(key: string): Promise<Ask> {
+    return this.#ask('paid', key, false, async (label) => {
+      const request = CorrelateMessageRequest.fromPartial({
+        name: 'paid',
+        correlationKey: key,
+        variables: JSON.stringify({ paid: label }),
+      });
+      const result = await this.#fleet.call(CommandsService.correlateMessage, request);
+      return isProblem(result) && result.code === status.NOT_FOUND ? { ...result, isUnwritten: true } : result;
+    });
+  }
+
+  async #ask(effect: string, key: string, hasId: boolean, send: (label: number) => Promise<object | CallFailure>): Promise<Ask> {
+    const ask: Ask = { label: this.asks.length, effect, key, hasId, outcome: 'refused' };
+    this.asks.push(ask);
+    const attempt = async (): Promise<Ask> => {
+      this.#open++;
+      const result = await send(ask.label);
+      this.#open--;
+      const failure = isProblem<CallFailure>(result) ? result : undefined;
+      this.#fleet.tell('client', `${effect} ${ask.label} ${key}${hasId ? ' with id' : ''}: ${failure?.problem ?? 'acknowledged'}`);
+      if (failure === undefined) ask.outcome = 'acknowledged';
+      else if (failure.isUnwritten || REFUSED.has(failure.code)) return ask;
+      else if (!UNKNOWN.has(failure.code)) this.faults.push(`${effect} ${ask.label} got the code ${failure.code}: ${failure.problem}`);
+      else if (ask.outcome === 'refused') ask.outcome = 'unknown';
+      return ask;
+    };
+    if (hasId) this.#repeats.push(attempt);
+    return await attempt();
+  }
+
+  async #deploy(model: string) {
+    const request = DeployResourceRequest.fromPartial({ resources: [{ name: 'model.bpmn', content: Buffer.from(model) }] });
+    this.#open++;
+    const result = await this.#fleet.call(GatewayService.deployResource, request);
+    this.#open--;
+    this.#fleet.tell('client', `deployment: ${isProblem(result) ? result.problem : `version ${result.deployments[0]?.process?.version}`}`);
+    return result;
+  }
+}

@@ -1,0 +1,99 @@
+/** What goes wrong in a simulated fleet. Each fault ends by itself, or when all are ended. */
+import type { Random } from '../../../broker/src/shell/platform/random.ts';
+import type { Knobs } from './knobs.ts';
+import { CLIENT_HOST, SITES, type SimFleet } from './sim-fleet.ts';
+import type { SimProcess } from './sim-process.ts';
+
+export class Faults {
+  /** Faults that were caused. */
+  count = 0;
+  readonly #fleet: SimFleet;
+  readonly #random: Random;
+  readonly #knobs: Knobs;
+  readonly #repairs = new Set<() => void>();
+
+  constructor(fleet: SimFleet, random: Random, knobs: Knobs) {
+    this.#fleet = fleet;
+    this.#random = random;
+    this.#knobs = knobs;
+  }
+
+  /** Draws the faults of the next `stepMs`. */
+  draw(stepMs: number): void {
+    const fleet = this.#fleet;
+    const { cutRate, resetRate, proxyRate, brokerRate, siteRate } = this.#knobs;
+    const happens = (rate: number): boolean => this.#random.fraction() < (rate * stepMs) / 1000;
+    if (happens(cutRate)) this.#cutAny();
+    if (happens(resetRate)) this.#reset();
+    if (happens(proxyRate)) this.#stop([fleet.anyOf(fleet.proxies)]);
+    if (happens(brokerRate)) this.#stop([fleet.anyOf(fleet.brokers)]);
+    if (!happens(siteRate)) return;
+    const site = fleet.anyOf(SITES);
+    const inside = fleet.processes.filter(({ host }) => fleet.siteOf(host) === site);
+    const outside = fleet.processes.filter((process) => !inside.includes(process));
+    if (this.#random.integer(3) === 0) this.#cut(inside, outside, true);
+    else this.#stop(inside);
+  }
+
+  end(): void {
+    for (const repair of [...this.#repairs]) repair();
+  }
+
+  /** Cuts a cluster or a proxy off from another one, or from all. */
+  #cutAny(): void {
+    const fleet = this.#fleet;
+    const groups = [...fleet.clusters.map(({ brokers }) => brokers), ...fleet.proxies.map((proxy) => [proxy])];
+    const one = fleet.anyOf(groups);
+    const others = fleet.clusters.map(({ brokers }) => brokers).filter((group) => group !== one);
+    const other = this.#random.integer(3) === 0 ? others.flat() : fleet.anyOf(others);
+    const direction = this.#random.integer(4);
+    if (direction === 0) this.#cut(other, one, false);
+    else this.#cut(one, other, direction > 1);
+  }
+
+  #cut(senders: readonly SimProcess[], receivers: readonly SimProcess[], isBothWays: boolean): void {
+    const { lines } = this.#fleet.grpc;
+    const pairs = senders.flatMap((from) => receivers.map((to) => [from.host, to.host] as const));
+    const repairs = pairs.flatMap(([from, to]) => [lines.cut(from, to), ...(isBothWays ? [lines.cut(to, from)] : [])]);
+    this.#last(`CUT ${namesOf(senders)} ${isBothWays ? '<>' : '>'} ${namesOf(receivers)}`, () => {
+      for (const repair of repairs) repair();
+    });
+  }
+
+  /** Clients keep their connections: a job that is lost on its way to a worker waits for its lease, as without a proxy. */
+  #reset(): void {
+    const sessions = [...this.#fleet.grpc.sessions].filter(({ client }) => client.host !== CLIENT_HOST);
+    if (sessions.length === 0) return;
+    const session = this.#fleet.anyOf(sessions);
+    this.count++;
+    this.#fleet.tell('fault', `RESET ${session.client.host} > ${session.server.endpoint.host}`);
+    session.close(true);
+  }
+
+  #stop(processes: readonly SimProcess[]): void {
+    const running = processes.filter(({ state }) => state === 'running');
+    if (running.length === 0) return;
+    const [stop, restart] = this.#random.integer(2) === 0 ? (['kill', 'start'] as const) : (['freeze', 'thaw'] as const);
+    for (const process of running) process[stop]();
+    this.#last(`${stop.toUpperCase()} ${namesOf(running)}`, () => {
+      for (const process of running) process[restart]();
+    });
+  }
+
+  #last(name: string, end: () => void): void {
+    const repair = (): void => {
+      if (!this.#repairs.delete(repair)) return;
+      this.#fleet.tell('fault', `end of ${name}`);
+      end();
+    };
+    this.count++;
+    this.#fleet.tell('fault', name);
+    this.#repairs.add(repair);
+    const { scheduler } = this.#fleet;
+    scheduler.at(scheduler.elapsedMs() + this.#random.integer(this.#knobs.faultMsMax), repair);
+  }
+}
+
+function namesOf(processes: readonly SimProcess[]): string {
+  return processes.map(({ host }) => host).join(',');
+}

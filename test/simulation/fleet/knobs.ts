@@ -1,0 +1,58 @@
+/** What a seed draws: the shape of the fleet, and a few strong kinds of faults. */
+import type { Random } from '../../../broker/src/shell/platform/random.ts';
+
+/** Rates are events in a second of virtual time. */
+export interface Knobs {
+  /** All of them, and those that found the fleet. The others may be added. */
+  readonly clusters: number;
+  readonly founders: number;
+  readonly proxies: number;
+  /** Whether cluster 1 has three brokers. All others have one. */
+  readonly isReplicated: boolean;
+  /** How many of the clusters have two partitions instead of one, 0 to 1. */
+  readonly twoPartitionShare: number;
+  /** Whether proxies prefer their site. */
+  readonly hasSites: boolean;
+  /** Longest delay of a message between two sites, and longest sync, in milliseconds. */
+  readonly delayMsMax: number;
+  readonly syncMsMax: number;
+  readonly callRate: number;
+  /** Lines that are cut, connections that are reset, proxies, brokers and whole sites that die or stand still. */
+  readonly cutRate: number;
+  readonly resetRate: number;
+  readonly proxyRate: number;
+  readonly brokerRate: number;
+  readonly siteRate: number;
+  /** Longest fault, in milliseconds. */
+  readonly faultMsMax: number;
+  /** Changes of the list. */
+  readonly changeRate: number;
+  /** Whether the operator also forces homes, and declares clusters lost. Both give promises up. */
+  readonly forces: boolean;
+  readonly loses: boolean;
+}
+
+export function drawKnobs(random: Random): Knobs {
+  const oneOf = (...values: readonly number[]): number => values[random.integer(values.length)] ?? 0;
+  const clusters = oneOf(2, 2, 2, 2, 2, 2, 3, 3, 3, 3, 3, 3, 3, 4, 4, 4, 5, 6, 7, 8);
+  return {
+    clusters,
+    founders: Math.max(1, clusters - oneOf(0, 0, 1, 2)),
+    proxies: oneOf(1, 2, 2, 3),
+    isReplicated: clusters < 5 && random.integer(12) === 0,
+    twoPartitionShare: oneOf(0, 0.3, 0.6),
+    hasSites: random.integer(2) === 0,
+    delayMsMax: oneOf(1, 10, 10, 80),
+    syncMsMax: oneOf(1, 1, 5, 40),
+    callRate: oneOf(3, 6, 10),
+    cutRate: oneOf(0, 0.3, 1),
+    resetRate: oneOf(0, 0, 0.5, 2),
+    proxyRate: oneOf(0, 0, 0.2, 0.5),
+    brokerRate: oneOf(0, 0, 0.2),
+    siteRate: oneOf(0, 0.1, 0.2),
+    faultMsMax: oneOf(1_500, 4_000, 10_000),
+    changeRate: oneOf(0, 0.3, 1),
+    forces: random.integer(5) === 0,
+    loses: random.integer(8) === 0,
+  };
+}

@@ -1,0 +1,59 @@
+/** Faults of a fleet that the simulation must find, each with the invariant that it must break. */
+import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
+import { status } from '../../../broker/src/core/protocol/status.ts';
+import { ClusterRoute } from '../../../broker/src/shell/proxy/cluster-route.ts';
+import type { Refusal } from '../../../broker/src/shell/service/refusal.ts';
+import { type PlantedMember, withMember } from '../planted-member.ts';
+import type { Knobs } from './knobs.ts';
+import { refutedDesigns } from './refuted-designs.ts';
+import { type FleetOutcome, runSeed } from './world.ts';
+
+export interface PlantedFleetBug {
+  readonly name: string;
+  /** The first seed that found it. */
+  readonly seed: number;
+  /** Other failures do not count. */
+  readonly breaks: RegExp;
+  /** What a seed must have, because few seeds would draw it. */
+  readonly knobs: Partial<Knobs>;
+  readonly member: PlantedMember;
+}
+
+/** Two small clusters, many calls, and no fault. */
+const CALM: Partial<Knobs> = {
+  ...{ clusters: 2, founders: 2, proxies: 2, isReplicated: false, twoPartitionShare: 0, hasSites: false, callRate: 10 },
+  ...{ cutRate: 0, resetRate: 0, proxyRate: 0, brokerRate: 0, siteRate: 0, changeRate: 0, forces: false, loses: false },
+};
+
+function refuted(name: keyof typeof refutedDesigns, seed: number, breaks: RegExp, knobs: Partial<Knobs>): PlantedFleetBug {
+  return { name, seed, breaks, knobs: { ...CALM, ...knobs }, member: refutedDesigns[name] };
+}
+
+const { forward } = ClusterRoute.prototype;
+
+const takeLostForUnwritten: typeof forward = function (this: ClusterRoute, rpc, request, options, answered) {
+  forward.call(this, rpc as never, request, options, (result, written) => {
+    const isLost = isProblem<Refusal>(result) && result.code === status.UNAVAILABLE && rpc.operation.name === 'createProcessInstance';
+    answered((isLost ? { ...result, isUnwritten: true } : result) as never, written);
+  });
+};
+
+export const plantedBugs: readonly PlantedFleetBug[] = [
+  refuted('a message is copied to every cluster', 1, /^message twice/, {}),
+  refuted('each cluster is asked, and one keeps the message', 1, /^message lost/, {}),
+  refuted('a subscription has one row for all clusters', 1, /^message lost/, { cutRate: 1, faultMsMax: 4_000 }),
+  refuted('the log has no era', 1, /^text held twice/, { cutRate: 1, changeRate: 3, faultMsMax: 4_000 }),
+  refuted('a call steps aside to another cluster', 1, /^text held twice/, { brokerRate: 0.3, faultMsMax: 4_000 }),
+  {
+    name: 'a create that may have been written is repeated at a second cluster',
+    seed: 1,
+    breaks: /^created twice/,
+    knobs: { ...CALM, cutRate: 1, faultMsMax: 4_000 },
+    member: [ClusterRoute.prototype, 'forward', { value: takeLostForUnwritten, configurable: true }],
+  },
+];
+
+export async function runPlanted({ member, knobs, breaks }: PlantedFleetBug, seed: number): Promise<FleetOutcome> {
+  const outcome = await withMember(member, () => runSeed(seed, knobs));
+  return breaks.test(outcome.failure) ? outcome : { ...outcome, failure: '' };
+}

@@ -1,0 +1,122 @@
+/** The processes of a simulated fleet in two sites, and how clients reach them. */
+
+import type { LocalReplica } from '../../../broker/src/shell/cluster/local-replicas.ts';
+import type { CallFailure, Channel, ChannelMethod } from '../../../broker/src/shell/fleet/channel.ts';
+import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
+import { createSimNetwork } from '../../../broker/src/shell/platform/simulated/sim-network.ts';
+import { createSimScheduler, type SimScheduler } from '../../../broker/src/shell/platform/simulated/sim-scheduler.ts';
+import { createSimTimers } from '../../../broker/src/shell/platform/simulated/sim-timers.ts';
+import type { Knobs } from './knobs.ts';
+import { SimGrpc } from './sim-grpc.ts';
+import { type Endpoint, Lines } from './sim-lines.ts';
+import { SimProcess, type Surroundings } from './sim-process.ts';
+
+export const SITES = ['east', 'west'] as const;
+export const CLIENT_HOST = 'client';
+/** Longer than the time-out of a proxy and the longest fault, in milliseconds. */
+const CALL_MS_MAX = 30_000;
+
+export interface SimCluster {
+  readonly id: number;
+  readonly site: string;
+  readonly partitionCount: number;
+  readonly brokers: readonly SimProcess[];
+}
+
+export class SimFleet {
+  readonly scheduler: SimScheduler;
+  readonly grpc: SimGrpc;
+  /** By id. Clusters and proxies take the sites in turn. */
+  readonly clusters: readonly SimCluster[];
+  readonly proxies: readonly SimProcess[];
+  /** What has happened, each line with its time. */
+  readonly story: string[] = [];
+  /** The clusters that proxies are started with. An operator takes a removed one out. */
+  readonly seeds: Set<SimCluster>;
+  readonly #random: Random;
+  readonly #sites = new Map<string, string>();
+  readonly #channels: readonly Channel[];
+
+  constructor(random: Random, knobs: Knobs) {
+    this.#random = random;
+    const scheduler = createSimScheduler(createSeededRandom(random.uint32()));
+    this.scheduler = scheduler;
+    const isFar = (from: string, to: string): boolean =>
+      from !== CLIENT_HOST && to !== CLIENT_HOST && this.siteOf(from) !== this.siteOf(to);
+    this.grpc = new SimGrpc(new Lines(scheduler, (from, to) => (isFar(from, to) ? (knobs.delayMsMax * (1 + random.fraction())) / 2 : 0.5)));
+    const around: Surroundings = {
+      grpc: this.grpc,
+      network: createSimNetwork(scheduler, random),
+      random,
+      syncMs: () => random.integer(knobs.syncMsMax),
+      tell: (who, text) => this.tell(who, text),
+    };
+    this.clusters = Array.from({ length: knobs.clusters }, (_, id) => this.#newCluster(id, knobs, around));
+    this.seeds = new Set(this.clusters.slice(0, knobs.founders));
+    this.proxies = Array.from({ length: knobs.proxies }, (_, number) => this.#newProxy(number, knobs, around));
+    const client: Endpoint = { host: CLIENT_HOST, timers: createSimTimers(scheduler), state: 'running' };
+    this.#channels = this.proxies.map(({ address }) => this.grpc.channel(client, [address], true));
+  }
+
+  get brokers(): readonly SimProcess[] {
+    return this.clusters.flatMap(({ brokers }) => brokers);
+  }
+
+  get processes(): readonly SimProcess[] {
+    return [...this.brokers, ...this.proxies];
+  }
+
+  /** Of all partitions that have one. */
+  get leaders(): readonly LocalReplica[] {
+    return this.brokers.flatMap(({ leaders }) => leaders);
+  }
+
+  siteOf(host: string): string | undefined {
+    return this.#sites.get(host);
+  }
+
+  anyOf<T>(values: readonly T[]): T {
+    return values[this.#random.integer(values.length)] as T;
+  }
+
+  anyProxy(): Channel {
+    return this.anyOf(this.#channels);
+  }
+
+  call<Request, Response>(method: ChannelMethod<Request, Response>, request: Request): Promise<Response | CallFailure> {
+    return this.anyProxy().call(method, request, { timeoutMs: CALL_MS_MAX });
+  }
+
+  pause(spanMs: number): Promise<void> {
+    return new Promise((resolve) => void this.scheduler.at(this.scheduler.elapsedMs() + spanMs, resolve));
+  }
+
+  tell(who: string, text: string): void {
+    this.story.push(`${Math.round(this.scheduler.elapsedMs())} ${who}: ${text}`);
+  }
+
+  #newCluster(id: number, knobs: Knobs, around: Surroundings): SimCluster {
+    const site = SITES[id % SITES.length] ?? '';
+    const hosts = knobs.isReplicated && id === 1 ? ['c1a', 'c1b', 'c1c'] : [`c${id}`];
+    const partitionCount = this.#random.fraction() < knobs.twoPartitionShare ? 2 : 1;
+    const size = String(hosts.length);
+    const contactPoints = hosts.length === 1 ? {} : { contactPoints: hosts.map((host) => `${host}:2`) };
+    const common = {
+      clusterId: String(id),
+      clusterSize: size,
+      replicationFactor: size,
+      partitions: String(partitionCount),
+      ...contactPoints,
+    };
+    for (const host of hosts) this.#sites.set(host, site);
+    const brokers = hosts.map((host, nodeId) => new SimProcess('broker', host, () => ({ ...common, nodeId: String(nodeId) }), around));
+    return { id, site, partitionCount, brokers };
+  }
+
+  #newProxy(number: number, { hasSites }: Knobs, around: Surroundings): SimProcess {
+    const [host, site = ''] = [`p${number}`, SITES[number % SITES.length]];
+    this.#sites.set(host, site);
+    const seedOf = (cluster: SimCluster): string => `${cluster.site}=${cluster.brokers.map(({ address }) => address).join('+')}`;
+    return new SimProcess('proxy', host, () => ({ clusters: [...this.seeds].map(seedOf), ...(hasSites ? { site } : {}) }), around);
+  }
+}

@@ -1,0 +1,160 @@
+/** A broker or a proxy on a simulated machine. It is built from the real parts, but for the ports and the history. */
+import { Assembly, type Part } from '../../../broker/src/app/assembly.ts';
+import { type Config, type ConfigSources, resolveConfig } from '../../../broker/src/app/config/config.ts';
+import { dataFolder, replicas, singleUpgrade, storage } from '../../../broker/src/app/parts/data.ts';
+import { fleetLink, fleetServices } from '../../../broker/src/app/parts/fleet.ts';
+import { brokerMember, clusterView } from '../../../broker/src/app/parts/member.ts';
+import { knownClusters, proxyService } from '../../../broker/src/app/parts/proxy.ts';
+import { addServices } from '../../../broker/src/shell/api/grpc/gateway.ts';
+import { addProxyServices } from '../../../broker/src/shell/api/proxy/proxy-services.ts';
+import type { LocalReplica } from '../../../broker/src/shell/cluster/local-replicas.ts';
+import { type ControlledClock, createControlledClock } from '../../../broker/src/shell/platform/controlled-clock.ts';
+import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
+import { createSharedAbort } from '../../../broker/src/shell/platform/shared-abort.ts';
+import { createSimDisk, type SimDisk } from '../../../broker/src/shell/platform/simulated/sim-disk.ts';
+import type { SimNetwork } from '../../../broker/src/shell/platform/simulated/sim-network.ts';
+import { createSimPlatform, type SimPlatform } from '../../../broker/src/shell/platform/simulated/sim-platform.ts';
+import { openPartition } from '../../../broker/src/shell/replica/open-partition.ts';
+import { SimStores } from '../../../broker/src/shell/replica/testing/sim-stores.ts';
+import { createGatewayContext } from '../../../broker/src/shell/service/create-context.ts';
+import { type SimGrpc, SimServer } from './sim-grpc.ts';
+import type { Endpoint } from './sim-lines.ts';
+
+/** The checks read whole logs, so no segment may become full. */
+const SEGMENT_BYTES = 1024 * 1024;
+
+/** What all processes share. */
+export interface Surroundings {
+  readonly grpc: SimGrpc;
+  /** Between the brokers of one cluster. */
+  readonly network: SimNetwork;
+  readonly random: Random;
+  /** Duration of a sync of any disk, in milliseconds. */
+  readonly syncMs: () => number;
+  tell(who: string, text: string): void;
+}
+
+interface Run {
+  readonly endpoint: Endpoint;
+  readonly platform: SimPlatform;
+  readonly clock: ControlledClock;
+  readonly assembly: Assembly;
+}
+
+export class SimProcess {
+  readonly host: string;
+  readonly address: string;
+  /** By its clock. 0: it was never killed. */
+  killedAtMs = 0;
+  readonly #kind: 'broker' | 'proxy';
+  readonly #flags: () => ConfigSources['flags'];
+  readonly #around: Surroundings;
+  #disk: SimDisk;
+  #stores = new SimStores();
+  #run: Run | undefined;
+
+  /** `flags` is asked at each start. */
+  constructor(kind: 'broker' | 'proxy', host: string, flags: () => ConfigSources['flags'], around: Surroundings) {
+    this.host = host;
+    this.address = `${host}:1`;
+    this.#kind = kind;
+    this.#flags = flags;
+    this.#around = around;
+    this.#disk = createSimDisk({ scheduler: around.grpc.lines.scheduler, syncMs: around.syncMs });
+  }
+
+  get state(): Endpoint['state'] {
+    return this.#run?.endpoint.state ?? 'dead';
+  }
+
+  get isReady(): boolean {
+    return this.#run?.assembly.phase === 'running';
+  }
+
+  /** The replicas that this broker leads. */
+  get leaders(): readonly LocalReplica[] {
+    const local = this.#run?.assembly.find('member')?.replicas;
+    return local?.partitions.flatMap(({ id }) => local.leading(id) ?? []) ?? [];
+  }
+
+  /** The process becomes ready while virtual time passes. */
+  start(): void {
+    const { grpc, network, random, tell } = this.#around;
+    const stores = this.#stores;
+    const machine = { foundDisk: stores.withDisk(this.#disk), network: network.machine(this.host) };
+    const platform = createSimPlatform(grpc.lines.scheduler, createSeededRandom(random.uint32()), machine);
+    const endpoint: Endpoint = { host: this.host, timers: platform.timers, state: 'running' };
+    const clock = createControlledClock(platform.clock);
+    // The promises of a process that was killed go on.
+    const log = (_: unknown, text: string): void => void (endpoint.state === 'dead' || tell(this.host, text));
+    const assembly = new Assembly({
+      config: this.#config(),
+      platform: { ...platform, clock },
+      log: { info: log, warn: log, error: log },
+      controlledClock: clock,
+      openPartition: (options) => openPartition({ ...options, segmentBytes: SEGMENT_BYTES }, (folder) => stores.open(folder)),
+      openChannel: (addresses) => grpc.channel(endpoint, addresses),
+    });
+    this.#run = { endpoint, platform, clock, assembly };
+    const server = new SimServer(endpoint);
+    const listen = (): void => void (endpoint.state === 'dead' || grpc.servers.set(this.address, server));
+    assembly
+      .start([...(this.#kind === 'broker' ? brokerParts(server, this.address) : proxyParts(server)), listen])
+      .catch((error: unknown) => log({}, `FAULT: it cannot start: ${error instanceof Error ? error.stack : String(error)}`));
+  }
+
+  /** Its disk keeps what was synced, and any part of the rest. */
+  kill(): void {
+    const { grpc, network, random } = this.#around;
+    if (this.#run === undefined) return;
+    this.killedAtMs = this.#run.clock.nowMs();
+    this.#run.platform.timers.kill();
+    grpc.kill(this.#run.endpoint);
+    network.kill(this.host);
+    this.#run = undefined;
+    const kind = (['none', 'all', 'prefix'] as const)[random.integer(3)] ?? 'none';
+    this.#disk = this.#disk.crash({ kind, random });
+    this.#stores = this.#stores.crash((unflushed) => random.integer(unflushed + 1));
+  }
+
+  freeze(): void {
+    if (this.#run === undefined) return;
+    this.#run.endpoint.state = 'frozen';
+    this.#run.platform.timers.pause();
+    this.#around.network.pause(this.host);
+  }
+
+  thaw(): void {
+    if (this.#run === undefined) return;
+    this.#run.endpoint.state = 'running';
+    this.#run.platform.timers.resume();
+    this.#around.network.resume(this.host);
+    this.#around.grpc.lines.wake();
+  }
+
+  /** It must not start again afterwards. */
+  advanceClock(byMs: number): void {
+    this.#run?.clock.advance(byMs);
+  }
+
+  #config(): Config {
+    const place = { host: this.host, advertiseHost: this.host, port: '1', internalPort: '2', dataDir: '/data' };
+    return resolveConfig({ flags: { ...place, timeZone: 'UTC', access: 'everybody', ...this.#flags() }, environment: {} });
+  }
+}
+
+function brokerParts(server: SimServer, address: string): readonly Part[] {
+  const serve: Part = (assembly) => {
+    const { config, platform, log } = assembly.environment;
+    const member = assembly.get('member');
+    const cluster = { cluster: assembly.get('clusterView'), partitions: member.usable, firstPartitionCount: config.partitions };
+    const options = { ...cluster, clock: platform.clock, timers: platform.timers, log, ...fleetServices(assembly) };
+    addServices(server, createGatewayContext(options, createSharedAbort().signal));
+    member.addresses.gateway = address;
+  };
+  return [dataFolder, brokerMember, clusterView, storage, fleetLink, replicas, singleUpgrade, serve];
+}
+
+function proxyParts(server: SimServer): readonly Part[] {
+  return [proxyService, knownClusters, (assembly) => addProxyServices(server, assembly.get('proxy').context, () => '')];
+}
