@@ -89,7 +89,7 @@ const NOT_FOUND = /^1 .*NOT_FOUND/;
 const OWN_ADDRESS = /^1 .*this is a proxy.*cluster 1 is at 127/;
 
 test.each<readonly [string, RegExp]>([
-  ['topology', /^0 .*partitionId: 65/s],
+  ['topology', /^0 .*partitionsCount: 2/s],
   ['deploy-resource MODEL', /^0 .*version: 1/s],
   ['deploy-process MODEL', /^0 .*version: 1/s],
   ['create-process-instance absent', NOT_FOUND],
@@ -100,6 +100,8 @@ test.each<readonly [string, RegExp]>([
   ['suspend --job-type absent', /^0 .*is suspended/],
   ['suspended', /^0 /],
   ['resume --job-type absent', /^0 .*is resumed/],
+  ['limit absent --concurrency 2', /^0 /],
+  ['limits', /^0 .*absent/s],
   ['broadcast-signal closing', /^0 /],
   ['activate-jobs absent --request-timeout 1ms', /^0 /],
   ...['cancel-process-instance', 'resolve-incident', 'complete-job', 'complete-user-task'].map(

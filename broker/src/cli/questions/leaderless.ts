@@ -1,6 +1,6 @@
 /** Finds the partitions that have no leader. The history still answers for them, and does not know that it is old. */
 import type { Client } from '@millrace/client';
-import { PARTITIONS_PER_CLUSTER } from '../../core/protocol/key.ts';
+import { localFleet } from '../clusters/proxy-status.ts';
 import { printError } from '../output.ts';
 
 /** Returns their ids. Returns none if the gateway does not tell: the question that follows says why. */
@@ -9,10 +9,7 @@ export async function leaderlessPartitions(client: Client): Promise<readonly num
   if (topology === undefined) return [];
   const replicas = topology.brokers.flatMap(({ partitions }) => partitions);
   const led = new Set(replicas.filter(({ role }) => role === 'leader').map(({ partitionId }) => partitionId));
-  const listed = [...new Set(replicas.map(({ partitionId }) => partitionId))].sort((left, right) => left - right);
-  // A proxy shows the partitions of all clusters by their numbers, which have gaps.
-  const isProxy = listed.some((id) => id > PARTITIONS_PER_CLUSTER);
-  return (isProxy ? listed : Array.from({ length: topology.partitionsCount }, (_, index) => index + 1)).filter((id) => !led.has(id));
+  return Array.from({ length: topology.partitionsCount }, (_, index) => index + 1).filter((id) => !led.has(id));
 }
 
 /** `partition 2 has no leader`, `partitions 2, 3 have no leader`. */
@@ -23,6 +20,17 @@ export function haveNoLeader(ids: readonly number[]): string {
 /** Warns on standard error, so that JSON stays as it is. */
 export async function warnOfLeaderless(client: Client): Promise<void> {
   const ids = await leaderlessPartitions(client);
-  if (ids.length > 0)
-    printError(`Warning: ${haveNoLeader(ids)}. Nothing is processed there, and the answer may be out of date. See millrace status`);
+  if (ids.length === 0) return;
+  const fleet = await localFleet(client);
+  // A proxy counts the partitions of all clusters in one row, so their ids say nothing. Its answers name a cluster that is down.
+  const places =
+    fleet?.fromProxy === true
+      ? fleet.clusters.flatMap(({ clusterId, report }) =>
+          report === undefined || report.silentPartitions.length === 0
+            ? []
+            : `in cluster ${clusterId}, ${haveNoLeader(report.silentPartitions)}`,
+        )
+      : [haveNoLeader(ids)];
+  for (const place of places)
+    printError(`Warning: ${place}. Nothing is processed there, and the answer may be out of date. See millrace status`);
 }
