@@ -19,7 +19,7 @@ export interface FleetState {
   readonly clusters: readonly FleetCluster[];
 }
 
-/** One cluster of a fleet. */
+/** An entry of the list, with what is known of its health and load. */
 export interface FleetCluster {
   /** From 0 to 15, as in its keys. */
   readonly clusterId: number;
