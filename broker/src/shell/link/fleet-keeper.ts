@@ -212,7 +212,7 @@ export class FleetKeeper {
     this.#isDeciding = true;
     const changed = await own.submit(command);
     this.#isDeciding = false;
-    // No deployment is possible until the next home has heard of it.
+    // No deployment is possible until the next home has the list.
     const next = isProblem(changed) || changed.list.homeId === own.id ? undefined : this.#entry(changed.list.homeId);
     if (next !== undefined) await this.#parts.clusters.of(next).submit(adoptCommand(changed as Fleet));
   }

@@ -50,7 +50,7 @@ const succession = shape({
 /**
  * FLEET: what a partition knows of its fleet. CHANGED has all of it: `list` and `succession`, which the home decides;
  * the `identity` and `timeline` of the own cluster; the `revision` of the home's definitions that the cluster has, and the highest one
- * that it has heard of (`knownRevision`); and whether it takes no creates until it has that one (`isBehind`).
+ * that it has received (`knownRevision`); and whether it takes no creates until it has that one (`isBehind`).
  *
  * - JOIN makes a cluster a member, if its definitions still have the `digest`. ADOPT brings it a newer list.
  * - ADD, WEIGH, DRAIN, ACTIVATE, LOSE and REMOVE are what operators ask the home about `cluster`. FORCE goes to the new home.
