@@ -1,4 +1,4 @@
-/** A real broker is killed while an instance and a process are suspended. The command `millrace` drives it. */
+/** A real broker is killed, and then restored, while an instance and a process are suspended. The command `millrace` drives it. */
 
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -33,7 +33,7 @@ async function startBroker(dataDir: string, port: number): Promise<() => Promise
   return kill;
 }
 
-test('suspensions, and what was held, outlast a kill', { timeout: 180_000 }, async () => {
+test('suspensions, and what was held, outlast a kill and a restore', { timeout: 300_000 }, async () => {
   const dataDir = mkdtempSync(join(tmpdir(), 'millrace-suspended-'));
   onTestFinished(() => rmSync(dataDir, { recursive: true, force: true }));
   const [port = 0] = await freePorts(1);
@@ -55,7 +55,7 @@ test('suspensions, and what was held, outlast a kill', { timeout: 180_000 }, asy
   await before.close();
   await kill();
 
-  await startBroker(dataDir, port);
+  const killAgain = await startBroker(dataDir, port);
   const after = createClient({ address, env: {} });
   onTestFinished(() => after.close());
   const states = async (): Promise<readonly string[]> => {
@@ -64,6 +64,11 @@ test('suspensions, and what was held, outlast a kill', { timeout: 180_000 }, asy
   };
   await vi.waitFor(async () => expect(await states()).toEqual(['SUSPENDED', 'SUSPENDED']), WAIT);
   expect(await millrace('suspended')).toMatch(/process +process .*\ninstance +\d+ \(process\) .*wrong address/);
+  await killAgain();
+  await promisify(execFile)(process.execPath, [PROGRAM, 'restore', '--data-dir', dataDir]);
+  await startBroker(dataDir, port);
+  await vi.waitFor(() => after.resumeCluster(), WAIT);
+  await vi.waitFor(async () => expect(await states()).toEqual(['SUSPENDED', 'SUSPENDED']), WAIT);
   expect(await millrace('resume', '--process', 'process')).toContain('Process process is resumed');
   await vi.waitFor(async () => expect(await states()).toEqual(['SUSPENDED', 'ACTIVE']), WAIT);
   await after.resume({ processInstanceKey });

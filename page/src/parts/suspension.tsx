@@ -118,7 +118,7 @@ export function SuspendedList(): JSX.Element | null {
         <tbody>
           {found.map((suspension) => (
             <tr key={suspension.suspensionKey}>
-              <th scope="row">{t(KINDS[suspension.kind])}</th>
+              <td>{t(KINDS[suspension.kind])}</td>
               <td>
                 <a href={addressOf(suspension)}>{nameOf(targetOf(suspension))}</a>
               </td>

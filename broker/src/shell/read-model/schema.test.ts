@@ -1,7 +1,7 @@
 /** Databases of earlier versions keep their content. */
 import { expect, test } from 'vitest';
 import { answered, directReadModel } from '../../../../test/history/direct-read-model.ts';
-import { prepareSchema } from './schema.ts';
+import { prepareSchema, UPGRADES } from './schema.ts';
 import { change, put, query } from './statements.ts';
 import { inOrder, testDatabase } from './test-database.suite.ts';
 
@@ -72,7 +72,7 @@ test('a database of version 4 gets the newer tables and keeps its rows; others a
   expect(await database.transaction(prepareSchema(dialect))).toBe(true);
   expect(await rows('SELECT key, message, operation FROM incident')).toEqual([{ key: 7, message: 'no stock', operation: null }]);
   expect(await rows('SELECT * FROM batch_item CROSS JOIN batch_operation')).toEqual([]);
-  for (const version of [3, 12]) {
+  for (const version of [3, 5 + UPGRADES.length]) {
     await run(dialect.setVersion(version));
     expect(await database.transaction(prepareSchema(dialect))).toBe(false);
   }

@@ -71,6 +71,19 @@ describe('jobs', () => {
     expect(completed(cluster)).toContain('process');
   });
 
+  test('under a limit, a held result frees its slot, and a job that is set aside takes none', () => {
+    const cluster = new ControlledCluster([task]);
+    cluster.ask('JOB_LIMIT', 'SET', -1, { type: 'work', concurrency: 1 });
+    const [first, second, third] = [cluster.create(), cluster.create(), cluster.create()];
+    const job = cluster.take('work');
+    for (const instance of [first, second]) cluster.suspend(instance);
+    expect(cluster.activate('work')).toEqual([]);
+    cluster.ask('JOB', 'COMPLETE', job);
+    expect(cluster.activate('work').map((one) => one.processInstanceKey)).toEqual([third]);
+    for (const instance of [first, second]) cluster.resume(instance);
+    expect([cluster.activate('work'), cluster.count('JOB', 'COMPLETED')]).toEqual([[], 1]);
+  });
+
   test('a thrown error is caught after the resume', () => {
     const xml = file(withBoundary(referring('error', 'e')), tag('bpmn:error', { id: 'e', errorCode: 'E' }));
     const { cluster, instance, job } = suspended(xml, { isRunning: true });
