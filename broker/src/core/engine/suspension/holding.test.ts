@@ -75,13 +75,15 @@ describe('jobs', () => {
     const cluster = new ControlledCluster([task]);
     cluster.ask('JOB_LIMIT', 'SET', -1, { type: 'work', concurrency: 1 });
     const [first, second, third] = [cluster.create(), cluster.create(), cluster.create()];
-    const job = cluster.take('work');
+    // The first activation may only ask for permits.
+    const poll = () => [...cluster.activate('work'), ...cluster.activate('work')];
+    const [job] = poll();
     for (const instance of [first, second]) cluster.suspend(instance);
-    expect(cluster.activate('work')).toEqual([]);
-    cluster.ask('JOB', 'COMPLETE', job);
-    expect(cluster.activate('work').map((one) => one.processInstanceKey)).toEqual([third]);
+    expect(poll()).toEqual([]);
+    cluster.ask('JOB', 'COMPLETE', job?.key ?? -1);
+    expect(poll().map((one) => one.processInstanceKey)).toEqual([third]);
     for (const instance of [first, second]) cluster.resume(instance);
-    expect([cluster.activate('work'), cluster.count('JOB', 'COMPLETED')]).toEqual([[], 1]);
+    expect([poll(), cluster.count('JOB', 'COMPLETED')]).toEqual([[], 1]);
   });
 
   test('a thrown error is caught after the resume', () => {
