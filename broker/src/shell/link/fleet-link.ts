@@ -1,5 +1,4 @@
 /** Puts together all that a broker or gateway does for a fleet. While its cluster is in none, nothing runs. */
-import { isNewerList } from '../../core/protocol/fleet-list.ts';
 import type { AnyCommand } from '../../core/protocol/record.ts';
 import type { Member } from '../cluster/member.ts';
 import type { OpenChannel } from '../fleet/channel.ts';
@@ -11,7 +10,7 @@ import { Clusters } from './clusters.ts';
 import { FleetKeeper } from './fleet-keeper.ts';
 import { answerAsLeader } from './leader-answers.ts';
 import { LinkSender } from './link-sender.ts';
-import type { Fleet, LinkStatus } from './member-cluster.ts';
+import { type Fleet, type LinkStatus, newestOf } from './member-cluster.ts';
 import { OwnCluster } from './own-cluster.ts';
 
 export interface FleetLinkParts {
@@ -83,11 +82,6 @@ export class FleetLink {
   }
 
   #newest(): Fleet | undefined {
-    let newest: Fleet | undefined;
-    for (const replica of this.#member.replicas.byId.values()) {
-      const { value } = replica.state().fleet;
-      if (value !== undefined && isNewerList(value.list, newest?.list)) newest = value;
-    }
-    return newest;
+    return newestOf([...this.#member.replicas.byId.values()].map((replica) => replica.state().fleet.value));
   }
 }

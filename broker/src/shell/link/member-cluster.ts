@@ -2,7 +2,7 @@
 import type { ClusterReport } from '@millrace/proto/v1/fleet';
 import type { PartitionReport, ReportDetails } from '../../core/engine/fleet/report.ts';
 import type { CommandIntent } from '../../core/protocol/command-intents.ts';
-import type { FleetEntry, FleetList } from '../../core/protocol/fleet-list.ts';
+import { type FleetEntry, type FleetList, isNewerList } from '../../core/protocol/fleet-list.ts';
 import type { AnyCommand } from '../../core/protocol/record.ts';
 import type { Status } from '../../core/protocol/status.ts';
 import type { Value } from '../../core/protocol/value-types.ts';
@@ -59,6 +59,11 @@ export interface LinkStatus {
   readonly queuedBytes?: number;
   readonly up?: boolean;
   readonly behind?: boolean | undefined;
+}
+
+/** Of what several partitions know, returns that with the newest list. */
+export function newestOf(known: readonly (Fleet | undefined)[]): Fleet | undefined {
+  return known.reduce((newest, one) => (one !== undefined && isNewerList(one.list, newest?.list) ? one : newest), undefined);
 }
 
 export function fleetCommand(intent: CommandIntent<'FLEET'>, value: Partial<Fleet>): AnyCommand {

@@ -1,20 +1,21 @@
 /** The cluster of this broker or gateway, as its fleet sees it. It asks the leaders of the partitions, wherever they are. */
 import type { ClusterReport } from '@millrace/proto/v1/fleet';
 import type { ReportDetails } from '../../core/engine/fleet/report.ts';
-import { isNewerList } from '../../core/protocol/fleet-list.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../core/protocol/record.ts';
 import { status } from '../../core/protocol/status.ts';
 import type { Member } from '../cluster/member.ts';
 import type { Timers } from '../platform/timers.ts';
 import { type Refusal, recordOrRefusal, refuse } from '../service/refusal.ts';
-import type { Fleet, Inspection, LeaderReport, LinkAddress, MemberCluster } from './member-cluster.ts';
+import { type Fleet, type Inspection, type LeaderReport, type LinkAddress, type MemberCluster, newestOf } from './member-cluster.ts';
 import { NO_LEADERS } from './remote-cluster.ts';
 
 /** A leader that is slower is left out of a report, so that the cluster does not seem silent. Milliseconds. */
 const REPORT_MS = 400;
 /** Time-out of all else, in milliseconds. */
 const ANSWER_MS = 4_000;
+
+const NO_DETAILS = { keys: [], definitions: [], digest: '', startEvents: [] };
 
 export class OwnCluster implements MemberCluster {
   readonly id: number;
@@ -50,12 +51,11 @@ export class OwnCluster implements MemberCluster {
     const all = answers.flatMap((answer) => (isProblem(answer) ? [] : answer)).sort((left, right) => right.term - left.term);
     const reports = ids.flatMap((id) => all.find(({ partitionId }) => partitionId === id) ?? []);
     const first = reports.find(({ partitionId }) => partitionId === 1);
-    let fleet = first?.fleet;
-    for (const { fleet: one } of first === undefined ? reports : [])
-      if (one !== undefined && isNewerList(one.list, fleet?.list)) fleet = one;
+    const fleet = first === undefined ? newestOf(reports.map((report) => report.fleet)) : first.fleet;
     if (reports.length === 0) return refuse(status.UNAVAILABLE, NO_LEADERS);
     if (first === undefined && (isDetailed || fleet === undefined))
       return refuse(status.UNAVAILABLE, 'partition 1 has no leader that answers');
+    const { keys, definitions, digest, startEvents } = first ?? NO_DETAILS;
     const others = this.#member.otherBrokers().map(({ gatewayAddress }) => gatewayAddress);
     return {
       report: this.#reportOf(ids, reports, fleet, first),
@@ -64,10 +64,10 @@ export class OwnCluster implements MemberCluster {
       addresses: others.length === 0 ? [] : [addresses.gateway, ...others].filter((address) => address !== ''),
       leaders: reports.map(({ partitionId, term }) => `${partitionId}:${term}`).join(),
       owedClusters: [...new Set(reports.flatMap(({ owed }) => owed))],
-      keys: first?.keys ?? [],
-      definitions: first?.definitions ?? [],
-      digest: first?.digest ?? '',
-      startEvents: first?.startEvents ?? [],
+      keys,
+      definitions,
+      digest,
+      startEvents,
     };
   }
 
