@@ -4,7 +4,6 @@ import { valueType } from '../value-type.ts';
 
 /** What can be suspended. */
 export const SUSPENSION_KINDS = ['PROCESS_INSTANCE', 'PROCESS', 'JOB_TYPE'] as const;
-export type SuspensionKind = (typeof SUSPENSION_KINDS)[number];
 
 /** Longest reason of a suspension, in characters. */
 export const SUSPENSION_REASON_MAX = 1_000;
@@ -32,7 +31,6 @@ export const suspension = valueType({ number: 237, level: 2, keyOwner: 'deployme
  * signal), the test of a CONDITION, or the next STEP of the instance.
  */
 export const HELD_KINDS = ['JOB', 'OUTCOME', 'TIMER', 'EVENT', 'CONDITION', 'STEP'] as const;
-export type HeldKind = (typeof HELD_KINDS)[number];
 
 /**
  * HELD_COMMAND: something has reached a suspended instance, and waits in its queue. The keys give the order. HELD
