@@ -1,4 +1,6 @@
 /** `rates` of `--access` in a real broker and a proxy: what gRPC and REST answer, and what the client makes of it. */
+import { Client, credentials, Metadata, type ServiceError } from '@grpc/grpc-js';
+import { CreateProcessInstanceRequest, GatewayService } from '@millrace/proto/gateway';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -53,8 +55,14 @@ test.each(['broker', 'proxy'])('a %s refuses a caller who is too fast, and names
   const error = (await slow.createInstance({ processId: 'process' }).catch((thrown: unknown) => thrown)) as MillraceError;
   expect(error).toMatchObject({ code: 'RESOURCE_EXHAUSTED', retryable: true, message: expect.stringContaining("the caller 'slow' may") });
   expect(error.details.retryAfterMs).toBeGreaterThan(60_000);
-  const { metadata } = error.cause as { readonly metadata: { get(name: string): string[] } };
-  expect(metadata.get('grpc-retry-pushback-ms')).toEqual([String(error.details.retryAfterMs)]);
+
+  const plain = new Client(gatewayAddress, credentials.createInsecure());
+  onTestFinished(() => plain.close());
+  const metadata = Metadata.fromHttp2Headers({ authorization: `Basic ${btoa('slow:secret')}` });
+  const request = CreateProcessInstanceRequest.fromPartial({ bpmnProcessId: 'process' });
+  const { path, requestSerialize, responseDeserialize } = GatewayService.createProcessInstance;
+  const refusal = await new Promise<ServiceError | null>((resolve) => plain.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, metadata, resolve));
+  expect(refusal?.details).toContain(`retry after ${String(refusal?.metadata.get('grpc-retry-pushback-ms')[0])} ms`);
 
   const headers = { 'content-type': 'application/json', authorization: `Basic ${btoa('slow:secret')}` };
   const body = JSON.stringify({ processDefinitionId: 'process' });
