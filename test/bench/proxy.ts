@@ -9,7 +9,7 @@
  * - `messages`: processor time of an instance that waits for a message, by the number of clusters.
  *
  * Flags: `--only cpu,latency,messages`, `--protocol zeebe,millrace`, `--clusters 2,4,8`, `--in-flight 128`, `--rounds 5`
- * (pairs), `--seconds 4`, `--warm-up 15` (seconds), `--read-model off`, `--profile DIR` (writes a CPU profile of the proxy).
+ * (pairs), `--seconds 4`, `--warm-up 15` (seconds for each cluster), `--read-model off`, `--profile DIR` (writes a CPU profile of the proxy).
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -111,7 +111,8 @@ async function measurePairs(clusters: number, driver: Driver, inFlight: number):
   const direct = await startSide(0, driver, inFlight);
   await direct.measure(Number(flags['warm-up']));
   const proxied = await startSide(clusters, driver, inFlight);
-  await proxied.measure(Number(flags['warm-up']));
+  // Each cluster gets only its part of the load, and compiles its code after as many instances.
+  await proxied.measure(Number(flags['warm-up']) * clusters);
   const pairs: Pair[] = [];
   for (let round = 0; round < Number(flags.rounds); round++)
     pairs.push([await direct.measure(Number(flags.seconds)), await proxied.measure(Number(flags.seconds))]);
@@ -138,6 +139,7 @@ const cpu: Columns = {
   proxyCpuMicros: (_, proxied) => proxied.proxyCpuMicros,
   proxyShare: (direct, proxied) => proxied.proxyCpuMicros / direct.brokerCpuMicros,
   addedShare: (direct, proxied) => proxied.brokerCpuMicros / direct.brokerCpuMicros - 1,
+  directPerSecond: (direct) => direct.instancesPerSecond,
   instancesPerSecond: (_, proxied) => proxied.instancesPerSecond,
 };
 

@@ -54,9 +54,9 @@ export interface AccessSettings {
 }
 
 /** Permissions that a rule cannot limit to processes: jobs and files of all processes come together. */
-const OF_ALL_PROCESSES: ReadonlySet<Permission> = new Set(['work', 'deploy', 'administer']);
+const OF_ALL_PROCESSES: ReadonlySet<Permission> = new Set(['work', 'deploy', 'administer', 'forward']);
 /** The same for tenants. */
-const OF_ALL_TENANTS: ReadonlySet<Permission> = new Set(['administer']);
+const OF_ALL_TENANTS: ReadonlySet<Permission> = new Set(['administer', 'forward']);
 
 /** Shortest secret for cookies, characters. */
 const COOKIE_SECRET_CHARACTERS_MIN = 32;

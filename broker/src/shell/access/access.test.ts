@@ -190,6 +190,7 @@ test.each([
   ['rules: []', "'rules' is missing"],
   ['rules: [{ who: [ada], may: [fly] }]', "rule 1 allows 'fly', which is unknown: use read, operate"],
   ['rules: [{ who: [ada], may: [work], processes: [order] }]', "rule 1 limits 'work'"],
+  ['rules: [{ who: [proxy], may: [forward], tenants: [red] }]', "rule 1 limits 'forward'"],
   ['users: { ada: secret }\nrules: [{ who: [ada], may: [read] }]', "the password of 'ada' is not a complete hash"],
   ['users: { ada: "scrypt:AAAA:AAAA" }\nrules: [{ who: [ada], may: [read] }]', 'is not a complete hash'],
 ])('a fault in the file is explained: %s', (text, message) => {
