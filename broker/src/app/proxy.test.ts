@@ -30,11 +30,11 @@ describe('with two clusters', () => {
     fleet = new LocalFleet();
     await both(() => fleet.addCluster({ clock: 'controlled', readModel: 'off' }));
     await both(() => fleet.addProxy());
-    await expect.poll(async () => await (await management('/metrics')).text(), POLL).toContain('share{cluster="1"} 0.5');
   }, 120_000);
   afterAll(() => fleet.stop());
 
   test('instances go to both, with one definition key, and are found by their keys at another proxy', async () => {
+    await expect.poll(async () => await (await management('/metrics')).text(), POLL).toContain('share{cluster="1"} 0.5');
     const [client, other] = fleet.proxies.map(({ gatewayAddress }) => clientAt(gatewayAddress)) as [Client, Client];
     const processDefinitionKey = (await client.deploy([model('service-task.bpmn')])).processes[0]?.processDefinitionKey ?? '';
     const created = await both(() => client.createInstance({ processDefinitionKey }));

@@ -6,6 +6,7 @@ import { makeDataFolder } from '../app/data-folder.ts';
 import { leftOutProblem } from '../app/processes/process-folders.ts';
 import { type Starter, supervisor } from '../app/processes/process-link.ts';
 import { turnOffPretenuring } from '../shell/platform/garbage-collector.ts';
+import type { Logger } from '../shell/platform/logger.ts';
 import { systemPlatform } from '../shell/platform/platform.ts';
 import { EXIT } from './exit.ts';
 import { nextSignal } from './next-signal.ts';
@@ -82,10 +83,14 @@ export async function runServer(
   await broker.stop();
   log.info({}, 'stopped');
   starter.ended();
-  // Everything is on disk. This timer does not keep the process alive, so it fires only if something else does.
+  exitSoon(log);
+  return EXIT.success;
+}
+
+/** Everything is on disk. The timer does not keep the process alive, so it fires only if something else does. */
+function exitSoon(log: Logger): void {
   systemPlatform.timers.schedule(EXIT_MS_MAX, () => {
     log.warn({ open: process.getActiveResourcesInfo() }, 'something is still open after the stop; the process ends all the same');
     process.exit(EXIT.success);
   });
-  return EXIT.success;
 }

@@ -5,7 +5,7 @@ import type { ProxiedCluster } from './clusters.ts';
 /** Learns what the probes and answers of a cluster say about its health. */
 export interface HealthSigns {
   /** The cluster has answered. `isLeaderless` is undefined if the answer does not tell. */
-  heard(isLeaderless?: boolean): void;
+  received(isLeaderless?: boolean): void;
   /** A probe has failed. */
   failed(reason: string): void;
 }

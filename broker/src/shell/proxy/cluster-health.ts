@@ -40,7 +40,7 @@ export class HealthJudge implements HealthSigns {
     this.#countedMs = clock.monotonicMs();
   }
 
-  heard(isLeaderless = this.isLeaderless): void {
+  received(isLeaderless = this.isLeaderless): void {
     this.#silentMs = 0;
     this.#countedMs = this.#clock.monotonicMs();
     const isNews = isLeaderless !== this.isLeaderless;

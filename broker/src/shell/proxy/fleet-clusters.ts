@@ -184,7 +184,7 @@ export class FleetClusters implements Clusters {
       if (isProblem<CallFailure>(answer)) return;
       const list = answer.list && listOfMessage(answer.list);
       if (list !== undefined) this.adopt(list, `cluster ${cluster.id}`);
-      // The revision of a cluster that has not heard of a forced home cannot be compared.
+      // The revision of a cluster that has not learned of a forced home cannot be compared.
       const isStale = list !== undefined && (list.epoch !== this.list?.epoch || list.forcedBy !== this.list.forcedBy);
       const revision = this.all.reduce(
         (newest, { report }) => (report !== undefined && report.revision > newest ? report.revision : newest),

@@ -25,7 +25,7 @@ export interface Outgoing {
 
 export interface StreamObserver {
   /** The broker has sent something. */
-  heard(response: ForwardResponse): void;
+  received(response: ForwardResponse): void;
   /** The open commands are refused after this. */
   ended(failure: CallFailure | undefined): void;
 }
@@ -42,7 +42,7 @@ export class ForwardStream {
     this.#clusterId = clusterId;
     this.#stream = channel.stream(forwardMethod, {
       message: (response) => {
-        observer.heard(response);
+        observer.received(response);
         for (const answer of response.answers) this.#receive(answer);
       },
       ended: (failure) => {

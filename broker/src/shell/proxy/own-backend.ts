@@ -41,7 +41,7 @@ export class OwnBackend implements ClusterBackend {
   probe(): void {
     if (this.#stream === undefined) {
       const stream: ForwardStream = new ForwardStream(this.#id, this.#channel, {
-        heard: (response) => this.#heard(stream, response),
+        received: (response) => this.#received(stream, response),
         ended: (failure) => this.#ended(stream, failure),
       });
       this.#stream = stream;
@@ -118,7 +118,7 @@ export class OwnBackend implements ClusterBackend {
     return waiting;
   }
 
-  #heard(stream: ForwardStream, { isClosing, isLeaderless, clusterId }: ForwardResponse): void {
+  #received(stream: ForwardStream, { isClosing, isLeaderless, clusterId }: ForwardResponse): void {
     if (stream !== this.#stream) return;
     if (isClosing) {
       stream.finish();
@@ -133,7 +133,7 @@ export class OwnBackend implements ClusterBackend {
     }
     this.#isConfirmed = true;
     this.#triesLeft = REOPENINGS_MAX;
-    this.#signs.heard(clusterId === undefined ? undefined : isLeaderless);
+    this.#signs.received(clusterId === undefined ? undefined : isLeaderless);
     if (this.#waiting.length > 0) for (const outgoing of this.#takeWaiting()) stream.send(outgoing);
   }
 

@@ -41,7 +41,7 @@ export class ForeignBackend implements ClusterBackend {
       this.#isProbing = false;
       if (this.#retired !== undefined) return;
       if ('problem' in found) this.#signs.failed(found.problem);
-      else this.#signs.heard(found.isLeaderless);
+      else this.#signs.received(found.isLeaderless);
     });
   }
 
