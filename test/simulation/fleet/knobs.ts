@@ -34,24 +34,25 @@ export interface Knobs {
 
 export function drawKnobs(random: Random): Knobs {
   const oneOf = (...values: readonly number[]): number => values[random.integer(values.length)] ?? 0;
-  const clusters = oneOf(2, 2, 2, 2, 2, 2, 3, 3, 3, 3, 3, 3, 3, 4, 4, 4, 5, 6, 7, 8);
+  // The cost grows with the square of the clusters, and most races need two or three.
+  const clusters = random.integer(12) === 0 ? oneOf(5, 6, 7, 8) : oneOf(2, 2, 2, 2, 2, 2, 3, 3, 3, 4);
   return {
     clusters,
     founders: Math.max(1, clusters - oneOf(0, 0, 1, 2)),
     proxies: oneOf(1, 2, 2, 3),
-    isReplicated: clusters < 5 && random.integer(12) === 0,
-    twoPartitionShare: oneOf(0, 0.3, 0.6),
+    isReplicated: clusters < 4 && random.integer(20) === 0,
+    twoPartitionShare: oneOf(0, 0, 0.5),
     hasSites: random.integer(2) === 0,
     delayMsMax: oneOf(1, 10, 10, 80),
     syncMsMax: oneOf(1, 1, 5, 40),
-    callRate: oneOf(3, 6, 10),
-    cutRate: oneOf(0, 0.3, 1),
+    callRate: oneOf(3, 5, 8),
+    cutRate: oneOf(0, 0.5, 1.2),
     resetRate: oneOf(0, 0, 0.5, 2),
-    proxyRate: oneOf(0, 0, 0.2, 0.5),
-    brokerRate: oneOf(0, 0, 0.2),
-    siteRate: oneOf(0, 0.1, 0.2),
-    faultMsMax: oneOf(1_500, 4_000, 10_000),
-    changeRate: oneOf(0, 0.3, 1),
+    proxyRate: oneOf(0, 0, 0.3, 0.6),
+    brokerRate: oneOf(0, 0, 0.3),
+    siteRate: oneOf(0, 0.15, 0.3),
+    faultMsMax: oneOf(1_500, 4_000, 9_000),
+    changeRate: oneOf(0, 0.5, 1.5),
     forces: random.integer(5) === 0,
     loses: random.integer(8) === 0,
   };

@@ -5,7 +5,7 @@ export const JOB_TYPE = 'work';
 /** Of the process `queued`, whose jobs show whether a cluster starves. */
 export const QUEUED_TYPE = 'queued';
 /** How often the timer start event fires. */
-export const TICKS = 8;
+export const TICKS = 5;
 
 type Element = readonly [kind: string, ...content: string[]];
 

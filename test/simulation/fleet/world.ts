@@ -21,7 +21,7 @@ import { type SimCluster, SimFleet } from './sim-fleet.ts';
 import { WORKER_KINDS, Workers } from './workers.ts';
 
 /** Virtual time with faults, and longest time between two draws, in milliseconds. */
-const FAULTS_MS = 15_000;
+const FAULTS_MS = 8_000;
 const STEP_MS_MAX = 200;
 /** Longest wait for something that must happen in a healed fleet, in milliseconds. Repeats between clusters take up to 30 s. */
 const WAIT_MS_MAX = 90_000;
