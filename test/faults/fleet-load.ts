@@ -12,6 +12,7 @@ import { outcomeOf } from './outcome.ts';
 /** Time between two creates, and before a call is made again, in milliseconds. */
 const CREATE_MS = 50;
 const REPEAT_MS = 250;
+const BACKOFF_MS_MAX = 2_000;
 /** Longest time for the last jobs after the last fault, in milliseconds. The machine may be busy. */
 const REST_MS_MAX = 60_000;
 const RUN = 'fleet';
@@ -98,6 +99,7 @@ export class FleetLoad {
   }
 
   async #createAll(client: Client): Promise<void> {
+    const startMs = performance.now();
     for (let number = 0; !this.#noMoreInstances.signal.aborted; number++) {
       const label = this.ledger.creating(number % 2 === 0);
       if (number % 2 === 1) this.#track(this.#create(client, label, 'service-task'));
@@ -106,7 +108,7 @@ export class FleetLoad {
         // Every other message comes before its instance waits.
         this.#track(pause(number % 4 === 0 ? 0 : REPEAT_MS).then(() => this.#publish(client, label)));
       }
-      await pause(CREATE_MS);
+      await pause(startMs + (number + 1) * CREATE_MS - performance.now());
     }
   }
 
@@ -135,7 +137,7 @@ export class FleetLoad {
       this.#track(this.#complete(client, job, askedAtMs, complete));
     };
     const wish = { client, streaming: client, type: 'work', leaseMs: this.#options.leaseMs, signal: this.#noMoreJobs.signal, handle };
-    return this.#repeat(() => this.#call(`a call of ${name}`, () => source(wish)).then(() => false));
+    return this.#repeat(() => this.#call(`a call of ${name}`, () => source(wish)).then(() => false), REPEAT_MS);
   }
 
   /** As our workers do, it reports a job until the answer is clear: first by its source, then by any proxy. */
@@ -157,8 +159,10 @@ export class FleetLoad {
     });
   }
 
-  async #repeat(isDone: () => Promise<boolean>): Promise<void> {
-    while (!this.#noMoreJobs.signal.aborted && !(await isDone())) await pause(REPEAT_MS);
+  /** The pause doubles up to `pauseMsMax`. */
+  async #repeat(isDone: () => Promise<boolean>, pauseMsMax = BACKOFF_MS_MAX): Promise<void> {
+    for (let pauseMs = REPEAT_MS; !this.#noMoreJobs.signal.aborted && !(await isDone()); pauseMs = Math.min(2 * pauseMs, pauseMsMax))
+      await pause(pauseMs);
   }
 
   #call(what: string, call: () => Promise<unknown>): Promise<Outcome> {

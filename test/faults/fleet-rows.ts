@@ -43,18 +43,21 @@ function loseSites(rounds: number, lose: SiteAction, bringBack: SiteAction): Pro
   return runInFleet(TWO_SITES, rounds, async (running) => {
     const { fleet, load } = running;
     await startBothSites(running);
+    // The first jobs meet cold processes.
+    await pause(NORMAL_MS);
     const [normalCalls, normalCommands] = await ratesOf(fleet, fleet.sites, NORMAL_MS);
     const failoversMs: number[] = [];
     let [callFactor, commandFactor, heldUp] = [0, 0, 0];
     for (let round = 0; round < rounds; round++) {
       const site = round % 2;
       const failedAtMs = performance.now();
+      const first = load.creates.findLastIndex(({ confirmed }) => confirmed !== undefined) + 1;
       await lose(fleet, site);
       const [calls, commands] = await ratesOf(fleet, [1 - site], OUTAGE_MS);
       const endMs = performance.now();
       const tookMs = recoveryMs(load.creates, failedAtMs, endMs);
       failoversMs.push(tookMs);
-      heldUp += load.creates.filter(({ sentMs, confirmed }) => sentMs >= failedAtMs && sentMs < failedAtMs + tookMs && !confirmed).length;
+      heldUp += load.creates.slice(first).filter(({ sentMs, confirmed }) => sentMs < failedAtMs + tookMs && !confirmed).length;
       [callFactor, commandFactor] = [Math.max(callFactor, calls / normalCalls), Math.max(commandFactor, commands / normalCommands)];
       await bringBack(fleet, site);
       await allWork(load, fleet.sites);

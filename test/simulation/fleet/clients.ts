@@ -11,6 +11,8 @@ import type { SimFleet } from './sim-fleet.ts';
 
 /** Longer than a seed takes, in milliseconds. */
 const TIME_TO_LIVE_MS = 3_600_000n;
+/** Longest time until an impatient client repeats a call, in milliseconds. */
+const IMPATIENT_MS_MAX = 200;
 /** So few business ids, and keys of start messages, that calls compete for them. */
 const SHARED_TEXTS = 3;
 /** After these, a call may have taken effect. */
@@ -87,6 +89,11 @@ export class Clients {
       if (draw < weight) return void run();
       draw -= weight;
     }
+  }
+
+  /** Calls with ids, for the moment in which proxies have different lists. */
+  race(): void {
+    for (let count = 0; count < 2; count++) void this.create('plain', { requestId: `r${this.asks.length}` });
   }
 
   /** Deploys the processes that have one version. */
@@ -180,7 +187,16 @@ export class Clients {
       return ask;
     };
     if (hasId) this.#repeats.push(attempt);
+    // An impatient client does not wait for the first answer.
+    if (hasId && this.#random.integer(2) === 0) void this.#repeatSoon(attempt);
     return await attempt();
+  }
+
+  async #repeatSoon(attempt: () => Promise<Ask>): Promise<void> {
+    this.#open++;
+    await this.#fleet.pause(this.#random.integer(IMPATIENT_MS_MAX));
+    this.#open--;
+    await attempt();
   }
 
   async #deploy(model: string) {

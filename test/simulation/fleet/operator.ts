@@ -24,6 +24,8 @@ export class Operator {
   readonly #choices: readonly Change[];
   /** Clusters that may have been lost. Removing one would give its instances up. */
   readonly #lost = new Set<SimCluster>();
+  /** The highest one in an answer. */
+  #era = 0;
 
   constructor(fleet: SimFleet, { forces, loses }: Knobs) {
     this.#fleet = fleet;
@@ -34,13 +36,17 @@ export class Operator {
     this.#choices = ['add', 'add', 'weight', 'drain', 'drain', 'drain', 'activate', 'activate', 'activate', 'remove', ...drastic];
   }
 
-  act(): void {
+  /** Resolves with whether the owners of texts may have changed. */
+  async act(): Promise<boolean> {
     const fleet = this.#fleet;
     const change = fleet.anyOf(this.#choices);
     const outside = fleet.clusters.filter((cluster) => !fleet.seeds.has(cluster));
     const cluster = fleet.anyOf(change === 'add' && outside.length > 0 ? outside : [...fleet.seeds]);
     if (change === 'lost') this.#lost.add(cluster);
-    if (change !== 'remove' || this.#lost.size === 0) void this.change(change, cluster);
+    if (change === 'remove' && this.#lost.size > 0) return false;
+    const era = this.#era;
+    await this.change(change, cluster);
+    return this.#era > era;
   }
 
   /** Resolves with the problem, if there is one. */
@@ -55,6 +61,7 @@ export class Operator {
     if (failure === undefined || !(failure.isUnwritten || REFUSED.has(failure.code))) this.made.add(change);
     if (failure !== undefined) return failure.problem;
     this.changes++;
+    this.#era = Math.max(this.#era, list?.era ?? 0);
     if (change === 'add') this.#fleet.seeds.add(cluster);
     if (change === 'remove' && this.#fleet.seeds.size > 1) this.#fleet.seeds.delete(cluster);
     return undefined;

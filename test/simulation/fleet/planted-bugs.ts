@@ -42,7 +42,7 @@ export const plantedBugs: readonly PlantedFleetBug[] = [
   refuted('a message is copied to every cluster', 1, /^message twice/, {}),
   refuted('each cluster is asked, and one keeps the message', 1, /^message lost/, {}),
   refuted('a subscription has one row for all clusters', 1, /^message lost/, { cutRate: 1, faultMsMax: 4_000 }),
-  refuted('the log has no era', 1, /^text held twice/, { cutRate: 1, changeRate: 3, faultMsMax: 4_000 }),
+  refuted('the log has no era', 4, /^text held twice/, { changeRate: 4, callRate: 3 }),
   refuted('a call steps aside to another cluster', 1, /^text held twice/, { brokerRate: 0.3, faultMsMax: 4_000 }),
   {
     name: 'a create that may have been written is repeated at a second cluster',

@@ -118,12 +118,16 @@ class World {
     for (const endMs = scheduler.elapsedMs() + FAULTS_MS; scheduler.elapsedMs() < endMs; ) {
       const stepMs = Math.ceil(STEP_MS_MAX ** this.#random.fraction());
       this.#faults.draw(stepMs);
-      if (this.#random.fraction() < (changeRate * stepMs) / 1000) this.#operator.act();
+      if (this.#random.fraction() < (changeRate * stepMs) / 1000) void this.#change();
       // Calls come in bursts, so that they meet each other and the faults.
       if (this.#random.fraction() < (callRate * stepMs) / 2000)
         for (let count = this.#random.integer(3); count >= 0; count--) this.#clients.act();
       await scheduler.runFor(stepMs);
     }
+  }
+
+  async #change(): Promise<void> {
+    if (await this.#operator.act()) this.#clients.race();
   }
 
   /** Ends the faults, and takes lost clusters back. Resolves with the list when it is stable. */
