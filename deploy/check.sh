@@ -11,12 +11,15 @@ tools=../.cache/deploy/kubernetes-validate-1.37.0
 }
 # The oldest version that the manifests are for, and the newest.
 for version in 1.32.0 1.37.0; do
-  "$tools/bin/kubernetes-validate" --strict --quiet -k "$version" kubernetes/*.yaml
+  "$tools/bin/kubernetes-validate" --strict --quiet -k "$version" kubernetes/millrace.yaml two-sites/kubernetes/site.yaml
 done
-"$tools/bin/python" -c '
+if command -v kubectl >/dev/null; then kubectl kustomize two-sites/kubernetes >/dev/null; fi
+for file in compose.yaml two-sites/compose.yaml; do
+  "$tools/bin/python" -c '
 import compose_spec, json, sys, yaml
-compose_spec.PyCompose.from_json(json.dumps(yaml.safe_load(sys.stdin))).validate()' <compose.yaml
-if docker compose version >/dev/null 2>&1; then docker compose -f compose.yaml --profile monitoring config --quiet; fi
+compose_spec.PyCompose.from_json(json.dumps(yaml.safe_load(sys.stdin))).validate()' <"$file"
+  if docker compose version >/dev/null 2>&1; then docker compose -f "$file" --profile monitoring config --quiet; fi
+done
 cache=$(cd "$tools/.." && pwd)
 promtool=$(command -v promtool || echo "$cache/prometheus/usr/bin/promtool")
 if ! [ -x "$promtool" ] && command -v apt-get >/dev/null; then
@@ -30,8 +33,8 @@ if ! [ -x "$promtool" ] && command -v apt-get >/dev/null; then
 fi
 if [ -x "$promtool" ]; then
   # Debian builds promtool without Kubernetes, so it cannot read prometheus-kubernetes.yml.
-  "$promtool" check config monitoring/prometheus.yml
-  (cd monitoring && "$promtool" test rules alerts.test.yml recorded-faults.test.yml)
+  "$promtool" check config monitoring/prometheus.yml monitoring/prometheus-two-sites.yml
+  (cd monitoring && "$promtool" test rules alerts.test.yml fleet-alerts.test.yml recorded-faults.test.yml)
 else
   echo "left out: promtool is not installed (package prometheus)"
 fi

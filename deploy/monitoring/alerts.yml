@@ -157,3 +157,50 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Broker {{ $labels.instance }} refuses commands, because it has too much work or too little disk space
+  # For several clusters behind proxies. Without a fleet, these metrics do not exist.
+  - name: millrace-fleet
+    rules:
+      - alert: MillraceProxyDown
+        expr: up{job="millrace-proxy"} == 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: Proxy {{ $labels.instance }} does not answer
+      - alert: MillraceClusterDown
+        expr: >-
+          count by (namespace, cluster) (
+          millrace_proxy_cluster_up == 0 unless ignoring (state) millrace_proxy_cluster_state{state="lost"} == 1)
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Cluster {{ $labels.cluster }} is unavailable to {{ $value }} proxies
+          description: Its instances wait, and calls with its ids are refused. 'millrace clusters' says why.
+      - alert: MillraceNoClusterTakesWork
+        # A proxy without a list has no metrics of clusters.
+        expr: >-
+          sum by (namespace, instance) (millrace_proxy_cluster_share) == 0
+          or sum by (namespace, instance) (millrace_proxy_list_version) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Proxy {{ $labels.instance }} has no cluster for new instances
+          description: No active cluster answers, or the fleet is not founded. See 'millrace clusters' and the proxy's log.
+      - alert: MillraceLinkDown
+        # Without `instance`, so that it keeps firing when another broker leads partition 1.
+        expr: >-
+          min by (namespace, cluster) (millrace_link_up) == 0
+          unless on (cluster) millrace_proxy_cluster_state{state="lost"} == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Brokers cannot reach cluster {{ $labels.cluster }}, so messages and signals do not cross
+          description: Brokers need its addresses, and the same --fleet-tls and credentials flags as a proxy.
+      - alert: MillraceLinkBehind
+        expr: >-
+          max by (namespace, cluster) (millrace_link_behind) == 1
+          unless on (cluster) millrace_proxy_cluster_state{state="lost"} == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Cluster {{ $labels.cluster }} lacks deployments of the home
+          description: New instances avoid it until it has them. 'millrace clusters' says why.

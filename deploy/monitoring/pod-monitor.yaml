@@ -6,9 +6,10 @@ metadata:
   name: millrace
   labels: { app: millrace }
 spec:
-  # Gives job="millrace", which the alert MillraceBrokerDown and the dashboard use.
+  # Gives job="millrace", or job="millrace-proxy" for the proxies of ../two-sites. The alerts and the dashboard use these.
   jobLabel: app
   selector:
-    matchLabels: { app: millrace }
+    matchExpressions:
+      - { key: app, operator: In, values: [millrace, millrace-proxy] }
   podMetricsEndpoints:
     - { port: management, interval: 15s }

@@ -9,8 +9,10 @@ scrape_configs:
     kubernetes_sd_configs:
       - role: pod
         selectors:
-          - { role: pod, label: app=millrace }
+          - { role: pod, label: "app in (millrace, millrace-proxy)" }
     relabel_configs:
       - { source_labels: [__meta_kubernetes_pod_container_port_name], regex: management, action: keep }
+      # The proxies of ../two-sites get job="millrace-proxy".
+      - { source_labels: [__meta_kubernetes_pod_label_app], target_label: job }
       - { source_labels: [__meta_kubernetes_namespace], target_label: namespace }
       - { source_labels: [__meta_kubernetes_pod_name], target_label: instance }

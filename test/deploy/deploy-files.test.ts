@@ -69,7 +69,9 @@ test('a broker answers the probes, and has every metric that the alerts and the 
     expect((await fetch(`${url}${container?.[probe].httpGet.path}`)).status).toBe(200);
   const metrics = await (await fetch(`${url}/metrics`)).text();
   const used = `${read('deploy/monitoring/alerts.yml')}${read('deploy/monitoring/grafana-dashboard.json')}`.match(/millrace_\w+/g) ?? [];
-  expect(used.filter((name) => !metrics.includes(`# TYPE ${name.replace(/_bucket$/, '')} `))).toEqual([]);
+  // two-sites.test.ts has those of a proxy.
+  const ofBrokers = used.filter((name) => !name.startsWith('millrace_proxy_'));
+  expect(ofBrokers.filter((name) => !metrics.includes(`# TYPE ${name.replace(/_bucket$/, '')} `))).toEqual([]);
 });
 
 test.each([false, true])('the health check of the image tells a broker from none; TLS: %s', async (isEncrypted) => {

@@ -1,0 +1,55 @@
+# Two sites on one machine, each with a cluster of one broker and a proxy. In a clone:
+#   docker compose -f deploy/two-sites/compose.yaml up
+#   docker compose -f deploy/two-sites/compose.yaml kill west proxy-west      # loses a site; `start` brings it back
+# Clients connect to 127.0.0.1:26500 (east) or 26510 (west). The web page and the REST API are on 8080 and 8090.
+# With --profile monitoring before `up`, Prometheus and the alerts are on 127.0.0.1:9090. See docs/guide/many-clusters.md.
+name: millrace-two-sites
+
+x-server: &server
+  # The service `image` builds it. Several services that build one tag collide.
+  image: millrace
+  pull_policy: never
+  restart: unless-stopped
+  stop_grace_period: 30s
+  depends_on:
+    image: { condition: service_completed_successfully }
+
+x-proxy: &proxy
+  <<: *server
+  command: [proxy, --host, 0.0.0.0]
+
+x-fleet: &fleet
+  MILLRACE_CLUSTERS: east=east:26500,west=west:26500
+
+services:
+  image:
+    image: millrace
+    build: ../..
+    pull_policy: build
+    entrypoint: ["true"]
+  east:
+    <<: *server
+    environment: { MILLRACE_CLUSTER_ID: "0", MILLRACE_CLUSTER_NAME: east, MILLRACE_ADVERTISE_HOST: east }
+    volumes: [east:/data]
+  west:
+    <<: *server
+    environment: { MILLRACE_CLUSTER_ID: "1", MILLRACE_CLUSTER_NAME: west, MILLRACE_ADVERTISE_HOST: west }
+    volumes: [west:/data]
+  proxy-east:
+    <<: *proxy
+    environment: { <<: *fleet, MILLRACE_SITE: east }
+    ports: ["127.0.0.1:26500:26500", "127.0.0.1:8080:8080", "127.0.0.1:9600:9600"]
+  proxy-west:
+    <<: *proxy
+    environment: { <<: *fleet, MILLRACE_SITE: west }
+    ports: ["127.0.0.1:26510:26500", "127.0.0.1:8090:8080", "127.0.0.1:9610:9600"]
+  prometheus:
+    image: prom/prometheus:v3.5.0
+    profiles: [monitoring]
+    command: [--config.file=/etc/prometheus/prometheus-two-sites.yml]
+    ports: ["127.0.0.1:9090:9090"]
+    volumes: [../monitoring:/etc/prometheus:ro]
+
+volumes:
+  east:
+  west:
