@@ -1,5 +1,6 @@
 /** `millrace broker`, `millrace gateway` and `millrace proxy`: run a broker, a gateway alone, or a proxy for several clusters. */
 import cluster from 'node:cluster';
+import type { Logger as Pino } from 'pino';
 import type { FleetProxy } from '../app/broker.ts';
 import { type Config, ConfigError, type ConfigSources, resolveConfig } from '../app/config/config.ts';
 import { makeDataFolder } from '../app/data-folder.ts';
@@ -11,6 +12,8 @@ import { systemPlatform } from '../shell/platform/platform.ts';
 import { EXIT } from './exit.ts';
 import { nextSignal } from './next-signal.ts';
 
+type ServerKind = 'broker' | 'gateway' | 'proxy';
+
 /** Longest life of the process after its broker has stopped, in milliseconds. */
 const EXIT_MS_MAX = 2_000;
 
@@ -18,11 +21,7 @@ const EXIT_MS_MAX = 2_000;
  * Runs a broker or a gateway until SIGTERM or SIGINT, and resolves with the exit code. A second signal ends the
  * process at once.
  */
-export async function runServer(
-  kind: 'broker' | 'gateway' | 'proxy',
-  flags: ConfigSources['flags'],
-  file: string | undefined,
-): Promise<number> {
+export async function runServer(kind: ServerKind, flags: ConfigSources['flags'], file: string | undefined): Promise<number> {
   const sources = { flags, environment: process.env, file };
   let config: Config;
   try {
@@ -50,18 +49,7 @@ export async function runServer(
   ]);
   const logger = await createLogger(config.logLevel);
   const log = cluster.isWorker ? logger.child({ process: config.nodeId }) : logger;
-  const terminal: Starter = {
-    failed: (problem) => void process.stderr.write(`${problem}\n`),
-    // Logged at every log level, because scripts and people wait for this line.
-    ready: (facts) => log.child({}, { level: 'info' }).info({ ...facts, pid: process.pid }, `millrace ${kind} ready`),
-    async stopAsked() {
-      const signal = await nextSignal();
-      void nextSignal().then(() => process.exit(EXIT.failure));
-      return signal;
-    },
-    ended: () => undefined,
-  };
-  const starter = cluster.isWorker ? supervisor : terminal;
+  const starter = cluster.isWorker ? supervisor : terminal(kind, log);
   let broker: FleetProxy;
   try {
     broker = await { broker: startBroker, gateway: startGateway, proxy: startProxy }[kind](config, { log });
@@ -85,6 +73,21 @@ export async function runServer(
   starter.ended();
   exitSoon(log);
   return EXIT.success;
+}
+
+/** The starter of a process that no supervisor has started. */
+function terminal(kind: ServerKind, log: Pino): Starter {
+  return {
+    failed: (problem) => void process.stderr.write(`${problem}\n`),
+    // Logged at every log level, because scripts and people wait for this line.
+    ready: (facts) => log.child({}, { level: 'info' }).info({ ...facts, pid: process.pid }, `millrace ${kind} ready`),
+    async stopAsked() {
+      const signal = await nextSignal();
+      void nextSignal().then(() => process.exit(EXIT.failure));
+      return signal;
+    },
+    ended: () => undefined,
+  };
 }
 
 /** Everything is on disk. The timer does not keep the process alive, so it fires only if something else does. */
