@@ -348,8 +348,37 @@ test('statistics count over all partitions, and an instance is repaired and dele
   await client.searchProcessInstances({ filter: { processInstanceKey: { $in: keys } } }, none);
 });
 
+test('an instance is suspended and resumed without the client, alone and by a batch operation', async () => {
+  const { processInstanceKey } = await client.createProcessInstance({ processDefinitionId: 'service-task' });
+  const filter = { processInstanceKey };
+  const post = (path: string, body: object) =>
+    fetch(`http://${broker.restAddress}/v2/process-instances${path}`, { method: 'POST', body: JSON.stringify(body) });
+  const state = async () => ((await (await post('/search', { filter })).json()) as { items: { state: string }[] }).items[0]?.state;
+  await expect.poll(state, { timeout: 30_000 }).toBe('ACTIVE');
+  for (const [path, body] of [
+    [`/${processInstanceKey}`, {}],
+    ['', { filter }],
+  ] as const)
+    for (const [change, expected] of [
+      ['suspension', 'SUSPENDED'],
+      ['resumption', 'ACTIVE'],
+    ]) {
+      expect((await post(`${path}/${change}`, body)).ok).toBe(true);
+      await expect.poll(state, { timeout: 30_000 }).toBe(expected);
+    }
+});
+
 /** The client has no method for them. */
-const UNKNOWN_TO_CLIENT = ['searchResources', 'getResourceContentBinary', 'getFormByKey', 'getOpenApi'];
+const UNKNOWN_TO_CLIENT = [
+  'suspendProcessInstance',
+  'resumeProcessInstance',
+  'suspendProcessInstancesBatchOperation',
+  'resumeProcessInstancesBatchOperation',
+  'searchResources',
+  'getResourceContentBinary',
+  'getFormByKey',
+  'getOpenApi',
+];
 
 test('every operation that the client knows was called', () => {
   const missing = operations.map(({ id }) => id).filter((id) => !recorder.succeeded.has(id));

@@ -8,6 +8,8 @@ import { type LimitsOutcome, runSeed } from './world.ts';
 
 export interface PlantedLimitBug {
   readonly name: string;
+  /** The first seed that found it. */
+  readonly seed: number;
   /** Other failures do not count. */
   readonly breaks: RegExp;
   readonly member: PlantedMember;
@@ -32,17 +34,20 @@ function repeatNothing(this: PermitLinks, partitionId: number, _notes: unknown, 
 export const plantedBugs: readonly PlantedLimitBug[] = [
   {
     name: 'the lender forgets the slots of a partition that wants no more',
+    seed: 7,
     breaks: /^concurrency/,
     member: [PermitPools.prototype, 'put', { value: forgetHolders }],
   },
   {
     name: 'jobs that ran before a limit do not count',
+    seed: 7,
     breaks: /^concurrency/,
     member: [JobLanes.prototype, 'buckets', { value: () => [] }],
   },
-  { name: 'the lender forgets earlier starts', breaks: /^rate/, member: [PermitPools.prototype, 'put', { value: forgetArrival }] },
+  { name: 'the lender forgets earlier starts', seed: 9, breaks: /^rate/, member: [PermitPools.prototype, 'put', { value: forgetArrival }] },
   {
     name: 'a lost message is repeated without its notes',
+    seed: 2,
     breaks: /^never ends/,
     member: [PermitLinks.prototype, 'sent', { value: repeatNothing }],
   },

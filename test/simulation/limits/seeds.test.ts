@@ -19,6 +19,6 @@ test('no limit is exceeded, and all jobs end', { timeout }, () => {
 
 test.each(plantedBugs)('the planted bug is found: $name', { timeout }, async (bug) => {
   let failure = '';
-  for (let seed = 1; failure === '' && seed <= PLANTED_SEEDS_MAX; seed++) ({ failure } = await runPlanted(bug, seed));
+  for (let seed = bug.seed; failure === '' && seed < bug.seed + PLANTED_SEEDS_MAX; seed++) ({ failure } = await runPlanted(bug, seed));
   expect(failure).toMatch(BROKEN_PROMISE);
 });

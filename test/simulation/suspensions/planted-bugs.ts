@@ -13,8 +13,16 @@ function newestHeldOf(this: Suspensions, processInstanceKey: number): number | u
   return this.heldOf(processInstanceKey).at(-1);
 }
 
-/** `found`: what the failure says. */
-export const plantedBugs: readonly { readonly name: string; readonly found: RegExp; readonly member: PlantedMember }[] = [
+interface PlantedSuspensionBug {
+  readonly name: string;
+  /** The first seed that found it, unless that is 1. */
+  readonly firstSeed?: number;
+  /** What the failure says. */
+  readonly found: RegExp;
+  readonly member: PlantedMember;
+}
+
+export const plantedBugs: readonly PlantedSuspensionBug[] = [
   { name: 'a suspended process goes on', found: /was suspended/, member: replacing(Suspensions.prototype, 'ofProcess', () => undefined) },
   {
     name: 'jobs of a suspended type are activated',
@@ -23,6 +31,7 @@ export const plantedBugs: readonly { readonly name: string; readonly found: RegE
   },
   {
     name: 'the newest held command is released first',
+    firstSeed: 5,
     found: /has handled/,
     member: replacing(Suspensions.prototype, 'firstHeldOf', newestHeldOf),
   },

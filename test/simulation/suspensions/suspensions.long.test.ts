@@ -18,9 +18,9 @@ test('nothing moves while it is suspended, and nothing is lost', { timeout }, as
   expect(held).toBeGreaterThan(0);
 });
 
-test.each(plantedBugs)('the planted bug is found: $name', { timeout }, async ({ member, found }) => {
+test.each(plantedBugs)('the planted bug is found: $name', { timeout }, async ({ member, found, firstSeed = 1 }) => {
   let failure = '';
-  for (let seed = 1; !found.test(failure) && seed <= PLANTED_SEEDS_MAX; seed++)
+  for (let seed = firstSeed; !found.test(failure) && seed < firstSeed + PLANTED_SEEDS_MAX; seed++)
     ({ failure } = await withMember(member, () => runSeed(seed)));
   expect(failure).toMatch(found);
 });

@@ -40,6 +40,8 @@ test('defaults are those of the documentation', () => {
     clusterId: 0,
     clusterName: 'millrace',
     contactPoints: [],
+    clusters: [],
+    silenceTimeoutMs: 1_000,
     advertiseHost: '127.0.0.1',
     internalTlsCertificate: undefined,
     internalTlsKey: undefined,

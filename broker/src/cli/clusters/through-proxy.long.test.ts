@@ -186,7 +186,7 @@ const OFFLINE = [
   'bench',
   'help',
 ];
-/** They run until they are stopped, and make only calls that `every-operation.test.ts` of the proxy tries. */
+/** They run until they are stopped, and make only calls that `every-operation.long.test.ts` of the proxy tries. */
 const ENDLESS = ['worker', 'mcp', 'stream-activated-jobs'];
 
 test('no command is left out', async () => {

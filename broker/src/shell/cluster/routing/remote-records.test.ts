@@ -39,7 +39,9 @@ test('a reader that has everything waits for the next record, also behind entrie
   const value = valueTypes.PARTITION.codec.complete({ timeZone: 'Europe/Berlin' });
   await group.settled(leader.submit({ valueType: 'PARTITION', intent: 'CONFIGURE', key: -1, value }));
   await group.scheduler.runFor(1_000);
-  expect(found.map(({ intent }) => intent)).toEqual(['CONFIGURE', 'CONFIGURED']);
+  // The leader writes its feature level before the first command.
+  expect(found.map(({ intent }) => intent)).toEqual(['CONFIGURE', 'CONFIGURE', 'CONFIGURED', 'CONFIGURED']);
+  expect(found.at(-1)?.value).toMatchObject({ timeZone: 'Europe/Berlin' });
   expect(requests).toBeLessThan(10);
   stopped.abort();
 });

@@ -92,7 +92,13 @@ test('a snapshot tells everything that exists', async () => {
   await snapshot.close();
   const told = records.map(({ valueType, intent }) => `${valueType} ${intent}`);
   expect(told.filter((one) => one === 'PROCESS_INSTANCE ELEMENT_ACTIVATED')).toHaveLength(4);
-  expect([...new Set(told)]).toEqual(['PROCESS CREATED', 'PROCESS_INSTANCE ELEMENT_ACTIVATED', 'VARIABLE CREATED', 'JOB CREATED']);
+  expect([...new Set(told)]).toEqual([
+    'PARTITION CONFIGURED',
+    'PROCESS CREATED',
+    'PROCESS_INSTANCE ELEMENT_ACTIVATED',
+    'VARIABLE CREATED',
+    'JOB CREATED',
+  ]);
   const variable = records.find(({ valueType }) => valueType === 'VARIABLE');
   expect(variable?.value).toMatchObject({ name: 'a', value: '1', processInstanceKey: key });
   expect(records.every(({ position }) => position === snapshot.position)).toBe(true);
