@@ -8,9 +8,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, describe, expect, test } from 'vitest';
+import { LEVELS } from '../../broker/src/core/protocol/levels.ts';
 import { isProblem } from '../../broker/src/core/protocol/problem.ts';
 import { createSeededRandom } from '../../broker/src/shell/platform/random.ts';
 import { type CollectionName, collections } from '../../broker/src/shell/read-model/collections.ts';
+import { HAS_SUSPENSIONS, remember } from '../../broker/src/shell/read-model/meta.ts';
 import type { ReadModel } from '../../broker/src/shell/read-model/questions.ts';
 import { prepareSchema } from '../../broker/src/shell/read-model/schema.ts';
 import type { Database } from '../../broker/src/shell/read-model/statements.ts';
@@ -19,7 +21,7 @@ import { postgresPrograms, startPostgres } from '../postgres-server.ts';
 import { answered, directReadModel, type SqlBug } from './direct-read-model.ts';
 import { fieldsOf, kindOf, type Members, matches, type World } from './plain-evaluator.ts';
 import { fieldsWithOperators, RandomFilters } from './random-filters.ts';
-import { deployedRows, insertionsOf, partitionRows } from './random-rows.ts';
+import { deployedRows, insertionsOf, partitionRows, suspensionRows } from './random-rows.ts';
 
 const { SEEDS = '1', FROM = '1' } = process.env;
 const seeds = Array.from({ length: Number(SEEDS) }, (_, index) => Number(FROM) + index);
@@ -51,10 +53,12 @@ async function filled(kind: typeof sqlite, seed: number): Promise<ReadonlyMap<nu
   for (const number of PARTITIONS) {
     const database = await kind.open();
     opened.push(database);
-    await database.transaction(prepareSchema(database.dialect));
+    await database.transaction(prepareSchema(database.dialect, LEVELS.max));
     await database.transaction(inOrder(...insertionsOf({ ...deployed, ...partitionRows(random, number, PARTITIONS) })));
     databases.set(number, database);
   }
+  // The other partition has none, and answers with other SQL.
+  await databases.get(1)?.transaction(inOrder(remember(HAS_SUSPENSIONS, 1), ...insertionsOf(suspensionRows(random))));
   return databases;
 }
 
@@ -172,6 +176,7 @@ test.each<readonly [string, CollectionName, SqlBug]>([
   ['objects are not found', 'variables', ['x.digest', 'x.value']],
   ['a range lacks its bound', 'timers', [' >= ?', ' > ?']],
   ['patterns ignore the case', 'messages', ['GLOB', 'LIKE']],
+  ['suspended instances count as active', 'processInstances', ['(x.state = 0 AND (CASE', '(x.state = 0 OR (CASE']],
   ['called instances are not reached', 'incidents', ['c.parent = tree.key', 'c.key = tree.key']],
 ])('a planted bug is found: %s', async (_what, collection, bug) => {
   const databases = await filled(sqlite, 1);

@@ -126,6 +126,9 @@ export function valueOf(world: World, collection: CollectionName, item: Members,
       having(world.jobs, 'processInstanceKey', item['processInstanceKey']).some(
         (job) => job['hasFailedWithRetriesLeft'] === true && job['endTime'] === null,
       ),
+    isSuspendedItself: () =>
+      item['state'] === 'SUSPENDED' &&
+      having(world.suspensions, 'processInstanceKey', item['processInstanceKey']).some(({ resumedBy }) => resumedBy === null),
     isLatestVersion: () => {
       const id = collection === 'processDefinitions' ? 'processDefinitionId' : 'decisionDefinitionId';
       const versions = having(having(world[collection], id, item[id]), 'tenantId', item['tenantId']);

@@ -1,5 +1,6 @@
 /** Fills the tables of a history with random rows that belong together, and have values that are easily confused. */
 import { wireKey } from '../../broker/src/core/protocol/key.ts';
+import { SUSPENSION_KINDS } from '../../broker/src/core/protocol/values/suspension.ts';
 import type { Random } from '../../broker/src/shell/platform/random.ts';
 import { comparedForms } from '../../broker/src/shell/read-model/json-value.ts';
 import { put, type SqlRow, type SqlValue, type Statement } from '../../broker/src/shell/read-model/statements.ts';
@@ -244,6 +245,20 @@ export function partitionRows(random: Random, number: number, all: readonly numb
     })),
     batch_item: rowsFrom(1, () => item(random.integer(3)), 2 * batches),
   };
+}
+
+/** Suspensions of the instances of {@link partitionRows}, of processes and of job types. Only those that have ended say by whom. */
+export function suspensionRows(random: Random): Rows {
+  const v = new Values(random);
+  const suspension = (key: number): SqlRow => {
+    const kind = key % SUSPENSION_KINDS.length;
+    return {
+      ...{ kind, instance: SUSPENSION_KINDS[kind] === 'PROCESS_INSTANCE' ? 10 + random.integer(ROWS) : null },
+      ...{ name: v.of(['a', 'A']), tenant: v.of(['a', 'ab']), ...v.row({ text: 'reason started_by?', time: 'started' }) },
+      ...(chance(random, 0.3) && v.row({ text: 'ended_by', time: 'ended' })),
+    };
+  };
+  return { suspension: rowsFrom(1, suspension, 2 * ROWS) };
 }
 
 export function insertionsOf(rows: Rows): readonly Statement[] {

@@ -10,9 +10,11 @@ import type { PartitionNumbers } from './values.ts';
 const SUSPENDED = PROCESS_INSTANCE_STATES.indexOf('SUSPENDED');
 const PROCESS = SUSPENSION_KINDS.indexOf('PROCESS');
 
+/** PostgreSQL gives a plain 0 only 32 bits, and refuses to compare a date with it. */
+const ZERO = 'CAST(0 AS BIGINT)';
 /** A database below feature level 2 has no such table. */
-const NO_TABLE = `(SELECT 0 AS key, 0 AS kind, 0 AS instance, '' AS name, '' AS tenant, '' AS reason, 0 AS started, '' AS started_by,
-  0 AS ended, '' AS ended_by WHERE FALSE)`;
+const NO_TABLE = `(SELECT ${ZERO} AS key, ${ZERO} AS kind, ${ZERO} AS instance, '' AS name, '' AS tenant, '' AS reason, ${ZERO} AS started,
+  '' AS started_by, ${ZERO} AS ended, '' AS ended_by WHERE FALSE)`;
 
 const COVERS_ANY = `SELECT 1 AS found FROM suspension s LEFT JOIN instance i ON i.key = s.instance
   WHERE s.ended IS NULL AND (s.kind = ${PROCESS} OR i.state = 0) LIMIT 1`;
