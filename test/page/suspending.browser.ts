@@ -35,6 +35,8 @@ test('three buttons suspend, and the overview lists and resumes', async () => {
   await (await suspendAt(`/processes/${processDefinitionKey}`, 'release')).close();
   const overview = await operator.open('/');
   await overview.getByText('release').waitFor();
+  // The suspensions of the process and of the job type do not count as a second instance.
+  await overview.getByRole('row', { name: `anonymous suspended ${started.processInstanceKey} accepted` }).waitFor();
   await look(overview, 'overview');
   for (const reason of ['release', 'outage', 'fraud']) {
     const row = overview.getByRole('row').filter({ hasText: reason });

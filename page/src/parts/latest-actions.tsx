@@ -47,7 +47,8 @@ function groupsOf(actions: readonly Action[]): readonly (readonly Action[])[] {
     const isAlike =
       last !== undefined &&
       last.actor === action.actor &&
-      wordOf(last) === wordOf(action) &&
+      last.valueType === action.valueType &&
+      last.intent === action.intent &&
       Date.parse(last.time) - Date.parse(action.time) < PAUSE_MAX_MS;
     if (isAlike) group?.push(action);
     else groups.push([action]);
