@@ -421,7 +421,9 @@ type ActivateJobsRequest struct {
 	// Tenants whose jobs are wanted. Since 8.3.
 	TenantIds []string `protobuf:"bytes,7,rep,name=tenantIds,proto3" json:"tenantIds,omitempty"`
 	// Since 8.9. Default: PROVIDED.
-	TenantFilter  TenantFilter `protobuf:"varint,8,opt,name=tenantFilter,proto3,enum=gateway_protocol.TenantFilter" json:"tenantFilter,omitempty"`
+	TenantFilter TenantFilter `protobuf:"varint,8,opt,name=tenantFilter,proto3,enum=gateway_protocol.TenantFilter" json:"tenantFilter,omitempty"`
+	// Each job gets a `jobLeaseToken`, which its outcome must carry. Since 8.10.
+	WithLease     *bool `protobuf:"varint,9,opt,name=withLease,proto3,oneof" json:"withLease,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -512,6 +514,13 @@ func (x *ActivateJobsRequest) GetTenantFilter() TenantFilter {
 	return TenantFilter_PROVIDED
 }
 
+func (x *ActivateJobsRequest) GetWithLease() bool {
+	if x != nil && x.WithLease != nil {
+		return *x.WithLease
+	}
+	return false
+}
+
 // A batch of jobs.
 type ActivateJobsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -571,9 +580,11 @@ type StreamActivatedJobsRequest struct {
 	FetchVariable []string `protobuf:"bytes,5,rep,name=fetchVariable,proto3" json:"fetchVariable,omitempty"`
 	// Tenants whose jobs are wanted.
 	TenantIds []string `protobuf:"bytes,6,rep,name=tenantIds,proto3" json:"tenantIds,omitempty"`
-	// Since 8.9. Default: PROVIDED. Two published copies of the contract have the number 7 here, and
-	// one has 8.
-	TenantFilter  TenantFilter `protobuf:"varint,7,opt,name=tenantFilter,proto3,enum=gateway_protocol.TenantFilter" json:"tenantFilter,omitempty"`
+	// Since 8.9. Default: PROVIDED. One published copy of the contract has the number 8 here, which
+	// 8.10 gives to `withLease`.
+	TenantFilter TenantFilter `protobuf:"varint,7,opt,name=tenantFilter,proto3,enum=gateway_protocol.TenantFilter" json:"tenantFilter,omitempty"`
+	// Each job gets a `jobLeaseToken`, which its outcome must carry. Since 8.10.
+	WithLease     *bool `protobuf:"varint,8,opt,name=withLease,proto3,oneof" json:"withLease,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -650,6 +661,13 @@ func (x *StreamActivatedJobsRequest) GetTenantFilter() TenantFilter {
 	return TenantFilter_PROVIDED
 }
 
+func (x *StreamActivatedJobsRequest) GetWithLease() bool {
+	if x != nil && x.WithLease != nil {
+		return *x.WithLease
+	}
+	return false
+}
+
 // A job for a worker.
 type ActivatedJob struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -688,7 +706,9 @@ type ActivatedJob struct {
 	// The event of a listener's job. Since 8.7.
 	ListenerEventType ActivatedJob_ListenerEventType `protobuf:"varint,17,opt,name=listenerEventType,proto3,enum=gateway_protocol.ActivatedJob_ListenerEventType" json:"listenerEventType,omitempty"`
 	// Tags the instance was created with. Since 8.9.
-	Tags          []string `protobuf:"bytes,18,rep,name=tags,proto3" json:"tags,omitempty"`
+	Tags []string `protobuf:"bytes,18,rep,name=tags,proto3" json:"tags,omitempty"`
+	// Names this activation; only with `withLease`, and from feature level 2 on. Since 8.10.
+	JobLeaseToken *string `protobuf:"bytes,21,opt,name=jobLeaseToken,proto3,oneof" json:"jobLeaseToken,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -847,6 +867,13 @@ func (x *ActivatedJob) GetTags() []string {
 		return x.Tags
 	}
 	return nil
+}
+
+func (x *ActivatedJob) GetJobLeaseToken() string {
+	if x != nil && x.JobLeaseToken != nil {
+		return *x.JobLeaseToken
+	}
+	return ""
 }
 
 // The user task of a task listener's job. Since 8.7.
@@ -1077,7 +1104,10 @@ type CompleteJobRequest struct {
 	// them.
 	Variables string `protobuf:"bytes,2,opt,name=variables,proto3" json:"variables,omitempty"`
 	// Result of the job of a listener or an ad-hoc sub-process. Since 8.7.
-	Result        *JobResult `protobuf:"bytes,3,opt,name=result,proto3,oneof" json:"result,omitempty"`
+	Result *JobResult `protobuf:"bytes,3,opt,name=result,proto3,oneof" json:"result,omitempty"`
+	// The token of the activated job. FAILED_PRECONDITION if it is stale, or missing for a job that
+	// has one. Since 8.10.
+	JobLeaseToken *string `protobuf:"bytes,4,opt,name=jobLeaseToken,proto3,oneof" json:"jobLeaseToken,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1131,6 +1161,13 @@ func (x *CompleteJobRequest) GetResult() *JobResult {
 		return x.Result
 	}
 	return nil
+}
+
+func (x *CompleteJobRequest) GetJobLeaseToken() string {
+	if x != nil && x.JobLeaseToken != nil {
+		return *x.JobLeaseToken
+	}
+	return ""
 }
 
 // Result of the job of a listener or an ad-hoc sub-process. Since 8.7.
@@ -3598,7 +3635,10 @@ type FailJobRequest struct {
 	// Time until the next attempt, ms. Default: 0.
 	RetryBackOff int64 `protobuf:"varint,4,opt,name=retryBackOff,proto3" json:"retryBackOff,omitempty"`
 	// Variables local to the element: JSON text of an object.
-	Variables     string `protobuf:"bytes,5,opt,name=variables,proto3" json:"variables,omitempty"`
+	Variables string `protobuf:"bytes,5,opt,name=variables,proto3" json:"variables,omitempty"`
+	// The token of the activated job. FAILED_PRECONDITION if it is stale, or missing for a job that
+	// has one. Since 8.10.
+	JobLeaseToken *string `protobuf:"bytes,6,opt,name=jobLeaseToken,proto3,oneof" json:"jobLeaseToken,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3668,6 +3708,13 @@ func (x *FailJobRequest) GetVariables() string {
 	return ""
 }
 
+func (x *FailJobRequest) GetJobLeaseToken() string {
+	if x != nil && x.JobLeaseToken != nil {
+		return *x.JobLeaseToken
+	}
+	return ""
+}
+
 // The failure is recorded.
 type FailJobResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3715,7 +3762,10 @@ type ThrowErrorRequest struct {
 	// Text for people. Default: none.
 	ErrorMessage string `protobuf:"bytes,3,opt,name=errorMessage,proto3" json:"errorMessage,omitempty"`
 	// Variables of the catch event: JSON text of an object. Since 8.3.
-	Variables     string `protobuf:"bytes,4,opt,name=variables,proto3" json:"variables,omitempty"`
+	Variables string `protobuf:"bytes,4,opt,name=variables,proto3" json:"variables,omitempty"`
+	// The token of the activated job. FAILED_PRECONDITION if it is stale, or missing for a job that
+	// has one. Since 8.10.
+	JobLeaseToken *string `protobuf:"bytes,5,opt,name=jobLeaseToken,proto3,oneof" json:"jobLeaseToken,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3774,6 +3824,13 @@ func (x *ThrowErrorRequest) GetErrorMessage() string {
 func (x *ThrowErrorRequest) GetVariables() string {
 	if x != nil {
 		return x.Variables
+	}
+	return ""
+}
+
+func (x *ThrowErrorRequest) GetJobLeaseToken() string {
+	if x != nil && x.JobLeaseToken != nil {
+		return *x.JobLeaseToken
 	}
 	return ""
 }
@@ -4329,8 +4386,10 @@ type UpdateJobRetriesRequest struct {
 	Retries int32 `protobuf:"varint,2,opt,name=retries,proto3" json:"retries,omitempty"`
 	// A number that all records of the command carry. Since 8.6.
 	OperationReference *uint64 `protobuf:"varint,3,opt,name=operationReference,proto3,oneof" json:"operationReference,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// The token of the activated job. FAILED_PRECONDITION if it is stale; it may be left out. Since 8.10.
+	JobLeaseToken *string `protobuf:"bytes,4,opt,name=jobLeaseToken,proto3,oneof" json:"jobLeaseToken,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *UpdateJobRetriesRequest) Reset() {
@@ -4384,6 +4443,13 @@ func (x *UpdateJobRetriesRequest) GetOperationReference() uint64 {
 	return 0
 }
 
+func (x *UpdateJobRetriesRequest) GetJobLeaseToken() string {
+	if x != nil && x.JobLeaseToken != nil {
+		return *x.JobLeaseToken
+	}
+	return ""
+}
+
 // The retries are set.
 type UpdateJobRetriesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4429,8 +4495,10 @@ type UpdateJobTimeoutRequest struct {
 	Timeout int64 `protobuf:"varint,2,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	// A number that all records of the command carry. Since 8.6.
 	OperationReference *uint64 `protobuf:"varint,3,opt,name=operationReference,proto3,oneof" json:"operationReference,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// The token of the activated job. FAILED_PRECONDITION if it is stale; it may be left out. Since 8.10.
+	JobLeaseToken *string `protobuf:"bytes,4,opt,name=jobLeaseToken,proto3,oneof" json:"jobLeaseToken,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *UpdateJobTimeoutRequest) Reset() {
@@ -4482,6 +4550,13 @@ func (x *UpdateJobTimeoutRequest) GetOperationReference() uint64 {
 		return *x.OperationReference
 	}
 	return 0
+}
+
+func (x *UpdateJobTimeoutRequest) GetJobLeaseToken() string {
+	if x != nil && x.JobLeaseToken != nil {
+		return *x.JobLeaseToken
+	}
+	return ""
 }
 
 // The lease is set.
@@ -5145,6 +5220,117 @@ func (x *BroadcastSignalResponse) GetTenantId() string {
 	return ""
 }
 
+// The request of /gateway_protocol.Gateway/UpdateJobPriority, since 8.10. Brokers serve that method. It
+// is not listed in the service above, so that implementations of the service keep compiling.
+type UpdateJobPriorityRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Key of the job.
+	JobKey int64 `protobuf:"varint,1,opt,name=jobKey,proto3" json:"jobKey,omitempty"`
+	// Jobs with a higher number are activated first. INVALID_ARGUMENT if it is absent.
+	Priority *int32 `protobuf:"varint,2,opt,name=priority,proto3,oneof" json:"priority,omitempty"`
+	// A number that all records of the command carry.
+	OperationReference *uint64 `protobuf:"varint,3,opt,name=operationReference,proto3,oneof" json:"operationReference,omitempty"`
+	// The token of the activated job. FAILED_PRECONDITION if it is stale; it may be left out.
+	JobLeaseToken *string `protobuf:"bytes,4,opt,name=jobLeaseToken,proto3,oneof" json:"jobLeaseToken,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpdateJobPriorityRequest) Reset() {
+	*x = UpdateJobPriorityRequest{}
+	mi := &file_gateway_gateway_proto_msgTypes[68]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpdateJobPriorityRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpdateJobPriorityRequest) ProtoMessage() {}
+
+func (x *UpdateJobPriorityRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_gateway_gateway_proto_msgTypes[68]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpdateJobPriorityRequest.ProtoReflect.Descriptor instead.
+func (*UpdateJobPriorityRequest) Descriptor() ([]byte, []int) {
+	return file_gateway_gateway_proto_rawDescGZIP(), []int{68}
+}
+
+func (x *UpdateJobPriorityRequest) GetJobKey() int64 {
+	if x != nil {
+		return x.JobKey
+	}
+	return 0
+}
+
+func (x *UpdateJobPriorityRequest) GetPriority() int32 {
+	if x != nil && x.Priority != nil {
+		return *x.Priority
+	}
+	return 0
+}
+
+func (x *UpdateJobPriorityRequest) GetOperationReference() uint64 {
+	if x != nil && x.OperationReference != nil {
+		return *x.OperationReference
+	}
+	return 0
+}
+
+func (x *UpdateJobPriorityRequest) GetJobLeaseToken() string {
+	if x != nil && x.JobLeaseToken != nil {
+		return *x.JobLeaseToken
+	}
+	return ""
+}
+
+// The priority is set.
+type UpdateJobPriorityResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpdateJobPriorityResponse) Reset() {
+	*x = UpdateJobPriorityResponse{}
+	mi := &file_gateway_gateway_proto_msgTypes[69]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpdateJobPriorityResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpdateJobPriorityResponse) ProtoMessage() {}
+
+func (x *UpdateJobPriorityResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_gateway_gateway_proto_msgTypes[69]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpdateJobPriorityResponse.ProtoReflect.Descriptor instead.
+func (*UpdateJobPriorityResponse) Descriptor() ([]byte, []int) {
+	return file_gateway_gateway_proto_rawDescGZIP(), []int{69}
+}
+
 // Activates an element.
 type ModifyProcessInstanceRequest_ActivateInstruction struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -5161,7 +5347,7 @@ type ModifyProcessInstanceRequest_ActivateInstruction struct {
 
 func (x *ModifyProcessInstanceRequest_ActivateInstruction) Reset() {
 	*x = ModifyProcessInstanceRequest_ActivateInstruction{}
-	mi := &file_gateway_gateway_proto_msgTypes[68]
+	mi := &file_gateway_gateway_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5173,7 +5359,7 @@ func (x *ModifyProcessInstanceRequest_ActivateInstruction) String() string {
 func (*ModifyProcessInstanceRequest_ActivateInstruction) ProtoMessage() {}
 
 func (x *ModifyProcessInstanceRequest_ActivateInstruction) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_gateway_proto_msgTypes[68]
+	mi := &file_gateway_gateway_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5223,7 +5409,7 @@ type ModifyProcessInstanceRequest_VariableInstruction struct {
 
 func (x *ModifyProcessInstanceRequest_VariableInstruction) Reset() {
 	*x = ModifyProcessInstanceRequest_VariableInstruction{}
-	mi := &file_gateway_gateway_proto_msgTypes[69]
+	mi := &file_gateway_gateway_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5235,7 +5421,7 @@ func (x *ModifyProcessInstanceRequest_VariableInstruction) String() string {
 func (*ModifyProcessInstanceRequest_VariableInstruction) ProtoMessage() {}
 
 func (x *ModifyProcessInstanceRequest_VariableInstruction) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_gateway_proto_msgTypes[69]
+	mi := &file_gateway_gateway_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5278,7 +5464,7 @@ type ModifyProcessInstanceRequest_TerminateInstruction struct {
 
 func (x *ModifyProcessInstanceRequest_TerminateInstruction) Reset() {
 	*x = ModifyProcessInstanceRequest_TerminateInstruction{}
-	mi := &file_gateway_gateway_proto_msgTypes[70]
+	mi := &file_gateway_gateway_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5290,7 +5476,7 @@ func (x *ModifyProcessInstanceRequest_TerminateInstruction) String() string {
 func (*ModifyProcessInstanceRequest_TerminateInstruction) ProtoMessage() {}
 
 func (x *ModifyProcessInstanceRequest_TerminateInstruction) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_gateway_proto_msgTypes[70]
+	mi := &file_gateway_gateway_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5344,7 +5530,7 @@ type ModifyProcessInstanceRequest_MoveInstruction struct {
 
 func (x *ModifyProcessInstanceRequest_MoveInstruction) Reset() {
 	*x = ModifyProcessInstanceRequest_MoveInstruction{}
-	mi := &file_gateway_gateway_proto_msgTypes[71]
+	mi := &file_gateway_gateway_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5356,7 +5542,7 @@ func (x *ModifyProcessInstanceRequest_MoveInstruction) String() string {
 func (*ModifyProcessInstanceRequest_MoveInstruction) ProtoMessage() {}
 
 func (x *ModifyProcessInstanceRequest_MoveInstruction) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_gateway_proto_msgTypes[71]
+	mi := &file_gateway_gateway_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5433,7 +5619,7 @@ type MigrateProcessInstanceRequest_MigrationPlan struct {
 
 func (x *MigrateProcessInstanceRequest_MigrationPlan) Reset() {
 	*x = MigrateProcessInstanceRequest_MigrationPlan{}
-	mi := &file_gateway_gateway_proto_msgTypes[72]
+	mi := &file_gateway_gateway_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5445,7 +5631,7 @@ func (x *MigrateProcessInstanceRequest_MigrationPlan) String() string {
 func (*MigrateProcessInstanceRequest_MigrationPlan) ProtoMessage() {}
 
 func (x *MigrateProcessInstanceRequest_MigrationPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_gateway_proto_msgTypes[72]
+	mi := &file_gateway_gateway_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5488,7 +5674,7 @@ type MigrateProcessInstanceRequest_MappingInstruction struct {
 
 func (x *MigrateProcessInstanceRequest_MappingInstruction) Reset() {
 	*x = MigrateProcessInstanceRequest_MappingInstruction{}
-	mi := &file_gateway_gateway_proto_msgTypes[73]
+	mi := &file_gateway_gateway_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5500,7 +5686,7 @@ func (x *MigrateProcessInstanceRequest_MappingInstruction) String() string {
 func (*MigrateProcessInstanceRequest_MappingInstruction) ProtoMessage() {}
 
 func (x *MigrateProcessInstanceRequest_MappingInstruction) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_gateway_proto_msgTypes[73]
+	mi := &file_gateway_gateway_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5534,7 +5720,7 @@ var File_gateway_gateway_proto protoreflect.FileDescriptor
 
 const file_gateway_gateway_proto_rawDesc = "" +
 	"\n" +
-	"\x15gateway/gateway.proto\x12\x10gateway_protocol\"\xb9\x02\n" +
+	"\x15gateway/gateway.proto\x12\x10gateway_protocol\"\xea\x02\n" +
 	"\x13ActivateJobsRequest\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x16\n" +
 	"\x06worker\x18\x02 \x01(\tR\x06worker\x12\x18\n" +
@@ -5543,16 +5729,22 @@ const file_gateway_gateway_proto_rawDesc = "" +
 	"\rfetchVariable\x18\x05 \x03(\tR\rfetchVariable\x12&\n" +
 	"\x0erequestTimeout\x18\x06 \x01(\x03R\x0erequestTimeout\x12\x1c\n" +
 	"\ttenantIds\x18\a \x03(\tR\ttenantIds\x12B\n" +
-	"\ftenantFilter\x18\b \x01(\x0e2\x1e.gateway_protocol.TenantFilterR\ftenantFilter\"J\n" +
+	"\ftenantFilter\x18\b \x01(\x0e2\x1e.gateway_protocol.TenantFilterR\ftenantFilter\x12!\n" +
+	"\twithLease\x18\t \x01(\bH\x00R\twithLease\x88\x01\x01B\f\n" +
+	"\n" +
+	"_withLease\"J\n" +
 	"\x14ActivateJobsResponse\x122\n" +
-	"\x04jobs\x18\x01 \x03(\v2\x1e.gateway_protocol.ActivatedJobR\x04jobs\"\xea\x01\n" +
+	"\x04jobs\x18\x01 \x03(\v2\x1e.gateway_protocol.ActivatedJobR\x04jobs\"\x9b\x02\n" +
 	"\x1aStreamActivatedJobsRequest\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x16\n" +
 	"\x06worker\x18\x02 \x01(\tR\x06worker\x12\x18\n" +
 	"\atimeout\x18\x03 \x01(\x03R\atimeout\x12$\n" +
 	"\rfetchVariable\x18\x05 \x03(\tR\rfetchVariable\x12\x1c\n" +
 	"\ttenantIds\x18\x06 \x03(\tR\ttenantIds\x12B\n" +
-	"\ftenantFilter\x18\a \x01(\x0e2\x1e.gateway_protocol.TenantFilterR\ftenantFilter\"\xfb\a\n" +
+	"\ftenantFilter\x18\a \x01(\x0e2\x1e.gateway_protocol.TenantFilterR\ftenantFilter\x12!\n" +
+	"\twithLease\x18\b \x01(\bH\x00R\twithLease\x88\x01\x01B\f\n" +
+	"\n" +
+	"_withLease\"\xb8\b\n" +
 	"\fActivatedJob\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12.\n" +
@@ -5572,7 +5764,8 @@ const file_gateway_gateway_proto_rawDesc = "" +
 	"\buserTask\x18\x0f \x01(\v2$.gateway_protocol.UserTaskPropertiesH\x00R\buserTask\x88\x01\x01\x12:\n" +
 	"\x04kind\x18\x10 \x01(\x0e2&.gateway_protocol.ActivatedJob.JobKindR\x04kind\x12^\n" +
 	"\x11listenerEventType\x18\x11 \x01(\x0e20.gateway_protocol.ActivatedJob.ListenerEventTypeR\x11listenerEventType\x12\x12\n" +
-	"\x04tags\x18\x12 \x03(\tR\x04tags\"^\n" +
+	"\x04tags\x18\x12 \x03(\tR\x04tags\x12)\n" +
+	"\rjobLeaseToken\x18\x15 \x01(\tH\x01R\rjobLeaseToken\x88\x01\x01\"^\n" +
 	"\aJobKind\x12\x10\n" +
 	"\fBPMN_ELEMENT\x10\x00\x12\x16\n" +
 	"\x12EXECUTION_LISTENER\x10\x01\x12\x11\n" +
@@ -5592,7 +5785,8 @@ const file_gateway_gateway_proto_rawDesc = "" +
 	"BEFORE_ALL\x10\b\x12\n" +
 	"\n" +
 	"\x06CANCEL\x10\tB\v\n" +
-	"\t_userTask\"\xdf\x03\n" +
+	"\t_userTaskB\x10\n" +
+	"\x0e_jobLeaseToken\"\xdf\x03\n" +
 	"\x12UserTaskProperties\x12\x1b\n" +
 	"\x06action\x18\x01 \x01(\tH\x00R\x06action\x88\x01\x01\x12\x1f\n" +
 	"\bassignee\x18\x02 \x01(\tH\x01R\bassignee\x88\x01\x01\x12(\n" +
@@ -5618,12 +5812,14 @@ const file_gateway_gateway_proto_rawDesc = "" +
 	"\x12processInstanceKey\x18\x01 \x01(\x03R\x12processInstanceKey\x123\n" +
 	"\x12operationReference\x18\x02 \x01(\x04H\x00R\x12operationReference\x88\x01\x01B\x15\n" +
 	"\x13_operationReference\"\x1f\n" +
-	"\x1dCancelProcessInstanceResponse\"\x8f\x01\n" +
+	"\x1dCancelProcessInstanceResponse\"\xcc\x01\n" +
 	"\x12CompleteJobRequest\x12\x16\n" +
 	"\x06jobKey\x18\x01 \x01(\x03R\x06jobKey\x12\x1c\n" +
 	"\tvariables\x18\x02 \x01(\tR\tvariables\x128\n" +
-	"\x06result\x18\x03 \x01(\v2\x1b.gateway_protocol.JobResultH\x00R\x06result\x88\x01\x01B\t\n" +
-	"\a_result\"\x9a\x04\n" +
+	"\x06result\x18\x03 \x01(\v2\x1b.gateway_protocol.JobResultH\x00R\x06result\x88\x01\x01\x12)\n" +
+	"\rjobLeaseToken\x18\x04 \x01(\tH\x01R\rjobLeaseToken\x88\x01\x01B\t\n" +
+	"\a_resultB\x10\n" +
+	"\x0e_jobLeaseToken\"\x9a\x04\n" +
 	"\tJobResult\x12\x1b\n" +
 	"\x06denied\x18\x01 \x01(\bH\x00R\x06denied\x88\x01\x01\x12M\n" +
 	"\vcorrections\x18\x02 \x01(\v2&.gateway_protocol.JobResultCorrectionsH\x01R\vcorrections\x88\x01\x01\x12'\n" +
@@ -5834,19 +6030,23 @@ const file_gateway_gateway_proto_rawDesc = "" +
 	"\aversion\x18\x02 \x01(\x05R\aversion\x12\x18\n" +
 	"\aformKey\x18\x03 \x01(\x03R\aformKey\x12\"\n" +
 	"\fresourceName\x18\x04 \x01(\tR\fresourceName\x12\x1a\n" +
-	"\btenantId\x18\x05 \x01(\tR\btenantId\"\xa8\x01\n" +
+	"\btenantId\x18\x05 \x01(\tR\btenantId\"\xe5\x01\n" +
 	"\x0eFailJobRequest\x12\x16\n" +
 	"\x06jobKey\x18\x01 \x01(\x03R\x06jobKey\x12\x18\n" +
 	"\aretries\x18\x02 \x01(\x05R\aretries\x12\"\n" +
 	"\ferrorMessage\x18\x03 \x01(\tR\ferrorMessage\x12\"\n" +
 	"\fretryBackOff\x18\x04 \x01(\x03R\fretryBackOff\x12\x1c\n" +
-	"\tvariables\x18\x05 \x01(\tR\tvariables\"\x11\n" +
-	"\x0fFailJobResponse\"\x8b\x01\n" +
+	"\tvariables\x18\x05 \x01(\tR\tvariables\x12)\n" +
+	"\rjobLeaseToken\x18\x06 \x01(\tH\x00R\rjobLeaseToken\x88\x01\x01B\x10\n" +
+	"\x0e_jobLeaseToken\"\x11\n" +
+	"\x0fFailJobResponse\"\xc8\x01\n" +
 	"\x11ThrowErrorRequest\x12\x16\n" +
 	"\x06jobKey\x18\x01 \x01(\x03R\x06jobKey\x12\x1c\n" +
 	"\terrorCode\x18\x02 \x01(\tR\terrorCode\x12\"\n" +
 	"\ferrorMessage\x18\x03 \x01(\tR\ferrorMessage\x12\x1c\n" +
-	"\tvariables\x18\x04 \x01(\tR\tvariables\"\x14\n" +
+	"\tvariables\x18\x04 \x01(\tR\tvariables\x12)\n" +
+	"\rjobLeaseToken\x18\x05 \x01(\tH\x00R\rjobLeaseToken\x88\x01\x01B\x10\n" +
+	"\x0e_jobLeaseToken\"\x14\n" +
 	"\x12ThrowErrorResponse\"\xcb\x01\n" +
 	"\x15PublishMessageRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12&\n" +
@@ -5894,18 +6094,22 @@ const file_gateway_gateway_proto_rawDesc = "" +
 	"\x15PartitionBrokerHealth\x12\v\n" +
 	"\aHEALTHY\x10\x00\x12\r\n" +
 	"\tUNHEALTHY\x10\x01\x12\b\n" +
-	"\x04DEAD\x10\x02\"\x97\x01\n" +
+	"\x04DEAD\x10\x02\"\xd4\x01\n" +
 	"\x17UpdateJobRetriesRequest\x12\x16\n" +
 	"\x06jobKey\x18\x01 \x01(\x03R\x06jobKey\x12\x18\n" +
 	"\aretries\x18\x02 \x01(\x05R\aretries\x123\n" +
-	"\x12operationReference\x18\x03 \x01(\x04H\x00R\x12operationReference\x88\x01\x01B\x15\n" +
-	"\x13_operationReference\"\x1a\n" +
-	"\x18UpdateJobRetriesResponse\"\x97\x01\n" +
+	"\x12operationReference\x18\x03 \x01(\x04H\x00R\x12operationReference\x88\x01\x01\x12)\n" +
+	"\rjobLeaseToken\x18\x04 \x01(\tH\x01R\rjobLeaseToken\x88\x01\x01B\x15\n" +
+	"\x13_operationReferenceB\x10\n" +
+	"\x0e_jobLeaseToken\"\x1a\n" +
+	"\x18UpdateJobRetriesResponse\"\xd4\x01\n" +
 	"\x17UpdateJobTimeoutRequest\x12\x16\n" +
 	"\x06jobKey\x18\x01 \x01(\x03R\x06jobKey\x12\x18\n" +
 	"\atimeout\x18\x02 \x01(\x03R\atimeout\x123\n" +
-	"\x12operationReference\x18\x03 \x01(\x04H\x00R\x12operationReference\x88\x01\x01B\x15\n" +
-	"\x13_operationReference\"\x1a\n" +
+	"\x12operationReference\x18\x03 \x01(\x04H\x00R\x12operationReference\x88\x01\x01\x12)\n" +
+	"\rjobLeaseToken\x18\x04 \x01(\tH\x01R\rjobLeaseToken\x88\x01\x01B\x15\n" +
+	"\x13_operationReferenceB\x10\n" +
+	"\x0e_jobLeaseToken\"\x1a\n" +
 	"\x18UpdateJobTimeoutResponse\"\xc5\x01\n" +
 	"\x13SetVariablesRequest\x12.\n" +
 	"\x12elementInstanceKey\x18\x01 \x01(\x03R\x12elementInstanceKey\x12\x1c\n" +
@@ -5973,7 +6177,16 @@ const file_gateway_gateway_proto_rawDesc = "" +
 	"\btenantId\x18\x03 \x01(\tR\btenantId\"G\n" +
 	"\x17BroadcastSignalResponse\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x1a\n" +
-	"\btenantId\x18\x02 \x01(\tR\btenantId**\n" +
+	"\btenantId\x18\x02 \x01(\tR\btenantId\"\xe9\x01\n" +
+	"\x18UpdateJobPriorityRequest\x12\x16\n" +
+	"\x06jobKey\x18\x01 \x01(\x03R\x06jobKey\x12\x1f\n" +
+	"\bpriority\x18\x02 \x01(\x05H\x00R\bpriority\x88\x01\x01\x123\n" +
+	"\x12operationReference\x18\x03 \x01(\x04H\x01R\x12operationReference\x88\x01\x01\x12)\n" +
+	"\rjobLeaseToken\x18\x04 \x01(\tH\x02R\rjobLeaseToken\x88\x01\x01B\v\n" +
+	"\t_priorityB\x15\n" +
+	"\x13_operationReferenceB\x10\n" +
+	"\x0e_jobLeaseToken\"\x1b\n" +
+	"\x19UpdateJobPriorityResponse**\n" +
 	"\fTenantFilter\x12\f\n" +
 	"\bPROVIDED\x10\x00\x12\f\n" +
 	"\bASSIGNED\x10\x01*\xa3\x02\n" +
@@ -6027,7 +6240,7 @@ func file_gateway_gateway_proto_rawDescGZIP() []byte {
 }
 
 var file_gateway_gateway_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_gateway_gateway_proto_msgTypes = make([]protoimpl.MessageInfo, 74)
+var file_gateway_gateway_proto_msgTypes = make([]protoimpl.MessageInfo, 76)
 var file_gateway_gateway_proto_goTypes = []any{
 	(TenantFilter)(0),                                         // 0: gateway_protocol.TenantFilter
 	(BatchOperationType)(0),                                   // 1: gateway_protocol.BatchOperationType
@@ -6103,12 +6316,14 @@ var file_gateway_gateway_proto_goTypes = []any{
 	(*BatchOperationCreatedResult)(nil),                       // 71: gateway_protocol.BatchOperationCreatedResult
 	(*BroadcastSignalRequest)(nil),                            // 72: gateway_protocol.BroadcastSignalRequest
 	(*BroadcastSignalResponse)(nil),                           // 73: gateway_protocol.BroadcastSignalResponse
-	(*ModifyProcessInstanceRequest_ActivateInstruction)(nil),  // 74: gateway_protocol.ModifyProcessInstanceRequest.ActivateInstruction
-	(*ModifyProcessInstanceRequest_VariableInstruction)(nil),  // 75: gateway_protocol.ModifyProcessInstanceRequest.VariableInstruction
-	(*ModifyProcessInstanceRequest_TerminateInstruction)(nil), // 76: gateway_protocol.ModifyProcessInstanceRequest.TerminateInstruction
-	(*ModifyProcessInstanceRequest_MoveInstruction)(nil),      // 77: gateway_protocol.ModifyProcessInstanceRequest.MoveInstruction
-	(*MigrateProcessInstanceRequest_MigrationPlan)(nil),       // 78: gateway_protocol.MigrateProcessInstanceRequest.MigrationPlan
-	(*MigrateProcessInstanceRequest_MappingInstruction)(nil),  // 79: gateway_protocol.MigrateProcessInstanceRequest.MappingInstruction
+	(*UpdateJobPriorityRequest)(nil),                          // 74: gateway_protocol.UpdateJobPriorityRequest
+	(*UpdateJobPriorityResponse)(nil),                         // 75: gateway_protocol.UpdateJobPriorityResponse
+	(*ModifyProcessInstanceRequest_ActivateInstruction)(nil),  // 76: gateway_protocol.ModifyProcessInstanceRequest.ActivateInstruction
+	(*ModifyProcessInstanceRequest_VariableInstruction)(nil),  // 77: gateway_protocol.ModifyProcessInstanceRequest.VariableInstruction
+	(*ModifyProcessInstanceRequest_TerminateInstruction)(nil), // 78: gateway_protocol.ModifyProcessInstanceRequest.TerminateInstruction
+	(*ModifyProcessInstanceRequest_MoveInstruction)(nil),      // 79: gateway_protocol.ModifyProcessInstanceRequest.MoveInstruction
+	(*MigrateProcessInstanceRequest_MigrationPlan)(nil),       // 80: gateway_protocol.MigrateProcessInstanceRequest.MigrationPlan
+	(*MigrateProcessInstanceRequest_MappingInstruction)(nil),  // 81: gateway_protocol.MigrateProcessInstanceRequest.MappingInstruction
 }
 var file_gateway_gateway_proto_depIdxs = []int32{
 	0,  // 0: gateway_protocol.ActivateJobsRequest.tenantFilter:type_name -> gateway_protocol.TenantFilter
@@ -6144,15 +6359,15 @@ var file_gateway_gateway_proto_depIdxs = []int32{
 	58, // 30: gateway_protocol.BrokerInfo.partitions:type_name -> gateway_protocol.Partition
 	4,  // 31: gateway_protocol.Partition.role:type_name -> gateway_protocol.Partition.PartitionBrokerRole
 	5,  // 32: gateway_protocol.Partition.health:type_name -> gateway_protocol.Partition.PartitionBrokerHealth
-	74, // 33: gateway_protocol.ModifyProcessInstanceRequest.activateInstructions:type_name -> gateway_protocol.ModifyProcessInstanceRequest.ActivateInstruction
-	76, // 34: gateway_protocol.ModifyProcessInstanceRequest.terminateInstructions:type_name -> gateway_protocol.ModifyProcessInstanceRequest.TerminateInstruction
-	77, // 35: gateway_protocol.ModifyProcessInstanceRequest.moveInstructions:type_name -> gateway_protocol.ModifyProcessInstanceRequest.MoveInstruction
-	78, // 36: gateway_protocol.MigrateProcessInstanceRequest.migrationPlan:type_name -> gateway_protocol.MigrateProcessInstanceRequest.MigrationPlan
+	76, // 33: gateway_protocol.ModifyProcessInstanceRequest.activateInstructions:type_name -> gateway_protocol.ModifyProcessInstanceRequest.ActivateInstruction
+	78, // 34: gateway_protocol.ModifyProcessInstanceRequest.terminateInstructions:type_name -> gateway_protocol.ModifyProcessInstanceRequest.TerminateInstruction
+	79, // 35: gateway_protocol.ModifyProcessInstanceRequest.moveInstructions:type_name -> gateway_protocol.ModifyProcessInstanceRequest.MoveInstruction
+	80, // 36: gateway_protocol.MigrateProcessInstanceRequest.migrationPlan:type_name -> gateway_protocol.MigrateProcessInstanceRequest.MigrationPlan
 	71, // 37: gateway_protocol.DeleteResourceResponse.batchOperation:type_name -> gateway_protocol.BatchOperationCreatedResult
 	1,  // 38: gateway_protocol.BatchOperationCreatedResult.batchOperationType:type_name -> gateway_protocol.BatchOperationType
-	75, // 39: gateway_protocol.ModifyProcessInstanceRequest.ActivateInstruction.variableInstructions:type_name -> gateway_protocol.ModifyProcessInstanceRequest.VariableInstruction
-	75, // 40: gateway_protocol.ModifyProcessInstanceRequest.MoveInstruction.variableInstructions:type_name -> gateway_protocol.ModifyProcessInstanceRequest.VariableInstruction
-	79, // 41: gateway_protocol.MigrateProcessInstanceRequest.MigrationPlan.mappingInstructions:type_name -> gateway_protocol.MigrateProcessInstanceRequest.MappingInstruction
+	77, // 39: gateway_protocol.ModifyProcessInstanceRequest.ActivateInstruction.variableInstructions:type_name -> gateway_protocol.ModifyProcessInstanceRequest.VariableInstruction
+	77, // 40: gateway_protocol.ModifyProcessInstanceRequest.MoveInstruction.variableInstructions:type_name -> gateway_protocol.ModifyProcessInstanceRequest.VariableInstruction
+	81, // 41: gateway_protocol.MigrateProcessInstanceRequest.MigrationPlan.mappingInstructions:type_name -> gateway_protocol.MigrateProcessInstanceRequest.MappingInstruction
 	6,  // 42: gateway_protocol.Gateway.ActivateJobs:input_type -> gateway_protocol.ActivateJobsRequest
 	8,  // 43: gateway_protocol.Gateway.StreamActivatedJobs:input_type -> gateway_protocol.StreamActivatedJobsRequest
 	11, // 44: gateway_protocol.Gateway.CancelProcessInstance:input_type -> gateway_protocol.CancelProcessInstanceRequest
@@ -6209,6 +6424,8 @@ func file_gateway_gateway_proto_init() {
 	if File_gateway_gateway_proto != nil {
 		return
 	}
+	file_gateway_gateway_proto_msgTypes[0].OneofWrappers = []any{}
+	file_gateway_gateway_proto_msgTypes[2].OneofWrappers = []any{}
 	file_gateway_gateway_proto_msgTypes[3].OneofWrappers = []any{}
 	file_gateway_gateway_proto_msgTypes[4].OneofWrappers = []any{}
 	file_gateway_gateway_proto_msgTypes[5].OneofWrappers = []any{}
@@ -6228,6 +6445,8 @@ func file_gateway_gateway_proto_init() {
 		(*Deployment_DecisionRequirements)(nil),
 		(*Deployment_Form)(nil),
 	}
+	file_gateway_gateway_proto_msgTypes[41].OneofWrappers = []any{}
+	file_gateway_gateway_proto_msgTypes[43].OneofWrappers = []any{}
 	file_gateway_gateway_proto_msgTypes[47].OneofWrappers = []any{}
 	file_gateway_gateway_proto_msgTypes[53].OneofWrappers = []any{}
 	file_gateway_gateway_proto_msgTypes[55].OneofWrappers = []any{}
@@ -6235,6 +6454,7 @@ func file_gateway_gateway_proto_init() {
 	file_gateway_gateway_proto_msgTypes[59].OneofWrappers = []any{}
 	file_gateway_gateway_proto_msgTypes[61].OneofWrappers = []any{}
 	file_gateway_gateway_proto_msgTypes[63].OneofWrappers = []any{}
+	file_gateway_gateway_proto_msgTypes[68].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: registry.Types,
@@ -6243,7 +6463,7 @@ func file_gateway_gateway_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_gateway_gateway_proto_rawDesc), len(file_gateway_gateway_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   74,
+			NumMessages:   76,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

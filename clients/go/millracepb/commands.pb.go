@@ -1453,7 +1453,11 @@ type UpdateJobRequest struct {
 	// A number that all records of the command carry. Default: none.
 	OperationReference *uint64 `protobuf:"varint,4,opt,name=operation_reference,json=operationReference,proto3,oneof" json:"operation_reference,omitempty"`
 	// A failed job that waits for its next try is offered to workers now.
-	EndBackoff    bool `protobuf:"varint,5,opt,name=end_backoff,json=endBackoff,proto3" json:"end_backoff,omitempty"`
+	EndBackoff bool `protobuf:"varint,5,opt,name=end_backoff,json=endBackoff,proto3" json:"end_backoff,omitempty"`
+	// New priority; jobs with a higher number are activated first. Absent: it stays.
+	Priority *int32 `protobuf:"varint,6,opt,name=priority,proto3,oneof" json:"priority,omitempty"`
+	// The token of the activated job. FAILED_PRECONDITION if it is stale; it may be left out.
+	JobLeaseToken *string `protobuf:"bytes,7,opt,name=job_lease_token,json=jobLeaseToken,proto3,oneof" json:"job_lease_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1521,6 +1525,20 @@ func (x *UpdateJobRequest) GetEndBackoff() bool {
 		return x.EndBackoff
 	}
 	return false
+}
+
+func (x *UpdateJobRequest) GetPriority() int32 {
+	if x != nil && x.Priority != nil {
+		return *x.Priority
+	}
+	return 0
+}
+
+func (x *UpdateJobRequest) GetJobLeaseToken() string {
+	if x != nil && x.JobLeaseToken != nil {
+		return *x.JobLeaseToken
+	}
+	return ""
 }
 
 // The job is changed.
@@ -1965,18 +1983,22 @@ const file_millrace_v1_commands_proto_rawDesc = "" +
 	"element_id\x18\x01 \x01(\tR\telementId\x12\x1c\n" +
 	"\tvariables\x18\x02 \x01(\tR\tvariables\"Y\n" +
 	"\x1dActivateAdHocElementsResponse\x128\n" +
-	"\tpositions\x18\x01 \x03(\v2\x1a.millrace.v1.PositionTokenR\tpositions\"\xf2\x01\n" +
+	"\tpositions\x18\x01 \x03(\v2\x1a.millrace.v1.PositionTokenR\tpositions\"\xe1\x02\n" +
 	"\x10UpdateJobRequest\x12\x17\n" +
 	"\ajob_key\x18\x01 \x01(\x03R\x06jobKey\x12\x1d\n" +
 	"\aretries\x18\x02 \x01(\x05H\x00R\aretries\x88\x01\x01\x12\x1e\n" +
 	"\blease_ms\x18\x03 \x01(\x03H\x01R\aleaseMs\x88\x01\x01\x124\n" +
 	"\x13operation_reference\x18\x04 \x01(\x04H\x02R\x12operationReference\x88\x01\x01\x12\x1f\n" +
 	"\vend_backoff\x18\x05 \x01(\bR\n" +
-	"endBackoffB\n" +
+	"endBackoff\x12\x1f\n" +
+	"\bpriority\x18\x06 \x01(\x05H\x03R\bpriority\x88\x01\x01\x12+\n" +
+	"\x0fjob_lease_token\x18\a \x01(\tH\x04R\rjobLeaseToken\x88\x01\x01B\n" +
 	"\n" +
 	"\b_retriesB\v\n" +
 	"\t_lease_msB\x16\n" +
-	"\x14_operation_reference\"M\n" +
+	"\x14_operation_referenceB\v\n" +
+	"\t_priorityB\x12\n" +
+	"\x10_job_lease_token\"M\n" +
 	"\x11UpdateJobResponse\x128\n" +
 	"\tpositions\x18\x01 \x03(\v2\x1a.millrace.v1.PositionTokenR\tpositions\"*\n" +
 	"\x0fPinClockRequest\x12\x17\n" +

@@ -27,6 +27,9 @@ pub struct ActivateJobsRequest {
     /// Since 8.9. Default: PROVIDED.
     #[prost(enumeration="TenantFilter", tag="8")]
     pub tenant_filter: i32,
+    /// Each job gets a `jobLeaseToken`, which its outcome must carry. Since 8.10.
+    #[prost(bool, optional, tag="9")]
+    pub with_lease: ::core::option::Option<bool>,
 }
 /// A batch of jobs.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -53,10 +56,13 @@ pub struct StreamActivatedJobsRequest {
     /// Tenants whose jobs are wanted.
     #[prost(string, repeated, tag="6")]
     pub tenant_ids: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-    /// Since 8.9. Default: PROVIDED. Two published copies of the contract have the number 7 here, and
-    /// one has 8.
+    /// Since 8.9. Default: PROVIDED. One published copy of the contract has the number 8 here, which
+    /// 8.10 gives to `withLease`.
     #[prost(enumeration="TenantFilter", tag="7")]
     pub tenant_filter: i32,
+    /// Each job gets a `jobLeaseToken`, which its outcome must carry. Since 8.10.
+    #[prost(bool, optional, tag="8")]
+    pub with_lease: ::core::option::Option<bool>,
 }
 /// A job for a worker.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -115,6 +121,9 @@ pub struct ActivatedJob {
     /// Tags the instance was created with. Since 8.9.
     #[prost(string, repeated, tag="18")]
     pub tags: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Names this activation; only with `withLease`, and from feature level 2 on. Since 8.10.
+    #[prost(string, optional, tag="21")]
+    pub job_lease_token: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// Nested message and enum types in `ActivatedJob`.
 pub mod activated_job {
@@ -271,6 +280,10 @@ pub struct CompleteJobRequest {
     /// Result of the job of a listener or an ad-hoc sub-process. Since 8.7.
     #[prost(message, optional, tag="3")]
     pub result: ::core::option::Option<JobResult>,
+    /// The token of the activated job. FAILED_PRECONDITION if it is stale, or missing for a job that
+    /// has one. Since 8.10.
+    #[prost(string, optional, tag="4")]
+    pub job_lease_token: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// Result of the job of a listener or an ad-hoc sub-process. Since 8.7.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -789,6 +802,10 @@ pub struct FailJobRequest {
     /// Variables local to the element: JSON text of an object.
     #[prost(string, tag="5")]
     pub variables: ::prost::alloc::string::String,
+    /// The token of the activated job. FAILED_PRECONDITION if it is stale, or missing for a job that
+    /// has one. Since 8.10.
+    #[prost(string, optional, tag="6")]
+    pub job_lease_token: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// The failure is recorded.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -809,6 +826,10 @@ pub struct ThrowErrorRequest {
     /// Variables of the catch event: JSON text of an object. Since 8.3.
     #[prost(string, tag="4")]
     pub variables: ::prost::alloc::string::String,
+    /// The token of the activated job. FAILED_PRECONDITION if it is stale, or missing for a job that
+    /// has one. Since 8.10.
+    #[prost(string, optional, tag="5")]
+    pub job_lease_token: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// The error is thrown.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -976,7 +997,7 @@ pub mod partition {
     }
 }
 /// The new retries of a job.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct UpdateJobRetriesRequest {
     #[prost(int64, tag="1")]
     pub job_key: i64,
@@ -986,13 +1007,16 @@ pub struct UpdateJobRetriesRequest {
     /// A number that all records of the command carry. Since 8.6.
     #[prost(uint64, optional, tag="3")]
     pub operation_reference: ::core::option::Option<u64>,
+    /// The token of the activated job. FAILED_PRECONDITION if it is stale; it may be left out. Since 8.10.
+    #[prost(string, optional, tag="4")]
+    pub job_lease_token: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// The retries are set.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct UpdateJobRetriesResponse {
 }
 /// The new lease of a job.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct UpdateJobTimeoutRequest {
     #[prost(int64, tag="1")]
     pub job_key: i64,
@@ -1002,6 +1026,9 @@ pub struct UpdateJobTimeoutRequest {
     /// A number that all records of the command carry. Since 8.6.
     #[prost(uint64, optional, tag="3")]
     pub operation_reference: ::core::option::Option<u64>,
+    /// The token of the activated job. FAILED_PRECONDITION if it is stale; it may be left out. Since 8.10.
+    #[prost(string, optional, tag="4")]
+    pub job_lease_token: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// The lease is set.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -1202,6 +1229,27 @@ pub struct BroadcastSignalResponse {
     pub key: i64,
     #[prost(string, tag="2")]
     pub tenant_id: ::prost::alloc::string::String,
+}
+/// The request of /gateway_protocol.Gateway/UpdateJobPriority, since 8.10. Brokers serve that method. It
+/// is not listed in the service above, so that implementations of the service keep compiling.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct UpdateJobPriorityRequest {
+    /// Key of the job.
+    #[prost(int64, tag="1")]
+    pub job_key: i64,
+    /// Jobs with a higher number are activated first. INVALID_ARGUMENT if it is absent.
+    #[prost(int32, optional, tag="2")]
+    pub priority: ::core::option::Option<i32>,
+    /// A number that all records of the command carry.
+    #[prost(uint64, optional, tag="3")]
+    pub operation_reference: ::core::option::Option<u64>,
+    /// The token of the activated job. FAILED_PRECONDITION if it is stale; it may be left out.
+    #[prost(string, optional, tag="4")]
+    pub job_lease_token: ::core::option::Option<::prost::alloc::string::String>,
+}
+/// The priority is set.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct UpdateJobPriorityResponse {
 }
 /// Selects the tenants whose jobs are wanted. Since 8.9.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]

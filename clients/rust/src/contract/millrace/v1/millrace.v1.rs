@@ -825,7 +825,7 @@ pub struct ActivateAdHocElementsResponse {
     pub positions: ::prost::alloc::vec::Vec<PositionToken>,
 }
 /// The job to change.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct UpdateJobRequest {
     /// Key of the job.
     #[prost(int64, tag="1")]
@@ -842,6 +842,12 @@ pub struct UpdateJobRequest {
     /// A failed job that waits for its next try is offered to workers now.
     #[prost(bool, tag="5")]
     pub end_backoff: bool,
+    /// New priority; jobs with a higher number are activated first. Absent: it stays.
+    #[prost(int32, optional, tag="6")]
+    pub priority: ::core::option::Option<i32>,
+    /// The token of the activated job. FAILED_PRECONDITION if it is stale; it may be left out.
+    #[prost(string, optional, tag="7")]
+    pub job_lease_token: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// The job is changed.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -897,6 +903,380 @@ pub struct ResetClockResponse {
     /// Where the command was written, one for each partition.
     #[prost(message, repeated, tag="2")]
     pub positions: ::prost::alloc::vec::Vec<PositionToken>,
+}
+/// The clusters of a fleet. Of two lists, the one with the higher (epoch, forced_by, version) is the newer one.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ClusterList {
+    /// A random text that is made when the fleet is founded.
+    #[prost(string, tag="1")]
+    pub fleet_id: ::prost::alloc::string::String,
+    /// From 1. Each ForceHome raises it.
+    #[prost(int32, tag="2")]
+    pub epoch: i32,
+    /// The cluster that began the epoch.
+    #[prost(int32, tag="3")]
+    pub forced_by: i32,
+    /// From 1. Each change raises it.
+    #[prost(int32, tag="4")]
+    pub version: i32,
+    /// The cluster that decides deployments and changes of the list, and fires timer start events.
+    #[prost(int32, tag="5")]
+    pub home_id: i32,
+    /// The cluster id in the keys of definitions and deployments that clients see. It is that of the first home for ever.
+    #[prost(int32, tag="6")]
+    pub key_cluster_id: i32,
+    /// Rises when the set of active clusters that are not foreign changes. These own request, business and message ids.
+    #[prost(int32, tag="7")]
+    pub era: i32,
+    /// Ordered by id.
+    #[prost(message, repeated, tag="8")]
+    pub clusters: ::prost::alloc::vec::Vec<ClusterEntry>,
+}
+/// One cluster in the list.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ClusterEntry {
+    /// From 0 to 15. It is part of the cluster's keys.
+    #[prost(int32, tag="1")]
+    pub id: i32,
+    /// A random text that the cluster has stored when it joined. Empty before that, and for a foreign cluster.
+    #[prost(string, tag="2")]
+    pub identity: ::prost::alloc::string::String,
+    /// Changes when the cluster is restored from a backup. 0: it never was.
+    #[prost(int64, tag="3")]
+    pub timeline: i64,
+    /// `host:port` of gRPC gateways of the cluster.
+    #[prost(string, repeated, tag="4")]
+    pub addresses: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Proxies prefer the clusters of their own site. May be empty.
+    #[prost(string, tag="5")]
+    pub site: ::prost::alloc::string::String,
+    /// From 0 to 1,000,000.
+    #[prost(int32, tag="6")]
+    pub weight: i32,
+    /// What it does for the fleet.
+    #[prost(enumeration="ClusterState", tag="7")]
+    pub state: i32,
+    /// It speaks only Zeebe's protocol, and knows nothing of the fleet.
+    #[prost(bool, tag="8")]
+    pub foreign: bool,
+    /// 0 for a foreign cluster.
+    #[prost(int32, tag="9")]
+    pub partition_count: i32,
+    /// The number of partitions over which it hashes correlation keys.
+    #[prost(int32, tag="10")]
+    pub routed_partition_count: i32,
+    /// The version of the list that added it, or took it back after a loss or a restore.
+    #[prost(int32, tag="11")]
+    pub joined_at: i32,
+    /// The owners of earlier eras from which it may still hold ids. Each number has one bit for each cluster id.
+    #[prost(int32, repeated, tag="12")]
+    pub former_sets: ::prost::alloc::vec::Vec<i32>,
+}
+/// What a cluster says of itself. Counts are sums over the partitions that have answered.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ClusterReport {
+    /// Its `--cluster-id`.
+    #[prost(int32, tag="1")]
+    pub cluster_id: i32,
+    /// See ClusterEntry. Empty if it is in no fleet.
+    #[prost(string, tag="2")]
+    pub identity: ::prost::alloc::string::String,
+    /// See ClusterEntry.
+    #[prost(int64, tag="3")]
+    pub timeline: i64,
+    /// The feature level in force.
+    #[prost(int32, tag="4")]
+    pub level: i32,
+    /// Partitions that clients can use.
+    #[prost(int32, tag="5")]
+    pub partition_count: i32,
+    /// See ClusterEntry.
+    #[prost(int32, tag="6")]
+    pub routed_partition_count: i32,
+    /// Ids of the partitions whose leaders have not answered.
+    #[prost(int32, repeated, tag="7")]
+    pub silent_partitions: ::prost::alloc::vec::Vec<i32>,
+    /// The oldest version of the list that one of its partitions has.
+    #[prost(int32, tag="8")]
+    pub list_version: i32,
+    /// How far all its partitions have the deployments. A cluster is behind while the home has a higher one. It is 0 after it
+    /// has joined or has learned of a forced home.
+    #[prost(int64, tag="9")]
+    pub revision: i64,
+    /// Creates that it has processed in a second, on average over the last second or more.
+    #[prost(double, tag="10")]
+    pub instances_per_second: f64,
+    /// Commands that wait to be processed.
+    #[prost(int64, tag="11")]
+    pub backlog: i64,
+    /// What must end before it can be removed.
+    #[prost(message, optional, tag="12")]
+    pub left: ::core::option::Option<ClusterRemainder>,
+    /// Why it cannot work with other clusters, each with the cure.
+    #[prost(message, repeated, tag="13")]
+    pub problems: ::prost::alloc::vec::Vec<ClusterProblem>,
+    /// The era for which all its partitions hold no ids that another cluster owns. 0: there is none.
+    #[prost(int32, tag="14")]
+    pub settled_era: i32,
+    /// The clusters that still lack open message subscriptions of this one.
+    #[prost(int32, repeated, tag="15")]
+    pub uninformed_clusters: ::prost::alloc::vec::Vec<i32>,
+}
+/// What is left in a cluster.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ClusterRemainder {
+    /// Running process instances, called ones included.
+    #[prost(int64, tag="1")]
+    pub instances: i64,
+    /// Messages whose time to live has not ended.
+    #[prost(int64, tag="2")]
+    pub messages: i64,
+    /// Request ids that it still remembers.
+    #[prost(int64, tag="3")]
+    pub ids: i64,
+    /// Signals and messages that another partition has not acknowledged.
+    #[prost(int64, tag="4")]
+    pub deliveries: i64,
+    /// Timer start events. Only the home has any.
+    #[prost(int64, tag="5")]
+    pub start_timers: i64,
+    /// Batch operations that have not ended.
+    #[prost(int64, tag="6")]
+    pub batch_operations: i64,
+}
+/// Why one cluster cannot work with another.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ClusterProblem {
+    /// The cluster.
+    #[prost(int32, tag="1")]
+    pub cluster_id: i32,
+    /// Cause and cure.
+    #[prost(string, tag="2")]
+    pub text: ::prost::alloc::string::String,
+}
+/// A cluster as one broker or proxy sees it.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ClusterHealth {
+    /// The cluster.
+    #[prost(int32, tag="1")]
+    pub cluster_id: i32,
+    /// Whether it answers, and is the cluster that the list means.
+    #[prost(bool, tag="2")]
+    pub reachable: bool,
+    /// Why it is not.
+    #[prost(string, tag="3")]
+    pub problem: ::prost::alloc::string::String,
+    /// Of a proxy: the part of its new process instances that go there, from 0 to 1.
+    #[prost(double, optional, tag="4")]
+    pub share: ::core::option::Option<f64>,
+}
+/// A cluster that shall be in the list.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ClusterSpec {
+    /// `host:port` of one or more of its gateways, as proxies and the brokers of other clusters reach them.
+    #[prost(string, repeated, tag="1")]
+    pub addresses: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// See ClusterEntry.
+    #[prost(string, tag="2")]
+    pub site: ::prost::alloc::string::String,
+    /// Default: 100.
+    #[prost(int32, optional, tag="3")]
+    pub weight: ::core::option::Option<i32>,
+    /// Treats the cluster as foreign. One that does not have this service is foreign in any case.
+    #[prost(bool, tag="4")]
+    pub foreign: bool,
+    /// The id of a foreign cluster. Default: the id that its keys have, so that they stay as they are.
+    #[prost(int32, optional, tag="5")]
+    pub foreign_id: ::core::option::Option<i32>,
+}
+/// Request of ListClusters.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListClustersRequest {
+    /// Asks no other cluster: the answer has the list and the report of the cluster that is called.
+    #[prost(bool, tag="1")]
+    pub local_only: bool,
+}
+/// Response of ListClusters.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListClustersResponse {
+    /// Absent if the cluster is in no fleet.
+    #[prost(message, optional, tag="1")]
+    pub list: ::core::option::Option<ClusterList>,
+    /// Ordered by cluster id. A foreign cluster has none.
+    #[prost(message, repeated, tag="2")]
+    pub reports: ::prost::alloc::vec::Vec<ClusterReport>,
+    /// How the member that answers sees each cluster of the list. Empty with `local_only`.
+    #[prost(message, repeated, tag="3")]
+    pub health: ::prost::alloc::vec::Vec<ClusterHealth>,
+    /// Whether a proxy has answered.
+    #[prost(bool, tag="4")]
+    pub from_proxy: bool,
+}
+/// Request of FoundFleet.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct FoundFleetRequest {
+    /// From 1 to 16, in any order. At least one must not be foreign.
+    #[prost(message, repeated, tag="1")]
+    pub clusters: ::prost::alloc::vec::Vec<ClusterSpec>,
+}
+/// Response of FoundFleet.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct FoundFleetResponse {
+    /// The list afterwards.
+    #[prost(message, optional, tag="1")]
+    pub list: ::core::option::Option<ClusterList>,
+}
+/// Request of AddCluster.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AddClusterRequest {
+    /// It must have no definitions that the home lacks.
+    #[prost(message, optional, tag="1")]
+    pub cluster: ::core::option::Option<ClusterSpec>,
+}
+/// Response of AddCluster.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct AddClusterResponse {
+    /// The list afterwards.
+    #[prost(message, optional, tag="1")]
+    pub list: ::core::option::Option<ClusterList>,
+    /// The id of the cluster.
+    #[prost(int32, tag="2")]
+    pub cluster_id: i32,
+}
+/// Request of SetClusterWeight.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SetClusterWeightRequest {
+    /// The cluster.
+    #[prost(int32, tag="1")]
+    pub cluster_id: i32,
+    /// From 0 to 1,000,000. With 0 it still gets the creates whose ids it owns.
+    #[prost(int32, tag="2")]
+    pub weight: i32,
+}
+/// Response of SetClusterWeight.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SetClusterWeightResponse {
+    /// The list afterwards.
+    #[prost(message, optional, tag="1")]
+    pub list: ::core::option::Option<ClusterList>,
+}
+/// Request of DrainCluster.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DrainClusterRequest {
+    /// The cluster.
+    #[prost(int32, tag="1")]
+    pub cluster_id: i32,
+}
+/// Response of DrainCluster.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct DrainClusterResponse {
+    /// The list afterwards.
+    #[prost(message, optional, tag="1")]
+    pub list: ::core::option::Option<ClusterList>,
+}
+/// Request of ActivateCluster.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ActivateClusterRequest {
+    /// The cluster.
+    #[prost(int32, tag="1")]
+    pub cluster_id: i32,
+}
+/// Response of ActivateCluster.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ActivateClusterResponse {
+    /// The list afterwards.
+    #[prost(message, optional, tag="1")]
+    pub list: ::core::option::Option<ClusterList>,
+}
+/// Request of RemoveCluster.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RemoveClusterRequest {
+    /// The cluster.
+    #[prost(int32, tag="1")]
+    pub cluster_id: i32,
+    /// Needed for a draining foreign cluster, which cannot say what it has left. It has no effect on others.
+    #[prost(bool, tag="2")]
+    pub confirm_empty: bool,
+}
+/// Response of RemoveCluster.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct RemoveClusterResponse {
+    /// The list afterwards.
+    #[prost(message, optional, tag="1")]
+    pub list: ::core::option::Option<ClusterList>,
+}
+/// Request of DeclareClusterLost.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DeclareClusterLostRequest {
+    /// The cluster. For the home, call ForceHome first.
+    #[prost(int32, tag="1")]
+    pub cluster_id: i32,
+}
+/// Response of DeclareClusterLost.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct DeclareClusterLostResponse {
+    /// The list afterwards.
+    #[prost(message, optional, tag="1")]
+    pub list: ::core::option::Option<ClusterList>,
+}
+/// Request of ForceHome.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ForceHomeRequest {
+    /// The new home.
+    #[prost(int32, tag="1")]
+    pub cluster_id: i32,
+    /// Makes the cluster that is called the only one of a new fleet, and tells no other. It must have been removed from its
+    /// fleet, or be restored from a backup, such as a copy for tests.
+    #[prost(bool, optional, tag="2")]
+    pub alone: ::core::option::Option<bool>,
+}
+/// Response of ForceHome.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ForceHomeResponse {
+    /// The list afterwards.
+    #[prost(message, optional, tag="1")]
+    pub list: ::core::option::Option<ClusterList>,
+}
+/// What a cluster does for its fleet.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum ClusterState {
+    /// Never sent.
+    Unspecified = 0,
+    /// It receives the deployments, and gets no process instances yet.
+    Joining = 1,
+    /// It gets new process instances.
+    Active = 2,
+    /// It finishes its process instances, and gets no new ones.
+    Draining = 3,
+    /// Nobody waits for it.
+    Lost = 4,
+}
+impl ClusterState {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "CLUSTER_STATE_UNSPECIFIED",
+            Self::Joining => "CLUSTER_STATE_JOINING",
+            Self::Active => "CLUSTER_STATE_ACTIVE",
+            Self::Draining => "CLUSTER_STATE_DRAINING",
+            Self::Lost => "CLUSTER_STATE_LOST",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "CLUSTER_STATE_UNSPECIFIED" => Some(Self::Unspecified),
+            "CLUSTER_STATE_JOINING" => Some(Self::Joining),
+            "CLUSTER_STATE_ACTIVE" => Some(Self::Active),
+            "CLUSTER_STATE_DRAINING" => Some(Self::Draining),
+            "CLUSTER_STATE_LOST" => Some(Self::Lost),
+            _ => None,
+        }
+    }
 }
 /// A message from the worker.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -1292,6 +1672,103 @@ pub struct DrainNotice {
     #[prost(string, tag="2")]
     pub reason: ::prost::alloc::string::String,
 }
+/// How many jobs of a type may run, and how fast they may start. It counts over all tenants.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct JobLimit {
+    /// The job type. It need not be deployed yet.
+    #[prost(string, tag="1")]
+    pub r#type: ::prost::alloc::string::String,
+    /// Most jobs that are activated at the same time, up to 1,000,000. 0: any number.
+    #[prost(int32, tag="2")]
+    pub concurrency: i32,
+    /// Most activations in `rate_period_ms`, evenly spaced; at most 10,000 a second. 0: any number.
+    #[prost(int32, tag="3")]
+    pub rate_count: i32,
+    /// From 1 ms to 24 hours.
+    #[prost(int32, tag="4")]
+    pub rate_period_ms: i32,
+    /// A FEEL expression over the variables of a job, such as `=customer`. Concurrency and rate count for
+    /// each of its values, and the values are served in turn. Empty: they count for the whole type.
+    #[prost(string, tag="5")]
+    pub by: ::prost::alloc::string::String,
+}
+/// The limit to set.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SetJobLimitRequest {
+    /// It needs at least one of concurrency, rate and `by`.
+    #[prost(message, optional, tag="1")]
+    pub limit: ::core::option::Option<JobLimit>,
+}
+/// The limit is in force.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SetJobLimitResponse {
+}
+/// The limit to remove.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RemoveJobLimitRequest {
+    /// The job type.
+    #[prost(string, tag="1")]
+    pub r#type: ::prost::alloc::string::String,
+}
+/// The job type has no limit.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RemoveJobLimitResponse {
+    /// False: it had none.
+    #[prost(bool, tag="1")]
+    pub removed: bool,
+}
+/// Which limits to list.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListJobLimitsRequest {
+    /// Only the limit of this job type, with its busiest keys. Empty: all limits, without keys.
+    #[prost(string, tag="1")]
+    pub r#type: ::prost::alloc::string::String,
+}
+/// The limits.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListJobLimitsResponse {
+    /// Sorted by job type.
+    #[prost(message, repeated, tag="1")]
+    pub limits: ::prost::alloc::vec::Vec<JobLimitUse>,
+    /// Whether a partition has not answered, so that its jobs are missing from the numbers.
+    #[prost(bool, tag="2")]
+    pub is_incomplete: bool,
+}
+/// A limit, and the jobs that it holds for.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct JobLimitUse {
+    /// The limit as it was set.
+    #[prost(message, optional, tag="1")]
+    pub limit: ::core::option::Option<JobLimit>,
+    /// Jobs that are activated.
+    #[prost(int32, tag="2")]
+    pub running: i32,
+    /// Jobs that wait for the limit, or for a worker.
+    #[prost(int32, tag="3")]
+    pub waiting: i32,
+    /// Up to 100 values of `by`, those with the most jobs first.
+    #[prost(message, repeated, tag="4")]
+    pub keys: ::prost::alloc::vec::Vec<JobKeyUse>,
+    /// Ids of the partitions that do not have the last change yet. Until they do, no job starts.
+    #[prost(int32, repeated, tag="5")]
+    pub awaited_partitions: ::prost::alloc::vec::Vec<i32>,
+    /// Behind a proxy: a cluster lacks this limit, or has another one. Set it again.
+    #[prost(bool, tag="6")]
+    pub differs_between_clusters: bool,
+}
+/// The jobs with one value of `by`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct JobKeyUse {
+    /// A text as it is, any other value as JSON. Empty: the jobs for which the expression has no value.
+    #[prost(string, tag="1")]
+    pub key: ::prost::alloc::string::String,
+    /// Jobs that are activated.
+    #[prost(int32, tag="2")]
+    pub running: i32,
+    /// Jobs that wait.
+    #[prost(int32, tag="3")]
+    pub waiting: i32,
+}
 /// Which records to send.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct FollowRequest {
@@ -1416,6 +1893,223 @@ impl RecordType {
             "RECORD_TYPE_COMMAND" => Some(Self::Command),
             "RECORD_TYPE_EVENT" => Some(Self::Event),
             "RECORD_TYPE_COMMAND_REJECTION" => Some(Self::CommandRejection),
+            _ => None,
+        }
+    }
+}
+/// The instance to suspend.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SuspendProcessInstanceRequest {
+    /// Key of the instance.
+    #[prost(int64, tag="1")]
+    pub process_instance_key: i64,
+    /// A number that all records of the command carry. Default: none.
+    #[prost(uint64, optional, tag="2")]
+    pub operation_reference: ::core::option::Option<u64>,
+    /// Why, for those who see the suspension. At most 1,000 characters.
+    #[prost(string, tag="3")]
+    pub reason: ::prost::alloc::string::String,
+}
+/// The instance is suspended.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SuspendProcessInstanceResponse {
+    /// Where the command was written.
+    #[prost(message, repeated, tag="1")]
+    pub positions: ::prost::alloc::vec::Vec<PositionToken>,
+}
+/// The process to suspend.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SuspendProcessRequest {
+    /// BPMN id of the process.
+    #[prost(string, tag="1")]
+    pub process_id: ::prost::alloc::string::String,
+    /// Tenant of the process. Empty: the default tenant.
+    #[prost(string, tag="2")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Why, for those who see the suspension. At most 1,000 characters.
+    #[prost(string, tag="3")]
+    pub reason: ::prost::alloc::string::String,
+}
+/// The process is suspended.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SuspendProcessResponse {
+    /// Where the command was written.
+    #[prost(message, repeated, tag="1")]
+    pub positions: ::prost::alloc::vec::Vec<PositionToken>,
+    /// False: it was suspended before.
+    #[prost(bool, tag="2")]
+    pub changed: bool,
+}
+/// The job type to suspend.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SuspendJobTypeRequest {
+    /// The job type. It need not have jobs yet.
+    #[prost(string, tag="1")]
+    pub job_type: ::prost::alloc::string::String,
+    /// Tenant of the jobs. Empty: the default tenant.
+    #[prost(string, tag="2")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Why, for those who see the suspension. At most 1,000 characters.
+    #[prost(string, tag="3")]
+    pub reason: ::prost::alloc::string::String,
+}
+/// The job type is suspended.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SuspendJobTypeResponse {
+    /// Where the command was written.
+    #[prost(message, repeated, tag="1")]
+    pub positions: ::prost::alloc::vec::Vec<PositionToken>,
+    /// False: it was suspended before.
+    #[prost(bool, tag="2")]
+    pub changed: bool,
+}
+/// The instance to resume.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ResumeProcessInstanceRequest {
+    /// Key of the instance.
+    #[prost(int64, tag="1")]
+    pub process_instance_key: i64,
+    /// A number that all records of the command carry. Default: none.
+    #[prost(uint64, optional, tag="2")]
+    pub operation_reference: ::core::option::Option<u64>,
+}
+/// The instance is resumed.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ResumeProcessInstanceResponse {
+    /// Where the command was written.
+    #[prost(message, repeated, tag="1")]
+    pub positions: ::prost::alloc::vec::Vec<PositionToken>,
+}
+/// The process to resume.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ResumeProcessRequest {
+    /// BPMN id of the process.
+    #[prost(string, tag="1")]
+    pub process_id: ::prost::alloc::string::String,
+    /// Tenant of the process. Empty: the default tenant.
+    #[prost(string, tag="2")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+/// The process is resumed.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ResumeProcessResponse {
+    /// Where the command was written.
+    #[prost(message, repeated, tag="1")]
+    pub positions: ::prost::alloc::vec::Vec<PositionToken>,
+    /// False: it was not suspended.
+    #[prost(bool, tag="2")]
+    pub changed: bool,
+}
+/// The job type to resume.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ResumeJobTypeRequest {
+    /// The job type. It need not have jobs yet.
+    #[prost(string, tag="1")]
+    pub job_type: ::prost::alloc::string::String,
+    /// Tenant of the jobs. Empty: the default tenant.
+    #[prost(string, tag="2")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+/// The job type is resumed.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ResumeJobTypeResponse {
+    /// Where the command was written.
+    #[prost(message, repeated, tag="1")]
+    pub positions: ::prost::alloc::vec::Vec<PositionToken>,
+    /// False: it was not suspended.
+    #[prost(bool, tag="2")]
+    pub changed: bool,
+}
+/// Which suspensions to list.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListSuspensionsRequest {
+    /// Only those of this tenant. Empty: of all that the caller may see.
+    #[prost(string, tag="1")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Also those that have ended in the last 90 days.
+    #[prost(bool, tag="2")]
+    pub include_ended: bool,
+    /// Most suspensions, up to 10,000. 0: 100.
+    #[prost(int32, tag="3")]
+    pub limit: i32,
+    /// The answer includes what was written up to these positions.
+    #[prost(message, repeated, tag="4")]
+    pub after: ::prost::alloc::vec::Vec<PositionToken>,
+}
+/// The suspensions that were found.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListSuspensionsResponse {
+    /// The newest first.
+    #[prost(message, repeated, tag="1")]
+    pub suspensions: ::prost::alloc::vec::Vec<Suspension>,
+    /// Whether there are more than the limit.
+    #[prost(bool, tag="2")]
+    pub has_more: bool,
+}
+/// One suspension.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Suspension {
+    /// What is suspended.
+    #[prost(enumeration="SuspensionKind", tag="1")]
+    pub kind: i32,
+    /// The job type, or the id of the process, also of an instance.
+    #[prost(string, tag="2")]
+    pub name: ::prost::alloc::string::String,
+    /// Key of the instance; 0 for the other kinds.
+    #[prost(int64, tag="3")]
+    pub process_instance_key: i64,
+    /// The tenant.
+    #[prost(string, tag="4")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// The reason that was given; may be empty.
+    #[prost(string, tag="5")]
+    pub reason: ::prost::alloc::string::String,
+    /// When it began, ms since the epoch.
+    #[prost(int64, tag="6")]
+    pub start_ms: i64,
+    /// Who suspended it; empty if the broker does not know.
+    #[prost(string, tag="7")]
+    pub suspended_by: ::prost::alloc::string::String,
+    /// When it was resumed, or its instance ended, ms since the epoch; 0 while it lasts.
+    #[prost(int64, tag="8")]
+    pub end_ms: i64,
+    /// Who resumed it; empty if nobody did, or the broker does not know.
+    #[prost(string, tag="9")]
+    pub resumed_by: ::prost::alloc::string::String,
+}
+/// What a suspension is about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum SuspensionKind {
+    /// Never sent.
+    Unspecified = 0,
+    /// An instance, and all that it has called.
+    ProcessInstance = 1,
+    /// All versions of a process.
+    Process = 2,
+    /// The jobs of a type.
+    JobType = 3,
+}
+impl SuspensionKind {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "SUSPENSION_KIND_UNSPECIFIED",
+            Self::ProcessInstance => "SUSPENSION_KIND_PROCESS_INSTANCE",
+            Self::Process => "SUSPENSION_KIND_PROCESS",
+            Self::JobType => "SUSPENSION_KIND_JOB_TYPE",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "SUSPENSION_KIND_UNSPECIFIED" => Some(Self::Unspecified),
+            "SUSPENSION_KIND_PROCESS_INSTANCE" => Some(Self::ProcessInstance),
+            "SUSPENSION_KIND_PROCESS" => Some(Self::Process),
+            "SUSPENSION_KIND_JOB_TYPE" => Some(Self::JobType),
             _ => None,
         }
     }

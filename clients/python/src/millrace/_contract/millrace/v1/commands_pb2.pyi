@@ -226,18 +226,22 @@ class ActivateAdHocElementsResponse(_message.Message):
     def __init__(self, positions: _Optional[_Iterable[_Union[_position_pb2.PositionToken, _Mapping]]] = ...) -> None: ...
 
 class UpdateJobRequest(_message.Message):
-    __slots__ = ("job_key", "retries", "lease_ms", "operation_reference", "end_backoff")
+    __slots__ = ("job_key", "retries", "lease_ms", "operation_reference", "end_backoff", "priority", "job_lease_token")
     JOB_KEY_FIELD_NUMBER: _ClassVar[int]
     RETRIES_FIELD_NUMBER: _ClassVar[int]
     LEASE_MS_FIELD_NUMBER: _ClassVar[int]
     OPERATION_REFERENCE_FIELD_NUMBER: _ClassVar[int]
     END_BACKOFF_FIELD_NUMBER: _ClassVar[int]
+    PRIORITY_FIELD_NUMBER: _ClassVar[int]
+    JOB_LEASE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     job_key: int
     retries: int
     lease_ms: int
     operation_reference: int
     end_backoff: bool
-    def __init__(self, job_key: _Optional[int] = ..., retries: _Optional[int] = ..., lease_ms: _Optional[int] = ..., operation_reference: _Optional[int] = ..., end_backoff: bool = ...) -> None: ...
+    priority: int
+    job_lease_token: str
+    def __init__(self, job_key: _Optional[int] = ..., retries: _Optional[int] = ..., lease_ms: _Optional[int] = ..., operation_reference: _Optional[int] = ..., end_backoff: bool = ..., priority: _Optional[int] = ..., job_lease_token: _Optional[str] = ...) -> None: ...
 
 class UpdateJobResponse(_message.Message):
     __slots__ = ("positions",)
