@@ -163,7 +163,18 @@ export default {
     layer('exporters', ['platform', 'log', 'store', 'replica', 'peers', 'cluster', 'read-model']),
     layer('archive', ['platform', 'log', 'store', 'replica', 'peers', 'cluster', 'read-model', 'exporters']),
     layer('restore', ['platform', 'log', 'store', 'replica', 'peers', 'cluster', 'read-model', 'exporters', 'archive']),
-    layer('service', ['platform', 'replica', 'peers', 'cluster', 'read-model', 'exporters', 'archive']),
+    // The context holds what every transport needs, also of a fleet.
+    layer(
+      'service',
+      ['platform', 'replica', 'peers', 'cluster', 'read-model', 'exporters', 'archive'],
+      `${shell}service/gateway-context\\.ts`,
+    ),
+    border(
+      'context-imports-lower-layers-and-fleet-only',
+      'it names the types of the fleet and the link',
+      [`${shell}service/gateway-context\\.ts`],
+      [`${shell}[^/]+/`, `${shell}(service|platform|replica|peers|cluster|read-model|exporters|archive|fleet|link)/`],
+    ),
     layer('access', ['platform', 'wire', 'peers', 'service']),
     border('api-knows-no-disk', 'partitions are used through their interface', [`${shell}api/`], [`${shell}(log|store)/`]),
     border('service-uses-no-server', 'operations know no transport', [`${shell}service/`], ['^(node:)?(net|tls|https?|http2)$']),

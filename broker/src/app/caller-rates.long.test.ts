@@ -1,10 +1,11 @@
 /** `rates` of `--access` in a real broker and a proxy: what gRPC and REST answer, and what the client makes of it. */
-import { Client, credentials, Metadata, type ServiceError } from '@grpc/grpc-js';
-import { CreateProcessInstanceRequest, GatewayService } from '@millrace/proto/gateway';
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Client, credentials, Metadata, type ServiceError } from '@grpc/grpc-js';
 import { type ClientOptions, createClient, type MillraceError } from '@millrace/client';
+import { CreateProcessInstanceRequest, GatewayService } from '@millrace/proto/gateway';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { between, file, serviceTask } from '../core/model/testing/bpmn-xml.ts';
 import { readAccessFile } from '../shell/access/access-file.ts';
@@ -61,7 +62,9 @@ test.each(['broker', 'proxy'])('a %s refuses a caller who is too fast, and names
   const metadata = Metadata.fromHttp2Headers({ authorization: `Basic ${btoa('slow:secret')}` });
   const request = CreateProcessInstanceRequest.fromPartial({ bpmnProcessId: 'process' });
   const { path, requestSerialize, responseDeserialize } = GatewayService.createProcessInstance;
-  const refusal = await new Promise<ServiceError | null>((resolve) => plain.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, metadata, resolve));
+  const refusal = await new Promise<ServiceError | null>((resolve) =>
+    plain.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, metadata, resolve),
+  );
   expect(refusal?.details).toContain(`retry after ${String(refusal?.metadata.get('grpc-retry-pushback-ms')[0])} ms`);
 
   const headers = { 'content-type': 'application/json', authorization: `Basic ${btoa('slow:secret')}` };

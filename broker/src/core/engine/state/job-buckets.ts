@@ -22,7 +22,16 @@ export interface Bucket {
 }
 
 /** The holding of a bucket that has no row. */
-export const NO_HOLDING: Holding = { bucket: '', slots: 0, starts: 0, wanted: 0, isRecalled: false, grantedAtMs: 0, isUsed: false, isClaimed: false };
+export const NO_HOLDING: Holding = {
+  bucket: '',
+  slots: 0,
+  starts: 0,
+  wanted: 0,
+  isRecalled: false,
+  grantedAtMs: 0,
+  isUsed: false,
+  isClaimed: false,
+};
 
 /** Jobs that may be activated without asking. */
 export function usablePermits({ limit, running, holding }: Bucket): number {
