@@ -59,19 +59,24 @@ export async function printStatus(
     process.stderr.write(
       `without a healthy leader, so they do not work: partitions ${stopped.join(', ')}. ${state === undefined ? START_BROKERS : cureFor(state)}\n`,
     );
-  const faults =
-    state === undefined
-      ? []
-      : [
-          ...describeDoubleLeaders(state),
-          ...describeMembers(state),
-          ...describeClocks(state),
-          ...describeExporters(state),
-          ...describeArchiveFaults(state),
-        ];
+  const faults = faultsOf(state);
   for (const line of [...faults, ...warningsOf(state)]) printError(line);
-  const areEqual = comparisons?.every(({ position, differing }) => position !== undefined && differing.length === 0) ?? true;
-  return stopped.length === 0 && faults.length === 0 && areEqual;
+  return stopped.length === 0 && faults.length === 0 && areEqual(comparisons);
+}
+
+function areEqual(comparisons: Awaited<ReturnType<typeof compareCluster>> = []): boolean {
+  return comparisons.every(({ position, differing }) => position !== undefined && differing.length === 0);
+}
+
+function faultsOf(state: Parameters<typeof warningsOf>[0]): readonly string[] {
+  if (state === undefined) return [];
+  return [
+    ...describeDoubleLeaders(state),
+    ...describeMembers(state),
+    ...describeClocks(state),
+    ...describeExporters(state),
+    ...describeArchiveFaults(state),
+  ];
 }
 
 /** What works now, but may not after the next failure. */

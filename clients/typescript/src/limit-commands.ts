@@ -80,7 +80,8 @@ export function createLimitCommands(transport: Transport): LimitCommands {
       await transport.unary(LimitsService.setJobLimit, { limit }, IDEMPOTENT, options);
     },
     removeJobLimit: ({ type }, options) => transport.unary(LimitsService.removeJobLimit, { type }, IDEMPOTENT, options),
-    async listJobLimits({ type = '' } = {}, options = undefined) {
+    async listJobLimits(request, options) {
+      const type = request?.type ?? '';
       const { limits, isIncomplete } = await transport.unary(LimitsService.listJobLimits, { type }, IDEMPOTENT, options);
       return { limits: limits.map(fromWire), isIncomplete };
     },

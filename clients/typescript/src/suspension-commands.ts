@@ -133,7 +133,7 @@ function fromWire({ kind, processInstanceKey, startMs, endMs, ...texts }: WireSu
   return {
     ...texts,
     kind: isInstance ? 'instance' : kind === SuspensionKind.SUSPENSION_KIND_PROCESS ? 'process' : 'jobType',
-    processInstanceKey: isInstance ? (processInstanceKey.toString() as ProcessInstanceKey) : undefined,
+    processInstanceKey: isInstance ? processInstanceKey.toString() : undefined,
     startMs: Number(startMs),
     endMs: endMs === 0n ? undefined : Number(endMs),
   };

@@ -100,7 +100,10 @@ class GrpcChannel implements Channel {
     this.#sessions.add(session);
     let isAnswered = true;
     const test = (): void => {
-      if (!isAnswered) return void session.destroy(new Error(`no answer for ${PING_MS} ms`));
+      if (!isAnswered) {
+        session.destroy(new Error(`no answer for ${PING_MS} ms`));
+        return;
+      }
       if (this.#calls.size > 0 && !session.destroyed && !session.closed) {
         isAnswered = false;
         session.ping(() => {

@@ -52,7 +52,7 @@ const existing = new Map<string, string>();
 
 beforeAll(async () => {
   fleet = await LocalFleet.start(2);
-  cluster = fleet.brokers[1] as Broker;
+  cluster = fleet.brokers[1];
   const proxy = createClient({ address: fleet.proxy.gatewayAddress, env: {} });
   const direct = createClient({ address: cluster.gatewayAddress, env: {} });
   const content = readFileSync(new URL('../../../../test/models/service-task.bpmn', import.meta.url));
@@ -104,7 +104,7 @@ test.each(methods.map((method) => [method.path, method] as const))('gRPC %s', as
   const { code, details } = await callGrpc(fleet.proxy.gatewayAddress, method);
   if (REFUSED.has(operationOf(path).name)) return expectOwnAddress(details);
   expect([status.UNIMPLEMENTED, status.INTERNAL, status.UNAVAILABLE], details).not.toContain(code);
-  const direct = await callGrpc((operationOf(path).routing === 'home' ? (fleet.brokers[0] as Broker) : cluster).gatewayAddress, method);
+  const direct = await callGrpc((operationOf(path).routing === 'home' ? fleet.brokers[0] : cluster).gatewayAddress, method);
   expect(code, `the proxy says '${details}', the cluster '${direct.details}'`).toBe(direct.code);
 });
 
@@ -147,7 +147,7 @@ test.each(routes.map((route) => [`${route.method} ${route.path}`, route] as cons
   };
   const answer = await call(fleet.proxy.restAddress);
   const direct = await call(
-    (served.routing === 'home' && !route.path.includes('{processInstanceKey}') ? (fleet.brokers[0] as Broker) : cluster).restAddress,
+    (served.routing === 'home' && !route.path.includes('{processInstanceKey}') ? fleet.brokers[0] : cluster).restAddress,
   );
   expect(answer.status, `the proxy says ${answer.text}, the cluster ${direct.text}`).toBe(direct.status);
   expect(answer.status, answer.text).toBeLessThan(500);

@@ -45,7 +45,10 @@ export const jobPermitCommands: Processors<'JOB_PERMIT'> = {
     else tellBorrowers(p, takeRequests(p, value.partitionId, notes));
     return undefined;
   },
-  RETRY: (p, { value }) => void repeatNotes(p, value.partitionId),
+  RETRY(p, { value }) {
+    repeatNotes(p, value.partitionId);
+    return undefined;
+  },
   SETTLE(p) {
     tellLender(p, returnDue(p));
     tellBorrowers(p, lendDue(p));
@@ -54,8 +57,10 @@ export const jobPermitCommands: Processors<'JOB_PERMIT'> = {
 };
 
 export const jobLimitUseCommands: Processors<'JOB_LIMIT_USE'> = {
-  INSPECT: (p, { value: { type } }) =>
-    void p.answer(p.compose('JOB_LIMIT_USE', 'INSPECTED', -1, { type, limits: limitUse(p.state, type) })),
+  INSPECT(p, { value: { type } }) {
+    p.answer(p.compose('JOB_LIMIT_USE', 'INSPECTED', -1, { type, limits: limitUse(p.state, type) }));
+    return undefined;
+  },
 };
 
 /** Sends all limits to the partitions behind `partitionId`, which are being added. They get them before any process. */
@@ -89,7 +94,10 @@ function setLimit(p: Processing, { value }: Command): Rejection | undefined {
 
 function removeLimit(p: Processing, { value: { type } }: Command): Rejection | undefined {
   const limit = p.state.jobLimits.get(type);
-  if (limit === undefined) return void answerWhenDistributed(p, p.compose('JOB_LIMIT', 'REMOVED', -1, { type }));
+  if (limit === undefined) {
+    answerWhenDistributed(p, p.compose('JOB_LIMIT', 'REMOVED', -1, { type }));
+    return undefined;
+  }
   const removed = p.emit('JOB_LIMIT', 'REMOVED', p.nextKey(), limit);
   distribute(p, 'JOB_LIMIT', 'DISTRIBUTE_REMOVE', removed.key, limit);
   answerWhenDistributed(p, removed);

@@ -43,11 +43,11 @@ export function addJobFeed(server: ServiceHost, context: ServiceContext): void {
 class Returns {
   readonly #ofType = new Map<string, Set<Promise<void>>>();
 
-  add(type: string, done: Promise<void>): void {
+  add(type: string, ending: Promise<void>): void {
     const open = this.#ofType.get(type) ?? new Set();
-    this.#ofType.set(type, open.add(done));
-    void done.then(() => {
-      open.delete(done);
+    this.#ofType.set(type, open.add(ending));
+    void ending.then(() => {
+      open.delete(ending);
       if (open.size === 0) this.#ofType.delete(type);
     });
   }

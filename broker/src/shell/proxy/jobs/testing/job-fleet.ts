@@ -31,7 +31,7 @@ type Time = Pick<Parameters<typeof createGatewayContext>[0], 'timers' | 'clock'>
 /** A cluster with jobs of one type, and the line to it. */
 export class JobCluster {
   readonly id: number;
-  readonly channel = { stream: (_method, listener) => this.#connect(listener as StreamListener<unknown>) } as Channel;
+  readonly channel = { stream: (_method, listener) => this.#connect(listener) } as Channel;
   readonly stopping = new AbortController();
   definitionKeys: Pick<DefinitionKeys, 'toFleet'> = { toFleet: (key) => key };
   health: ClusterHealth = 'up';
