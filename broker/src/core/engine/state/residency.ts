@@ -48,8 +48,9 @@ export class Residency {
     throw new RowsMissing(`Expected the rows of ${keys.join(', ')} in memory, but they are in the store`);
   }
 
-  /** Stops the step, because the next jobs of these queues are needed. */
-  stopForQueues(names: readonly string[]): never {
+  /** Stops the step, because the next jobs of a queue, or of several, are needed. */
+  stopForQueue(queues: string | readonly string[]): never {
+    const names = typeof queues === 'string' ? [queues] : queues;
     for (const name of names) this.#queues.push(name);
     throw new RowsMissing(`Expected the next jobs of ${names.join(', ')} in memory, but they are in the store`);
   }
