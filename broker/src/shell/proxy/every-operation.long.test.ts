@@ -46,13 +46,14 @@ const routes = Object.entries(apis).flatMap(([base, listed]) => listed.map((rout
 const pages = Object.entries(brokerPages).map(([line, [{ name }]]) => ({ line, name }));
 
 let fleet: LocalFleet;
+let home: Broker;
 let cluster: Broker;
 /** Keys of what exists in that cluster, by the names that paths have for them. */
 const existing = new Map<string, string>();
 
 beforeAll(async () => {
   fleet = await LocalFleet.start(2);
-  cluster = fleet.brokers[1];
+  [home, cluster] = fleet.brokers as readonly [Broker, Broker];
   const proxy = createClient({ address: fleet.proxy.gatewayAddress, env: {} });
   const direct = createClient({ address: cluster.gatewayAddress, env: {} });
   const content = readFileSync(new URL('../../../../test/models/service-task.bpmn', import.meta.url));
@@ -104,7 +105,7 @@ test.each(methods.map((method) => [method.path, method] as const))('gRPC %s', as
   const { code, details } = await callGrpc(fleet.proxy.gatewayAddress, method);
   if (REFUSED.has(operationOf(path).name)) return expectOwnAddress(details);
   expect([status.UNIMPLEMENTED, status.INTERNAL, status.UNAVAILABLE], details).not.toContain(code);
-  const direct = await callGrpc((operationOf(path).routing === 'home' ? fleet.brokers[0] : cluster).gatewayAddress, method);
+  const direct = await callGrpc((operationOf(path).routing === 'home' ? home : cluster).gatewayAddress, method);
   expect(code, `the proxy says '${details}', the cluster '${direct.details}'`).toBe(direct.code);
 });
 
@@ -146,9 +147,7 @@ test.each(routes.map((route) => [`${route.method} ${route.path}`, route] as cons
     return { status: response.status, text: await response.text() };
   };
   const answer = await call(fleet.proxy.restAddress);
-  const direct = await call(
-    (served.routing === 'home' && !route.path.includes('{processInstanceKey}') ? fleet.brokers[0] : cluster).restAddress,
-  );
+  const direct = await call((served.routing === 'home' && !route.path.includes('{processInstanceKey}') ? home : cluster).restAddress);
   expect(answer.status, `the proxy says ${answer.text}, the cluster ${direct.text}`).toBe(direct.status);
   expect(answer.status, answer.text).toBeLessThan(500);
   // Only the keys of definitions differ.
