@@ -53,7 +53,7 @@ const existing = new Map<string, string>();
 
 beforeAll(async () => {
   fleet = await LocalFleet.start(2);
-  [home, cluster] = fleet.brokers as readonly [Broker, Broker];
+  [home, cluster] = fleet.brokers as [Broker, Broker];
   const proxy = createClient({ address: fleet.proxy.gatewayAddress, env: {} });
   const direct = createClient({ address: cluster.gatewayAddress, env: {} });
   const content = readFileSync(new URL('../../../../test/models/service-task.bpmn', import.meta.url));
