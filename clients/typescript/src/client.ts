@@ -18,6 +18,7 @@ import { optionsFromEnvironment } from './environment.ts';
 import { invalidArgument } from './errors.ts';
 import { createFleetCommands, type FleetCommands } from './fleet-commands.ts';
 import { GatewayList } from './gateway-list.ts';
+import { GatewaySilence } from './gateway-silence.ts';
 import { GrpcTransport } from './grpc-transport.ts';
 import { createInstanceCommands, type InstanceCommands } from './instance-commands.ts';
 import { composeInterceptors } from './interceptor.ts';
@@ -140,11 +141,11 @@ export function createClient(options: ClientOptions = {}): Client {
   const deadlineMs = parseDuration(options.deadline ?? env.deadline ?? '10s');
   const gateways = addresses.map(parseAddress).map(({ target, secure }) => {
     const encrypted = encryption(secure, options.tls, tls);
-    return { target, isEncrypted: encrypted !== false, credentials: credentialsSource(encrypted) };
+    return { target, isEncrypted: encrypted !== false, credentials: credentialsSource(encrypted), silence: new GatewaySilence() };
   });
   const connect = (extra: ChannelOptions) => {
     const settings = { channel: { ...channel, ...extra }, connectTimeoutMs };
-    return new GatewayList(gateways.map(({ target, credentials }) => new Endpoint(target, { ...settings, credentials })));
+    return new GatewayList(gateways.map(({ target, credentials, silence }) => new Endpoint(target, { ...settings, credentials }, silence)));
   };
   const transport = new GrpcTransport({
     // The clients of a process share the connections for commands. Those for long calls belong to

@@ -1,6 +1,7 @@
 /** The connection to one gateway: its channel, its state, and the backoff after failures. */
 import { type ChannelCredentials, type ChannelOptions, Client, connectivityState, status } from '@grpc/grpc-js';
 import { type ErrorDetails, MillraceError } from './errors.ts';
+import { type GatewaySilence, HEALTH_CHECK_PATH } from './gateway-silence.ts';
 import type { CredentialsSource } from './tls.ts';
 
 /** How an endpoint connects. */
@@ -15,8 +16,6 @@ export interface EndpointSettings {
 const BACKOFF_MIN_MS = 200;
 /** Longest backoff, ms. */
 const BACKOFF_MAX_MS = 1_000;
-/** A gateway that has answered none of its open commands for so long is avoided, ms. */
-const SILENCE_MAX_MS = 1_000;
 /** How long a failed channel may take to say why it failed, ms. */
 const CAUSE_TIMEOUT_MS = 100;
 
@@ -24,6 +23,8 @@ const CAUSE_TIMEOUT_MS = 100;
 export class Endpoint {
   /** host:port. */
   readonly address: string;
+  /** Shared with the client's other connections to this gateway. */
+  readonly silence: GatewaySilence;
   readonly #settings: EndpointSettings;
   #credentials: ChannelCredentials;
   #client: Client;
@@ -33,12 +34,10 @@ export class Endpoint {
   /** Failed connections and calls since the last good one. */
   #failures = 0;
   #backoffUntilMs = 0;
-  /** Commands without an answer, and when the gateway last answered one, or got the first of them. */
-  #unanswered = 0;
-  #silentSinceMs = 0;
 
-  constructor(address: string, settings: EndpointSettings) {
+  constructor(address: string, settings: EndpointSettings, silence: GatewaySilence) {
     this.address = address;
+    this.silence = silence;
     this.#settings = settings;
     this.#credentials = settings.credentials();
     this.#client = new Client(address, this.#credentials, settings.channel);
@@ -59,22 +58,9 @@ export class Endpoint {
     return this.#backoffUntilMs;
   }
 
-  /**
-   * Whether commands wait, and it has answered none for a while. A process that stands still keeps its
-   * connections, and only the deadline of the commands would tell.
-   */
-  isSilent(nowMs: number): boolean {
-    return this.#unanswered > 0 && nowMs - this.#silentSinceMs > SILENCE_MAX_MS;
-  }
-
-  /** Must be called when a command is sent, one that the gateway answers at once. Call {@link answered} at its end. */
-  asked(): void {
-    if (this.#unanswered++ === 0) this.#silentSinceMs = Date.now();
-  }
-
-  answered(): void {
-    this.#unanswered--;
-    this.#silentSinceMs = Date.now();
+  /** Resolves with whether the gateway answers within a second. */
+  probe(): Promise<boolean> {
+    return this.silence.probe(this.#client);
   }
 
   /**
@@ -111,6 +97,7 @@ export class Endpoint {
     try {
       if (this.isReady) return;
       await this.#waitUntilReady();
+      this.silence.connected();
       this.#succeed();
     } catch (error) {
       const cause = await this.#causeOfFailure();
@@ -186,7 +173,7 @@ export class Endpoint {
       try {
         const bytes = () => Buffer.alloc(0);
         const deadline = Date.now() + CAUSE_TIMEOUT_MS;
-        this.#client.makeUnaryRequest('/grpc.health.v1.Health/Check', bytes, bytes, {}, { deadline }, (error) =>
+        this.#client.makeUnaryRequest(HEALTH_CHECK_PATH, bytes, bytes, {}, { deadline }, (error) =>
           resolve(error?.code === status.UNAVAILABLE ? connectionCause(error.details) : undefined),
         );
       } catch {

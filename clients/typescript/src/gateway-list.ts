@@ -1,9 +1,12 @@
 /** Chooses the gateway of a call: round robin among those that are connected. */
 import type { Endpoint } from './endpoint.ts';
+import { SILENCE_MAX_MS } from './gateway-silence.ts';
+import { StreamWatch } from './stream-watch.ts';
 
 /** The gateways of one cluster. */
 export class GatewayList {
   readonly #endpoints: readonly Endpoint[];
+  readonly #watches = new Map<Endpoint, StreamWatch>();
   /**
    * Index of the gateway that was chosen last. The first one is random, so that clients spread over
    * the gateways.
@@ -13,53 +16,71 @@ export class GatewayList {
   constructor(endpoints: readonly Endpoint[]) {
     this.#endpoints = endpoints;
     this.#last = Math.floor(Math.random() * endpoints.length);
+    for (const endpoint of endpoints) {
+      const others = endpoints.filter((other) => other !== endpoint);
+      if (others.length > 0) this.#watches.set(endpoint, new StreamWatch(endpoint, others));
+    }
   }
 
   /**
    * The next gateway that is connected, answers, and whose last call did not fail; undefined when there is
-   * none. Connects to the others meanwhile.
+   * none. Connects to the others meanwhile, and probes the silent ones.
    */
   nextReady(): Endpoint | undefined {
     const nowMs = Date.now();
     for (let step = 0; step < this.#endpoints.length; step += 1) {
       this.#last = (this.#last + 1) % this.#endpoints.length;
       const endpoint = this.#endpoints[this.#last];
-      if (endpoint === undefined || endpoint.backoffUntilMs > nowMs || endpoint.isSilent(nowMs)) continue;
-      if (endpoint.isReady) {
+      if (endpoint === undefined || endpoint.backoffUntilMs > nowMs) continue;
+      // Whoever needs this connection hears of the failure then.
+      if (!endpoint.isReady) endpoint.connect().catch(() => undefined);
+      else if (!endpoint.silence.isSilent(nowMs)) {
         endpoint.chosen();
         return endpoint;
-      }
-      // Whoever needs this connection hears of the failure then.
-      endpoint.connect().catch(() => undefined);
+      } else if (this.#endpoints.length > 1) endpoint.silence.probeIfDue(endpoint.client, nowMs);
     }
     return undefined;
   }
 
   /**
-   * Connects to one gateway after another until one answers. Gateways that do not answer or failed a moment
-   * ago come last, those without a connection behind the others. Rejects with the last failure, UNAVAILABLE and
-   * `notWritten`, when none answers.
+   * Finds the best gateway when {@link nextReady} has none. One that is connected and answers comes before one that is
+   * silent or could not be reached, even if its last call failed: a healthy proxy also says UNAVAILABLE, for the keys of
+   * a cluster that is down. Rejects with UNAVAILABLE and `notWritten` when none can be reached.
    */
   async connect(): Promise<Endpoint> {
     const nowMs = Date.now();
-    const rank = (endpoint: Endpoint) => (endpoint.backoffUntilMs <= nowMs && !endpoint.isSilent(nowMs) ? 0 : endpoint.isReady ? 1 : 2);
-    const backoffMs = ({ backoffUntilMs }: Endpoint) => Math.max(backoffUntilMs - nowMs, 0);
     this.#last = (this.#last + 1) % this.#endpoints.length;
     const inTurn = [...this.#endpoints.slice(this.#last), ...this.#endpoints.slice(0, this.#last)];
-    let failure: unknown;
-    for (const endpoint of inTurn.sort((a, b) => rank(a) - rank(b) || backoffMs(a) - backoffMs(b))) {
-      try {
-        await endpoint.connect();
-        return endpoint;
-      } catch (error) {
-        failure = error;
-      }
-    }
-    throw failure;
+    const rank = ({ silence }: Endpoint): number => Number(silence.isSilent(nowMs)) + Number(silence.isMute);
+    const backoffMs = ({ backoffUntilMs }: Endpoint): number => Math.max(backoffUntilMs - nowMs, 0);
+    const [best] = inTurn.filter(({ isReady }) => isReady).sort((a, b) => rank(a) - rank(b) || backoffMs(a) - backoffMs(b));
+    if (best === undefined) return firstConnected(inTurn);
+    const untried = inTurn.filter((endpoint) => !endpoint.isReady && endpoint.backoffUntilMs === 0 && rank(endpoint) === 0);
+    if (untried.length === 0) return best;
+    return new Promise((resolve) => {
+      const timer = setTimeout(resolve, SILENCE_MAX_MS, best);
+      void firstConnected(untried)
+        .then(resolve, () => resolve(best))
+        .finally(() => clearTimeout(timer));
+    });
+  }
+
+  /** Calls `abandon` when the gateway of a stream has fallen silent and another one answers. The result ends the watch. */
+  watch(endpoint: Endpoint, abandon: (reason: string) => void): () => void {
+    return this.#watches.get(endpoint)?.add(abandon) ?? (() => undefined);
   }
 
   /** Closes all channels. */
   close(): void {
     for (const endpoint of this.#endpoints) endpoint.close();
+  }
+}
+
+/** Tries all at once, because an address that drops packets takes the whole time-out. Rejects with the failure of the last one. */
+async function firstConnected(endpoints: readonly Endpoint[]): Promise<Endpoint> {
+  try {
+    return await Promise.any(endpoints.map((endpoint) => endpoint.connect().then(() => endpoint)));
+  } catch (error) {
+    throw (error as AggregateError).errors.at(-1);
   }
 }

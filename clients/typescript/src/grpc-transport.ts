@@ -204,7 +204,7 @@ export class GrpcTransport implements Transport {
         hasEnded = true;
         call.signal?.removeEventListener('abort', cancel);
         remove();
-        if (!isLong) endpoint.answered();
+        if (!isLong) endpoint.silence.ended(failure?.code ?? status.OK);
         // The gateway itself ends a long call whose time is over.
         if (!isLong || failure?.code !== status.DEADLINE_EXCEEDED) endpoint.ended(failure?.code ?? status.OK);
         if (failure !== undefined) return reject(this.#failureOf(failure, call.signal, { ...details, requestBytes: message.length }));
@@ -214,7 +214,7 @@ export class GrpcTransport implements Transport {
           reject(MillraceError.from(error, details));
         }
       });
-      if (!isLong) endpoint.asked();
+      if (!isLong) endpoint.silence.asked();
       const remove = this.#running.add(!isLong, cancel);
       call.signal?.addEventListener('abort', cancel, { once: true });
     });
@@ -249,7 +249,11 @@ export class GrpcTransport implements Transport {
       const endpoint = slot.gateways.nextReady() ?? (await this.#connect(slot.gateways, name, connectUntilMs, signal));
       this.#checkOpen(name, signal);
       const stream = openOn(endpoint.client, metadata, deadline);
-      stream.on('status', ({ code }) => endpoint.ended(code));
+      const endWatch = slot.gateways.watch(endpoint, (reason) => stream.call?.cancelWithStatus(status.UNAVAILABLE, reason));
+      stream.on('status', ({ code }) => {
+        endWatch();
+        endpoint.ended(code);
+      });
       return { stream, address: endpoint.address, release: this.#track(stream, signal, authorization, slot.release) };
     } catch (error) {
       slot.release();
