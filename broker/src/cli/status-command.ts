@@ -1,6 +1,6 @@
 /** `millrace status`: shows the brokers and partitions of a cluster. */
 
-import type { Client, ClusterState } from '@millrace/client';
+import type { Client, ClusterState, Topology } from '@millrace/client';
 import { describeUnderReplicated, isBrokerDown, underReplicated } from '../shell/service/admin/wanted-replicas.ts';
 import { describeZoneRisk } from '../shell/service/admin/zone-risks.ts';
 import { describeArchive, describeArchiveFaults } from './backup/archive-status.ts';
@@ -8,7 +8,7 @@ import { describeFleet, localFleet, printProxyStatus } from './clusters/proxy-st
 import { UsageError } from './exit.ts';
 import { printError, printTable } from './output.ts';
 import { shownId, withShownIds } from './partition-ids.ts';
-import { compareCluster, describeComparison } from './replica-hashes.ts';
+import { compareCluster, describeComparison, type ReplicaComparison } from './replica-hashes.ts';
 import { describePause } from './restore-resume.ts';
 import { describeBuilds } from './status-builds.ts';
 import { describeClocks, describeExporters, describeMembers } from './status-faults.ts';
@@ -64,11 +64,11 @@ export async function printStatus(
   return stopped.length === 0 && faults.length === 0 && areEqual(comparisons);
 }
 
-function areEqual(comparisons: Awaited<ReturnType<typeof compareCluster>> = []): boolean {
+function areEqual(comparisons: readonly ReplicaComparison[] = []): boolean {
   return comparisons.every(({ position, differing }) => position !== undefined && differing.length === 0);
 }
 
-function faultsOf(state: Parameters<typeof warningsOf>[0]): readonly string[] {
+function faultsOf(state: ClusterState | undefined): readonly string[] {
   if (state === undefined) return [];
   return [
     ...describeDoubleLeaders(state),
@@ -128,14 +128,14 @@ function describeMove({ partitionCount, senders, done }: NonNullable<ClusterStat
   return `messages move to ${partitionCount} partitions: ${done} of ${senders} partitions have sent away what moves`;
 }
 
-function printPlain({ brokers }: Awaited<ReturnType<Client['topology']>>): void {
+function printPlain({ brokers }: Topology): void {
   const rows = brokers.flatMap(({ nodeId, host, port, version, partitions }) =>
     partitions.map(({ partitionId, role, health }) => [String(nodeId), `${host}:${port}`, version, String(partitionId), role, health]),
   );
   printTable(['NODE', 'ADDRESS', 'VERSION', 'PARTITION', 'ROLE', 'HEALTH'], rows);
 }
 
-function printState({ brokers }: Awaited<ReturnType<Client['clusterState']>>): void {
+function printState({ brokers }: ClusterState): void {
   const rows = brokers.flatMap((broker) =>
     broker.replicas.map((replica) => [
       String(broker.nodeId),
