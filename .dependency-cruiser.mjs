@@ -175,6 +175,9 @@ export default {
       [`${shell}service/gateway-context\\.ts`],
       [`${shell}[^/]+/`, `${shell}(service|platform|replica|peers|cluster|read-model|exporters|archive|fleet|link)/`],
     ),
+    layer('fleet', ['platform', 'service']),
+    layer('link', ['platform', 'cluster', 'restore', 'service', 'fleet']),
+    layer('proxy', ['platform', 'replica', 'read-model', 'service', 'fleet'], `${shell}proxy/.*/testing/`),
     layer('access', ['platform', 'wire', 'peers', 'service']),
     border('api-knows-no-disk', 'partitions are used through their interface', [`${shell}api/`], [`${shell}(log|store)/`]),
     border('service-uses-no-server', 'operations know no transport', [`${shell}service/`], ['^(node:)?(net|tls|https?|http2)$']),
@@ -187,7 +190,7 @@ export default {
 
     only('ai', '^agent/'),
     only('rxjs', '^workers/'),
-    only('@grpc', `^(proto|clients)/|^workers/src/testing/|${shell}(api|wire)/`),
+    only('@grpc', `^(proto|clients)/|^workers/src/testing/|^broker/src/gen/|${shell}(api|wire)/`),
     only('rocksdb-native', `${shell}store/`),
     only('libsql', `${shell}read-model/`),
   ],
