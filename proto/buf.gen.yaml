@@ -1,4 +1,4 @@
-# `npm run generate -w @millrace/proto`: TypeScript for Node, written into src/gen, which is not committed. Local plugin, no network.
+# How scripts/generate-contract.mjs writes TypeScript for Node, which is not committed. Local plugin, no network.
 version: v2
 clean: true
 plugins:

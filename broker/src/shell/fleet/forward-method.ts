@@ -1,6 +1,6 @@
 /** The method that carries commands. It is the generated one with a faster encoder. */
 import { encodeMessage } from '@millrace/proto/fast-writer';
-import { ForwardingService, ForwardRequest, ForwardResponse } from '@millrace/proto/fleet/v1/forward';
+import { ForwardingService, ForwardRequest, ForwardResponse } from '../../gen/proto/millrace/fleet/v1/forward.ts';
 
 export const forwardMethod = {
   ...ForwardingService.forward,

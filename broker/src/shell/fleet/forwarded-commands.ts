@@ -1,11 +1,11 @@
 /** The commands that a proxy carries to a cluster, each with the form of its request and its response on the way. */
 
 import { encodeMessage, type MessageEncoder } from '@millrace/proto/fast-writer';
-import { ChangedLease, LeaseChange } from '@millrace/proto/fleet/v1/forward';
 import * as zeebe from '@millrace/proto/gateway';
 import * as v1 from '@millrace/proto/v1/commands';
 import * as limits from '@millrace/proto/v1/limits';
 import * as suspensions from '@millrace/proto/v1/suspensions';
+import { ChangedLease, LeaseChange } from '../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { CommandRpc } from '../service/command-rpc.ts';
 import { broadcastSignal } from '../service/commands/broadcast-signal.ts';
 import { cancelProcessInstance } from '../service/commands/cancel-process-instance.ts';

@@ -1,5 +1,5 @@
 /** The bytes of the link. They have the binary form of the log, so clusters with different builds read what their levels allow. */
-import type { InspectMemberResponse } from '@millrace/proto/fleet/v1/link';
+
 import { ClusterReport } from '@millrace/proto/v1/fleet';
 import { ByteReader, ByteWriter } from '../../core/protocol/bytes.ts';
 import { commandIntents } from '../../core/protocol/command-intents.ts';
@@ -7,6 +7,7 @@ import type { AnyCommand } from '../../core/protocol/record.ts';
 import { decodeRecord, encodeRecord } from '../../core/protocol/record-codec.ts';
 import { status } from '../../core/protocol/status.ts';
 import { fleet } from '../../core/protocol/values/fleet.ts';
+import type { InspectMemberResponse } from '../../gen/proto/millrace/fleet/v1/link.ts';
 import { commandRecord } from '../cluster/routing/submit-codec.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
 import type { Fleet, Inspection } from './member-cluster.ts';

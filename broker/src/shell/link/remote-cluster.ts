@@ -1,9 +1,10 @@
 /** Another cluster, through its service Link. */
-import { LinkService } from '@millrace/proto/fleet/v1/link';
+
 import type { ReportDetails } from '../../core/engine/fleet/report.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../core/protocol/record.ts';
 import { status } from '../../core/protocol/status.ts';
+import { LinkService } from '../../gen/proto/millrace/fleet/v1/link.ts';
 import type { CallFailure, Channel, ChannelMethod } from '../fleet/channel.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
 import { decodeFleet, encodeCommand, inspectionOf } from './link-codec.ts';

@@ -1,7 +1,8 @@
 /** One stream of commands to one broker: it makes batches, and matches the answers to the commands. */
-import type { ForwardedAnswer, ForwardedCommand, ForwardRequest, ForwardResponse } from '@millrace/proto/fleet/v1/forward';
+
 import { CLAIMS } from '../../core/protocol/claim.ts';
 import { type Status, status } from '../../core/protocol/status.ts';
+import type { ForwardedAnswer, ForwardedCommand, ForwardRequest, ForwardResponse } from '../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { CallFailure, Channel, ChannelStream } from '../fleet/channel.ts';
 import { BATCH_BYTES, forwardMethod } from '../fleet/forward-method.ts';
 import { turn } from '../platform/event-loop.ts';

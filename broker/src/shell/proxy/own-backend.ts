@@ -1,7 +1,8 @@
 /** Sends commands to a cluster of ours. It keeps one stream open, and moves to another broker when that one stops. */
-import type { ForwardResponse } from '@millrace/proto/fleet/v1/forward';
+
 import { isProblem } from '../../core/protocol/problem.ts';
 import { status } from '../../core/protocol/status.ts';
+import type { ForwardResponse } from '../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { CallFailure, Channel } from '../fleet/channel.ts';
 import { forwardedRpc } from '../fleet/forwarded-commands.ts';
 import type { CommandRpc } from '../service/command-rpc.ts';

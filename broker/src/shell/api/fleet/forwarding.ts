@@ -1,8 +1,9 @@
 /** The service millrace.fleet.v1.Forwarding: runs the commands that a proxy sends. */
-import type { ForwardedAnswer, ForwardedCommand, ForwardRequest, ForwardResponse } from '@millrace/proto/fleet/v1/forward';
+
 import { CLAIMS } from '../../../core/protocol/claim.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
+import type { ForwardedAnswer, ForwardedCommand, ForwardRequest, ForwardResponse } from '../../../gen/proto/millrace/fleet/v1/forward.ts';
 import { BATCH_BYTES, forwardMethod } from '../../fleet/forward-method.ts';
 import { type ForwardedRpc, forwardedRpcNamed } from '../../fleet/forwarded-commands.ts';
 import type { AccessRule, Caller } from '../../service/authorization/caller.ts';

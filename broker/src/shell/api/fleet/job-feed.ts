@@ -1,4 +1,8 @@
 /** The service millrace.fleet.v1.JobFeed: sends jobs to a proxy, and gives back those that it does not pass on. */
+
+import type { ActivateJobsRequest } from '@millrace/proto/gateway';
+import { isProblem } from '../../../core/protocol/problem.ts';
+import { type Status, status } from '../../../core/protocol/status.ts';
 import {
   type FeedAnswer,
   type FeedGrant,
@@ -6,10 +10,7 @@ import {
   type FeedRequest,
   type FeedResponse,
   JobFeedService,
-} from '@millrace/proto/fleet/v1/job_feed';
-import type { ActivateJobsRequest } from '@millrace/proto/gateway';
-import { isProblem } from '../../../core/protocol/problem.ts';
-import { type Status, status } from '../../../core/protocol/status.ts';
+} from '../../../gen/proto/millrace/fleet/v1/job_feed.ts';
 import type { Cancel } from '../../platform/timers.ts';
 import { TransientMap } from '../../platform/transient-map.ts';
 import type { ServiceContext } from '../../service/gateway-context.ts';

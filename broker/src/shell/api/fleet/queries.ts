@@ -1,8 +1,8 @@
 /** The services millrace.fleet.v1.Queries and Repairs, which a cluster serves to proxies. */
 import { once } from 'node:events';
-import { QueriesService, RepairsService, type WatchChangesResponse } from '@millrace/proto/fleet/v1/queries';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
+import { QueriesService, RepairsService, type WatchChangesResponse } from '../../../gen/proto/millrace/fleet/v1/queries.ts';
 import { toJson } from '../../read-model/remote-queries.ts';
 import { SilentLeader } from '../../replica/silent-leader.ts';
 import { deleteProcessInstance } from '../../service/commands/delete-history.ts';

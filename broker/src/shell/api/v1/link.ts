@@ -1,7 +1,8 @@
 /** The service millrace.fleet.v1.Link. It translates to the own cluster in `shell/link`. */
-import { LinkService } from '@millrace/proto/fleet/v1/link';
+
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
+import { LinkService } from '../../../gen/proto/millrace/fleet/v1/link.ts';
 import { decodeCommands, encodeFleet, inspectionMessage, PIECES_BYTES_MAX } from '../../link/link-codec.ts';
 import type { GatewayContext } from '../../service/gateway-context.ts';
 import { type Refusal, refuse } from '../../service/refusal.ts';

@@ -2,11 +2,12 @@
  * Brings foreign clusters what the link brings ours: deployments, messages and signals. It also routes the calls that name
  * one of their definitions. A proxy has no data, so a copy that cannot be made now fails its call.
  */
-import type { StartEvent } from '@millrace/proto/fleet/v1/link';
+
 import type { BroadcastSignalRequest, PublishMessageRequest } from '@millrace/proto/gateway';
 import type * as v1 from '@millrace/proto/v1/commands';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
+import type { StartEvent } from '../../../gen/proto/millrace/fleet/v1/link.ts';
 import type { CommandRpc } from '../../service/command-rpc.ts';
 import { publishMessage } from '../../service/commands/publish-message.ts';
 import type { ServiceContext } from '../../service/gateway-context.ts';

@@ -1,7 +1,8 @@
 /** Knows which messages and signals start a process in the fleet's own clusters. Foreign clusters get no copies of those. */
-import { LinkService, type StartEvent } from '@millrace/proto/fleet/v1/link';
+
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
+import { LinkService, type StartEvent } from '../../../gen/proto/millrace/fleet/v1/link.ts';
 import type { CallFailure } from '../../fleet/channel.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { type Refusal, refuse } from '../../service/refusal.ts';

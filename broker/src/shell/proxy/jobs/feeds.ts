@@ -1,7 +1,8 @@
 /** Gets the jobs of one of our clusters. Each caller has a stream of its own, so that the cluster applies its rules. */
-import { type FeedJob, type FeedRequest, type FeedResponse, JobFeedService } from '@millrace/proto/fleet/v1/job_feed';
+
 import type { ActivateJobsRequest } from '@millrace/proto/gateway';
 import { type Status, status } from '../../../core/protocol/status.ts';
+import { type FeedJob, type FeedRequest, type FeedResponse, JobFeedService } from '../../../gen/proto/millrace/fleet/v1/job_feed.ts';
 import type { CallFailure, ChannelStream } from '../../fleet/channel.ts';
 import type { Cancel, Timers } from '../../platform/timers.ts';
 import type { Caller } from '../../service/authorization/caller.ts';

@@ -1,7 +1,7 @@
 /** Gives encoded jobs the definition keys of the fleet. Their variables are never read. */
 import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
-import type { FeedJob } from '@millrace/proto/fleet/v1/job_feed';
 import { ActivatedJob } from '@millrace/proto/gateway';
+import type { FeedJob } from '../../../gen/proto/millrace/fleet/v1/job_feed.ts';
 import { withFormKey } from '../../service/jobs/user-task-properties.ts';
 import type { DefinitionKeys } from '../definition-keys.ts';
 

@@ -1,8 +1,9 @@
 /** Which clusters a question reaches, what it says of the others, and what a cluster does with a question that is not valid. */
-import { AskRequest } from '@millrace/proto/fleet/v1/queries';
+
 import { expect, test } from 'vitest';
 import { partitionNumber, wireKey } from '../../../core/protocol/key.ts';
 import { status } from '../../../core/protocol/status.ts';
+import { AskRequest } from '../../../gen/proto/millrace/fleet/v1/queries.ts';
 import type { StreamListener } from '../../fleet/channel.ts';
 import type { AnswerSource } from '../../read-model/answer-source.ts';
 import { MergedReadModel } from '../../read-model/merged-read-model.ts';

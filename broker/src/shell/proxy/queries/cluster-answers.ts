@@ -1,7 +1,8 @@
 /** Asks the clusters of a fleet. `MergedReadModel` merges their answers as it does those of partitions. */
-import { type AskRequest, QueriesService } from '@millrace/proto/fleet/v1/queries';
+
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
+import { type AskRequest, QueriesService } from '../../../gen/proto/millrace/fleet/v1/queries.ts';
 import { type AnswerSource, type Gathered, isAboutDeployed } from '../../read-model/answer-source.ts';
 import type { SentQuestion } from '../../read-model/questions/checked-question.ts';
 import { orderOf, readCursor } from '../../read-model/questions/order.ts';

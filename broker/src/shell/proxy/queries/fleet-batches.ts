@@ -1,7 +1,8 @@
 /** Starts and changes batch operations that have a part in each cluster with items. See `batch-parts.ts`. */
-import { RepairsService, WriteBatchOperationRequest } from '@millrace/proto/fleet/v1/queries';
+
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
+import { RepairsService, WriteBatchOperationRequest } from '../../../gen/proto/millrace/fleet/v1/queries.ts';
 import type { PositionToken, QuestionProblem, ReadModel } from '../../read-model/questions.ts';
 import { canChange, notChangeable } from '../../service/batch-operations/batch-records.ts';
 import type { BatchPlan } from '../../service/batch-operations/item-commands.ts';

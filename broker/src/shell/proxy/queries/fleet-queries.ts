@@ -1,7 +1,8 @@
 /** Queries and repairs of a proxy, which cover all its clusters. README.md in this folder says what they promise. */
-import { type ReadInstanceRecordsRequest, RepairsService } from '@millrace/proto/fleet/v1/queries';
+
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
+import { type ReadInstanceRecordsRequest, RepairsService } from '../../../gen/proto/millrace/fleet/v1/queries.ts';
 import { MergedReadModel } from '../../read-model/merged-read-model.ts';
 import type { PositionToken, ReadModel } from '../../read-model/questions.ts';
 import type { InstanceRecords } from '../../service/records/instance-records.ts';

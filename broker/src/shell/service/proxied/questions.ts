@@ -1,6 +1,7 @@
 /** Answers the questions of a proxy, with this cluster's rules for the caller behind it. */
-import type { AskRequest } from '@millrace/proto/fleet/v1/queries';
+
 import { isProblem } from '../../../core/protocol/problem.ts';
+import type { AskRequest } from '../../../gen/proto/millrace/fleet/v1/queries.ts';
 import type { Gathered } from '../../read-model/answer-source.ts';
 import { MergedReadModel } from '../../read-model/merged-read-model.ts';
 import { readQuestion } from '../../read-model/questions/checked-question.ts';

@@ -1,8 +1,9 @@
 /** Does this cluster's part of a repair for a proxy, with this cluster's rules for the caller behind it. */
-import type { WriteBatchOperationRequest } from '@millrace/proto/fleet/v1/queries';
+
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import { BATCH_ITEMS_MAX, BATCH_OPERATION_TYPES } from '../../../core/protocol/values/batch-operation.ts';
+import type { WriteBatchOperationRequest } from '../../../gen/proto/millrace/fleet/v1/queries.ts';
 import { isObject } from '../../read-model/questions/conditions.ts';
 import { type BatchRecord, changeBatchState, isBatchControl, writeBatch } from '../batch-operations/batch-records.ts';
 import { batchScope } from '../batch-operations/start-batch.ts';

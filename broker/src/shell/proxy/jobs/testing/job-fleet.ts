@@ -1,11 +1,11 @@
 /** A proxy's jobs on simulated time. Each cluster has the real feed and the real dispatch over a partition that knows only jobs. */
 import { EventEmitter } from 'node:events';
-import { JobFeedService } from '@millrace/proto/fleet/v1/job_feed';
 import { ActivatedJob } from '@millrace/proto/gateway';
 import { partitionNumber, wireKey } from '../../../../core/protocol/key.ts';
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { valueTypes } from '../../../../core/protocol/value-types.ts';
+import { JobFeedService } from '../../../../gen/proto/millrace/fleet/v1/job_feed.ts';
 import { addJobFeed } from '../../../api/fleet/job-feed.ts';
 import type { Channel, ChannelStream, StreamListener } from '../../../fleet/channel.ts';
 import { createSeededRandom } from '../../../platform/random.ts';

@@ -1,0 +1,35 @@
+/**
+ * Writes the TypeScript of the contract. What only proxies and brokers call goes into the broker's package, so that
+ * users of the SDKs do not install it.
+ */
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parse } from 'yaml';
+import { root, run } from './run.mjs';
+
+const contract = join(root, 'proto');
+const internal = join(contract, 'millrace', 'fleet');
+const internalTarget = join(root, 'broker', 'src', 'gen', 'proto');
+
+const template = parse(readFileSync(join(contract, 'buf.gen.yaml'), 'utf8'));
+const [plugin] = template.plugins;
+const imports = [
+  'Mgateway/gateway.proto=@millrace/proto/gateway',
+  ...readdirSync(join(contract, 'millrace', 'v1')).map((file) => `Mmillrace/v1/${file}=@millrace/proto/v1/${file.replace('.proto', '')}`),
+];
+await generate({ out: join(contract, plugin.out) }, ['--exclude-path', internal]);
+await generate({ out: internalTarget, opt: [...plugin.opt, 'emitImportedFiles=false', ...imports] }, ['--path', internal]);
+// The generator's code does not meet the stricter compiler options of the broker. Its types are checked where they are used.
+for (const file of readdirSync(internalTarget, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts')))
+  writeFileSync(join(internalTarget, file), `// @ts-nocheck\n${readFileSync(join(internalTarget, file), 'utf8')}`);
+
+/**
+ * @param {object} changes of the plugin in buf.gen.yaml
+ * @param {string[]} flags
+ */
+async function generate(changes, flags) {
+  const changed = JSON.stringify({ ...template, plugins: [{ ...plugin, ...changes }] });
+  const command = ['node', 'node_modules/@bufbuild/buf/bin/buf', 'generate', contract, '--template', changed, ...flags];
+  const { code } = await run(command, { show: true });
+  if (code !== 0) process.exit(1);
+}
