@@ -21,6 +21,8 @@ export interface Credentials {
   readonly certificateName: string | undefined;
   /** The header `millrace-on-behalf-of`: the caller whom a proxy has identified. */
   readonly onBehalfOf?: string | undefined;
+  /** The header `user-agent`. */
+  readonly userAgent?: string | undefined;
 }
 
 /** A call with one request and one response. */

@@ -27,6 +27,8 @@ export interface RequestHead {
   readonly authorization: string | undefined;
   /** The header `millrace-on-behalf-of`. */
   readonly onBehalfOf: string | undefined;
+  /** The header `user-agent`. */
+  readonly userAgent: string | undefined;
   /** Bytes of the body, or -1 when the request does not say. */
   readonly contentLength: number;
   /** Why these fields cannot begin a request. The stream is then reset. */
@@ -50,6 +52,7 @@ class Fields {
   timeout: string | undefined;
   authorization: string | undefined;
   onBehalfOf: string | undefined;
+  userAgent: string | undefined;
   contentLength = -1;
   fault: string | undefined;
   hasPseudo = false;
@@ -75,6 +78,9 @@ class Fields {
         return;
       case 'millrace-on-behalf-of':
         this.onBehalfOf = value;
+        return;
+      case 'user-agent':
+        this.userAgent = value;
         return;
       case 'content-length':
         this.contentLength = Number(value);
@@ -106,6 +112,7 @@ export function readRequestHead(fields: readonly HeaderField[] | undefined): Req
     encoding,
     authorization,
     onBehalfOf,
+    userAgent: found.userAgent,
     contentLength,
     fault: fault ?? (isIncomplete && fields !== undefined ? 'a pseudo field is missing' : undefined),
     isTrailer: fault === undefined && !found.hasPseudo,
