@@ -103,6 +103,8 @@ export type JobCommand =
       readonly kind: 'fail';
       readonly retries: number;
       readonly message: string;
+      /** Only a job stream carries it. */
+      readonly stackTrace?: string | undefined;
       readonly backoffMs: number;
       readonly variables: object | undefined;
     }

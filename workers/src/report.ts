@@ -13,6 +13,7 @@ import { messageOf, shortened } from './errors.ts';
 import { isUnreached, type JobCommand, statusOf } from './gateway.ts';
 import type { Job } from './job.ts';
 import type { Outcome } from './outcome.ts';
+import { stackTraceOf } from './stack-trace.ts';
 import { pause, type Timing } from './timing.ts';
 
 /**
@@ -150,6 +151,7 @@ function commandOf(job: Pick<Job, 'retries'>, outcome: Exclude<Outcome, { kind: 
         kind: 'fail',
         retries,
         message: shortened(outcome.message),
+        stackTrace: stackTraceOf(outcome.cause),
         backoffMs: failBackoffMs(outcome.backoff, retries, failure),
         variables: outcome.variables,
       };

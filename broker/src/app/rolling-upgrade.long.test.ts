@@ -58,6 +58,13 @@ test('the level rises when all brokers and gateways support it, and until then e
     code: 'FAILED_PRECONDITION',
     message: expect.stringContaining('admin finalize'),
   });
+  // A stack trace needs level 2 as well, but the failure must count without it.
+  await client.createInstance({ processId: 'service-task' });
+  const keys: string[] = [];
+  for await (const { key } of client.activateJobs({ type: 'work', max: 1, lease: '1m' })) keys.push(key);
+  const stream = await client.openJobStream();
+  await stream.report({ kind: 'fail', jobKey: keys[0] ?? '', retries: 0, stackTrace: 'at work' });
+  stream.cancel();
 
   for (const parts of [NEW, OLD, NEW]) await cluster.replace(1, parts);
   await cluster.brokers[2]?.stop();

@@ -28,6 +28,8 @@ export type JobOutcome =
       /** Attempts that are left; 0 raises an incident. */
       readonly retries: number;
       readonly message?: string | undefined;
+      /** Where the handler failed, for the web page. The broker keeps 10,000 characters. */
+      readonly stackTrace?: string | undefined;
       readonly backoff?: Duration | undefined;
       readonly variables?: object | undefined;
     }

@@ -11,7 +11,7 @@ import { encodeVariables } from './variables.ts';
 type OutcomeOf<K extends JobOutcome['kind']> = Extract<JobOutcome, { readonly kind: K }>;
 const FIELDS: { readonly [K in JobOutcome['kind']]: NamesOf<OutcomeOf<K>> } = {
   complete: { kind: true, jobKey: true, variables: true, result: true },
-  fail: { kind: true, jobKey: true, retries: true, message: true, backoff: true, variables: true },
+  fail: { kind: true, jobKey: true, retries: true, message: true, stackTrace: true, backoff: true, variables: true },
   error: { kind: true, jobKey: true, code: true, message: true, variables: true },
   giveBack: { kind: true, jobKey: true },
   extend: { kind: true, jobKey: true, lease: true },
@@ -31,9 +31,10 @@ export function outcomeToWire(outcome: JobOutcome): Outcome {
     }
     case 'fail': {
       const backoffMs = BigInt(parseDuration(outcome.backoff ?? 0));
+      const { retries, message, stackTrace } = outcome;
       return {
         jobKey,
-        fail: { retries: outcome.retries, backoffMs, message: outcome.message ?? '', variables: encodeVariables(outcome.variables) },
+        fail: { retries, backoffMs, message: message ?? '', stackTrace: stackTrace ?? '', variables: encodeVariables(outcome.variables) },
       };
     }
     case 'error':

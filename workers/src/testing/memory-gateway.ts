@@ -229,7 +229,9 @@ class InMemoryGateway implements MemoryGateway {
     if (fault) throw new GatewayError(fault, `made to fail with ${fault}`);
   }
 
-  #apply(jobKey: string, command: JobCommand): void {
+  #apply(jobKey: string, sent: JobCommand): void {
+    // Tests compare whole commands, and a stack trace changes with every edit.
+    const { stackTrace: _, ...command }: JobCommand & { readonly stackTrace?: string | undefined } = sent;
     this.commands.push({ jobKey, command, atMs: this.#timing.now(), taken: this.#jobs.isHeld(jobKey) });
     this.#jobs.apply(jobKey, command);
   }

@@ -15,6 +15,7 @@ import type { Node } from './node.ts';
 import { parseExpression, parseSum } from './parser.ts';
 import { parseOperand } from './parser-operand.ts';
 import { parseUnaryTests } from './parser-test.ts';
+import { pathsOf } from './paths.ts';
 import { type Budget, type Code, EvaluationError, type FailureKind, type FeelClock, Run, type Scope, ScopeEnv } from './run.ts';
 import type { NamedTypes } from './type.ts';
 import type { FeelValue } from './value.ts';
@@ -74,6 +75,15 @@ export function compileExpression(text: string, declarations: Declarations = NO_
  */
 export function compileUnaryTests(text: string, declarations: Declarations = NO_DECLARATIONS): Expression | Problem {
   return compile(text, parseUnaryTests, declarations);
+}
+
+/**
+ * The variables and their members that an expression of a BPMN file may read. It parses the text again: only
+ * incidents ask, and no expression should keep its tree for them.
+ */
+export function readPaths({ text }: Expression): readonly (readonly string[])[] {
+  const tokens = tokenize(text);
+  return isProblem(tokens) ? [] : pathsOf(parseExpression(new Cursor(text, joinSpacedNames(tokens, NO_DECLARATIONS.spacedNames), grammar)));
 }
 
 function compile(text: string, parse: (cursor: Cursor) => Node, declarations: Declarations): Expression | Problem {

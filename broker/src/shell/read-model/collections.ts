@@ -182,6 +182,10 @@ export const collections = {
     timeoutCount: integer,
     businessId,
   },
+  /** Ours: where the last failure of a job happened, if its worker has said so. Filter by the job or the instance. */
+  stackTraces: { jobKey: key, stackTrace: text, processInstanceKey: key, tenantId },
+  /** Ours: the conditions of a gateway at the time of its incident, as a JSON list of `GatewayCondition`. */
+  gatewayConditions: { incidentKey: key, conditions: json, processInstanceKey: key, tenantId },
   userTasks: {
     userTaskKey: key,
     name: nullable(text),

@@ -7,6 +7,8 @@ export const POSITION = 'position';
 export const COMPLETE_SINCE = 'complete-since';
 /** There once the table `suspension` has had a row. Below feature level 2 the table does not exist. */
 export const HAS_SUSPENSIONS = 'has-suspensions';
+/** There once a stack trace or a gateway's conditions were noted. Below feature level 2 their columns do not exist. */
+export const HAS_CAUSES = 'has-causes';
 
 /** Returns everything that is remembered, by name. `locking`: see `Dialect`. */
 export function* remembered(locking = ''): Statements<ReadonlyMap<string, string>> {

@@ -197,5 +197,6 @@ if (server !== undefined) {
   await import('./retention.test.ts');
   await import('./read-model.test.ts');
   await import('./suspensions.test.ts');
+  await import('./causes.test.ts');
   await import('./cluster-read-model.test.ts');
 }

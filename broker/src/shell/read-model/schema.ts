@@ -151,6 +151,12 @@ CREATE TABLE suspension (key INTEGER PRIMARY KEY, kind INTEGER, instance INTEGER
 CREATE INDEX suspension_open ON suspension (instance, name) WHERE ended IS NULL;
 `;
 
+const CAUSES_SCRIPT = `
+ALTER TABLE job ADD COLUMN stack_trace TEXT;
+ALTER TABLE job ADD COLUMN traced_failure INTEGER;
+ALTER TABLE incident ADD COLUMN conditions TEXT;
+`;
+
 /** What a version of the tables has changed. */
 export interface SchemaUpgrade {
   /**
@@ -165,6 +171,7 @@ export interface SchemaUpgrade {
 export const UPGRADES: readonly SchemaUpgrade[] = [
   ...FIRST_SCRIPTS.map((script) => ({ level: FIRST_LEVEL, script })),
   { level: 2, script: SUSPENSIONS_SCRIPT },
+  { level: 2, script: CAUSES_SCRIPT },
 ];
 
 /** The version from which these columns have the forms of `json-value.ts` beside them. */

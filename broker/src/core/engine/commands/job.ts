@@ -103,13 +103,14 @@ function completeListener(p: Processing, row: JobRow, variables: string): void {
 function failJob(p: Processing, command: Command): Rejection | undefined {
   const row = openJob(p, command, 'fail', OPEN);
   if (isProblem(row)) return row;
-  const { retries, errorMessage, retryBackoff, variables } = command.value;
+  const { retries, errorMessage, retryBackoff, variables, stackTrace } = command.value;
   const message = errorMessage.length > ERROR_MESSAGE_MAX ? `${errorMessage.slice(0, ERROR_MESSAGE_MAX)}...` : errorMessage;
   const backsOff = retries > 0 && retryBackoff > 0;
   const failed = {
     ...row.value,
     retries,
     errorMessage: message,
+    stackTrace,
     retryBackoff,
     variables,
     deadline: -1,

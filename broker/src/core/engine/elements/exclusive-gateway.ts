@@ -6,7 +6,8 @@ import type { SequenceFlow } from '../../model/executable.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { booleanOf, scopeOf } from '../expressions.ts';
 import { takeFlow } from '../lifecycle/activation.ts';
-import { type ElementContext, type Failure, failure } from '../lifecycle/element-context.ts';
+import type { ElementContext, Failure } from '../lifecycle/element-context.ts';
+import { gatewayFailure } from '../lifecycle/gateway-failure.ts';
 import { childEnded } from '../lifecycle/scope.ts';
 import type { ElementBehavior } from './behavior.ts';
 
@@ -35,9 +36,9 @@ function choose(context: ElementContext): Choice | Failure {
     if (flow === defaultFlow) continue;
     if (flow.condition === undefined) return { flow };
     const holds = booleanOf(context.p, flow.condition, scope);
-    if (isProblem(holds)) return holds;
+    if (isProblem(holds)) return gatewayFailure(context, { flow, failure: holds, chosen: [] });
     if (holds) return { flow };
   }
   if (defaultFlow !== undefined || outgoing.length === 0) return { flow: defaultFlow };
-  return failure('CONDITION_ERROR', 'Expected at least one condition to evaluate to true, or to have a default flow');
+  return gatewayFailure(context);
 }

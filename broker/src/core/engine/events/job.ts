@@ -26,7 +26,7 @@ export const jobEvents: Appliers<'JOB'> = {
   TIMED_OUT: (state, record) => updateJob(state, record, 'ACTIVATABLE'),
   FAILED(state, record) {
     const waits = record.value.retries <= 0 || record.value.recurringTime >= 0;
-    updateJob(state, record, waits ? 'FAILED' : 'ACTIVATABLE');
+    updateJob(state, { ...record, value: { ...record.value, stackTrace: '' } }, waits ? 'FAILED' : 'ACTIVATABLE');
   },
   RETRIES_UPDATED: updateValue,
   CANCELED: removeJob,

@@ -2,7 +2,7 @@
 import type { ExecutableElement } from '../../model/executable.ts';
 import type { Problem } from '../../protocol/problem.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import type { ErrorType } from '../../protocol/values/incident.ts';
+import type { ErrorType, GatewayCondition } from '../../protocol/values/incident.ts';
 import type { ElementType } from '../../protocol/values/process-instance.ts';
 import type { Processing } from '../processing.ts';
 import type { ElementInstanceRow } from '../state/element-instances.ts';
@@ -13,6 +13,7 @@ export interface Failure extends Problem {
   readonly errorType: ErrorType;
   /** The scope whose variables must be corrected; by default the element itself. */
   readonly variableScopeKey?: number;
+  readonly conditions?: readonly GatewayCondition[];
 }
 
 export function failure(errorType: ErrorType, problem: string, variableScopeKey?: number): Failure {

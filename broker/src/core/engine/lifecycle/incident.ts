@@ -23,6 +23,7 @@ export function raiseIncident(context: ElementContext, refused: Failure, jobKey 
     jobKey,
     variableScopeKey: refused.variableScopeKey ?? context.key,
     tenantId: instance.tenantId,
+    conditions: refused.conditions ?? [],
     ...callPathOf(p, context.key),
   });
 }

@@ -1,5 +1,5 @@
 /** Records of what went wrong: incidents, which a person resolves, and faults of the engine. */
-import { definitionKey, int, key, list, text, word } from '../field.ts';
+import { definitionKey, int, key, list, shape, since, text, word } from '../field.ts';
 import { valueType } from '../value-type.ts';
 
 /** What went wrong. */
@@ -22,6 +22,17 @@ export const ERROR_TYPES = [
 ] as const;
 /** The kind of an incident. */
 export type ErrorType = (typeof ERROR_TYPES)[number];
+
+/** The condition of a flow that leaves a gateway. A value is JSON, perhaps cut; it is empty if there is none of that name. */
+const gatewayCondition = shape({
+  flowId: text(),
+  /** The name of the element that the flow leads to, or its id. */
+  target: text(),
+  expression: text(),
+  result: word(['FALSE', 'TRUE', 'FAILED', 'NOT_EVALUATED'], 'FALSE'),
+  values: list(shape({ name: text(), value: text() })),
+});
+export type GatewayCondition = typeof gatewayCondition.initial;
 
 /**
  * INCIDENT: a step that cannot go on without a person. The three paths lead from the process
@@ -46,6 +57,7 @@ export const incident = valueType({
     elementInstancePath: list(list(key())),
     processDefinitionPath: list(definitionKey()),
     callingElementPath: list(int()),
+    conditions: since(2, list(gatewayCondition)),
   },
 });
 

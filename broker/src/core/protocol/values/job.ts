@@ -68,6 +68,8 @@ export const jobFields = {
   result: jobResult,
   /** Names the last activation, if its worker asked for that. */
   leaseToken: since(2, text()),
+  /** Of FAIL and FAILED: where the handler failed. The state does not keep it. */
+  stackTrace: since(2, text()),
 };
 
 /** JOB: a unit of work for a worker, from its creation to its outcome. */

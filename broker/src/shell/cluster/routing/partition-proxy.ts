@@ -2,8 +2,10 @@
  * A partition of the cluster, wherever its leader is. The gateway uses it like a partition of its own
  * broker.
  */
+
 import { partitionNumber } from '../../../core/protocol/key.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
+import { withoutStackTrace } from '../../../core/protocol/stack-traces.ts';
 import type { Answer, Partition, SubmitOptions } from '../../replica/partition.ts';
 import type { CommandReceiver } from './command-receiver.ts';
 import { CommandSender, type ProxyParts } from './command-sender.ts';
@@ -49,6 +51,8 @@ export class PartitionProxy implements Partition {
 
   async submit(command: AnyCommand, options?: SubmitOptions): Promise<Answer> {
     const refusal = this.#refusalOf?.(command);
+    const plain = refusal && withoutStackTrace(command);
+    if (plain !== undefined) return this.submit(plain, options);
     if (refusal !== undefined) return { kind: 'record', record: refusal, position: 0 };
     if (command.valueType !== 'JOB') return this.#sender.submit(command, options);
     const deadlineMs = this.held.deadlineOf(command.key);

@@ -30,6 +30,7 @@ const TEXTS = [
   'errorCode',
   'exceptionMessage',
   'stacktrace',
+  'stackTrace',
   'resourceName',
   'correlationKey',
   'candidateGroupsList',

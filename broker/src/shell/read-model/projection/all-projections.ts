@@ -5,6 +5,7 @@ import { eventNumber, eventNumberOf, hasCaller } from '../../../core/protocol/re
 import type { ValueTypeName } from '../../../core/protocol/value-types.ts';
 import type { PackedRecords } from '../../replica/records/packed-records.ts';
 import { batchOperations } from './batch-operations.ts';
+import { noteConditions, noteStackTrace } from './causes.ts';
 import { projectDeed } from './deeds.ts';
 import { decisionRequirements, decisions, evaluations, forms, processes, resources } from './definitions.ts';
 import { began, historyDeletions, incidents, processInstanceCreations, processInstances, variables } from './instances.ts';
@@ -18,8 +19,8 @@ const projections: { readonly [T in ValueTypeName]?: Projection<T> } = {
   PROCESS_INSTANCE: processInstances,
   PROCESS_INSTANCE_CREATION: processInstanceCreations,
   VARIABLE: variables,
-  INCIDENT: incidents,
-  JOB: { ...jobs, FAILED: both(jobs.FAILED, jobFailed), ERROR_THROWN: both(jobs.ERROR_THROWN, jobFailed) },
+  INCIDENT: { ...incidents, CREATED: both(incidents.CREATED, noteConditions) },
+  JOB: { ...jobs, FAILED: both(both(jobs.FAILED, noteStackTrace), jobFailed), ERROR_THROWN: both(jobs.ERROR_THROWN, jobFailed) },
   JOB_BATCH: jobBatches,
   USER_TASK: userTasks,
   TIMER: timers,

@@ -2,6 +2,7 @@
 
 import { BATCH_ITEMS_MAX, BATCH_OPERATION_STATES } from '../../../core/protocol/values/batch-operation.ts';
 import { BATCH_ITEM_STATES, type CollectionName, type Fields } from '../collections.ts';
+import { causeSources } from './cause-sql.ts';
 import { suspensionSource } from './suspension-sql.ts';
 
 /** How a collection is read from the tables. */
@@ -286,6 +287,7 @@ export const sources: { readonly [C in CollectionName]: Source<C> } = {
     },
   },
   suspensions: suspensionSource,
+  ...causeSources,
   timers: {
     ...ofInstance('timer'),
     columns: { ...place, timerKey: 'x.key', dueDate: 'x.due', repetitions: 'x.repetitions' },

@@ -3,9 +3,10 @@
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { type CollectionName, collections } from '../collections.ts';
 import type { Dialect } from '../dialect.ts';
-import { COMPLETE_SINCE, HAS_SUSPENSIONS, readNumber } from '../meta.ts';
+import { COMPLETE_SINCE, HAS_CAUSES, HAS_SUSPENSIONS, readNumber, remembered } from '../meta.ts';
 import type { QuestionOptions, QuestionProblem, Search } from '../questions.ts';
 import { query, type Sql, type SqlValue, type Statement, type Statements } from '../statements.ts';
+import { withCauses } from './cause-sql.ts';
 import { sources, VALUE_CHARACTERS_MAX } from './columns.ts';
 import { among, type FilterSql, joined, type LooseFilter } from './conditions.ts';
 import { filterSql } from './filter-sql.ts';
@@ -71,8 +72,9 @@ export class PartitionQuestions {
     question: Question,
     visible: QuestionOptions['visible'],
   ): Statements<{ readonly answer: Answers[keyof Answers] | QuestionProblem; readonly completeSinceMs: number | undefined }> {
-    const hasSuspensions = (yield* readNumber(HAS_SUSPENSIONS)) !== undefined;
-    const answer = yield* withSuspensions(this.#answer(question, visible), hasSuspensions, this.#numbers);
+    const known = yield* remembered();
+    const statements = withCauses(this.#answer(question, visible), known.has(HAS_CAUSES));
+    const answer = yield* withSuspensions(statements, known.has(HAS_SUSPENSIONS), this.#numbers);
     return { answer, completeSinceMs: yield* readNumber(COMPLETE_SINCE) };
   }
 

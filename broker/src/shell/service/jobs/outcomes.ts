@@ -54,8 +54,8 @@ function addOutcome(commands: CommandBatch<Settled>, outcome: Outcome): void {
   if (complete !== undefined)
     commands.add(completeJob, { jobKey, operationReference, variables: complete.variables, result: complete.result });
   else if (fail !== undefined) {
-    const { variables, retries, message: errorMessage, backoffMs: retryBackOff } = fail;
-    commands.add(failJob, { jobKey, operationReference, variables, retries, errorMessage, retryBackOff });
+    const { variables, retries, message: errorMessage, backoffMs: retryBackOff, stackTrace } = fail;
+    commands.add(failJob, { jobKey, operationReference, variables, retries, errorMessage, retryBackOff, stackTrace });
   } else if (error !== undefined)
     commands.add(throwError, {
       jobKey,
