@@ -188,6 +188,7 @@ function observed(opened: OpenedPartition, demands: Demands): OpenedPartition {
       status: () => partition.status(),
       refreshStatus: () => partition.refreshStatus(),
       stateHash: () => partition.stateHash(),
+      onJobsCanceled: (listener) => partition.onJobsCanceled?.(listener) ?? (() => undefined),
       openJobDemand: (subscription) => observedDemand(subscription, partition.openJobDemand(subscription), demands),
     },
   };

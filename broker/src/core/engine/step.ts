@@ -41,6 +41,8 @@ export interface EngineAnswer {
 export type Effect =
   /** A job of this type is available. */
   | { readonly kind: 'jobsAvailable'; readonly type: string; readonly tenantId: string }
+  /** A job was canceled while this worker had it. */
+  | { readonly kind: 'jobCanceled'; readonly key: number; readonly type: string; readonly worker: string; readonly tenantId: string }
   /**
    * Append this command to the log of another partition, or of this one after `delayMs`. It may arrive
    * several times.

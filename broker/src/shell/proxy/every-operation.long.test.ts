@@ -27,6 +27,7 @@ const PART_OF: Readonly<Record<string, string>> = {
   giveBackJob: 'work',
   extendLease: 'work',
   feed: 'work',
+  watchCanceledJobs: 'work',
   moveReplicas: 'balanceReplicas',
   processMetrics: 'metrics',
   updateJobPriority: 'updateJob',

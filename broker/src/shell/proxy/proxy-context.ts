@@ -11,6 +11,7 @@ import { applyMove, type ClockMove } from '../service/admin/clock-move.ts';
 import { COMMAND_TIMEOUT_MS, SHUTDOWN_GRACE_MS } from '../service/create-context.ts';
 import type { ClockControl, ServiceContext } from '../service/gateway-context.ts';
 import { GatewayMetrics } from '../service/gateway-metrics.ts';
+import { CanceledJobs } from '../service/jobs/canceled-jobs.ts';
 import { mergeJobLimits } from '../service/list-job-limits.ts';
 import type { Refusal } from '../service/refusal.ts';
 import type { Requester, Submit } from '../service/submit.ts';
@@ -18,6 +19,7 @@ import type { ProxyParts } from './cluster-route.ts';
 import type { Clusters } from './clusters.ts';
 import { askEverywhere } from './everywhere.ts';
 import { proxyFleet } from './fleet-calls.ts';
+import { fleetCancelFeed } from './fleet-cancel-feed.ts';
 import { FleetClusters } from './fleet-clusters.ts';
 import { FleetTopology } from './fleet-topology.ts';
 import { withForeignClusters } from './foreign/foreign-routing.ts';
@@ -62,6 +64,7 @@ export function openProxyService(options: ProxyOptions): ProxyService {
     cluster: topology,
     submit: withForeignClusters(submit, { clusters, timers, clock, metrics }),
     jobSources: jobs,
+    canceledJobs: new CanceledJobs(fleetCancelFeed(clusters, timers), clock),
     repairs,
     fleet: proxyFleet(clusters),
     readModel: () => readModel,

@@ -28,6 +28,8 @@ export interface Partition {
    * that waits costs no CPU.
    */
   openJobDemand(subscription: JobSubscription): JobDemand;
+  /** Calls the listener with jobs that are canceled while a worker has them. Notices can be lost. Returns its removal. */
+  onJobsCanceled?(listener: CanceledJobsListener): () => void;
   /**
    * Reads committed records in log order from `position` on, or from the oldest record if
    * `position` was deleted.
@@ -119,6 +121,17 @@ export interface ActivatedJob {
   readonly key: number;
   readonly value: RecordOf<'JOB'>['value'];
 }
+
+/** A job that was canceled while it was activated. */
+export interface CanceledJob {
+  /** Counter part of the key. */
+  readonly key: number;
+  readonly type: string;
+  readonly worker: string;
+  readonly tenantId: string;
+}
+
+export type CanceledJobsListener = (jobs: readonly CanceledJob[]) => void;
 
 /** The credits of one subscription. */
 export interface JobDemand {

@@ -122,6 +122,8 @@ export class Replica implements Partition, CommittedLog {
 
   openJobDemand: Partition['openJobDemand'] = (subscription) => this.dispatch.open(subscription);
 
+  onJobsCanceled: NonNullable<Partition['onJobsCanceled']> = (listener) => this.dispatch.canceled.listen(listener);
+
   readRecords: Partition['readRecords'] = (position) => new LogRecordReader(this, position);
 
   refreshStatus: Partition['refreshStatus'] = () => Promise.resolve();

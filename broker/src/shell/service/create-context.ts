@@ -8,6 +8,7 @@ import type { PartitionList } from '../replica/partition-list.ts';
 import { moveClock } from './admin/clock-move.ts';
 import type { ClockControl, ClusterView, GatewayContext } from './gateway-context.ts';
 import { GatewayMetrics } from './gateway-metrics.ts';
+import { CanceledJobs, partitionCancelFeed } from './jobs/canceled-jobs.ts';
 import { partitionSources } from './jobs/partition-sources.ts';
 import { listJobLimits } from './list-job-limits.ts';
 import { clusterRepairs } from './repairs.ts';
@@ -48,6 +49,7 @@ export function createGatewayContext(options: ContextOptions, shuttingDown: Abor
   const context: GatewayContext = {
     submit: (rpc, request, caller, index) => new Submission(rpc, context, request, caller, index).start(),
     jobSources: partitionSources(options.partitions, () => context),
+    canceledJobs: new CanceledJobs(partitionCancelFeed(options.partitions), options.clock),
     repairs: clusterRepairs(() => context),
     router: new Router(options.cluster.clusterId, options.firstPartitionCount, options.partitions),
     listJobLimits: (request, requester) => listJobLimits(request, context, requester),

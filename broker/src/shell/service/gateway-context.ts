@@ -16,6 +16,7 @@ import type { ReadModel } from '../read-model/questions.ts';
 import type { AddedPartition, MessageMove } from '../replica/partition-list.ts';
 import type { ClockMove } from './admin/clock-move.ts';
 import type { GatewayMetrics } from './gateway-metrics.ts';
+import type { CanceledJobs } from './jobs/canceled-jobs.ts';
 import type { JobSources } from './jobs/job-source.ts';
 import type { Refusal } from './refusal.ts';
 import type { Repairs } from './repairs.ts';
@@ -33,6 +34,8 @@ export interface ServiceContext {
   readonly submit: Submit;
   /** Where workers get their jobs. */
   readonly jobSources: JobSources;
+  /** Where job streams hear of canceled jobs. */
+  readonly canceledJobs: CanceledJobs;
   readonly repairs: Repairs;
   readonly timers: Timers;
   readonly clock: Clock;

@@ -84,6 +84,7 @@ const rows = {
   streamActivatedJobs: { permission: ['work'], routing: 'all' },
   work: { permission: ['work'], routing: 'all' },
   feed: { permission: ['work'], routing: 'all' },
+  watchCanceledJobs: { permission: ['work'], routing: 'all' },
   completeJob: { permission: ['work'], routing: 'key', endsWork: true },
   failJob: { permission: ['work'], routing: 'key', endsWork: true },
   throwError: { permission: ['work'], routing: 'key', endsWork: true },

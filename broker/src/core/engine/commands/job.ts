@@ -9,7 +9,7 @@ import { activationProblem, completeAdHocJob } from '../lifecycle/ad-hoc.ts';
 import { findErrorCatch, uncaughtErrorText } from '../lifecycle/catches.ts';
 import { contextOf, failure } from '../lifecycle/element-context.ts';
 import { raiseIncident } from '../lifecycle/incident.ts';
-import { announceJob } from '../lifecycle/jobs.ts';
+import { announceJob, revokeJob } from '../lifecycle/jobs.ts';
 import { refuseStaleLease } from '../lifecycle/lease-tokens.ts';
 import { canTrigger, storeTrigger, triggerEvent } from '../lifecycle/trigger.ts';
 import { PRIORITY_MAX } from '../lifecycle/user-task-plan.ts';
@@ -230,6 +230,7 @@ function recurJob(p: Processing, command: Command): Rejection | undefined {
 function cancelJobCommand(p: Processing, command: Command): Rejection | undefined {
   const row = openJob(p, command, 'cancel', ANY);
   if (isProblem(row)) return row;
+  revokeJob(p, command.key, row);
   p.answer(p.emit('JOB', 'CANCELED', command.key, row.value));
   return undefined;
 }

@@ -7,6 +7,7 @@ import type { Value } from '../../protocol/value-types.ts';
 import { integerOf, scopeOf, stringOf } from '../expressions.ts';
 import { assignBuckets } from '../limits/job-keys.ts';
 import type { Processing } from '../processing.ts';
+import type { JobRow } from '../state/jobs.ts';
 import { bindingText, boundVersion } from './bound-version.ts';
 import { type ElementContext, type Failure, failure } from './element-context.ts';
 
@@ -72,10 +73,16 @@ export function announceJob(p: Processing, { type, tenantId }: Value<'JOB'>): vo
   p.effects.push({ kind: 'jobsAvailable', type, tenantId });
 }
 
+/** Tells the worker of a job that is being canceled, if it has one. */
+export function revokeJob(p: Processing, key: number, { state, value: { type, worker, tenantId } }: JobRow): void {
+  if (state === 'ACTIVATED') p.effects.push({ kind: 'jobCanceled', key, type, worker, tenantId });
+}
+
 /** Cancels a job and resolves its incident. Does nothing if the job has already ended. */
 export function cancelJob(p: Processing, jobKey: number): void {
   const job = p.state.jobs.get(jobKey);
   if (job === undefined) return;
+  revokeJob(p, jobKey, job);
   p.emit('JOB', 'CANCELED', jobKey, job.value);
   const incidentKey = p.state.incidents.ofJob(jobKey);
   const incident = incidentKey === undefined ? undefined : p.state.incidents.get(incidentKey);

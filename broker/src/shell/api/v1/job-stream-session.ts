@@ -22,6 +22,7 @@ import type { DuplexCall } from '../../wire/calls.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
 import { callerOf } from '../grpc/guarded-services.ts';
 import { StreamKeepalive } from '../grpc/stream-keepalive.ts';
+import { JobStreamCancellations } from './job-stream-cancellations.ts';
 import { readMembership } from './job-stream-membership.ts';
 import { jobStreamMessage } from './job-stream-messages.ts';
 import { ACK_TIMEOUT_MS, CREDITS_MAX, JobStreamSubscription, type SubscriptionStream } from './job-stream-subscription.ts';
@@ -32,6 +33,8 @@ const POOL = 0;
 const SUBSCRIPTIONS_MAX = 256;
 /** Most unsent bytes. Above it, no jobs are requested until half of them are sent. */
 const UNSENT_BYTES_MAX = 4 * 1024 * 1024;
+/** Above so many unsent bytes, notices of canceled jobs are dropped. The worker learns of it when it renews the lease. */
+const NOTICE_UNSENT_BYTES_MAX = 8 * UNSENT_BYTES_MAX;
 /** Most batches of outcomes without an answer. Above it, nothing more is read from the client. */
 const BATCHES_MAX = 256;
 
@@ -55,6 +58,7 @@ export class JobStreamSession implements SubscriptionStream {
   readonly #subscriptions = new Map<number, JobStreamSubscription>();
   readonly #startedMs: number;
   readonly #idle: StreamKeepalive;
+  readonly #cancellations: JobStreamCancellations;
   /** Undefined until a subscription joins it. */
   #pool: CreditPool | undefined;
   #unsentBytes = 0;
@@ -70,6 +74,10 @@ export class JobStreamSession implements SubscriptionStream {
     this.#shutdownGraceMs = shutdownGraceMs;
     this.#startedMs = context.clock.monotonicMs();
     this.#idle = new StreamKeepalive(context.timers, () => this.send(jobStreamMessage({})));
+    this.#cancellations = new JobStreamCancellations(context.canceledJobs, (jobKeys) => {
+      if (this.#unsentBytes > NOTICE_UNSENT_BYTES_MAX) return;
+      this.send(jobStreamMessage({ revoked: { jobKeys, reason: JobsRevoked_Reason.REASON_CANCELED } }));
+    });
   }
 
   get alive(): boolean {
@@ -130,7 +138,7 @@ export class JobStreamSession implements SubscriptionStream {
       membership === undefined
         ? new SharedDemand(this.context.jobSources, { ...checked, deliver, refused })
         : this.#openPool().join({ ...checked, deliver, refused }, membership);
-    const subscription = new JobStreamSubscription(id, openDemand, this);
+    const subscription = new JobStreamSubscription(id, (deliver) => openDemand(this.#cancellations.watch(checked, deliver)), this);
     this.#subscriptions.set(id, subscription);
     if (this.#paused) subscription.pause();
     this.#subscribed(id, true, undefined, membership === undefined ? undefined : true);
@@ -247,6 +255,7 @@ export class JobStreamSession implements SubscriptionStream {
     this.#ended = true;
     this.#idle.stop();
     for (const subscription of this.#subscriptions.values()) subscription.abandon();
+    this.#cancellations.close();
     this.#pool?.close();
     this.context.metrics.open.jobStreams--;
     this.context.metrics.method('Work').ended(code, this.context.clock.monotonicMs() - this.#startedMs);

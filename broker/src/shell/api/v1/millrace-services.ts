@@ -2,6 +2,7 @@
 
 import type { GatewayContext } from '../../service/gateway-context.ts';
 import type { ServiceHost } from '../../wire/calls.ts';
+import { addCanceledJobFeed } from '../fleet/canceled-job-feed.ts';
 import { addJobFeed } from '../fleet/job-feed.ts';
 import { addFleetQueries } from '../fleet/queries.ts';
 import { addAdmin } from './admin.ts';
@@ -16,6 +17,7 @@ import { addSuspensions } from './suspensions.ts';
 export function addMillraceServices(server: ServiceHost, context: GatewayContext): void {
   addJobStream(server, context);
   addJobFeed(server, context);
+  addCanceledJobFeed(server, context);
   addCommands(server, context);
   addSuspensions(server, context);
   addLimits(server, context);

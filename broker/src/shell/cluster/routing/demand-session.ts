@@ -91,7 +91,7 @@ export class DemandSession {
     for (const demand of demands) this.#changed.delete(demand);
     const heldJobs = this.#isRegistered ? undefined : this.#parts.heldJobs();
     this.#isRegistered = true;
-    const message = encodeJobsMessage({ kind: 'demand', partitionId, session: number, heldJobs, changes });
+    const message = encodeJobsMessage({ kind: 'demand', partitionId, session: number, heldJobs, changes, readsCanceled: true });
     return !isProblem(await peers.request(leader, 'jobs', message, { timeoutMs: CHANGE_TIMEOUT_MS }));
   }
 

@@ -4,7 +4,8 @@
  */
 import type { Problem } from '../../../core/protocol/problem.ts';
 import type { Cancel } from '../../platform/timers.ts';
-import type { ActivatedJob, JobDemand, JobSubscription, Partition } from '../../replica/partition.ts';
+import { CancelNotices } from '../../replica/jobs/cancel-notices.ts';
+import type { ActivatedJob, CanceledJob, CanceledJobsListener, JobDemand, JobSubscription, Partition } from '../../replica/partition.ts';
 import type { ProxyParts } from './command-sender.ts';
 import { DemandSession } from './demand-session.ts';
 import type { HeldJobs } from './held-jobs.ts';
@@ -22,6 +23,7 @@ export class JobDemands {
   #local: Partition | undefined;
   readonly #held: HeldJobs;
   readonly #demands = new Map<number, ProxyDemand>();
+  readonly #canceled = new CancelNotices();
   #lastDemand = 0;
   /** Sessions are numbered by the time, so that those of a new process are higher. */
   #lastSession: number;
@@ -48,6 +50,18 @@ export class JobDemands {
     this.#demands.set(demand.id, demand);
     if (this.#leads) demand.attach(this.#local);
     return demand;
+  }
+
+  /** See `Partition.onJobsCanceled`. The leader tells only members that are registered. */
+  onCanceled(listener: CanceledJobsListener): Cancel {
+    const stop = this.#canceled.listen(listener);
+    if (this.#session === undefined) this.#register();
+    return stop;
+  }
+
+  /** Handles a notice of the leader, which may be this member. */
+  canceled(jobs: readonly CanceledJob[]): void {
+    for (const job of jobs) this.#canceled.add(job);
   }
 
   /** Called by a demand of another member's partition when it has new credits or was closed. */
@@ -115,7 +129,7 @@ export class JobDemands {
     const leader = this.#leader;
     if (this.#isClosed || leader === undefined || leader === this.#parts.peers.id) return;
     const heldJobs = (): readonly number[] => this.#held.keys();
-    if (this.#demands.size === 0 && heldJobs().length === 0) return;
+    if (this.#demands.size === 0 && !this.#canceled.hasListeners && heldJobs().length === 0) return;
     const { peers } = this.#parts;
     const failed = (): void => this.#after(REGISTER_PAUSE_MS, () => this.#register());
     const parts = { partitionId: this.#partitionId, number: ++this.#lastSession, leader, peers, heldJobs, failed };

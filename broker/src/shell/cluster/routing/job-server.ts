@@ -1,7 +1,7 @@
 /** Gives the jobs of a partition that this broker leads to the workers of other members. */
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
 import type { Peers, RequestProblem } from '../../peers/peers.ts';
-import { type ActivatedJob, type JobDemand, type Partition, RECEIPT_TIMEOUT_MS } from '../../replica/partition.ts';
+import { type ActivatedJob, type CanceledJob, type JobDemand, type Partition, RECEIPT_TIMEOUT_MS } from '../../replica/partition.ts';
 import {
   type DemandChange,
   type DemandMessage,
@@ -33,6 +33,7 @@ interface Session {
   readonly member: string;
   readonly number: number;
   readonly demands: Map<number, ServedDemand>;
+  readonly readsCanceled: boolean;
   unacknowledgedBytes: number;
 }
 
@@ -50,10 +51,10 @@ export class JobServer {
   }
 
   /** Changes the demands of a member. A problem means that it must register all of them again. */
-  change(member: string, { session: number, heldJobs, changes }: DemandMessage): Problem | undefined {
+  change(member: string, { session: number, heldJobs, changes, readsCanceled }: DemandMessage): Problem | undefined {
     if (heldJobs !== undefined && number > (this.#sessions.get(member)?.number ?? 0)) {
       this.end(member);
-      this.#sessions.set(member, { member, number, demands: new Map(), unacknowledgedBytes: 0 });
+      this.#sessions.set(member, { member, number, demands: new Map(), readsCanceled, unacknowledgedBytes: 0 });
       this.#claimed(heldJobs);
     }
     const session = this.#sessions.get(member);
@@ -68,6 +69,16 @@ export class JobServer {
   async probe(member: string, { session: number, id }: ProbeMessage): Promise<boolean> {
     const session = this.#sessions.get(member);
     return session?.number === number && ((await session.demands.get(id)?.demand.firstDelivery()) ?? false);
+  }
+
+  /** Tells the members about canceled jobs. Any of them may have the worker by now. */
+  announceCanceled(jobs: readonly CanceledJob[]): void {
+    let message: Uint8Array | undefined;
+    for (const { member, readsCanceled } of this.#sessions.values()) {
+      if (!readsCanceled) continue;
+      message ??= encodeJobsMessage({ kind: 'canceled', partitionId: this.#partition.id, jobs });
+      this.#peers.send(member, 'jobs', message);
+    }
   }
 
   /** Ends all demands of a member, because it has gone or registers again. */

@@ -4,7 +4,7 @@
  */
 import { ByteReader, ByteWriter } from '../../../core/protocol/bytes.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
-import type { ActivatedJob, JobSubscription } from '../../replica/partition.ts';
+import type { ActivatedJob, CanceledJob, JobSubscription } from '../../replica/partition.ts';
 import type { LeftJobs } from './held-jobs.ts';
 
 /** What a worker asks for, without its function. */
@@ -33,6 +33,8 @@ export interface DemandMessage {
   /** With the first message of a session: the activated jobs that workers of this member have. */
   readonly heldJobs: readonly number[] | undefined;
   readonly changes: readonly DemandChange[];
+  /** Whether the member can read a {@link CanceledMessage}. An older one does not say so, and an older leader ignores it. */
+  readonly readsCanceled: boolean;
 }
 
 /** From a member to the leader: asks whether the current credits of a demand have found jobs. */
@@ -59,6 +61,13 @@ interface LeaveMessage extends LeftJobs {
   readonly partitionId: number;
 }
 
+/** From the leader to all registered members that can read it, as a packet: these activated jobs were canceled. */
+interface CanceledMessage {
+  readonly kind: 'canceled';
+  readonly partitionId: number;
+  readonly jobs: readonly CanceledJob[];
+}
+
 /** From the leader to a member: activated jobs for one demand. */
 export interface DeliveryMessage {
   readonly kind: 'delivery';
@@ -74,9 +83,11 @@ export interface Receipt extends JobCounts {
   readonly isAccepted: boolean;
 }
 
-const KINDS = ['demand', 'probe', 'delivery', 'register', 'leave'] as const;
-type JobsMessage = DemandMessage | ProbeMessage | DeliveryMessage | RegisterMessage | LeaveMessage;
+const KINDS = ['demand', 'probe', 'delivery', 'register', 'leave', 'canceled'] as const;
+type JobsMessage = DemandMessage | ProbeMessage | DeliveryMessage | RegisterMessage | LeaveMessage | CanceledMessage;
 const HAS_HELD_JOBS = 1;
+/** A bit of the byte behind the changes, which older members leave out. */
+const READS_CANCELED = 1;
 const IS_CLOSED = 1;
 const HAS_SELECTION = 2;
 /** An older leader ignores this bit, and gives no tokens. */
@@ -89,8 +100,9 @@ export function encodeJobsMessage(message: JobsMessage): Uint8Array {
   scratch.reset();
   scratch.byte(KINDS.indexOf(message.kind));
   scratch.varint(message.partitionId);
-  if (message.kind === 'leave') {
-    writeLeftJobs(message);
+  if (message.kind === 'leave' || message.kind === 'canceled') {
+    if (message.kind === 'leave') writeLeftJobs(message);
+    else writeList(message.jobs, writeCanceledJob);
     return scratch.take();
   }
   scratch.varint(message.kind === 'register' ? message.committedPosition : message.session);
@@ -114,6 +126,7 @@ export function decodeJobsMessage(bytes: Uint8Array): JobsMessage {
   const partitionId = input.varint();
   if (kind === 'register') return { kind, partitionId, committedPosition: input.varint() };
   if (kind === 'leave') return { kind, partitionId, ...readLeftJobs(input) };
+  if (kind === 'canceled') return { kind, partitionId, jobs: readList(input, () => readCanceledJob(input)) };
   const session = input.varint();
   switch (kind) {
     case 'demand':
@@ -143,7 +156,7 @@ export function decodeReceipt(bytes: Uint8Array): Receipt {
   return { isAccepted: input.byte() === 1, granted: input.varint(), received: input.varint() };
 }
 
-function writeDemand({ heldJobs, changes }: DemandMessage): void {
+function writeDemand({ heldJobs, changes, readsCanceled }: DemandMessage): void {
   scratch.byte(heldJobs === undefined ? 0 : HAS_HELD_JOBS);
   if (heldJobs !== undefined) writeList(heldJobs, (key) => scratch.varint(key));
   writeList(changes, ({ id, granted, received, isClosed, selection }) => {
@@ -155,9 +168,10 @@ function writeDemand({ heldJobs, changes }: DemandMessage): void {
     );
     if (selection !== undefined) writeSelection(selection);
   });
+  if (readsCanceled) scratch.byte(READS_CANCELED);
 }
 
-function readDemand(input: ByteReader): Pick<DemandMessage, 'heldJobs' | 'changes'> {
+function readDemand(input: ByteReader): Pick<DemandMessage, 'heldJobs' | 'changes' | 'readsCanceled'> {
   const heldJobs = input.byte() === HAS_HELD_JOBS ? readList(input, () => input.varint()) : undefined;
   const changes = readList(input, () => {
     const [id, granted, received, bits] = [input.varint(), input.varint(), input.varint(), input.byte()];
@@ -165,7 +179,18 @@ function readDemand(input: ByteReader): Pick<DemandMessage, 'heldJobs' | 'change
       (bits & HAS_SELECTION) === 0 ? undefined : { ...readSelection(input), ...((bits & WITH_LEASE) !== 0 && { withLease: true }) };
     return { id, granted, received, isClosed: (bits & IS_CLOSED) !== 0, selection };
   });
-  return { heldJobs, changes };
+  return { heldJobs, changes, readsCanceled: !input.done && (input.byte() & READS_CANCELED) !== 0 };
+}
+
+function writeCanceledJob({ key, type, worker, tenantId }: CanceledJob): void {
+  scratch.varint(key);
+  scratch.text(type);
+  scratch.text(worker);
+  scratch.text(tenantId);
+}
+
+function readCanceledJob(input: ByteReader): CanceledJob {
+  return { key: input.varint(), type: input.text(), worker: input.text(), tenantId: input.text() };
 }
 
 function writeLeftJobs({ nowMs, leases }: LeftJobs): void {

@@ -128,6 +128,11 @@ export class PartitionProxies {
     const { peers, leaders, platform } = this.#options;
     const unclaimed = new UnclaimedJobs(replica, platform.timers);
     const jobs = new JobServer(partition, peers, (jobKeys) => unclaimed.claim(jobKeys));
+    // The listener ends with the replica.
+    partition.onJobsCanceled?.((canceled) => {
+      jobs.announceCanceled(canceled);
+      this.partition(partition.id).demands.canceled(canceled);
+    });
     return { partition, commands: new CommandReceiver(partition, leaders, platform.timers), jobs, unclaimed };
   }
 
@@ -144,6 +149,7 @@ export class PartitionProxies {
     peers.onPacket('jobs', (from, payload) => {
       const message = decodeJobsMessage(payload);
       if (message.kind === 'register') this.partition(message.partitionId).register(from, message.committedPosition);
+      else if (message.kind === 'canceled') this.#proxies.get(message.partitionId)?.demands.canceled(message.jobs);
     });
     peers.onRequest('records', async (_from, payload, { signal }) => {
       const request = decodeReadRequest(payload);
@@ -155,7 +161,7 @@ export class PartitionProxies {
   async #answerAboutJobs(from: string, payload: Uint8Array): Promise<Uint8Array | Problem> {
     const message = decodeJobsMessage(payload);
     const { partitionId } = message;
-    if (message.kind === 'register') return this.#notHere(partitionId);
+    if (message.kind === 'register' || message.kind === 'canceled') return this.#notHere(partitionId);
     if (message.kind === 'leave') {
       this.partition(partitionId).held.takeOver(message);
       return new Uint8Array(0);

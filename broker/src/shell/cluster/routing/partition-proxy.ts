@@ -63,6 +63,8 @@ export class PartitionProxy implements Partition {
 
   openJobDemand: Partition['openJobDemand'] = (subscription) => this.demands.open(subscription);
 
+  onJobsCanceled: NonNullable<Partition['onJobsCanceled']> = (listener) => this.demands.onCanceled(listener);
+
   /** Reads the replica of this member, which may be behind the leader by a moment. */
   readRecords: Partition['readRecords'] = (position) => this.#local?.readRecords(position) ?? this.#records.read(position);
 

@@ -166,6 +166,7 @@ export class SimCluster {
       isFull: false,
       submit,
       openJobDemand: (subscription) => dispatch.open(subscription),
+      onJobsCanceled: (listener) => dispatch.canceled.listen(listener),
       readRecords: (position) => this.#read(position),
       status: () => this.#status(id),
       refreshStatus: () => Promise.resolve(),
@@ -223,8 +224,11 @@ export class SimCluster {
       this.#waiting.delete(requestId);
     }
     for (const followUp of step.followUps) this.#process(this.#record(followUp, 0));
-    for (const effect of step.effects)
-      if (effect.kind === 'jobsAvailable' && this.#leader !== undefined) this.#dispatches.get(this.#leader)?.available(effect.type);
+    const dispatch = this.#dispatches.get(this.#leader ?? '');
+    for (const effect of step.effects) {
+      if (effect.kind === 'jobsAvailable') dispatch?.available(effect.type);
+      else if (effect.kind === 'jobCanceled') dispatch?.canceled.add(effect);
+    }
   }
 
   #read(position: number): RecordReader {

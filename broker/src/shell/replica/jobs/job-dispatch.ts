@@ -7,6 +7,7 @@ import { valueTypes } from '../../../core/protocol/value-types.ts';
 import type { Timers } from '../../platform/timers.ts';
 import { TransientMap } from '../../platform/transient-map.ts';
 import { type ActivatedJob, type Answer, type JobDemand, type JobSubscription, RECEIPT_TIMEOUT_MS } from '../partition.ts';
+import { CancelNotices } from './cancel-notices.ts';
 
 /** Limit of jobs that one command activates. */
 const JOBS_PER_COMMAND_MAX = 500;
@@ -51,6 +52,7 @@ interface JobBatch {
 
 /** The dispatch of one partition. */
 export class JobDispatch {
+  readonly canceled = new CancelNotices();
   readonly #parts: JobDispatchParts;
   /** Waiters by job type. The one that was served last is the last, so all of them take turns. */
   readonly #waiters = new Map<string, Set<Waiter>>();

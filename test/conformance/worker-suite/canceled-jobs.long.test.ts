@@ -1,0 +1,78 @@
+/** Each way in which the engine takes a job from its worker aborts the handler, at a broker and through a proxy. */
+import { readFileSync } from 'node:fs';
+import { type Client, createClient } from '@millrace/client';
+import { silentLogger, worker } from '@millrace/worker';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { LocalFleet } from '../../../broker/src/app/local-fleet.suite.ts';
+
+const MODELS = ['service-task', 'signal-boundary', 'terminate-end', 'event-sub-process-signal', 'call-activity', 'child'];
+const PATIENCE = { timeout: 20_000, interval: 10 };
+
+interface Keys {
+  readonly processInstanceKey: string;
+  readonly elementInstanceKey: string;
+}
+
+const cancel = (client: Client, { processInstanceKey }: Keys) => client.cancelInstance({ processInstanceKey });
+const signal = (client: Client) => client.broadcastSignal({ signalName: 'alarm' });
+const ENDINGS: readonly (readonly [name: string, processId: string, end: (client: Client, keys: Keys) => Promise<unknown>])[] = [
+  ['the instance is cancelled', 'service-task', cancel],
+  ['the calling instance is cancelled', 'call-activity', cancel],
+  ['a boundary event interrupts', 'signal-boundary', signal],
+  ['an event sub-process interrupts', 'event-sub-process-signal', signal],
+  [
+    'a terminate end event is reached',
+    'terminate-end',
+    async (client) => {
+      for await (const { key } of client.activateJobs({ type: 'stop', max: 1, lease: '1m' })) await client.completeJob({ jobKey: key });
+    },
+  ],
+  [
+    'a modification terminates the element',
+    'service-task',
+    (client, { processInstanceKey, elementInstanceKey }) =>
+      client.modifyInstance({ processInstanceKey, terminate: [{ elementInstanceKey }] }),
+  ],
+  [
+    'a suspended instance is cancelled',
+    'service-task',
+    async (client, keys) => {
+      await client.suspend({ processInstanceKey: keys.processInstanceKey });
+      await cancel(client, keys);
+    },
+  ],
+];
+
+let fleet: LocalFleet;
+beforeAll(async () => {
+  fleet = await LocalFleet.start(1);
+  const client = createClient({ address: fleet.proxy.gatewayAddress, env: {} });
+  await client.deploy(
+    MODELS.map((name) => ({ name: `${name}.bpmn`, content: readFileSync(new URL(`../../models/${name}.bpmn`, import.meta.url)) })),
+  );
+  await client.close();
+});
+afterAll(() => fleet.stop());
+
+describe.each(['broker', 'proxy'])('at a %s', (place) => {
+  test.each(ENDINGS)('%s', async (_name, processId, end) => {
+    const address = (place === 'proxy' ? fleet.proxy : fleet.brokers[0])?.gatewayAddress ?? '';
+    const client = createClient({ address, env: {} });
+    const held: { readonly elementInstanceKey: string; readonly signal: AbortSignal }[] = [];
+    // The first renewal is 20 minutes away, and a worker without a free slot asks for nothing.
+    const running = worker({ address, max: 1, lease: '1h', source: 'job-stream', log: silentLogger })
+      .task('work', ({ elementInstanceKey }, context) => {
+        held.push({ elementInstanceKey, signal: context.signal });
+        return new Promise<undefined>((resolve) => context.signal.addEventListener('abort', () => resolve(undefined)));
+      })
+      .run();
+    onTestFinished(async () => {
+      await running.drain({ deadline: '1ms' });
+      await client.close();
+    });
+    const { processInstanceKey } = await client.createInstance({ processId });
+    await expect.poll(() => held.length, PATIENCE).toBe(1);
+    await end(client, { processInstanceKey, elementInstanceKey: held[0]?.elementInstanceKey ?? '' });
+    await expect.poll(() => String(held[0]?.signal.reason), PATIENCE).toMatch(/took job \d+ away: canceled/);
+  });
+});
