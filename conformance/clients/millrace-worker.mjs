@@ -1,4 +1,5 @@
 /** The client program for @millrace/worker. Use it as a model for programs with other clients. */
+import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BpmnError, Retryable, worker } from '@millrace/worker';
 
@@ -7,6 +8,12 @@ const source = process.argv[2] ?? 'auto';
 
 /** Half of an emoji. */
 const BAD_TEXT = 'cut \ud83d';
+
+async function waitForAbort({ key }, { signal }) {
+  process.stdout.write(`waiting ${key}\n`);
+  if (!signal.aborted) await once(signal, 'abort');
+  process.stdout.write(`aborted ${key}\n`);
+}
 
 function handle(job, ctx) {
   const { do: wish, ms, value, fail } = job.variables;
@@ -18,6 +25,7 @@ function handle(job, ctx) {
   if (wish === 'crash') throw Object.create(null);
   if (wish === 'future') return sleep(ms).then(() => (fail ? Promise.reject(new Error('asked to')) : { done: true }));
   if (wish === 'sleep') return sleep(ms, { done: true }, { signal: ctx.signal });
+  if (wish === 'wait-for-abort') return waitForAbort(job, ctx);
   if (wish === 'compute') for (const endMs = Date.now() + ms; Date.now() < endMs; );
   return { done: true };
 }

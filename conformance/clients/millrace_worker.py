@@ -50,6 +50,12 @@ async def work(job: Job) -> object:
         return asyncio.create_task(later(job.variables["ms"], job.variables.get("fail", False)))
     if wish == "sleep":
         await asyncio.sleep(job.variables["ms"] / 1_000)
+    if wish == "wait-for-abort":
+        print("waiting", job.key, flush=True)
+        try:
+            await asyncio.Event().wait()
+        finally:
+            print("aborted", job.key, flush=True)
     if wish == "compute":
         time.sleep(job.variables["ms"] / 1_000)
     return {"done": True}

@@ -50,6 +50,8 @@ export const INSTRUCTIONS = {
   echo: (value: string) => `{"do":"echo","value":${value}}`,
   /** Wait for this time, then complete. */
   sleep: (ms: number) => `{"do":"sleep","ms":${ms}}`,
+  /** Print the line `waiting KEY`, wait until the handler is aborted, and print `aborted KEY`. */
+  waitForAbort: '{"do":"wait-for-abort"}',
   /** Keep the thread busy for this time, then complete. */
   compute: (ms: number) => `{"do":"compute","ms":${ms}}`,
   /** Complete with the variable `value`, a text that is no valid Unicode. */

@@ -1,4 +1,5 @@
 /** The list of all scenarios. */
+import { cancelScenarios } from './cancel-scenarios.ts';
 import { failureScenarios } from './failure-scenarios.ts';
 import { isolationScenarios } from './isolation-scenarios.ts';
 import { jobScenarios } from './job-scenarios.ts';
@@ -10,6 +11,7 @@ import { tokenScenarios } from './token-scenarios.ts';
 export const scenarios: readonly Scenario[] = [
   ...jobScenarios,
   ...isolationScenarios,
+  ...cancelScenarios,
   ...failureScenarios,
   ...tokenScenarios,
   ...shutdownScenarios,

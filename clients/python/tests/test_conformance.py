@@ -16,6 +16,8 @@ QUICK = (
     "drain",
     "idle-types",
     "bad-text",
+    "canceled",
+    "canceled-on-arrival",
     "handler-crash",
     "handler-future",
     "decimal-numbers",

@@ -27,6 +27,15 @@ struct Wish {
     value: Option<Box<RawValue>>,
 }
 
+/// Prints a line when it is dropped with the future of its handler.
+struct Aborted(i64);
+
+impl Drop for Aborted {
+    fn drop(&mut self) {
+        println!("aborted {}", self.0);
+    }
+}
+
 async fn work(job: Job<Wish>) -> Result<Box<RawValue>, JobError> {
     let wish = job.variables;
     let duration = Duration::from_millis(wish.ms);
@@ -40,6 +49,11 @@ async fn work(job: Job<Wish>) -> Result<Box<RawValue>, JobError> {
         "crash" => std::panic::panic_any(2),
         // Every handler returns a future.
         "sleep" | "future" => tokio::time::sleep(duration).await,
+        "wait-for-abort" => {
+            let _aborted = Aborted(job.key);
+            println!("waiting {}", job.key);
+            std::future::pending::<()>().await;
+        }
         "compute" => {
             let compute = move || {
                 let began_at = Instant::now();

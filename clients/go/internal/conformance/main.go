@@ -5,6 +5,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log"
 	"os"
 	"os/signal"
@@ -27,7 +28,7 @@ type wish struct {
 // badText ends inside a letter.
 const badText = "cut \xc3"
 
-func handle(ctx context.Context, _ *worker.Job, wish wish) (any, error) {
+func handle(ctx context.Context, job *worker.Job, wish wish) (any, error) {
 	duration := time.Duration(wish.Ms) * time.Millisecond
 	switch wish.Do {
 	case "fail":
@@ -49,6 +50,10 @@ func handle(ctx context.Context, _ *worker.Job, wish wish) (any, error) {
 		case <-ctx.Done():
 			return nil, context.Cause(ctx)
 		}
+	case "wait-for-abort":
+		fmt.Println("waiting", job.Key)
+		<-ctx.Done()
+		fmt.Println("aborted", job.Key)
 	case "compute":
 		for endsAt := time.Now().Add(duration); time.Now().Before(endsAt); {
 		}

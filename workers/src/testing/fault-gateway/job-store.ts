@@ -23,6 +23,8 @@ export class JobStore {
   readonly #endless = new Map<string, string>();
   readonly #leased = new Map<bigint, StoredJob>();
   readonly #listeners = new Set<() => void>();
+  readonly #cancelListeners = new Set<(keys: readonly bigint[]) => void>();
+  readonly #canceledWhenLeased = new Set<bigint>();
   readonly #timers = new Set<NodeJS.Timeout>();
   readonly #leaseCheck: NodeJS.Timeout;
   #lastKey = 2n ** 51n;
@@ -71,6 +73,7 @@ export class JobStore {
     for (const job of jobs) {
       job.deadlineMs = Date.now() + leaseMs;
       this.#leased.set(job.key, job);
+      if (this.#canceledWhenLeased.delete(job.key)) queueMicrotask(() => this.cancel([job.key]));
     }
     this.#leasedMax = Math.max(this.#leasedMax, this.#leased.size);
     return jobs;
@@ -81,6 +84,24 @@ export class JobStore {
     if (!this.#leased.delete(key)) return false;
     this.#ended += 1;
     return true;
+  }
+
+  /** Removes leased jobs, as the cancellation of their instance does. All job streams are told, also of unknown keys. */
+  cancel(keys: readonly bigint[]): void {
+    for (const key of keys) this.#leased.delete(key);
+    for (const listener of [...this.#cancelListeners]) listener(keys);
+  }
+
+  /** Cancels a job as soon as it has been sent to a worker. */
+  cancelWhenLeased(key: bigint): void {
+    if (this.#leased.has(key)) this.cancel([key]);
+    else this.#canceledWhenLeased.add(key);
+  }
+
+  /** Calls the listener with the keys of canceled jobs. Returns how to end that. */
+  onCanceled(listener: (keys: readonly bigint[]) => void): () => void {
+    this.#cancelListeners.add(listener);
+    return () => void this.#cancelListeners.delete(listener);
   }
 
   /** Puts a leased job back after so many milliseconds. Returns false when there is none. */

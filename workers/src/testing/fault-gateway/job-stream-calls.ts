@@ -1,6 +1,13 @@
 /** Our job stream as a scripted gateway serves it. */
 import { type ServerDuplexStream, status, type UntypedServiceImplementation } from '@grpc/grpc-js';
-import { type Outcome, type OutcomeBatch, type Subscribe, type WorkRequest, WorkResponse } from '@millrace/proto/v1/job_stream';
+import {
+  JobsRevoked_Reason,
+  type Outcome,
+  type OutcomeBatch,
+  type Subscribe,
+  type WorkRequest,
+  WorkResponse,
+} from '@millrace/proto/v1/job_stream';
 import { behaviorNow, type GatewayState, jobToWire, refusal } from './gateway-calls.ts';
 import type { JobStore, StoredJob } from './job-store.ts';
 import type { ScriptStatus } from './script.ts';
@@ -80,7 +87,17 @@ function work(state: GatewayState, call: ServerDuplexStream<WorkRequest, WorkRes
     deliver();
   });
   call.on('end', () => close('OK'));
-  forget = store.onAvailable(deliver);
+  forget = followJobs(store, call, deliver);
+}
+
+/** Lets a stream hear of new and canceled jobs. Returns how to end that. */
+function followJobs(store: JobStore, call: ServerDuplexStream<WorkRequest, WorkResponse>, deliver: () => void): () => void {
+  const revoke = (keys: readonly bigint[]) =>
+    call.write(WorkResponse.fromPartial({ revoked: { jobKeys: [...keys], reason: JobsRevoked_Reason.REASON_CANCELED } }));
+  const stops = [store.onAvailable(deliver), store.onCanceled(revoke)];
+  return () => {
+    for (const stop of stops) stop();
+  };
 }
 
 function settle(state: GatewayState, call: ServerDuplexStream<WorkRequest, WorkResponse>, { batch, outcomes }: OutcomeBatch): void {

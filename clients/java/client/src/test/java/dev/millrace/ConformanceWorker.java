@@ -49,6 +49,7 @@ public final class ConformanceWorker {
         return later(wish);
       }
       case "sleep" -> Thread.sleep(wish.ms);
+      case "wait-for-abort" -> waitForAbort(job);
       case "compute" -> {
         var endsAt = System.nanoTime() + wish.ms * 1_000_000;
         while (System.nanoTime() < endsAt) {
@@ -58,6 +59,15 @@ public final class ConformanceWorker {
       default -> {}
     }
     return Map.of("done", true);
+  }
+
+  private static void waitForAbort(Job job) throws InterruptedException {
+    System.out.println("waiting " + job.key());
+    try {
+      Thread.sleep(Long.MAX_VALUE);
+    } finally {
+      System.out.println("aborted " + job.key());
+    }
   }
 
   private static CompletableFuture<Object> later(Wish wish) {
