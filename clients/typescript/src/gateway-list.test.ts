@@ -145,9 +145,9 @@ describe('the watch over streams', () => {
     ['leaves them when no other gateway answers', [false, false, false, false], false, 0],
   ])('%s', async (_name, answers, isOtherUp, expected) => {
     vi.useRealTimers().useFakeTimers();
-    const probe = vi.fn(async () => answers.shift() ?? true);
+    const probe = vi.fn<() => Promise<boolean>>(async () => answers.shift() ?? true);
     const watch = new StreamWatch({ address: 'a', probe }, [{ address: 'b', probe: async () => isOtherUp }]);
-    const abandon = vi.fn();
+    const abandon = vi.fn<() => void>();
     const end = watch.add(abandon);
     await vi.advanceTimersByTimeAsync(5_000);
     expect(abandon).toHaveBeenCalledTimes(expected);
