@@ -1,6 +1,7 @@
 /** Founding a fleet, and adding clusters to it. */
 import type { ClusterSpec } from '@millrace/proto/v1/fleet';
 import { expect, test } from 'vitest';
+import { formerOwnersOf, ownerOf } from '../../core/protocol/text-owner.ts';
 import { LinkedClusters, model, problemOf, spec } from './linked-clusters.suite.ts';
 
 async function alone(...ids: readonly number[]): Promise<LinkedClusters> {
@@ -23,6 +24,29 @@ test('callers that found at once, with lists in different order, get one fleet',
     expect(answer).toMatchObject({ list: { fleetId, homeId: 2, keyClusterId: 2, clusters: [active, active, active] } });
   for (const name of 'abc') expect(clusters.state(name, 2).fleet.list).toMatchObject({ fleetId, era: 3 });
   expect((await clusters.create('a', 'service-task')).intent).toBe('CREATED');
+});
+
+test('within half a second of the founding, no cluster is asked about an id that it does not hold', async () => {
+  const clusters = await alone(0, 1);
+  const texts = Array.from({ length: 40 }, (_, index) => `order-${index}`);
+  await clusters.deploy('a', model('service-task.bpmn'));
+  const older: { readonly businessId: string; readonly partitionId: number; readonly key: number }[] = [];
+  // Only the partition of a business id takes it.
+  for (const businessId of texts.slice(0, 8))
+    for (const partitionId of [1, 2]) {
+      const draft = { bpmnProcessId: 'service-task', businessId };
+      const { intent, value } = await clusters.submit('a', partitionId, 'PROCESS_INSTANCE_CREATION', 'CREATE', draft);
+      if (intent === 'CREATED') older.push({ businessId, partitionId, key: value.processInstanceKey });
+    }
+  await clusters.ok(found(clusters, 'a', 'ab'));
+  await clusters.scheduler.runFor(500);
+  // The list of the other cluster is what a proxy has when the home is lost.
+  const asked = (): string[] => texts.filter((text) => formerOwnersOf(clusters.list('b'), text).length > 0);
+  const moved = older.filter(({ businessId }) => ownerOf(clusters.list('b'), businessId) === 1);
+  expect(new Set(moved.map(({ partitionId }) => partitionId)).size).toBe(2);
+  expect(asked()).toEqual(moved.map(({ businessId }) => businessId));
+  for (const { partitionId, key } of moved) await clusters.submit('a', partitionId, 'PROCESS_INSTANCE', 'CANCEL', {}, key);
+  await clusters.until(() => asked().length === 0);
 });
 
 test('founding again changes nothing, also while a cluster is down or a removed one is named', async () => {

@@ -5,7 +5,7 @@ import { between, extended, file, message, path, referring, tag } from '../model
 import { type Claim, verdictOf } from '../protocol/claim.ts';
 import type { FleetList } from '../protocol/fleet-list.ts';
 import type { AnyRecord } from '../protocol/record.ts';
-import { formerOwnersOf, ownerOf, settled } from '../protocol/text-owner.ts';
+import { formerOwnersOf, HELD_HASHES_MAX, hashOf, ownerOf, settled } from '../protocol/text-owner.ts';
 import { MessagesLeft } from './messages-left.ts';
 import { EngineFleet } from './testing/engine-fleet.suite.ts';
 
@@ -99,9 +99,13 @@ function endInstances(fleet: EngineFleet): void {
   for (const [number, key] of locks(fleet)) fleet.submit(number >> 6, 'PROCESS_INSTANCE', 'CANCEL', {}, number % 64, key);
 }
 
-function settledEra(fleet: EngineFleet, clusterId: number): number {
-  const engines = [...fleet.engines].filter(([number]) => number >> 6 === clusterId);
-  return Math.min(...engines.map(([, engine]) => new MessagesLeft(engine).report(fleet.nowMs).settledEra));
+/** The list after the home has heard what a cluster holds of others. */
+function narrowed(fleet: EngineFleet, clusterId: number): FleetList {
+  const reports = [...fleet.engines].flatMap(([number, engine]) =>
+    number >> 6 === clusterId ? new MessagesLeft(engine).report(fleet.nowMs) : [],
+  );
+  const hashes = reports.flatMap(({ heldHashes }) => heldHashes);
+  return settled(fleet.list, clusterId, Math.min(...reports.map(({ searchedEra }) => searchedEra)), hashes);
 }
 
 test.each([{ businessId: '@0:x' }, { requestId: '@0:x' }])('%o is found at its former owner, until that has none', (ids) => {
@@ -112,11 +116,10 @@ test.each([{ businessId: '@0:x' }, { requestId: '@0:x' }])('%o is found at its f
   expect(finish(call(before, '@0:y', creating(fleet, { businessId: '@0:y' })))).toBe('oldEra');
   expect(finish(call(fleet.list, '@0:x', creating(fleet, ids)))).toBe('businessId' in ids ? 'ALREADY_EXISTS' : 'CREATED');
   expect(fleet.events('PROCESS_INSTANCE_CREATION', 'CREATED')).toHaveLength(1);
-  expect(settledEra(fleet, 0)).toBe(0);
+  expect(['@0:x', '@0:y'].map((text) => formerOwnersOf(narrowed(fleet, 0), text))).toEqual([[0], []]);
   fleet.submit(0, 'SIGNAL', 'BROADCAST', { signalName: 'alarm' });
   fleet.pass(620);
-  expect(settledEra(fleet, 0)).toBe(fleet.list.era);
-  expect(formerOwnersOf(settled(fleet.list, 0, fleet.list.era), '@0:x')).toEqual([]);
+  expect(formerOwnersOf(narrowed(fleet, 0), '@0:x')).toEqual([]);
 });
 
 test('a business id from before the fleet counts, and its cluster settles although it holds texts of its own', () => {
@@ -128,11 +131,25 @@ test('a business id from before the fleet counts, and its cluster settles althou
   const left = new MessagesLeft(fleet.engine(0));
   for (const created of keys) {
     if (created?.valueType !== 'PROCESS_INSTANCE_CREATION' || ownerOf(fleet.list, created.value.businessId) === 0) continue;
-    expect(left.report(fleet.nowMs).settledEra).toBe(0);
+    expect(left.report(fleet.nowMs).heldHashes).toContain(hashOf(created.value.businessId));
     fleet.submit(0, 'PROCESS_INSTANCE', 'CANCEL', {}, 1, created.value.processInstanceKey);
   }
   expect(fleet.engine(0).state.creations.table.size).toBeGreaterThan(0);
-  expect(left.report(fleet.nowMs).settledEra).toBe(fleet.list.era);
+  expect(left.report(fleet.nowMs)).toMatchObject({ searchedEra: fleet.list.era, heldHashes: [] });
+});
+
+test('a partition names no texts while it holds too many of others, and all that are left when enough have ended', () => {
+  const fleet = new EngineFleet([1, 1], ['signal-catch']);
+  const texts = Array.from({ length: HELD_HASHES_MAX + 2 }, (_, index) => `@1:${index}`);
+  const keys = texts.map((businessId) => creating(fleet, { businessId })(0, { era: 0, claim: 'NONE' }));
+  fleet.change({ 0: 'active', 1: 'active' });
+  const left = new MessagesLeft(fleet.engine(0));
+  const lastOfReports = () => Array.from({ length: 45 }, () => left.report(fleet.nowMs)).at(-1);
+  expect(lastOfReports()?.searchedEra).toBe(0);
+  for (const created of keys.slice(0, 10))
+    if (created?.valueType === 'PROCESS_INSTANCE_CREATION')
+      fleet.submit(0, 'PROCESS_INSTANCE', 'CANCEL', {}, 1, created.value.processInstanceKey);
+  expect(new Set(lastOfReports()?.heldHashes)).toEqual(new Set(texts.slice(10).map(hashOf)));
 });
 
 test('a former owner that lacks the new list cannot say that it does not hold a text', () => {
@@ -235,7 +252,7 @@ test('with changing owners, stale proxies and a bad network, one instance runs f
         const isOnlyOwner = fleet.list.clusters.every((entry) => entry.id === cluster || entry.state !== 'active');
         if (kind === 'change') fleet.change({ [cluster]: pick > 1 && !isOnlyOwner ? 'draining' : 'active' }, [pick]);
         if (kind === 'tell') fleet.tell(cluster);
-        if (kind === 'settle') fleet.list = settled(fleet.list, cluster, settledEra(fleet, cluster));
+        if (kind === 'settle') fleet.list = narrowed(fleet, cluster);
         if (fleet.list !== lists.at(-1)) lists.push(fleet.list);
         if (kind === 'publish') calls.push({ steps: call(list, 'k', ordering(fleet, 'k', id)), id });
         if (kind === 'create') calls.push({ steps: call(list, 'b', creating(fleet, { businessId: 'b' })), id: undefined });

@@ -1,12 +1,12 @@
 /** Tests who owns a text, and who is asked before. */
 import { expect, test } from 'vitest';
 import { verdict, verdictOf } from './claim.ts';
-import { formerOwnersOf, ownerOf, settled, type TextHolders, withEra } from './text-owner.ts';
+import { formerOwnersOf, hashOf, ownerOf, settled, type TextHolders, withEra } from './text-owner.ts';
 
 const TEXTS = Array.from({ length: 4_000 }, (_, index) => `order-${index}`);
 
 function changed(before: TextHolders | undefined, ...states: readonly string[]): TextHolders {
-  const clusters = states.map((state, id) => ({ id, state, isForeign: false, formerSets: before?.clusters[id]?.formerSets ?? [] }));
+  const clusters = states.map((state, id) => ({ formerSets: [], heldHashes: [], ...before?.clusters[id], id, state, isForeign: false }));
   return withEra(before, { era: before?.era ?? 1, clusters });
 }
 
@@ -48,6 +48,16 @@ test('founders are asked about every text but one that names its cluster, and a 
   const drained = changed(founded, 'active', 'draining');
   expect([ownerOf(drained, '@1:x'), formerOwnersOf(drained, '@1:x')]).toEqual([0, [1]]);
   expect(formerOwnersOf(changed(drained, 'active', 'lost'), '@1:x')).toEqual([]);
+});
+
+test('a cluster that has named what it holds is asked only about that, also in later eras', () => {
+  const founded = changed(undefined, 'active', 'active');
+  const held = TEXTS.filter((text) => ownerOf(founded, text) === 1).slice(0, 20);
+  const named = settled(allSettled(founded), 0, founded.era, held.map(hashOf));
+  expect(TEXTS.filter((text) => formerOwnersOf(named, text).length > 0)).toEqual(held);
+  const grown = changed(named, 'active', 'active', 'active');
+  expect(held.every((text) => formerOwnersOf(grown, text).includes(0))).toBe(true);
+  expect(changed(named, 'lost', 'active').clusters[0]?.heldHashes).toEqual([]);
 });
 
 test('after many changes, a cluster is still asked about what it owned first', () => {

@@ -14,6 +14,8 @@ export interface TextHolder {
    * one of them. {@link BEFORE_THE_FLEET} stands for the time when it was alone.
    */
   readonly formerSets: readonly number[];
+  /** It may also hold the texts with these results of {@link hashOf}. They replace the former sets once it has looked at all its texts. */
+  readonly heldHashes: readonly number[];
 }
 
 /** What the owner of a text depends on, of the list. The era rises with each change of the set of owners. */
@@ -25,6 +27,8 @@ export interface TextHolders {
 const BEFORE_THE_FLEET = 0;
 /** With more former sets than this, a cluster is asked about every text. */
 const FORMER_SETS_MAX = 8;
+/** A cluster that holds more texts of others keeps its former sets, because each copy of the list carries the hashes. */
+export const HELD_HASHES_MAX = 2_000;
 const NAMED_CLUSTER = /^@(\d|1[0-5]):/;
 
 /** The id of the cluster that owns a text; -1 if no cluster is active. A text such as `@3:a7f2` belongs to cluster 3 while that is active. */
@@ -56,7 +60,7 @@ export function withEra<L extends TextHolders>(before: TextHolders | undefined, 
   const clusters = after.clusters.map((cluster) => {
     const { id, state, isForeign } = cluster;
     const known = before?.clusters.find((one) => one.id === id);
-    if (isForeign || state === 'lost') return { ...cluster, formerSets: [] };
+    if (isForeign || state === 'lost') return { ...cluster, formerSets: [], heldHashes: [] };
     if (known === undefined || known.state === 'lost') return { ...cluster, formerSets: [BEFORE_THE_FLEET] };
     if (!isNewEra || !has(ownersBefore, id)) return cluster;
     const formerSets = [...new Set([...cluster.formerSets, ownersBefore])];
@@ -65,14 +69,16 @@ export function withEra<L extends TextHolders>(before: TextHolders | undefined, 
   return { ...after, era: isNewEra ? Math.max(after.era, before.era + 1) : after.era, clusters };
 }
 
-/** Returns the list after all partitions of a cluster have found that they hold no texts of others in `era`. */
-export function settled<L extends TextHolders>(list: L, clusterId: number, era: number): L {
+/** Returns the list after all partitions of a cluster have found that, in `era`, they hold no texts of others but those with these hashes. */
+export function settled<L extends TextHolders>(list: L, clusterId: number, era: number, heldHashes: readonly number[] = []): L {
   if (era !== list.era) return list;
-  return { ...list, clusters: list.clusters.map((cluster) => (cluster.id === clusterId ? { ...cluster, formerSets: [] } : cluster)) };
+  const clusters = list.clusters.map((cluster) => (cluster.id === clusterId ? { ...cluster, formerSets: [], heldHashes } : cluster));
+  return { ...list, clusters };
 }
 
-function mayHold({ id, state, formerSets }: TextHolder, text: string): boolean {
-  if (formerSets.length === 0 || (state !== 'active' && state !== 'draining')) return false;
+function mayHold({ id, state, formerSets, heldHashes }: TextHolder, text: string): boolean {
+  if (state !== 'active' && state !== 'draining') return false;
+  if (heldHashes.length > 0 && heldHashes.includes(hashOf(text))) return true;
   return formerSets.some((set) => (set === BEFORE_THE_FLEET ? !NAMED_CLUSTER.test(text) : ownerIn(set, text) === id));
 }
 
@@ -99,9 +105,9 @@ function ownerIn(set: number, text: string): number {
   return owner;
 }
 
-/** FNV-1a over code points. Half of a surrogate pair counts as what encoders put in its place. */
-function hashOf(text: string): number {
-  let hash = 0x811c9dc5;
+/** FNV-1a over code points, as a signed 32-bit number. Half of a surrogate pair counts as what encoders put in its place. */
+export function hashOf(text: string): number {
+  let hash = 0x811c9dc5 | 0;
   for (let index = 0; index < text.length; index++) {
     const point = text.codePointAt(index) ?? 0;
     if (point > 0xffff) index++;

@@ -12,11 +12,12 @@ const STATES = {
 export function listMessage({ clusters, ...numbers }: FleetList): ClusterList {
   return {
     ...numbers,
-    clusters: clusters.map(({ timeline, addresses, state, isForeign, routedCount, formerSets, ...rest }) => ({
+    clusters: clusters.map(({ timeline, addresses, state, isForeign, routedCount, formerSets, heldHashes, ...rest }) => ({
       ...rest,
       timeline: BigInt(timeline),
       addresses: [...addresses],
       formerSets: [...formerSets],
+      heldHashes: [...heldHashes],
       state: STATES[state],
       foreign: isForeign,
       routedPartitionCount: routedCount,

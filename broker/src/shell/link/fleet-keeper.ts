@@ -117,12 +117,13 @@ export class FleetKeeper {
     this.#watches.delete(id);
   }
 
-  #pause({ state }: FleetEntry, watch: Watch): Promise<void> {
+  #pause({ state, formerSets }: FleetEntry, watch: Watch): Promise<void> {
     const { report } = watch.seen ?? {};
     const fleet = this.#fleet;
     const isFollowing =
       report !== undefined &&
       (state === 'joining' ||
+        formerSets.length > 0 ||
         report.listVersion !== fleet?.list.version ||
         Number(report.revision) !== fleet.revision ||
         report.uninformedClusters.length > 0);

@@ -7,7 +7,7 @@ import { changeCommand, type Fleet, type Inspection } from './member-cluster.ts'
 export function nextChange({ list, revision }: Fleet, seen: ReadonlyMap<number, Inspection>): AnyCommand | undefined {
   const answering = list.clusters.flatMap((entry) => {
     const inspection = entry.state === 'lost' ? undefined : seen.get(entry.id);
-    return inspection?.fleet?.list.fleetId === list.fleetId ? { entry, report: inspection.report } : [];
+    return inspection?.fleet?.list.fleetId === list.fleetId ? { ...inspection, entry } : [];
   });
   for (const { entry, report } of answering) {
     const { identity, partitionCount, routedPartitionCount: routedCount } = report;
@@ -25,6 +25,11 @@ export function nextChange({ list, revision }: Fleet, seen: ReadonlyMap<number, 
   const isLeaving = list.clusters.some(({ id, state }) => id === list.homeId && state === 'draining');
   const successor = isLeaving ? complete.find(({ state }) => state === 'active') : undefined;
   if (successor !== undefined) return changeCommand('HAND_OVER', list, { id: successor.id }, revision);
-  const settled = whole.find(({ entry, report }) => entry.formerSets.length > 0 && report.settledEra === list.era);
-  return settled && changeCommand('SETTLE', list, { id: settled.entry.id });
+  const settled = whole.find(({ entry, searchedEra, heldHashes }) => searchedEra === list.era && isNarrower(heldHashes, entry));
+  return settled && changeCommand('SETTLE', list, { id: settled.entry.id, heldHashes: settled.heldHashes });
+}
+
+/** Hashes are replaced only when half of them are gone, because each change of the list is written in all partitions. */
+function isNarrower(found: readonly number[], { formerSets, heldHashes }: FleetEntry): boolean {
+  return formerSets.length > 0 || (heldHashes.length > 0 && found.length <= heldHashes.length / 2);
 }

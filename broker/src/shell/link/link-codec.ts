@@ -52,12 +52,13 @@ export function decodeFleet(bytes: Uint8Array): Fleet {
   return fleet.codec.read(new ByteReader(bytes));
 }
 
-export function inspectionMessage({ addresses, owedClusters, keys, definitions, ...rest }: Inspection): InspectMemberResponse {
+export function inspectionMessage({ addresses, owedClusters, heldHashes, keys, definitions, ...rest }: Inspection): InspectMemberResponse {
   return {
     ...rest,
     fleet: encodeFleet(rest.fleet),
     addresses: [...addresses],
     owedClusters: [...owedClusters],
+    heldHashes: [...heldHashes],
     keys: keys.map(BigInt),
     definitions: definitions.map((definition) => ({ ...definition, key: BigInt(definition.key) })),
   };

@@ -12,7 +12,8 @@ import type { Refusal } from '../service/refusal.ts';
 export type Fleet = Value<'FLEET'>;
 
 /** See `InspectMemberResponse` in `link.proto`. */
-export interface Inspection extends Pick<PartitionReport, 'fleet' | 'keys' | 'definitions' | 'digest' | 'startEvents'> {
+export interface Inspection
+  extends Pick<PartitionReport, 'fleet' | 'keys' | 'definitions' | 'digest' | 'startEvents' | 'searchedEra' | 'heldHashes'> {
   readonly report: ClusterReport;
   readonly origin: string;
   readonly addresses: readonly string[];

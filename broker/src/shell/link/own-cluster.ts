@@ -4,6 +4,7 @@ import type { ReportDetails } from '../../core/engine/fleet/report.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../core/protocol/record.ts';
 import { status } from '../../core/protocol/status.ts';
+import { HELD_HASHES_MAX } from '../../core/protocol/text-owner.ts';
 import type { Member } from '../cluster/member.ts';
 import type { Timers } from '../platform/timers.ts';
 import { type Refusal, recordOrRefusal, refuse } from '../service/refusal.ts';
@@ -56,9 +57,11 @@ export class OwnCluster implements MemberCluster {
     if (first === undefined && (isDetailed || fleet === undefined))
       return refuse(status.UNAVAILABLE, 'partition 1 has no leader that answers');
     const { keys, definitions, digest, startEvents } = first ?? NO_DETAILS;
+    const held = heldOf(reports, ids.length);
     const others = this.#member.otherBrokers().map(({ gatewayAddress }) => gatewayAddress);
     return {
-      report: this.#reportOf(ids, reports, fleet, first),
+      report: { ...this.#reportOf(ids, reports, fleet, first), settledEra: held.heldHashes.length === 0 ? held.searchedEra : 0 },
+      ...held,
       fleet,
       origin: clusterIdentity ?? replicas.folder?.id ?? '',
       addresses: others.length === 0 ? [] : [addresses.gateway, ...others].filter((address) => address !== ''),
@@ -125,7 +128,7 @@ export class OwnCluster implements MemberCluster {
     reports: readonly LeaderReport[],
     fleet: Fleet | undefined,
     first: LeaderReport | undefined,
-  ): ClusterReport {
+  ): Omit<ClusterReport, 'settledEra'> {
     const sum = (read: (report: LeaderReport) => number): number => reports.reduce((total, report) => total + read(report), 0);
     const lowest = (read: (report: LeaderReport) => number | undefined): number => Math.min(...reports.map((report) => read(report) ?? 0));
     const silentPartitions = ids.filter((id) => !reports.some(({ partitionId }) => partitionId === id));
@@ -150,8 +153,16 @@ export class OwnCluster implements MemberCluster {
         batchOperations: BigInt(sum(({ batchOperations }) => batchOperations)),
       },
       problems: [...(first?.problems ?? [])],
-      settledEra: silentPartitions.length > 0 ? 0 : lowest(({ settledEra }) => settledEra),
       uninformedClusters: [...new Set(reports.flatMap(({ behind }) => behind))],
     };
   }
+}
+
+/** The hashes count only if all partitions have finished the search of one era. */
+function heldOf(reports: readonly LeaderReport[], partitionCount: number): Pick<Inspection, 'searchedEra' | 'heldHashes'> {
+  const searchedEra = reports[0]?.searchedEra ?? 0;
+  const isWhole = reports.length === partitionCount && reports.every((report) => report.searchedEra === searchedEra);
+  const hashes = new Set(reports.flatMap(({ heldHashes }) => heldHashes));
+  if (!isWhole || hashes.size > HELD_HASHES_MAX) return { searchedEra: 0, heldHashes: [] };
+  return { searchedEra, heldHashes: [...hashes].sort((left, right) => left - right) };
 }

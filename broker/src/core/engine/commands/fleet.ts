@@ -28,7 +28,7 @@ export const fleetCommands: Processors<'FLEET'> = {
   LOSE: asHome(changing(lost)),
   UPDATE: asHome(changing(updated)),
   PROMOTE: asHome(atSameList(changing(promoted))),
-  SETTLE: asHome(atSameList((p, { list }, { cluster }) => decide(p, list, settled(list, cluster.id, list.era)))),
+  SETTLE: asHome(atSameList((p, { list }, { cluster }) => decide(p, list, settled(list, cluster.id, list.era, cluster.heldHashes)))),
   REMOVE: asHome(atSameList(remove)),
   HAND_OVER: asHome(atSameList(handOver)),
   RELEASE(p, { value }) {
@@ -145,7 +145,11 @@ function add(p: Processing, { list }: Fleet, { cluster }: Fleet): Rejection | un
   const entry = entryOf(list, id);
   if (entry === undefined) {
     const state = isForeign ? 'active' : 'joining';
-    return decide(p, list, withEntry(list, { ...cluster, identity: '', state, joinedAt: list.version + 1, formerSets: [] }));
+    return decide(
+      p,
+      list,
+      withEntry(list, { ...cluster, identity: '', state, joinedAt: list.version + 1, formerSets: [], heldHashes: [] }),
+    );
   }
   const isSame = entry.identity === '' ? entry.addresses.some((one) => addresses.includes(one)) : entry.identity === cluster.identity;
   if (isSame && entry.isForeign === isForeign) return decide(p, list, withEntry(list, { ...entry, addresses, site }));

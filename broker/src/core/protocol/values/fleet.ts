@@ -21,6 +21,7 @@ export const clusterEntry = shape({
   routedCount: int(),
   joinedAt: int(),
   formerSets: list(int()),
+  heldHashes: list(int()),
 });
 
 /** See `ClusterList` in `fleet.proto`. */

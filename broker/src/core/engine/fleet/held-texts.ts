@@ -1,0 +1,77 @@
+/**
+ * Finds the texts that a partition holds although another cluster owns them. Within an era it gets no further ones, so
+ * each row needs one look, and what was found only shrinks. It only reads the state.
+ */
+import { HELD_HASHES_MAX, hashOf, ownerOf, type TextHolders, textOfMessage } from '../../protocol/text-owner.ts';
+import { PIECES } from '../state/paged-map.ts';
+import type { RequestRow } from '../state/requests.ts';
+import type { State } from '../state/state.ts';
+import type { Table } from '../state/table.ts';
+
+/** Most new rows that one step looks at, and most found ones that it sees again and that are still there. */
+const SEEN_ROWS_MAX = 20_000;
+const KEPT_ROWS_MAX = 50;
+
+/** Returns the text of one row; empty if it has none, or is gone. */
+type HeldText = () => string;
+
+/** The search of one era. */
+export class HeldTextSearch {
+  readonly era: number;
+  readonly #isOfOthers: (text: string) => boolean;
+  /** Undefined when all were seen. */
+  #rows: Iterator<HeldText> | undefined;
+  /** Each row with the hash of its text, in the order in which they were last seen. */
+  readonly #found = new Map<HeldText, number>();
+
+  constructor(state: State, list: TextHolders, clusterId: number) {
+    this.era = list.era;
+    this.#isOfOthers = (text) => text !== '' && ownerOf(list, text) !== clusterId;
+    this.#rows = heldTexts(state);
+  }
+
+  /** Does one step. Returns the hashes, or undefined while rows are left or there are too many. */
+  advance(): readonly number[] | undefined {
+    let kept = 0;
+    for (const row of [...this.#found.keys()]) {
+      this.#found.delete(row);
+      if (this.#look(row) && ++kept === KEPT_ROWS_MAX) break;
+    }
+    for (let seen = 0; seen < SEEN_ROWS_MAX && this.#rows !== undefined && this.#found.size <= HELD_HASHES_MAX; seen++) {
+      const next = this.#rows.next();
+      if (next.done === true) this.#rows = undefined;
+      else this.#look(next.value);
+    }
+    return this.#rows === undefined ? [...this.#found.values()] : undefined;
+  }
+
+  #look(row: HeldText): boolean {
+    const text = row();
+    const isFound = this.#isOfOthers(text);
+    if (isFound) this.#found.set(row, hashOf(text));
+    return isFound;
+  }
+}
+
+function* heldTexts({ creations, messageStarts, messages, requests }: State): Generator<HeldText> {
+  yield* textsOf(creations.table, ({ value, isCalled }) => (isCalled === true ? '' : value.businessId));
+  yield* textsOf(messageStarts.locks, ({ correlationKey }) => correlationKey);
+  yield* textsOf(messages.table, ({ value }) => (value.messageId === '' ? '' : textOfMessage(value)));
+  for (const table of [requests.creates, requests.table]) for (const [name] of table.entries()) yield () => textOfRequest(table.get(name));
+}
+
+function* textsOf<R extends object>(table: Table<number, R>, textOf: (row: R) => string): Generator<HeldText> {
+  for (let piece = 0; piece < PIECES; piece++)
+    for (const key of table.countersOf(piece))
+      yield () => {
+        const row = table.get(key);
+        return row === undefined ? '' : textOf(row);
+      };
+}
+
+function textOfRequest(row: RequestRow | undefined): string {
+  const value = row?.value;
+  if (value === undefined || value.requestId === '') return '';
+  if ('correlationKey' in value) return textOfMessage(value);
+  return ('businessId' in value && value.businessId) || value.requestId;
+}
