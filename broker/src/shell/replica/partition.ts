@@ -45,6 +45,11 @@ export interface Partition {
    */
   refreshStatus(): Promise<void>;
   /**
+   * The status of the leader, which is asked unless this broker leads. Rejects with `SilentLeader`. Absent where
+   * there are no other members.
+   */
+  leaderStatus?(): Promise<PartitionStatus>;
+  /**
    * Calculates a digest of the whole state, equal on every replica and after every restart. For
    * tests and operators: it reads every row.
    */

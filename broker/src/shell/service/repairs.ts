@@ -15,6 +15,7 @@ import type { BatchItem } from './batch-operations/items.ts';
 import { type BatchHead, itemRecords, type WrittenBatch } from './batch-operations/start-batch.ts';
 import { type DeleteHistoryRequest, deleteHistory } from './commands/delete-history.ts';
 import type { GatewayContext } from './gateway-context.ts';
+import { latestPosition } from './latest-position.ts';
 import { type FollowCall, follow } from './records/follow.ts';
 import { type InstanceRecords, recordsOfInstance } from './records/instance-records.ts';
 import type { Refusal } from './refusal.ts';
@@ -50,9 +51,7 @@ export function clusterRepairs(context: () => GatewayContext): Repairs {
   return {
     async processedPosition(key) {
       const partition = context().router.ofKey(key);
-      if (isProblem(partition)) return partition;
-      await partition.refreshStatus();
-      return { partitionId: partition.number, position: BigInt(partition.status().processedPosition) };
+      return isProblem(partition) ? partition : await latestPosition(partition);
     },
     async startBatch(head, plan, items, requester) {
       const actor = actorName(requester);

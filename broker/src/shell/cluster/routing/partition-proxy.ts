@@ -74,6 +74,13 @@ export class PartitionProxy implements Partition {
 
   refreshStatus: Partition['refreshStatus'] = () => this.#local?.refreshStatus() ?? this.#records.refreshStatus();
 
+  leaderStatus: NonNullable<Partition['leaderStatus']> = async () => {
+    const own = this.#local?.status();
+    if (own?.role === 'leader') return own;
+    await this.#records.refreshStatus();
+    return this.#records.status;
+  };
+
   /** The state of the replica of this member, or of the leader when it has none. */
   stateHash: Partition['stateHash'] = () => this.#local?.stateHash() ?? this.#records.stateHash();
 

@@ -9,8 +9,9 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { CollectionName } from '../../read-model/collections.ts';
-import type { ReadModel, VisiblePart } from '../../read-model/questions.ts';
+import type { PositionToken, ReadModel, VisiblePart } from '../../read-model/questions.ts';
 import type { Partition } from '../../replica/partition.ts';
+import { latestPosition } from '../latest-position.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { notAllowedTenant } from '../request-fields.ts';
 
@@ -91,16 +92,21 @@ export async function refusalOfTarget(
   const target = targetOf(command);
   if (target === undefined)
     return refuse(status.PERMISSION_DENIED, 'this is not about one process, and the rules of --access allow only some');
-  const after = [{ partitionId: partition.number, position: BigInt(partition.status().processedPosition) }];
   const key = String(
     wireKey(command.valueType === 'PROCESS_INSTANCE_CREATION' ? deploymentNumber(partition) : partition.number, target.key),
   );
-  for (const collection of target.collections) {
-    const found = await readModel.get(collection, key, { visible: parts, after, timeoutMs: WAIT_MS });
-    if (isProblem(found)) return refuse(status.UNAVAILABLE, found.problem);
-    if (found.item !== undefined) return undefined;
-  }
-  return refuse(status.PERMISSION_DENIED, `the rules of --access do not allow this for key ${key}, or it does not exist`);
+  const refusalAfter = async (after: PositionToken): Promise<Refusal | undefined> => {
+    for (const collection of target.collections) {
+      const found = await readModel.get(collection, key, { visible: parts, after: [after], timeoutMs: WAIT_MS });
+      if (isProblem(found)) return refuse(status.UNAVAILABLE, found.problem);
+      if (found.item !== undefined) return undefined;
+    }
+    return refuse(status.PERMISSION_DENIED, `the rules of --access do not allow this for key ${key}, or it does not exist`);
+  };
+  const refusal = await refusalAfter({ partitionId: partition.number, position: BigInt(partition.status().processedPosition) });
+  // A worker may hold a job that this follower does not know yet. Only then is the leader asked.
+  if (refusal?.code !== status.PERMISSION_DENIED) return refusal;
+  return await latestPosition(partition).then(refusalAfter, (error: Error) => refuse(status.UNAVAILABLE, error.message));
 }
 
 /** Keys of definitions come from the first partition of the cluster. */

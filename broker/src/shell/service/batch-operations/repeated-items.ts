@@ -2,6 +2,7 @@
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { BatchOperationType } from '../../../core/protocol/values/batch-operation.ts';
+import { latestPosition } from '../latest-position.ts';
 import type { Refusal } from '../refusal.ts';
 import type { ItemCall } from './item-commands.ts';
 
@@ -21,8 +22,7 @@ export async function errorOfRepeat(
   if (readModel === undefined || (type !== 'CANCEL_PROCESS_INSTANCE' && type !== 'MIGRATE_PROCESS_INSTANCE')) return unknown;
   const partition = gateway.router.ofKey(itemKey);
   if (isProblem(partition)) return undefined;
-  await partition.refreshStatus();
-  const after = [{ partitionId: partition.number, position: BigInt(partition.status().processedPosition) }];
+  const after = [await latestPosition(partition)];
   const found = await readModel.get('processInstances', String(itemKey), { after, partitions: [partition.number] });
   if (isProblem(found) || found.item === undefined || found.item.isEndUnknown) return unknown;
   const { state, processDefinitionKey } = found.item;
