@@ -1,6 +1,6 @@
 /**
  * Runs the sources directly: with the export condition `source`, the packages of this repository
- * resolve to TypeScript files. `npm test` runs the project `short`, and `npm run test:long` the other one.
+ * resolve to TypeScript files. `npm test` runs the projects `short` and `units`, and `npm run test:long` runs `long`.
  */
 import { defineConfig } from 'vitest/config';
 
@@ -18,6 +18,16 @@ const long = [
   'workers/src/testing/fault-gateway/faults.test.ts',
 ];
 
+/**
+ * Short tests that share a process, because loading the engine takes longer than most of them. A file that calls `vi.mock`
+ * needs a process of its own.
+ */
+const units = [
+  '{bpmn,broker/src/core}/**/*.test.ts',
+  'broker/src/shell/{archive,cluster,fleet,link,peers,proxy,read-model,replica,restore,service,store,wire}/**/*.test.ts',
+  'test/scenarios/*.test.ts',
+];
+
 export default defineConfig({
   resolve: { conditions: ['source'] },
   ssr: { resolve: { conditions: ['source', 'node', 'default'] } },
@@ -29,7 +39,8 @@ export default defineConfig({
     // One more than two cores, because tests also wait for timers and disks.
     maxWorkers: 3,
     projects: [
-      { extends: true, test: { name: 'short', include: [`${FOLDERS}/**/*.test.ts`], exclude: [...generated, ...long] } },
+      { extends: true, test: { name: 'short', include: [`${FOLDERS}/**/*.test.ts`], exclude: [...generated, ...long, ...units] } },
+      { extends: true, test: { name: 'units', include: units, exclude: [...generated, ...long], isolate: false } },
       { extends: true, test: { name: 'long', include: long, exclude: generated } },
     ],
   },

@@ -23,21 +23,30 @@ const gates = {
   'contract style': tool('@bufbuild/buf/bin/buf', 'lint', 'proto'),
   'contract unbroken': ['node', 'scripts/check-contract.mjs'],
   'public API': ['node', 'scripts/check-api.mjs'],
-  'public API of clients': ['node', 'scripts/clients.mjs', 'api'],
   'API reference': tool('typedoc/bin/typedoc', '--logLevel', 'Warn'),
   'generated clients': ['node', 'scripts/clients.mjs', 'generate', '--check'],
+};
+
+/** Checks that share no files with the others and take as long as all of them, so they run beside them. */
+const sideGates = {
+  'public API of clients': ['node', 'scripts/clients.mjs', 'api'],
 };
 
 await setUp({ compile: false });
 const wanted = process.argv.slice(2);
 const failed = [];
-for (const [name, command] of Object.entries(gates)) {
-  if (wanted.length > 0 && !wanted.some((part) => name.includes(part))) continue;
-  const { code, output, durationMs } = await run(command, { env: { NO_COLOR: '1' } });
-  console.log(`${code === 0 ? 'ok    ' : 'FAILED'} ${name.padEnd(22)} ${inWords(durationMs)}`);
-  if (code === 0) continue;
-  failed.push(name);
-  console.log(output.replaceAll(`${root}/`, '').trimEnd().replace(/^/gm, '       '));
-}
+await Promise.all([gates, sideGates].map(runInTurn));
 console.log(failed.length === 0 ? 'check: all good' : `check: ${failed.length} failed (${failed.join(', ')})`);
 process.exitCode = failed.length === 0 ? 0 : 1;
+
+/** @param {Record<string, string[]>} commands */
+async function runInTurn(commands) {
+  for (const [name, command] of Object.entries(commands)) {
+    if (wanted.length > 0 && !wanted.some((part) => name.includes(part))) continue;
+    const { code, output, durationMs } = await run(command, { env: { NO_COLOR: '1' } });
+    console.log(`${code === 0 ? 'ok    ' : 'FAILED'} ${name.padEnd(22)} ${inWords(durationMs)}`);
+    if (code === 0) continue;
+    failed.push(name);
+    console.log(output.replaceAll(`${root}/`, '').trimEnd().replace(/^/gm, '       '));
+  }
+}

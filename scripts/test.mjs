@@ -13,7 +13,7 @@ await setUp();
 rmSync(countsPath, { force: true });
 const reporters = ['--reporter=default', '--reporter=./scripts/count-tests.mjs'];
 const given = process.argv.slice(2);
-const chosen = given.length === 0 ? ['--project=short'] : given;
+const chosen = given.length === 0 ? ['--project=short', '--project=units'] : given;
 const { code } = await run(['node', 'node_modules/vitest/vitest.mjs', 'run', ...reporters, ...chosen], { show: true });
 const counts = readCounts();
 const isGood = code === 0 && counts.failed === 0 && counts.passed > 0;
