@@ -7,7 +7,7 @@ const MOVES: ReadonlySet<string> = new Set(['ELEMENT_ACTIVATING', 'ELEMENT_COMPL
 interface Instance {
   readonly process: string;
   readonly caller: number;
-  /** Variables of the messages that it has taken, and that have not started their handler yet. */
+  /** Variables of the messages and signals that have reached it, and that have not started their handler yet. */
   readonly taken: string[];
 }
 
@@ -17,6 +17,12 @@ export class SuspensionChecker {
   readonly named = new Set<string>();
   readonly running = new Map<number, Instance>();
   readonly suspended = new Set<number>();
+  /** Variables of the messages that instances have taken, and neither handled nor returned. */
+  readonly owed = new Set<string>();
+  /** For the variables of each message, how often it was returned minus how often it was published again. */
+  readonly returns = new Map<string, number>();
+  /** Instances that wait for the signal `ping`. */
+  readonly #listening = new Set<number>();
   readonly #instanceOfJob = new Map<number, number>();
   /** Jobs whose worker was told that they are completed. */
   readonly #reported = new Set<number>();
@@ -29,9 +35,28 @@ export class SuspensionChecker {
     else if (record.valueType === 'TIMER' && intent === 'TRIGGERED') this.#mayMove(record.value.processInstanceKey, 'a timer fired');
     else if (record.valueType === 'JOB' && intent === 'CREATED') this.#instanceOfJob.set(key, record.value.processInstanceKey);
     else if (record.valueType === 'JOB_BATCH') for (const job of record.value.jobKeys) this.#activated(job, record.value.type);
-    else if (record.valueType === 'PROCESS_MESSAGE_SUBSCRIPTION' && intent === 'CORRELATED')
+    else this.#messageOrSignal(record);
+  }
+
+  #messageOrSignal(record: AnyRecord): void {
+    const { valueType, intent } = record;
+    if (valueType === 'PROCESS_MESSAGE_SUBSCRIPTION' && intent === 'CORRELATED') {
       this.running.get(record.value.processInstanceKey)?.taken.push(record.value.variables);
-    else if (record.valueType === 'PROCESS_EVENT' && intent === 'TRIGGERING' && record.value.startsElementId !== '') this.#handled(record);
+      this.owed.add(record.value.variables);
+    } else if (valueType === 'SIGNAL_SUBSCRIPTION' && record.value.signalName === 'ping') {
+      toggle(this.#listening, record.value.catchEventInstanceKey, intent === 'CREATED');
+    } else if (valueType === 'SIGNAL' && intent === 'BROADCASTED' && record.value.signalName === 'ping') {
+      for (const key of this.#listening) this.running.get(key)?.taken.push(record.value.variables);
+    } else if (valueType === 'HELD_COMMAND' && intent === 'RETURNED') {
+      if (!this.owed.delete(record.value.variables)) throw new Error(`message ${record.value.variables} was returned without being held`);
+      this.#countReturn(record.value.variables, 1);
+    } else if (valueType === 'MESSAGE' && intent === 'PUBLISHED' && record.value.onlyProcessId !== '') {
+      this.#countReturn(record.value.variables, -1);
+    } else if (valueType === 'PROCESS_EVENT' && intent === 'TRIGGERING' && record.value.startsElementId !== '') this.#handled(record);
+  }
+
+  #countReturn(variables: string, change: number): void {
+    this.returns.set(variables, (this.returns.get(variables) ?? 0) + change);
   }
 
   /** Give it the answers to callers, too. */
@@ -45,8 +70,6 @@ export class SuspensionChecker {
     } else if (intent === 'ELEMENT_ACTIVATING') {
       this.running.set(key, { process: value.bpmnProcessId, caller: value.parentProcessInstanceKey, taken: [] });
     } else if (intent === 'ELEMENT_COMPLETED' || intent === 'ELEMENT_TERMINATED') {
-      const [lost] = intent === 'ELEMENT_COMPLETED' ? (this.running.get(key)?.taken ?? []) : [];
-      if (lost !== undefined) throw new Error(`instance ${key} has completed without handling its message ${lost}`);
       this.running.delete(key);
       this.suspended.delete(key);
     }
@@ -55,6 +78,7 @@ export class SuspensionChecker {
   #handled({ value }: RecordOf<'PROCESS_EVENT'>): void {
     const oldest = this.running.get(value.processInstanceKey)?.taken.shift();
     if (oldest !== value.variables) throw new Error(`instance ${value.processInstanceKey} has handled ${value.variables} before ${oldest}`);
+    this.owed.delete(value.variables);
   }
 
   #activated(job: number, type: string): void {

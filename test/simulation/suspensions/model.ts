@@ -1,4 +1,4 @@
-/** An order calls a process with one job, and then waits for a signal. Meanwhile it handles messages and a timer. */
+/** An order calls a process with one job, and then waits for a signal. Meanwhile it handles messages, signals and a timer. */
 import {
   between,
   definitions,
@@ -15,6 +15,7 @@ import {
 export const MODEL = definitions(
   message('m', 'note', '=label'),
   tag('bpmn:signal', { id: 's', name: 'finish' }),
+  tag('bpmn:signal', { id: 'p', name: 'ping' }),
   tag('bpmn:process', { id: 'shipping', isExecutable: 'true' }, ...between('work', serviceTask('work'))),
   tag(
     'bpmn:process',
@@ -24,6 +25,7 @@ export const MODEL = definitions(
     tag('bpmn:boundaryEvent', { id: 'late', attachedToRef: 'call', cancelActivity: 'false' }, timer('timeDuration', 'PT0.3S')),
     tag('bpmn:intermediateCatchEvent', { id: 'finished' }, referring('signal', 's')),
     eventSubProcess('noted', referring('message', 'm'), { isInterrupting: 'false' }),
+    eventSubProcess('pinged', referring('signal', 'p'), { isInterrupting: 'false' }),
     tag('bpmn:endEvent', { id: 'reminded' }),
     path('late', 'reminded'),
     path('ordered', 'call', 'finished'),

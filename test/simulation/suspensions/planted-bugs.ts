@@ -1,8 +1,10 @@
 /** Faults of suspensions that the simulation must find. */
 import { heldCommandEvents } from '../../../broker/src/core/engine/events/suspension.ts';
 import type { State } from '../../../broker/src/core/engine/state/state.ts';
-import { Suspensions } from '../../../broker/src/core/engine/state/suspensions.ts';
-import type { AnyRecord } from '../../../broker/src/core/protocol/record.ts';
+import { instanceSuspensionId, Suspensions } from '../../../broker/src/core/engine/state/suspensions.ts';
+import { fullQueueCommands } from '../../../broker/src/core/engine/suspension/full-queues.ts';
+import { isQueueFull } from '../../../broker/src/core/engine/suspension/holding.ts';
+import type { AnyRecord, RecordOf } from '../../../broker/src/core/protocol/record.ts';
 import type { PlantedMember } from '../planted-member.ts';
 
 function replacing(owner: object, name: string, value: unknown): PlantedMember {
@@ -11,6 +13,18 @@ function replacing(owner: object, name: string, value: unknown): PlantedMember {
 
 function newestHeldOf(this: Suspensions, processInstanceKey: number): number | undefined {
   return this.heldOf(processInstanceKey).at(-1);
+}
+
+function dropQueue(this: Suspensions, processInstanceKey: number): void {
+  for (const key of this.heldOf(processInstanceKey)) this.held.delete(key);
+  this.table.delete(instanceSuspensionId(processInstanceKey));
+}
+
+const { HELD: hold } = heldCommandEvents;
+
+function holdUnlessFull(state: State, record: RecordOf<'HELD_COMMAND'>): void {
+  const { kind, valueType, processInstanceKey } = record.value;
+  if (kind !== 'EVENT' || valueType === 'MESSAGE' || !isQueueFull(state, processInstanceKey)) hold(state, record);
 }
 
 interface PlantedSuspensionBug {
@@ -31,7 +45,6 @@ export const plantedBugs: readonly PlantedSuspensionBug[] = [
   },
   {
     name: 'the newest held command is released first',
-    firstSeed: 5,
     found: /has handled/,
     member: replacing(Suspensions.prototype, 'firstHeldOf', newestHeldOf),
   },
@@ -40,5 +53,23 @@ export const plantedBugs: readonly PlantedSuspensionBug[] = [
     name: 'a job that was set aside is not put back',
     found: /do not end/,
     member: replacing(heldCommandEvents, 'RELEASED', (state: State, { key }: AnyRecord) => state.suspensions.held.delete(key)),
+  },
+  {
+    name: 'the end of an instance drops its held messages',
+    firstSeed: 11,
+    found: /neither handled nor published/,
+    member: replacing(Suspensions.prototype, 'instanceEnded', dropQueue),
+  },
+  {
+    name: 'a full queue drops signals',
+    firstSeed: 10,
+    found: /has handled|do not end/,
+    member: replacing(heldCommandEvents, 'HELD', holdUnlessFull),
+  },
+  {
+    name: 'a queue with room still refuses',
+    firstSeed: 4,
+    found: /does not accept a signal/,
+    member: replacing(fullQueueCommands, 'ASK', () => undefined),
   },
 ];

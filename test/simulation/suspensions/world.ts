@@ -1,11 +1,14 @@
 /**
  * Operators suspend and resume instances, processes and a job type at random, while brokers have faults, instances are
- * paged out and partitions are added. Nothing moves while it is suspended, and after the last resume all comes to its end.
+ * paged out and partitions are added. Nothing moves while it is suspended, no message or signal is lost, and after the last
+ * resume all comes to its end.
  */
 
 import * as gateway from '@millrace/proto/gateway';
 import { Engine } from '../../../broker/src/core/engine/engine.ts';
+import { Suspensions } from '../../../broker/src/core/engine/state/suspensions.ts';
 import type { Step } from '../../../broker/src/core/engine/step.ts';
+import { HELD_EVENTS_MAX } from '../../../broker/src/core/engine/suspension/holding.ts';
 import { wireKey } from '../../../broker/src/core/protocol/key.ts';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import type { AnyRecord } from '../../../broker/src/core/protocol/record.ts';
@@ -37,6 +40,8 @@ const LEASE_MS = 500n;
 const ROUND_MS = 250;
 /** More than the longest pause between two repeats of a request to another partition. */
 const ROUNDS_MAX = 160;
+/** In every second seed, so many held events count as a full queue. */
+const SMALL_QUEUE = 2;
 const PROCESSES = ['order', 'shipping'] as const;
 
 /** What a run has shown. */
@@ -54,7 +59,13 @@ export function runSeed(seed: number): Promise<SuspensionsOutcome> {
     if (step.missing === undefined) world.processed(this.config.partitionId, command.position, step);
     return step;
   }
-  return withMember([Engine.prototype, 'process', { value: process, configurable: true }], () => world.run());
+  const { countEventsOf: count } = Suspensions.prototype;
+  function countEventsOf(this: Suspensions, instanceKey: number): number {
+    return count.call(this, instanceKey) * (seed % 2 === 0 ? HELD_EVENTS_MAX / SMALL_QUEUE : 1);
+  }
+  return withMember([Suspensions.prototype, 'countEventsOf', { value: countEventsOf, configurable: true }], () =>
+    withMember([Engine.prototype, 'process', { value: process, configurable: true }], () => world.run()),
+  );
 }
 
 class World {
@@ -122,7 +133,8 @@ class World {
     const processInstanceKey = this.#anyOf(this.#keys((checker) => checker.running.keys())) ?? 1n;
     const named = { processId: this.#anyOf(PROCESSES) ?? '', jobType: 'work', tenantId: '', reason: '' };
     if (draw < 6) this.#create();
-    else if (draw < 14) this.#publish();
+    else if (draw < 12) this.#publish();
+    else if (draw < 14) this.#send(broadcastSignal, this.#signal(this.#random.integer(4) === 0 ? 'finish' : 'ping'));
     else if (draw < 20) this.#poll(2);
     else if (draw < 25) this.#complete(1);
     else if (draw < 29) this.#send(control.suspendProcessInstance, { processInstanceKey, reason: '' });
@@ -143,6 +155,10 @@ class World {
   #publish(): void {
     const [correlationKey, variables] = [String(1 + this.#random.integer(this.#orders + 1)), JSON.stringify({ n: ++this.#count })];
     this.#send(publishMessage, gateway.PublishMessageRequest.fromPartial({ name: 'note', correlationKey, variables, timeToLive: 200n }));
+  }
+
+  #signal(signalName: string): gateway.BroadcastSignalRequest {
+    return gateway.BroadcastSignalRequest.fromPartial({ signalName, variables: JSON.stringify({ n: ++this.#count }) });
   }
 
   #poll(maxJobsToActivate: number): void {
@@ -180,10 +196,22 @@ class World {
       const isQuiet = [...this.#partitions.values()].every(({ checker }) =>
         [...checker.running.values()].every(({ taken }) => taken.length === 0),
       );
-      if (isQuiet) this.#send(broadcastSignal, gateway.BroadcastSignalRequest.fromPartial({ signalName: 'finish' }));
+      if (isQuiet) this.#send(broadcastSignal, this.#signal('finish'));
       return running().length === 0;
     };
     await this.#until(round, () => `after the last resume, these instances do not end: ${running().join(', ')}`);
+    await this.#until(
+      () => this.#lostMessages().length === 0,
+      () => `these messages were taken, and neither handled nor published again: ${this.#lostMessages().join(', ')}`,
+    );
+    await this.#insist('a signal', broadcastSignal, this.#signal('ping'));
+  }
+
+  #lostMessages(): readonly string[] {
+    const checkers = [...this.#partitions.values()].map(({ checker }) => checker);
+    // One that moves to an added partition is published a further time.
+    const isUnderWay = (message: string): boolean => checkers.reduce((sum, { returns }) => sum + (returns.get(message) ?? 0), 0) > 0;
+    return checkers.flatMap(({ owed, returns }) => [...owed, ...[...returns.keys()].filter(isUnderWay)]);
   }
 
   async #addPartition(): Promise<void> {

@@ -32,6 +32,8 @@ export function dueCommands(state: State, nowMs: number, max: number, lostBefore
       value: valueTypes.HELD_COMMAND.codec.complete({ processInstanceKey }),
     });
   }
+  for (const key of state.fullQueues.checks.due(untilMs, max))
+    commands.push({ valueType: 'FULL_QUEUE', intent: 'CHECK', key, value: valueTypes.FULL_QUEUE.codec.initial });
   commands.push(...timerCommands(state, untilMs, max));
   for (const key of state.jobs.leases.due(untilMs, max))
     commands.push({ valueType: 'JOB', intent: 'TIME_OUT', key, value: valueTypes.JOB.codec.initial });

@@ -34,7 +34,7 @@ import {
   processInstanceModification,
   processInstanceResult,
 } from './values/process-instance.ts';
-import { heldCommand, instanceSuspension, suspension } from './values/suspension.ts';
+import { fullQueue, heldCommand, instanceSuspension, suspension } from './values/suspension.ts';
 import { timeline } from './values/timeline.ts';
 import {
   compensationSubscription,
@@ -87,6 +87,7 @@ export const valueTypes = {
   INSTANCE_SUSPENSION: instanceSuspension,
   SUSPENSION: suspension,
   HELD_COMMAND: heldCommand,
+  FULL_QUEUE: fullQueue,
   RESOURCE: resource,
   AD_HOC_SUB_PROCESS_INSTRUCTION: adHocSubProcessInstruction,
   CONDITIONAL_SUBSCRIPTION: conditionalSubscription,

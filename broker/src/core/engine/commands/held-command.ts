@@ -5,6 +5,7 @@ import type { Value, ValueTypeName } from '../../protocol/value-types.ts';
 import { decode } from '../lifecycle/distribution.ts';
 import { contextOf } from '../lifecycle/element-context.ts';
 import { announceJob } from '../lifecycle/jobs.ts';
+import { publishFromElement } from '../lifecycle/messages.ts';
 import { canTrigger, triggerEvent } from '../lifecycle/trigger.ts';
 import type { Processing, Processors } from '../processing.ts';
 import { suspensionOf } from '../suspension/holding.ts';
@@ -40,12 +41,12 @@ function releaseOldest(p: Processing, processInstanceKey: number): void {
     sourcePosition ??= held?.sourcePosition;
     if (held === undefined || held.sourcePosition !== sourcePosition || !p.hasRoom) return;
     p.emit('HELD_COMMAND', 'RELEASED', key, { ...held, commandValue: new Uint8Array(0), variables: '{}' });
-    if (!partition.isBanned(processInstanceKey)) carryOut(p, key, held);
+    if (held.kind === 'EVENT') trigger(p, key, held);
+    else if (!partition.isBanned(processInstanceKey)) carryOut(p, held);
   }
 }
 
-function carryOut(p: Processing, key: number, held: Held): void {
-  if (held.kind === 'EVENT') return trigger(p, key, held);
+function carryOut(p: Processing, held: Held): void {
   // The job of an outcome waits for a worker again if the outcome is not possible any more.
   const job = held.kind === 'JOB' || held.kind === 'OUTCOME' ? p.state.jobs.get(held.targetKey) : undefined;
   if (job !== undefined) announceJob(p, job.value);
@@ -55,8 +56,15 @@ function carryOut(p: Processing, key: number, held: Held): void {
 }
 
 function trigger(p: Processing, key: number, held: Held): void {
-  const context = contextOf(p, held.targetKey);
+  const context = p.state.partition.isBanned(held.processInstanceKey) ? undefined : contextOf(p, held.targetKey);
   const event = context && p.models.element(context.instance.processDefinitionKey, held.elementId);
   if (context !== undefined && event !== undefined && canTrigger(context, event)) triggerEvent(context, event, held.variables);
+  else if (held.valueType === 'MESSAGE') returnMessage(p, key, held);
   else p.emitWhole('HELD_COMMAND', 'DISCARDED', key, held);
+}
+
+/** Publishes a message again for its process, with the time to live that it had left when it was held. */
+function returnMessage(p: Processing, key: number, held: Held): void {
+  p.emitWhole('HELD_COMMAND', 'RETURNED', key, held);
+  publishFromElement(p, key, { ...(decode('MESSAGE', held.commandValue) as Value<'MESSAGE'>), variables: held.variables });
 }

@@ -6,6 +6,7 @@ import { compileLookup } from '../../protocol/compile-lookup.ts';
 import { type AnyRecord, type Rejection, rejection } from '../../protocol/record.ts';
 import type { ValueTypeName } from '../../protocol/value-types.ts';
 import type { Processing, Processors } from '../processing.ts';
+import { fullQueueCommands } from '../suspension/full-queues.ts';
 import { adHocSubProcessInstructionCommands } from './ad-hoc-sub-process-instruction.ts';
 import { batchOperationCommands } from './batch-operation.ts';
 import { clockCommands } from './clock.ts';
@@ -83,6 +84,7 @@ const processors: { readonly [T in ValueTypeName]: Processors<T> } = {
   INSTANCE_SUSPENSION: instanceSuspensionCommands,
   SUSPENSION: suspensionCommands,
   HELD_COMMAND: heldCommandCommands,
+  FULL_QUEUE: fullQueueCommands,
   CLOCK: clockCommands,
   AD_HOC_SUB_PROCESS_INSTRUCTION: adHocSubProcessInstructionCommands,
   CONDITIONAL_SUBSCRIPTION: conditionalSubscriptionCommands,

@@ -10,6 +10,7 @@ import { isDraining, processesStartedBy, refuseMessage, startsHere } from '../li
 import { offerToStartEvents, offerToSubscriptions, sendOffer } from '../lifecycle/messages.ts';
 import { redirectMessage } from '../lifecycle/routing.ts';
 import type { Processing, Processors } from '../processing.ts';
+import { refuseForFullQueue } from '../suspension/full-queues.ts';
 import { expireMessage } from './message.ts';
 
 export const messageCorrelationCommands: Processors<'MESSAGE_CORRELATION'> = { CORRELATE: correlate };
@@ -17,7 +18,10 @@ export const messageCorrelationCommands: Processors<'MESSAGE_CORRELATION'> = { C
 function correlate(p: Processing, command: RecordOf<'MESSAGE_CORRELATION'>): Rejection | undefined {
   if (answerRepeat(p, command)) return undefined;
   const { name, correlationKey, variables, tenantId, claim } = command.value;
-  const refused = redirectMessage(p, correlationKey) ?? refuseMessage(p, command.value);
+  const refused =
+    redirectMessage(p, correlationKey) ??
+    refuseMessage(p, command.value) ??
+    refuseForFullQueue(p, 'MESSAGE', tenantId, name, correlationKey);
   if (refused !== undefined) return refused;
   const messageKey = p.nextKey();
   const value = { ...command.value, messageKey };

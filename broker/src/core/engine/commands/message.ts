@@ -8,6 +8,7 @@ import { refuseMessage } from '../lifecycle/claims.ts';
 import { offerToStartEvents, offerToSubscriptions, sendMessage, sendOffer } from '../lifecycle/messages.ts';
 import { decides, forward, redirectMessage } from '../lifecycle/routing.ts';
 import { type Processing, type Processors, partitionIdOf } from '../processing.ts';
+import { refuseForFullQueue } from '../suspension/full-queues.ts';
 
 export const messageCommands: Processors<'MESSAGE'> = {
   PUBLISH: publish,
@@ -44,7 +45,10 @@ function publish(p: Processing, command: RecordOf<'MESSAGE'>): Rejection | undef
       `Expected to publish a new message with id '${value.messageId}', but a message with that id was already published`,
     );
   }
-  const refused = refuseMessage(p, value);
+  const isOfClient = command.key < 0 && value.sourceKey < 0n;
+  const refused =
+    refuseMessage(p, value) ??
+    (isOfClient ? refuseForFullQueue(p, 'MESSAGE', value.tenantId, value.name, value.correlationKey) : undefined);
   if (refused === undefined) p.answer(bufferMessage(p, value));
   return refused;
 }

@@ -12,6 +12,7 @@ import { answerOffer, sendSubscription } from '../lifecycle/subscription-kinds.t
 import { canTrigger } from '../lifecycle/trigger.ts';
 import { type Processing, type Processors, partitionIdOf } from '../processing.ts';
 import type { ProcessMessageSubscriptionRow } from '../state/message-subscriptions.ts';
+import { reportFullQueue } from '../suspension/full-queues.ts';
 import { isPreempted, isQueueFull, triggerOrHold } from '../suspension/holding.ts';
 
 type Command = RecordOf<'PROCESS_MESSAGE_SUBSCRIPTION'>;
@@ -56,8 +57,7 @@ function correlate(p: Processing, command: Command): Rejection | undefined {
   const event = context && p.models.element(context.instance.processDefinitionKey, found.row.value.elementId);
   if (found.row.state === 'DELETING' || context === undefined || !canTrigger(context, event) || isPreempted(context))
     answerOffer(p, 'REJECT', value, offeredBy);
-  // Without an answer, the offer is repeated.
-  else if (!isQueueFull(p.state, context.instance.processInstanceKey)) take(p, found, value, context);
+  else take(p, found, value, context);
   return undefined;
 }
 
@@ -83,7 +83,11 @@ function take(p: Processing, { key, row }: Found, offered: Value<'PROCESS_MESSAG
   const event = p.models.element(context.instance.processDefinitionKey, value.elementId);
   p.emit('PROCESS_MESSAGE_SUBSCRIPTION', 'CORRELATED', key, value);
   if (value.interrupting) closeSiblings(p, { ...value, subscriptionKey: key });
-  triggerOrHold(context, event, variables);
+  triggerOrHold(context, event, variables, offered);
+  const { processInstanceKey, tenantId, messageName: name, correlationKey } = value;
+  // Only a subscription that stays open can bring more.
+  if (!value.interrupting && offered.pairing === 0 && isQueueFull(p.state, processInstanceKey))
+    reportFullQueue(p, offered.subscriptionPartitionId, processInstanceKey, { kind: 'MESSAGE', tenantId, name, correlationKey });
   answerOffer(p, 'CORRELATE', value, senderOf(p, offered), row.value);
 }
 

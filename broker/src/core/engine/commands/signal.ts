@@ -11,7 +11,8 @@ import { relaySignal } from '../lifecycle/fleet-deliveries.ts';
 import { startByEvent } from '../lifecycle/start.ts';
 import { canTrigger } from '../lifecycle/trigger.ts';
 import { type Processing, type Processors, partitionIdOf } from '../processing.ts';
-import { triggerOrHold } from '../suspension/holding.ts';
+import { refuseForFullQueue, reportFullQueue } from '../suspension/full-queues.ts';
+import { isQueueFull, triggerOrHold } from '../suspension/holding.ts';
 
 type Command = RecordOf<'SIGNAL'>;
 
@@ -35,13 +36,21 @@ function broadcast(p: Processing, command: Command): Rejection | undefined {
   if (command.key >= 0) triggerCatches(p, command.key, value);
   else if (value.sourceKey >= 0n) receiveSignal(p, value);
   else if (value.isRelayed) broadcastSignal(p, value);
-  else if (command.requestId > 0 && p.state.fleetDeliveries.table.size >= DELIVERIES_MAX)
-    return rejection(
-      'INVALID_STATE',
-      `Expected fewer than ${DELIVERIES_MAX} signals and messages to wait for other clusters, but one does not answer: bring it back, or run 'millrace clusters lost ID'`,
-    );
-  else broadcastSignal(p, relaySignal(p, value) ? value : { ...value, startsNothing: true });
+  else {
+    const refused = command.requestId > 0 ? refuseSignal(p, value) : undefined;
+    if (refused !== undefined) return refused;
+    broadcastSignal(p, relaySignal(p, value) ? value : { ...value, startsNothing: true });
+  }
   return undefined;
+}
+
+/** Returns why the signal of a client must not be broadcast. */
+function refuseSignal(p: Processing, { tenantId, signalName }: Value<'SIGNAL'>): Rejection | undefined {
+  if (p.state.fleetDeliveries.table.size < DELIVERIES_MAX) return refuseForFullQueue(p, 'SIGNAL', tenantId, signalName);
+  return rejection(
+    'INVALID_STATE',
+    `Expected fewer than ${DELIVERIES_MAX} signals and messages to wait for other clusters, but one does not answer: bring it back, or run 'millrace clusters lost ID'`,
+  );
 }
 
 function broadcastSignal(p: Processing, value: Value<'SIGNAL'>): void {
@@ -70,8 +79,19 @@ function receiveSignal(p: Processing, value: Value<'SIGNAL'>): void {
 function triggerCatches(p: Processing, key: number, value: Value<'SIGNAL'>): void {
   const reached = p.state.signalSubscriptions.ofName(value.tenantId, value.signalName, value.resumeAfter, key, SIGNAL_CATCHES_MAX);
   for (const subscription of reached) triggerCatch(p, subscription, value);
+  if (p.state.suspensions.isUsed) reportIfFull(p, reached, value);
   const last = reached.at(-1);
   if (last !== undefined && reached.length === SIGNAL_CATCHES_MAX) p.follow('SIGNAL', 'BROADCAST', key, { ...value, resumeAfter: last });
+}
+
+/** Any partition accepts signals, so all are told. */
+function reportIfFull(p: Processing, subscriptionKeys: readonly number[], { tenantId, signalName: name }: Value<'SIGNAL'>): void {
+  const { signalSubscriptions, elements } = p.state;
+  const full = subscriptionKeys
+    .map((key) => elements.get(signalSubscriptions.get(key)?.value.catchEventInstanceKey ?? -1)?.processInstanceKey ?? -1)
+    .find((instanceKey) => isQueueFull(p.state, instanceKey));
+  if (full === undefined) return;
+  for (let id = 1; id <= p.partitionCount; id++) reportFullQueue(p, id, full, { kind: 'SIGNAL', tenantId, name, correlationKey: '' });
 }
 
 function triggerCatch(p: Processing, subscriptionKey: number, { variables, startsNothing }: Value<'SIGNAL'>): void {

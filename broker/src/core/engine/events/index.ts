@@ -26,7 +26,7 @@ import {
   processMessageSubscriptionEvents,
 } from './message.ts';
 import { processInstanceEvents, variableEvents } from './process-instance.ts';
-import { heldCommandEvents, instanceSuspensionEvents, suspensionEvents } from './suspension.ts';
+import { fullQueueEvents, heldCommandEvents, instanceSuspensionEvents, suspensionEvents } from './suspension.ts';
 import {
   compensationSubscriptionEvents,
   conditionalSubscriptionEvents,
@@ -92,6 +92,7 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
   INSTANCE_SUSPENSION: instanceSuspensionEvents,
   SUSPENSION: suspensionEvents,
   HELD_COMMAND: heldCommandEvents,
+  FULL_QUEUE: fullQueueEvents,
   CLOCK: { PINNED: noStateChange, RESETTED: noStateChange, ADVANCED: noStateChange },
   AD_HOC_SUB_PROCESS_INSTRUCTION: {
     ACTIVATED: noStateChange,

@@ -33,6 +33,13 @@ export const heldCommandEvents: Appliers<'HELD_COMMAND'> = {
     putBack(state, value);
   },
   DISCARDED: noStateChange,
+  RETURNED: noStateChange,
+};
+
+/** Appliers of FULL_QUEUE. */
+export const fullQueueEvents: Appliers<'FULL_QUEUE'> = {
+  NOTED: (state, { key, value, timestampMs }) => state.fullQueues.table.put(key, { value, notedAtMs: timestampMs }),
+  CLEARED: (state, { key }) => state.fullQueues.table.delete(key),
 };
 
 /** The state of a job while something of this kind is held for it. */

@@ -173,6 +173,7 @@ export function sendOffer(p: Processing, subscriptionKey: number): void {
   const row = p.state.messageSubscriptions.get(subscriptionKey);
   if (row === undefined) return;
   const { value } = row;
+  const deadline = p.state.partition.level < 2 ? 0 : (p.state.messages.get(value.messageKey)?.value.deadline ?? 0);
   p.send(partitionIdOf(p.config, value.elementInstanceKey), 'PROCESS_MESSAGE_SUBSCRIPTION', 'CORRELATE', -1, {
     subscriptionKey: counterOfKey(value.subscriptionKey),
     offer: value.offer,
@@ -186,6 +187,7 @@ export function sendOffer(p: Processing, subscriptionKey: number): void {
     tenantId: value.tenantId,
     subscriptionPartitionId: p.config.partitionId,
     pairing: value.pairing,
+    timeToLive: Math.max(0, deadline - p.nowMs),
   });
 }
 

@@ -8,6 +8,7 @@ import { Definitions } from './definitions.ts';
 import { Distributions } from './distributions.ts';
 import { ElementInstances } from './element-instances.ts';
 import { FleetState } from './fleet.ts';
+import { FullQueues } from './full-queues.ts';
 import { InstancePages } from './instance-pages.ts';
 import { InstanceSizes } from './instance-sizes.ts';
 import { JobLanes } from './job-lanes.ts';
@@ -72,6 +73,7 @@ export class State {
   readonly definitions = new Definitions(this.undoLog);
   readonly timers = new Timers(this.undoLog, this.#isBanned);
   readonly suspensions = new Suspensions(this.undoLog);
+  readonly fullQueues = new FullQueues(this.undoLog);
   readonly creations = new Creations(this.undoLog);
   readonly messages = new Messages(this.undoLog);
   readonly messageSubscriptions = new MessageSubscriptions(this.undoLog);
@@ -117,6 +119,7 @@ export class State {
   readonly dueIndexes: readonly { next(): number | undefined }[] = [
     this.timers.due,
     this.suspensions,
+    this.fullQueues.checks,
     this.jobs.leases,
     this.jobs.backoffs,
     this.jobs.lanes.returns,

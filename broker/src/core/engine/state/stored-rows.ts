@@ -113,6 +113,7 @@ const COMPLETIONS: Readonly<Record<TableName, Complete | undefined>> = {
   'message-transfers': keeping('MESSAGE_TRANSFER'),
   suspensions: keeping('SUSPENSION'),
   'held-commands': keeping('HELD_COMMAND'),
+  'full-queues': keeping('FULL_QUEUE'),
   'taken-messages': undefined,
   'start-lock-releases': keeping('MESSAGE_START_LOCK'),
   'acknowledged-requests': undefined,

@@ -107,10 +107,14 @@ export class Suspensions {
     return this.#ended.size > 0 ? 0 : undefined;
   }
 
-  /** An instance has ended, and with it its suspension and its queue. */
+  /** An instance has ended, and with it its suspension and its queue. Messages stay until a release returns them, which is due at once. */
   instanceEnded(processInstanceKey: number): void {
     if (!this.isUsed) return;
-    for (const key of this.heldOf(processInstanceKey)) this.held.delete(key);
+    for (const key of this.heldOf(processInstanceKey)) {
+      const value = this.held.get(key)?.value;
+      if (value?.valueType === 'MESSAGE') this.held.put(key, { value: { ...value, heldBy: '' } });
+      else this.held.delete(key);
+    }
     this.table.delete(instanceSuspensionId(processInstanceKey));
   }
 

@@ -57,6 +57,7 @@ export const TABLES = {
   timeline: 72,
   suspensions: 95,
   'held-commands': 96,
+  'full-queues': 100,
   fleet: 80,
   'linked-clusters': 85,
   'fleet-deliveries': 86,

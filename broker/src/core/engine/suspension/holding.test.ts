@@ -15,7 +15,6 @@ import {
 } from '../../model/testing/bpmn-xml.ts';
 import { partitionOfMessage } from '../../protocol/partition-of-message.ts';
 import { ControlledCluster } from '../testing/suspension.suite.ts';
-import { HELD_EVENTS_MAX } from './holding.ts';
 
 const beside = { cancelActivity: 'false' };
 const paid = message('m', 'paid', '="k"');
@@ -158,18 +157,6 @@ describe('messages, signals and conditions', () => {
     publish(cluster, 1, 60_000);
     cluster.create();
     expect(completed(cluster)).toContain('other');
-  });
-
-  test('a message for a full queue waits at its partition, and a signal is recorded as discarded', () => {
-    const messages = suspended(notified);
-    for (let n = 0; n <= HELD_EVENTS_MAX; n++) publish(messages.cluster, n);
-    expect(messages.cluster.count('HELD_COMMAND', 'HELD')).toBe(HELD_EVENTS_MAX);
-    messages.cluster.resume(messages.instance);
-    messages.cluster.pass(40);
-    expect(completed(messages.cluster).filter((id) => id === 'other')).toHaveLength(HELD_EVENTS_MAX + 1);
-    const { cluster } = suspended(signalled);
-    for (let n = 0; n <= HELD_EVENTS_MAX; n++) cluster.ask('SIGNAL', 'BROADCAST', -1, { signalName: 'go' });
-    expect(cluster.count('HELD_COMMAND', 'DISCARDED')).toBe(1);
   });
 
   test('signals are kept in order', () => {

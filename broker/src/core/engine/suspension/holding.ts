@@ -4,7 +4,7 @@
  */
 import type { ExecutableElement } from '../../model/executable.ts';
 import type { AnyRecord, RecordOf } from '../../protocol/record.ts';
-import type { Value } from '../../protocol/value-types.ts';
+import { type Value, valueTypes } from '../../protocol/value-types.ts';
 import { findErrorCatch } from '../lifecycle/catches.ts';
 import { encode } from '../lifecycle/distribution.ts';
 import type { ElementContext } from '../lifecycle/element-context.ts';
@@ -14,13 +14,14 @@ import type { ElementInstanceRow } from '../state/element-instances.ts';
 import type { State } from '../state/state.ts';
 import { instanceSuspensionId } from '../state/suspensions.ts';
 
-/** Most messages, signals and tests of conditions that are held for one instance. */
+/** With so many held messages, signals and tests of conditions, clients cannot add further ones to an instance. */
 export const HELD_EVENTS_MAX = 1_000;
 
 /** An activation that has found no job looks no further when it has set so many aside. The next one goes on. */
 const JOBS_HELD_AT_ONCE_MAX = 1_000;
 
 type Held = Partial<Value<'HELD_COMMAND'>>;
+type Offer = Value<'PROCESS_MESSAGE_SUBSCRIPTION'>;
 
 /** The id of a suspension that covers an instance: its own, that of its process, or one of a caller. */
 export function suspensionOf({ suspensions, elements }: State, processInstanceKey: number): string | undefined {
@@ -127,13 +128,20 @@ export function endedBy({ key, element }: ElementContext, event: ExecutableEleme
   return event.type === 'START_EVENT' ? -1 : key;
 }
 
-/** Triggers the event of a message or signal, or holds it while the instance is suspended. */
-export function triggerOrHold(context: ElementContext, event: ExecutableElement, variables: string): void {
+/**
+ * Triggers the event of a message or signal, or holds it while the instance is suspended, also beyond the limit of the
+ * queue. `offer`: that of a message.
+ */
+export function triggerOrHold(context: ElementContext, event: ExecutableElement, variables: string, offer?: Offer): void {
   const { p, instance } = context;
-  const { processInstanceKey, tenantId } = instance;
-  const heldBy = holderOf(p.state, processInstanceKey);
+  const heldBy = holderOf(p.state, instance.processInstanceKey);
   if (heldBy === undefined) return triggerEvent(context, event, variables);
-  const held = { kind: 'EVENT', targetKey: context.key, elementId: event.id, variables } as const;
-  if (isQueueFull(p.state, processInstanceKey)) p.emit('HELD_COMMAND', 'DISCARDED', -1, { ...held, processInstanceKey, tenantId });
-  else hold(p, instance, heldBy, { ...held, endsKey: endedBy(context, event) });
+  const held = { kind: 'EVENT', targetKey: context.key, elementId: event.id, variables, endsKey: endedBy(context, event) } as const;
+  hold(p, instance, heldBy, { ...held, ...(offer && returnOf(offer)) });
+}
+
+/** The members of an entry that return its message. Other processes have had the message, and its id is still taken. */
+function returnOf({ messageName: name, correlationKey, timeToLive, tenantId, bpmnProcessId: onlyProcessId }: Offer): Held {
+  const message = valueTypes.MESSAGE.codec.complete({ name, correlationKey, timeToLive, tenantId, onlyProcessId });
+  return { valueType: 'MESSAGE', intent: 'PUBLISH', commandValue: encode('MESSAGE', message) };
 }

@@ -9,8 +9,8 @@ import { claimFields } from './claim-fields.ts';
  * intents from 100 on, `sourceKey` (a message that an element of another partition publishes here),
  * `requestId` (it can be repeated safely), `processIds` (a message that was buffered on another
  * partition before: these processes have had it), `firstUnacknowledged` (see SIGNAL), and
- * `askedPartitionId` (where an element's message was sent first; 0 for none). `onlyProcessId`: another cluster has the
- * message for all other processes; see FLEET_DELIVERY.
+ * `askedPartitionId` (where an element's message was sent first; 0 for none). `onlyProcessId`: all other processes have
+ * the message already, in another cluster (see FLEET_DELIVERY) or before a suspended instance returned it.
  */
 export const message = valueType({
   number: 10,
@@ -106,7 +106,8 @@ export const messageSubscription = valueType({
  * partition. RETRY is ours: a request without an answer is sent again. The message's key is remote:
  * it lives on the partition of the correlation key. The members from `subscriptionKey` on are ours, see
  * MESSAGE_SUBSCRIPTION. In a fleet, the subscription `originalKey` has a copy for each other `clusterId`. `isConsumed`: it
- * closes because another one of them has taken the message.
+ * closes because another one of them has taken the message. `timeToLive`: of an offer, the milliseconds that its message
+ * has left.
  */
 export const processMessageSubscription = valueType({
   number: 12,
@@ -130,6 +131,7 @@ export const processMessageSubscription = valueType({
     clusterId: since(2, int(-1)),
     pairing: since(2, int()),
     isConsumed: since(2, flag()),
+    timeToLive: since(2, int()),
   },
 });
 

@@ -1,5 +1,5 @@
 /** Records of suspensions, and of what waits for their end. */
-import { bytes, documentText, int, key, text, word } from '../field.ts';
+import { bytes, documentText, int, key, remoteKey, text, word } from '../field.ts';
 import { valueType } from '../value-type.ts';
 
 /** What can be suspended. */
@@ -34,17 +34,18 @@ export const HELD_KINDS = ['JOB', 'OUTCOME', 'TIMER', 'EVENT', 'CONDITION', 'STE
 
 /**
  * HELD_COMMAND: something has reached a suspended instance, and waits in its queue. The keys give the order. HELD
- * comes again when the entry changes. DISCARDED: a signal found the queue full, or an event had no receiver any more.
+ * comes again when the entry changes. The receiver of an event may end before its turn: then a message is RETURNED to
+ * the buffer, and a signal is DISCARDED.
  *
  * `heldBy`: the id of the suspension; empty if it only waits behind others. `targetKey`: the key of the command, or the
- * element instance of an event. `commandValue`: the value of the command in its binary form. `elementId`, `variables`:
- * of an event. `endsKey`: the element instance that it will certainly complete or interrupt. `sourcePosition`: of the
- * command whose step has held it.
+ * element instance of an event. `commandValue`: the value of the command in its binary form; of a message, the
+ * one that returns it, without variables. `elementId`, `variables`: of an event. `endsKey`: the element instance that it
+ * will certainly complete or interrupt. `sourcePosition`: of the command whose step has held it.
  */
 export const heldCommand = valueType({
   number: 238,
   level: 2,
-  intents: { HELD: 0, RELEASE: 1, RELEASED: 2, DISCARDED: 3 },
+  intents: { HELD: 0, RELEASE: 1, RELEASED: 2, DISCARDED: 3, RETURNED: 4 },
   fields: {
     kind: word(HELD_KINDS, 'STEP'),
     processInstanceKey: key(),
@@ -58,5 +59,23 @@ export const heldCommand = valueType({
     variables: documentText(),
     tenantId: text('<default>'),
     sourcePosition: int(-1),
+  },
+});
+
+/**
+ * FULL_QUEUE: clients cannot send a message or signal, because a suspended instance that waits for it holds too many. The
+ * partition of the instance sends NOTE. The one that refuses has a CHECK from time to time: it writes NOTED again and sends
+ * ASK, with its own id as the key. The answer is CLEAR when there is room.
+ */
+export const fullQueue = valueType({
+  number: 241,
+  level: 2,
+  intents: { NOTE: 0, NOTED: 1, CHECK: 2, ASK: 3, CLEAR: 4, CLEARED: 5 },
+  fields: {
+    kind: word(['MESSAGE', 'SIGNAL'], 'MESSAGE'),
+    name: text(),
+    correlationKey: text(),
+    tenantId: text('<default>'),
+    processInstanceKey: remoteKey(),
   },
 });
