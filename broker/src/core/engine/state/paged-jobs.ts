@@ -48,7 +48,7 @@ export class PagedJobs {
   /** Stops the step unless the first `max` jobs of each of these queues are known. So they are read together. */
   require(queues: readonly { readonly name: string; readonly max: number }[]): void {
     const unknown = queues.filter(({ name, max }) => (this.#queues.get(name)?.first.length ?? 0) < Math.min(max, this.count(name)));
-    if (unknown.length > 0) this.#residency.stopForQueue(unknown.map(({ name }) => name));
+    if (unknown.length > 0) this.#residency.stopForQueue(...unknown.map(({ name }) => name));
   }
 
   /** The last job of a queue that is known, to read on behind it. */

@@ -48,9 +48,8 @@ export class Residency {
     throw new RowsMissing(`Expected the rows of ${keys.join(', ')} in memory, but they are in the store`);
   }
 
-  /** Stops the step, because the next jobs of a queue, or of several, are needed. */
-  stopForQueue(queues: string | readonly string[]): never {
-    const names = typeof queues === 'string' ? [queues] : queues;
+  /** Stops the step, because the next jobs of these queues are needed. */
+  stopForQueue(...names: readonly string[]): never {
     for (const name of names) this.#queues.push(name);
     throw new RowsMissing(`Expected the next jobs of ${names.join(', ')} in memory, but they are in the store`);
   }
