@@ -50,9 +50,9 @@ async function explain(
   waiting: Waiting | undefined,
   failures: readonly JobFailures[],
 ): Promise<readonly string[]> {
-  if (instance.state === 'SUSPENDED') {
+  if (instance.suspendedDate) {
     const at = waiting?.element === undefined ? '' : ` at ${waiting.element.elementName}`;
-    return [`It is suspended${at} since ${clockTime(instance.suspendedDate ?? null)}. By whom and why: millrace suspended`];
+    return [`It is suspended${at} since ${clockTime(instance.suspendedDate)}. By whom and why: millrace suspended`];
   }
   if (instance.state !== 'ACTIVE')
     return [`Ended at ${clockTime(instance.endDate)}, after ${lasted(instance.startDate, instance.endDate)}.`];

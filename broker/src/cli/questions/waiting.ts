@@ -47,8 +47,8 @@ export interface Waiting {
 }
 
 /** The state of an instance in one word. */
-export function stateWord({ state, hasIncident }: ProcessInstance, waiting?: Waiting): string {
-  if (state === 'SUSPENDED') return 'suspended';
+export function stateWord({ state, suspendedDate, hasIncident }: ProcessInstance, waiting?: Waiting): string {
+  if (suspendedDate) return 'suspended';
   if (state !== 'ACTIVE') return state === 'COMPLETED' ? 'completed' : 'cancelled';
   if (hasIncident) return 'incident';
   return waiting?.job?.hasFailedWithRetriesLeft === true ? 'retrying' : 'running';
@@ -56,7 +56,7 @@ export function stateWord({ state, hasIncident }: ProcessInstance, waiting?: Wai
 
 /** Returns for each running instance where it stands. An instance with several tokens shows one: incidents first, then retries. */
 export async function findWaiting(client: Client, instances: readonly ProcessInstance[]): Promise<ReadonlyMap<string, Waiting>> {
-  const running = instances.filter(({ state }) => state === 'ACTIVE' || state === 'SUSPENDED');
+  const running = instances.filter(({ state }) => state === 'ACTIVE');
   const keys = running.map(({ processInstanceKey }) => processInstanceKey);
   if (keys.length === 0) return new Map();
   const processInstanceKey = { $in: keys };
@@ -99,8 +99,7 @@ export async function findWaiting(client: Client, instances: readonly ProcessIns
 
 /** A process has listeners and incidents of its own, but searches for elements leave it out. */
 function asElement(instance: ProcessInstance): ElementInstance {
-  const { processInstanceKey, processDefinitionKey, processDefinitionId, startDate, endDate, hasIncident, tenantId } = instance;
-  const state = instance.state === 'SUSPENDED' ? 'ACTIVE' : instance.state;
+  const { processInstanceKey, processDefinitionKey, processDefinitionId, state, startDate, endDate, hasIncident, tenantId } = instance;
   const shared = { processInstanceKey, processDefinitionKey, processDefinitionId, state, startDate, endDate, hasIncident, tenantId };
   const names = { elementId: processDefinitionId, elementName: processDefinitionId };
   return { ...shared, ...names, elementInstanceKey: String(processInstanceKey), type: 'PROCESS', incidentKey: null };

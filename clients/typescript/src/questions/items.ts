@@ -19,7 +19,8 @@ export interface ProcessInstance {
   readonly rootProcessInstanceKey: ProcessInstanceKey | null;
   readonly startDate: string;
   readonly endDate: string | null;
-  readonly state: 'ACTIVE' | 'SUSPENDED' | 'COMPLETED' | 'TERMINATED';
+  /** A suspended instance is ACTIVE, and has a {@link suspendedDate}. */
+  readonly state: 'ACTIVE' | 'COMPLETED' | 'TERMINATED';
   /** Since when the instance, its process or a caller is suspended. Older gateways do not send it. */
   readonly suspendedDate?: string | null;
   /** Whether the instance, or one that it called, has an open incident. */

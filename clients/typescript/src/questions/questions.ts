@@ -43,8 +43,11 @@ export interface Collection<T, K extends KeyInput, Filter = FieldFilter<T>> exte
   get(key: K, options?: QuestionOptions): Promise<T>;
 }
 
-/** A filter for instances, also by variables, and by the element that they are at. */
-export type InstanceFilter = FieldFilter<ProcessInstance> & {
+/**
+ * A filter for instances, also by variables, and by the element that they are at. The `state` ACTIVE leaves suspended
+ * instances out, and SUSPENDED finds them.
+ */
+export type InstanceFilter = FieldFilter<Omit<ProcessInstance, 'state'> & { readonly state: ProcessInstance['state'] | 'SUSPENDED' }> & {
   readonly variables?: readonly VariableFilter[];
   /** The following select by one of the element instances. */
   readonly elementId?: string | { readonly $in: readonly string[] };
@@ -101,26 +104,36 @@ const SEARCH_FIELDS: NamesOf<SearchRequest<unknown>> = { ...QUESTION_OPTION_NAME
 const PAGE_SIZE = 100;
 const PAGE_SIZE_MAX = 10_000;
 
+/** Turns an item of the REST API into that of the client. */
+type Read<T> = (item: T) => T;
+
+const same = <T>(item: T): T => item;
+
+/** Programs switch over three states, and take any other than ACTIVE for the end of the instance. */
+function readInstance(instance: ProcessInstance): ProcessInstance {
+  return (instance.state as string) === 'SUSPENDED' ? { ...instance, state: 'ACTIVE' } : instance;
+}
+
 /** Creates the questions of a client. */
 export function createQuestions(settings: RestSettings): Questions {
-  const searchable = <T, Filter = FieldFilter<T>>(path: string): Searchable<T, Filter> => ({
-    search: (request = {}) => search<T>(`/v2/${path}/search`, request, settings),
+  const searchable = <T, Filter = FieldFilter<T>>(path: string, read?: Read<T>): Searchable<T, Filter> => ({
+    search: (request = {}) => search<T>(`/v2/${path}/search`, request, settings, read),
   });
   /** A collection that the API of Camunda does not have. */
   const own = <T>(name: string): Searchable<T> => ({
     search: (request = {}) => search<T>(`/millrace/v1/search/${name}`, request, settings),
   });
-  const collection = <T, K extends KeyInput, Filter = FieldFilter<T>>(path: string): Collection<T, K, Filter> => ({
-    ...searchable<T, Filter>(path),
+  const collection = <T, K extends KeyInput, Filter = FieldFilter<T>>(path: string, read: Read<T> = same): Collection<T, K, Filter> => ({
+    ...searchable<T, Filter>(path, read),
     get: async (key, options = {}) => {
       checkNames('options of a query', options, QUESTION_OPTION_NAMES);
       const { after, signal } = options;
       const question = { method: 'GET', path: `/v2/${path}/${keyToWire(key)}`, headers: afterHeader(after), signal } as const;
-      return (await askRest(question, settings)).body as T;
+      return read((await askRest(question, settings)).body as T);
     },
   });
   return {
-    instances: collection('process-instances'),
+    instances: collection('process-instances', readInstance),
     elementInstances: collection('element-instances'),
     variables: collection('variables'),
     incidents: collection('incidents'),
@@ -173,7 +186,7 @@ function afterHeader(positions: readonly PositionToken[] = []): Readonly<Record<
   return text === '' ? {} : { 'millrace-after': text };
 }
 
-function search<T>(path: string, request: SearchRequest<T, unknown>, settings: RestSettings): SearchResult<T> {
+function search<T>(path: string, request: SearchRequest<T, unknown>, settings: RestSettings, read: Read<T> = same): SearchResult<T> {
   checkNames('fields of a search', request, SEARCH_FIELDS);
   const { filter = {}, sort = [], pageSize = PAGE_SIZE, after, partial = false, signal } = request;
   if (!Number.isInteger(pageSize) || pageSize < 1 || pageSize > PAGE_SIZE_MAX)
@@ -185,7 +198,7 @@ function search<T>(path: string, request: SearchRequest<T, unknown>, settings: R
     const body = answer.body as WireAnswer<T>;
     const page = 'page' in body ? body.page : body;
     return {
-      items: body.items,
+      items: body.items.map(read),
       totalItems: page.totalItems,
       hasMoreTotalItems: page.hasMoreTotalItems ?? false,
       endCursor: page.endCursor ?? null,
