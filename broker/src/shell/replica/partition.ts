@@ -109,6 +109,8 @@ export interface JobSubscription {
   readonly fetchVariables: readonly string[];
   /** Whether each job gets a lease token. Below feature level 2 it gets none. */
   readonly withLease?: boolean | undefined;
+  /** With lease tokens: an outcome without its token is accepted, too. */
+  readonly isTokenOptional?: boolean | undefined;
   readonly tenantIds: readonly string[];
   /**
    * Receives activated jobs, the oldest first, never more than requested. True: the worker has

@@ -23,6 +23,15 @@ test.each(['COMPLETE', 'FAIL', 'THROW_ERROR'] as const)('%s needs the token of t
   expect(report(second?.leaseToken)?.recordType).toBe('EVENT');
 });
 
+test('where the token is optional, an outcome without one is accepted, and a stale one is not', () => {
+  const cluster = withJobs(1);
+  const [first] = cluster.activate('work', { withLease: true, isTokenOptional: true });
+  cluster.pass(11);
+  cluster.activate('work', { withLease: true, isTokenOptional: true });
+  const complete = (leaseToken = '') => cluster.ask('JOB', 'COMPLETE', first?.key ?? -1, { leaseToken })?.recordType;
+  expect([complete(first?.leaseToken), complete()]).toEqual(['COMMAND_REJECTION', 'EVENT']);
+});
+
 test('an update needs no token, but a stale one is refused', () => {
   const cluster = withJobs(2);
   const [one, other] = cluster.activate('work', { withLease: true });

@@ -9,10 +9,13 @@ import type { Processing } from '../processing.ts';
 /** Commands that need the token of a leased job. Updates need none, because operators give them, too. */
 const OUTCOMES: ReadonlySet<string> = new Set(['COMPLETE', 'FAIL', 'THROW_ERROR']);
 
+/** Begins the token of a job whose outcome may come without it. No other token has a dot. */
+const OPTIONAL = 'o.';
+
 /** What the tokens of one activation begin with; empty without leases. It is random, because keys repeat after a restore. */
 export function leasePrefix(p: Processing, { value }: RecordOf<'JOB_BATCH'>): string {
   const part = (): string => Math.floor(p.random() * 2 ** 32).toString(36);
-  return value.withLease ? `${part()}${part()}` : '';
+  return value.withLease ? `${value.isTokenOptional ? OPTIONAL : ''}${part()}${part()}` : '';
 }
 
 /** Gives the jobs of an answer the tokens that the batch has given them in the state. */
@@ -24,7 +27,7 @@ export function withLeaseTokens(jobs: readonly Value<'JOB'>[], { leasePrefix, jo
 /** Refuses a command about a job whose token is stale or missing. */
 export function refuseStaleLease(p: Processing, { key, intent, value }: RecordOf<'JOB'>, job: Value<'JOB'>): Rejection | undefined {
   const given = value.leaseToken;
-  if (given === job.leaseToken || (given === '' && !OUTCOMES.has(intent))) return undefined;
+  if (given === job.leaseToken || (given === '' && (!OUTCOMES.has(intent) || job.leaseToken.startsWith(OPTIONAL)))) return undefined;
   const problem =
     given === ''
       ? 'a lease token must be provided: pass the jobLeaseToken of the activated job'

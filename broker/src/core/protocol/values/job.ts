@@ -124,6 +124,8 @@ export const jobBatch = valueType({
     withLease: since(2, flag()),
     /** Of ACTIVATED with leases; see {@link leaseTokenOf}. */
     leasePrefix: since(2, text()),
+    /** With leases: an outcome without a token is accepted, too. */
+    isTokenOptional: since(2, flag()),
   },
 });
 

@@ -197,9 +197,9 @@ export class ProxyDemand implements JobDemand {
   /** Moves the open credits to the replica of this member, or away from it. */
   attach(partition: Partition | undefined): void {
     void this.#local?.close();
-    const { type, worker, timeoutMs, fetchVariables, tenantIds, withLease } = this.subscription;
+    const { type, worker, timeoutMs, fetchVariables, tenantIds, withLease, isTokenOptional } = this.subscription;
     const deliver: JobSubscription['deliver'] = (jobs, truncated) => this.#owner.deliver(this, jobs, truncated);
-    this.#local = partition?.openJobDemand({ type, worker, timeoutMs, fetchVariables, tenantIds, withLease, deliver });
+    this.#local = partition?.openJobDemand({ type, worker, timeoutMs, fetchVariables, tenantIds, withLease, isTokenOptional, deliver });
     this.#local?.request(this.openCredits);
   }
 

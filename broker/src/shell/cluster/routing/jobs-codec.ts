@@ -92,6 +92,7 @@ const IS_CLOSED = 1;
 const HAS_SELECTION = 2;
 /** An older leader ignores this bit, and gives no tokens. */
 const WITH_LEASE = 4;
+const TOKEN_OPTIONAL = 8;
 
 const scratch = new ByteWriter();
 const { codec: batchCodec } = valueTypes.JOB_BATCH;
@@ -164,7 +165,10 @@ function writeDemand({ heldJobs, changes, readsCanceled }: DemandMessage): void 
     scratch.varint(granted);
     scratch.varint(received);
     scratch.byte(
-      (isClosed ? IS_CLOSED : 0) | (selection === undefined ? 0 : HAS_SELECTION) | (selection?.withLease === true ? WITH_LEASE : 0),
+      (isClosed ? IS_CLOSED : 0) |
+        (selection === undefined ? 0 : HAS_SELECTION) |
+        (selection?.withLease === true ? WITH_LEASE : 0) |
+        (selection?.isTokenOptional === true ? TOKEN_OPTIONAL : 0),
     );
     if (selection !== undefined) writeSelection(selection);
   });
@@ -176,7 +180,13 @@ function readDemand(input: ByteReader): Pick<DemandMessage, 'heldJobs' | 'change
   const changes = readList(input, () => {
     const [id, granted, received, bits] = [input.varint(), input.varint(), input.varint(), input.byte()];
     const selection =
-      (bits & HAS_SELECTION) === 0 ? undefined : { ...readSelection(input), ...((bits & WITH_LEASE) !== 0 && { withLease: true }) };
+      (bits & HAS_SELECTION) === 0
+        ? undefined
+        : {
+            ...readSelection(input),
+            ...((bits & WITH_LEASE) !== 0 && { withLease: true }),
+            ...((bits & TOKEN_OPTIONAL) !== 0 && { isTokenOptional: true }),
+          };
     return { id, granted, received, isClosed: (bits & IS_CLOSED) !== 0, selection };
   });
   return { heldJobs, changes, readsCanceled: !input.done && (input.byte() & READS_CANCELED) !== 0 };

@@ -128,6 +128,7 @@ export class JobDispatch {
     waiter.credits -= count;
     waiter.requested += count;
     this.#reserved.set(type, reserved + count);
+    const withLease = waiter.subscription.withLease === true && this.#parts.hasLeaseTokens?.() === true;
     const value = valueTypes.JOB_BATCH.codec.complete({
       type,
       worker,
@@ -135,7 +136,8 @@ export class JobDispatch {
       maxJobsToActivate: count,
       tenantIds: this.#inTurn(waiter),
       fetchVariables,
-      withLease: waiter.subscription.withLease === true && this.#parts.hasLeaseTokens?.() === true,
+      withLease,
+      isTokenOptional: withLease && waiter.subscription.isTokenOptional === true,
     });
     const command: AnyCommand = { valueType: 'JOB_BATCH', intent: 'ACTIVATE', key: -1, value };
     const answered = this.#parts.submit(command).then((answer) => {

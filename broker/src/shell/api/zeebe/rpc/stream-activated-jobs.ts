@@ -22,6 +22,8 @@ export function streamActivatedJobs(context: ServiceContext): ServerStreamingHan
     const subscription = jobSubscription({ ...call.request, fetchVariables: call.request.fetchVariable }, rules, context, callerOf(call));
     if (isProblem(subscription)) return refused(subscription);
     if (context.shuttingDown.aborted) return refused(refuse(status.UNAVAILABLE, 'the gateway is shutting down; open the stream again'));
-    new PushStream(call, subscription, context).start();
+    // One published copy of the contract has `tenantFilter` under the number of `withLease`. Its clients return no tokens.
+    const selection = subscription.withLease === true ? { ...subscription, isTokenOptional: true } : subscription;
+    new PushStream(call, selection, context).start();
   };
 }
