@@ -76,7 +76,9 @@ async function printJobs({ client, positional, json }: CommandCall): Promise<boo
   }
   const open = groups.reduce((sum, { waiting }) => sum + waiting, 0);
   const stopped = groups.reduce((sum, { failed }) => sum + failed, 0);
-  print(`${count(open, 'open job')}, ${stopped.toLocaleString('en-US')} stopped by incidents, oldest first${freshness(answer)}`);
+  const suspended = groups.reduce((sum, group) => sum + (group.suspended ?? 0), 0);
+  const held = suspended === 0 ? '' : `, ${suspended.toLocaleString('en-US')} suspended`;
+  print(`${count(open, 'open job')}${held}, ${stopped.toLocaleString('en-US')} stopped by incidents, oldest first${freshness(answer)}`);
   const byAge = [...groups].sort((left, right) => (left.oldestCreationTime ?? '~').localeCompare(right.oldestCreationTime ?? '~'));
   const rows = byAge.map((group) => [
     group.type,

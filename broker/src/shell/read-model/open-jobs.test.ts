@@ -36,7 +36,7 @@ test('open jobs are counted by type and process, whatever their states and retri
     return new Set(answer as readonly unknown[]);
   };
   const group = (type: string, processDefinitionId: string, waiting: number, retrying: number, failed: number, oldestMs?: number) => ({
-    ...{ type, processDefinitionId, tenantId: '<default>', waiting, retrying, failed },
+    ...{ type, processDefinitionId, tenantId: '<default>', waiting, retrying, failed, suspended: 0 },
     oldestCreationTime: oldestMs === undefined ? null : new Date(oldestMs).toISOString(),
   });
   const payments = [group('pay', 'order', 3, 1, 1, 1_003), group('pay', 'refund', 0, 0, 1)];

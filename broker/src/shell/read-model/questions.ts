@@ -274,6 +274,8 @@ export interface Statistics {
       readonly tenantId: string;
       readonly activeInstancesWithIncidentCount: number;
       readonly activeInstancesWithoutIncidentCount: number;
+      /** They are in neither of the other counts. */
+      readonly suspendedInstancesCount: number;
     };
   };
   /**
@@ -315,6 +317,8 @@ export interface Statistics {
       readonly retrying: number;
       /** Jobs without retries: an incident was created for each. */
       readonly failed: number;
+      /** Jobs that do not count as waiting, because their instance or type is suspended. */
+      readonly suspended: number;
       /** When the oldest waiting job was created. Null: none waits. */
       readonly oldestCreationTime: string | null;
     };

@@ -4,7 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { credentials, Client as GrpcClient } from '@grpc/grpc-js';
 import { type Client, createClient } from '@millrace/client';
-import { ActivateJobsRequest, type ActivateJobsResponse, GatewayService } from '@millrace/proto/gateway';
+import {
+  type ActivatedJob,
+  ActivateJobsRequest,
+  type ActivateJobsResponse,
+  GatewayService,
+  StreamActivatedJobsRequest,
+} from '@millrace/proto/gateway';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { type Broker, startBroker } from '../../app/broker.ts';
 import { resolveConfig } from '../../app/config/config.ts';
@@ -61,6 +67,16 @@ describe('suspensions in a broker', { timeout: 60_000 }, () => {
     await vi.waitFor(async () => expect((await found()).toSorted()).toEqual(states), WAIT_MS);
   }
 
+  /** Waits until the statistics of a process and of its jobs have these counts. */
+  async function expectCounts(name: string, { active = 0, suspended = 0 }, jobs: object): Promise<void> {
+    await vi.waitFor(async () => {
+      expect((await client.statistics('processInstances', { processDefinitionId: name })).items).toMatchObject([
+        { activeInstancesWithoutIncidentCount: active, suspendedInstancesCount: suspended },
+      ]);
+      expect((await client.statistics('jobs', { type: `${name}-job` })).items).toMatchObject([jobs]);
+    }, WAIT_MS);
+  }
+
   test('an instance and what it has called are SUSPENDED, and the list says who did it', async () => {
     await deploy('one');
     expect((await client.listSuspensions()).suspensions).toEqual([]);
@@ -72,6 +88,13 @@ describe('suspensions in a broker', { timeout: 60_000 }, () => {
     await expectStates('one', ['ACTIVE', 'SUSPENDED', 'SUSPENDED']);
     await expectStates('one', ['SUSPENDED', 'SUSPENDED'], { state: 'SUSPENDED', suspendedDate: { $exists: true } });
     await expectStates('one', ['ACTIVE'], { state: 'ACTIVE' });
+    await expectCounts('one', { active: 1, suspended: 1 }, { waiting: 1, suspended: 1 });
+    const found = await client.instances
+      .search({ filter: { processDefinitionId: 'one-caller', state: 'SUSPENDED' } })
+      .pages()
+      .next();
+    const reported = { state: 'ACTIVE', suspendedDate: expect.any(String) };
+    expect([found.value?.items[0], await client.instances.get(processInstanceKey)]).toMatchObject([reported, reported]);
     expect((await rest(`${path}/deletion`)).httpStatus).toBe(409);
     const own = { kind: 'instance', name: 'one-caller', processInstanceKey, reason: 'audit', suspendedBy: 'ada' };
     expect((await client.listSuspensions()).suspensions).toMatchObject([{ ...own, endMs: undefined }]);
@@ -90,6 +113,7 @@ describe('suspensions in a broker', { timeout: 60_000 }, () => {
     for (let left = 2; left > 0; left--) await client.createInstance({ processId: 'two' });
     await expectStates('two', ['ACTIVE', 'SUSPENDED', 'SUSPENDED', 'SUSPENDED']);
     expect((await client.listSuspensions({ after: positions })).suspensions).toMatchObject([{ kind: 'process', name: 'two' }]);
+    await expectCounts('two', { suspended: 3 }, { waiting: 0, oldestCreationTime: null });
     await client.resume({ processId: 'two' });
     await expectStates('two', ['ACTIVE', 'ACTIVE', 'ACTIVE', 'ACTIVE']);
   });
@@ -115,6 +139,7 @@ describe('suspensions in a broker', { timeout: 60_000 }, () => {
     await deploy('four');
     await client.suspend({ jobType: 'four-job' });
     await client.createInstance({ processId: 'four' });
+    await expectCounts('four', { active: 1 }, { waiting: 0, suspended: 1, oldestCreationTime: null });
     const activation = { type: 'four-job', timeout: 60_000, maxJobsToActivate: 1 };
     expect((await rest('/v2/jobs/activation', { ...activation, requestTimeout: -1 }))['jobs']).toEqual([]);
     const waiting = rest('/v2/jobs/activation', { ...activation, requestTimeout: WAIT_MS });
@@ -156,5 +181,23 @@ describe('suspensions in a broker', { timeout: 60_000 }, () => {
     for (const body of [{}, { jobLeaseToken: 'stale' }, { jobLeaseToken }])
       statuses.push((await rest(`/v2/jobs/${jobKey}/completion`, body)).httpStatus);
     expect(statuses).toEqual([409, 409, 204]);
+  });
+
+  test('a stream with field 8 serves a client that means withLease, and one that means the tenant filter ASSIGNED', async () => {
+    await deploy('six');
+    const grpc = new GrpcClient(broker.gatewayAddress, credentials.createInsecure());
+    const { path, requestSerialize, responseDeserialize } = GatewayService.streamActivatedJobs;
+    const fieldEightIsOne = Buffer.from([8 << 3, 1]);
+    const request = requestSerialize(StreamActivatedJobsRequest.fromPartial({ type: 'six-job', timeout: 60_000n }));
+    const stream = grpc.makeServerStreamRequest(path, () => Buffer.concat([request, fieldEightIsOne]), responseDeserialize, {});
+    for (let left = 2; left > 0; left--) await client.createInstance({ processId: 'six' });
+    const [one, other] = (await stream.take(2).toArray()) as ActivatedJob[];
+    const complete = async (job: ActivatedJob | undefined, jobLeaseToken?: string): Promise<number> =>
+      (await rest(`/v2/jobs/${job?.key}/completion`, { jobLeaseToken })).httpStatus;
+    expect([await complete(one, other?.jobLeaseToken), await complete(one, one?.jobLeaseToken), await complete(other)]).toEqual([
+      409, 204, 204,
+    ]);
+    stream.on('error', () => undefined).cancel();
+    grpc.close();
   });
 });

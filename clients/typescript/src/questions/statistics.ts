@@ -47,6 +47,8 @@ export interface Statistics {
       readonly retrying: number;
       /** Jobs without retries: each has an incident. */
       readonly failed: number;
+      /** Jobs that do not count as waiting, because their instance or type is suspended. Older gateways do not send it. */
+      readonly suspended?: number;
       readonly oldestCreationTime: string | null;
     };
   };
@@ -91,6 +93,8 @@ export interface Statistics {
       readonly tenantId: string;
       readonly activeInstancesWithIncidentCount: number;
       readonly activeInstancesWithoutIncidentCount: number;
+      /** They are in neither of the other counts. Older gateways do not send it. */
+      readonly suspendedInstancesCount?: number;
     };
   };
 }

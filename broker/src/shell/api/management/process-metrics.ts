@@ -29,6 +29,13 @@ const metrics = [
     value: ({ activeInstancesWithIncidentCount: troubled, activeInstancesWithoutIncidentCount: good }) => troubled + good,
   }),
   metric({
+    name: 'millrace_process_instances_suspended',
+    help: 'Suspended process instances, by process and version. They do not count as active',
+    statistic: 'processInstances',
+    labels: ({ processDefinitionId: process, processDefinitionVersion: version }) => ({ process, version: String(version) }),
+    value: ({ suspendedInstancesCount }) => suspendedInstancesCount,
+  }),
+  metric({
     name: 'millrace_incidents_open',
     help: 'Open incidents, by process, element and type of the error',
     statistic: 'errors',

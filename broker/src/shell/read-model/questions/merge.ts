@@ -105,7 +105,7 @@ export function mergeStatistics(name: keyof Statistics, answers: readonly (reado
 function addGroup(known: Group, item: Readonly<Group>, { group, lowest = [], highest = [] }: Merging): void {
   for (const [field, value] of Object.entries(item)) {
     const before = known[field];
-    if (typeof value === 'number' && !group.includes(field)) known[field] = Number(before) + value;
+    if (typeof value === 'number' && !group.includes(field)) known[field] = Number(before ?? 0) + value;
     else if (typeof value === 'string' && lowest.includes(field))
       known[field] = typeof before === 'string' && before < value ? before : value;
     else if (typeof value === 'string' && highest.includes(field))

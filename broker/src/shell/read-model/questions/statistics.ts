@@ -1,4 +1,5 @@
 /** Counts that are grouped. */
+
 import { counterOfKey } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { ERROR_TYPES } from '../../../core/protocol/values/incident.ts';
@@ -9,6 +10,7 @@ import type { QuestionProblem, Statistics } from '../questions.ts';
 import { query, type SqlRow, type SqlValue } from '../statements.ts';
 import { sources } from './columns.ts';
 import { batchInstances, type Condition, type Items, instancesByError, jobEvents, messageSubscriptions } from './grouped-counts.ts';
+import { isTypeSuspended } from './suspension-sql.ts';
 import { fromStored, invalid, type PartitionNumbers } from './values.ts';
 
 /** Limits of groups in one answer. The largest groups come first. */
@@ -111,7 +113,8 @@ function* processInstances(
   // To count the entries of an index for each definition costs a tenth of what it costs to group all instances.
   const countWith = (condition: string): string =>
     `(SELECT count(*) FROM instance i WHERE i.state = 0 AND i.definition = x.key AND ${condition})`;
-  const sql = `SELECT x.key, x.process, x.name, x.version, x.tenant, ${countWith('TRUE')} AS count, ${countWith('i.incidents > 0')} AS troubled
+  const sql = `SELECT x.key, x.process, x.name, x.version, x.tenant, ${countWith('TRUE')} AS count,
+    ${countWith('i.incidents > 0 AND NOT :instanceIsSuspended')} AS troubled, ${countWith(':instanceIsSuspended')} AS suspended
     FROM definition x WHERE ${found.text} ORDER BY x.process, x.version`;
   const rows = yield query(sql, found.parameters);
   return rows.map((row) => ({
@@ -121,7 +124,8 @@ function* processInstances(
     processDefinitionVersion: Number(row['version']),
     tenantId: textOf(row['tenant']),
     activeInstancesWithIncidentCount: Number(row['troubled']),
-    activeInstancesWithoutIncidentCount: Number(row['count']) - Number(row['troubled']),
+    activeInstancesWithoutIncidentCount: Number(row['count']) - Number(row['troubled']) - Number(row['suspended']),
+    suspendedInstancesCount: Number(row['suspended']),
   }));
 }
 
@@ -178,12 +182,16 @@ function* jobs(_numbers: PartitionNumbers, { type }: Statistics['jobs']['about']
     SELECT f.key FROM (SELECT key FROM job WHERE ended IS NULL ${isOfType} ORDER BY ${KIND.join(', ')} LIMIT 1) f
     UNION ALL SELECT ${NEXT_KIND} FROM kind JOIN job j ON j.key = kind.key ${isOfType})`;
   const groups = `SELECT j.type, j.definition, j.state = ${FAILED} AND j.retries <= 0 AS is_failed, j.state = ${FAILED} AND j.retries > 0 AS is_retrying,
-    (SELECT count(*) ${alike(KIND.length)}) AS jobs, (SELECT n.created ${alike(KIND.length)} ORDER BY n.created LIMIT 1) AS oldest
+    (SELECT count(*) ${alike(KIND.length)}) AS jobs, (SELECT count(*) ${alike(KIND.length)} AND :jobIsSuspended) AS held,
+    (SELECT n.created ${alike(KIND.length)} AND NOT :jobIsSuspended ORDER BY n.created LIMIT 1) AS oldest
     FROM kind JOIN job j ON j.key = kind.key ${isOfType}`;
-  const sql = `${kinds} SELECT g.type, x.process, x.tenant, sum(CASE WHEN is_failed THEN 0 ELSE jobs END) AS waiting,
-    sum(CASE WHEN is_retrying THEN jobs ELSE 0 END) AS retrying, sum(CASE WHEN is_failed THEN jobs ELSE 0 END) AS failed,
-    min(CASE WHEN NOT is_failed THEN oldest END) AS oldest
-    FROM (${groups}) g JOIN definition x ON x.key = g.definition WHERE ${found.text} GROUP BY g.type, x.process, x.tenant ORDER BY oldest`;
+  const isStopped = isTypeSuspended('g.type', 'x.tenant');
+  const free = `CASE WHEN is_failed OR ${isStopped} THEN 0 ELSE jobs - held END`;
+  // MATERIALIZED: otherwise each count is made again wherever it is named.
+  const sql = `${kinds}, g AS MATERIALIZED (${groups}) SELECT g.type, x.process, x.tenant, sum(${free}) AS waiting,
+    sum(CASE WHEN is_retrying THEN ${free} ELSE 0 END) AS retrying, sum(CASE WHEN is_failed THEN jobs ELSE 0 END) AS failed,
+    sum(jobs) AS jobs, min(CASE WHEN NOT is_failed AND NOT ${isStopped} THEN oldest END) AS oldest
+    FROM g JOIN definition x ON x.key = g.definition WHERE ${found.text} GROUP BY g.type, x.process, x.tenant ORDER BY oldest`;
   const rows = yield query(sql, [...(type === undefined ? [] : [type, type, type]), ...found.parameters]);
   return rows.map((row) => ({
     type: textOf(row['type']),
@@ -192,6 +200,7 @@ function* jobs(_numbers: PartitionNumbers, { type }: Statistics['jobs']['about']
     waiting: Number(row['waiting']),
     retrying: Number(row['retrying']),
     failed: Number(row['failed']),
+    suspended: Number(row['jobs']) - Number(row['failed']) - Number(row['waiting']),
     oldestCreationTime: dateOf(row['oldest']),
   }));
 }

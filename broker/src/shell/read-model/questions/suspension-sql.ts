@@ -9,6 +9,7 @@ import type { PartitionNumbers } from './values.ts';
 
 const SUSPENDED = PROCESS_INSTANCE_STATES.indexOf('SUSPENDED');
 const PROCESS = SUSPENSION_KINDS.indexOf('PROCESS');
+const JOB_TYPE = SUSPENSION_KINDS.indexOf('JOB_TYPE');
 
 /** PostgreSQL gives a plain 0 only 32 bits, and refuses to compare a date with it. */
 const ZERO = 'CAST(0 AS BIGINT)';
@@ -33,6 +34,19 @@ const SINCE = `(CASE WHEN x.state != 0 THEN NULL WHEN x.parent IS NULL THEN ${di
     UNION ALL SELECT up.key, up.parent, up.definition FROM chain JOIN instance up ON up.key = chain.parent)
   SELECT min(${directSince('chain')}) FROM chain) END)`;
 
+/** The keys of all suspended instances. It is found from the suspensions downwards, so other instances cost nothing. */
+const COVERED = `(WITH RECURSIVE covered (key) AS (
+  SELECT top.key FROM (SELECT s.instance AS key FROM suspension s WHERE s.ended IS NULL AND s.instance IS NOT NULL
+    UNION ALL SELECT si.key FROM suspension s JOIN definition sd ON sd.process = s.name AND sd.tenant = s.tenant
+      JOIN instance si ON si.state = 0 AND si.definition = sd.key WHERE s.instance IS NULL AND s.ended IS NULL AND s.kind = ${PROCESS}) top
+  UNION SELECT down.key FROM covered JOIN instance down ON down.parent = covered.key) SELECT key FROM covered)`;
+
+/** SQL: whether a job type is suspended. The arguments are SQL, too. */
+export function isTypeSuspended(type: string, tenant: string): string {
+  return `EXISTS (SELECT 1 FROM :everySuspension s WHERE s.instance IS NULL AND s.ended IS NULL AND s.kind = ${JOB_TYPE}
+    AND s.name = ${type} AND s.tenant = ${tenant})`;
+}
+
 /** Placeholders with their SQL: while no instance is suspended, and while one is. The first that matches counts. */
 const PLACEHOLDERS: readonly (readonly [string, string, string])[] = [
   [`(:state = 0 OR :state = ${SUSPENDED})`, 'x.state = 0', 'x.state = 0'],
@@ -41,6 +55,8 @@ const PLACEHOLDERS: readonly (readonly [string, string, string])[] = [
   [':state = ', 'x.state = ', 'x.state = '],
   [':state', 'x.state', `CASE WHEN ${SINCE} IS NULL THEN x.state ELSE ${SUSPENDED} END`],
   [':suspendedSince', 'CAST(NULL AS BIGINT)', SINCE],
+  [':instanceIsSuspended', 'FALSE', `i.key IN ${COVERED}`],
+  [':jobIsSuspended', 'FALSE', `n.instance IN ${COVERED}`],
   [':isSuspendedItself', 'FALSE', `(x.state = 0 AND ${ownSince('x')} IS NOT NULL)`],
 ];
 
@@ -50,10 +66,9 @@ export function* withSuspensions<T>(statements: Statements<T>, hasTable: boolean
   // All partitions know the suspensions of processes and job types. The first one lists them.
   const listed = partitionId === 1 ? 'suspension' : '(SELECT * FROM suspension WHERE instance IS NOT NULL)';
   const fill = (sql: string): string =>
-    PLACEHOLDERS.reduce((text, [name, plain, derived]) => text.replaceAll(name, coversAny ? derived : plain), sql).replaceAll(
-      ':suspensions',
-      hasTable ? listed : NO_TABLE,
-    );
+    PLACEHOLDERS.reduce((text, [name, plain, derived]) => text.replaceAll(name, coversAny ? derived : plain), sql)
+      .replaceAll(':suspensions', hasTable ? listed : NO_TABLE)
+      .replaceAll(':everySuspension', hasTable ? 'suspension' : NO_TABLE);
   let next = statements.next([]);
   while (next.done !== true) next = statements.next(yield { ...next.value, text: fill(next.value.text) });
   return next.value;
