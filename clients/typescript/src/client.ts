@@ -41,6 +41,8 @@ import { createSuspensionCommands, type SuspensionCommands } from './suspension-
 import { credentialsSource, type TlsOptions } from './tls.ts';
 import type { Transport } from './transport.ts';
 import { createUserTaskCommands, type UserTaskCommands } from './user-task-commands.ts';
+import { SDK_PRODUCT } from './version.ts';
+import { createWorkerCommands, type WorkerCommands } from './worker-commands.ts';
 
 /**
  * A client of one cluster, with one method for every RPC. Methods reject with MillraceError only,
@@ -58,6 +60,7 @@ export interface Client
     FleetCommands,
     SuspensionCommands,
     LimitCommands,
+    WorkerCommands,
     DeprecatedClientMembers,
     Questions {
   /** The gateways of the client, host:port. */
@@ -197,6 +200,7 @@ function clientOver(
       ...createFleetCommands(transport),
       ...createSuspensionCommands(transport),
       ...createLimitCommands(transport),
+      ...createWorkerCommands(transport),
     }),
     tenantId: transport.tenantId,
     openJobStream: (options) => openJobStream(transport, options ?? {}),
@@ -268,6 +272,7 @@ function channelOptions(options: ClientOptions, keepalive: Duration | undefined,
     'grpc.dns_min_time_between_resolutions_ms': DNS_LOOKUP_INTERVAL_MIN_MS,
     'grpc.max_receive_message_length': messageBytesMax,
     'grpc.primary_user_agent': options.userAgent ?? 'millrace-client',
+    'grpc.secondary_user_agent': SDK_PRODUCT,
     ...(serverName === undefined ? {} : { 'grpc.ssl_target_name_override': serverName, 'grpc.default_authority': serverName }),
   };
 }

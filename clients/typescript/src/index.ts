@@ -135,3 +135,13 @@ export type { TlsOptions } from './tls.ts';
 export type { FinalizeUpgradeRequest, MemberBuild } from './upgrade.ts';
 export type { UserTaskCommands } from './user-task-commands.ts';
 export type { Variables } from './variables.ts';
+export type {
+  ConnectedWorker,
+  JobBacklog,
+  JobDelivery,
+  OpenJobCounts,
+  OpenJobType,
+  WorkerCommands,
+  WorkerList,
+  WorkerProtocol,
+} from './worker-commands.ts';

@@ -17,6 +17,7 @@ import type { CallOptions } from './options.ts';
 import type { ResourceCommands } from './resource-commands.ts';
 import type { SuspensionCommands } from './suspension-commands.ts';
 import type { UserTaskCommands } from './user-task-commands.ts';
+import type { WorkerCommands } from './worker-commands.ts';
 
 type Commands = InstanceCommands &
   ResourceCommands &
@@ -26,6 +27,7 @@ type Commands = InstanceCommands &
   UserTaskCommands &
   SuspensionCommands &
   LimitCommands &
+  WorkerCommands &
   ClusterCommands &
   FleetCommands &
   BackupCommands;
@@ -128,6 +130,9 @@ const REQUEST_FIELDS: RequestFields = {
   setJobLimit: { type: REQUIRED, concurrency: OPTIONAL, rate: OPTIONAL, by: OPTIONAL },
   removeJobLimit: { type: REQUIRED },
   listJobLimits: { type: OPTIONAL },
+  listWorkers: { type: OPTIONAL },
+  getJobBacklog: { types: REQUIRED, tenantId: OPTIONAL },
+  listJobDeliveries: { jobKey: REQUIRED },
   completeUserTask: { ...OF_USER_TASK, variables: OPTIONAL },
   assignUserTask: { ...OF_USER_TASK, assignee: REQUIRED, allowOverride: OPTIONAL },
   claimUserTask: { ...OF_USER_TASK, assignee: REQUIRED },
@@ -162,6 +167,7 @@ const REQUEST_OPTIONAL: ReadonlySet<string> = new Set<keyof Commands>([
   'listClusters',
   'listSuspensions',
   'listJobLimits',
+  'listWorkers',
   'finalizeUpgrade',
   'followRecords',
   'balanceReplicas',

@@ -53,6 +53,7 @@ function openGrpcPort(assembly: Assembly): Promise<Gateway> {
     ...portOptions(assembly),
     cluster: assembly.get('clusterView'),
     partitions: assembly.get('member').usable,
+    requests: assembly.get('member').requests,
     firstPartitionCount: config.partitions,
     clockControl: controlledClock,
     isMultiTenant: config.multiTenancy === 'on',

@@ -9,11 +9,13 @@ import { warnOfLeaderless } from './leaderless.ts';
 import { retryCommand } from './retry.ts';
 import { showCommand } from './show.ts';
 import { workCommands } from './work.ts';
+import { workersCommand } from './workers.ts';
 
 export const questionCommands: readonly ClientCommand[] = [
   instancesCommand,
   incidentsCommand,
   showCommand,
+  workersCommand,
   ...workCommands,
   retryCommand,
   ...suspensionCommands,

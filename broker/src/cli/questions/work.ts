@@ -4,6 +4,7 @@ import type { Client, JobState, LogRecord } from '@millrace/client';
 import { keyOf, positiveNumber } from '../arguments.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
 import { print, printResult } from '../output.ts';
+import { deliveriesOf, type TraceStep, withDeliveries } from './deliveries.ts';
 import { firstPage } from './first-page.ts';
 import { clockTime, count, freshness, printQuestionTable, span } from './text.ts';
 import { NAMELESS_WORKER } from './waiting.ts';
@@ -122,11 +123,10 @@ function isAbout({ valueType, intent, recordType, key, json }: LogRecord, job: s
   return recordType === 'EVENT' && intent === 'ACTIVATED' && new RegExp(`"jobKeys":\\[[^\\]]*\\b${job}\\b`).test(json);
 }
 
-async function traceJob({ client, positional, json }: CommandCall): Promise<boolean> {
+async function traceJob({ client, positional, options, json }: CommandCall): Promise<boolean> {
   const job = keyOf<'job'>(positional[0] ?? '');
   const partitionId = Number(BigInt(job) >> COUNTER_BITS);
-  const steps: (readonly string[])[] = [];
-  let before: number | undefined;
+  const steps: TraceStep[] = [];
   for await (const record of client.followRecords({ partitionIds: [partitionId], valueTypes: ['JOB', 'JOB_BATCH'] })) {
     if (!isAbout(record, job)) continue;
     if (json) {
@@ -141,16 +141,23 @@ async function traceJob({ client, positional, json }: CommandCall): Promise<bool
     const isFailure = record.intent === 'FAILED' || record.intent === 'ERROR_THROWN';
     const detail =
       record.intent === 'ACTIVATED' ? ` worker ${worker || 'without a name'}` : isFailure && errorMessage ? `: ${errorMessage}` : '';
-    steps.push([
-      clockTime(new Date(record.timestampMs).toISOString()),
-      before === undefined ? '' : `+${span(record.timestampMs - before)}`,
-      what + detail,
-    ]);
-    before = record.timestampMs;
+    steps.push({ atMs: record.timestampMs, what: what + detail, activatedFor: record.intent === 'ACTIVATED' ? (worker ?? '') : undefined });
   }
+  if (json && options.isSet('deliveries')) printResult(await deliveriesOf(client, job), true);
   if (json) return true;
   if (steps.length === 0) throw new Error(`the log has no records of job ${job}: it never existed, or its records were deleted`);
-  printQuestionTable(['TIME', 'AFTER', 'WHAT'], steps, ['AFTER']);
+  const { deliveries, gaps } = await deliveriesOf(client, job);
+  const all = withDeliveries(steps, deliveries);
+  const rows = all.map(({ atMs, what }, index) => {
+    const before = all[index - 1]?.atMs;
+    return [clockTime(new Date(atMs).toISOString()), before === undefined ? '' : `+${span(Math.max(0, atMs - before))}`, what];
+  });
+  printQuestionTable(['TIME', 'AFTER', 'WHAT'], rows, ['AFTER']);
+  if (deliveries.length >= steps.filter(({ activatedFor }) => activatedFor !== undefined).length) return true;
+  print(
+    'An activation has no known delivery: the job was given back unsent, a proxy that was not asked sent it, or its gateway has forgotten.',
+  );
+  for (const gap of gaps) print(`Incomplete: ${gap}`);
   return true;
 }
 
@@ -173,8 +180,9 @@ export const workCommands: readonly ClientCommand[] = [
   },
   {
     name: 'trace-job',
-    description: 'show what happened to a job, from its creation to its end',
+    description: 'show what happened to a job, from its creation to its end, with its deliveries',
     arguments: '<key>',
+    options: [['--deliveries', 'with --json: add a line with the deliveries behind the records']],
     run: traceJob,
   },
 ];

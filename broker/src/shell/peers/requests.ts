@@ -5,6 +5,7 @@
  * Brokers of different releases exchange these types. So a row only gains optional fields, and any other change is a
  * new row with a new level. This file imports types only, which is why it may name the layers above it.
  */
+import type { ConnectedWorker, JobDelivery } from '@millrace/proto/v1/workers';
 import type { ReportDetails } from '../../core/engine/fleet/report.ts';
 import { type Location } from '../../core/membership/properties.ts';
 import type { ArchiveStatus, TakenBase } from '../archive/writing/partition-archiver.ts';
@@ -123,6 +124,14 @@ export const REQUESTS = {
   linkCommands: since<{ readonly address: LinkAddress; readonly commands: string }, Carried>(2),
   /** Another cluster may have lost commands, so the broker's partitions repeat their requests. */
   linkReturned: since<Empty, Empty>(2),
+
+  /** The workers that are connected to the member. An empty type, or no tenants, stands for all. */
+  workers: since<
+    { readonly type: string; readonly tenantIds: readonly string[] },
+    { readonly workers: readonly ConnectedWorker[]; readonly gaps: readonly string[] }
+  >(2),
+  /** When the member has sent a job to workers. The key is in decimal digits. */
+  jobDeliveries: since<{ readonly jobKey: string }, { readonly deliveries: readonly JobDelivery[] }>(2),
 
   /** A query of the read model of one partition. */
   query: since<Query, QueryResult>(0),

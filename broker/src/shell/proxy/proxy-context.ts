@@ -15,6 +15,7 @@ import { CanceledJobs } from '../service/jobs/canceled-jobs.ts';
 import { mergeJobLimits } from '../service/list-job-limits.ts';
 import type { Refusal } from '../service/refusal.ts';
 import type { Requester, Submit } from '../service/submit.ts';
+import { LocalWorkers } from '../service/workers/local-workers.ts';
 import type { ProxyParts } from './cluster-route.ts';
 import type { Clusters } from './clusters.ts';
 import { askEverywhere } from './everywhere.ts';
@@ -22,6 +23,7 @@ import { proxyFleet } from './fleet-calls.ts';
 import { fleetCancelFeed } from './fleet-cancel-feed.ts';
 import { FleetClusters } from './fleet-clusters.ts';
 import { FleetTopology } from './fleet-topology.ts';
+import { fleetWorkers } from './fleet-workers.ts';
 import { withForeignClusters } from './foreign/foreign-routing.ts';
 import { FleetJobs } from './jobs/fleet-jobs.ts';
 import { ProxySubmission } from './proxy-submission.ts';
@@ -58,6 +60,7 @@ export function openProxyService(options: ProxyOptions): ProxyService {
   const { readModel, repairs } = fleetQueries(clusters, { timers, metrics, shuttingDown: shuttingDown.signal });
   // Expressions that the proxy evaluates itself see the moves that it has passed on.
   const ownClock = createControlledClock(clock);
+  const workers = new LocalWorkers(ownClock);
   const submit: Submit = (rpc, request, caller, index) => new ProxySubmission(rpc, context, request, caller, index).start();
   const context: ProxyContext = {
     clusters,
@@ -66,6 +69,8 @@ export function openProxyService(options: ProxyOptions): ProxyService {
     jobSources: jobs,
     canceledJobs: new CanceledJobs(fleetCancelFeed(clusters, timers), clock),
     repairs,
+    workers,
+    workerQueries: fleetWorkers(clusters, workers),
     fleet: proxyFleet(clusters),
     readModel: () => readModel,
     moveClock: (move, requester) => moveClocks(clusters, ownClock, move, requester),

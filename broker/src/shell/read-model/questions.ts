@@ -306,7 +306,8 @@ export interface Statistics {
   };
   /** Jobs that are not finished, grouped by type and process. */
   readonly jobs: {
-    readonly about: { readonly type?: string | undefined };
+    /** `withLeases`: the items also count the leased jobs, which costs more. */
+    readonly about: { readonly type?: string | undefined; readonly withLeases?: boolean | undefined };
     readonly item: {
       readonly type: string;
       readonly processDefinitionId: string;
@@ -315,6 +316,9 @@ export interface Statistics {
       readonly waiting: number;
       /** Those of them that have failed, and wait for their next try. */
       readonly retrying: number;
+      /** Those of `waiting`, and those of `suspended`, that are leased to a worker. */
+      readonly leased?: number;
+      readonly leasedSuspended?: number;
       /** Jobs without retries: an incident was created for each. */
       readonly failed: number;
       /** Jobs that do not count as waiting, because their instance or type is suspended. */

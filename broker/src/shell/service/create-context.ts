@@ -1,5 +1,6 @@
 /** Builds the service layer of a member on the partitions of its cluster. */
 
+import type { PeerRequests } from '../peers/peer-requests.ts';
 import type { Clock } from '../platform/clock.ts';
 import type { Logger } from '../platform/logger.ts';
 import { SameDelay } from '../platform/same-delay.ts';
@@ -14,6 +15,8 @@ import { listJobLimits } from './list-job-limits.ts';
 import { clusterRepairs } from './repairs.ts';
 import { Router } from './router.ts';
 import { Submission } from './submit.ts';
+import { clusterWorkers } from './workers/cluster-workers.ts';
+import { LocalWorkers } from './workers/local-workers.ts';
 
 /** Default time-out of a command, ms. */
 export const COMMAND_TIMEOUT_MS = 15_000;
@@ -33,6 +36,8 @@ export interface ContextOptions {
   readonly log?: Logger;
   /** Whether requests can name other tenants than the default one. Default: false. */
   readonly isMultiTenant?: boolean;
+  /** Reaches the other members. Undefined in tests of a gateway alone. */
+  readonly requests?: PeerRequests;
   readonly archive?: GatewayContext['archive'];
   readonly fleet?: GatewayContext['fleet'];
   readonly link?: GatewayContext['link'];
@@ -59,6 +64,8 @@ export function createGatewayContext(options: ContextOptions, shuttingDown: Abor
     clock: options.clock,
     metrics: new GatewayMetrics(),
     cluster: options.cluster,
+    workers: new LocalWorkers(options.clock),
+    workerQueries: clusterWorkers(() => context, options.requests),
     commandTimeout: new SameDelay(options.commandTimeoutMs ?? COMMAND_TIMEOUT_MS, options.clock, options.timers),
     shutdownGraceMs: options.shutdownGraceMs ?? SHUTDOWN_GRACE_MS,
     shuttingDown,

@@ -22,6 +22,8 @@ import type { Refusal } from './refusal.ts';
 import type { Repairs } from './repairs.ts';
 import type { Router } from './router.ts';
 import type { Requester, Submit } from './submit.ts';
+import type { LocalWorkers } from './workers/local-workers.ts';
+import type { WorkerQueries } from './workers/worker-queries.ts';
 
 export type { BrokerView, ExporterView, ReplicaView } from '../cluster/broker-view.ts';
 
@@ -41,6 +43,9 @@ export interface ServiceContext {
   readonly clock: Clock;
   readonly metrics: GatewayMetrics;
   readonly cluster: TopologyView;
+  /** The workers that are connected to this process. */
+  readonly workers: LocalWorkers;
+  readonly workerQueries: WorkerQueries;
   listJobLimits(request: ListJobLimitsRequest, requester: Requester): Promise<ListJobLimitsResponse | Refusal>;
   /** Moves the controlled clock of every partition. */
   moveClock(move: ClockMove, requester: Requester): Promise<PinClockResponse | Refusal>;

@@ -95,6 +95,11 @@ const rows = {
   updateJobPriority: { permission: ['operate'], routing: 'key' },
   updateJobRetries: { permission: ['operate'], routing: 'key' },
 
+  // Workers
+  listWorkers: { permission: ['read', 'administer'], routing: 'cluster' },
+  getJobBacklog: QUERY,
+  listJobDeliveries: { permission: ['administer'], routing: 'cluster' },
+
   // Limits of job types
   setJobLimit: { permission: ['administer'], routing: 'home', endsWork: true },
   removeJobLimit: { permission: ['administer'], routing: 'home', endsWork: true },

@@ -19,6 +19,7 @@ import type { JobSource, LeasedJob } from '../../service/jobs/job-source.ts';
 import { SharedDemand } from '../../service/jobs/shared-demand.ts';
 import { formKeyOf } from '../../service/jobs/user-task-properties.ts';
 import { type Refusal, refuse } from '../../service/refusal.ts';
+import type { Registration } from '../../service/workers/local-workers.ts';
 import type { DuplexCall, ServiceHost } from '../../wire/calls.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
 import { callerOf } from '../grpc/guarded-services.ts';
@@ -66,6 +67,7 @@ interface Offer {
   readonly id: number;
   readonly type: string;
   readonly demand: SharedDemand;
+  readonly registration: Registration;
   isWithdrawn: boolean;
   /** Whether more jobs waited than fitted into the last delivery. */
   isTruncated: boolean;
@@ -150,7 +152,8 @@ class FeedSession {
       ...selection,
       deliver: (source, jobs, isTruncated) => this.#deliver(offer, source, jobs, isTruncated),
     });
-    const offer: Offer = { id, type: selection.type, demand, isWithdrawn: false, isTruncated: false };
+    const registration = this.#context.workers.register({ protocol: 'proxy', userAgent: '' }, selection, { freeSlots: () => undefined });
+    const offer: Offer = { id, type: selection.type, demand, registration, isWithdrawn: false, isTruncated: false };
     this.#offers.set(id, offer);
     if (this.#isPaused) demand.pause();
     return undefined;
@@ -172,6 +175,7 @@ class FeedSession {
     const offer = this.#offers.get(id);
     if (offer === undefined) return;
     this.#offers.delete(id);
+    offer.registration.end(true);
     offer.isWithdrawn = true;
     if (received < this.#sentJobs)
       this.#giveBack(this.#held.entries().flatMap(([number, held]) => (number > received && held.offer === offer ? [number] : [])));
@@ -267,6 +271,7 @@ class FeedSession {
 
   #closeOffers(): void {
     for (const offer of this.#offers.values()) {
+      offer.registration.end(false);
       offer.isWithdrawn = true;
       void offer.demand.close();
     }

@@ -64,7 +64,10 @@ function adapted(handler: Handler): (call: GrpcJsCall, respond?: Respond<Metadat
     handler(
       Object.assign(call, {
         sendHeaders: () => call.sendMetadata(new Metadata()),
-        credentials: { onBehalfOf: call.metadata.get(ON_BEHALF_OF_HEADER)[0]?.toString(), userAgent: call.metadata.get('user-agent')[0]?.toString() },
+        credentials: {
+          onBehalfOf: call.metadata.get(ON_BEHALF_OF_HEADER)[0]?.toString(),
+          userAgent: call.metadata.get('user-agent')[0]?.toString(),
+        },
       }),
       (failure, response, trailer) => respond?.(failure, response, trailer && Metadata.fromHttp2Headers({ [trailer.name]: trailer.value })),
     );

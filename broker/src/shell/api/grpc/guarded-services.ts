@@ -31,6 +31,11 @@ export function callerOf(call: object): Caller | undefined {
   return callers.get(call);
 }
 
+/** Returns the header `user-agent` of a call. */
+export function userAgentOf(call: object): string | undefined {
+  return (call as { readonly credentials?: Credentials }).credentials?.userAgent;
+}
+
 /**
  * Returns a host whose services check each call before their handlers get it. Without `access`, only the limits that a proxy
  * sends with a caller apply.

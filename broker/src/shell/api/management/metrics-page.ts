@@ -15,6 +15,7 @@ import type { ManagementView, PageRequest, ProcessView } from './page-request.ts
 import { addExporterMetrics, addProcessMetrics } from './process-metrics.ts';
 import { withoutProcessSamples } from './public-metrics.ts';
 import { addSecurityMetrics } from './security-metrics.ts';
+import { addBacklogMetrics, addWorkerMetrics } from './worker-metrics.ts';
 
 /** The metrics of a broker, and the counters of partitions that are among them. */
 interface Metrics {
@@ -50,6 +51,7 @@ function createRegistry(view: ManagementView): Registry {
   addLinkMetrics(registry, view);
   addLimitMetrics(registry, view);
   addProcessMetrics(registry, view);
+  addBacklogMetrics(registry, view);
   addSecurityMetrics(registry, view);
   return registry;
 }
@@ -63,6 +65,7 @@ export function addDefaultMetrics(registry: Registry): void {
 }
 
 export function addGateway(registry: Registry, view: ProcessView): void {
+  addWorkerMetrics(registry, view);
   new Counter({
     name: 'millrace_gateway_calls_total',
     help: 'Calls ended, by method and gRPC status',

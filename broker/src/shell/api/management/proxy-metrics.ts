@@ -6,6 +6,7 @@ import type { FleetClusters } from '../../proxy/fleet-clusters.ts';
 import { addDefaultMetrics, addGateway, gatewayLatencyText, latencyText } from './metrics-page.ts';
 import type { PageRequest } from './page-request.ts';
 import type { ProxyView } from './proxy-pages.ts';
+import { withoutProcessSamples } from './public-metrics.ts';
 import { addSecurityMetrics } from './security-metrics.ts';
 
 /** A value of a cluster, or one for each value of the metric's further label. Undefined: it is not known. */
@@ -58,12 +59,13 @@ const metrics: Readonly<Record<string, ClusterMetric>> = {
 
 const created = new WeakMap<ProxyView, Registry>();
 
-export async function answerProxyMetrics({ response, view }: PageRequest<ProxyView>): Promise<void> {
+export async function answerProxyMetrics({ response, view, showsProcesses }: PageRequest<ProxyView>): Promise<void> {
   const registry = created.get(view) ?? createRegistry(view);
   created.set(view, registry);
   const help = 'Time from sending a command to the cluster until its answer';
   const calls = view.clusters.all.map((cluster) => cluster.calls);
-  const text = await registry.metrics();
+  const all = await registry.metrics();
+  const text = showsProcesses ? all : withoutProcessSamples(all);
   response.writeHead(200, { 'content-type': registry.contentType, 'cache-control': 'no-store' });
   response.end(text + gatewayLatencyText(view) + latencyText('millrace_proxy_cluster_call_seconds', help, 'cluster', calls));
 }

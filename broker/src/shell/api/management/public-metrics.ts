@@ -2,8 +2,8 @@
 import { hostname as machineName } from 'node:os';
 import type { AccessSettings } from '../../access/access-file.ts';
 
-/** A sample with the label `process`, or of the limit of a job type. */
-const OF_A_PROCESS = /^(?:\w+\{(?:\w+="(?:[^"\\\n]|\\.)*",)*process="|millrace_limit_).*\n/gm;
+/** A sample with the label `process`, or of a job type. */
+const OF_A_PROCESS = /^(?:\w+\{(?:\w+="(?:[^"\\\n]|\\.)*",)*process="|millrace_(?:limit_|workers_|jobs_open)).*\n/gm;
 
 /** Whether the names of processes and job types are for everybody who reaches the port. */
 export function areProcessMetricsPublic({ publicMetrics, rules }: AccessSettings, isMultiTenant: boolean): boolean {

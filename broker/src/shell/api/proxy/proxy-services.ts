@@ -14,6 +14,7 @@ import { addRecords } from '../v1/follow-records.ts';
 import { addJobStream } from '../v1/job-stream.ts';
 import { addLimits } from '../v1/limits.ts';
 import { addSuspensions } from '../v1/suspensions.ts';
+import { addWorkers } from '../v1/workers.ts';
 
 /** `restAddress` returns `host:port` of the proxy's REST API. */
 export function addProxyServices(server: ServiceHost, context: ProxyContext, restAddress: () => string): void {
@@ -22,6 +23,7 @@ export function addProxyServices(server: ServiceHost, context: ProxyContext, res
   addCommands(server, context);
   addSuspensions(server, context);
   addLimits(server, context);
+  addWorkers(server, context);
   addRecords(server, context);
   addProxyAdmin(server, context, restAddress);
   addFleet(server, context);

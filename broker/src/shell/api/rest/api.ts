@@ -15,6 +15,7 @@ import { jobLimitOperations } from './operations/job-limits.ts';
 import { messageCommands } from './operations/message-commands.ts';
 import { processInstanceCommands } from './operations/process-instance-commands.ts';
 import { instanceSuspensions, ownSuspensions } from './operations/suspensions.ts';
+import { workerOperations } from './operations/workers.ts';
 import { ownQuestions } from './questions/own-questions.ts';
 import { questions } from './questions/questions.ts';
 import { unsupportedOperations } from './unsupported-operations.ts';
@@ -42,6 +43,7 @@ export const apis: Readonly<Record<string, readonly Operation[]>> = {
     ...ownQuestions,
     ...ownSuspensions,
     ...jobLimitOperations,
+    ...workerOperations,
     ...ownBatchOperations,
     ...fleetOperations,
     openApiOperation(() => apis['/millrace/v1'] ?? [], OWN_API),

@@ -3,6 +3,7 @@ import type { PoolMembership } from '@millrace/proto/v1/job_stream';
 import { status } from '../../../core/protocol/status.ts';
 import type { Membership } from '../../service/jobs/credit-pool/member.ts';
 import { type Refusal, refuse } from '../../service/refusal.ts';
+import type { WorkerDemand } from '../../service/workers/local-workers.ts';
 import { CREDITS_MAX } from './job-stream-subscription.ts';
 
 /** Shares are held within these bounds, so that sums of their reciprocals stay exact enough. */
@@ -16,4 +17,17 @@ export function readMembership({ share, priority, weight, limited }: PoolMembers
   if (weight > CREDITS_MAX)
     return refuse(status.INVALID_ARGUMENT, `pool.weight is ${weight}, but a pool has ${CREDITS_MAX} credits at most: lower the weight`);
   return { share: Math.min(Math.max(share || 1, SHARE_MIN), SHARE_MAX), priority, weight: weight || 1, limited };
+}
+
+/** How many jobs a subscription can take. `own` returns its own credits; `joined` is undefined outside of a pool. */
+export function slotsOf(
+  own: () => number,
+  joined: { readonly membership: Membership; readonly pool: { readonly open: number } } | undefined,
+): WorkerDemand {
+  if (joined === undefined) return { freeSlots: own };
+  const { membership, pool } = joined;
+  return {
+    pool,
+    freeSlots: () => Math.min(Math.floor(pool.open / membership.weight), membership.limited ? own() : Number.POSITIVE_INFINITY),
+  };
 }

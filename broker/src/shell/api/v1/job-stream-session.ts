@@ -20,10 +20,10 @@ import { SharedDemand, type SharedSubscription } from '../../service/jobs/shared
 import { type Refusal, refuse } from '../../service/refusal.ts';
 import type { DuplexCall } from '../../wire/calls.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
-import { callerOf } from '../grpc/guarded-services.ts';
+import { callerOf, userAgentOf } from '../grpc/guarded-services.ts';
 import { StreamKeepalive } from '../grpc/stream-keepalive.ts';
 import { JobStreamCancellations } from './job-stream-cancellations.ts';
-import { readMembership } from './job-stream-membership.ts';
+import { readMembership, slotsOf } from './job-stream-membership.ts';
 import { jobStreamMessage } from './job-stream-messages.ts';
 import { ACK_TIMEOUT_MS, CREDITS_MAX, JobStreamSubscription, type SubscriptionStream } from './job-stream-subscription.ts';
 
@@ -138,7 +138,14 @@ export class JobStreamSession implements SubscriptionStream {
       membership === undefined
         ? new SharedDemand(this.context.jobSources, { ...checked, deliver, refused })
         : this.#openPool().join({ ...checked, deliver, refused }, membership);
-    const subscription = new JobStreamSubscription(id, (deliver) => openDemand(this.#cancellations.watch(checked, deliver)), this);
+    const slots = slotsOf(() => subscription.open, membership && { membership, pool: this.#openPool() });
+    const registration = this.context.workers.register({ protocol: 'job-stream', userAgent: userAgentOf(this.#call) }, checked, slots);
+    const subscription: JobStreamSubscription = new JobStreamSubscription(
+      id,
+      (deliver) => openDemand(this.#cancellations.watch(checked, deliver)),
+      this,
+      registration,
+    );
     this.#subscriptions.set(id, subscription);
     if (this.#paused) subscription.pause();
     this.#subscribed(id, true, undefined, membership === undefined ? undefined : true);

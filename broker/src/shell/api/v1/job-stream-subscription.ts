@@ -7,6 +7,7 @@ import { type Cancel, scheduleAnswerTimeout } from '../../platform/timers.ts';
 import type { ServiceContext } from '../../service/gateway-context.ts';
 import type { JobSource, LeasedJob } from '../../service/jobs/job-source.ts';
 import type { SharedDemand, SharedSubscription } from '../../service/jobs/shared-demand.ts';
+import type { Registration } from '../../service/workers/local-workers.ts';
 import { MESSAGE_BYTES_MAX } from '../zeebe/job-messages.ts';
 import { jobBatchMessage } from './job-stream-messages.ts';
 
@@ -26,6 +27,8 @@ interface SentBatch {
   readonly source: JobSource;
   readonly jobs: readonly LeasedJob[];
   readonly dueMs: number;
+  /** The number of its first job among the deliveries of the gateway. */
+  readonly delivery: number;
 }
 
 /** Where the jobs of a subscription come from: its own demand, or its place in the stream's pool. */
@@ -49,15 +52,27 @@ export class JobStreamSubscription {
   readonly #id: number;
   readonly #stream: SubscriptionStream;
   readonly #demand: Demand;
+  readonly #registration: Registration;
   readonly #unacknowledged: SentBatch[] = [];
   #sequence = 0;
   #ended = false;
   #cancelWatch: Cancel | undefined;
 
-  constructor(id: number, openDemand: (deliver: SharedSubscription['deliver']) => Demand, stream: SubscriptionStream) {
+  constructor(
+    id: number,
+    openDemand: (deliver: SharedSubscription['deliver']) => Demand,
+    stream: SubscriptionStream,
+    registration: Registration,
+  ) {
+    this.#registration = registration;
     this.#id = id;
     this.#stream = stream;
     this.#demand = openDemand((source, jobs) => this.#deliver(source, jobs));
+  }
+
+  /** Credits of its own that are not used yet. */
+  get open(): number {
+    return this.#demand.open;
   }
 
   /** Adds credits, at most up to {@link CREDITS_MAX}. */
@@ -81,8 +96,9 @@ export class JobStreamSubscription {
   /** Acknowledges all batches up to this one. */
   acknowledge(sequence: number): void {
     while ((this.#unacknowledged[0]?.sequence ?? Number.POSITIVE_INFINITY) <= sequence) {
-      const { source, jobs } = this.#unacknowledged.shift() as SentBatch;
+      const { source, jobs, delivery } = this.#unacknowledged.shift() as SentBatch;
       source.passedOn(jobs);
+      this.#stream.context.workers.deliveries.settled(delivery, jobs.length, 'acknowledged');
     }
     if (this.#unacknowledged.length === 0) this.#unwatch();
   }
@@ -97,6 +113,7 @@ export class JobStreamSubscription {
    * batches.
    */
   async end(): Promise<void> {
+    this.#registration.end(false);
     await this.#demand.close();
     this.#ended = true;
   }
@@ -105,7 +122,11 @@ export class JobStreamSubscription {
   abandon(): void {
     void this.#demand.close();
     this.#unwatch();
-    for (const { source, jobs } of this.#unacknowledged.splice(0)) void source.giveBack(jobs);
+    this.#registration.end(false);
+    for (const { source, jobs, delivery } of this.#unacknowledged.splice(0)) {
+      void source.giveBack(jobs);
+      this.#stream.context.workers.deliveries.settled(delivery, jobs.length, 'disconnected');
+    }
   }
 
   #deliver(source: JobSource, jobs: readonly LeasedJob[]): boolean {
@@ -137,6 +158,7 @@ export class JobStreamSubscription {
       source,
       jobs,
       dueMs: this.#stream.context.clock.monotonicMs() + ACK_TIMEOUT_MS,
+      delivery: this.#stream.context.workers.deliveries.sent(this.#registration.recipient, source, jobs),
     });
     if (this.#cancelWatch === undefined) this.#watchOldest();
     this.#stream.send(jobBatchMessage(this.#id, this.#sequence, bodies));
@@ -155,8 +177,9 @@ export class JobStreamSubscription {
 
   #expire(nowMs: number): void {
     while ((this.#unacknowledged[0]?.dueMs ?? Number.POSITIVE_INFINITY) <= nowMs) {
-      const { source, jobs } = this.#unacknowledged.shift() as SentBatch;
+      const { source, jobs, delivery } = this.#unacknowledged.shift() as SentBatch;
       void source.giveBack(jobs);
+      this.#stream.context.workers.deliveries.settled(delivery, jobs.length, 'unacknowledged');
       this.#stream.revoked(source, jobs);
     }
   }

@@ -13,6 +13,7 @@ import { addJobStream } from './job-stream.ts';
 import { addLimits } from './limits.ts';
 import { addLink } from './link.ts';
 import { addSuspensions } from './suspensions.ts';
+import { addWorkers } from './workers.ts';
 
 export function addMillraceServices(server: ServiceHost, context: GatewayContext): void {
   addJobStream(server, context);
@@ -21,6 +22,7 @@ export function addMillraceServices(server: ServiceHost, context: GatewayContext
   addCommands(server, context);
   addSuspensions(server, context);
   addLimits(server, context);
+  addWorkers(server, context);
   addRecords(server, context);
   addAdmin(server, context);
   addFleet(server, context);

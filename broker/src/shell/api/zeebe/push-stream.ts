@@ -10,8 +10,10 @@ import type { ServiceContext } from '../../service/gateway-context.ts';
 import type { JobSelection, JobSource, LeasedJob } from '../../service/jobs/job-source.ts';
 import { SharedDemand } from '../../service/jobs/shared-demand.ts';
 import { type Refusal, refuse } from '../../service/refusal.ts';
+import type { Registration } from '../../service/workers/local-workers.ts';
 import type { ServerStreamingCall } from '../../wire/calls.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
+import { userAgentOf } from '../grpc/guarded-services.ts';
 
 /**
  * Most jobs that the transport has not sent yet. A client that does not read keeps no more than
@@ -27,6 +29,7 @@ export class PushStream {
   readonly #context: ServiceContext;
   readonly #demand: SharedDemand;
   readonly #unsent = new TransientMap<LeasedJob, JobSource>();
+  readonly #registration: Registration;
   readonly #startedMs: number;
   #unsentBytes = 0;
   #toRequest = 0;
@@ -41,6 +44,9 @@ export class PushStream {
       deliver: (source, jobs) => this.#deliver(source, jobs),
       refused: (refusal) => this.#fail(refusal),
     });
+    // The window says nothing about how many jobs the worker can take.
+    const origin = { protocol: 'push', userAgent: userAgentOf(call) } as const;
+    this.#registration = context.workers.register(origin, subscription, { freeSlots: () => undefined });
   }
 
   start(): void {
@@ -58,6 +64,7 @@ export class PushStream {
   #deliver(source: JobSource, jobs: readonly LeasedJob[]): boolean {
     if (this.#ended || this.#call.cancelled) return false;
     this.#context.metrics.jobs.pushed += jobs.length;
+    this.#context.workers.deliveries.sent(this.#registration.recipient, source, jobs);
     for (const job of jobs) this.#write(source, job, source.bytesOf(job));
     return true;
   }
@@ -104,6 +111,7 @@ export class PushStream {
   #end(code: Status): void {
     this.#ended = true;
     void this.#demand.close();
+    this.#registration.end(false);
     this.#context.metrics.open.pushStreams--;
     this.#context.metrics.method('StreamActivatedJobs').ended(code, this.#context.clock.monotonicMs() - this.#startedMs);
   }

@@ -6,6 +6,7 @@ import type { JobDetails, JobSource, JobSources, SourceSubscription } from '../.
 import type { Clusters, ProxiedCluster } from '../clusters.ts';
 import type { ClusterJobs, RelayedJob } from './cluster-jobs.ts';
 import { DemandKind, type DemandParts } from './demand-kind.ts';
+import { encodedJobKey } from './encoded-job-key.ts';
 import { Feeds } from './feeds.ts';
 
 /** So many kinds of demand are kept before those that nobody uses are forgotten. */
@@ -54,7 +55,7 @@ export class FleetJobs implements JobSources, JobSource<RelayedJob> {
   }
 
   keyOf({ bytes }: RelayedJob): bigint {
-    return ActivatedJob.decode(bytes).key;
+    return encodedJobKey(bytes);
   }
 
   bytesOf({ bytes }: RelayedJob): Buffer {

@@ -173,7 +173,16 @@ const NEXT_KIND = `coalesce(${KIND.map(
   .reverse()
   .join(', ')})`;
 
-function* jobs(_numbers: PartitionNumbers, { type }: Statistics['jobs']['about'], condition: Condition): Items<'jobs'> {
+/** Leases are looked for among so many of the oldest jobs of a kind, because no index has them. Old jobs are activated first. */
+const LEASES_LOOKED_AT_MAX = 10_000;
+
+/** SQL for the number of leased jobs among those of the kind of the job `j` that meet a condition. */
+function leasedSql(condition: string): string {
+  return `(SELECT count(o.deadline) FROM (SELECT n.deadline ${alike(KIND.length)} AND ${condition}
+    ORDER BY n.created LIMIT ${LEASES_LOOKED_AT_MAX}) o)`;
+}
+
+function* jobs(_numbers: PartitionNumbers, { type, withLeases }: Statistics['jobs']['about'], condition: Condition): Items<'jobs'> {
   const found = yield* condition('processDefinitions', {});
   if (isProblem<QuestionProblem>(found)) return found;
   const isOfType = type === undefined ? '' : 'AND type = ?';
@@ -183,14 +192,16 @@ function* jobs(_numbers: PartitionNumbers, { type }: Statistics['jobs']['about']
     UNION ALL SELECT ${NEXT_KIND} FROM kind JOIN job j ON j.key = kind.key ${isOfType})`;
   const groups = `SELECT j.type, j.definition, j.state = ${FAILED} AND j.retries <= 0 AS is_failed, j.state = ${FAILED} AND j.retries > 0 AS is_retrying,
     (SELECT count(*) ${alike(KIND.length)}) AS jobs, (SELECT count(*) ${alike(KIND.length)} AND :jobIsSuspended) AS held,
-    (SELECT n.created ${alike(KIND.length)} AND NOT :jobIsSuspended ORDER BY n.created LIMIT 1) AS oldest
+    (SELECT n.created ${alike(KIND.length)} AND NOT :jobIsSuspended ORDER BY n.created LIMIT 1) AS oldest,
+    ${withLeases === true ? leasedSql('NOT :jobIsSuspended') : 0} AS leased, ${withLeases === true ? leasedSql(':jobIsSuspended') : 0} AS leased_held
     FROM kind JOIN job j ON j.key = kind.key ${isOfType}`;
   const isStopped = isTypeSuspended('g.type', 'x.tenant');
   const free = `CASE WHEN is_failed OR ${isStopped} THEN 0 ELSE jobs - held END`;
   // MATERIALIZED: otherwise each count is made again wherever it is named.
   const sql = `${kinds}, g AS MATERIALIZED (${groups}) SELECT g.type, x.process, x.tenant, sum(${free}) AS waiting,
     sum(CASE WHEN is_retrying THEN ${free} ELSE 0 END) AS retrying, sum(CASE WHEN is_failed THEN jobs ELSE 0 END) AS failed,
-    sum(jobs) AS jobs, min(CASE WHEN NOT is_failed AND NOT ${isStopped} THEN oldest END) AS oldest
+    sum(jobs) AS jobs, min(CASE WHEN NOT is_failed AND NOT ${isStopped} THEN oldest END) AS oldest,
+    sum(CASE WHEN is_failed OR ${isStopped} THEN 0 ELSE leased END) AS leased, sum(CASE WHEN is_failed THEN 0 ELSE leased + leased_held END) AS leases
     FROM g JOIN definition x ON x.key = g.definition WHERE ${found.text} GROUP BY g.type, x.process, x.tenant ORDER BY oldest`;
   const rows = yield query(sql, [...(type === undefined ? [] : [type, type, type]), ...found.parameters]);
   return rows.map((row) => ({
@@ -202,6 +213,7 @@ function* jobs(_numbers: PartitionNumbers, { type }: Statistics['jobs']['about']
     failed: Number(row['failed']),
     suspended: Number(row['jobs']) - Number(row['failed']) - Number(row['waiting']),
     oldestCreationTime: dateOf(row['oldest']),
+    ...(withLeases === true && { leased: Number(row['leased']), leasedSuspended: Number(row['leases']) - Number(row['leased']) }),
   }));
 }
 

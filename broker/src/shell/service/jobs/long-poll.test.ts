@@ -5,6 +5,7 @@ import { systemPlatform } from '../../platform/platform.ts';
 import type { ActivatedJob, JobDemand, JobSubscription } from '../../replica/partition.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { GatewayMetrics } from '../gateway-metrics.ts';
+import { LocalWorkers } from '../workers/local-workers.ts';
 import { LongPoll } from './long-poll.ts';
 
 /** Has any number of jobs, and delivers one after the other: each is as large as a message may be. */
@@ -25,12 +26,13 @@ function partitionOfLargeJobs() {
       firstDelivery: () => new Promise((resolve) => setImmediate(() => resolve(true))),
     };
   };
-  return { openDemand: openJobDemand };
+  return { openDemand: openJobDemand, keyOf: ({ key }: ActivatedJob) => BigInt(key) };
 }
 
 test('a full response gets no more jobs', async () => {
   const jobSources = { all: [partitionOfLargeJobs()], onAdded: () => () => undefined };
-  const context = { ...systemPlatform, jobSources, metrics: new GatewayMetrics(), shuttingDown: new AbortController().signal };
+  const workers = new LocalWorkers(systemPlatform.clock);
+  const context = { ...systemPlatform, jobSources, workers, metrics: new GatewayMetrics(), shuttingDown: new AbortController().signal };
   const subscription = { type: 't', worker: '', timeoutMs: 1_000, fetchVariables: [], tenantIds: [] };
   const keys: number[] = [];
   await new Promise<void>((resolve) =>

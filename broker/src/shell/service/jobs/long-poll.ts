@@ -5,6 +5,7 @@ import type { Cancel } from '../../platform/timers.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { durationMs } from '../request-fields.ts';
+import type { Registration, WorkerOrigin } from '../workers/local-workers.ts';
 import type { JobSelection, JobSource, LeasedJob } from './job-source.ts';
 import { SharedDemand } from './shared-demand.ts';
 
@@ -15,6 +16,8 @@ export const POLL_TIMEOUT_MS = 10_000;
  * client would report DEADLINE_EXCEEDED.
  */
 const RESPONSE_MARGIN_MS = 60;
+
+const ANONYMOUS: WorkerOrigin = { protocol: 'grpc-poll', userAgent: undefined };
 
 /** What a poll requests. */
 export interface PollRequest {
@@ -30,6 +33,8 @@ export interface PollRequest {
 
 /** The caller of a poll: a gRPC call or an HTTP request. */
 export interface PollCaller {
+  /** Default: a client of gRPC that says nothing about itself. */
+  readonly origin?: WorkerOrigin;
   /** Called when the poll begins, with the longest time until its end, ms. */
   waits(timeoutMs: number): void;
   /** Sends jobs. `sent` must be called with those that have left the broker. */
@@ -46,6 +51,7 @@ export class LongPoll {
   readonly #caller: PollCaller;
   readonly #context: ServiceContext;
   readonly #demand: SharedDemand;
+  readonly #registration: Registration;
   readonly #startedMs: number;
   /** Jobs that have not left the broker yet. They are given back when the caller goes away. */
   readonly #unsent = new Map<LeasedJob, JobSource>();
@@ -66,6 +72,7 @@ export class LongPoll {
       deliver: (source, jobs, truncated) => this.#deliver(source, jobs, truncated),
       refused: (refusal) => this.#fail(refusal),
     });
+    this.#registration = context.workers.register(caller.origin ?? ANONYMOUS, request.subscription, { freeSlots: () => this.#demand.open });
   }
 
   start(): void {
@@ -105,6 +112,7 @@ export class LongPoll {
     if (this.#ended || this.#cancelled) return false;
     this.#lastTruncated = truncated;
     this.#context.metrics.jobs.polled += jobs.length;
+    this.#context.workers.deliveries.sent(this.#registration.recipient, source, jobs);
     for (const job of jobs) this.#unsent.set(job, source);
     this.#caller.send(source, jobs, (sent) => {
       for (const job of sent) this.#unsent.delete(job);
@@ -154,6 +162,7 @@ export class LongPoll {
     this.#cancelTimeout?.();
     this.#context.shuttingDown.removeEventListener('abort', this.#onShutdown);
     void this.#demand.close();
+    this.#registration.end(code === status.OK);
     this.#context.metrics.open.polls--;
     this.#context.metrics.method('ActivateJobs').ended(code, this.#context.clock.monotonicMs() - this.#startedMs);
   }

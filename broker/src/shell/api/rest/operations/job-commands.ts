@@ -106,6 +106,7 @@ function activateJobs(request: RestRequest, body: ReturnType<typeof activationBo
     const poll = new LongPoll(
       { subscription, maxJobs: body.maxJobsToActivate, requestTimeout: BigInt(body.requestTimeout ?? 0) },
       {
+        origin: { protocol: 'rest-poll', userAgent: request.header('user-agent') },
         waits: () => undefined,
         send: (source, activated, sent) => {
           for (const job of activated) {

@@ -7,7 +7,7 @@ import { LongPoll, type PollCaller } from '../../../service/jobs/long-poll.ts';
 import type { ServerStreamingCall, ServerStreamingHandler } from '../../../wire/calls.ts';
 import { PING_INTERVAL_MS } from '../../../wire/keepalive.ts';
 import { grpcError } from '../../grpc/grpc-error.ts';
-import { callerOf } from '../../grpc/guarded-services.ts';
+import { callerOf, userAgentOf } from '../../grpc/guarded-services.ts';
 import { jobMessages } from '../job-messages.ts';
 
 /** As in Zeebe 8.6, a job type of blanks and a request for 0 jobs are no errors. */
@@ -29,6 +29,7 @@ export function activateJobs(context: ServiceContext): ServerStreamingHandler<Ac
 
 function grpcCaller(call: ServerStreamingCall<ActivateJobsRequest, Buffer>): PollCaller {
   return {
+    origin: { protocol: 'grpc-poll', userAgent: userAgentOf(call) },
     // nginx counts pings only after the response headers. Short polls end before any proxy closes
     // them.
     waits: (timeoutMs) => {

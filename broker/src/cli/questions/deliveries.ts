@@ -1,0 +1,54 @@
+/** The deliveries of a job as steps of `millrace trace-job`. They come from the memory of gateways, not from the log. */
+import { type Client, type JobDelivery, type JobKey, MillraceError } from '@millrace/client';
+
+/** One line of a trace. */
+export interface TraceStep {
+  readonly atMs: number;
+  readonly what: string;
+  /** Of an activation: the name of the worker. */
+  readonly activatedFor?: string | undefined;
+}
+
+const WAYS: Readonly<Record<string, string>> = {
+  'job-stream': 'on a job stream',
+  push: 'by push, which has no acknowledgement',
+  'grpc-poll': 'in a gRPC poll, which has no acknowledgement',
+  'rest-poll': 'in a REST poll, which has no acknowledgement',
+};
+const ENDS: Readonly<Record<string, string>> = {
+  acknowledged: 'the worker acknowledged the delivery',
+  unacknowledged: 'the worker did not acknowledge the delivery in time',
+  disconnected: 'the stream ended before the worker acknowledged the delivery',
+};
+
+/** A gateway of an older build knows of none, and the rest of the trace is still of use. */
+export async function deliveriesOf(client: Client, jobKey: JobKey): ReturnType<Client['listJobDeliveries']> {
+  try {
+    return await client.listJobDeliveries({ jobKey });
+  } catch (error) {
+    if (!MillraceError.is(error) || error.code !== 'UNIMPLEMENTED') throw error;
+    return { deliveries: [], gaps: ['the gateway runs an older build, which does not tell of deliveries'] };
+  }
+}
+
+/**
+ * Puts each delivery behind its activation: the last one for its worker that is not later. Its time is by another clock
+ * than that of the log, so sorting by time could put it before.
+ */
+export function withDeliveries(steps: readonly TraceStep[], deliveries: readonly JobDelivery[]): TraceStep[] {
+  const behind = new Map<TraceStep | undefined, TraceStep[]>();
+  for (const { worker, protocol, gateway, sentAt, state, settledAt } of deliveries) {
+    const atMs = Date.parse(sentAt);
+    // A gateway keeps the beginning of a long name.
+    const free = steps.filter((step) => !behind.has(step) && step.activatedFor?.slice(0, worker.length || 1) === worker);
+    const activation = free.filter((step) => step.atMs <= atMs).at(-1) ?? free[0];
+    const end = ENDS[state];
+    behind.set(activation, [
+      ...(behind.get(activation) ?? []),
+      { atMs, what: `delivered by ${gateway} ${WAYS[protocol] ?? `over ${protocol}`}` },
+      ...(end === undefined ? [] : [{ atMs: Date.parse(settledAt), what: end }]),
+    ]);
+  }
+  // The log may have lost the oldest activations.
+  return [...(behind.get(undefined) ?? []), ...steps.flatMap((step) => [step, ...(behind.get(step) ?? [])])];
+}

@@ -1,0 +1,77 @@
+/** `millrace workers`: who is connected, and which job types nobody serves. */
+import type { ConnectedWorker, OpenJobType, WorkerList } from '@millrace/client';
+import type { ClientCommand, CommandCall } from '../client-command.ts';
+import { print, printResult } from '../output.ts';
+import { shellWord } from '../terminal.ts';
+import { count, printQuestionTable, span } from './text.ts';
+
+const DEFAULT_TENANT = '<default>';
+const NAMELESS = '(no name)';
+
+function withTenants(type: string, tenantIds: readonly string[]): string {
+  return tenantIds.every((id) => id === DEFAULT_TENANT) ? type : `${type} (${tenantIds.join(', ')})`;
+}
+
+function rowOf({ name, language, client, version, protocol, gateways, freeSlots, lastSeen, subscriptions }: ConnectedWorker): string[] {
+  const ago = lastSeen === '' ? '' : `, ${span(Math.max(0, Date.now() - Date.parse(lastSeen)))} ago`;
+  return [
+    name || NAMELESS,
+    language || '-',
+    `${client} ${version}`.trim() || '-',
+    protocol + ago,
+    gateways.join(', '),
+    freeSlots?.toLocaleString('en-US') ?? '-',
+    subscriptions.map(({ type, tenantIds }) => withTenants(type, tenantIds)).join(', '),
+  ];
+}
+
+/** Says what is wrong with a type that has waiting jobs and no worker. */
+function printAdvice({ type, tenantId, waiting, running, isUnserved, similar }: OpenJobType): void {
+  const jobs = `${count(waiting, 'waiting job')} of type ${withTenants(type, [tenantId])}`;
+  print('');
+  if (isUnserved) print(`No worker for ${jobs}.`);
+  else
+    print(
+      `No worker asks for ${jobs}, but ${count(running, 'job')} of it ${running === 1 ? 'is' : 'are'} leased: its workers are full, or have ended.`,
+    );
+  for (const other of similar) {
+    const worker = `Worker ${other.worker || NAMELESS}`;
+    if (other.type === type) print(`  ${worker} asks for this type, but of tenant ${other.tenantIds.join(', ')}.`);
+    else print(`  ${worker} asks for ${JSON.stringify(other.type)}. Is that a misspelling of ${JSON.stringify(type)}?`);
+  }
+  if (isUnserved && similar.length === 0) print(`  Start one, such as: millrace worker ${shellWord(type)} --handler ./your-program`);
+}
+
+function printList({ workers, jobTypes, gaps }: WorkerList): void {
+  print(workers.length === 0 ? 'no worker is connected' : count(workers.length, 'worker'));
+  if (workers.length > 0)
+    printQuestionTable(['WORKER', 'LANGUAGE', 'CLIENT', 'PROTOCOL', 'AT', 'FREE', 'JOB TYPES'], workers.map(rowOf), ['FREE']);
+  if (jobTypes.length > 0) {
+    const numbers = ['WAITING', 'RUNNING', 'SUSPENDED', 'WORKERS'];
+    const rows = jobTypes.map((one) => [
+      withTenants(one.type, [one.tenantId]),
+      ...[one.waiting, one.running, one.suspended, one.workers].map((number) => number.toLocaleString('en-US')),
+    ]);
+    print('');
+    printQuestionTable(['JOB TYPE', ...numbers], rows, numbers);
+  }
+  for (const one of jobTypes) if (one.workers === 0 && one.waiting > 0) printAdvice(one);
+  const notes = gaps.map((gap) => `Incomplete: ${gap}`);
+  if (workers.some(({ protocol }) => protocol === 'proxy'))
+    notes.push('Workers with the protocol "proxy" are behind a proxy: ask it for their details.');
+  for (const line of notes.length === 0 ? [] : ['', ...notes]) print(line);
+}
+
+async function listWorkers({ client, positional: [type], json }: CommandCall): Promise<boolean> {
+  const list = await client.listWorkers({ type });
+  if (json) printResult(list, true);
+  else printList(list);
+  return true;
+}
+
+export const workersCommand: ClientCommand = {
+  name: 'workers',
+  description: 'list the connected workers, and the job types that have waiting jobs and no worker',
+  arguments: '[type]',
+  run: listWorkers,
+};

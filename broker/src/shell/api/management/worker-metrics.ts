@@ -1,0 +1,45 @@
+/** Metrics of workers, and of the jobs that wait for them. Only the leader of a partition counts its jobs. */
+import { Gauge, type Registry } from 'prom-client';
+import { isProblem } from '../../../core/protocol/problem.ts';
+import type { Refusal } from '../../service/refusal.ts';
+import { countJobs } from '../../service/workers/job-backlog.ts';
+import { localWorkers } from '../../service/workers/worker-list.ts';
+import type { ManagementView, ProcessView } from './page-request.ts';
+
+/** Most job types with samples. Any client can make up types. */
+const TYPES_MAX = 1_000;
+
+export function addWorkerMetrics(registry: Registry, view: ProcessView): void {
+  new Gauge({
+    name: 'millrace_workers_connected',
+    help: 'Workers that ask this process for jobs, by type and protocol; a worker behind a proxy also counts at the brokers, as proxy',
+    labelNames: ['type', 'protocol'],
+    registers: [registry],
+    collect() {
+      this.reset();
+      const local = view.gateway()?.workers;
+      const types = new Set<string>();
+      for (const { protocol, subscriptions } of local === undefined ? [] : localWorkers(local, { type: '', tenantIds: [] }))
+        for (const { type } of subscriptions) {
+          if (types.size < TYPES_MAX) types.add(type);
+          if (types.has(type)) this.inc({ type, protocol });
+        }
+    },
+  });
+}
+
+export function addBacklogMetrics(registry: Registry, view: ManagementView): void {
+  new Gauge({
+    name: 'millrace_jobs_open',
+    help: 'Jobs that are not finished, by type and state: waiting, running or suspended',
+    labelNames: ['type', 'state'],
+    registers: [registry],
+    async collect() {
+      const partitions = view.partitions().flatMap((partition) => (partition.status().role === 'leader' ? [partition.number] : []));
+      const counts = await countJobs(view.readModel(), '', { partitions });
+      this.reset();
+      for (const one of isProblem<Refusal>(counts) ? [] : counts)
+        for (const state of ['waiting', 'running', 'suspended'] as const) this.inc({ type: one.type, state }, one[state]);
+    },
+  });
+}

@@ -1,0 +1,13 @@
+/** The service millrace.v1.Workers, in a broker and in a proxy. */
+import { WorkersService } from '@millrace/proto/v1/workers';
+import type { ServiceContext } from '../../service/gateway-context.ts';
+import type { ServiceHost } from '../../wire/calls.ts';
+import { unaryHandler } from '../grpc/handlers.ts';
+
+export function addWorkers(server: ServiceHost, { workerQueries }: ServiceContext): void {
+  server.addService(WorkersService, {
+    listWorkers: unaryHandler(workerQueries.listWorkers),
+    getJobBacklog: unaryHandler(workerQueries.getJobBacklog),
+    listJobDeliveries: unaryHandler(workerQueries.listJobDeliveries),
+  });
+}
