@@ -1,6 +1,7 @@
 /** Brings the notices of canceled jobs from all clusters to a proxy. Foreign clusters send none. */
-import { CanceledJobFeedService } from '@millrace/proto/fleet/v1/canceled_jobs';
+
 import { type Status, status } from '../../core/protocol/status.ts';
+import { CanceledJobFeedService } from '../../gen/proto/millrace/fleet/v1/canceled_jobs.ts';
 import type { CallFailure } from '../fleet/channel.ts';
 import type { Cancel, Timers } from '../platform/timers.ts';
 import type { Caller } from '../service/authorization/caller.ts';

@@ -1,10 +1,11 @@
 /** The service millrace.fleet.v1.CanceledJobFeed: tells a proxy which activated jobs were canceled. */
+
+import { status } from '../../../core/protocol/status.ts';
 import {
   CanceledJobFeedService,
   type WatchCanceledJobsRequest,
   type WatchCanceledJobsResponse,
-} from '@millrace/proto/fleet/v1/canceled_jobs';
-import { status } from '../../../core/protocol/status.ts';
+} from '../../../gen/proto/millrace/fleet/v1/canceled_jobs.ts';
 import type { GatewayContext } from '../../service/gateway-context.ts';
 import { type CancelNotice, partitionCancelFeed } from '../../service/jobs/canceled-jobs.ts';
 import { refuse } from '../../service/refusal.ts';
