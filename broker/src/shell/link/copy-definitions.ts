@@ -16,7 +16,8 @@ type Step = Partial<Value<'FLEET_COPY'>>;
 
 /**
  * Sends the missing deployments in their order, and then the deletions. `state` is that of the home's deployment partition.
- * `isBehind`: the cluster shall take no creates meanwhile. Resolves with the revision that the cluster has afterwards.
+ * `isBehind`: the cluster shall take no creates meanwhile, and gets the suspensions and limits of the home. Any other has them
+ * from the proxy, perhaps newer ones. Resolves with the revision that the cluster has afterwards.
  */
 export async function copyDefinitions(state: State, cluster: MemberCluster, isBehind: boolean): Promise<number | Refusal> {
   const seen = await cluster.inspect({ withKeys: true });
@@ -29,6 +30,7 @@ export async function copyDefinitions(state: State, cluster: MemberCluster, isBe
   let step: Step = steps.next().value ?? {};
   for (;;) {
     const next: Step | undefined = steps.next().value;
+    const adopts = next === undefined && isBehind;
     const value = fleetCopy.codec.complete({
       ...step,
       fleetId,
@@ -36,7 +38,8 @@ export async function copyDefinitions(state: State, cluster: MemberCluster, isBe
       homeId,
       revision,
       isBehind,
-      suspensions: next === undefined && isBehind ? state.suspensions.named().map((row) => row.value) : [],
+      suspensions: adopts ? state.suspensions.named().map((row) => row.value) : [],
+      limits: adopts ? state.jobLimits.all() : [],
       digest: next === undefined ? digest : '',
     });
     const known = await cluster.submit({ valueType: 'FLEET_COPY', intent: 'APPLY', key: -1, value });

@@ -36,6 +36,8 @@ interface Watch {
   problem?: string | undefined;
   /** The revision that it is known to have. */
   revision: number;
+  /** Whether it has had the present revision, and has answered ever since. If not, it may have missed calls of the proxies. */
+  isInStep: boolean;
   quickLooks: number;
   isWoken: boolean;
   endPause?: (() => void) | undefined;
@@ -59,7 +61,7 @@ export class FleetKeeper {
     if (isAwaited) [this.#isAwaited, this.#released] = [true, 0];
     for (const { id } of this.#fleet?.list.clusters ?? []) {
       if (this.#watches.has(id) || this.#entry(id) === undefined) continue;
-      const watch = { revision: 0, quickLooks: 0, isWoken: false };
+      const watch = { revision: 0, isInStep: false, quickLooks: 0, isWoken: false };
       this.#watches.set(id, watch);
       queueMicrotask(() => void this.#watch(id, watch));
     }
@@ -139,6 +141,7 @@ export class FleetKeeper {
 
   #note(entry: FleetEntry, watch: Watch, found: Problem | undefined): void {
     const problem = found?.problem;
+    watch.isInStep &&= problem === undefined;
     if (this.#isClosed || problem === watch.problem) return;
     if (problem === undefined) this.#parts.log.info({ cluster: entry.id }, 'a cluster of the fleet works again');
     else if (watch.problem === undefined) this.#parts.log.warn({ cluster: entry.id }, problem);
@@ -179,11 +182,12 @@ export class FleetKeeper {
       if (isProblem(answer)) return answer;
       watch.isWoken ||= answer.list.fleetId === fleet.list.fleetId;
     } else if (known.revision !== fleet.revision && state !== undefined) {
-      const revision = await copyDefinitions(state, cluster, watch.problem !== undefined || known.revision === 0);
+      const revision = await copyDefinitions(state, cluster, !watch.isInStep || known.revision === 0);
       if (isProblem(revision)) return revision;
       watch.revision = revision;
       watch.isWoken ||= revision !== known.revision;
     }
+    watch.isInStep ||= known !== undefined && watch.revision >= fleet.revision;
     return undefined;
   }
 

@@ -12,6 +12,7 @@ import { isHome } from '../fleet/membership.ts';
 import { answerWhenDistributed, decode, distribute } from '../lifecycle/distribution.ts';
 import type { Processing, Processors } from '../processing.ts';
 import { tenantOfResource } from '../target-tenant.ts';
+import { adoptLimits } from './job-limit.ts';
 import { deleteEverywhere } from './resource-deletion.ts';
 import { adoptSuspensions } from './suspension.ts';
 
@@ -30,7 +31,10 @@ function apply(p: Processing, { value: step }: RecordOf<'FLEET_COPY'>): Rejectio
   const tenantId = tenantOfResource(p.state, step.deletedKey);
   if (tenantId !== undefined && isStored(p.state, step.deletedKey)) deleteEverywhere(p, { resourceKey: step.deletedKey, tenantId });
   const isWhole = step.digest !== '' && step.digest === definitionsDigest(p.state);
-  if (isWhole && step.isBehind) adoptSuspensions(p, step.suspensions);
+  if (isWhole && step.isBehind) {
+    adoptSuspensions(p, step.suspensions);
+    adoptLimits(p, step.limits);
+  }
   const next = {
     knownRevision: step.revision,
     revision: isWhole ? step.revision : known.revision,

@@ -2,6 +2,8 @@
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { LENDER_PARTITION_ID } from '../../protocol/values/job-limit.ts';
+import { definitionsChanged } from '../fleet/definitions.ts';
+import { isHome } from '../fleet/membership.ts';
 import { acknowledge, answerWhenDistributed, distribute, distributeAfter, isProcessedDistribution } from '../lifecycle/distribution.ts';
 import { adopt, returnDue, takeGrants } from '../limits/borrower.ts';
 import { tellBorrowers, tellLender } from '../limits/exchange.ts';
@@ -13,6 +15,8 @@ import type { Processing, Processors } from '../processing.ts';
 import type { Limit } from '../state/job-limits.ts';
 
 type Command = RecordOf<'JOB_LIMIT'>;
+/** A limit as users set it. */
+type LimitTerms = Omit<Limit, 'revision' | 'keyRevision' | 'awaited'>;
 
 /** Most job types with a limit. */
 const LIMITS_MAX = 1_000;
@@ -69,39 +73,58 @@ export function copyLimits(p: Processing, partitionId: number): void {
     distributeAfter(p, partitionId, 'JOB_LIMIT', 'DISTRIBUTE_SET', p.nextKey(), { ...limit, awaited: [] });
 }
 
+/** A cluster that joins a fleet, or returns to it, takes over the limits of the home. */
+export function adoptLimits(p: Processing, ofHome: readonly LimitTerms[]): void {
+  const wanted = new Set(ofHome.map(({ type }) => type));
+  for (const limit of p.state.jobLimits.all()) if (!wanted.has(limit.type)) removeEverywhere(p, limit);
+  for (const terms of ofHome) if (!isSame(p.state.jobLimits.get(terms.type), terms)) setEverywhere(p, terms);
+}
+
 function setLimit(p: Processing, { value }: Command): Rejection | undefined {
   const problem = problemOf(value);
   if (problem !== undefined) return rejection('INVALID_ARGUMENT', problem);
-  const { type, concurrency, rateCount, by } = value;
-  const ratePeriodMs = rateCount === 0 ? 0 : value.ratePeriodMs;
-  const before = p.state.jobLimits.get(type);
+  const terms = { ...value, ratePeriodMs: value.rateCount === 0 ? 0 : value.ratePeriodMs };
+  const before = p.state.jobLimits.get(value.type);
   if (before === undefined && p.state.jobLimits.table.size >= LIMITS_MAX)
     return rejection('INVALID_STATE', `Expected at most ${LIMITS_MAX} job types with a limit, but there are so many: remove one`);
   // A program that sets its limits at each start must not reset the rate.
-  if (before?.concurrency === concurrency && before.rateCount === rateCount && before.ratePeriodMs === ratePeriodMs && before.by === by) {
-    answerWhenDistributed(p, p.compose('JOB_LIMIT', 'CHANGED', before.revision, before));
-    return undefined;
-  }
+  if (before !== undefined && isSame(before, terms)) answerWhenDistributed(p, p.compose('JOB_LIMIT', 'CHANGED', before.revision, before));
+  else answerChange(p, setEverywhere(p, terms));
+  return undefined;
+}
+
+function removeLimit(p: Processing, { value: { type } }: Command): Rejection | undefined {
+  const limit = p.state.jobLimits.get(type);
+  if (limit === undefined) answerWhenDistributed(p, p.compose('JOB_LIMIT', 'REMOVED', -1, { type }));
+  else answerChange(p, removeEverywhere(p, limit));
+  return undefined;
+}
+
+function answerChange(p: Processing, event: Command): void {
+  // The new revision brings the change to a cluster of the fleet that cannot be reached now.
+  if (isHome(p)) definitionsChanged(p);
+  answerWhenDistributed(p, event);
+}
+
+function isSame(limit: Limit | undefined, { concurrency, rateCount, ratePeriodMs, by }: LimitTerms): boolean {
+  return limit?.concurrency === concurrency && limit.rateCount === rateCount && limit.ratePeriodMs === ratePeriodMs && limit.by === by;
+}
+
+function setEverywhere(p: Processing, { type, concurrency, rateCount, ratePeriodMs, by }: LimitTerms): Command {
+  const before = p.state.jobLimits.get(type);
   const revision = p.nextKey();
   const keyRevision = before?.by === by ? before.keyRevision : revision;
   const limit = { type, concurrency, rateCount, ratePeriodMs, by, revision, keyRevision, awaited: [] };
   const awaited = concurrency === 0 ? [] : Array.from({ length: p.partitionCount }, (_, index) => index + 1);
   const changed = change(p, revision, { ...limit, awaited });
   distribute(p, 'JOB_LIMIT', 'DISTRIBUTE_SET', revision, limit);
-  answerWhenDistributed(p, changed);
-  return undefined;
+  return changed;
 }
 
-function removeLimit(p: Processing, { value: { type } }: Command): Rejection | undefined {
-  const limit = p.state.jobLimits.get(type);
-  if (limit === undefined) {
-    answerWhenDistributed(p, p.compose('JOB_LIMIT', 'REMOVED', -1, { type }));
-    return undefined;
-  }
+function removeEverywhere(p: Processing, limit: Limit): Command {
   const removed = p.emit('JOB_LIMIT', 'REMOVED', p.nextKey(), limit);
   distribute(p, 'JOB_LIMIT', 'DISTRIBUTE_REMOVE', removed.key, limit);
-  answerWhenDistributed(p, removed);
-  return undefined;
+  return removed;
 }
 
 /** Jobs that run count from now on. Those that wait get their buckets when a worker asks, because they may be paged out. */

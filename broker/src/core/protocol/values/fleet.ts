@@ -2,6 +2,7 @@
 
 import { bytes, definitionKey, flag, int, list, shape, text, word } from '../field.ts';
 import { valueType } from '../value-type.ts';
+import { limitFields } from './job-limit.ts';
 import { suspensionFields } from './suspension.ts';
 
 /** The feature level from which a cluster can be a member of a fleet. */
@@ -116,5 +117,7 @@ export const fleetCopy = valueType({
     isBehind: flag(),
     /** Of the last step for a cluster that is behind: the processes and job types that the home has suspended. */
     suspensions: list(shape(suspensionFields)),
+    /** The same for the limits of job types. */
+    limits: list(shape(limitFields)),
   },
 });

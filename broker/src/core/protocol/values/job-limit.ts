@@ -5,7 +5,7 @@ import { valueType } from '../value-type.ts';
 /** The deployment partition decides about limits, and lends the permits. */
 export const LENDER_PARTITION_ID = 1;
 
-const limitFields = {
+export const limitFields = {
   type: text(),
   /** Most activated jobs; 0: any number. */
   concurrency: int(),
