@@ -46,6 +46,7 @@ export interface HarnessOptions {
   readonly settings: WorkerSettings;
   /** What the token endpoint does; undefined: there is none. */
   readonly tokens: TokenBehaviour | undefined;
+  readonly startGateway?: ((script: Script) => Promise<RecordedGateway>) | undefined;
 }
 
 /** RPCs that ask for jobs. */
@@ -62,8 +63,8 @@ const CHECK_INTERVAL_MS = 10;
 
 /** Starts a gateway with the script, a token endpoint if the scenario has one, and the program. */
 export async function startHarness(scenario: string, client: ClientProgram, options: HarnessOptions): Promise<Harness> {
-  const { script, tokens } = options;
-  const recorded = await recordedGateway(script);
+  const { script, tokens, startGateway = recordedGateway } = options;
+  const recorded = await startGateway(script);
   // Whether the gateway offers the job stream is no part of a scenario: a later script keeps it.
   const gateway: RecordedGateway = { ...recorded, follow: (next) => recorded.follow({ jobStream: script.jobStream ?? false, ...next }) };
   const endpoint = tokens && (await startTokenEndpoint(tokens));

@@ -1,4 +1,5 @@
 /** Runs scenarios against a client program. */
+import type { RecordedGateway, Script } from '@millrace/worker/testing';
 import { type ClientProgram, startHarness } from './harness.ts';
 import type { Scenario } from './scenario.ts';
 
@@ -21,6 +22,8 @@ export interface RunOptions {
    * Whether the gateway offers the job stream of Millrace. Default: false, as Zeebe's gateway does.
    */
   readonly jobStream?: boolean;
+  /** Starts the gateway of one scenario. Default: `recordedGateway`, which keeps its jobs in memory. */
+  readonly startGateway?: (script: Script) => Promise<RecordedGateway>;
   /** Called after each scenario. */
   onResult?(result: ScenarioResult): void;
 }
@@ -45,11 +48,11 @@ export async function runScenarios(scenarios: readonly Scenario[], options: RunO
   return scenarios.flatMap((scenario) => results.get(scenario) ?? []);
 }
 
-async function runScenario(scenario: Scenario, { client, jobStream = false }: RunOptions): Promise<ScenarioResult> {
+async function runScenario(scenario: Scenario, { client, jobStream = false, startGateway }: RunOptions): Promise<ScenarioResult> {
   const beganMs = performance.now();
   const { name, shows } = scenario;
   const script = { ...scenario.script, jobStream };
-  const harness = await startHarness(name, client, { script, settings: scenario.settings ?? {}, tokens: scenario.tokens });
+  const harness = await startHarness(name, client, { script, settings: scenario.settings ?? {}, tokens: scenario.tokens, startGateway });
   const result = (verdict: ScenarioResult['verdict'], figures: string, faults: readonly string[]): ScenarioResult => {
     const output = verdict === 'fail' ? harness.output : '';
     return { name, shows, verdict, figures, faults, output, tookMs: Math.round(performance.now() - beganMs) };

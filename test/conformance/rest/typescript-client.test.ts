@@ -265,6 +265,35 @@ test('evaluated decisions and messages are found', async () => {
   expect(correlated.items).toMatchObject([{ correlationKey: '8', messageName: 'paid' }]);
 });
 
+interface Operation {
+  readonly batchOperationKey: string;
+}
+
+const ATTEMPTS_MAX = 10;
+
+/** Starts a batch operation and takes steps with it. Nothing can keep it from completing first; then another one is started. */
+async function whileRunning(
+  start: () => Promise<{ readonly batchOperationKey?: unknown }>,
+  steps: (operation: Operation) => Promise<void>,
+): Promise<Operation> {
+  for (let attempt = 1; ; attempt++) {
+    const operation = { batchOperationKey: String((await start()).batchOperationKey) };
+    try {
+      await steps(operation);
+      return operation;
+    } catch (error) {
+      if (attempt === ATTEMPTS_MAX || (await endOf(operation).catch(() => 'none')) !== 'COMPLETED') throw error;
+    }
+  }
+}
+
+/** Resolves with the state in which a batch operation ends. */
+async function endOf(operation: Operation): Promise<unknown> {
+  const state = async () => (await client.getBatchOperation(operation, soon)).state;
+  await expect.poll(state, { timeout: 20_000 }).toMatch(/COMPLETED|CANCELED/);
+  return await state();
+}
+
 test('one call acts on many instances, and says how far it is', async () => {
   const { deployments } = await deploy('models/child.bpmn');
   const targetProcessDefinitionKey = branded<never>(deployments[0]?.processDefinition?.processDefinitionKey ?? '');
@@ -277,14 +306,21 @@ test('one call acts on many instances, and says how far it is', async () => {
     migrationPlan: { targetProcessDefinitionKey, mappingInstructions },
   });
   const resolved = await client.resolveIncidentsBatchOperation({ filter });
-  const moved = await client.modifyProcessInstancesBatchOperation({ filter, moveInstructions: mappingInstructions });
-  const batchOperationKey = String(moved.batchOperationKey);
-  await client.suspendBatchOperation({ batchOperationKey });
-  await client.cancelBatchOperation({ batchOperationKey });
-  expect(await client.getBatchOperation({ batchOperationKey }, soon)).toMatchObject({ state: 'CANCELED', operationsTotalCount: 1 });
+  const move = () => client.modifyProcessInstancesBatchOperation({ filter, moveInstructions: mappingInstructions });
+  await whileRunning(move, async (operation) => {
+    await client.suspendBatchOperation(operation);
+    expect(await client.getBatchOperation(operation, soon)).toMatchObject({ state: 'SUSPENDED' });
+    await client.resumeBatchOperation(operation);
+    expect(await client.getBatchOperation(operation, soon)).toMatchObject({ state: 'ACTIVE' });
+    await client.cancelBatchOperation(operation);
+    expect(await client.getBatchOperation(operation, soon)).toMatchObject({ state: 'CANCELED', operationsTotalCount: 1 });
+  });
+  const resumed = await whileRunning(move, async (operation) => {
+    await client.suspendBatchOperation(operation);
+    await client.resumeBatchOperation(operation);
+  });
   const cancelled = await client.cancelProcessInstancesBatchOperation({ filter });
-  await client.suspendBatchOperation({ batchOperationKey: String(cancelled.batchOperationKey) });
-  await client.resumeBatchOperation({ batchOperationKey: String(cancelled.batchOperationKey) });
+  expect(await endOf(resumed)).toBe('COMPLETED');
   const done = { state: 'COMPLETED' as const, batchOperationKey: branded<never>(cancelled.batchOperationKey) };
   expect((await client.searchBatchOperations({ filter: done }, soon)).items).toMatchObject([
     { batchOperationType: 'CANCEL_PROCESS_INSTANCE', operationsCompletedCount: 1, operationsFailedCount: 0 },

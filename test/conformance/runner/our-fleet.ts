@@ -16,11 +16,11 @@ export interface OurFleet {
   stop(): Promise<void>;
 }
 
-export async function startFleet(clock: string): Promise<OurFleet> {
+export async function startFleet(clock: string, count = CLUSTERS): Promise<OurFleet> {
   const folder = await mkdtemp(join(tmpdir(), 'millrace-conformance-'));
   const start = (id: string): Promise<BrokerProcess> =>
     startBrokerProcess(join(folder, id), ['--cluster-id', id, '--clock', clock, '--rest-port', '0']);
-  const brokers = await Promise.all(Array.from({ length: CLUSTERS }, (_, id) => start(String(id))));
+  const brokers = await Promise.all(Array.from({ length: count }, (_, id) => start(String(id))));
   // The machine may be busy with other tests.
   const flags = ['--clusters', brokers.map(({ gateway }) => gateway).join(), '--silence-timeout-ms', '30000'];
   let proxy = await startProxyProcess([...flags, '--rest-port', '0']);

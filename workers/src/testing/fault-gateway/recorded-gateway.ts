@@ -27,11 +27,16 @@ export interface RecordedGateway {
 /** Starts a gateway on a free port of the loopback interface. */
 export async function recordedGateway(script: Script = {}): Promise<RecordedGateway> {
   const state: GatewayState = { script, store: new JobStore(), log: createWireLog() };
-  for (const { type, count, variables } of script.jobs ?? []) {
+  return await serveScript(state, { ...gatewayCalls(state), ...jobStreamCalls(state) });
+}
+
+/** Adds the jobs of the script, and serves these handlers of the gateway service and the job stream. */
+export async function serveScript(state: GatewayState, calls: UntypedServiceImplementation): Promise<RecordedGateway> {
+  for (const { type, count, variables } of state.script.jobs ?? []) {
     if (count === Number.POSITIVE_INFINITY) state.store.addEndless(type, variables);
     else for (let added = 0; added < count; added += 1) state.store.add(type, variables);
   }
-  let server = await listen(state, 0);
+  let server = await listen(state, calls, 0);
   const { port } = server;
   return {
     address: `127.0.0.1:${port}`,
@@ -44,7 +49,7 @@ export async function recordedGateway(script: Script = {}): Promise<RecordedGate
       server.server.forceShutdown();
     },
     async revive() {
-      server = await listen(state, port);
+      server = await listen(state, calls, port);
     },
     async close() {
       state.store.close();
@@ -53,10 +58,10 @@ export async function recordedGateway(script: Script = {}): Promise<RecordedGate
   };
 }
 
-async function listen(state: GatewayState, port: number): Promise<{ readonly server: Server; readonly port: number }> {
+async function listen(state: GatewayState, calls: UntypedServiceImplementation, port: number): Promise<{ readonly server: Server; readonly port: number }> {
   const server = new Server({ 'grpc.max_concurrent_streams': 10_000 });
-  server.addService(GatewayService, guarded(state, gatewayCalls(state)));
-  server.addService(JobStreamService, guarded(state, jobStreamCalls(state)));
+  server.addService(GatewayService, guarded(state, calls));
+  server.addService(JobStreamService, guarded(state, calls));
   const bound = await new Promise<number>((resolve, reject) => {
     server.bindAsync(`127.0.0.1:${port}`, ServerCredentials.createInsecure(), (error, boundPort) =>
       error ? reject(error) : resolve(boundPort),
