@@ -1,4 +1,5 @@
 /** What the relayed streams share: their headers and their end. */
+import type { EventEmitter } from 'node:events';
 import { type ClientReadableStream, type Metadata, type ServerWritableStream, type ServiceError, status } from '@grpc/grpc-js';
 import { type GatewayState, refusal } from '../../../workers/src/testing/fault-gateway/gateway-calls.ts';
 import type { RpcBehavior, ScriptStatus } from '../../../workers/src/testing/fault-gateway/script.ts';
@@ -17,7 +18,7 @@ export function statusName(code: number): ScriptStatus | 'OK' {
 /** Ends each side when the other one ends, and both when the script says so. */
 export function passEnd(
   real: ClientReadableStream<unknown>,
-  call: Pick<ServerWritableStream<unknown, unknown>, 'on' | 'emit' | 'end' | 'sendMetadata'>,
+  call: EventEmitter & Pick<ServerWritableStream<unknown, unknown>, 'sendMetadata'> & { end(): void },
   endInLog: EndInLog,
   behaviour: RpcBehavior,
 ): void {

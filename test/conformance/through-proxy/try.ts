@@ -11,8 +11,8 @@ import { PROCESS_ID } from './real-jobs.ts';
 import { type Relay, startRelay } from './relay.ts';
 
 const CLUSTERS = 2;
-/** These measure speed, and would take it from each other. */
-const ALONE = ['backlog', 'many-slots', 'slow-jobs-idle-nobody'];
+/** These measure speed, or use up the processor. */
+const ALONE = ['lease-ended-waiting', 'backlog', 'many-slots', 'slow-jobs-idle-nobody'];
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
 /** For each SDK, a file that `npm run test:clients` builds, and the command line that uses it. */
@@ -50,8 +50,10 @@ try {
   const client = createClient({ address: fleet.gatewayAddress, env: {} });
   const model = readFileSync(join(root, 'test/models/service-task.bpmn'), 'utf8');
   const content = model.replace('id="service-task"', `id="${PROCESS_ID}"`).replace('type="work"', 'type="=scenarioType"');
-  await client.deploy([{ name: 'conformance.bpmn', content }]).finally(() => client.close());
-  for (const [language, command] of commands) for (const mode of values.mode) if (!(await run(language, command, mode))) process.exitCode = 1;
+  await client.deploy([{ name: 'conformance.bpmn', content }]);
+  await client.close();
+  for (const [language, command] of commands)
+    for (const mode of values.mode) if (!(await run(language, command, mode))) process.exitCode = 1;
 } finally {
   await fleet.stop();
 }

@@ -58,7 +58,11 @@ export async function serveScript(state: GatewayState, calls: UntypedServiceImpl
   };
 }
 
-async function listen(state: GatewayState, calls: UntypedServiceImplementation, port: number): Promise<{ readonly server: Server; readonly port: number }> {
+async function listen(
+  state: GatewayState,
+  calls: UntypedServiceImplementation,
+  port: number,
+): Promise<{ readonly server: Server; readonly port: number }> {
   const server = new Server({ 'grpc.max_concurrent_streams': 10_000 });
   server.addService(GatewayService, guarded(state, calls));
   server.addService(JobStreamService, guarded(state, calls));
