@@ -3,10 +3,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Client, createClient, type Job } from '@millrace/client';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { GatewayService, StreamActivatedJobsRequest } from '@millrace/proto/gateway';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { between, file, serviceTask } from '../core/model/testing/bpmn-xml.ts';
 import { hashPassword } from '../shell/access/password.ts';
 import { clusterOfKey } from '../shell/proxy/foreign/foreign-keys.ts';
+import { ERROR, FRAME } from '../shell/wire/frame-types.ts';
+import { frame, message, RawClient, u32 } from '../shell/wire/testing/raw-client.ts';
 import { LocalFleet } from './local-fleet.suite.ts';
 
 const WAIT = { timeout: 10_000 };
@@ -99,6 +102,28 @@ test('a push stream gets them as they come', async () => {
   for await (const job of client.streamActivatedJobs(WANTED)) if (jobs.push(job) === 2) break;
   await created;
   expectBoth(jobs);
+});
+
+test('jobs that are on their way when a push stream is cancelled are free at once', async () => {
+  // This client answers no ping, like one whose cancellation is faster than the jobs.
+  const raw = new RawClient(fleet.proxy.gatewayAddress);
+  onTestFinished(() => raw.close());
+  const request = StreamActivatedJobsRequest.create({ type: 'work', timeout: 3_600_000n, tenantIds: ['a'] });
+  const headers = { ':path': GatewayService.streamActivatedJobs.path, authorization: `Basic ${btoa('ada:secret')}` };
+  const stream = raw.call(message(StreamActivatedJobsRequest.encode(request).finish()), headers);
+  await createTwo();
+  await vi.waitFor(
+    () =>
+      expect(
+        raw
+          .body(stream)
+          .toString()
+          .match(/"label"/g),
+      ).toHaveLength(2),
+    WAIT,
+  );
+  raw.send(frame(FRAME.resetStream, 0, stream, u32(ERROR.cancel)));
+  expectBoth(await twoBy(poll));
 });
 
 test('the tenants of a caller are those that the proxy and the clusters allow', async () => {

@@ -6,6 +6,7 @@ import type { Credentials, Failure, Trailer, UnaryCall } from './calls.ts';
 import type { Sent } from './frame-writer.ts';
 import { STREAM_WINDOW_BYTES } from './limits.ts';
 import { MessageReader, PREFIX_BYTES, REQUEST_BYTES_MAX, type ReadFault } from './message-reader.ts';
+import type { Receipts } from './receipts.ts';
 import type { HttpRefusal, RequestHead } from './request-head.ts';
 import type { ResponseSender } from './response-sender.ts';
 import type { SendOwner, SendQueue, SendStream } from './send-queue.ts';
@@ -36,6 +37,7 @@ export interface CallConnection {
   /** Memory for requests that cannot be handled yet. */
   readonly requestBudget: ByteBudget;
   readonly responses: ResponseSender;
+  readonly receipts: Receipts;
   /** The common name in the certificate of the client. */
   readonly certificateName: string | undefined;
   /** Lets the client send more, after the call was paused. */
@@ -160,6 +162,10 @@ export class CallStream implements CallOutput, SendOwner, UnaryCall<unknown> {
 
   sendHeaders(): void {
     if (!this.#hasEnded) this.#connection.responses.head(this.output);
+  }
+
+  whenRead(read: () => void): boolean {
+    return !this.#hasEnded && this.output.waitingBytes === 0 && this.#connection.receipts.request(read);
   }
 
   sendMessage(message: unknown, sent?: Sent): boolean {

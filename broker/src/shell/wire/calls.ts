@@ -47,6 +47,8 @@ export interface ResponseStream<Response> extends EventEmitter {
   sendHeaders(): void;
   /** Sends a response. `sent` is called when it has left the process. */
   write(response: Response, sent?: (error?: Error | null) => void): boolean;
+  /** Calls back when the client's transport has read all responses so far. False, or absent: that cannot be found out. */
+  whenRead?(read: () => void): boolean;
   /** Ends the call with the status OK, after all responses. */
   end(): void;
 }

@@ -27,6 +27,7 @@ import {
 } from './limits.ts';
 import { certificateNameOf } from './listener.ts';
 import type { ReadScheduler } from './read-scheduler.ts';
+import { Receipts } from './receipts.ts';
 import { readRequestHead } from './request-head.ts';
 import { ResponseSender } from './response-sender.ts';
 import { SendQueue } from './send-queue.ts';
@@ -65,6 +66,7 @@ const HTTP1_TEXT = 'this port speaks gRPC over HTTP/2\n';
 export class Connection implements CallConnection, FrameHandler {
   readonly requestBudget: ByteBudget;
   readonly responses: ResponseSender;
+  readonly receipts: Receipts;
   readonly certificateName: string | undefined;
   readonly #socket: Socket;
   readonly #context: ConnectionContext;
@@ -101,6 +103,7 @@ export class Connection implements CallConnection, FrameHandler {
       this.#fail(ERROR.enhanceYourCalm, 'too many responses wait to be read'),
     );
     this.responses = new ResponseSender(this.#writer, this.#queue);
+    this.receipts = new Receipts(this.#writer);
     this.#flood = new FloodGuard(context.clock);
     this.#keepalive = new Keepalive(
       context.timers,
@@ -146,6 +149,7 @@ export class Connection implements CallConnection, FrameHandler {
       case FRAME.resetStream:
         return this.#resetByClient(stream, to - from);
       default:
+        if (type === FRAME.ping && stream === 0 && this.receipts.take(flags, bytes.subarray(from, to))) return;
         this.#flood.countIdleFrame();
         return this.#control(type, flags, stream, bytes.subarray(from, to));
     }

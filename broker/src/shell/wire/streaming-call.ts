@@ -9,6 +9,7 @@ export interface CallOutput {
   readonly credentials: Credentials;
   sendHeaders(): void;
   sendMessage(message: unknown, sent?: Sent): boolean;
+  whenRead?(read: () => void): boolean;
   finish(code: Status, details: string): void;
   /** Says whether the handler takes requests now. */
   setPaused(isPaused: boolean): void;
@@ -36,6 +37,10 @@ export class StreamingCall extends EventEmitter implements ServerStreamingCall<u
 
   write(message: unknown, sent?: Sent): boolean {
     return this.#output.sendMessage(message, sent);
+  }
+
+  whenRead(read: () => void): boolean {
+    return this.#output.whenRead?.(read) ?? false;
   }
 
   end(): void {

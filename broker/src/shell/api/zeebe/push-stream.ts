@@ -30,6 +30,8 @@ export class PushStream {
   readonly #demand: SharedDemand;
   readonly #unsent = new TransientMap<LeasedJob, JobSource>();
   readonly #registration: Registration;
+  /** Jobs whose receipt is awaited. A client that cancels first drops them. */
+  readonly #unread = new Map<LeasedJob, JobSource>();
   readonly #startedMs: number;
   #unsentBytes = 0;
   #toRequest = 0;
@@ -66,7 +68,17 @@ export class PushStream {
     this.#context.metrics.jobs.pushed += jobs.length;
     this.#context.workers.deliveries.sent(this.#registration.recipient, source, jobs);
     for (const job of jobs) this.#write(source, job, source.bytesOf(job));
+    if (source.wantsReceipts === true && this.#call.whenRead?.(() => this.#read(jobs)) === true)
+      for (const job of jobs) this.#unread.set(job, source);
     return true;
+  }
+
+  #read(jobs: readonly LeasedJob[]): void {
+    for (const job of jobs) {
+      const source = this.#unread.get(job);
+      this.#unread.delete(job);
+      if (this.#unsent.get(job) === undefined) source?.passedOn([job]);
+    }
   }
 
   #write(source: JobSource, job: LeasedJob, bytes: Buffer): void {
@@ -75,7 +87,7 @@ export class PushStream {
     this.#call.write(bytes, (error: Error | null | undefined) => {
       if (error !== null && error !== undefined) return;
       this.#unsent.delete(job);
-      source.passedOn([job]);
+      if (!this.#unread.has(job)) source.passedOn([job]);
       this.#unsentBytes -= bytes.length;
       this.#toRequest++;
       this.#requestMore();
@@ -97,13 +109,16 @@ export class PushStream {
   #fail(refusal: Refusal): void {
     if (this.#ended) return;
     this.#end(refusal.code);
+    // The client reads them before the end, and their receipts would come too late.
+    this.#read([...this.#unread.keys()]);
     this.#call.emit('error', grpcError(refusal));
   }
 
   #cancelled(): void {
     if (!this.#ended) this.#end(status.CANCELLED);
-    for (const [job, source] of this.#unsent.entries()) {
+    for (const [job, source] of new Map([...this.#unsent.entries(), ...this.#unread])) {
       this.#unsent.delete(job);
+      this.#unread.delete(job);
       void source.giveBack([job]);
     }
   }

@@ -31,6 +31,8 @@ export interface SourceSubscription<Job = LeasedJob> extends JobSelection {
 
 /** Each job that `deliver` accepts must end in {@link passedOn} or {@link giveBack}. */
 export interface JobSource<Job = LeasedJob> {
+  /** Whether a push stream passes jobs on only when the worker's transport has read them. It costs a ping for each delivery. */
+  readonly wantsReceipts?: boolean;
   openDemand(subscription: SourceSubscription<Job>): JobDemand;
   keyOf(job: Job): bigint;
   /** Returns the job as an encoded `gateway_protocol.ActivatedJob`. */
