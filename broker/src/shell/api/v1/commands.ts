@@ -3,7 +3,8 @@
  * does not compile when a method of the contract is missing.
  */
 
-import { CommandsService } from '@millrace/proto/v1/commands';
+import { encodeMessage } from '@millrace/proto/fast-writer';
+import { CommandsService, CreateProcessInstancesResponse } from '@millrace/proto/v1/commands';
 import { createInstance, createInstances } from '../../service/commands/create-instances.ts';
 import { activateAdHocElements, evaluateConditionals, updateJob } from '../../service/commands/element-commands.ts';
 import { correlate, publish } from '../../service/commands/message-commands.ts';
@@ -12,8 +13,17 @@ import type { ServiceContext } from '../../service/gateway-context.ts';
 import type { ServiceHost } from '../../wire/calls.ts';
 import { commandHandler, unaryHandler } from '../grpc/handlers.ts';
 
+/** The generated service, with a faster encoder for its busiest response. */
+const service = {
+  ...CommandsService,
+  createProcessInstances: {
+    ...CommandsService.createProcessInstances,
+    responseSerialize: (response: CreateProcessInstancesResponse): Buffer => encodeMessage(CreateProcessInstancesResponse, response),
+  },
+};
+
 export function addCommands(server: ServiceHost, context: ServiceContext): void {
-  server.addService(CommandsService, {
+  server.addService(service, {
     pinClock: unaryHandler(({ timeMs }, requester) => context.moveClock({ kind: 'PIN', atMs: Number(timeMs) }, requester)),
     advanceClock: unaryHandler(({ durationMs }, requester) => context.moveClock({ kind: 'ADVANCE', byMs: Number(durationMs) }, requester)),
     resetClock: unaryHandler((_request, requester) => context.moveClock({ kind: 'RESET' }, requester)),

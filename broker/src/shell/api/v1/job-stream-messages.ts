@@ -1,7 +1,7 @@
 /** Encodes the messages of the job stream. Jobs arrive here as bytes and are not encoded again. */
+import { encodeMessage } from '@millrace/proto/fast-writer';
 import { WorkResponse } from '@millrace/proto/v1/job_stream';
 import { ByteWriter } from '../../../core/protocol/bytes.ts';
-import { asBuffer } from '../zeebe/job-messages.ts';
 
 /** Field tags of `WorkResponse.jobs` and of `JobBatch`. */
 const RESPONSE_JOBS = 0x12;
@@ -14,7 +14,7 @@ const message = new ByteWriter();
 
 /** Encodes a `WorkResponse`. */
 export function jobStreamMessage(response: WorkResponse): Buffer {
-  return asBuffer(WorkResponse.encode(response).finish());
+  return encodeMessage(WorkResponse, response);
 }
 
 /** Encodes a `WorkResponse` with a batch of encoded jobs. */
@@ -30,6 +30,7 @@ export function jobBatchMessage(subscription: number, sequence: number, jobs: re
   }
   message.reset();
   message.byte(RESPONSE_JOBS);
-  message.bytes(batch.take());
-  return asBuffer(message.take());
+  message.bytes(batch.view(0, batch.length));
+  // A small Buffer is a part of a larger one. Memory of its own would cost more than the encoding.
+  return Buffer.from(message.view(0, message.length));
 }

@@ -2,7 +2,7 @@
  * Defines the Zeebe-compatible service. It is the generated definition, except for how some methods
  * encode their responses.
  */
-import { BinaryWriter } from '@bufbuild/protobuf/wire';
+import { encodeMessage } from '@millrace/proto/fast-writer';
 import {
   CreateProcessInstanceResponse,
   GatewayService,
@@ -13,17 +13,7 @@ import {
 const asIs = (bytes: Buffer): Buffer => bytes;
 const NO_BYTES = Buffer.alloc(0);
 /** The generated code makes a writer with a buffer for each response, which takes longer than to encode a small one. */
-const writer = new BinaryWriter();
-
-function creationBytes(response: CreateProcessInstanceResponse): Buffer {
-  try {
-    return Buffer.from(CreateProcessInstanceResponse.encode(response, writer).finish());
-  } catch (error) {
-    // The next response must not begin with a part of this one.
-    writer.finish();
-    throw error;
-  }
-}
+const creationBytes = (response: CreateProcessInstanceResponse): Buffer => encodeMessage(CreateProcessInstanceResponse, response);
 
 /**
  * ActivateJobs and StreamActivatedJobs encode their own responses, so the server must not encode

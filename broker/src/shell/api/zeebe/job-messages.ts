@@ -42,6 +42,6 @@ export function jobMessages(jobs: readonly LeasedJob[], source: JobSource, bytes
 }
 
 /** Returns the same bytes as a Buffer, which grpc-js needs. Does not copy them. */
-export function asBuffer(bytes: Uint8Array): Buffer {
+function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
