@@ -3,6 +3,7 @@ import { serveGrpc } from '../../shell/api/grpc/gateway.ts';
 import { servePages } from '../../shell/api/management/management.ts';
 import { proxyPages } from '../../shell/api/management/proxy-pages.ts';
 import { addProxyServices } from '../../shell/api/proxy/proxy-services.ts';
+import { atEndOfRound } from '../../shell/platform/event-loop.ts';
 import type { HealthComponent } from '../../shell/platform/health-component.ts';
 import { until } from '../../shell/platform/timers.ts';
 import type { FleetClusters } from '../../shell/proxy/fleet-clusters.ts';
@@ -65,8 +66,10 @@ export async function knownClusters(assembly: Assembly): Promise<void> {
 export async function proxyClientPorts(assembly: Assembly): Promise<void> {
   const { context, shuttingDown } = assembly.get('proxy');
   const restAddress = (): string => assembly.find('rest')?.address ?? '';
+  // Answers and jobs come in many reads, from all clusters. Those of one round reach a client in one write.
+  const options = { ...portOptions(assembly), scheduleWrite: atEndOfRound };
   const gateway = await bind(assembly.environment.config, 'port', (port) =>
-    serveGrpc({ ...portOptions(assembly), port }, context, shuttingDown, (server) => addProxyServices(server, context, restAddress)),
+    serveGrpc({ ...options, port }, context, shuttingDown, (server) => addProxyServices(server, context, restAddress)),
   );
   assembly.provide('proxyGateway', gateway);
   assembly.onStop(() => Promise.all([gateway.close(), assembly.find('rest')?.close()]));

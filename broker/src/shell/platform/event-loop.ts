@@ -9,6 +9,7 @@ import type { Clock } from './clock.ts';
 const PIECE_MS_MAX = 5;
 
 const waiting: (() => void)[] = [];
+const afterReads: (() => void)[] = [];
 
 /**
  * Resolves when the caller may begin its next piece. The event loop runs one piece per round, in
@@ -21,10 +22,18 @@ export function turn(): Promise<void> {
 }
 
 /**
- * Whether a loop waits for its next piece. A simulation runs all pieces before its time advances.
+ * Calls `run` when this round of the event loop has read from all sockets. What they have caused can then leave in one
+ * write. Unlike the pieces of {@link turn}, all such calls run in the same round.
+ */
+export function atEndOfRound(run: () => void): void {
+  if (afterReads.push(run) === 1) setImmediate(endRound);
+}
+
+/**
+ * Whether anything waits for a round of the event loop. A simulation runs all pieces before its time advances.
  */
 export function hasWork(): boolean {
-  return waiting.length > 0;
+  return waiting.length > 0 || afterReads.length > 0;
 }
 
 /** Measures the pieces of a loop whose rounds take from some microseconds to a large part of a second. */
@@ -51,6 +60,10 @@ export class Pieces {
     await turn();
     this.begin();
   }
+}
+
+function endRound(): void {
+  for (const run of afterReads.splice(0)) run();
 }
 
 function runNext(): void {

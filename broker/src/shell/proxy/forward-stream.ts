@@ -5,7 +5,8 @@ import { type Status, status } from '../../core/protocol/status.ts';
 import type { ForwardedAnswer, ForwardedCommand, ForwardRequest, ForwardResponse } from '../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { CallFailure, Channel, ChannelStream } from '../fleet/channel.ts';
 import { BATCH_BYTES, forwardMethod } from '../fleet/forward-method.ts';
-import { turn } from '../platform/event-loop.ts';
+import { atEndOfRound } from '../platform/event-loop.ts';
+import { TransientMap } from '../platform/transient-map.ts';
 import { onBehalfOfText } from '../service/authorization/on-behalf-of.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
 import type { Answered, ForwardOptions } from './clusters.ts';
@@ -34,7 +35,7 @@ export interface StreamObserver {
 export class ForwardStream {
   readonly #clusterId: number;
   readonly #stream: ChannelStream<ForwardRequest>;
-  readonly #open = new Map<number, Outgoing>();
+  #open = new TransientMap<number, Answered<Buffer>>();
   #batch = emptyBatch();
   #batchBytes = 0;
   #lastId = 0;
@@ -47,14 +48,14 @@ export class ForwardStream {
         for (const answer of response.answers) this.#receive(answer);
       },
       ended: (failure) => {
-        const [unsent, open] = [new Set(this.#batch.commands.map(({ id }) => id)), [...this.#open]];
+        const [unsent, open] = [new Set(this.#batch.commands.map(({ id }) => id)), this.#open.entries()];
         this.#batch = emptyBatch();
-        this.#open.clear();
+        this.#open = new TransientMap();
         observer.ended(failure);
         const cause = `cluster ${clusterId}: ${failure?.problem ?? 'the broker has ended the stream'}`;
         const unknown = refuse(status.UNAVAILABLE, `${cause}; the command may still take effect`);
         const unwritten = { ...refuse(status.UNAVAILABLE, cause), isUnwritten: true };
-        for (const [id, { answered }] of open) answered(unsent.has(id) ? unwritten : unknown, undefined);
+        for (const [id, answered] of open) answered(unsent.has(id) ? unwritten : unknown, undefined);
       },
     });
   }
@@ -83,7 +84,7 @@ export class ForwardStream {
     }
     if (this.#batchBytes + bytes > BATCH_BYTES) this.#flush();
     const { commands, operations, callers } = this.#batch;
-    if (commands.length === 0) void turn().then(() => this.#flush());
+    if (commands.length === 0) atEndOfRound(() => this.#flush());
     this.#lastId = (this.#lastId + 1) >>> 0;
     const command: ForwardedCommand = {
       id: this.#lastId,
@@ -97,7 +98,7 @@ export class ForwardStream {
     };
     commands.push(command);
     this.#batchBytes += bytes;
-    this.#open.set(command.id, outgoing);
+    this.#open.set(command.id, outgoing.answered);
   }
 
   /** Sends nothing more. The broker ends the stream with its last answer. */
@@ -115,10 +116,10 @@ export class ForwardStream {
   }
 
   #receive({ id, code, problem, response, isUnwritten, partitionNumber, position }: ForwardedAnswer): void {
-    const outgoing = this.#open.get(id);
+    const answered = this.#open.get(id);
     this.#open.delete(id);
     const result: Buffer | Refusal = code === status.OK ? response : { code: code as Status, problem, isUnwritten };
-    outgoing?.answered(result, partitionNumber === 0 ? undefined : { partitionNumber, position });
+    answered?.(result, partitionNumber === 0 ? undefined : { partitionNumber, position });
   }
 }
 

@@ -9,7 +9,7 @@ import { type CallConnection, CallStream, type Method, NO_METHOD } from './call-
 import type { Deadlines } from './deadlines.ts';
 import { type FrameHandler, FrameReader } from './frame-reader.ts';
 import { ConnectionFault, DEFAULT_WINDOW_BYTES, ERROR, FLAG, FRAME, PAYLOAD_BYTES_MAX, SETTING, WINDOW_BYTES_MAX } from './frame-types.ts';
-import { FrameWriter } from './frame-writer.ts';
+import { FrameWriter, type ScheduleWrite } from './frame-writer.ts';
 import { HEADER_LIST_BYTES_MAX, HeaderDecoder } from './header-decoder.ts';
 import { Keepalive } from './keepalive.ts';
 import {
@@ -39,6 +39,7 @@ export interface ConnectionContext {
   readonly timers: Timers;
   readonly deadlines: Deadlines;
   readonly reads: ReadScheduler;
+  readonly scheduleWrite?: ScheduleWrite | undefined;
   /** Memory of all connections for requests that cannot be handled yet, and for unsent responses. */
   readonly requestBudget: ByteBudget;
   readonly responseBudget: ByteBudget;
@@ -97,7 +98,7 @@ export class Connection implements CallConnection, FrameHandler {
     this.#context = context;
     this.certificateName = certificateNameOf(socket);
     this.requestBudget = new ByteBudget(WAITING_BYTES_MAX, context.requestBudget);
-    this.#writer = new FrameWriter(socket, () => this.#written());
+    this.#writer = new FrameWriter(socket, () => this.#written(), context.scheduleWrite);
     const responseBudget = new ByteBudget(WAITING_BYTES_MAX, context.responseBudget);
     this.#queue = new SendQueue(this.#writer, responseBudget, () =>
       this.#fail(ERROR.enhanceYourCalm, 'too many responses wait to be read'),

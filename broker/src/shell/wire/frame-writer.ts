@@ -5,6 +5,9 @@ import { HEAD_BYTES } from './frame-types.ts';
 /** Called when a message has left the process, or with the error that prevented it. */
 export type Sent = (error?: Error) => void;
 
+/** Chooses the moment at which the frames so far are written. */
+export type ScheduleWrite = (write: () => void) => void;
+
 /** Size of a buffer for outgoing frames, bytes. The largest frame fits into it. */
 const BUFFER_BYTES = 64 * 1024;
 /** Most unused buffers that are kept for all connections together. */
@@ -22,6 +25,7 @@ interface Batch {
 export class FrameWriter {
   readonly #socket: Socket;
   readonly #onWritten: () => void;
+  readonly #scheduleWrite: ScheduleWrite;
   /** Batches that the socket has not written yet, oldest first. */
   readonly #batches: Batch[] = [];
   #buffer: Buffer | undefined;
@@ -31,9 +35,10 @@ export class FrameWriter {
   #isScheduled = false;
 
   /** `onWritten` is called each time when the socket has written something. */
-  constructor(socket: Socket, onWritten: () => void) {
+  constructor(socket: Socket, onWritten: () => void, scheduleWrite: ScheduleWrite = process.nextTick) {
     this.#socket = socket;
     this.#onWritten = onWritten;
+    this.#scheduleWrite = scheduleWrite;
   }
 
   /** Bytes that the operating system has not taken yet. */
@@ -133,7 +138,7 @@ export class FrameWriter {
   #schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    process.nextTick(this.#flushScheduled);
+    this.#scheduleWrite(this.#flushScheduled);
   }
 
   readonly #flushScheduled = (): void => {

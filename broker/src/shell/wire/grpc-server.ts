@@ -9,6 +9,7 @@ import type { Method } from './call-stream.ts';
 import type { Failure, HandlersOf, ServiceHost } from './calls.ts';
 import { Connection, type ConnectionContext } from './connection.ts';
 import { Deadlines } from './deadlines.ts';
+import type { ScheduleWrite } from './frame-writer.ts';
 import { SERVER_WAITING_BYTES_MAX } from './limits.ts';
 import { ReadScheduler } from './read-scheduler.ts';
 import { withSharedReadBuffer } from './shared-read-buffer.ts';
@@ -34,6 +35,8 @@ export interface GrpcServerOptions {
    * again before its request is read. Copying and reading a request cost more than the refusal.
    */
   readonly refusalOf?: (path: string) => (() => Failure | undefined) | undefined;
+  /** When responses are written to their socket. Default: after the task that has made them. */
+  readonly scheduleWrite?: ScheduleWrite | undefined;
 }
 
 export class GrpcServer implements ConnectionServer {
@@ -43,7 +46,7 @@ export class GrpcServer implements ConnectionServer {
   readonly #refusalOf: GrpcServerOptions['refusalOf'];
   #whenEmpty: (() => void) | undefined;
 
-  constructor({ clock, timers, log, refusalOf }: GrpcServerOptions) {
+  constructor({ clock, timers, log, refusalOf, scheduleWrite }: GrpcServerOptions) {
     this.#refusalOf = refusalOf;
     this.#context = {
       methods: this.#methods,
@@ -51,6 +54,7 @@ export class GrpcServer implements ConnectionServer {
       timers,
       log,
       deadlines: new Deadlines(clock, timers),
+      scheduleWrite,
       reads: new ReadScheduler(clock),
       requestBudget: new ByteBudget(SERVER_WAITING_BYTES_MAX),
       responseBudget: new ByteBudget(SERVER_WAITING_BYTES_MAX),

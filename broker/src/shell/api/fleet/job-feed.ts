@@ -3,14 +3,8 @@
 import type { ActivateJobsRequest } from '@millrace/proto/gateway';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { type Status, status } from '../../../core/protocol/status.ts';
-import {
-  type FeedAnswer,
-  type FeedGrant,
-  type FeedJob,
-  type FeedRequest,
-  type FeedResponse,
-  JobFeedService,
-} from '../../../gen/proto/millrace/fleet/v1/job_feed.ts';
+import type { FeedAnswer, FeedGrant, FeedJob, FeedRequest, FeedResponse } from '../../../gen/proto/millrace/fleet/v1/job_feed.ts';
+import { feedMethod } from '../../fleet/feed-method.ts';
 import type { Cancel } from '../../platform/timers.ts';
 import { TransientMap } from '../../platform/transient-map.ts';
 import type { ServiceContext } from '../../service/gateway-context.ts';
@@ -38,7 +32,7 @@ const CLOSING = refuse(status.UNAVAILABLE, 'the gateway is shutting down; open t
 
 export function addJobFeed(server: ServiceHost, context: ServiceContext): void {
   const returns = new Returns();
-  server.addService(JobFeedService, { feed: (call) => new FeedSession(call, context, returns).start() });
+  server.addService({ feed: feedMethod }, { feed: (call) => new FeedSession(call, context, returns).start() });
 }
 
 /** Jobs on their way back to their queues, by job type. Whoever asks whether there are jobs must wait for them. */

@@ -7,7 +7,7 @@ import { type ContextOptions, createGatewayContext } from '../../service/create-
 import type { GatewayContext, ServiceContext } from '../../service/gateway-context.ts';
 import type { GatewayMetrics } from '../../service/gateway-metrics.ts';
 import type { HandlersOf, ServiceHost } from '../../wire/calls.ts';
-import { type ConnectionServer, GrpcServer } from '../../wire/grpc-server.ts';
+import { type ConnectionServer, GrpcServer, type GrpcServerOptions } from '../../wire/grpc-server.ts';
 import { createListener, type TlsFiles } from '../../wire/listener.ts';
 import { addForwarding } from '../fleet/forwarding.ts';
 import { addMillraceServices } from '../v1/millrace-services.ts';
@@ -31,7 +31,7 @@ export type Transport = 'millrace' | 'grpc-js';
 export interface GatewayOptions extends ContextOptions, PortOptions {}
 
 /** How the gRPC port of a broker or a proxy is opened. */
-export interface PortOptions extends Pick<ContextOptions, 'clock' | 'timers' | 'log'> {
+export interface PortOptions extends Pick<ContextOptions, 'clock' | 'timers' | 'log'>, Pick<GrpcServerOptions, 'scheduleWrite'> {
   readonly host: string;
   /** Port to listen on. 0 takes a free one. */
   readonly port: number;

@@ -2,8 +2,10 @@
 
 import type { ActivateJobsRequest } from '@millrace/proto/gateway';
 import { type Status, status } from '../../../core/protocol/status.ts';
-import { type FeedJob, type FeedRequest, type FeedResponse, JobFeedService } from '../../../gen/proto/millrace/fleet/v1/job_feed.ts';
+import type { FeedJob, FeedRequest, FeedResponse } from '../../../gen/proto/millrace/fleet/v1/job_feed.ts';
 import type { CallFailure, ChannelStream } from '../../fleet/channel.ts';
+import { feedMethod } from '../../fleet/feed-method.ts';
+import { atEndOfRound } from '../../platform/event-loop.ts';
 import type { Cancel, Timers } from '../../platform/timers.ts';
 import type { Caller } from '../../service/authorization/caller.ts';
 import type { JobSelection } from '../../service/jobs/job-source.ts';
@@ -74,7 +76,7 @@ class Feed {
   #lastOffer = 0;
   #received = 0;
   #heldJobs = 0;
-  #isFlushDue = false;
+  #due: 'now' | 'soon' | undefined;
   #cancelConfirm: Cancel | undefined;
   #cancelHeartbeat: Cancel | undefined;
   #cancelIdle: Cancel | undefined;
@@ -86,7 +88,7 @@ class Feed {
       this.#resolveEnded = resolve;
     });
     this.#stream = cluster.channel.stream(
-      JobFeedService.feed,
+      feedMethod,
       { message: (response) => this.#receive(response), ended: (failure) => this.#end(failure) },
       { caller },
     );
@@ -103,7 +105,7 @@ class Feed {
         unsent = undefined;
       },
       withdraw: () => {
-        if (this.#forget(offer)) this.#soon().withdrawn.push(offer);
+        if (this.#forget(offer)) this.#now().withdrawn.push(offer);
       },
     };
   }
@@ -116,7 +118,7 @@ class Feed {
 
   giveBack(number: number): void {
     this.#heldJobs--;
-    this.#soon().returned.push(number);
+    this.#now().returned.push(number);
   }
 
   close(): Promise<void> {
@@ -137,17 +139,28 @@ class Feed {
     this.#cancelIdle = this.#timers.schedule(IDLE_MS, () => (this.#heldJobs > 0 ? this.#closeWhenIdle() : void this.close()));
   }
 
-  /** Returns the request that is sent after the current task. */
+  /** Returns the request that leaves in one write with the commands of this round of the event loop. */
   #soon(): FeedRequest {
-    if (!this.#isFlushDue) queueMicrotask(() => this.#flush());
-    this.#isFlushDue = true;
+    if (this.#due === undefined) atEndOfRound(this.#flushDue);
+    this.#due ??= 'soon';
     return this.#next;
   }
+
+  /** The same, but it leaves first. Jobs must be on their way back before the stream of another caller asks for them. */
+  #now(): FeedRequest {
+    if (this.#due !== 'now') queueMicrotask(this.#flushDue);
+    this.#due = 'now';
+    return this.#next;
+  }
+
+  readonly #flushDue = (): void => {
+    if (this.#due !== undefined) this.#flush();
+  };
 
   #flush(): void {
     const request = this.#next;
     this.#next = emptyRequest();
-    this.#isFlushDue = false;
+    this.#due = undefined;
     this.#cancelConfirm?.();
     this.#cancelConfirm = undefined;
     request.received = this.#received;
