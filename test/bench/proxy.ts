@@ -1,21 +1,25 @@
 /**
  * What a proxy adds, in pairs against a direct connection to one broker: `npm run bench proxy [-- flags]`. Every cluster
- * is one broker with one partition. Each line has the medians of its pairs.
+ * is one broker with one partition. Each line has the medians of its pairs, and the range of its main figure.
  *
- * - `cpu`: processor time of an instance with one task, with two clusters. `proxyShare` is that of the proxy, and
+ * - `cpu`: processor time of an instance with one task, by default with two clusters. `proxyShare` is that of the proxy, and
  *   `addedShare` that of proxy and clusters beyond the direct broker's, both as parts of the direct broker's.
  * - `latency`: the same with one instance at a time. `addedToJobMs` is what the proxy adds to the median time from the
  *   create to its job, which crosses it twice.
- * - `messages`: processor time of an instance that waits for a message, by the number of clusters.
+ * - `messages`: processor time of an instance that waits for a message, by the number of clusters. A run lasts until
+ *   all its instances have ended.
  *
- * Flags: `--only cpu,latency,messages`, `--protocol zeebe,millrace`, `--clusters 2,4,8`, `--in-flight 128`, `--rounds 5`
- * (pairs), `--seconds 4`, `--warm-up 15` (seconds for each cluster), `--read-model off`, `--profile DIR` (writes a CPU profile of the proxy).
+ * Flags: `--only cpu,latency,messages`, `--protocol zeebe,millrace`, `--clusters 2,4,8`, `--task-clusters 2` (for
+ * `cpu` and `latency`), `--in-flight 128`, `--rounds 5` (pairs), `--seconds 4`, `--warm-up 15` (seconds for each cluster),
+ * `--read-model off`, `--profile DIR` (writes a CPU profile of the proxy).
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as wait } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { CreateProcessInstanceRequest, PublishMessageRequest } from '@millrace/proto/gateway';
+import { FleetService, ListClustersResponse } from '@millrace/proto/v1/fleet';
 import { type BrokerProcess, startBrokerProcess, startProxyProcess } from '../broker-process.ts';
 import { type BareConnection, connectBare } from './load/bare-grpc.ts';
 import { ClosedLoop, type LoopFigures } from './load/closed-loop.ts';
@@ -26,6 +30,7 @@ const { values: flags } = parseArgs({
     only: { type: 'string', default: 'cpu,latency,messages' },
     protocol: { type: 'string', default: 'zeebe,millrace' },
     clusters: { type: 'string', default: '2,4,8' },
+    'task-clusters': { type: 'string', default: '2' },
     'in-flight': { type: 'string', default: '128' },
     rounds: { type: 'string', default: '5' },
     seconds: { type: 'string', default: '4' },
@@ -53,6 +58,23 @@ const messageWait: Driver = ([commands], loop) => {
     },
   };
 };
+
+/** The clusters are asked so often, and with this pause in ms, whether their instances have ended. */
+const LOOKS_MAX = 200;
+const LOOK_MS = 50;
+
+/** A message is confirmed before it has reached an instance in another cluster, and that work must count, too. */
+async function allEnded(connection: BareConnection): Promise<void> {
+  for (let look = 1; ; look++) {
+    const { reports } = await new Promise<ListClustersResponse>((resolve) =>
+      connection.unary(FleetService.listClusters.path, Buffer.alloc(0), (_code, answer) => resolve(ListClustersResponse.decode(answer))),
+    );
+    const running = reports.map(({ left }) => left?.instances);
+    if (running.length > 0 && running.every((count) => count === 0n)) return;
+    if (look === LOOKS_MAX) throw new Error(`Expected all instances to end, but the clusters still have [${running.join()}]`);
+    await wait(LOOK_MS);
+  }
+}
 
 interface Figures extends LoopFigures {
   /** Its part of `brokerCpuMicros`. */
@@ -92,7 +114,8 @@ async function startSide(clusters: number, driver: Driver, inFlight: number): Pr
         proxyMicros.push(proxy?.cpuMicros() ?? 0);
         return all.reduce((sum, one) => sum + one.cpuMicros(), 0);
       };
-      const figures = await loop.measure(seconds, cpuMicros, () => Promise.resolve());
+      const caughtUp = (): Promise<void> => (driver === messageWait ? allEnded(connections[0] as BareConnection) : Promise.resolve());
+      const figures = await loop.measure(seconds, cpuMicros, caughtUp);
       const [before = 0, after = 0] = proxyMicros;
       return { ...figures, proxyCpuMicros: Math.round((after - before) / loop.completed) };
     },
@@ -122,14 +145,15 @@ async function measurePairs(clusters: number, driver: Driver, inFlight: number):
 
 type Columns = Readonly<Record<string, (direct: Figures, proxied: Figures) => number>>;
 
-function print(labels: object, pairs: readonly Pair[], columns: Columns): void {
+function print(labels: object, pairs: readonly Pair[], columns: Columns, main: string): void {
   const all: Columns = { ...columns, othersShare: (direct, proxied) => Math.max(direct.othersShare, proxied.othersShare) };
-  const medians = Object.entries(all).map(([name, read]) => {
-    const values = pairs.map((pair) => read(...pair)).sort((left, right) => left - right);
-    return [name, Number(values[values.length >> 1]?.toFixed(2))];
+  const figures = Object.entries(all).flatMap(([name, read]) => {
+    const values = pairs.map((pair) => Number(read(...pair).toFixed(2))).sort((left, right) => left - right);
+    const median = [name, values[values.length >> 1]];
+    return name === main ? [median, ['range', `${values[0]} to ${values.at(-1)}`]] : [median];
   });
   console.log(
-    JSON.stringify({ ...labels, ...Object.fromEntries(medians), errors: pairs.flat().reduce((sum, { errors }) => sum + errors, 0) }),
+    JSON.stringify({ ...labels, ...Object.fromEntries(figures), errors: pairs.flat().reduce((sum, { errors }) => sum + errors, 0) }),
   );
 }
 
@@ -150,13 +174,14 @@ const latency: Columns = {
   addedToCompletedMs: (direct, proxied) => proxied.createToCompletedMs.p50 - direct.createToCompletedMs.p50,
 };
 
-const [only, inFlight] = [flags.only.split(','), Number(flags['in-flight'])];
+const [only, inFlight, taskClusters] = [flags.only.split(','), Number(flags['in-flight']), Number(flags['task-clusters'])];
 for (const protocol of flags.protocol.split(',')) {
   const driver = drivers[protocol];
   if (driver === undefined) throw new Error(`Expected a protocol of ${Object.keys(drivers).join(', ')}, but got ${protocol}`);
-  if (only.includes('cpu')) print({ what: 'cpu', protocol, inFlight }, await measurePairs(2, driver, inFlight), cpu);
-  if (only.includes('latency')) print({ what: 'latency', protocol }, await measurePairs(2, driver, 1), latency);
+  if (only.includes('cpu'))
+    print({ what: 'cpu', protocol, inFlight }, await measurePairs(taskClusters, driver, inFlight), cpu, 'proxyShare');
+  if (only.includes('latency')) print({ what: 'latency', protocol }, await measurePairs(taskClusters, driver, 1), latency, 'addedToJobMs');
 }
 if (only.includes('messages'))
   for (const clusters of flags.clusters.split(',').map(Number))
-    print({ what: 'messages', clusters, inFlight }, await measurePairs(clusters, messageWait, inFlight), cpu);
+    print({ what: 'messages', clusters, inFlight }, await measurePairs(clusters, messageWait, inFlight), cpu, 'clustersCpuMicros');
