@@ -7,12 +7,15 @@ import type { ClusterHealth } from './clusters.ts';
 export const PROBE_MS = 250;
 /** Open calls end when the silence has lasted this many times the silence time-out. */
 const GIVE_UP_FACTOR = 1.5;
+/** A gateway that knows no leader for this many times the silence time-out is left. An election takes less. */
+const LEADERLESS_FACTOR = 3;
 
 export interface HealthActions {
   probe(): void;
   /** Ends the open calls, and connects to the next address. */
   reset(reason: string): void;
   changed(): void;
+  hasOtherAddress(): boolean;
 }
 
 export class HealthJudge implements HealthSigns {
@@ -32,6 +35,7 @@ export class HealthJudge implements HealthSigns {
   #silentMs = 0;
   #countedMs: number;
   #ticks = 0;
+  #leaderlessMs = 0;
 
   constructor(clock: Clock, silenceMs: number, actions: HealthActions) {
     this.#clock = clock;
@@ -65,6 +69,12 @@ export class HealthJudge implements HealthSigns {
     if (silentMs >= this.#silenceMs * GIVE_UP_FACTOR) {
       this.#silentMs = 0;
       this.#actions.reset(this.reason);
+    }
+    // A broker that is cut off from its cluster answers for ever, while the others may work.
+    this.#leaderlessMs = this.health === 'up' && this.isLeaderless ? this.#leaderlessMs + PROBE_MS : 0;
+    if (this.#leaderlessMs >= this.#silenceMs * LEADERLESS_FACTOR && this.#actions.hasOtherAddress()) {
+      this.#leaderlessMs = 0;
+      this.#actions.reset('its gateway knows no leader of any partition');
     }
     if (this.health !== 'down' || this.#ticks++ % 2 === 0) this.#actions.probe();
   }

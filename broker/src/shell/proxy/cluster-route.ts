@@ -14,6 +14,7 @@ import type { Refusal } from '../service/refusal.ts';
 import type { ClusterBackend } from './cluster-backend.ts';
 import { HealthJudge } from './cluster-health.ts';
 import type { Answered, ClusterHealth, ForwardOptions, ProxiedCluster } from './clusters.ts';
+import { CommandWatch, isPrompt, type StallChange } from './command-watch.ts';
 import { type DefinitionKeys, definitionKeysOf } from './definition-keys.ts';
 import { ForeignBackend } from './foreign/foreign-backend.ts';
 import { OwnBackend } from './own-backend.ts';
@@ -45,6 +46,7 @@ export class ClusterRoute implements ProxiedCluster {
   readonly #parts: ProxyParts;
   readonly #changed: () => void;
   readonly #judge: HealthJudge;
+  readonly #watch: CommandWatch;
   #backend: ClusterBackend;
   #lastHealth: ClusterHealth | undefined;
   /** Why what answers at the addresses is not the cluster of the list. */
@@ -65,7 +67,9 @@ export class ClusterRoute implements ProxiedCluster {
       probe: () => this.#backend.probe(),
       reset: (reason) => this.channel.reset(reason),
       changed: () => this.#healthChanged(),
+      hasOtherAddress: () => this.entry.addresses.length > 1,
     });
+    this.#watch = new CommandWatch(parts.silenceMs);
     this.channel = parts.openChannel(entry.addresses);
     this.#backend = this.#openBackend();
   }
@@ -77,6 +81,17 @@ export class ClusterRoute implements ProxiedCluster {
   /** Why it is not up. Empty if it is. */
   get reason(): string {
     return this.#mismatch ?? this.#judge.reason;
+  }
+
+  /** Why it gets new work only if no other cluster can, although it is up. Empty if nothing is wrong with it. */
+  get weakness(): string {
+    if (this.health !== 'up') return '';
+    if (this.#judge.isLeaderless) return 'none of its partitions has a leader';
+    return this.#watch.isStalled ? `it answers heartbeats, but commands have waited for over ${this.#parts.silenceMs} ms` : '';
+  }
+
+  get isHung(): boolean {
+    return this.#watch.isHung;
   }
 
   /** Whether it answers probes, even if it gets no calls. */
@@ -102,7 +117,7 @@ export class ClusterRoute implements ProxiedCluster {
     const { state, weight, site } = this.entry;
     if (state !== 'active' || (this.health !== 'up' && !this.#isConnecting)) return undefined;
     const ramp = Math.max(0, Math.min(1, (this.#parts.clock.monotonicMs() - this.#returnedMs) / RAMP_MS));
-    const isDoubtful = this.#isConnecting || this.#judge.isLeaderless || this.#returnedMs === Number.POSITIVE_INFINITY;
+    const isDoubtful = this.#isConnecting || this.weakness !== '' || this.#returnedMs === Number.POSITIVE_INFINITY;
     return { weight, isNear: site === this.#parts.site, ramp, isDoubtful };
   }
 
@@ -116,14 +131,19 @@ export class ClusterRoute implements ProxiedCluster {
     if (unavailable !== undefined && !this.#isConnecting) return answered(unavailable, undefined);
     const { clock } = this.#parts;
     const startedMs = clock.monotonicMs();
+    const cohort = isPrompt(rpc, request) ? this.#watch.sent() : undefined;
     this.#backend.forward(rpc, request, options, (result, written) => {
-      this.calls.ended(isProblem<Refusal>(result) ? result.code : status.OK, clock.monotonicMs() - startedMs);
+      const code = isProblem<Refusal>(result) ? result.code : status.OK;
+      if (cohort !== undefined) this.#watch.answered(cohort, code);
+      this.calls.ended(code, clock.monotonicMs() - startedMs);
       answered(result, written);
     });
   }
 
   tick(): void {
     this.#judge.tick();
+    const change = this.#watch.tick();
+    if (change !== undefined && this.health === 'up') this.#stallChanged(change);
   }
 
   /** Takes the entry of a newer list. */
@@ -181,6 +201,14 @@ export class ClusterRoute implements ProxiedCluster {
       this.#changed();
     }
     if (unavailable !== undefined) this.#backend.refuseWaiting(unavailable);
+  }
+
+  /** Only new work can show whether expired commands were the last ones, so it begins with a small share. */
+  #stallChanged(change: StallChange): void {
+    const { log, clock } = this.#parts;
+    if (change === 'stalled') log.warn({ cluster: this.id, reason: this.weakness }, 'a cluster is stalled, and new work avoids it');
+    else log.info({ cluster: this.id }, 'a stalled cluster gets new work again');
+    if (change === 'expired') this.#returnedMs = Math.max(this.#returnedMs, clock.monotonicMs());
   }
 
   #note(before: ClusterHealth | undefined, health: ClusterHealth): void {

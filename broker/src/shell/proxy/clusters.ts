@@ -33,6 +33,8 @@ export interface ProxiedCluster {
   readonly report: ClusterReport | undefined;
   /** Only a cluster that is `up` gets calls; the others get probes. */
   readonly health: ClusterHealth;
+  /** Whether it is up, and has finished no create or message for the silence time-out although some wait. */
+  readonly isHung?: boolean;
   /** Its calls end with UNAVAILABLE when the cluster falls silent. */
   readonly channel: Channel;
   readonly definitionKeys: DefinitionKeys;

@@ -1,12 +1,14 @@
 /** Tests how a proxy divides new work, and what it does when a cluster fails or returns. */
-import { CancelProcessInstanceRequest } from '@millrace/proto/gateway';
+import { CancelProcessInstanceRequest, CreateProcessInstanceWithResultRequest, PublishMessageRequest } from '@millrace/proto/gateway';
 import { describe, expect, test } from 'vitest';
 import type { FleetEntry } from '../../core/protocol/fleet-list.ts';
 import { noCreates } from '../../core/protocol/fleet-refusals.ts';
 import { wireKey } from '../../core/protocol/key.ts';
 import { status } from '../../core/protocol/status.ts';
 import { cancelProcessInstance } from '../service/commands/cancel-process-instance.ts';
+import { createProcessInstanceWithResult } from '../service/commands/create-process-instance-with-result.ts';
 import { processNotFound } from '../service/commands/creation-value.ts';
+import { publishMessage } from '../service/commands/publish-message.ts';
 import { refuse, rejected } from '../service/refusal.ts';
 import { submitCommand } from '../service/submit.ts';
 import { ScriptedFleet } from './scripted-fleet.suite.ts';
@@ -174,6 +176,83 @@ describe('when the home at the own site', () => {
     }
     await fleet.scheduler.runFor(50);
     expect(await Promise.all(results)).toMatchObject(results.map(() => ({ processInstanceKey: wireKey(1, 9) })));
+  });
+});
+
+describe('when the cluster at the own site answers heartbeats', () => {
+  const sites = [{ site: 'east' }, { site: 'west' }];
+
+  /** The cluster that takes a message without an id whose key cluster 0 owns. */
+  async function takerOfMessage(fleet: ScriptedFleet): Promise<number> {
+    const request = PublishMessageRequest.create({ name: 'paid', correlationKey: '@0:k' });
+    const before = fleet.clusters.map(({ commands }) => commands.length);
+    void submitCommand(publishMessage, request, fleet.context);
+    await fleet.scheduler.runFor(20);
+    return fleet.clusters.findIndex(({ commands }, id) => commands.length > (before[id] ?? 0));
+  }
+
+  async function stalled(holds: 1 | 2): Promise<ScriptedFleet> {
+    const fleet = await started(sites, 'east');
+    fleet.cluster(0).holds = holds;
+    for (let step = 0; step < 13; step++) await fleet.spread(2).then(() => fleet.scheduler.runFor(80));
+    return fleet;
+  }
+
+  test('and no command, creates and messages leave it within 2 s, and calls with its keys stay', async () => {
+    const fleet = await stalled(2);
+    void cancel(fleet, 1);
+    expect(await fleet.spread(10)).toEqual([1, 10]);
+    expect(await takerOfMessage(fleet)).toBe(1);
+    expect(await fleet.context.fleet.listClusters({ localOnly: true }, {})).toMatchObject({
+      health: [{ reachable: true, share: 0, problem: expect.stringContaining('commands have waited') }, { problem: '' }],
+    });
+  });
+
+  test('and half of its commands, creates leave it, and messages keep their order', async () => {
+    const fleet = await stalled(1);
+    expect(await fleet.spread(10)).toEqual([0, 10]);
+    expect(await takerOfMessage(fleet)).toBe(0);
+  });
+
+  test('and was only slow, it has its share back at once', async () => {
+    const fleet = await stalled(2);
+    fleet.cluster(0).release();
+    await fleet.scheduler.runFor(300);
+    expect(await fleet.spread(10)).toEqual([10, 0]);
+  });
+
+  test('and lets its commands expire, its share grows slowly', async () => {
+    const fleet = await stalled(2);
+    fleet.cluster(0).release(refuse(status.DEADLINE_EXCEEDED, 'no answer'));
+    await fleet.scheduler.runFor(3_250);
+    expect(await fleet.spread(10)).toEqual([1, 9]);
+  });
+
+  test('and hangs like all others, it still gets the work', async () => {
+    const fleet = await stalled(2);
+    fleet.cluster(1).holds = 2;
+    await fleet.spread(1).then(() => fleet.scheduler.runFor(1_300));
+    expect(await fleet.spread(10)).toEqual([5, 5]);
+  });
+
+  test('and a caller awaits a result, it keeps its share', async () => {
+    const fleet = await started(sites, 'east');
+    fleet.cluster(0).holds = 2;
+    const request = CreateProcessInstanceWithResultRequest.create({ request: { bpmnProcessId: 'order' } });
+    void submitCommand(createProcessInstanceWithResult, request, fleet.context);
+    await fleet.scheduler.runFor(3_000);
+    expect([fleet.cluster(0).commands.length, await fleet.spread(10)]).toEqual([1, [10, 0]]);
+  });
+
+  test.each([
+    [['0', '0b'], 2_000, 0],
+    [['0', '0b'], 3_500, 1],
+    [['0'], 3_500, 0],
+  ])('at %j and knows no leader for %i ms, the proxy moves on to the next address %i times', async (addresses, spanMs, resets) => {
+    const fleet = await started([{ addresses }, {}]);
+    Object.assign(fleet.cluster(0), { hasLeader: false, resets: 0 });
+    await fleet.scheduler.runFor(spanMs);
+    expect([fleet.cluster(0).resets, fleet.context.clusters.all[0]?.health]).toEqual([resets, 'up']);
   });
 });
 

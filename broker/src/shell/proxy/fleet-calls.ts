@@ -36,7 +36,7 @@ async function listClusters(clusters: FleetClusters, isLocal: boolean): Promise<
     health: all.map((cluster) => ({
       clusterId: cluster.id,
       reachable: cluster.health === 'up',
-      problem: cluster.reason,
+      problem: cluster.reason || cluster.weakness,
       share: clusters.shareOf(cluster),
     })),
     fromProxy: true,

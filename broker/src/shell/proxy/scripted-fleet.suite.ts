@@ -31,6 +31,11 @@ export class ScriptedCluster {
   hasLeader = true;
   /** What it answers to each command, if not success. */
   refusal: Refusal | undefined;
+  /** This many of each two commands get no answer. See {@link ScriptedCluster.release}. */
+  holds: 0 | 1 | 2 = 0;
+  readonly #held: ((refusal: Refusal | undefined) => void)[] = [];
+  /** How often a proxy has moved on to its next address. */
+  resets = 0;
   /** The requests of the commands that it has read, and the number of calls and messages of any kind. */
   readonly commands: unknown[] = [];
   contacts = 0;
@@ -46,6 +51,12 @@ export class ScriptedCluster {
     for (const breakCall of [...this.breaks]) breakCall('the connection was lost');
   }
 
+  /** Answers the commands that it holds, and holds no more. */
+  release(refusal?: Refusal): void {
+    this.holds = 0;
+    for (const answer of this.#held.splice(0)) answer(refusal);
+  }
+
   /** The broker that is connected stops as planned, and another one takes the next connection. */
   replaceBroker(): void {
     const { stopping } = this;
@@ -58,7 +69,14 @@ export class ScriptedCluster {
     const response = { processDefinitionKey: wireKey(partition, 7), processInstanceKey: wireKey(partition, 9), tags: [] };
     const submit: ServiceContext['submit'] = (_rpc, request, caller) => {
       this.commands.push(request);
-      caller.answer((this.refusal ?? { ...response, bpmnProcessId: 'order', version: 1, tenantId: '' }) as never, undefined, undefined);
+      const answer = (refusal: Refusal | undefined): void =>
+        caller.answer(
+          (refusal ?? { ...response, key: 1n, bpmnProcessId: 'order', version: 1, tenantId: '' }) as never,
+          undefined,
+          undefined,
+        );
+      if (this.commands.length % 2 < this.holds) this.#held.push(answer);
+      else answer(this.refusal);
     };
     const brokers = () => [{ alive: true, partitions: this.hasLeader ? [{ role: 'leader' }] : [] }];
     return { submit, shuttingDown: this.stopping.signal, cluster: { clusterId: this.id, brokers } } as unknown as ServiceContext;
@@ -135,7 +153,7 @@ export class ScriptedFleet {
         };
         return stream as ChannelStream<unknown>;
       },
-      reset,
+      reset: (reason) => (cluster.resets++, reset(reason)),
       close: () => reset('closed'),
     };
     return channel;

@@ -10,7 +10,7 @@ export interface Candidate {
   readonly isNear: boolean;
   /** From 0 to 1: how much of its full share it gets. */
   readonly ramp: number;
-  /** It has no leader, or may lack deployments. */
+  /** It has no leader, is stalled, or may lack deployments. */
   readonly isDoubtful: boolean;
 }
 

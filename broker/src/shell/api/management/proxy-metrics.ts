@@ -33,6 +33,10 @@ const metrics: Readonly<Record<string, ClusterMetric>> = {
     read: ({ health }) => oneOf(['up', 'silent', 'down'], health),
   },
   up: { help: '1 while this proxy sends calls to the cluster', read: ({ health }) => Number(health === 'up') },
+  impaired: {
+    help: '1 while the cluster is up, but its commands hang or it has no leader',
+    read: ({ weakness }) => Number(weakness !== ''),
+  },
   home: { help: '1 for the home of the fleet', read: ({ id }, { list }) => Number(id === list?.homeId) },
   weight: { help: 'Weight of the cluster in the list', read: ({ entry }) => entry.weight },
   share: {

@@ -74,7 +74,8 @@ export class TextCall<Request, Response> {
   async #sendFree(list: FleetList, isRefreshed: boolean): Promise<Outcome<Response>> {
     const { text } = this.#subject;
     const isSimple = text !== '' && formerOwnersOf(list, text).length === 0;
-    const first = isSimple ? await this.#askOwner(list, 'AS_OWNER') : undefined;
+    const isOwnerHung = isSimple && this.#parts.clusters.all.some(({ id, isHung }) => isHung === true && id === ownerOf(list, text));
+    const first = isSimple && !isOwnerHung ? await this.#askOwner(list, 'AS_OWNER') : undefined;
     if (first !== undefined && (!isUntouched(first) || (first.isEarly === true && !isRefreshed))) return first;
     let outcome = first ?? { result: this.#parts.clusters.noneAvailable() };
     for (const cluster of this.#candidates(list)) {
@@ -86,7 +87,7 @@ export class TextCall<Request, Response> {
     return outcome;
   }
 
-  /** The active clusters that are up: first those that lack nothing, and among them the owner. */
+  /** The active clusters that are up: first those that lack nothing and do not hang, and among them the owner. */
   *#candidates(list: FleetList): Generator<ProxiedCluster> {
     const { clusters } = this.#parts;
     const { text } = this.#subject;
@@ -95,7 +96,7 @@ export class TextCall<Request, Response> {
     const lacking: ProxiedCluster[] = [];
     for (let cluster = owner ?? clusters.pick(); cluster !== undefined; cluster = clusters.pick(tried)) {
       tried.push(cluster);
-      if (lackOf(clusters, cluster, this.#subject) === undefined) yield cluster;
+      if (cluster.isHung !== true && lackOf(clusters, cluster, this.#subject) === undefined) yield cluster;
       else lacking.push(cluster);
     }
     yield* lacking;
