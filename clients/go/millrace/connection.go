@@ -133,7 +133,7 @@ func dial(options *Options, gateways []gateway, config *tls.Config) (*grpc.Clien
 		}),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: options.KeepAlive, Timeout: keepAliveTimeout}),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(answerBytesMax)),
-		grpc.WithUserAgent("millrace-go"),
+		grpc.WithUserAgent("millrace-go/" + version),
 	}, options.DialOptions...)...)
 }
 

@@ -84,6 +84,9 @@ func isRepeatable(method string, request any) bool {
 	switch path.Base(method) {
 	case "CreateProcessInstanceWithResult", "ModifyProcessInstance", "BroadcastSignal", "EvaluateConditional":
 		return false
+	case "SuspendProcessInstance", "ResumeProcessInstance":
+		// A repeat would be refused although the first call has succeeded.
+		return false
 	}
 	switch request := request.(type) {
 	case *gatewaypb.CreateProcessInstanceRequest:

@@ -220,7 +220,9 @@ type ClusterEntry struct {
 	// The version of the list that added it, or took it back after a loss or a restore.
 	JoinedAt int32 `protobuf:"varint,11,opt,name=joined_at,json=joinedAt,proto3" json:"joined_at,omitempty"`
 	// The owners of earlier eras from which it may still hold ids. Each number has one bit for each cluster id.
-	FormerSets    []int32 `protobuf:"varint,12,rep,packed,name=former_sets,json=formerSets,proto3" json:"former_sets,omitempty"`
+	FormerSets []int32 `protobuf:"varint,12,rep,packed,name=former_sets,json=formerSets,proto3" json:"former_sets,omitempty"`
+	// Hashes of the ids that it may still hold besides those, although another cluster owns them.
+	HeldHashes    []int32 `protobuf:"fixed32,13,rep,packed,name=held_hashes,json=heldHashes,proto3" json:"held_hashes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -335,6 +337,13 @@ func (x *ClusterEntry) GetJoinedAt() int32 {
 func (x *ClusterEntry) GetFormerSets() []int32 {
 	if x != nil {
 		return x.FormerSets
+	}
+	return nil
+}
+
+func (x *ClusterEntry) GetHeldHashes() []int32 {
+	if x != nil {
+		return x.HeldHashes
 	}
 	return nil
 }
@@ -1718,7 +1727,7 @@ const file_millrace_v1_fleet_proto_rawDesc = "" +
 	"\ahome_id\x18\x05 \x01(\x05R\x06homeId\x12$\n" +
 	"\x0ekey_cluster_id\x18\x06 \x01(\x05R\fkeyClusterId\x12\x10\n" +
 	"\x03era\x18\a \x01(\x05R\x03era\x125\n" +
-	"\bclusters\x18\b \x03(\v2\x19.millrace.v1.ClusterEntryR\bclusters\"\x88\x03\n" +
+	"\bclusters\x18\b \x03(\v2\x19.millrace.v1.ClusterEntryR\bclusters\"\xa9\x03\n" +
 	"\fClusterEntry\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12\x1a\n" +
@@ -1733,7 +1742,9 @@ const file_millrace_v1_fleet_proto_rawDesc = "" +
 	" \x01(\x05R\x14routedPartitionCount\x12\x1b\n" +
 	"\tjoined_at\x18\v \x01(\x05R\bjoinedAt\x12\x1f\n" +
 	"\vformer_sets\x18\f \x03(\x05R\n" +
-	"formerSets\"\xd1\x04\n" +
+	"formerSets\x12\x1f\n" +
+	"\vheld_hashes\x18\r \x03(\x0fR\n" +
+	"heldHashes\"\xd1\x04\n" +
 	"\rClusterReport\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\x05R\tclusterId\x12\x1a\n" +

@@ -967,7 +967,10 @@ type FailOutcome struct {
 	// Text for the incident. It is cut after 10,000 characters.
 	Message string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
 	// Variables local to the element: JSON text of an object. Default (empty): `{}`.
-	Variables     string `protobuf:"bytes,4,opt,name=variables,proto3" json:"variables,omitempty"`
+	Variables string `protobuf:"bytes,4,opt,name=variables,proto3" json:"variables,omitempty"`
+	// Where the handler failed, as its language prints it, with the causes. The web page shows it.
+	// It is cut after 10,000 characters, and dropped below feature level 2. Default: none.
+	StackTrace    string `protobuf:"bytes,5,opt,name=stack_trace,json=stackTrace,proto3" json:"stack_trace,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1026,6 +1029,13 @@ func (x *FailOutcome) GetMessage() string {
 func (x *FailOutcome) GetVariables() string {
 	if x != nil {
 		return x.Variables
+	}
+	return ""
+}
+
+func (x *FailOutcome) GetStackTrace() string {
+	if x != nil {
+		return x.StackTrace
 	}
 	return ""
 }
@@ -1768,13 +1778,15 @@ const file_millrace_v1_job_stream_proto_rawDesc = "" +
 	"\x0fCompleteOutcome\x12\x1c\n" +
 	"\tvariables\x18\x01 \x01(\tR\tvariables\x128\n" +
 	"\x06result\x18\x02 \x01(\v2\x1b.gateway_protocol.JobResultH\x00R\x06result\x88\x01\x01B\t\n" +
-	"\a_result\"~\n" +
+	"\a_result\"\x9f\x01\n" +
 	"\vFailOutcome\x12\x18\n" +
 	"\aretries\x18\x01 \x01(\x05R\aretries\x12\x1d\n" +
 	"\n" +
 	"backoff_ms\x18\x02 \x01(\x03R\tbackoffMs\x12\x18\n" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12\x1c\n" +
-	"\tvariables\x18\x04 \x01(\tR\tvariables\"_\n" +
+	"\tvariables\x18\x04 \x01(\tR\tvariables\x12\x1f\n" +
+	"\vstack_trace\x18\x05 \x01(\tR\n" +
+	"stackTrace\"_\n" +
 	"\x11ThrowErrorOutcome\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x1c\n" +

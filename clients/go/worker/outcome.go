@@ -67,7 +67,7 @@ func withoutVariables(end *outcome, err error) *millracepb.FailOutcome {
 		return &millracepb.FailOutcome{Message: shortened(reason)}
 	}
 	message := shortened(reason + ". This failure has none of its variables: " + fail.Message)
-	return &millracepb.FailOutcome{Retries: fail.Retries, BackoffMs: fail.BackoffMs, Message: message}
+	return &millracepb.FailOutcome{Retries: fail.Retries, BackoffMs: fail.BackoffMs, Message: message, StackTrace: fail.StackTrace}
 }
 
 // outcomeOf converts what a handler returned.
@@ -92,7 +92,7 @@ func (t *task) outcomeOf(job *gatewaypb.ActivatedJob, result any, err error) *ou
 }
 
 func (t *task) failureOf(job *gatewaypb.ActivatedJob, err error) *outcome {
-	fail := &millracepb.FailOutcome{Retries: max(0, job.Retries-1), Message: shortened(err.Error())}
+	fail := &millracepb.FailOutcome{Retries: max(0, job.Retries-1), Message: shortened(err.Error()), StackTrace: stackTrace(err)}
 	wait := time.Duration(0)
 	if failure := (*Failure)(nil); errors.As(err, &failure) {
 		if failure.Retries != nil {

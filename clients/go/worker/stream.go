@@ -512,7 +512,7 @@ func (o *openStream) next() []*millracepb.WorkRequest {
 // textBytes is the length of the texts of an outcome that can be long.
 func textBytes(end *outcome) int {
 	fail, thrown := end.GetFail(), end.GetThrowError()
-	return len(end.GetComplete().GetVariables()) + len(fail.GetVariables()) + len(fail.GetMessage()) +
+	return len(end.GetComplete().GetVariables()) + len(fail.GetVariables()) + len(fail.GetMessage()) + len(fail.GetStackTrace()) +
 		len(thrown.GetVariables()) + len(thrown.GetMessage()) + len(thrown.GetCode())
 }
 

@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from millrace import BpmnError, NonRetryableError, RetryableError
+from millrace._contract.millrace.v1 import job_stream_pb2 as pb
 from millrace._worker.outcome import (
     Completed,
     ErrorThrown,
@@ -86,3 +87,22 @@ def test_the_fields_of_log_events_never_clash_with_those_of_the_library() -> Non
     record = logging.makeLogRecord({})
     fields = {"code", "cluster", "type", "status", "problem", "job_key", "process_id"}
     assert not fields & set(vars(record))
+
+
+def test_a_failure_has_the_end_of_its_traceback() -> None:
+    def charge() -> None:
+        raise ValueError("x" * 20_000 + " cut \ud83d")
+
+    def decline() -> None:
+        raise ValueError("declined")
+
+    traces = []
+    for handler in (charge, decline):
+        with pytest.raises(ValueError, match=r"cut|declined") as raised:
+            handler()
+        message = pb.Outcome()
+        of_error(raised.value, 3, default_backoff).write(message)
+        traces.append(message.fail.stack_trace)
+    assert len(traces[0]) == 10_000
+    assert traces[0].endswith("cut \\ud83d\n")
+    assert "in decline" in traces[1]

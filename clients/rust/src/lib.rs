@@ -45,7 +45,7 @@ mod token_options;
 mod worker;
 
 pub use auth::{Auth, OAuth};
-pub use client::{Client, ClientBuilder, Failure, Instance, Message, NewInstance};
+pub use client::{Client, ClientBuilder, Failure, Instance, JobLimit, JobLimitUse, JobLimits, Message, NewInstance};
 pub use error::Error;
 pub use token_options::{ClientAuth, TokenOptions};
 pub use worker::{

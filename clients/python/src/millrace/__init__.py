@@ -14,6 +14,7 @@ from millrace.client import (
 )
 from millrace.errors import BpmnError, MillraceError, NonRetryableError, RetryableError
 from millrace.job import Job, LostReason
+from millrace.limits import JobKeyUse, JobLimit, JobLimits
 from millrace.settings import TLS, basic
 from millrace.worker import CallNext, Interceptor, LeftJob, Result, Worker
 
@@ -28,6 +29,9 @@ __all__ = [
     "Deployment",
     "Interceptor",
     "Job",
+    "JobKeyUse",
+    "JobLimit",
+    "JobLimits",
     "LeftJob",
     "LostReason",
     "MillraceError",

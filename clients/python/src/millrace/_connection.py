@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar
 import grpc
 
 from millrace._oauth import OAuth
+from millrace._version import VERSION
 from millrace.errors import MillraceError, from_rpc, invalid_argument
 from millrace.settings import TLS
 
@@ -326,7 +327,7 @@ def _open(
         ("grpc.max_reconnect_backoff_ms", 1_000),
         ("grpc.dns_min_time_between_resolutions_ms", 1_000),
         ("grpc.max_receive_message_length", _MESSAGE_BYTES_MAX),
-        ("grpc.primary_user_agent", "millrace-python"),
+        ("grpc.primary_user_agent", f"millrace-python/{VERSION}"),
         ("grpc.use_local_subchannel_pool", int(own)),
     ]
     if isinstance(gateway.tls, TLS) and gateway.tls.server_name is not None:

@@ -11,8 +11,10 @@ from millrace._connection import Connection, Method
 from millrace._contract.gateway import gateway_pb2 as pb
 from millrace._contract.millrace.v1 import commands_pb2 as own
 from millrace._json import dump_variables, load_variables
+from millrace._suspensions import SuspensionCommands
 from millrace._time import Duration, milliseconds, seconds
 from millrace.errors import invalid_argument
+from millrace.limits import LimitCommands
 from millrace.settings import TLS, Authorization, read_settings
 
 if TYPE_CHECKING:
@@ -91,7 +93,7 @@ class Topology:
     gateway_version: str
 
 
-class Client:
+class Client(LimitCommands, SuspensionCommands):
     """A client of one cluster.
 
         async with Client("127.0.0.1:26500") as client:

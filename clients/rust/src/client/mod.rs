@@ -2,6 +2,8 @@
 
 mod commands;
 mod instances;
+mod limits;
+mod suspensions;
 
 use std::future::Future;
 use std::time::Duration;
@@ -18,7 +20,10 @@ use crate::random::random_part;
 use crate::{Auth, Error, environment};
 pub use commands::{Failure, Message};
 pub use instances::{Instance, NewInstance};
+pub use limits::{JobLimit, JobLimitUse, JobLimits};
 
+/// Brokers show it in their list of workers.
+const USER_AGENT: &str = concat!("millrace-rust/", env!("CARGO_PKG_VERSION"));
 /// Longest time for one attempt of a command.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Longest time to connect to a gateway.
@@ -98,6 +103,7 @@ impl ClientBuilder {
             };
             let scheme = if tls.is_some() { "https" } else { "http" };
             let mut endpoint = Endpoint::from_shared(format!("{scheme}://{}", address.target))
+                .and_then(|endpoint| endpoint.user_agent(USER_AGENT))
                 .map_err(|error| Error::invalid(format!("expected the address of a gateway, but {error}")))?
                 .connect_timeout(CONNECT_TIMEOUT)
                 .http2_keep_alive_interval(keep_alive)

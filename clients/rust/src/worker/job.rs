@@ -1,5 +1,6 @@
 //! What a handler gets, and how it can fail.
 
+use std::backtrace::{Backtrace, BacktraceStatus};
 use std::collections::HashMap;
 use std::fmt;
 use std::sync::Arc;
@@ -153,7 +154,7 @@ pub struct JobError(Reason);
 #[derive(Debug)]
 enum Reason {
     Bpmn { code: String, message: String, variables: String },
-    Failure { message: String, retries: Option<i32>, backoff: Option<Duration> },
+    Failure { message: String, retries: Option<i32>, backoff: Option<Duration>, trace: String },
 }
 
 impl JobError {
@@ -173,17 +174,17 @@ impl JobError {
 
     /// Another attempt would not help: the broker raises an incident.
     pub fn permanent(reason: impl fmt::Display) -> Self {
-        Self(Reason::Failure { message: reason.to_string(), retries: Some(0), backoff: None })
+        Self(Reason::Failure { message: reason.to_string(), retries: Some(0), backoff: None, trace: backtrace() })
     }
 
     /// The job has one retry less, and the next attempt comes after `backoff`.
     pub fn retry_after(backoff: Duration, reason: impl fmt::Display) -> Self {
-        Self(Reason::Failure { message: reason.to_string(), retries: None, backoff: Some(backoff) })
+        Self(Reason::Failure { message: reason.to_string(), retries: None, backoff: Some(backoff), trace: backtrace() })
     }
 
     /// The job has one retry less.
     pub(super) fn failure(message: String) -> Self {
-        Self(Reason::Failure { message, retries: None, backoff: None })
+        Self(Reason::Failure { message, retries: None, backoff: None, trace: String::new() })
     }
 
     /// The code of a BPMN error; `None` for a failure.
@@ -200,7 +201,7 @@ impl JobError {
             Reason::Bpmn { code, message, variables } => {
                 Kind::ThrowError(ThrowErrorOutcome { code, message: shortened(message), variables })
             }
-            Reason::Failure { message, retries: wanted, backoff } => {
+            Reason::Failure { message, retries: wanted, backoff, trace } => {
                 let left = wanted.unwrap_or(retries - 1).max(0);
                 let wait = if left == 0 { Duration::ZERO } else { backoff.unwrap_or_else(|| default_backoff(left)) };
                 Kind::Fail(FailOutcome {
@@ -208,10 +209,17 @@ impl JobError {
                     backoff_ms: wait.as_millis() as i64,
                     message: shortened(message),
                     variables: String::new(),
+                    stack_trace: shortened(trace),
                 })
             }
         }
     }
+}
+
+/// Where the caller is, if `RUST_BACKTRACE` or `RUST_LIB_BACKTRACE` asks for it. Otherwise it is empty, and costs nothing.
+fn backtrace() -> String {
+    let trace = Backtrace::capture();
+    if trace.status() == BacktraceStatus::Captured { trace.to_string() } else { String::new() }
 }
 
 /// Longest error message that a broker keeps, in bytes.
@@ -245,7 +253,7 @@ impl<E: std::error::Error> From<E> for JobError {
             message = format!("{message}: {one}");
             cause = one.source();
         }
-        Self::failure(message)
+        Self(Reason::Failure { message, retries: None, backoff: None, trace: backtrace() })
     }
 }
 
@@ -260,9 +268,15 @@ mod tests {
 
     #[test]
     fn errors_become_outcomes() {
-        let outcome = |error: JobError, retries| error.outcome(retries, |left| Duration::from_secs(left as u64));
+        let outcome = |error: JobError, retries| match error.outcome(retries, |left| Duration::from_secs(left as u64)) {
+            Kind::Fail(fail) => {
+                assert_eq!(fail.stack_trace.is_empty(), Backtrace::capture().status() != BacktraceStatus::Captured);
+                Kind::Fail(FailOutcome { stack_trace: String::new(), ..fail })
+            }
+            other => other,
+        };
         let fail = |retries, backoff_ms, message: &str| {
-            Kind::Fail(FailOutcome { retries, backoff_ms, message: message.to_owned(), variables: String::new() })
+            Kind::Fail(FailOutcome { retries, backoff_ms, message: message.to_owned(), ..Default::default() })
         };
         let io = std::io::Error::other("the service is down");
         assert_eq!(outcome(JobError::from(io), 3), fail(2, 2_000, "the service is down"));

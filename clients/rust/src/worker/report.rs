@@ -206,8 +206,7 @@ impl Session {
         let client = &self.client;
         match kind {
             Kind::Complete(complete) => {
-                let request =
-                    gateway::CompleteJobRequest { job_key, variables: complete.variables, result: complete.result, job_lease_token: None };
+                let request = gateway::CompleteJobRequest { job_key, variables: complete.variables, result: complete.result };
                 client
                     .once("CompleteJob", request, |mut gateway, request| async move { gateway.complete_job(request).await })
                     .await
@@ -220,13 +219,12 @@ impl Session {
                     error_message: fail.message,
                     retry_back_off: fail.backoff_ms,
                     variables: fail.variables,
-                    job_lease_token: None,
                 };
                 client.once("FailJob", request, |mut gateway, request| async move { gateway.fail_job(request).await }).await.map(drop)
             }
             Kind::ThrowError(error) => {
                 let (error_code, error_message, variables) = (error.code, error.message, error.variables);
-                let request = gateway::ThrowErrorRequest { job_key, error_code, error_message, variables, job_lease_token: None };
+                let request = gateway::ThrowErrorRequest { job_key, error_code, error_message, variables };
                 client.once("ThrowError", request, |mut gateway, request| async move { gateway.throw_error(request).await }).await.map(drop)
             }
             Kind::GiveBack(_) => {

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import traceback
 from typing import TYPE_CHECKING, Any, ClassVar, Protocol
 
 from millrace._connection import Method
@@ -49,6 +50,14 @@ def _shortened(message: str) -> str:
         return message
     note = f"... (cut: it has {len(message)} characters)"
     return message[: _MESSAGE_MAX - len(note)] + note
+
+
+def _stack_trace(error: BaseException | None) -> str:
+    """Return the end of a traceback, where the innermost frame is."""
+    if error is None or error.__traceback__ is None:
+        return ""
+    text = "".join(traceback.format_exception(error))
+    return text.encode(errors="backslashreplace").decode()[-_MESSAGE_MAX:]
 
 
 class Outcome(Protocol):
@@ -103,7 +112,8 @@ class Failed:
         self.retries = retries
         self.backoff_ms = milliseconds(backoff) if retries > 0 else 0
         self.variables = dump_variables(variables)
-        self.size = len(self.variables) + len(self.message)
+        self.stack_trace = _stack_trace(cause)
+        self.size = len(self.variables) + len(self.message) + len(self.stack_trace)
         self.cause = cause
 
     def write(self, message: pb.Outcome) -> None:
@@ -111,6 +121,7 @@ class Failed:
         message.fail.backoff_ms = self.backoff_ms
         message.fail.message = self.message
         message.fail.variables = self.variables
+        message.fail.stack_trace = self.stack_trace
 
     def call(self, job: ActivatedJob) -> tuple[Method[Any, Any], Any]:
         return _FAIL_JOB, gateway.FailJobRequest(

@@ -971,6 +971,9 @@ pub struct ClusterEntry {
     /// The owners of earlier eras from which it may still hold ids. Each number has one bit for each cluster id.
     #[prost(int32, repeated, tag="12")]
     pub former_sets: ::prost::alloc::vec::Vec<i32>,
+    /// Hashes of the ids that it may still hold besides those, although another cluster owns them.
+    #[prost(sfixed32, repeated, tag="13")]
+    pub held_hashes: ::prost::alloc::vec::Vec<i32>,
 }
 /// What a cluster says of itself. Counts are sums over the partitions that have answered.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -1492,6 +1495,10 @@ pub struct FailOutcome {
     /// Variables local to the element: JSON text of an object. Default (empty): `{}`.
     #[prost(string, tag="4")]
     pub variables: ::prost::alloc::string::String,
+    /// Where the handler failed, as its language prints it, with the causes. The web page shows it.
+    /// It is cut after 10,000 characters, and dropped below feature level 2. Default: none.
+    #[prost(string, tag="5")]
+    pub stack_trace: ::prost::alloc::string::String,
 }
 /// Throws a BPMN error at the element of the job.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -2113,6 +2120,190 @@ impl SuspensionKind {
             _ => None,
         }
     }
+}
+/// Which workers to list.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListWorkersRequest {
+    /// Only this job type, and the workers of types that are spelled almost the same. Empty: all.
+    #[prost(string, tag="1")]
+    pub r#type: ::prost::alloc::string::String,
+}
+/// The workers that the caller may see.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListWorkersResponse {
+    /// Sorted by name; 1,000 at most.
+    #[prost(message, repeated, tag="1")]
+    pub workers: ::prost::alloc::vec::Vec<ConnectedWorker>,
+    /// The job types with open jobs, sorted by type and tenant.
+    #[prost(message, repeated, tag="2")]
+    pub job_types: ::prost::alloc::vec::Vec<OpenJobType>,
+    /// One sentence for each part that is missing, such as a broker that did not answer.
+    #[prost(string, repeated, tag="3")]
+    pub gaps: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The tenants that the caller may see. Empty: all.
+    #[prost(string, repeated, tag="4")]
+    pub tenant_ids: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+/// The connections that have the same name, user agent and protocol.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ConnectedWorker {
+    /// The name that the worker gave, cut after 256 characters. It can be empty.
+    #[prost(string, tag="1")]
+    pub name: ::prost::alloc::string::String,
+    /// `job-stream`, `push`, `grpc-poll` or `rest-poll`. `proxy`: it is connected to another proxy, and
+    /// only its name and job types are known.
+    #[prost(string, tag="2")]
+    pub protocol: ::prost::alloc::string::String,
+    /// From the user agent, such as `Go`. Empty: unknown.
+    #[prost(string, tag="3")]
+    pub language: ::prost::alloc::string::String,
+    /// The client library, from the user agent. Empty: unknown.
+    #[prost(string, tag="4")]
+    pub client: ::prost::alloc::string::String,
+    /// The version of that library. Empty: unknown.
+    #[prost(string, tag="5")]
+    pub version: ::prost::alloc::string::String,
+    /// The header as it was sent, cut after 256 characters.
+    #[prost(string, tag="6")]
+    pub user_agent: ::prost::alloc::string::String,
+    /// Where it is connected, such as `broker 0`.
+    #[prost(string, repeated, tag="7")]
+    pub gateways: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Jobs that it has asked for and not received. Not set: its protocol does not tell.
+    #[prost(int32, optional, tag="8")]
+    pub free_slots: ::core::option::Option<i32>,
+    /// When its oldest connection began.
+    #[prost(string, tag="9")]
+    pub since: ::prost::alloc::string::String,
+    /// When its last poll ended, if it has none open. It is listed for 30 s from then.
+    #[prost(string, tag="10")]
+    pub last_seen: ::prost::alloc::string::String,
+    /// Sorted by job type.
+    #[prost(message, repeated, tag="11")]
+    pub subscriptions: ::prost::alloc::vec::Vec<WorkerSubscription>,
+}
+/// A job type that a worker asks for.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct WorkerSubscription {
+    /// The job type.
+    #[prost(string, tag="1")]
+    pub r#type: ::prost::alloc::string::String,
+    /// The tenants whose jobs it takes.
+    #[prost(string, repeated, tag="2")]
+    pub tenant_ids: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Jobs of this type that it can take. Types can share the slots of their worker.
+    #[prost(int32, optional, tag="3")]
+    pub free_slots: ::core::option::Option<i32>,
+}
+/// The open jobs of one type and tenant. Jobs without retries are not counted.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct OpenJobType {
+    /// The job type.
+    #[prost(string, tag="1")]
+    pub r#type: ::prost::alloc::string::String,
+    /// The tenant.
+    #[prost(string, tag="2")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Jobs that wait for a worker, a limit or their next try.
+    #[prost(int32, tag="3")]
+    pub waiting: i32,
+    /// Jobs that are leased to a worker.
+    #[prost(int32, tag="4")]
+    pub running: i32,
+    /// Jobs that no worker can get, because their type, process or instance is suspended.
+    #[prost(int32, tag="5")]
+    pub suspended: i32,
+    /// Workers that ask for them.
+    #[prost(int32, tag="6")]
+    pub workers: i32,
+    /// Jobs wait, none is leased, and no worker asks for them.
+    #[prost(bool, tag="7")]
+    pub is_unserved: bool,
+    /// Without workers: up to 3 that ask for almost the same type, or for this type of other tenants.
+    #[prost(message, repeated, tag="8")]
+    pub similar: ::prost::alloc::vec::Vec<SimilarWorker>,
+}
+/// A worker that may be meant for another job type.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SimilarWorker {
+    /// The name of the worker.
+    #[prost(string, tag="1")]
+    pub worker: ::prost::alloc::string::String,
+    /// The job type that it asks for.
+    #[prost(string, tag="2")]
+    pub r#type: ::prost::alloc::string::String,
+    /// The tenants that it asks for.
+    #[prost(string, repeated, tag="3")]
+    pub tenant_ids: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+/// Which jobs to count.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetJobBacklogRequest {
+    /// From 1 to 50 job types, whose numbers are added. A type need not be deployed.
+    #[prost(string, repeated, tag="1")]
+    pub types: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Empty: all tenants that the caller may read.
+    #[prost(string, tag="2")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+/// The open jobs. The numbers mean the same as in OpenJobType.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetJobBacklogResponse {
+    /// Running and waiting jobs, without those that a limit keeps waiting. Scale workers by this number.
+    #[prost(int32, tag="1")]
+    pub backlog: i32,
+    /// Jobs that wait for a worker, a limit or their next try.
+    #[prost(int32, tag="2")]
+    pub waiting: i32,
+    /// Jobs that are leased to a worker.
+    #[prost(int32, tag="3")]
+    pub running: i32,
+    /// Jobs that no worker can get until they are resumed.
+    #[prost(int32, tag="4")]
+    pub suspended: i32,
+    /// One sentence for each part that is missing, such as a cluster that did not answer.
+    #[prost(string, repeated, tag="5")]
+    pub gaps: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+/// Which job to look for.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListJobDeliveriesRequest {
+    /// Key of the job.
+    #[prost(int64, tag="1")]
+    pub job_key: i64,
+}
+/// What the gateways remember of a job.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListJobDeliveriesResponse {
+    /// The oldest first.
+    #[prost(message, repeated, tag="1")]
+    pub deliveries: ::prost::alloc::vec::Vec<JobDelivery>,
+    /// One sentence for each broker, gateway or cluster that did not answer.
+    #[prost(string, repeated, tag="2")]
+    pub gaps: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+/// A job was sent to a worker.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct JobDelivery {
+    /// The name of the worker.
+    #[prost(string, tag="1")]
+    pub worker: ::prost::alloc::string::String,
+    /// As in ConnectedWorker.
+    #[prost(string, tag="2")]
+    pub protocol: ::prost::alloc::string::String,
+    /// What sent it, such as `broker 0`.
+    #[prost(string, tag="3")]
+    pub gateway: ::prost::alloc::string::String,
+    /// When it was written to the connection, by the clock of that gateway.
+    #[prost(string, tag="4")]
+    pub sent_at: ::prost::alloc::string::String,
+    /// `sent`: no more is known, and only the job stream has acknowledgements. `acknowledged`.
+    /// `unacknowledged`: it was given back after 10 s. `disconnected`: it was given back when the stream ended.
+    #[prost(string, tag="5")]
+    pub state: ::prost::alloc::string::String,
+    /// When it reached that state. Empty for `sent`.
+    #[prost(string, tag="6")]
+    pub settled_at: ::prost::alloc::string::String,
 }
 include!("millrace.v1.tonic.rs");
 // @@protoc_insertion_point(module)

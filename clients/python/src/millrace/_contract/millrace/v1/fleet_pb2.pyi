@@ -40,7 +40,7 @@ class ClusterList(_message.Message):
     def __init__(self, fleet_id: _Optional[str] = ..., epoch: _Optional[int] = ..., forced_by: _Optional[int] = ..., version: _Optional[int] = ..., home_id: _Optional[int] = ..., key_cluster_id: _Optional[int] = ..., era: _Optional[int] = ..., clusters: _Optional[_Iterable[_Union[ClusterEntry, _Mapping]]] = ...) -> None: ...
 
 class ClusterEntry(_message.Message):
-    __slots__ = ("id", "identity", "timeline", "addresses", "site", "weight", "state", "foreign", "partition_count", "routed_partition_count", "joined_at", "former_sets")
+    __slots__ = ("id", "identity", "timeline", "addresses", "site", "weight", "state", "foreign", "partition_count", "routed_partition_count", "joined_at", "former_sets", "held_hashes")
     ID_FIELD_NUMBER: _ClassVar[int]
     IDENTITY_FIELD_NUMBER: _ClassVar[int]
     TIMELINE_FIELD_NUMBER: _ClassVar[int]
@@ -53,6 +53,7 @@ class ClusterEntry(_message.Message):
     ROUTED_PARTITION_COUNT_FIELD_NUMBER: _ClassVar[int]
     JOINED_AT_FIELD_NUMBER: _ClassVar[int]
     FORMER_SETS_FIELD_NUMBER: _ClassVar[int]
+    HELD_HASHES_FIELD_NUMBER: _ClassVar[int]
     id: int
     identity: str
     timeline: int
@@ -65,7 +66,8 @@ class ClusterEntry(_message.Message):
     routed_partition_count: int
     joined_at: int
     former_sets: _containers.RepeatedScalarFieldContainer[int]
-    def __init__(self, id: _Optional[int] = ..., identity: _Optional[str] = ..., timeline: _Optional[int] = ..., addresses: _Optional[_Iterable[str]] = ..., site: _Optional[str] = ..., weight: _Optional[int] = ..., state: _Optional[_Union[ClusterState, str]] = ..., foreign: bool = ..., partition_count: _Optional[int] = ..., routed_partition_count: _Optional[int] = ..., joined_at: _Optional[int] = ..., former_sets: _Optional[_Iterable[int]] = ...) -> None: ...
+    held_hashes: _containers.RepeatedScalarFieldContainer[int]
+    def __init__(self, id: _Optional[int] = ..., identity: _Optional[str] = ..., timeline: _Optional[int] = ..., addresses: _Optional[_Iterable[str]] = ..., site: _Optional[str] = ..., weight: _Optional[int] = ..., state: _Optional[_Union[ClusterState, str]] = ..., foreign: bool = ..., partition_count: _Optional[int] = ..., routed_partition_count: _Optional[int] = ..., joined_at: _Optional[int] = ..., former_sets: _Optional[_Iterable[int]] = ..., held_hashes: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class ClusterReport(_message.Message):
     __slots__ = ("cluster_id", "identity", "timeline", "level", "partition_count", "routed_partition_count", "silent_partitions", "list_version", "revision", "instances_per_second", "backlog", "left", "problems", "settled_era", "uninformed_clusters")

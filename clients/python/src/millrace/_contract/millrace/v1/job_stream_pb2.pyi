@@ -123,16 +123,18 @@ class CompleteOutcome(_message.Message):
     def __init__(self, variables: _Optional[str] = ..., result: _Optional[_Union[_gateway_pb2.JobResult, _Mapping]] = ...) -> None: ...
 
 class FailOutcome(_message.Message):
-    __slots__ = ("retries", "backoff_ms", "message", "variables")
+    __slots__ = ("retries", "backoff_ms", "message", "variables", "stack_trace")
     RETRIES_FIELD_NUMBER: _ClassVar[int]
     BACKOFF_MS_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_FIELD_NUMBER: _ClassVar[int]
     VARIABLES_FIELD_NUMBER: _ClassVar[int]
+    STACK_TRACE_FIELD_NUMBER: _ClassVar[int]
     retries: int
     backoff_ms: int
     message: str
     variables: str
-    def __init__(self, retries: _Optional[int] = ..., backoff_ms: _Optional[int] = ..., message: _Optional[str] = ..., variables: _Optional[str] = ...) -> None: ...
+    stack_trace: str
+    def __init__(self, retries: _Optional[int] = ..., backoff_ms: _Optional[int] = ..., message: _Optional[str] = ..., variables: _Optional[str] = ..., stack_trace: _Optional[str] = ...) -> None: ...
 
 class ThrowErrorOutcome(_message.Message):
     __slots__ = ("code", "message", "variables")

@@ -25,6 +25,9 @@ import java.util.function.Predicate;
 
 /** The connections to the gateways, which calls use in turn, and the retries of commands. */
 final class Connection implements AutoCloseable {
+  /** Brokers show it in their list of workers. The version is that of the contract. */
+  static final String USER_AGENT = "millrace-java/0.1.0";
+
   /** Longest time to connect to a gateway. */
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
@@ -86,6 +89,7 @@ final class Connection implements AutoCloseable {
             .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) CONNECT_TIMEOUT.toMillis())
             .keepAliveTime(environment.keepAlive().toMillis(), TimeUnit.MILLISECONDS)
             .keepAliveTimeout(KEEP_ALIVE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+            .userAgent(USER_AGENT)
             .maxInboundMessageSize(ANSWER_BYTES_MAX)
             // What the worker does with an answer never blocks.
             .directExecutor();

@@ -411,6 +411,16 @@ public final class MillraceClient implements AutoCloseable {
     return read(answer.getDecisionOutput(), resultType, "EvaluateDecision");
   }
 
+  /** Sets, removes and lists the limits of job types. */
+  public Limits limits() {
+    return new Limits(this);
+  }
+
+  /** Suspends and resumes instances, processes and job types. */
+  public Suspensions suspensions() {
+    return new Suspensions(this, tenant(null));
+  }
+
   /** Returns the brokers and partitions of the cluster. */
   public TopologyResponse topology() {
     return call(GatewayGrpc.getTopologyMethod(), TopologyRequest.getDefaultInstance());

@@ -7,14 +7,16 @@ import java.util.Set;
 
 /** Which commands can run twice without harm. */
 final class Repeatable {
-  /** They would start something a second time. */
+  /** They would start something a second time, or be refused after their own success. */
   private static final Set<String> ONCE =
       Set.of(
           "gateway_protocol.Gateway/CreateProcessInstance",
           "gateway_protocol.Gateway/CreateProcessInstanceWithResult",
           "gateway_protocol.Gateway/ModifyProcessInstance",
           "gateway_protocol.Gateway/BroadcastSignal",
-          "gateway_protocol.Gateway/EvaluateConditional");
+          "gateway_protocol.Gateway/EvaluateConditional",
+          "millrace.v1.Suspensions/SuspendProcessInstance",
+          "millrace.v1.Suspensions/ResumeProcessInstance");
 
   private Repeatable() {}
 

@@ -334,6 +334,7 @@ final class Session {
     var backoff = failure == null || failure.backoff == null ? null : failure.backoff;
     var message = shortened(JobFailure.textOf(cause));
     var fields = FailOutcome.newBuilder().setRetries(retries).setMessage(message);
+    fields.setStackTrace(StackTraces.of(cause));
     if (retries > 0) {
       var wait = backoff == null ? options.backoff.apply(retries) : backoff;
       fields.setBackoffMs(wait.toMillis());

@@ -1,0 +1,118 @@
+package millrace
+
+import (
+	"context"
+	"math"
+	"time"
+
+	"millrace.dev/clients/go/millracepb"
+)
+
+// A JobLimit says how many jobs of a type may run, and how fast they may start, over all workers and
+// tenants of the cluster. It needs at least one of Concurrency, Rate and By.
+type JobLimit struct {
+	// Type is the job type. It need not be deployed yet.
+	Type string
+	// Concurrency is the most jobs that are activated at the same time, up to 1,000,000. Default: any
+	// number.
+	Concurrency int
+	// Rate is the most activations in a time. Default: any number.
+	Rate Rate
+	// By is a FEEL expression over the variables of a job, such as "=customer". The limit counts for
+	// each of its values, and the values are served in turn. Default: it counts for the whole type.
+	By string
+}
+
+// A Rate is a number of jobs in a time, up to 10,000 a second. They start evenly spaced.
+type Rate struct {
+	Jobs int
+	// Per is whole milliseconds, up to 24 hours.
+	Per time.Duration
+}
+
+// A JobLimitUse is a limit, and the jobs that it holds for.
+type JobLimitUse struct {
+	JobLimit
+	// Running counts the jobs that are activated.
+	Running int
+	// Waiting counts the jobs that wait for the limit, or for a worker.
+	Waiting int
+	// Keys are up to 100 values of By, the busiest first. Only the list for one job type has them.
+	Keys []JobKeyUse
+	// AwaitedPartitions do not have the last change yet. Until they do, no job starts.
+	AwaitedPartitions []int32
+	// DiffersBetweenClusters: a cluster behind the proxy lacks this limit, or has another one. Set it
+	// again.
+	DiffersBetweenClusters bool
+}
+
+// A JobKeyUse counts the jobs with one value of [JobLimit.By]. The empty key has those without a value.
+type JobKeyUse struct {
+	Key              string
+	Running, Waiting int
+}
+
+// JobLimits are the limits of a cluster.
+type JobLimits struct {
+	// Limits are sorted by job type.
+	Limits []JobLimitUse
+	// Incomplete: a partition has not answered, and its jobs are not counted.
+	Incomplete bool
+}
+
+// SetJobLimit sets the limit of a job type, in place of the one that it has. It also holds for jobs
+// that wait or run already. It fails with InvalidArgument if it limits nothing, a number is out of
+// range, or By is no expression; with FailedPrecondition below feature level 2; and with Unimplemented
+// at other brokers than Millrace.
+func (c *Client) SetJobLimit(ctx context.Context, limit JobLimit) error {
+	rate := limit.Rate
+	if limit.Concurrency < 0 || limit.Concurrency > math.MaxInt32 {
+		return invalid("expected a concurrency from 1 to 1000000, but got %d", limit.Concurrency)
+	}
+	isWhole := rate.Per > 0 && rate.Per%time.Millisecond == 0 && rate.Per.Milliseconds() <= math.MaxInt32
+	if rate != (Rate{}) && (!isWhole || rate.Jobs < 1 || rate.Jobs > math.MaxInt32) {
+		return invalid("expected a rate of at least 1 job in whole milliseconds up to 24 hours, but got %d per %v", rate.Jobs, rate.Per)
+	}
+	_, err := millracepb.NewLimitsClient(c.connection).SetJobLimit(ctx, &millracepb.SetJobLimitRequest{Limit: &millracepb.JobLimit{
+		Type:         limit.Type,
+		Concurrency:  int32(limit.Concurrency),
+		RateCount:    int32(rate.Jobs),
+		RatePeriodMs: int32(rate.Per.Milliseconds()),
+		By:           limit.By,
+	}})
+	return err
+}
+
+// RemoveJobLimit removes the limit of a job type, and reports whether it had one.
+func (c *Client) RemoveJobLimit(ctx context.Context, jobType string) (removed bool, err error) {
+	answer, err := millracepb.NewLimitsClient(c.connection).RemoveJobLimit(ctx, &millracepb.RemoveJobLimitRequest{Type: jobType})
+	return answer.GetRemoved(), err
+}
+
+// ListJobLimits lists all limits with their use, or that of jobType with its keys if it is not empty.
+func (c *Client) ListJobLimits(ctx context.Context, jobType string) (JobLimits, error) {
+	answer, err := millracepb.NewLimitsClient(c.connection).ListJobLimits(ctx, &millracepb.ListJobLimitsRequest{Type: jobType})
+	list := JobLimits{Incomplete: answer.GetIsIncomplete()}
+	for _, use := range answer.GetLimits() {
+		list.Limits = append(list.Limits, limitUseFrom(use))
+	}
+	return list, err
+}
+
+func limitUseFrom(wire *millracepb.JobLimitUse) JobLimitUse {
+	limit := wire.GetLimit()
+	use := JobLimitUse{
+		JobLimit:               JobLimit{Type: limit.GetType(), Concurrency: int(limit.GetConcurrency()), By: limit.GetBy()},
+		Running:                int(wire.Running),
+		Waiting:                int(wire.Waiting),
+		AwaitedPartitions:      wire.AwaitedPartitions,
+		DiffersBetweenClusters: wire.DiffersBetweenClusters,
+	}
+	if limit.GetRateCount() > 0 {
+		use.Rate = Rate{Jobs: int(limit.RateCount), Per: time.Duration(limit.RatePeriodMs) * time.Millisecond}
+	}
+	for _, key := range wire.Keys {
+		use.Keys = append(use.Keys, JobKeyUse{Key: key.Key, Running: int(key.Running), Waiting: int(key.Waiting)})
+	}
+	return use
+}

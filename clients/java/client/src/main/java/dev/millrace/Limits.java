@@ -1,0 +1,127 @@
+package dev.millrace;
+
+import dev.millrace.contract.v1.JobLimitUse;
+import dev.millrace.contract.v1.LimitsGrpc;
+import dev.millrace.contract.v1.ListJobLimitsRequest;
+import dev.millrace.contract.v1.RemoveJobLimitRequest;
+import dev.millrace.contract.v1.SetJobLimitRequest;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * The limits of job types, which the cluster enforces for all workers. Only Millrace has them, from
+ * feature level 2. {@link MillraceClient#limits()} returns it.
+ */
+public final class Limits {
+  private static final Duration PERIOD_MAX = Duration.ofDays(1);
+
+  private final MillraceClient client;
+
+  Limits(MillraceClient client) {
+    this.client = client;
+  }
+
+  /**
+   * The limits of a cluster.
+   *
+   * @param limits sorted by job type
+   * @param isIncomplete a partition has not answered, and its jobs are not counted
+   */
+  public record Listing(List<Use> limits, boolean isIncomplete) {}
+
+  /**
+   * A limit, and the jobs that it holds for.
+   *
+   * @param limit as it was set
+   * @param running jobs that are activated
+   * @param waiting jobs that wait for the limit, or for a worker
+   * @param keys only in the list for one job type: up to 100 values of {@code by}, busiest first
+   * @param awaitedPartitions those without the last change; until they have it, no job starts
+   * @param differsBetweenClusters a cluster behind the proxy lacks this limit or has another one
+   */
+  public record Use(
+      JobLimit limit,
+      int running,
+      int waiting,
+      List<KeyUse> keys,
+      List<Integer> awaitedPartitions,
+      boolean differsBetweenClusters) {}
+
+  /**
+   * The jobs with one value of {@code by}.
+   *
+   * @param key empty for the jobs without a value
+   * @param running jobs that are activated
+   * @param waiting jobs that wait
+   */
+  public record KeyUse(String key, int running, int waiting) {}
+
+  /**
+   * Sets the limit of a job type, in place of the one that it has. It also holds for jobs that wait
+   * or run already.
+   *
+   * @throws MillraceException with {@link ErrorCode#INVALID_ARGUMENT} if it limits nothing, a
+   *     number is out of range, or {@code by} is no expression
+   */
+  public void set(JobLimit limit) {
+    var period = limit.ratePeriod();
+    if (period.isNegative()
+        || period.compareTo(PERIOD_MAX) > 0
+        || period.toNanos() % 1_000_000 != 0
+        || period.isZero() != (limit.rateCount() == 0)) {
+      throw new MillraceException(
+          ErrorCode.INVALID_ARGUMENT,
+          "SetJobLimit",
+          "expected a rate of at least 1 job in whole milliseconds up to 24 hours, but got "
+              + limit.rateCount()
+              + " in "
+              + period,
+          null);
+    }
+    var request = SetJobLimitRequest.newBuilder();
+    request
+        .getLimitBuilder()
+        .setType(limit.type())
+        .setConcurrency(limit.concurrency())
+        .setRateCount(limit.rateCount())
+        .setRatePeriodMs((int) period.toMillis())
+        .setBy(limit.by());
+    client.call(LimitsGrpc.getSetJobLimitMethod(), request.build());
+  }
+
+  /** Removes the limit of a job type, and returns whether it had one. */
+  public boolean remove(String jobType) {
+    var request = RemoveJobLimitRequest.newBuilder().setType(jobType).build();
+    return client.call(LimitsGrpc.getRemoveJobLimitMethod(), request).getRemoved();
+  }
+
+  /** Lists all limits with their use. */
+  public Listing list() {
+    return list("");
+  }
+
+  /** Lists the limit of one job type, if it has one, with its busiest keys. */
+  public Listing list(String jobType) {
+    var request = ListJobLimitsRequest.newBuilder().setType(jobType).build();
+    var answer = client.call(LimitsGrpc.getListJobLimitsMethod(), request);
+    var limits = answer.getLimitsList().stream().map(Limits::useOf).toList();
+    return new Listing(limits, answer.getIsIncomplete());
+  }
+
+  private static Use useOf(JobLimitUse use) {
+    var wire = use.getLimit();
+    var period = Duration.ofMillis(wire.getRateCount() == 0 ? 0 : wire.getRatePeriodMs());
+    var keys =
+        use.getKeysList().stream()
+            .map(one -> new KeyUse(one.getKey(), one.getRunning(), one.getWaiting()))
+            .toList();
+    return new Use(
+        new JobLimit(
+            wire.getType(), wire.getConcurrency(), wire.getRateCount(), period, wire.getBy()),
+        use.getRunning(),
+        use.getWaiting(),
+        keys,
+        List.copyOf(use.getAwaitedPartitionsList()),
+        use.getDiffersBetweenClusters());
+  }
+}

@@ -1,0 +1,146 @@
+//! Limits of job types, which the cluster enforces for all workers.
+
+use std::time::Duration;
+
+use super::{ANSWER_BYTES_MAX, Client, Policy};
+use crate::Error;
+use crate::contract::millrace::v1 as wire;
+use crate::contract::millrace::v1::limits_client::LimitsClient;
+
+/// How many jobs of a type may run, and how fast they may start, over all workers and tenants of the cluster. It
+/// needs at least one of concurrency, rate and `by`.
+#[derive(Debug, Default, Clone, PartialEq, Eq)]
+#[must_use = "a limit does nothing before set_job_limit"]
+#[non_exhaustive]
+pub struct JobLimit {
+    /// The job type. It need not be deployed yet.
+    pub job_type: String,
+    /// Most jobs that are activated at the same time.
+    pub concurrency: Option<u32>,
+    /// Most activations in a period.
+    pub rate: Option<(u32, Duration)>,
+    /// The FEEL expression for whose values the limit counts.
+    pub by: Option<String>,
+}
+
+impl JobLimit {
+    /// A limit of this job type that limits nothing yet.
+    pub fn of(job_type: impl Into<String>) -> Self {
+        Self { job_type: job_type.into(), ..Self::default() }
+    }
+
+    /// Allows so many activated jobs at the same time, from 1 to 1,000,000.
+    pub fn concurrency(mut self, jobs: u32) -> Self {
+        self.concurrency = Some(jobs);
+        self
+    }
+
+    /// Allows so many activations in a period, evenly spaced: up to 10,000 a second, with a period of whole
+    /// milliseconds up to 24 hours.
+    pub fn rate(mut self, jobs: u32, period: Duration) -> Self {
+        self.rate = Some((jobs, period));
+        self
+    }
+
+    /// Counts for each value of a FEEL expression over the variables of a job, such as `=customer`. The values are
+    /// served in turn.
+    pub fn by(mut self, expression: impl Into<String>) -> Self {
+        self.by = Some(expression.into());
+        self
+    }
+
+    fn into_wire(self) -> Result<wire::JobLimit, Error> {
+        let count = |value: u128| i32::try_from(value).ok().filter(|value| *value > 0);
+        let concurrency = self.concurrency.map_or(Ok(0), |jobs| {
+            count(jobs.into()).ok_or_else(|| Error::invalid(format!("expected a concurrency from 1 to 1000000, but got {jobs}")))
+        })?;
+        let (rate_count, rate_period_ms) = self.rate.map_or(Ok((0, 0)), |(jobs, period)| {
+            count(jobs.into()).zip(count(period.as_millis())).filter(|_| period.subsec_nanos() % 1_000_000 == 0).ok_or_else(|| {
+                Error::invalid(format!(
+                    "expected a rate of at least 1 job in whole milliseconds up to 24 hours, but got {jobs} in {period:?}"
+                ))
+            })
+        })?;
+        Ok(wire::JobLimit { r#type: self.job_type, concurrency, rate_count, rate_period_ms, by: self.by.unwrap_or_default() })
+    }
+
+    fn from_wire(limit: wire::JobLimit) -> Self {
+        let period = Duration::from_millis(limit.rate_period_ms.unsigned_abs().into());
+        Self {
+            job_type: limit.r#type,
+            concurrency: (limit.concurrency > 0).then_some(limit.concurrency.unsigned_abs()),
+            rate: (limit.rate_count > 0).then_some((limit.rate_count.unsigned_abs(), period)),
+            by: Some(limit.by).filter(|by| !by.is_empty()),
+        }
+    }
+}
+
+/// A limit, and the jobs that it holds for.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct JobLimitUse {
+    /// The limit as it was set.
+    pub limit: JobLimit,
+    /// Jobs that are activated.
+    pub running: u32,
+    /// Jobs that wait for the limit, or for a worker.
+    pub waiting: u32,
+    /// Only in the list for one job type: up to 100 values of `by`, the busiest first.
+    pub keys: Vec<wire::JobKeyUse>,
+    /// Partitions that do not have the last change yet. Until they do, no job starts.
+    pub awaited_partitions: Vec<i32>,
+    /// A cluster behind the proxy lacks this limit, or has another one. Set it again.
+    pub differs_between_clusters: bool,
+}
+
+/// The limits of a cluster.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct JobLimits {
+    /// Sorted by job type.
+    pub limits: Vec<JobLimitUse>,
+    /// A partition has not answered, and its jobs are not counted.
+    pub is_incomplete: bool,
+}
+
+impl Client {
+    /// Sets the limit of a job type, in place of the one that it has. It also holds for jobs that wait or run already.
+    /// Fails with `InvalidArgument` if it limits nothing, a number is out of range, or `by` is no expression. Only
+    /// Millrace has limits, from feature level 2.
+    pub async fn set_job_limit(&self, limit: JobLimit) -> Result<(), Error> {
+        let request = wire::SetJobLimitRequest { limit: Some(limit.into_wire()?) };
+        let set = |request| async move { self.limits().set_job_limit(request).await };
+        self.repeat(self.limits_policy("SetJobLimit"), request, set).await.map(drop)
+    }
+
+    /// Removes the limit of a job type, and returns whether it had one.
+    pub async fn remove_job_limit(&self, job_type: &str) -> Result<bool, Error> {
+        let request = wire::RemoveJobLimitRequest { r#type: job_type.to_owned() };
+        let remove = |request| async move { self.limits().remove_job_limit(request).await };
+        Ok(self.repeat(self.limits_policy("RemoveJobLimit"), request, remove).await?.removed)
+    }
+
+    /// Lists all limits with their use, or that of one job type with its keys.
+    pub async fn list_job_limits(&self, job_type: Option<&str>) -> Result<JobLimits, Error> {
+        let request = wire::ListJobLimitsRequest { r#type: job_type.unwrap_or_default().to_owned() };
+        let list = |request| async move { self.limits().list_job_limits(request).await };
+        let answer = self.repeat(self.limits_policy("ListJobLimits"), request, list).await?;
+        let limits = answer.limits.into_iter().map(|one| JobLimitUse {
+            limit: JobLimit::from_wire(one.limit.unwrap_or_default()),
+            running: one.running.unsigned_abs(),
+            waiting: one.waiting.unsigned_abs(),
+            keys: one.keys,
+            awaited_partitions: one.awaited_partitions,
+            differs_between_clusters: one.differs_between_clusters,
+        });
+        Ok(JobLimits { limits: limits.collect(), is_incomplete: answer.is_incomplete })
+    }
+
+    fn limits(&self) -> LimitsClient<tonic::transport::Channel> {
+        LimitsClient::new(self.commands.clone()).max_decoding_message_size(ANSWER_BYTES_MAX)
+    }
+
+    fn limits_policy(&self, method: &'static str) -> Policy {
+        Policy { service: "millrace.v1.Limits", ..self.policy(method, true) }
+    }
+}
