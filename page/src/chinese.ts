@@ -2,7 +2,10 @@
  * The Chinese texts of the page, by their English ones. `t` accepts no other text, so none can be
  * forgotten.
  */
+import { chineseWorkers } from './chinese-workers.ts';
+
 export const chinese = {
+  ...chineseWorkers,
   'Retry {n} incidents: {where}': '重试 {n} 个异常：{where}',
   continued: '已继续',
   'Cancel {n} instances': '取消 {n} 个实例',

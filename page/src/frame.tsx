@@ -26,6 +26,7 @@ import { Overview } from './views/overview.tsx';
 import { Process } from './views/process.tsx';
 import { Processes } from './views/processes.tsx';
 import { Tasks } from './views/tasks.tsx';
+import { Workers } from './views/workers.tsx';
 import { clock, count, duration, language, setLanguage, t } from './words.ts';
 
 const THEME = 'millrace-theme';
@@ -51,6 +52,7 @@ const VIEWS = [
   ['incidents', 'Incidents'],
   ['tasks', 'Tasks'],
   ['jobs', 'Jobs'],
+  ['workers', 'Workers'],
   ['limits', 'Limits'],
   ['brokers', 'Brokers'],
   ['clusters', 'Clusters'],
@@ -81,6 +83,7 @@ function View(): JSX.Element {
   if (view === 'brokers') return <Brokers />;
   if (view === 'limits') return <Limits query={query} />;
   if (view === 'jobs') return <Jobs query={query} />;
+  if (view === 'workers') return <Workers />;
   return (
     <>
       <h1>{t('There is no such view.')}</h1>

@@ -1,0 +1,26 @@
+/** The Chinese texts of the view of workers. */
+export const chineseWorkers = {
+  Workers: 'Worker',
+  'No worker is connected.': '没有已连接的 Worker。',
+  'Connected workers: {n}': '已连接的 Worker：{n}',
+  Language: '语言',
+  'Client library': '客户端库',
+  'Connected to': '连接到',
+  'Free slots': '空闲槽位',
+  'Job types': '作业类型',
+  'Job types with open jobs': '有未完成作业的作业类型',
+  Queued: '排队中',
+  'job stream': '作业流',
+  push: '推送',
+  'gRPC poll': 'gRPC 轮询',
+  'REST poll': 'REST 轮询',
+  'through a proxy': '经由代理',
+  'last poll {time} ago': '{time}前最后一次轮询',
+  'no worker': '无 Worker',
+  'No worker for {type}: {n} jobs are queued.': '{type} 没有 Worker：{n} 个作业在排队。',
+  'No worker asks for {type}, but some of its jobs are leased: its workers are full, or have ended.':
+    '没有 Worker 请求 {type}，但其部分作业已被租用：Worker 已满载或已退出。',
+  'Worker {worker} asks for “{type}”. Is that a misspelling?': 'Worker {worker} 请求的是“{type}”。是否拼写有误？',
+  'Worker {worker} asks for this type, but of tenant {tenant}.': 'Worker {worker} 请求此类型，但属于租户 {tenant}。',
+  'The list is incomplete: {reason}': '列表不完整：{reason}',
+} as const;
