@@ -1,5 +1,5 @@
 /** `millrace workers`: who is connected, and which job types nobody serves. */
-import type { ConnectedWorker, OpenJobType, WorkerList } from '@millrace/client';
+import { type ConnectedWorker, MillraceError, type OpenJobType, type WorkerList } from '@millrace/client';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
 import { print, printResult } from '../output.ts';
 import { shellWord } from '../terminal.ts';
@@ -63,7 +63,10 @@ function printList({ workers, jobTypes, gaps }: WorkerList): void {
 }
 
 async function listWorkers({ client, positional: [type], json }: CommandCall): Promise<boolean> {
-  const list = await client.listWorkers({ type });
+  const list = await client.listWorkers({ type }).catch((error: unknown) => {
+    if (!MillraceError.is(error) || error.code !== 'UNIMPLEMENTED') throw error;
+    throw new Error('this gateway does not list workers: upgrade it, or use `millrace jobs`, which shows who had the last jobs');
+  });
   if (json) printResult(list, true);
   else printList(list);
   return true;
