@@ -34,7 +34,7 @@ fi
 if [ -x "$promtool" ]; then
   # Debian builds promtool without Kubernetes, so it cannot read prometheus-kubernetes.yml.
   "$promtool" check config monitoring/prometheus.yml monitoring/prometheus-two-sites.yml
-  (cd monitoring && "$promtool" test rules alerts.test.yml fleet-alerts.test.yml recorded-faults.test.yml)
+  (cd monitoring && "$promtool" test rules alerts.test.yml fleet-alerts.test.yml worker-alerts.test.yml recorded-faults.test.yml)
 else
   echo "left out: promtool is not installed (package prometheus)"
 fi

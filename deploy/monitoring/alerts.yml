@@ -103,6 +103,16 @@ groups:
         annotations:
           summary: A job of type {{ $labels.type }} has waited for {{ $value | humanizeDuration }}
           description: Is a worker for this type running?
+      - alert: MillraceJobsWithoutWorker
+        expr: >-
+          sum by (namespace, type) (millrace_jobs_open{state="waiting"}) > 0
+          unless sum by (namespace, type) (millrace_jobs_open{state="running"}) > 0
+          unless sum by (namespace, type) (millrace_workers_connected) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} jobs of type {{ $labels.type }} wait, and no worker asks for them"
+          description: "'millrace workers' shows who is connected, and whether a worker has misspelled the type."
       - alert: MillraceExporterFails
         expr: millrace_exporter_healthy == 0
         for: 5m
