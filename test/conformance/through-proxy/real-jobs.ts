@@ -1,6 +1,7 @@
 /** The jobs of one scenario as process instances behind a real gateway, and what the relay has seen of them. */
 import { randomUUID } from 'node:crypto';
-import { type ActivatedJob, CreateProcessInstanceRequest, type GatewayClient } from '@millrace/proto/gateway';
+import { type ActivatedJob, CancelProcessInstanceRequest, CreateProcessInstanceRequest, type GatewayClient } from '@millrace/proto/gateway';
+import { INSTRUCTIONS } from '../../../conformance/src/scenario.ts';
 import { JobStore } from '../../../workers/src/testing/fault-gateway/job-store.ts';
 
 export const PROCESS_ID = 'conformance';
@@ -20,13 +21,18 @@ interface HeldJob {
 export class RealJobs extends JobStore {
   /** The real keys of all jobs that the worker got. */
   readonly numbers = new Map<bigint, number>();
-  /** Why instances could not be created. */
+  /** Why instances could not be created or canceled. */
   readonly failures: string[] = [];
   readonly #gateway: GatewayClient;
   /** Scenarios that share a gateway have job types of their own there. */
   readonly #suffix = ` ${randomUUID()}`;
   /** Variables that a broker refuses, by the number of their job. */
   readonly #broken = new Map<number, string>();
+  /** Numbers of the jobs that wait to be canceled. Their handlers print the key for the scenario, so they get the number as key. */
+  readonly #cancelable = new Set<number>();
+  readonly #canceledOnArrival = new Set<number>();
+  /** The jobs that the worker got, by their number. */
+  readonly #handedOut = new Map<number, ActivatedJob>();
   readonly #held = new Map<bigint, HeldJob>();
   readonly #creations = new Set<Promise<void>>();
   #refill: (() => void) | undefined;
@@ -54,6 +60,7 @@ export class RealJobs extends JobStore {
   override add(type: string, variables: object | string = {}): bigint {
     const number = ++this.#added;
     const text = typeof variables === 'string' ? variables : JSON.stringify(variables);
+    if (text === INSTRUCTIONS.waitForAbort) this.#cancelable.add(number);
     if (!isJson(text)) this.#broken.set(number, text);
     // The text is joined, because parsing it would round long numbers.
     const members = this.#broken.has(number) ? '' : text.trim().slice(1, -1).trim();
@@ -73,6 +80,31 @@ export class RealJobs extends JobStore {
   override addEndless(type: string, variables: object | string = {}): void {
     this.#refill = () => void this.add(type, variables);
     for (let count = 0; count < ENDLESS_STOCK; count++) this.#refill();
+  }
+
+  override cancel(numbers: readonly bigint[]): void {
+    for (const { key, processInstanceKey } of numbers.flatMap((number) => this.#handedOut.get(Number(number)) ?? [])) {
+      this.#held.delete(key);
+      this.#gateway.cancelProcessInstance(CancelProcessInstanceRequest.create({ processInstanceKey }), (error) => {
+        if (error !== null) this.failures.push(error.message);
+      });
+    }
+  }
+
+  override cancelWhenLeased(number: bigint): void {
+    if (this.#handedOut.has(Number(number))) this.cancel([number]);
+    else this.#canceledOnArrival.add(Number(number));
+  }
+
+  /** The key by which the worker knows a job. */
+  shownKey(key: bigint): bigint {
+    const number = this.numbers.get(key) ?? 0;
+    return this.#cancelable.has(number) ? BigInt(number) : key;
+  }
+
+  /** The number of a job as the log has it, from the key by which the worker knows it. */
+  loggedKey(key: bigint): string {
+    return String(this.numbers.get(key) ?? key);
   }
 
   override close(): void {
@@ -95,7 +127,14 @@ export class RealJobs extends JobStore {
     this.numbers.set(job.key, number);
     this.#held.set(job.key, { deadlineMs: Number(job.deadline), isSettling: false });
     this.#heldMax = Math.max(this.#heldMax, this.#unexpired().filter(({ isSettling }) => !isSettling).length);
-    return { ...job, type: job.type.replace(this.#suffix, ''), variables: this.#broken.get(number) ?? job.variables };
+    this.#handedOut.set(number, job);
+    if (this.#canceledOnArrival.delete(number)) this.cancel([BigInt(number)]);
+    return {
+      ...job,
+      key: this.shownKey(job.key),
+      type: job.type.replace(this.#suffix, ''),
+      variables: this.#broken.get(number) ?? job.variables,
+    };
   }
 
   /** Notes an outcome on its way to the gateway. The result must be called with whether the gateway has accepted it. */

@@ -70,7 +70,7 @@ function outcomeCalls({ store, log }: RelayState, gateway: wire.GatewayClient): 
     ): Handler =>
     ({ request }: ServerUnaryCall<Request, object>, reply: sendUnaryData<object>) => {
       const [effect, logged] = read(request);
-      const { end } = log.begin(rpc, { jobKey: String(store.numbers.get(request.jobKey)), ...logged });
+      const { end } = log.begin(rpc, { jobKey: store.loggedKey(request.jobKey), ...logged });
       const settled = store.settle(request.jobKey, effect);
       send(request, (error, response) => {
         settled(error === null);

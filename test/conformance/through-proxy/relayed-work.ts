@@ -19,7 +19,8 @@ export function relayWork(state: RelayState, client: JobStreamClient, call: Serv
   const real = client.work(call.metadata);
   const batches = new Map<bigint, readonly Pending[]>();
   const answer = (frame: WorkResponse): void => {
-    const { jobs, results } = frame;
+    const { jobs, results, revoked } = frame;
+    if (revoked !== undefined) revoked.jobKeys = revoked.jobKeys.map((key) => store.shownKey(key));
     if (jobs !== undefined) {
       logged.call.jobs += jobs.jobs.length;
       jobs.jobs = jobs.jobs.map((job) => store.handOut(job));
@@ -56,7 +57,7 @@ export function relayWork(state: RelayState, client: JobStreamClient, call: Serv
 function begin(state: RelayState, outcome: Outcome): Pending {
   const { jobKey, complete } = outcome;
   const [effect, rpc, request] = read(outcome);
-  const logged = rpc && state.log.begin(rpc, { jobKey: String(state.store.numbers.get(jobKey)), ...request });
+  const logged = rpc && state.log.begin(rpc, { jobKey: state.store.loggedKey(jobKey), ...request });
   const settled = state.store.settle(jobKey, effect);
   const behaviour = behaviorNow(state, 'CompleteJob');
   const refused = complete !== undefined && behaviour.kind === 'refuse' ? behaviour.status : undefined;

@@ -84,7 +84,7 @@ async function run(language: string, command: string, mode: string): Promise<boo
   const clusters = relays.flatMap(({ jobs }) => [...jobs.numbers.keys()].map(clusterOfKey));
   const jobs = Array.from({ length: CLUSTERS }, (_, id) => `${clusters.filter((one) => one === id).length} of cluster ${id}`);
   const failures = new Set(relays.flatMap((relay) => relay.jobs.failures));
-  for (const failure of failures) console.log(`an instance was not created: ${failure}`);
+  for (const failure of failures) console.log(`a call for a job of a scenario has failed: ${failure}`);
   console.log(
     `${language}, ${mode}: ${count('pass')} passed, ${count('fail')} failed, ${count('not asked')} not asked; jobs: ${jobs.join(', ')}\n`,
   );
