@@ -237,20 +237,25 @@ export async function variablesOf(userTaskKey: string): Promise<FormVariables> {
 /** Most variables that a form gets. */
 const VARIABLES_MAX = 1_000;
 
-const diagrams = new Map<string, Promise<string>>();
-/** Most diagrams that are kept in memory. */
-const DIAGRAMS_MAX = 50;
+const files = new Map<string, Promise<string>>();
+/** Most files that are kept in memory. */
+const FILES_MAX = 50;
 
-/** Returns the BPMN file of a process definition. It never changes, so it is asked once. */
+/** Returns the BPMN file of a process definition. */
 export function diagramOf(processDefinitionKey: string): Promise<string> {
-  const known = diagrams.get(processDefinitionKey);
+  return deployedXml(`/v2/process-definitions/${processDefinitionKey}/xml`);
+}
+
+/** Returns a BPMN or DMN file. It never changes, so it is asked once. */
+export function deployedXml(path: string): Promise<string> {
+  const known = files.get(path);
   if (known !== undefined) return known;
-  const asked = send('GET', `/v2/process-definitions/${processDefinitionKey}/xml`, undefined, {}).then(async (response) => {
+  const asked = send('GET', path, undefined, {}).then(async (response) => {
     if (!response.ok) throw await refusalOf(response);
     return decodeStoredXml(new Uint8Array(await response.arrayBuffer()));
   });
-  asked.catch(() => diagrams.delete(processDefinitionKey));
-  if (diagrams.size >= DIAGRAMS_MAX) diagrams.clear();
-  diagrams.set(processDefinitionKey, asked);
+  asked.catch(() => files.delete(path));
+  if (files.size >= FILES_MAX) files.clear();
+  files.set(path, asked);
   return asked;
 }

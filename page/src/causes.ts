@@ -2,6 +2,7 @@
 import { acrossVersions, together } from '../../broker/src/cli/questions/error-groups.ts';
 import { link, type Query } from './address.ts';
 import type { Filter, Statistics } from './api.ts';
+import { headOf } from './trace-in-message.ts';
 
 /** Incidents with the same error at the same element. */
 export type ErrorGroup = Statistics['errors']['item'];
@@ -71,5 +72,5 @@ export function incidentsOf({ processDefinitionKeys, elementId, errors }: Cause)
 
 /** Returns the message of a group, with a # for each number that is not the same in all of its messages. */
 export function errorText({ errorType, errorMessage, lastErrorMessage, errorPattern }: ErrorGroup): string {
-  return (errorMessage === lastErrorMessage ? errorMessage : errorPattern) || errorType;
+  return headOf(errorMessage === lastErrorMessage ? errorMessage : errorPattern) || errorType;
 }

@@ -2,10 +2,12 @@
  * The Chinese texts of the page, by their English ones. `t` accepts no other text, so none can be
  * forgotten.
  */
+import { chineseCauses } from './chinese-causes.ts';
 import { chineseWorkers } from './chinese-workers.ts';
 
 export const chinese = {
   ...chineseWorkers,
+  ...chineseCauses,
   'Retry {n} incidents: {where}': '重试 {n} 个异常：{where}',
   continued: '已继续',
   'Cancel {n} instances': '取消 {n} 个实例',
@@ -266,7 +268,7 @@ export const chinese = {
   '{n} jobs are open': '{n} 个作业未完成',
   Open: '未完成',
   'Out of retries': '无剩余次数',
-  '{n} jobs wait long for a worker': '{n} 个作业久等 Worker',
+  '{n} jobs are waiting too long for a worker': '{n} 个作业久等 Worker',
   'Nothing needs attention.': '没有需要人处理的事。',
   '{instance} waits for you.': '{instance} 在等你。',
   'What happened': '发生了什么',
@@ -291,7 +293,7 @@ export const chinese = {
   'What the diagram shows': '流程图显示',
   'Publish a message…': '发布消息…',
   'Start an instance…': '启动实例…',
-  Passes: '通过次数',
+  Frequency: '通过次数',
   Duration: '用时',
   'stronger colour: more instances passed since the deployment': '颜色越深：部署以来通过的实例越多',
   'stronger colour: longer; figure: mean time': '颜色越深：用时越长；数字：平均用时',

@@ -42,6 +42,8 @@ function changeTheme(): void {
   localStorage.setItem(THEME, isDark.value ? 'dark' : 'light');
 }
 
+/** A smaller lag is not worth a figure, ms. */
+const LIVE_MS = 1_000;
 /** From here on the lag is a warning, ms. */
 const BEHIND_MS = 5_000;
 
@@ -98,6 +100,7 @@ function View(): JSX.Element {
 function Lag(): JSX.Element {
   const { behindMs, isLost } = connection.value;
   if (isLost) return <b class="lag bad">{t('no connection')}</b>;
+  if (behindMs < LIVE_MS) return <span class="lag">{t('Live')}</span>;
   return <span class={`lag ${behindMs > BEHIND_MS ? 'warning' : ''}`}>{t('{time} behind', { time: duration(behindMs) })}</span>;
 }
 

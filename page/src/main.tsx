@@ -4,6 +4,7 @@ import { follow } from './connection.ts';
 import { Frame } from './frame.tsx';
 import { findPerson } from './person.ts';
 import './style.css';
+import './causes.css';
 
 render(<Frame />, document.body);
 // Behind the questions of the first view, because a browser opens only six connections.

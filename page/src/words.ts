@@ -42,14 +42,22 @@ export function count(value: number): string {
 
 const DAY_MS = 86_400_000;
 
-/** The time of day, with the date if it is not today. */
+/** The time of day, with the date if it is not today, and the zone of the browser. */
 export function clock(date: string | number): string {
   const at = new Date(date);
   const time = [at.getHours(), at.getMinutes(), at.getSeconds()].map((part) => String(part).padStart(2, '0')).join(':');
   const today = new Date();
-  if (at.toDateString() === today.toDateString()) return time;
+  if (at.toDateString() === today.toDateString()) return `${time} ${zoneOf(at)}`;
   const isOld = today.getTime() - at.getTime() > 300 * DAY_MS;
-  return `${day(at, isOld)} ${time.slice(0, 5)}`;
+  return `${day(at, isOld)} ${time.slice(0, 5)} ${zoneOf(at)}`;
+}
+
+/** `UTC`, `UTC+8` or `UTC-3:30`, as it was at that time. Abbreviations such as CST mean several zones. */
+function zoneOf(at: Date): string {
+  const minutes = Math.abs(at.getTimezoneOffset());
+  if (minutes === 0) return 'UTC';
+  const rest = minutes % 60 === 0 ? '' : `:${String(minutes % 60).padStart(2, '0')}`;
+  return `UTC${at.getTimezoneOffset() < 0 ? '+' : '-'}${Math.floor(minutes / 60)}${rest}`;
 }
 
 /** `24 Dec`, `24 Dec 2026`, or the same in Chinese. */

@@ -1,6 +1,7 @@
 /** Every view can be used by everybody: axe finds no barrier, in both languages and colour schemes. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { findBarriers, type Operator, startOperator } from './operator.ts';
+import { deployShipping, startShipping } from './shipping.ts';
 
 let operator: Operator;
 /** The path of each view, and what it shows when all of it is there. */
@@ -22,7 +23,7 @@ beforeAll(async () => {
   for (const show of ['now', 'passes', 'duration'])
     views.set(`process, ${show}`, [`/processes/${definition}?show=${show}`, '.djs-element']);
   for (const [name, error] of [
-    ['stopped', 'the card is not valid'],
+    ['stopped', 'the card is not valid\n\tat Till.charge(Till.java:7)'],
     ['at a task', undefined],
   ] as const) {
     const started = await operator.send('POST', '/process-instances', {
@@ -34,6 +35,8 @@ beforeAll(async () => {
     const path = `/instances/${(started as { readonly processInstanceKey: string }).processInstanceKey}`;
     views.set(`instance ${name}`, [path, error === undefined ? '.fjs-form-field' : '.djs-element']);
   }
+  await deployShipping(operator);
+  views.set('gateway and decision', [await startShipping(operator, { region: 'EU', kg: 40 }), '.beside:has(.conditions) .matched']);
 });
 afterAll(() => operator.close());
 

@@ -17,7 +17,7 @@ function pageModule(name: string): Promise<unknown> {
 test.each([
   ['{n} processes', '1 process', '2 processes'],
   ['{n} jobs are open', '1 job is open', '2 jobs are open'],
-  ['{n} jobs wait long for a worker', '1 job waits long for a worker', '2 jobs wait long for a worker'],
+  ['{n} jobs are waiting too long for a worker', '1 job is waiting too long for a worker', '2 jobs are waiting too long for a worker'],
   ['{n} tasks are open', '1 task is open', '2 tasks are open'],
   ['Deploy {n} files', 'Deploy 1 file', 'Deploy 2 files'],
   ['Migrate {n} instances', 'Migrate 1 instance', 'Migrate 2 instances'],
@@ -33,4 +33,13 @@ test('a figure in the diagram of a version leads to the instances of this versio
   };
   const element = { elementId: 'ship', active: 3, incidents: 1, completed: 0, canceled: 0, completedMs: 0, lastCompletionTime: null };
   expect(figuresNow([element], { process: 'order', version: '2' }).get('ship')?.to).toBe('/instances?process=order&version=2&at=ship');
+});
+
+test.each([
+  ['java.io.IOException: full\n\tat a.B.c(B.java:1)', 'java.io.IOException: full'],
+  ['panic: nil map\ngoroutine 7 [running]:\nmain.f()', 'panic: nil map'],
+  ['closed\nat night', 'closed\nat night'],
+])('a stack trace inside a message is told from its head: %j', async (message, head) => {
+  const { headOf } = (await pageModule('trace-in-message')) as { headOf(message: string): string };
+  expect(headOf(message)).toBe(head);
 });

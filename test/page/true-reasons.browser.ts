@@ -1,6 +1,8 @@
 /** The page offers only what works, and says the true reason, also across versions of a process. */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { silentLogger, worker } from '@millrace/worker';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { type Operator, startOperator } from './operator.ts';
+import { deployShipping, startShipping } from './shipping.ts';
 
 let operator: Operator;
 
@@ -54,4 +56,42 @@ test('one outage in two versions is one row, and stays when the session ends', a
   await page.route('**/millrace/v1/questions', (route) => route.fulfill({ status: 401 }));
   await page.getByRole('link', { name: 'Sign in again' }).waitFor();
   expect(await page.getByRole('row', { name: /the rack is locked/ }).count()).toBe(1);
+});
+
+test('a gateway shows the values of its incident, and the decision its table; times name their zone', async () => {
+  await deployShipping(operator);
+  const page = await operator.open(await startShipping(operator, { region: '<b>EU</b>', kg: 2 }), { timezoneId: 'Asia/Kolkata' });
+  await page.getByText(/^Stopped at Carrier\? since .* UTC\+5:30 /).waitFor();
+  await page.getByText('No rule matched').waitFor();
+  await page.getByRole('row', { name: 'Inputs "<b>EU</b>" 2' }).waitFor();
+  await page.getByRole('row', { name: '2 "EU" > 30 "freight"' }).waitFor();
+  await page.getByRole('button', { name: 'Edit… carrier' }).click();
+  await page.getByLabel('Value as JSON').fill('"post"');
+  await page.getByRole('button', { name: 'Save' }).click();
+  await page.getByRole('row', { name: /^carrier "post"/ }).waitFor();
+  await page.getByRole('row', { name: 'Send parcel carrier = "post" carrier = null false' }).waitFor();
+  await page.getByRole('row', { name: /^Collected .* pickup is not set false/ }).waitFor();
+
+  await page.goto(new URL(await startShipping(operator, { region: 'EU', kg: 40 }), page.url()).href);
+  await page.getByRole('row', { name: '2 ✓ matched "EU" > 30 "freight"' }).waitFor();
+  const task = page.locator('[data-element-id="send"] .djs-visual > rect');
+  await expect.poll(async () => (await task.boundingBox())?.width, { timeout: 20_000 }).toBeGreaterThan(100);
+});
+
+test('the stack trace of a handler is at its instance, its job and its error', async () => {
+  await deployShipping(operator);
+  const path = await startShipping(operator, { region: 'EU', kg: 2 });
+  const printLabel = (): never => {
+    throw new Error('no paper', { cause: new Error('tray 2') });
+  };
+  const running = worker({ address: operator.gatewayAddress, log: silentLogger }).task('send', printLabel).run();
+  onTestFinished(async () => void (await running.drain({ deadline: '2s' })));
+  const page = await operator.open(path);
+  const traces = page.getByText(/at .*printLabel.*Caused by: Error: tray 2/);
+  await traces.waitFor();
+  await page.getByRole('button', { name: /^Jobs/ }).click();
+  await traces.nth(1).waitFor({ state: 'attached' });
+  await page.getByRole('link', { name: /^Incidents/ }).click();
+  await page.getByRole('row', { name: /no paper/ }).click();
+  await page.getByRole('complementary').locator(traces).waitFor();
 });

@@ -7,6 +7,7 @@ import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { later } from '../later.ts';
 import { count, t } from '../words.ts';
+import { type Box, fitted } from './diagram-fit.ts';
 import { drawableXmlOf } from './drawable.ts';
 
 /** What is shown at one element. */
@@ -26,22 +27,23 @@ interface DiagramProps {
   /** Ids of elements and sequence flows that the instance has passed. Undefined: the diagram is not about one instance. */
   readonly path?: ReadonlySet<string> | undefined;
   readonly label: string;
-  readonly height: number;
+  /** The most of the window's height that it takes, from 0 to 1. */
+  readonly share: number;
 }
 
 /** The services of the viewer that the page uses. */
 interface Canvas {
-  zoom(to: number | 'fit-viewport', center?: 'auto'): number;
+  zoom(to?: number, center?: 'auto'): number;
+  viewbox(to?: Box): { readonly inner: Box };
   addMarker(element: string, name: string): void;
   resized(): void;
 }
-interface Shape {
+interface Shape extends Partial<Box> {
   readonly id: string;
   /** The BPMN type, such as `bpmn:SubProcess`. */
   readonly type?: string;
   /** Whether a sub-process hides what is in it. */
   readonly collapsed?: boolean;
-  readonly width?: number;
   readonly waypoints?: unknown;
   readonly labelTarget?: unknown;
 }
@@ -54,11 +56,7 @@ interface Overlays {
   remove(of: { readonly type: string }): void;
 }
 
-/** The largest scale: a process of three elements does not fill the screen. */
-const SCALE_MAX = 1.25;
 const ZOOM_STEP = 1.3;
-/** Part of the room that the diagram fills. The badges at its edges need the rest. */
-const MARGIN = 0.92;
 const SUB_PROCESS = /SubProcess$|Transaction$/;
 /** The type of our overlays. */
 const OVERLAY = 'millrace';
@@ -86,10 +84,44 @@ async function open(container: HTMLElement, processDefinitionKey: string): Promi
   return viewer;
 }
 
-function fit(viewer: NavigatedViewer): void {
+/** Where a reader looks first: at an incident, at what is active, or at the start. */
+function focusOf(viewer: NavigatedViewer, figures: DiagramProps['figures']): Box {
+  const shapes = viewer
+    .get<Registry>('elementRegistry')
+    .getAll()
+    .filter((shape): shape is Shape & Box => shape.x !== undefined);
+  const having = (kind: 'incidents' | 'here') => shapes.find(({ id }) => (figures.get(id)?.[kind] ?? 0) > 0);
+  const start = shapes.find(({ type }) => type === 'bpmn:StartEvent');
+  return having('incidents') ?? having('here') ?? start ?? viewer.get<Canvas>('canvas').viewbox().inner;
+}
+
+/** Gives the canvas the height that the diagram needs. Returns whether a part of it is out of sight. */
+function fit(viewer: NavigatedViewer, container: HTMLElement, share: number, focus?: Box): boolean {
   const canvas = viewer.get<Canvas>('canvas');
   canvas.resized();
-  canvas.zoom(Math.min(SCALE_MAX, canvas.zoom('fit-viewport', 'auto') * MARGIN), 'auto');
+  const { inner } = canvas.viewbox();
+  if (inner.width === 0 || inner.height === 0 || container.clientWidth === 0) return false;
+  const { height, view, isPartial } = fitted(inner, { width: container.clientWidth, heightMax: Math.round(innerHeight * share) }, focus);
+  container.style.height = `${height}px`;
+  canvas.resized();
+  canvas.viewbox(view);
+  return isPartial;
+}
+
+/** Calls `refit` now, when the width changes, and when a collapsed sub-process is opened or left. Returns what ends that. */
+function keepFitted(viewer: NavigatedViewer, container: HTMLElement, refit: () => void): () => void {
+  let width = container.clientWidth;
+  const observer = new ResizeObserver(() => {
+    if (container.clientWidth === width) return;
+    width = container.clientWidth;
+    // A change of the height inside the observer would be reported as a loop.
+    requestAnimationFrame(refit);
+  });
+  observer.observe(container);
+  // After the viewer's own listener, which scrolls to the new plane.
+  viewer.on('root.set', 1, refit);
+  refit();
+  return () => observer.disconnect();
 }
 
 function badge(kind: 'here' | 'incidents', figure: number, to: string | undefined): HTMLElement {
@@ -123,7 +155,9 @@ function decorate(viewer: NavigatedViewer, { figures, path }: Pick<DiagramProps,
     // In an open sub-process, the badges are at the elements inside.
     const isOpen = SUB_PROCESS.test(type) && collapsed !== true;
     if (here > 0 && !isOpen) overlays.add(id, OVERLAY, { position: { top: -11, left: -8 }, html: badge('here', here, to) });
-    if (incidents > 0) overlays.add(id, OVERLAY, { position: { top: -11, left: width - 24 }, html: badge('incidents', incidents, to) });
+    // The label of a gateway or an event may be above it.
+    const corner = width < FIGURE_WIDTH ? { top: -5, left: width - 19 } : { top: -11, left: width - 24 };
+    if (incidents > 0) overlays.add(id, OVERLAY, { position: corner, html: badge('incidents', incidents, to) });
     if (text !== undefined) {
       const figure = document.createElement('span');
       figure.className = 'figure';
@@ -135,42 +169,51 @@ function decorate(viewer: NavigatedViewer, { figures, path }: Pick<DiagramProps,
   }
 }
 
-export function Diagram({ processDefinitionKey, figures, path, label, height }: DiagramProps): JSX.Element {
+export function Diagram({ processDefinitionKey, figures, path, label, share }: DiagramProps): JSX.Element {
   const container = useRef<HTMLDivElement>(null);
   const [drawn, setDrawn] = useState<{ readonly key: string; readonly by: NavigatedViewer }>();
   // The viewer of the diagram before is destroyed already when another one is chosen.
   const viewer = drawn?.key === processDefinitionKey ? drawn.by : undefined;
   const [problem, setProblem] = useState<string>();
+  const [isPartial, setPartial] = useState(false);
+  // The diagram does not move when figures change.
+  const latest = useRef(figures);
+  latest.current = figures;
   useEffect(() => {
+    const element = container.current;
     let opened: NavigatedViewer | undefined;
+    let stopFitting: (() => void) | undefined;
     let isOver = false;
     setProblem(undefined);
-    if (container.current !== null)
-      open(container.current, processDefinitionKey)
+    if (element !== null)
+      open(element, processDefinitionKey)
         .then((ready) => {
           opened = ready;
           if (isOver) return ready.destroy();
-          fit(ready);
+          stopFitting = keepFitted(ready, element, () => {
+            if (!isOver) setPartial(fit(ready, element, share, focusOf(ready, latest.current)));
+          });
           setDrawn({ key: processDefinitionKey, by: ready });
         })
         .catch((error: unknown) => setProblem(String(error instanceof Error ? error.message : error)));
     return () => {
       isOver = true;
+      stopFitting?.();
       opened?.destroy();
       setDrawn(undefined);
     };
-  }, [processDefinitionKey]);
+  }, [processDefinitionKey, share]);
   useEffect(() => {
     if (viewer !== undefined) decorate(viewer, { figures, path });
   }, [viewer, figures, path]);
   const zoom = (factor: number): void => {
-    const canvas = viewer?.get<Canvas>('canvas') as (Canvas & { zoom(): number }) | undefined;
+    const canvas = viewer?.get<Canvas>('canvas');
     canvas?.zoom(canvas.zoom() * factor, 'auto');
   };
   return (
     <div class="diagram" role="group" aria-label={label}>
       {problem !== undefined && <p class="dim">{t('The diagram cannot be shown: {why}', { why: problem })}</p>}
-      <div ref={container} class="canvas" style={{ height: `${height}px` }} />
+      <div ref={container} class="canvas" />
       <div class="zoom">
         <button type="button" onClick={() => zoom(ZOOM_STEP)} aria-label={t('Larger')}>
           +
@@ -178,9 +221,13 @@ export function Diagram({ processDefinitionKey, figures, path, label, height }: 
         <button type="button" onClick={() => zoom(1 / ZOOM_STEP)} aria-label={t('Smaller')}>
           −
         </button>
-        <button type="button" onClick={() => viewer !== undefined && fit(viewer)}>
+        <button
+          type="button"
+          onClick={() => viewer !== undefined && container.current !== null && setPartial(fit(viewer, container.current, share))}
+        >
           {t('Fit')}
         </button>
+        {isPartial && <span class="dim">{t('Drag to see the rest')}</span>}
       </div>
     </div>
   );

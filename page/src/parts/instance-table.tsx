@@ -94,12 +94,8 @@ export function InstanceTable({ instances, isNarrow = false }: InstanceTableProp
             {t('Process')}
           </th>
           <th>{t('Where it is, and why')}</th>
-          <th class="wide" style="width:112px">
-            {t('Started')}
-          </th>
-          <th class="wide" style="width:112px">
-            {t('Ended')}
-          </th>
+          <th class="wide time">{t('Started')}</th>
+          <th class="wide time">{t('Ended')}</th>
         </tr>
       </thead>
       <tbody>

@@ -104,7 +104,7 @@ export function LatestActions({ filter = {} }: { readonly filter?: Filter<'actio
       <table class="fixed">
         <thead>
           <tr>
-            <th style="width:112px">{t('Time')}</th>
+            <th class="time">{t('Time')}</th>
             <th style="width:120px">{t('Who')}</th>
             <th style="width:150px">{t('What')}</th>
             <th>{t('Instance')}</th>

@@ -3,16 +3,18 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { NEW_TRIES } from '../actions.ts';
 import { link, type Query } from '../address.ts';
-import { statistics } from '../api.ts';
+import { search, statistics } from '../api.ts';
 import { begin, ITEMS_PER_S } from '../batches.ts';
 import { type Cause, causeAddress, causesOf, errorText, type Grouping, incidentsOf, wantedCause } from '../causes.ts';
 import { type Elements, nameOf, useElements } from '../elements.ts';
 import { ActionButton } from '../parts/action-button.tsx';
 import { SameCommand } from '../parts/command.tsx';
+import { Explanation } from '../parts/explanation.tsx';
 import { Pending } from '../parts/pending.tsx';
 import { Mark } from '../parts/state.tsx';
 import { Row } from '../parts/table.tsx';
 import { terminalCommand } from '../terminal.ts';
+import { headOf } from '../trace-in-message.ts';
 import { useAnswer } from '../use-answer.ts';
 import { useKept } from '../use-chosen.ts';
 import { clock, count, t } from '../words.ts';
@@ -55,6 +57,23 @@ function Offer({ cause, element }: { readonly cause: Cause; readonly element: st
   );
 }
 
+/** The stack trace or the conditions of the latest incident stand for all. */
+function Latest({ cause }: { readonly cause: Cause }): JSX.Element | null {
+  const filter = incidentsOf(cause);
+  const incident = useAnswer(JSON.stringify(filter), () =>
+    search('incidents', { filter, sort: [{ field: 'creationTime', order: 'DESC' }], page: { limit: 1 } }),
+  ).value?.items[0];
+  if (incident === undefined) return null;
+  return (
+    <section>
+      <h2>
+        <a href={link(`/instances/${incident.processInstanceKey}`)}>{t('Latest instance')}</a>
+      </h2>
+      <Explanation incident={incident} />
+    </section>
+  );
+}
+
 function CausePanel({ cause, elements }: { readonly cause: Cause; readonly elements: ReadonlyMap<string, Elements> }): JSX.Element {
   const { processDefinitionId: process, elementId: at, errors, processInstanceCount: n } = cause;
   const element = nameOf(elements, cause.processDefinitionKey, at);
@@ -69,7 +88,7 @@ function CausePanel({ cause, elements }: { readonly cause: Cause; readonly eleme
       </h2>
       <pre class="message">{errors.map(errorText).join('\n')}</pre>
       {only !== undefined && only.errorMessage !== only.lastErrorMessage && (
-        <p class="dim">{t('For example: {error}', { error: only.errorMessage })}</p>
+        <p class="dim">{t('For example: {error}', { error: headOf(only.errorMessage) })}</p>
       )}
       <dl>
         <dt>{t('Type')}</dt>
@@ -101,6 +120,7 @@ function CausePanel({ cause, elements }: { readonly cause: Cause; readonly eleme
         </p>
         <Offer cause={cause} element={element} />
       </section>
+      <Latest cause={cause} />
       <SameCommand text={terminalCommand(['retry'], { process, at, 'error-hash': only && String(only.errorHashCode) })} />
     </aside>
   );
@@ -175,16 +195,12 @@ export function Incidents({ query }: { readonly query: Query }): JSX.Element {
             <thead>
               <tr>
                 <th>{t('Error')}</th>
-                <th style="width:26%">{t('Where')}</th>
+                <th style="width:22%">{t('Where')}</th>
                 <th class="number" style="width:76px">
                   {t('Instances')}
                 </th>
-                <th class="wide" style="width:112px">
-                  {t('First')}
-                </th>
-                <th class="wide" style="width:112px">
-                  {t('Last')}
-                </th>
+                <th class="wide time">{t('First')}</th>
+                <th class="wider time">{t('Last')}</th>
               </tr>
             </thead>
             <tbody>
@@ -192,7 +208,7 @@ export function Incidents({ query }: { readonly query: Query }): JSX.Element {
                 <Row key={cause.address} to={cause.address} isSelected={cause === chosen}>
                   <td title={cause.errors.map(errorText).join('\n')}>
                     {cause.errors.slice(0, TEXTS_MAX).map((group) => (
-                      <div key={causeAddress(group)}>
+                      <div key={causeAddress(group)} class="lines">
                         <span class="state incident">
                           <Mark state="incident" />
                         </span>
@@ -208,7 +224,7 @@ export function Incidents({ query }: { readonly query: Query }): JSX.Element {
                   </td>
                   <td class="number">{count(cause.processInstanceCount)}</td>
                   <td class="wide">{clock(cause.firstCreationTime)}</td>
-                  <td class="wide">{clock(cause.lastCreationTime)}</td>
+                  <td class="wider">{clock(cause.lastCreationTime)}</td>
                 </Row>
               ))}
             </tbody>

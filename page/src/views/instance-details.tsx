@@ -6,6 +6,9 @@ import { type Item, search } from '../api.ts';
 import type { Text } from '../chinese.ts';
 import { ActionButton } from '../parts/action-button.tsx';
 import { ask, attempt } from '../parts/dialog.tsx';
+import { StackTrace } from '../parts/explanation.tsx';
+import { headOf, traceIn } from '../trace-in-message.ts';
+import { useAnswer } from '../use-answer.ts';
 import { clock, duration, t } from '../words.ts';
 import type { Details } from './instance.tsx';
 import { askForVariable } from './instance-actions.tsx';
@@ -44,7 +47,7 @@ function Stops({ incidents }: { readonly incidents: Details['repaired'] }): JSX.
             {t('Stopped from {from} to {to}: {error}', {
               from: clock(creationTime),
               to: clock(resolutionTime ?? creationTime),
-              error: errorMessage || errorType,
+              error: headOf(errorMessage) || errorType,
             })}
           </td>
         </tr>
@@ -65,7 +68,7 @@ export function Timeline({ details: { instance, elements, called, repaired } }: 
         <thead>
           <tr>
             <th style="width:36%">{t('Element')}</th>
-            <th style="width:112px">{t('Started')}</th>
+            <th class="time">{t('Started')}</th>
             <th class="number" style="width:76px">
               {t('Took')}
             </th>
@@ -211,7 +214,14 @@ const JOB_WORDS: Readonly<Record<Item<'jobs'>['state'], Text>> = {
   MIGRATED: 'waits',
 };
 
-export function Jobs({ details: { jobs } }: Props): JSX.Element {
+/** Jobs of one instance whose stack traces are loaded. */
+const TRACES_MAX = 100;
+
+export function Jobs({ details: { instance, jobs } }: Props): JSX.Element {
+  const { processInstanceKey } = instance;
+  const { value } = useAnswer(processInstanceKey, () =>
+    search('stackTraces', { filter: { processInstanceKey }, page: { limit: TRACES_MAX } }),
+  );
   if (jobs.length === 0) return <p class="dim">{t('It has no jobs.')}</p>;
   return (
     <table class="fixed">
@@ -219,29 +229,41 @@ export function Jobs({ details: { jobs } }: Props): JSX.Element {
         <tr>
           <th>{t('Job type')}</th>
           <th style="width:96px">{t('Worker')}</th>
-          <th style="width:112px">{t('Last change')}</th>
-          <th class="number" style="width:76px">
+          <th class="time">{t('Last change')}</th>
+          <th class="number" style="width:84px">
             {t('Retries left')}
           </th>
-          <th style="width:38%">{t('Result')}</th>
+          <th style="width:30%">{t('Result')}</th>
         </tr>
       </thead>
       <tbody>
         {jobs.map(({ jobKey, type, worker, state, retries, deadline, errorMessage, lastUpdateTime, creationTime }) => {
           const word = t(JOB_WORDS[state] === 'waits' && deadline !== null ? 'activated' : JOB_WORDS[state]);
-          const result = errorMessage === null || errorMessage === '' ? word : `${word}: ${errorMessage}`;
+          const result = errorMessage === null || errorMessage === '' ? word : `${word}: ${headOf(errorMessage)}`;
+          const trace = value?.items.find((one) => one.jobKey === jobKey)?.stackTrace ?? traceIn(errorMessage ?? '');
           return (
-            <tr key={jobKey}>
-              <td title={type}>
-                <a href={link('/jobs', { type })}>
-                  <code>{type}</code>
-                </a>
-              </td>
-              <td title={worker}>{worker}</td>
-              <td>{clock(lastUpdateTime ?? creationTime)}</td>
-              <td class="number">{retries}</td>
-              <td title={result}>{result}</td>
-            </tr>
+            <Fragment key={jobKey}>
+              <tr class={trace === undefined ? '' : 'continued'}>
+                <td title={type}>
+                  <a href={link('/jobs', { type })}>
+                    <code>{type}</code>
+                  </a>
+                </td>
+                <td title={worker}>{worker}</td>
+                <td>{clock(lastUpdateTime ?? creationTime)}</td>
+                <td class="number">{retries}</td>
+                <td title={result}>
+                  <div class="lines">{result}</div>
+                </td>
+              </tr>
+              {trace !== undefined && (
+                <tr>
+                  <td colSpan={5}>
+                    <StackTrace text={trace} />
+                  </td>
+                </tr>
+              )}
+            </Fragment>
           );
         })}
       </tbody>

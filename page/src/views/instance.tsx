@@ -14,6 +14,7 @@ import { terminalCommand } from '../terminal.ts';
 import { useAnswer } from '../use-answer.ts';
 import { clock, t } from '../words.ts';
 import { AgentConversations } from './agent-conversations.tsx';
+import { Decisions } from './decisions.tsx';
 import { Actions } from './instance-actions.tsx';
 import { Jobs, Timeline, Variables } from './instance-details.tsx';
 import { Called, Records } from './instance-records.tsx';
@@ -162,17 +163,23 @@ export function Instance({ processInstanceKey }: { readonly processInstanceKey: 
       </>
     );
   const { instance } = details;
+  // An incident without a job comes from the variables, and a decision may have set those.
+  const mayBeDecision = details.incidents.some(({ jobKey }) => jobKey === null);
   return (
     <>
       <Heading details={details} />
-      <WhyItWaits details={details} />
+      <div class="beside">
+        <WhyItWaits details={details} />
+        {mayBeDecision && <Decisions processInstanceKey={processInstanceKey} opensLatest />}
+      </div>
       <Diagram
         processDefinitionKey={instance.processDefinitionKey}
         figures={figures}
         path={path}
-        height={270}
+        share={0.7}
         label={t('Diagram of {process}', { process: instance.processDefinitionName ?? instance.processDefinitionId })}
       />
+      {!mayBeDecision && <Decisions processInstanceKey={processInstanceKey} />}
       <AgentConversations details={details} />
       <div class="halves">
         <Timeline details={details} />

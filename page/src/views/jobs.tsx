@@ -75,9 +75,7 @@ function Workers({ type }: { readonly type: string }): JSX.Element {
           <th class="number" style="width:56px">
             {t('Failed')}
           </th>
-          <th class="number" style="width:80px">
-            {t('Last seen')}
-          </th>
+          <th class="number time">{t('Last seen')}</th>
         </tr>
       </thead>
       <tbody>
@@ -114,7 +112,7 @@ function TypePanel({ type }: { readonly type: string }): JSX.Element {
           <thead>
             <tr>
               <th style="width:160px">{t('Oldest')}</th>
-              <th style="width:112px">{t('Created')}</th>
+              <th class="time">{t('Created')}</th>
               <th>{t('Worker')}</th>
             </tr>
           </thead>

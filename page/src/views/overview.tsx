@@ -122,7 +122,7 @@ function AnswerLine({ incidents, jobs, firstTask: task, elements }: SituationPro
   const waiting = jobs.reduce((sum, { waiting: jobsWaiting }) => sum + jobsWaiting, 0);
   const parts = [
     ...(open > 0 ? [t('{n} incidents', { n: open })] : []),
-    ...(waiting > 0 ? [t('{n} jobs wait long for a worker', { n: waiting })] : []),
+    ...(waiting > 0 ? [t('{n} jobs are waiting too long for a worker', { n: waiting })] : []),
   ];
   if (parts.length > 0)
     return (
@@ -152,14 +152,14 @@ function Causes({ incidents, jobs, processes, elements }: SituationProps): JSX.E
       <thead>
         <tr>
           <th>{t('What happened')}</th>
-          <th class="wide" style="width:24%">
+          <th class="wide" style="width:20%">
             {t('Where')}
           </th>
           <th class="number" style="width:76px">
             {t('Instances')}
           </th>
-          <th style="width:112px">{t('Since')}</th>
-          <th class="wide" style="width:22%">
+          <th class="time">{t('Since')}</th>
+          <th class="wide" style="width:250px">
             {t('Now')}
           </th>
         </tr>
@@ -274,7 +274,7 @@ function LiveDiagram({ process }: { readonly process: Process }): JSX.Element {
       <Diagram
         processDefinitionKey={processDefinitionKey}
         figures={figures}
-        height={270}
+        share={0.6}
         label={t('Diagram of {process}', { process: name })}
       />
     </section>

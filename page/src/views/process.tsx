@@ -23,7 +23,7 @@ import { clock, count, duration, t } from '../words.ts';
 
 type Definition = Item<'processDefinitions'>;
 
-const WORDS: Readonly<Record<Shown, Text>> = { now: 'Now', passes: 'Passes', duration: 'Duration' };
+const WORDS: Readonly<Record<Shown, Text>> = { now: 'Now', passes: 'Frequency', duration: 'Duration' };
 const LEGENDS: Readonly<Record<Shown, Text>> = {
   now: 'blue: instances here now, red: incidents',
   passes: 'stronger colour: more instances passed since the deployment',
@@ -200,7 +200,7 @@ export function Process({ processDefinitionKey, query }: { readonly processDefin
         <Diagram
           processDefinitionKey={processDefinitionKey}
           figures={figures}
-          height={390}
+          share={0.72}
           label={t('Diagram of {process}', { process: definition.name ?? definition.processDefinitionId })}
         />
         <p class="dim">{t(LEGENDS[shown])}</p>

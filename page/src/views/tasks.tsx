@@ -103,10 +103,8 @@ function TaskRows({
           <th>{t('Instance')}</th>
           <th class="wide">{t('Process')}</th>
           <th class="wide">{t('For')}</th>
-          <th style="width:112px">{t('Since')}</th>
-          <th class="wide" style="width:112px">
-            {t('Due')}
-          </th>
+          <th class="time">{t('Since')}</th>
+          <th class="wide time">{t('Due')}</th>
         </tr>
       </thead>
       <tbody>

@@ -6,8 +6,10 @@ import { link } from '../address.ts';
 import { type Item, search } from '../api.ts';
 import { ActionButton } from '../parts/action-button.tsx';
 import { ask } from '../parts/dialog.tsx';
+import { Explanation, JobTrace } from '../parts/explanation.tsx';
 import { AROUND_OTHERS } from '../parts/instance-table.tsx';
 import { TaskForm } from '../parts/task-form.tsx';
+import { headOf } from '../trace-in-message.ts';
 import { useAnswer } from '../use-answer.ts';
 import { age, clock, t } from '../words.ts';
 import type { Details } from './instance.tsx';
@@ -71,8 +73,9 @@ function IncidentReason({
         {isJob && t('The job has failed and has no retries left.')}
       </p>
       <p>
-        <code class="message">{incident.errorMessage}</code>
+        <code class="message">{headOf(incident.errorMessage)}</code>
       </p>
+      <Explanation incident={incident} />
       <p class="row">
         <ActionButton class="main" disabled={isSending} onClick={run}>
           {t('Retry')}
@@ -139,7 +142,7 @@ function jobText(job: Item<'jobs'>): string {
 
 function jobStateText({ state, type, deadline, retries, worker, errorMessage }: Item<'jobs'>): string {
   if (state === 'FAILED')
-    return t('The job failed and will be retried, {n} retries left: {error}', { n: retries, error: errorMessage ?? '' });
+    return t('The job failed and will be retried, {n} retries left: {error}', { n: retries, error: headOf(errorMessage ?? '') });
   if (deadline !== null && Date.parse(deadline) > Date.now())
     return t(
       worker === '' ? 'A worker without a name has the job {type} until {time}.' : 'The worker {worker} has the job {type} until {time}.',
@@ -179,6 +182,7 @@ function ElementReason({
           <a href={link(`/instances/${child.processInstanceKey}`)}>{t('It waits for the instance that it called.')}</a>
         )}
       </p>
+      {job?.state === 'FAILED' && <JobTrace jobKey={job.jobKey} message={job.errorMessage ?? ''} />}
     </Reason>
   );
 }
