@@ -1,4 +1,4 @@
-/** The Chinese texts of stack traces, conditions and decisions. They are part of those in `chinese.ts`. */
+/** The Chinese texts that say why something stands still. They are part of those in `chinese.ts`. */
 export const chineseCauses = {
   'Stack trace': '堆栈跟踪',
   'Conditions, with the values at the time of the incident': '各条件及异常发生时的取值',
@@ -22,5 +22,6 @@ export const chineseCauses = {
   'Rules that did not match and are not shown: {n}': '未匹配且未显示的规则：{n}',
   'The table cannot be shown: {why}': '无法显示决策表：{why}',
   'Drag to see the rest': '拖动可查看其余部分',
+  '{n} suspended': '{n} 个已挂起',
   Live: '实时',
 } as const;

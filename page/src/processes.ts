@@ -11,6 +11,7 @@ export interface Process {
   readonly processDefinitionKey: string;
   readonly running: number;
   readonly incidents: number;
+  readonly suspended: number;
   /** The latest first. */
   readonly versions: readonly Version[];
 }
@@ -34,6 +35,7 @@ export function processesOf(definitions: readonly Version[]): readonly Process[]
           processDefinitionKey,
           running,
           incidents,
+          suspended: versions.reduce((sum, { suspendedInstancesCount }) => sum + suspendedInstancesCount, 0),
           versions,
         },
       ];

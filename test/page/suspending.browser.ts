@@ -37,6 +37,7 @@ test('three buttons suspend, and the overview lists and resumes', async () => {
   await overview.getByText('release').waitFor();
   // The suspensions of the process and of the job type do not count as a second instance.
   await overview.getByRole('row', { name: `anonymous suspended ${started.processInstanceKey} accepted` }).waitFor();
+  await overview.getByRole('link', { name: '1 suspended' }).waitFor();
   await look(overview, 'overview');
   for (const reason of ['release', 'outage', 'fraud']) {
     const row = overview.getByRole('row').filter({ hasText: reason });

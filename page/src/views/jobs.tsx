@@ -153,7 +153,7 @@ export function Jobs({ query }: { readonly query: Query }): JSX.Element {
             <tr>
               <th>{t('Job type')}</th>
               <th class="wide">{t('Process')}</th>
-              <th class="number" style="width:84px">
+              <th class="number" style="width:120px">
                 {t('Open')}
               </th>
               <th class="number" style="width:84px">
@@ -175,7 +175,10 @@ export function Jobs({ query }: { readonly query: Query }): JSX.Element {
                   <code>{group.type}</code>
                 </td>
                 <td class="wide">{group.processDefinitionId}</td>
-                <td class="number">{count(group.waiting)}</td>
+                <td class="number">
+                  {count(group.waiting)}
+                  {group.suspended > 0 && <div class="dim">{t('{n} suspended', { n: group.suspended })}</div>}
+                </td>
                 <td class="number">{group.oldestCreationTime === null ? '–' : age(group.oldestCreationTime)}</td>
                 <td class={`number ${group.failed > 0 ? 'bad' : 'dim'}`}>{count(group.failed)}</td>
               </Row>

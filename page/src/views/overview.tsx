@@ -23,7 +23,7 @@ import { useAnswer } from '../use-answer.ts';
 import { useChosen } from '../use-chosen.ts';
 import { age, clock, count, t } from '../words.ts';
 import { WorksNow } from './incidents.tsx';
-import { NothingDeployed } from './processes.tsx';
+import { NothingDeployed, SuspendedCount } from './processes.tsx';
 
 type JobGroup = Statistics['jobs']['item'];
 
@@ -221,7 +221,7 @@ function Processes({ processes, chosen, choose }: ProcessesProps): JSX.Element {
       <thead>
         <tr>
           <th>{t('Process')}</th>
-          <th class="number" style="width:84px">
+          <th class="number" style="width:120px">
             {t('Running')}
           </th>
           <th class="number" style="width:84px">
@@ -230,7 +230,7 @@ function Processes({ processes, chosen, choose }: ProcessesProps): JSX.Element {
         </tr>
       </thead>
       <tbody>
-        {processes.map(({ processDefinitionId, processDefinitionKey, name, running, incidents }) => (
+        {processes.map(({ processDefinitionId, processDefinitionKey, name, running, incidents, suspended }) => (
           <tr
             key={processDefinitionKey}
             aria-current={processDefinitionKey === chosen.processDefinitionKey ? 'true' : undefined}
@@ -242,6 +242,7 @@ function Processes({ processes, chosen, choose }: ProcessesProps): JSX.Element {
             </td>
             <td class="number">
               <a href={link('/instances', { process: processDefinitionId, state: 'running' })}>{count(running)}</a>
+              <SuspendedCount n={suspended} of={{ process: processDefinitionId }} />
             </td>
             <td class="number">
               {incidents === 0 ? (

@@ -55,11 +55,21 @@ function Incidents({ process, version, incidents }: IncidentsProps): JSX.Element
   );
 }
 
+/** Stands below the number of running instances, which leaves the suspended ones out. */
+export function SuspendedCount({ n, of }: { readonly n: number; readonly of: Readonly<Record<string, string>> }): JSX.Element | null {
+  if (!(n > 0)) return null;
+  return (
+    <div class="below">
+      <a href={link('/instances', { ...of, state: 'suspended' })}>{t('{n} suspended', { n })}</a>
+    </div>
+  );
+}
+
 /** The latest version, and older ones that still have instances. */
 function Versions({ process: { processDefinitionId, name, versions, running } }: { readonly process: Process }): JSX.Element {
   const shown = versions.filter(
-    ({ activeInstancesWithIncidentCount, activeInstancesWithoutIncidentCount }, index) =>
-      index === 0 || activeInstancesWithIncidentCount + activeInstancesWithoutIncidentCount > 0,
+    ({ activeInstancesWithIncidentCount, activeInstancesWithoutIncidentCount, suspendedInstancesCount }, index) =>
+      index === 0 || activeInstancesWithIncidentCount + activeInstancesWithoutIncidentCount + suspendedInstancesCount > 0,
   );
   return (
     <tbody>
@@ -84,6 +94,10 @@ function Versions({ process: { processDefinitionId, name, versions, running } }:
                 {count(version.activeInstancesWithoutIncidentCount)}
               </a>
             )}
+            <SuspendedCount
+              n={version.suspendedInstancesCount}
+              of={{ process: processDefinitionId, version: String(version.processDefinitionVersion) }}
+            />
           </td>
           <td class="number">
             <Incidents
