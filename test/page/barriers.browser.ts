@@ -53,6 +53,8 @@ test.each([
     await page.locator(`main ${lastPart}`).first().waitFor({ state: 'attached' });
     for (const barrier of await findBarriers(page)) found.push(`${name}: ${barrier}`);
   }
+  // An open page would go on asking during the other tests.
+  await page.close();
   expect(found).toEqual([]);
   expect(operator.errors).toEqual([]);
 });

@@ -87,7 +87,7 @@ test('the stack trace of a handler is at its instance, its job and its error', a
   const running = worker({ address: operator.gatewayAddress, log: silentLogger }).task('send', printLabel).run();
   onTestFinished(async () => void (await running.drain({ deadline: '2s' })));
   const page = await operator.open(path);
-  const traces = page.getByText(/at .*printLabel.*Caused by: Error: tray 2/);
+  const traces = page.getByText(/at .*printLabel.*Caused by: Error: tray 2/s);
   await traces.waitFor();
   await page.getByRole('button', { name: /^Jobs/ }).click();
   await traces.nth(1).waitFor({ state: 'attached' });
