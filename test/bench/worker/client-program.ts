@@ -66,7 +66,13 @@ export async function startClient(command: string, { max, rate }: Load): Promise
   return client;
 }
 
-function startProgram(command: string, address: string, max: number): ChildProcess & { readonly pid: number } {
+/** Starts a program of the conformance tests in a process group of its own, for the job type `work`. */
+export function startProgram(
+  command: string,
+  address: string,
+  max: number,
+  stdout: 'ignore' | 'pipe' = 'ignore',
+): ChildProcess & { readonly pid: number } {
   const [host = '', port = ''] = address.split(':');
   const settings = { ADDRESS: address, TYPE: 'work', MAX: String(max), LEASE_MS: '60000', POLL_MS: '10000', SCENARIO: 'bench' };
   const named = Object.fromEntries(Object.entries(settings).map(([name, value]) => [`MILLRACE_CONFORMANCE_${name}`, value]));
@@ -80,7 +86,7 @@ function startProgram(command: string, address: string, max: number): ChildProce
   const program = spawn(command, {
     shell: true,
     detached: true,
-    stdio: ['ignore', 'ignore', 'inherit'],
+    stdio: ['ignore', stdout, 'inherit'],
     env: { ...process.env, ...named, ...theirs },
   });
   if (program.pid === undefined) throw new Error(`Expected '${command}' to start, but it did not`);
