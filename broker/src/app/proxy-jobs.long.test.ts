@@ -2,8 +2,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { credentials, Client as GrpcClient, Metadata } from '@grpc/grpc-js';
 import { type Client, createClient, type Job } from '@millrace/client';
-import { GatewayService, StreamActivatedJobsRequest } from '@millrace/proto/gateway';
+import { type ActivatedJob, GatewayService, StreamActivatedJobsRequest } from '@millrace/proto/gateway';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { between, file, serviceTask } from '../core/model/testing/bpmn-xml.ts';
 import { hashPassword } from '../shell/access/password.ts';
@@ -124,6 +125,23 @@ test('jobs that are on their way when a push stream is cancelled are free at onc
   );
   raw.send(frame(FRAME.resetStream, 0, stream, u32(ERROR.cancel)));
   expectBoth(await twoBy(poll));
+});
+
+test('a pushed job with a lease token can be completed without it', async () => {
+  const grpc = new GrpcClient(fleet.proxy.gatewayAddress, credentials.createInsecure());
+  const { path, requestSerialize, responseDeserialize } = GatewayService.streamActivatedJobs;
+  const request = StreamActivatedJobsRequest.fromPartial({ type: 'leased', timeout: 60_000n, tenantIds: ['a'], withLease: true });
+  const metadata = new Metadata();
+  metadata.set('authorization', `Basic ${btoa('ada:secret')}`);
+  const stream = grpc.makeServerStreamRequest(path, requestSerialize, responseDeserialize, request, metadata);
+  const content = file(between('leased', serviceTask('leased'))).replace('id="process"', 'id="leasing"');
+  await client.deploy({ name: 'leased.bpmn', content }, { tenantId: 'a' });
+  await client.createInstance({ processId: 'leasing', tenantId: 'a' });
+  const [job] = (await stream.take(1).toArray()) as ActivatedJob[];
+  expect(job?.jobLeaseToken).toMatch(/./);
+  await client.completeJob({ jobKey: String(job?.key) });
+  stream.on('error', () => undefined).cancel();
+  grpc.close();
 });
 
 test('the tenants of a caller are those that the proxy and the clusters allow', async () => {

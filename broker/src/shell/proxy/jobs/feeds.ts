@@ -101,7 +101,7 @@ class Feed {
     this.#cancelIdle?.();
     return {
       grant: (credits, question) => {
-        this.#soon().grants.push({ offer, selection: unsent, credits, question });
+        this.#soon().grants.push({ offer, selection: unsent, credits, question, isTokenOptional: selection.isTokenOptional === true });
         unsent = undefined;
       },
       withdraw: () => {
