@@ -1,5 +1,5 @@
 /** A cluster with the data of the last release becomes the home of a fleet, and is replaced by a new cluster. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Client, createClient } from '@millrace/client';
@@ -102,4 +102,45 @@ test('a restored cluster stays outside until it is activated, and a restored cop
     .toMatchObject({ health: [{ reachable: true }, { problem: expect.stringMatching(/restored.*clusters activate 1/) as string }] });
   await atHome.channel.call(FleetService.activateCluster, { clusterId: 1 }, { timeoutMs: timeout });
   await expect.poll(() => client.createInstance({ processId: 'service-task' }), { timeout }).toMatchObject({ version: 1 });
+}, 180_000);
+
+test('a restored home decides nothing until another one is forced, and then has its instances and the deployments that it had lost', async () => {
+  const { fleet, place } = setUp();
+  const flags = { readModel: 'off' };
+  const [home] = await Promise.all([
+    fleet.addCluster({ ...flags, dataDir: place('0'), archive: place('archive') }),
+    fleet.addCluster(flags),
+  ]);
+  const { client, channel } = connect(await fleet.addProxy());
+  const deploy = (count: number) => client.deploy({ name: 'task.bpmn', content: `${readFileSync(SERVICE_TASK, 'utf8')}<!-- ${count} -->` });
+  const create = (businessId?: string) => client.createInstance({ processId: 'service-task', businessId });
+  await expect.poll(() => deploy(1), { timeout }).toBeDefined();
+  const kept = await create('@0:kept');
+  await connect(home).client.takeBackup();
+  cpSync(place('archive'), place('earlier'), { recursive: true });
+  await deploy(2);
+  await home.stop();
+  rmSync(place('0'), { recursive: true });
+  await restore({ locations: [place('earlier')], mode: 'restore', dataDir: place('0') });
+  rmSync(place('archive'), { recursive: true });
+  const direct = connect(await fleet.startCluster(0)).client;
+  await direct.resumeCluster();
+
+  await expect(direct.deploy(SERVICE_TASK)).rejects.toThrow(/restored from a backup.*force-home/);
+  await expect.poll(() => deploy(3).catch(String), { timeout }).toMatch(/restored from a backup.*force-home/);
+  await expect.poll(() => create(), { timeout }).toMatchObject({ version: 2 });
+  const change = (method: typeof FleetService.activateCluster | typeof FleetService.forceHome, clusterId: number) =>
+    channel.call(method, { clusterId }, { timeoutMs: timeout });
+  expect(await change(FleetService.activateCluster, 0)).toMatchObject({ problem: expect.stringMatching(/force-home/) as string });
+  expect(await change(FleetService.forceHome, 0)).toMatchObject({
+    problem: expect.stringMatching(/cluster 1 .* has newer deployments/) as string,
+  });
+  expect(await change(FleetService.forceHome, 1)).toMatchObject({ list: { homeId: 1 } });
+  expect(await change(FleetService.activateCluster, 0)).toHaveProperty('list');
+
+  await expect.poll(() => direct.createInstance({ processId: 'service-task' }), { timeout }).toMatchObject({ version: 2 });
+  await expect.poll(() => create('@0:kept').catch(String), { timeout }).toMatch(/ALREADY_EXISTS/);
+  await client.cancelInstance({ processInstanceKey: kept.processInstanceKey });
+  await deploy(3);
+  await expect.poll(() => direct.createInstance({ processId: 'service-task' }), { timeout }).toMatchObject({ version: 1003 });
 }, 180_000);

@@ -54,6 +54,8 @@ export class LinkedClusters {
   readonly cutOff = new Set<string>();
   /** Small segments make a simulated disk fast. */
   segmentBytes = 64 * 1024;
+  /** Whether logs are deleted as soon as the stored state covers them, so that a replica that was away needs a snapshot. */
+  deletesLogs = false;
   readonly #random = createSeededRandom(2);
   readonly #network = createSimNetwork(this.scheduler, this.#random);
   readonly #machines = new Map<string, Machine>();
@@ -87,7 +89,7 @@ export class LinkedClusters {
       platform,
       log: { info: () => undefined, warn: () => undefined, error: () => undefined },
       controlledClock: undefined,
-      openPartition: (options) => openPartition({ ...options, segmentBytes: this.segmentBytes }, (folder) => stores.open(folder)),
+      openPartition: (options) => openPartition(this.#tuned(options), (folder) => stores.open(folder)),
       openChannel: (addresses) => this.#channel(name, platform, addresses),
     });
     assembly.provide('folder', accepted(await openDataFolder(platform, config, 'simulated')));
@@ -189,6 +191,12 @@ export class LinkedClusters {
     return tables.flatMap((table) =>
       [...table.entries()].sort(([a], [b]) => a - b).map(([key, { value }]) => ({ ...value, key, resource: undefined })),
     );
+  }
+
+  #tuned(given: Parameters<typeof openPartition>[0]): typeof given {
+    const options = { ...given, segmentBytes: this.segmentBytes };
+    if (!this.deletesLogs) return options;
+    return { ...options, exportedPosition: () => Number.MAX_SAFE_INTEGER, replica: given.replica && { ...given.replica, keptLogBytes: 0 } };
   }
 
   #channel(from: string, { timers }: SimPlatform, addresses: readonly string[]): Channel {

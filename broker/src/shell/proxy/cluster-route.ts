@@ -228,6 +228,7 @@ function mismatchOf({ id, identity, timeline }: FleetEntry, report: ClusterRepor
   if (identity === '') return undefined;
   if (report.identity !== identity)
     return `its addresses lead to other data than the list names. If its data is gone, run \`millrace clusters lost ${id}\`, remove it, and add it again`;
-  if (Number(report.timeline) !== timeline) return `it was restored from a backup: accept that with \`millrace clusters activate ${id}\``;
+  if (Number(report.timeline) !== timeline)
+    return `it was restored from a backup: accept that with \`millrace clusters activate ${id}\`. If it is the home, first run \`millrace clusters force-home ID\` with the cluster that has the newest deployments`;
   return undefined;
 }
