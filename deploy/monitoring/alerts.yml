@@ -185,6 +185,14 @@ groups:
         annotations:
           summary: Cluster {{ $labels.cluster }} is unavailable to {{ $value }} proxies
           description: Its instances wait, and calls with its ids are refused. 'millrace clusters' says why.
+      - alert: MillraceClusterImpaired
+        # An average, because a lasting stall seems to end whenever its commands time out.
+        expr: count by (namespace, cluster) (avg_over_time(millrace_proxy_cluster_impaired[3m]) > 0.5)
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Cluster {{ $labels.cluster }} answers heartbeats, but its commands hang or it has no leader
+          description: New instances avoid it, and its own wait. Check its disks, and 'millrace status' at its own address.
       - alert: MillraceNoClusterTakesWork
         # A proxy without a list has no metrics of clusters.
         expr: >-

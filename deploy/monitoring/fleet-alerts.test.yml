@@ -27,6 +27,16 @@ tests:
           - { labels: '{alertname="MillraceLinkDown", cluster="1"}', value: 1 }
           - { labels: '{alertname="MillraceLinkBehind", cluster="1"}', value: 1 }
       - { expr: ALERTS, eval_time: 17m, exp_samples: [] }
+  - name: one cluster stalls again and again, and another one once
+    interval: 1m
+    input_series:
+      - { series: 'millrace_proxy_cluster_impaired{instance="p", cluster="0"}', values: 0 0 0 1 0 0 0 0 }
+      - { series: 'millrace_proxy_cluster_impaired{instance="p", cluster="1"}', values: 0 1 1 1 0 1 1 1 }
+    promql_expr_test:
+      - expr: count by (alertname, cluster) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - { labels: '{alertname="MillraceClusterImpaired", cluster="1"}', value: 1 }
   - name: a proxy is dead, one has no list, one has no cluster for new work, and one is well
     interval: 1m
     input_series:
