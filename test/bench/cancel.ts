@@ -81,7 +81,11 @@ try {
   const [first = ''] = cluster.addresses;
   await measureAll('broker', first);
   const proxy = await startProxyProcess(['--rest-port', '0', '--silence-timeout-ms', '10000', '--clusters', first]);
-  await measureAll('proxy', proxy.gateway).finally(() => proxy.kill());
+  try {
+    await measureAll('proxy', proxy.gateway);
+  } finally {
+    await proxy.kill();
+  }
 } finally {
   await cluster.stop();
 }

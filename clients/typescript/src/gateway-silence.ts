@@ -10,7 +10,7 @@ export const SILENCE_MAX_MS = 1_000;
 
 export const HEALTH_CHECK_PATH = '/grpc.health.v1.Health/Check';
 
-/** What one client has heard of one gateway, on all its connections. */
+/** What one client has received from one gateway, on all its connections. */
 export class GatewaySilence {
   #unanswered = 0;
   /** When the gateway last answered a command, or got the first of the open ones. */
@@ -19,7 +19,7 @@ export class GatewaySilence {
   #probing: Promise<boolean> | undefined;
   #probedMs = Number.NEGATIVE_INFINITY;
 
-  /** Whether a probe or an overdue command has ended without an answer, and nothing was heard since. */
+  /** Whether a probe or an overdue command has ended without an answer, and nothing was received since. */
   get isMute(): boolean {
     return this.#isMute;
   }

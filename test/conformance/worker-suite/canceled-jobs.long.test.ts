@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { LocalFleet } from '../../../broker/src/app/local-fleet.suite.ts';
 
 const MODELS = ['service-task', 'signal-boundary', 'terminate-end', 'event-sub-process-signal', 'call-activity', 'child'];
-const PATIENCE = { timeout: 20_000, interval: 10 };
+const POLLING = { timeout: 20_000, interval: 10 };
 
 interface Keys {
   readonly processInstanceKey: string;
@@ -71,8 +71,8 @@ describe.each(['broker', 'proxy'])('at a %s', (place) => {
       await client.close();
     });
     const { processInstanceKey } = await client.createInstance({ processId });
-    await expect.poll(() => held.length, PATIENCE).toBe(1);
+    await expect.poll(() => held.length, POLLING).toBe(1);
     await end(client, { processInstanceKey, elementInstanceKey: held[0]?.elementInstanceKey ?? '' });
-    await expect.poll(() => String(held[0]?.signal.reason), PATIENCE).toMatch(/took job \d+ away: canceled/);
+    await expect.poll(() => String(held[0]?.signal.reason), POLLING).toMatch(/took job \d+ away: canceled/);
   });
 });

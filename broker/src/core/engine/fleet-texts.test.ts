@@ -99,7 +99,7 @@ function endInstances(fleet: EngineFleet): void {
   for (const [number, key] of locks(fleet)) fleet.submit(number >> 6, 'PROCESS_INSTANCE', 'CANCEL', {}, number % 64, key);
 }
 
-/** The list after the home has heard what a cluster holds of others. */
+/** The list after the home has learned what a cluster holds of others. */
 function narrowed(fleet: EngineFleet, clusterId: number): FleetList {
   const reports = [...fleet.engines].flatMap(([number, engine]) =>
     number >> 6 === clusterId ? new MessagesLeft(engine).report(fleet.nowMs) : [],

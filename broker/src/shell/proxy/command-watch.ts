@@ -31,7 +31,7 @@ export type StallChange = 'stalled' | 'recovered' | 'expired';
 export class CommandWatch {
   /** Whether a command was overdue at the last tick. */
   isStalled = false;
-  readonly #patienceTicks: number;
+  readonly #timeoutTicks: number;
   #newest: Cohort = { open: 0, isOverdue: false };
   /** Those before the newest that are not overdue yet, oldest first. */
   readonly #recent: Cohort[] = [];
@@ -39,14 +39,14 @@ export class CommandWatch {
   #hasExpired = false;
   #ticksWithoutResult = 0;
 
-  /** `patienceMs`: a command without an answer for so long is overdue. */
-  constructor(patienceMs: number) {
-    this.#patienceTicks = Math.ceil(patienceMs / PROBE_MS);
+  /** `timeoutMs`: a command without an answer for so long is overdue. */
+  constructor(timeoutMs: number) {
+    this.#timeoutTicks = Math.ceil(timeoutMs / PROBE_MS);
   }
 
   /** Whether it is stalled and finishes no command at all. One that is overloaded, or has lost only some partitions, does. */
   get isHung(): boolean {
-    return this.isStalled && this.#ticksWithoutResult > this.#patienceTicks;
+    return this.isStalled && this.#ticksWithoutResult > this.#timeoutTicks;
   }
 
   /** Give the result to {@link answered}. */
@@ -67,7 +67,7 @@ export class CommandWatch {
     this.#ticksWithoutResult++;
     this.#recent.push(this.#newest);
     this.#newest = { open: 0, isOverdue: false };
-    const due = this.#recent.length > this.#patienceTicks ? this.#recent.shift() : undefined;
+    const due = this.#recent.length > this.#timeoutTicks ? this.#recent.shift() : undefined;
     if (due !== undefined) {
       due.isOverdue = true;
       this.#overdue += due.open;

@@ -203,7 +203,7 @@ describe('when the cluster at the own site answers heartbeats', () => {
     void cancel(fleet, 1);
     expect(await fleet.spread(10)).toEqual([1, 10]);
     expect(await takerOfMessage(fleet)).toBe(1);
-    expect(await fleet.context.fleet.listClusters({ localOnly: true }, {})).toMatchObject({
+    expect(await fleet.context.fleet?.listClusters({ localOnly: true }, {})).toMatchObject({
       health: [{ reachable: true, share: 0, problem: expect.stringContaining('commands have waited') }, { problem: '' }],
     });
   });

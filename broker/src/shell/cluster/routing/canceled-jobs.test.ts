@@ -27,32 +27,32 @@ async function openCluster() {
 }
 
 function listen({ partition }: SimMember): string[] {
-  const heard: string[] = [];
-  partition.onJobsCanceled?.((jobs) => heard.push(...jobs.map(textOf)));
-  return heard;
+  const received: string[] = [];
+  partition.onJobsCanceled?.((jobs) => received.push(...jobs.map(textOf)));
+  return received;
 }
 
 const textOf = ({ key, type, worker, tenantId }: CanceledJob): string => `${key} ${type} ${worker} ${tenantId}`;
 
 it('tells the leader, a follower and a gateway without demands, also after a change of the leader', async () => {
   const { cluster, members, held, cancel } = await openCluster();
-  const heard = members.map(listen);
+  const received = members.map(listen);
   await cluster.scheduler.runFor(100);
   await cancel(held[0].value.processInstanceKey);
   cluster.lead('1');
   await cluster.scheduler.runFor(200);
   await cancel(held[1].value.processInstanceKey);
   const expected = held.map(({ key }) => `${key} work w <default>`);
-  expect(heard).toEqual([expected, expected, expected]);
+  expect(received).toEqual([expected, expected, expected]);
 });
 
 it('says nothing about a job that no worker has', async () => {
   const { cluster, members, cancel } = await openCluster();
-  const heard = listen(members[0]);
+  const received = listen(members[0]);
   const waiting = cluster.events('JOB', 'CREATED')[2]?.value as ActivatedJob['value'];
   await cancel(waiting.processInstanceKey);
   expect(cluster.events('JOB', 'CANCELED')).toHaveLength(1);
-  expect(heard).toEqual([]);
+  expect(received).toEqual([]);
 });
 
 it('sends no notice to a member that has not said that it can read one', async () => {
