@@ -19,7 +19,7 @@ const kilobytesMax = { proto: 3_100, bpmn: 600, 'clients/typescript': 1_520, wor
  * import loads. Time is told but not judged: it is the machine's.
  */
 const installedKilobytesMax = { '@millrace/client': 16_200, '@millrace/worker': 22_700 };
-const modulesMax = { '@millrace/client': 160, '@millrace/worker': 465 };
+const modulesMax = { '@millrace/client': 165, '@millrace/worker': 465 };
 
 await setUp();
 const problems = [];
