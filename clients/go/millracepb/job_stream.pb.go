@@ -970,7 +970,7 @@ type FailOutcome struct {
 	Variables string `protobuf:"bytes,4,opt,name=variables,proto3" json:"variables,omitempty"`
 	// Where the handler failed, as its language prints it, with the causes. The web page shows it.
 	// It is cut after 10,000 characters, and dropped below feature level 2. Default: none.
-	StackTrace    string `protobuf:"bytes,5,opt,name=stack_trace,json=stackTrace,proto3" json:"stack_trace,omitempty"`
+	StackTrace    *string `protobuf:"bytes,5,opt,name=stack_trace,json=stackTrace,proto3,oneof" json:"stack_trace,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1034,8 +1034,8 @@ func (x *FailOutcome) GetVariables() string {
 }
 
 func (x *FailOutcome) GetStackTrace() string {
-	if x != nil {
-		return x.StackTrace
+	if x != nil && x.StackTrace != nil {
+		return *x.StackTrace
 	}
 	return ""
 }
@@ -1778,15 +1778,16 @@ const file_millrace_v1_job_stream_proto_rawDesc = "" +
 	"\x0fCompleteOutcome\x12\x1c\n" +
 	"\tvariables\x18\x01 \x01(\tR\tvariables\x128\n" +
 	"\x06result\x18\x02 \x01(\v2\x1b.gateway_protocol.JobResultH\x00R\x06result\x88\x01\x01B\t\n" +
-	"\a_result\"\x9f\x01\n" +
+	"\a_result\"\xb4\x01\n" +
 	"\vFailOutcome\x12\x18\n" +
 	"\aretries\x18\x01 \x01(\x05R\aretries\x12\x1d\n" +
 	"\n" +
 	"backoff_ms\x18\x02 \x01(\x03R\tbackoffMs\x12\x18\n" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12\x1c\n" +
-	"\tvariables\x18\x04 \x01(\tR\tvariables\x12\x1f\n" +
-	"\vstack_trace\x18\x05 \x01(\tR\n" +
-	"stackTrace\"_\n" +
+	"\tvariables\x18\x04 \x01(\tR\tvariables\x12$\n" +
+	"\vstack_trace\x18\x05 \x01(\tH\x00R\n" +
+	"stackTrace\x88\x01\x01B\x0e\n" +
+	"\f_stack_trace\"_\n" +
 	"\x11ThrowErrorOutcome\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x1c\n" +
@@ -1946,6 +1947,7 @@ func file_millrace_v1_job_stream_proto_init() {
 		(*Outcome_ExtendLease)(nil),
 	}
 	file_millrace_v1_job_stream_proto_msgTypes[8].OneofWrappers = []any{}
+	file_millrace_v1_job_stream_proto_msgTypes[9].OneofWrappers = []any{}
 	file_millrace_v1_job_stream_proto_msgTypes[14].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -92,7 +92,8 @@ func (t *task) outcomeOf(job *gatewaypb.ActivatedJob, result any, err error) *ou
 }
 
 func (t *task) failureOf(job *gatewaypb.ActivatedJob, err error) *outcome {
-	fail := &millracepb.FailOutcome{Retries: max(0, job.Retries-1), Message: shortened(err.Error()), StackTrace: stackTrace(err)}
+	trace := stackTrace(err)
+	fail := &millracepb.FailOutcome{Retries: max(0, job.Retries-1), Message: shortened(err.Error()), StackTrace: &trace}
 	wait := time.Duration(0)
 	if failure := (*Failure)(nil); errors.As(err, &failure) {
 		if failure.Retries != nil {

@@ -34,7 +34,7 @@ export function outcomeToWire(outcome: JobOutcome): Outcome {
       const { retries, message, stackTrace } = outcome;
       return {
         jobKey,
-        fail: { retries, backoffMs, message: message ?? '', stackTrace: stackTrace ?? '', variables: encodeVariables(outcome.variables) },
+        fail: { retries, backoffMs, message: message ?? '', stackTrace, variables: encodeVariables(outcome.variables) },
       };
     }
     case 'error':

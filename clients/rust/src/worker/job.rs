@@ -209,7 +209,7 @@ impl JobError {
                     backoff_ms: wait.as_millis() as i64,
                     message: shortened(message),
                     variables: String::new(),
-                    stack_trace: shortened(trace),
+                    stack_trace: Some(shortened(trace)),
                 })
             }
         }
@@ -270,8 +270,8 @@ mod tests {
     fn errors_become_outcomes() {
         let outcome = |error: JobError, retries| match error.outcome(retries, |left| Duration::from_secs(left as u64)) {
             Kind::Fail(fail) => {
-                assert_eq!(fail.stack_trace.is_empty(), Backtrace::capture().status() != BacktraceStatus::Captured);
-                Kind::Fail(FailOutcome { stack_trace: String::new(), ..fail })
+                assert_eq!(fail.stack_trace().is_empty(), Backtrace::capture().status() != BacktraceStatus::Captured);
+                Kind::Fail(FailOutcome { stack_trace: None, ..fail })
             }
             other => other,
         };

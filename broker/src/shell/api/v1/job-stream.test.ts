@@ -128,7 +128,7 @@ test('every outcome has its result, in order, refusals included', async () => {
   const key = wireKey(1, 7);
   const outcomes = [
     complete(key),
-    outcome(key, { fail: { retries: 2, backoffMs: 50n, message: 'no', stackTrace: '', variables: '' } }),
+    outcome(key, { fail: { retries: 2, backoffMs: 50n, message: 'no', variables: '' } }),
     outcome(key, { throwError: { code: 'E', message: '', variables: '' } }),
     outcome(key, { giveBack: {} }),
     outcome(key, { extendLease: { leaseMs: 1000n } }),

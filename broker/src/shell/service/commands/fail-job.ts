@@ -9,7 +9,7 @@ import { operations } from '../operations.ts';
 import { checkedVariables, durationMs } from '../request-fields.ts';
 
 /** Stores the retries as they are sent, also negative ones. Only the job stream has a stack trace. */
-export const failJob: CommandRpc<FailJobRequest & OfJob & { readonly stackTrace?: string }, FailJobResponse> = {
+export const failJob: CommandRpc<FailJobRequest & OfJob & { readonly stackTrace?: string | undefined }, FailJobResponse> = {
   name: 'FailJob',
   operation: operations.failJob,
   keyOf: ({ jobKey }) => jobKey,

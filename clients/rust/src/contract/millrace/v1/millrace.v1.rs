@@ -1497,8 +1497,8 @@ pub struct FailOutcome {
     pub variables: ::prost::alloc::string::String,
     /// Where the handler failed, as its language prints it, with the causes. The web page shows it.
     /// It is cut after 10,000 characters, and dropped below feature level 2. Default: none.
-    #[prost(string, tag="5")]
-    pub stack_trace: ::prost::alloc::string::String,
+    #[prost(string, optional, tag="5")]
+    pub stack_trace: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// Throws a BPMN error at the element of the job.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
