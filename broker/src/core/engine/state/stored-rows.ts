@@ -27,10 +27,12 @@ function innerCompletionOf(field: Field<unknown>): ((stored: unknown) => unknown
   if (field.fields !== undefined) return completionOf(field) as (stored: unknown) => unknown;
   const item = field.item && innerCompletionOf(field.item);
   if (item === undefined) return undefined;
-  return (stored) =>
-    Array.isArray(stored)
-      ? stored.map(item)
-      : Object.fromEntries(Object.entries(stored as Members).map(([name, one]) => [name, item(one)]));
+  return (stored) => {
+    const entries = Object.entries(stored as Members);
+    const whole = entries.map(([name, one]) => [name, item(one)] as const);
+    if (whole.every(([, one], index) => one === entries[index]?.[1])) return stored;
+    return Array.isArray(stored) ? whole.map(([, one]) => one) : Object.fromEntries(whole);
+  };
 }
 
 const completions = new Map<ValueTypeName, Complete>();
