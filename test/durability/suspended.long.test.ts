@@ -60,7 +60,7 @@ test('suspensions, and what was held, outlast a kill and a restore', { timeout: 
   onTestFinished(() => after.close());
   const states = async (): Promise<readonly string[]> => {
     const found = (await firstPage(after.instances.search({ sort: [{ field: 'businessId' }] }))).items;
-    return found.map(({ state }) => state);
+    return found.map(({ state, suspendedDate }) => (suspendedDate === null ? state : 'SUSPENDED'));
   };
   await vi.waitFor(async () => expect(await states()).toEqual(['SUSPENDED', 'SUSPENDED']), WAIT);
   expect(await millrace('suspended')).toMatch(/process +process .*\ninstance +\d+ \(process\) .*wrong address/);

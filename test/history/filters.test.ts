@@ -12,7 +12,7 @@ import { LEVELS } from '../../broker/src/core/protocol/levels.ts';
 import { isProblem } from '../../broker/src/core/protocol/problem.ts';
 import { createSeededRandom } from '../../broker/src/shell/platform/random.ts';
 import { type CollectionName, collections } from '../../broker/src/shell/read-model/collections.ts';
-import { HAS_SUSPENSIONS, remember } from '../../broker/src/shell/read-model/meta.ts';
+import { HAS_CAUSES, HAS_SUSPENSIONS, remember } from '../../broker/src/shell/read-model/meta.ts';
 import type { ReadModel } from '../../broker/src/shell/read-model/questions.ts';
 import { prepareSchema } from '../../broker/src/shell/read-model/schema.ts';
 import type { Database } from '../../broker/src/shell/read-model/statements.ts';
@@ -21,7 +21,7 @@ import { postgresPrograms, startPostgres } from '../postgres-server.ts';
 import { answered, directReadModel, type SqlBug } from './direct-read-model.ts';
 import { fieldsOf, kindOf, type Members, matches, type World } from './plain-evaluator.ts';
 import { fieldsWithOperators, RandomFilters } from './random-filters.ts';
-import { deployedRows, insertionsOf, partitionRows, suspensionRows } from './random-rows.ts';
+import { causeRows, deployedRows, insertionsOf, partitionRows, suspensionRows } from './random-rows.ts';
 
 const { SEEDS = '1', FROM = '1' } = process.env;
 const seeds = Array.from({ length: Number(SEEDS) }, (_, index) => Number(FROM) + index);
@@ -54,11 +54,15 @@ async function filled(kind: typeof sqlite, seed: number): Promise<ReadonlyMap<nu
     const database = await kind.open();
     opened.push(database);
     await database.transaction(prepareSchema(database.dialect, LEVELS.max));
-    await database.transaction(inOrder(...insertionsOf({ ...deployed, ...partitionRows(random, number, PARTITIONS) })));
+    const rows = partitionRows(random, number, PARTITIONS);
+    const causes = number === 1 ? causeRows(createSeededRandom(seed), rows) : {};
+    await database.transaction(inOrder(...insertionsOf({ ...deployed, ...rows }), ...insertionsOf(causes)));
     databases.set(number, database);
   }
   // The other partition has none, and answers with other SQL.
-  await databases.get(1)?.transaction(inOrder(remember(HAS_SUSPENSIONS, 1), ...insertionsOf(suspensionRows(random))));
+  await databases
+    .get(1)
+    ?.transaction(inOrder(remember(HAS_SUSPENSIONS, 1), remember(HAS_CAUSES, 1), ...insertionsOf(suspensionRows(random))));
   return databases;
 }
 

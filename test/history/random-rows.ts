@@ -261,6 +261,15 @@ export function suspensionRows(random: Random): Rows {
   return { suspension: rowsFrom(1, suspension, 2 * ROWS) };
 }
 
+/** Jobs with a stack trace, some of an earlier failure, and incidents with conditions. They are like those in `rows`. */
+export function causeRows(random: Random, { job = [], incident = [] }: Rows): Rows {
+  const v = new Values(random);
+  return {
+    job: rowsFrom(450, (key) => ({ ...v.of(job), key, ...v.row({ text: 'stack_trace' }), failures: 2, traced_failure: 1 + (key % 2) })),
+    incident: rowsFrom(350, (key) => ({ ...v.of(incident), key, conditions: v.of(['[]', '[1,2]', '[[]]']) })),
+  };
+}
+
 export function insertionsOf(rows: Rows): readonly Statement[] {
   return Object.entries(rows).flatMap(([table, all]) => all.map((row) => put(table, ['key'], row)));
 }

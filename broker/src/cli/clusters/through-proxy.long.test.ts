@@ -102,6 +102,7 @@ test.each<readonly [string, RegExp]>([
   ['resume --job-type absent', /^0 .*is resumed/],
   ['limit absent --concurrency 2', /^0 /],
   ['limits', /^0 .*absent/s],
+  ['workers', /^0 /],
   ['broadcast-signal closing', /^0 /],
   ['activate-jobs absent --request-timeout 1ms', /^0 /],
   ...['cancel-process-instance', 'resolve-incident', 'complete-job', 'complete-user-task'].map(
