@@ -16,6 +16,21 @@ const NO_ROWS: readonly SqlRow[] = [];
 /** How long a connection waits for another one, in milliseconds. */
 const BUSY_MS = 10_000;
 
+/**
+ * The open connections of this thread, each with a statement that outlives its `close()`. libsql 0.5 closes a connection twice
+ * unless a statement is its last owner, and the second time uses freed memory (tursodatabase/libsql#2282).
+ */
+const open = new Map<Libsql.Database, Libsql.Statement>();
+// The end of a thread would free the statements first.
+process.once('exit', function releaseConnections() {
+  for (const connection of open.keys()) release(connection);
+});
+
+function release(connection: Libsql.Database): void {
+  connection.close();
+  open.delete(connection);
+}
+
 /** Whether SQLite says that a file is damaged. One that is busy, full or cannot be read is not. */
 export function isDamage(error: unknown): boolean {
   return error instanceof Error && 'code' in error && /^SQLITE_(CORRUPT|NOTADB)/.test(String(error.code));
@@ -34,10 +49,11 @@ export class SqlDatabase implements Database {
   constructor(path: string) {
     this.#connection = new Libsql(path, { timeout: BUSY_MS });
     try {
+      open.set(this.#connection, this.#connection.prepare('SELECT 1'));
       this.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA cache_size = -${CACHE_KIB}; PRAGMA temp_store = MEMORY;
         PRAGMA wal_autocheckpoint = ${CHECKPOINT_PAGES}`);
     } catch (error) {
-      this.#connection.close();
+      release(this.#connection);
       throw error;
     }
   }
@@ -84,7 +100,7 @@ export class SqlDatabase implements Database {
 
   async close(): Promise<void> {
     this.#statements.clear();
-    this.#connection.close();
+    release(this.#connection);
   }
 
   #complete<T>(statements: Statements<T>): T {
