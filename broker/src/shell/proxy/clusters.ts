@@ -67,6 +67,11 @@ export interface Clusters {
   /** The cluster that has issued a key. */
   ofKey(key: bigint): ProxiedCluster | Refusal;
   /**
+   * Runs `find`, and once more with the newest list if it finds no cluster. The cluster may have just been added, so NOT_FOUND
+   * becomes UNAVAILABLE unless all clusters have sent their list.
+   */
+  lookUp(find: () => ProxiedCluster | Refusal): Promise<ProxiedCluster | Refusal>;
+  /**
    * Chooses a cluster for new work, by weight and the own site first, among those that are active, up and not `tried`.
    * A foreign one is chosen only with `mayBeForeign`.
    */

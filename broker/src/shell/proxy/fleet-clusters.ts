@@ -28,7 +28,7 @@ export class FleetClusters implements Clusters {
   /** Of all clusters, and of those that are not foreign. */
   readonly #rotations = { any: new Rotation<ClusterRoute>(), own: new Rotation<ClusterRoute>() };
   /** The open question to each cluster, and the one that follows it. */
-  readonly #asking = new Map<ClusterRoute, { readonly now: Promise<void>; next?: Promise<void> }>();
+  readonly #asking = new Map<ClusterRoute, { readonly now: Promise<boolean>; next?: Promise<boolean> }>();
   /** Clusters that have left the list, and may still have open commands. */
   readonly #removed = new Set<ClusterRoute>();
   readonly #otherFleets = new Set<string>();
@@ -59,6 +59,21 @@ export class FleetClusters implements Clusters {
     const cluster = this.ofId(id);
     if (!isProblem<Refusal>(cluster) || this.list === undefined) return cluster;
     return refuse(status.NOT_FOUND, `the key ${key} is of cluster ${id}, which is not in the fleet`);
+  }
+
+  async lookUp(find: () => ProxiedCluster | Refusal): Promise<ProxiedCluster | Refusal> {
+    const known = find();
+    if (!isProblem<Refusal>(known)) return known;
+    const asked = this.all;
+    const hasSentList = await Promise.all(asked.map((cluster) => this.#askAnew(cluster)));
+    const found = find();
+    if (!isProblem<Refusal>(found) || found.code !== status.NOT_FOUND) return found;
+    // The home is not enough, because another cluster may have been forced to replace it.
+    const mayBeHome = this.all.filter(({ entry }) => !entry.isForeign && (entry.state === 'active' || entry.state === 'draining'));
+    const silent = mayBeHome.find((cluster) => hasSentList[asked.indexOf(cluster)] !== true);
+    if (silent === undefined) return found;
+    const doubt = `as far as this proxy knows: cluster ${silent.id} does not answer, and may have a newer list; repeat the call`;
+    return { ...refuse(status.UNAVAILABLE, `${found.problem} ${doubt}`), isUnwritten: true };
   }
 
   pick(tried: readonly ProxiedCluster[] = [], mayBeForeign = false): ClusterRoute | undefined {
@@ -168,20 +183,21 @@ export class FleetClusters implements Clusters {
   }
 
   /** An answer that is on its way may be older than what the caller knows. */
-  #askAnew(cluster: ClusterRoute): Promise<void> {
+  #askAnew(cluster: ClusterRoute): Promise<boolean> {
     const open = this.#asking.get(cluster);
     if (open === undefined) return this.#ask(cluster);
     open.next ??= open.now.then(() => this.#ask(cluster));
     return open.next;
   }
 
-  #ask(cluster: ClusterRoute): Promise<void> {
-    if (!cluster.isAnswering || cluster.entry.isForeign) return Promise.resolve();
+  /** Resolves with whether the cluster has sent a list of this fleet. */
+  #ask(cluster: ClusterRoute): Promise<boolean> {
+    if (!cluster.isAnswering || cluster.entry.isForeign) return Promise.resolve(false);
     const open = this.#asking.get(cluster);
     if (open !== undefined) return open.now;
     const now = cluster.channel.call(FleetService.listClusters, { localOnly: true }, { timeoutMs: REPORT_TIMEOUT_MS }).then((answer) => {
       this.#asking.delete(cluster);
-      if (isProblem<CallFailure>(answer)) return;
+      if (isProblem<CallFailure>(answer)) return false;
       const list = answer.list && listOfMessage(answer.list);
       if (list !== undefined) this.adopt(list, `cluster ${cluster.id}`);
       // The revision of a cluster that has not learned of a forced home cannot be compared.
@@ -192,6 +208,7 @@ export class FleetClusters implements Clusters {
       );
       if (answer.reports[0] !== undefined)
         cluster.reported(isStale ? { ...answer.reports[0], revision: -1n } : answer.reports[0], revision);
+      return list !== undefined && list.fleetId === this.list?.fleetId;
     });
     this.#asking.set(cluster, { now });
     return now;

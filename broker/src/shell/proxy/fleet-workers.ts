@@ -13,7 +13,7 @@ import type { LocalWorkers } from '../service/workers/local-workers.ts';
 import { localWorkers, mergeWorkers, openJobTypes, shortened } from '../service/workers/worker-list.ts';
 import { inOrderOfTime, visibleTenants, type WorkerQueries } from '../service/workers/worker-queries.ts';
 import type { Clusters, ProxiedCluster } from './clusters.ts';
-import { clusterOfKey, missingNow, naming } from './queries/coverage.ts';
+import { clusterOfKey, lookUpAll, missingNow, naming } from './queries/coverage.ts';
 
 const THIS_PROXY = 'this proxy';
 
@@ -52,13 +52,15 @@ export function fleetWorkers(clusters: Clusters, local: LocalWorkers): WorkerQue
       return { ...addBacklogs(answers.map(({ answer }) => answer)), gaps };
     },
     async listJobDeliveries(request, requester) {
-      const owners = clusters.all.filter(({ id }) => id === clusterOfKey(String(request.jobKey)));
+      const ownerId = clusterOfKey(String(request.jobKey)) ?? -1;
+      const doubt = await lookUpAll(clusters, [ownerId]);
+      const owners = clusters.all.filter(({ id }) => id === ownerId);
       const { answers, gaps, failures } = await gather(owners, WorkersService.listJobDeliveries, request, requester);
       const deliveries = inOrderOfTime([
         ...local.deliveries.of(request.jobKey).map((one) => ({ ...one, gateway: THIS_PROXY })),
         ...answers.flatMap(({ cluster, answer }) => answer.deliveries.map((one) => ({ ...one, gateway: `${cluster} ${one.gateway}` }))),
       ]);
-      return failures.find(isDenial) ?? { deliveries, gaps };
+      return failures.find(isDenial) ?? { deliveries, gaps: doubt === undefined ? gaps : [doubt.problem] };
     },
   };
 }

@@ -71,14 +71,17 @@ export class ProxySubmission<Request, Response> implements ForwardOptions {
 
   /** If the list of this proxy is out of date, the command is routed once more with the newest one. */
   #sendTo(find: () => ProxiedCluster | Refusal, isListNew = false): void {
-    const again = (): void => void this.#context.clusters.refresh().then(() => this.isOver || this.#sendTo(find, true));
+    const { clusters } = this.#context;
     const cluster = find();
-    if (isProblem<Refusal>(cluster)) return isListNew ? this.#end(cluster, undefined) : again();
+    if (isProblem<Refusal>(cluster)) {
+      if (isListNew) return this.#end(cluster, undefined);
+      return void clusters.lookUp(find).then((found) => this.isOver || this.#sendTo(() => found, true));
+    }
     cluster.forward(this.#rpc, this.#request, this, (result, written) => {
       const isMoved = isProblem<Refusal>(result) && result.code === status.FAILED_PRECONDITION && isNotHome(result.problem);
       if (!isMoved) this.#end(result, written);
       else if (isListNew) this.#end(refuse(status.UNAVAILABLE, 'the home of the fleet is changing; repeat the call'), undefined);
-      else again();
+      else void clusters.refresh().then(() => this.isOver || this.#sendTo(find, true));
     });
   }
 

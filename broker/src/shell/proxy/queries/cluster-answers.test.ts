@@ -43,7 +43,8 @@ function fleetOf(...kinds: readonly Kind[]): MergedReadModel {
       },
     },
   }));
-  return new MergedReadModel(new ClusterAnswers({ all, home: () => all[0] } as unknown as Clusters, {} as ChangeNotices));
+  const lookUp = async () => refuse(status.NOT_FOUND, 'no such cluster');
+  return new MergedReadModel(new ClusterAnswers({ all, home: () => all[0], lookUp } as unknown as Clusters, {} as ChangeNotices));
 }
 
 const keyIn = (clusterId: number): string => String(wireKey(partitionNumber(clusterId, 1), 7));

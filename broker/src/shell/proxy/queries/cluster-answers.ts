@@ -13,7 +13,7 @@ import { Caller } from '../../service/authorization/caller.ts';
 import type { Refusal } from '../../service/refusal.ts';
 import type { Clusters, ProxiedCluster } from '../clusters.ts';
 import { type ChangeNotices, oldestOf } from './change-notices.ts';
-import { clusterOfPartition, missingNow, naming, onlyClusterOf, uncovered } from './coverage.ts';
+import { clusterOfPartition, lookUpAll, missingNow, naming, onlyClusterOf, uncovered } from './coverage.ts';
 import { callForJson } from './pieces.ts';
 import { patternProblem, questionFor, translateAnswers } from './translated-keys.ts';
 
@@ -43,6 +43,10 @@ export class ClusterAnswers implements AnswerSource {
     if (isAboutDeployed(question)) return await this.#askAny(question, options);
     const only = onlyClusterOf(question);
     const named = options.partitions?.map(clusterOfPartition) ?? (only === undefined ? undefined : [only]);
+    const awaited = options.after?.map(({ partitionId }) => clusterOfPartition(partitionId)) ?? [];
+    const doubt = await lookUpAll(this.#clusters, named ?? awaited);
+    // Otherwise the cluster that causes the doubt is asked, and the answer names it.
+    if (doubt !== undefined && named !== undefined) return { kind: 'unavailable', problem: doubt.problem };
     const needed = this.#clusters.all.filter(({ id }) => (named?.includes(id) ?? true) && of(id) !== undefined);
     const results = await Promise.all(needed.map((cluster) => this.#askOne(cluster, of(cluster.id) ?? question, options)));
     const gathered: Gathered[] = [];

@@ -1,11 +1,15 @@
 /** Which clusters a question needs, and which ones no answer covers. */
+import { CLUSTERS_MAX } from '../../../core/protocol/fleet-list.ts';
 import { PARTITIONS_PER_CLUSTER, partitionOfKey } from '../../../core/protocol/key.ts';
+import { isProblem } from '../../../core/protocol/problem.ts';
+import { status } from '../../../core/protocol/status.ts';
 import { collections } from '../../read-model/collections.ts';
 import { DEFINITION_KEYS } from '../../read-model/questions/columns.ts';
 import { isObject } from '../../read-model/questions/conditions.ts';
 import type { Question } from '../../read-model/questions/thread-messages.ts';
 import type { MissingCluster } from '../../read-model/questions.ts';
-import type { ProxiedCluster } from '../clusters.ts';
+import type { Refusal } from '../../service/refusal.ts';
+import type { Clusters, ProxiedCluster } from '../clusters.ts';
 
 /** Keys that may be of another cluster than the item that has them. */
 const SHARED_KEYS: ReadonlySet<string> = new Set([...DEFINITION_KEYS, 'batchOperationKey', 'batchOperationId', 'messageKey']);
@@ -34,6 +38,13 @@ export function onlyClusterOf(question: Question): number | undefined {
     if (only !== undefined && others.length === 0) return only;
   }
   return undefined;
+}
+
+/** Fetches the newest list if it lacks one of these clusters. Resolves with a refusal if one may be in the fleet all the same. */
+export async function lookUpAll(clusters: Clusters, ids: readonly number[]): Promise<Refusal | undefined> {
+  const unknown = [...new Set(ids)].filter((id) => id >= 0 && id < CLUSTERS_MAX && !clusters.all.some((cluster) => cluster.id === id));
+  const found = await Promise.all(unknown.map((id) => clusters.lookUp(() => clusters.ofId(id))));
+  return found.find((one): one is Refusal => isProblem<Refusal>(one) && one.code === status.UNAVAILABLE);
 }
 
 /** Says why a cluster is not asked at all; undefined if it is. */

@@ -11,7 +11,7 @@ import type { FollowCall, FollowOutput } from '../../service/records/follow.ts';
 import { type Refusal, refuse } from '../../service/refusal.ts';
 import type { Clusters, ProxiedCluster } from '../clusters.ts';
 import { refusalOfCluster } from './cluster-call.ts';
-import { clusterOfPartition, naming, uncovered } from './coverage.ts';
+import { clusterOfPartition, lookUpAll, naming, uncovered } from './coverage.ts';
 
 /** Time until a cluster whose stream has failed is asked again, ms. */
 const REOPEN_MS = 500;
@@ -42,7 +42,7 @@ export class FleetFollow {
   async run(): Promise<Refusal | undefined> {
     const { request, signal } = this.#call;
     const { shuttingDown, metrics } = this.#context;
-    const refusal = this.#requestRefusal();
+    const refusal = (await lookUpAll(this.#clusters, request.partitionIds.map(clusterOfPartition))) ?? this.#requestRefusal();
     if (refusal !== undefined || signal.aborted) return refusal;
     const ended = new Promise<Refusal | undefined>((resolve) => {
       this.#end = resolve;

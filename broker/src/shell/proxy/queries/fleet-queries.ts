@@ -8,7 +8,7 @@ import type { PositionToken, ReadModel } from '../../read-model/questions.ts';
 import type { InstanceRecords } from '../../service/records/instance-records.ts';
 import { type Refusal, refuse } from '../../service/refusal.ts';
 import type { Repairs } from '../../service/repairs.ts';
-import type { Clusters } from '../clusters.ts';
+import type { Clusters, ProxiedCluster } from '../clusters.ts';
 import { BatchAnswers } from './batch-answers.ts';
 import { ChangeNotices } from './change-notices.ts';
 import { ClusterAnswers } from './cluster-answers.ts';
@@ -22,19 +22,20 @@ const RECORDS_MS_MAX = 60_000;
 
 export function fleetQueries(clusters: Clusters, context: FollowContext): { readonly readModel: ReadModel; readonly repairs: Repairs } {
   const answers = new BatchAnswers(new ClusterAnswers(clusters, new ChangeNotices(clusters, context.timers)));
+  const ofKey = (key: bigint): Promise<ProxiedCluster | Refusal> => clusters.lookUp(() => clusters.ofKey(key));
   const repairs: Repairs = {
     processedPosition: async (key) =>
-      positionOf(await callCluster(clusters.ofKey(key), RepairsService.getProcessedPosition, { key }, undefined)),
+      positionOf(await callCluster(await ofKey(key), RepairsService.getProcessedPosition, { key }, undefined)),
     startBatch: (head, plan, items, requester) => startParts(clusters, { head, plan, items }, requester),
     changeBatch: (change, requester) => changeParts(clusters, answers.parts, change, requester),
     async deleteHistory(request, { caller, actor = '' }) {
-      const cluster = clusters.ofKey(request.processInstanceKey);
+      const cluster = await ofKey(request.processInstanceKey);
       const written = positionOf(await callCluster(cluster, RepairsService.deleteHistory, { ...request, actor }, caller));
       return isProblem<Refusal>(written) ? written : { partitionNumber: written.partitionId, position: Number(written.position) };
     },
     async recordsOf(instance, { caller }, signal) {
       const processInstanceKey = BigInt(instance.processInstanceKey);
-      const cluster = clusters.ofKey(processInstanceKey);
+      const cluster = await ofKey(processInstanceKey);
       if (isProblem(cluster)) return cluster;
       const options = { caller, signal, timeoutMs: RECORDS_MS_MAX };
       return (
