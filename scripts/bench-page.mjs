@@ -67,7 +67,7 @@ function barText({ figure, bar }) {
 function cellsOf(row) {
   const { run, figure, result, measured, amount, verdict } = row;
   const command = `\`npm run bench suite -- --only ${run.id}\``;
-  const text = run.pairs === 'build' ? `${figure.text} (*)` : figure.text;
+  const text = opponentOf(run) === BASE_COMMIT ? `${figure.text} (*)` : figure.text;
   if (measured === undefined) return [text, '', barText(row), verdict, '', command];
   const { values, bases, ratios = [] } = measured;
   const sides = bases && figure.unit ? ` (${shown(median(values))} and ${shown(median(bases))} ${figure.unit})` : '';
@@ -125,7 +125,7 @@ ${tableOf(runs, results, (row) => !hasBar(row))}
 
 ## Runs
 
-The letters name the twelve subjects that the suite covers. The minutes are for five pairs on two cores.
+The letters name the subjects that the suite covers. The minutes are for five pairs on two cores.
 
 ${table(['ID', 'Subjects', 'Minutes', 'Benchmark', 'Measured'], runLines)}
 `;

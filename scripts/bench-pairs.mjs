@@ -2,22 +2,26 @@
  * Runs a benchmark with this build and with another one, or another engine, in turn, and prints the ratios of their
  * figures. The speed of a machine changes from minute to minute, and both of a pair have the same.
  */
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { quietFigures } from './bench-figures.mjs';
 import { buildCommit, commitId, programIn } from './built-commit.mjs';
 
 /** The engines that test/bench/peer.ts starts, and the benchmark whose work they can do. */
-const peers = ['operaton', 'temporal'];
-const peerBench = 'one-task';
+const peers = { bullmq: 'end-to-end', operaton: 'one-task', temporal: 'one-task' };
 
 /** Returns what runs in turn with a benchmark: its command and its environment. */
 async function opponentOf(name, against, commandOf) {
-  if (!peers.includes(against)) {
-    const id = commitId(against);
-    if (id === undefined) throw new Error(`Expected --against with a commit or one of ${peers.join(', ')}, but got '${against}'`);
-    return { command: commandOf(name), env: { OTHER_BUILD: programIn(await buildCommit(id)) } };
-  }
-  if (name !== peerBench) throw new Error(`Expected the benchmark ${peerBench} for --against ${against}, but got '${name}'`);
+  if (!Object.hasOwn(peers, against)) return { command: commandOf(name), env: { OTHER_BUILD: programIn(await builtFolderOf(against)) } };
+  if (name !== peers[against]) throw new Error(`Expected the benchmark ${peers[against]} for --against ${against}, but got '${name}'`);
   return { command: [...commandOf('peer'), '--engine', against], env: {} };
+}
+
+async function builtFolderOf(against) {
+  if (existsSync(programIn(against))) return resolve(against);
+  const id = commitId(against);
+  if (id !== undefined) return await buildCommit(id);
+  throw new Error(`Expected --against with a built checkout, a commit or one of ${Object.keys(peers).join(', ')}, but got '${against}'`);
 }
 
 /**
@@ -88,5 +92,7 @@ function counterpartOf(line, others) {
 }
 
 export function median(values) {
-  return [...values].sort((left, right) => left - right)[Math.floor(values.length / 2)] ?? Number.NaN;
+  const sorted = [...values].sort((left, right) => left - right);
+  const middle = (sorted.length - 1) / 2;
+  return (sorted[Math.floor(middle)] + sorted[Math.ceil(middle)]) / 2;
 }

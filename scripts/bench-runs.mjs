@@ -2,8 +2,8 @@
  * The runs of `npm run bench suite`, with their figures and bars. Those that need a quiet machine come first.
  *
  * A run has the benchmark with its flags in `bench`, and its `minutes` with five pairs on two cores. `pairs` says how
- * it gets them: in turn with the older `build` or with `temporal`, by a `repetition` of the benchmark, or as the `rounds`
- * of the benchmark itself. Without it, the benchmark runs once.
+ * it gets them: in turn with the older `build` (its `commit`, if it names one), with `temporal` or `bullmq`,
+ * by a `repetition` of the benchmark, or as the `rounds` of the benchmark itself. Without it, the benchmark runs once.
  *
  * A figure is a `value` in a `unit`, or its ratio to a `base`. Its bar is `atMost` or `atLeast`.
  */
@@ -34,6 +34,7 @@ export const subjects = {
   j: 'exporters',
   k: 'bytes and memory',
   l: 'overload and backlog',
+  m: 'default settings',
 };
 
 /** A figure of this build, from the lines that have the members of `where`. */
@@ -66,7 +67,41 @@ const exported = (name, what) => [
 ];
 const lost = (phase, text) => ({ id: `${phase}-lost`, text, value: own('lost', { phase }), unit: 'instances', atMost: 0 });
 
+/** A run of the benchmark `end-to-end`. `bars` has the bars of some figures, by their ids. */
+function withDefaults(id, what, flags, opponent, bars) {
+  const figures = [
+    ['rate', 'instances per second', 'instancesPerSecond', 'per second'],
+    ['server', 'CPU of the servers', cpu, 'us'],
+    ['both', 'CPU of servers and client', 'bothCpuMicros', 'us'],
+    ['p50', 'latency, p50', 'createToCompletedMs.p50', 'ms'],
+    ['p99', 'latency, p99', 'createToCompletedMs.p99', 'ms'],
+    ...(opponent === 'bullmq' ? [] : [['memory', 'memory of the largest broker', 'megabytes', 'MB']]),
+  ];
+  const against = opponent === 'bullmq' ? 'BullMQ' : opponent;
+  return {
+    id: `default-${id}`,
+    letters: 'm',
+    minutes: 5,
+    bench: `end-to-end ${flags}`,
+    ...(opponent === 'bullmq' ? { pairs: opponent } : { pairs: 'build', commit: opponent }),
+    figures: figures.map(([name, text, member, unit]) => ({
+      id: name,
+      text: `${what}, against ${against}: ${text}`,
+      ...paired(member),
+      unit,
+      ...bars[name],
+    })),
+  };
+}
+const repaired = (id, what, flags, bars) =>
+  withDefaults(id, `Repair, ${what}`, `--shape repair ${flags}`, 'adbfbacb', { memory: { atMost: 1 }, ...bars });
+
 export const runs = [
+  withDefaults('job', 'One job, 256 in flight', '--in-flight 256', 'bullmq', { rate: { atLeast: 1.8 }, both: { atMost: 0.55 } }),
+  withDefaults('lone', 'One job at a time', '--in-flight 1', 'bullmq', { p50: { atMost: 1.5 }, both: { atMost: 2 } }),
+  repaired('repair', 'one broker, 256 in flight', '--in-flight 256', { both: { atMost: 0.5 } }),
+  repaired('cluster', 'three brokers, 256 in flight', '--brokers 3 --in-flight 256', { server: { atMost: 0.33 }, p99: { atMost: 0.2 } }),
+  repaired('cluster-32', 'three brokers, 32 in flight', '--brokers 3 --in-flight 32', { rate: { atLeast: 3 } }),
   {
     id: 'cpu',
     letters: 'b',
@@ -318,6 +353,6 @@ export const runs = [
 ];
 
 /** What runs in turn with this build; undefined if nothing does. */
-export function opponentOf({ pairs }, commit = BASE_COMMIT) {
-  return { build: commit, temporal: 'temporal' }[pairs];
+export function opponentOf({ pairs, commit = BASE_COMMIT }, wanted = '') {
+  return { build: wanted || commit, temporal: 'temporal', bullmq: 'bullmq' }[pairs];
 }

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { benchCommand, quietFigures } from './bench-figures.mjs';
 import { RESULTS_FILE, readResults, tableOf, writePage } from './bench-page.mjs';
 import { runPairs } from './bench-pairs.mjs';
-import { BASE_COMMIT, DATA_FOLDER, opponentOf, runs } from './bench-runs.mjs';
+import { DATA_FOLDER, opponentOf, runs } from './bench-runs.mjs';
 import { inWords, root } from './run.mjs';
 
 /** Digits of a stored ratio. */
@@ -20,13 +20,13 @@ export async function runSuite(given, { against, pairs, isNoiseAccepted }) {
   const at = given.indexOf('--only');
   const ids = at < 0 ? runs.map(({ id }) => id) : (given[at + 1] ?? '').split(',');
   const flags = at < 0 ? given : given.toSpliced(at, 2);
-  const chosen = ids.map((id) => runs.find((run) => run.id === id));
+  const chosen = ids.flatMap(runsNamed);
   if (chosen.includes(undefined)) {
     console.error(`Expected --only with some of ${runs.map(({ id }) => id).join(', ')}, but got '${ids.join(',')}'.`);
     return 2;
   }
-  const options = { commit: against || BASE_COMMIT, pairs, isNoiseAccepted, flags };
-  const isStored = options.commit === BASE_COMMIT && flags.length === 0;
+  const options = { commit: against, pairs, isNoiseAccepted, flags };
+  const isStored = against === '' && flags.length === 0;
   const measured = {};
   const removeFolders = () => rmSync(join(root, DATA_FOLDER), { recursive: true, force: true });
   // What an interrupted suite has left may be of another commit.
@@ -48,6 +48,12 @@ export async function runSuite(given, { against, pairs, isNoiseAccepted }) {
   if (chosen.length > 1) console.log(`\n${tableOf(chosen, measured)}`);
   if (!isStored) console.log(`\n${RESULTS_FILE} stays as it is, because these runs had other flags or another commit.`);
   return chosen.every(({ id }) => id in measured) ? 0 : 1;
+}
+
+/** The run with this ID, or all whose IDs begin with it and a dash. Undefined if there is none. */
+function runsNamed(name) {
+  const group = runs.filter(({ id }) => id.startsWith(`${name}-`));
+  return runs.find(({ id }) => id === name) ?? (group.length > 0 ? group : undefined);
 }
 
 function store(id, result) {

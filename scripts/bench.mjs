@@ -2,8 +2,9 @@
  * `npm run bench NAME [flags]` runs test/bench/NAME.ts against the compiled packages, and prints its figures as
  * lines of JSON, and as tables. Without a name it lists the benchmarks. The flags of this script:
  *
- * - `--against COMMIT [--pairs 5]`: runs it in turn with the broker of that commit, and prints the ratios
- * - `--against temporal|operaton`: the same with another engine, for `one-task`
+ * - `--against COMMIT [--pairs 5]`: runs it in turn with the broker of that commit, and prints the ratios. The folder
+ *   of a built checkout does, too
+ * - `--against temporal|operaton`: the same with another engine, for `one-task`; `--against bullmq` for `end-to-end`
  * - `--svg FILE [--figure brokerCpuMicros]`: also draws one of them
  * - `--noisy yes`: accepts figures while other programs use the processors
  *

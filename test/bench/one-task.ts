@@ -10,14 +10,11 @@
  * brokers), `--processes 1,2` and `--partitions 2` of a single broker (default: one partition for each
  * process), `--profile DIR` (writes a CPU profile of each process there).
  */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { type BrokerProcess, hasFlag, startBrokerProcess } from '../broker-process.ts';
-import { TestCluster } from '../faults/cluster.ts';
+import { type BrokerProcess, hasFlag } from '../broker-process.ts';
 import { type BareConnection, connectBare } from './load/bare-grpc.ts';
+import { startBrokers } from './load/brokers.ts';
 import { ClosedLoop } from './load/closed-loop.ts';
 import { deploy, drivers } from './load/one-task-drivers.ts';
 import { caughtUp } from './read-model/load.ts';
@@ -47,44 +44,10 @@ async function counters(broker: BrokerProcess): Promise<{ readonly batches: numb
   return { batches: read('batches'), commands: read('commands'), records: read('records') };
 }
 
-/** The broker that clients use, and all that work for them. */
-interface Brokers {
-  readonly first: BrokerProcess;
-  readonly all: readonly BrokerProcess[];
-  stop(): Promise<unknown>;
-}
-
-async function startBrokers(count: number, processes: string, readModel: string): Promise<Brokers> {
-  const profile = flags.profile === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${flags.profile}`];
-  if (count > 1) {
-    const cluster = await TestCluster.start({
-      brokers: count,
-      partitions: 1,
-      replicationFactor: count,
-      flags: { 'read-model': readModel },
-      nodeFlags: profile,
-    });
-    const all = cluster.nodes.map((node) => cluster.broker(node));
-    const stop = async (): Promise<void> => {
-      // A process that is killed writes no profile.
-      if (flags.profile !== undefined) await Promise.all(all.map((broker) => broker.stop()));
-      await cluster.stop();
-    };
-    return { first: cluster.broker((await cluster.leaderOf(1)) ?? 0), all, stop };
-  }
-  const folder = mkdtempSync(join(tmpdir(), 'millrace-bench-'));
-  const { partitions = processes } = flags;
-  const options = ['--read-model', readModel, '--processes', processes, '--partitions', partitions];
-  const first = await startBrokerProcess(folder, options, profile);
-  const stop = async (): Promise<void> => {
-    await first.stop();
-    rmSync(folder, { recursive: true, force: true });
-  };
-  return { first, all: [first], stop };
-}
-
 async function measure(protocol: string, inFlight: number, count: number, processes: string, readModel: string): Promise<void> {
-  const { first: broker, all, stop } = await startBrokers(count, processes, readModel);
+  const partitions = count > 1 ? 1 : Number(flags.partitions ?? processes);
+  const brokerFlags = { 'read-model': readModel, ...(count === 1 && { processes }) };
+  const { first: broker, all, stop } = await startBrokers({ count, partitions, flags: brokerFlags, profile: flags.profile });
   const sumOf = (some: readonly BrokerProcess[]): number => some.reduce((sum, one) => sum + one.cpuMicros(), 0);
   const followers = all.filter((one) => one !== broker);
   await wait(IDLE_MS);

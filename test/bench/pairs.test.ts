@@ -1,7 +1,7 @@
 /** Tests how `npm run bench` compares figures, and which it refuses. */
 import { describe, expect, it } from 'vitest';
 import { quietFigures } from '../../scripts/bench-figures.mjs';
-import { comparedLines, comparePairs } from '../../scripts/bench-pairs.mjs';
+import { comparedLines, comparePairs, median } from '../../scripts/bench-pairs.mjs';
 
 const line = (protocol: string, inFlight: number, micros: number): object => ({ protocol, inFlight, micros });
 
@@ -16,6 +16,10 @@ describe('pairs of runs', () => {
     expect(comparedLines(runs)).toEqual([{ about: 'protocol zeebe, inFlight 64', otherAbout: 'protocol zeebe, inFlight 64', figures }]);
   });
 
+  it('take the middle of an even number', () => {
+    expect(median([4, 1, 2, 9])).toBe(3);
+  });
+
   it('compare each line with that of another engine with as many instances', () => {
     const own = [line('zeebe', 64, 1), line('zeebe', 128, 1), line('millrace', 64, 1), line('millrace', 128, 1)];
     const other = [line('rest', 64, 10), line('rest', 128, 20)];
@@ -26,8 +30,11 @@ describe('pairs of runs', () => {
 
   it('are refused if nothing can run in turn with the benchmark', async () => {
     const commandOf = (): string[] => [];
-    await expect(comparePairs('one-task', commandOf, 'no-such-commit', 1, false)).rejects.toThrow(/a commit or one of operaton, temporal/);
+    await expect(comparePairs('one-task', commandOf, 'no-such-commit', 1, false)).rejects.toThrow(
+      /a commit or one of bullmq, operaton, temporal/,
+    );
     await expect(comparePairs('latency', commandOf, 'temporal', 1, false)).rejects.toThrow(/the benchmark one-task/);
+    await expect(comparePairs('one-task', commandOf, 'bullmq', 1, false)).rejects.toThrow(/the benchmark end-to-end/);
   });
 });
 

@@ -1,37 +1,38 @@
 /**
- * Benchmark of another engine that does the work of the benchmark `one-task`: `npm run bench peer -- --engine temporal`.
- * The processor time is that of the engine and its PostgreSQL. `npm run bench one-task -- --against temporal` runs
- * both in turn.
+ * Benchmark of another engine: `npm run bench peer -- --engine temporal`. Temporal and Operaton do the work of the benchmark
+ * `one-task`, BullMQ that of `end-to-end`. The processor time is that of the engine and its database. These benchmarks run it
+ * in turn with our broker, for example `npm run bench one-task -- --against temporal`.
  *
- * Flags: `--engine temporal|operaton`, `--in-flight 64,128`, `--seconds 8`, `--warm-up 30`. Those of `one-task` alone
- * are ignored.
+ * Flags: `--engine temporal|operaton|bullmq`, `--in-flight 64,128`, `--seconds 8`, `--warm-up 30`; for BullMQ the defaults are
+ * those of `end-to-end`. Flags of our broker are ignored.
  */
 import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { END_TO_END_DEFAULTS } from './end-to-end/shapes.ts';
 import { ClosedLoop } from './load/closed-loop.ts';
+import { startBullmq } from './peers/bullmq.ts';
 import { startOperaton } from './peers/operaton.ts';
 import type { StartPeer } from './peers/peer.ts';
 import { startTemporal } from './peers/temporal.ts';
 
 /** Time for the last instances to end, in milliseconds. */
 const DRAIN_MS = 1_000;
-const peers: Readonly<Record<string, StartPeer>> = { operaton: startOperaton, temporal: startTemporal };
+const ONE_TASK_DEFAULTS = { 'in-flight': '64,128', 'warm-up': '30', seconds: '8' };
+const peers: Readonly<Record<string, StartPeer>> = { bullmq: startBullmq, operaton: startOperaton, temporal: startTemporal };
 
-const { values: flags } = parseArgs({
+const text = { type: 'string' } as const;
+const { values: given } = parseArgs({
   strict: false,
-  options: {
-    engine: { type: 'string', default: '' },
-    'in-flight': { type: 'string', default: '64,128' },
-    'warm-up': { type: 'string', default: '30' },
-    seconds: { type: 'string', default: '8' },
-  },
+  options: { engine: text, shape: text, 'in-flight': text, 'warm-up': text, seconds: text },
 });
-const engine = String(flags.engine);
+const { engine = '', shape = 'job' } = given as Record<string, string>;
+const flags = { ...(engine === 'bullmq' ? END_TO_END_DEFAULTS : ONE_TASK_DEFAULTS), ...given };
 const start = peers[engine];
 if (start === undefined) throw new Error(`Expected an engine of ${Object.keys(peers).join(', ')}, but got '${engine}'`);
+if (shape !== 'job') throw new Error(`Expected the shape job, which is all that ${engine} runs here, but got '${shape}'`);
 
 for (const inFlight of String(flags['in-flight']).split(',').map(Number)) {
   const folder = mkdtempSync(join(tmpdir(), `millrace-bench-${engine}-`));

@@ -1,4 +1,4 @@
-/** Keeps a number of instances with one task running, on any engine, and measures what they cost. */
+/** Keeps a number of instances running, on any engine, and measures what they cost. */
 import { availableParallelism } from 'node:os';
 import { setTimeout as wait } from 'node:timers/promises';
 import { machineMicros } from '../../process-usage.ts';
@@ -47,6 +47,10 @@ export class ClosedLoop {
     this.#slots = Array.from({ length: inFlight }, () => ({ startedMs: 0, open: 0 }));
   }
 
+  get inFlight(): number {
+    return this.#slots.length;
+  }
+
   /** Starts an instance for each slot. */
   run(start: (slot: number) => void): void {
     this.#start = start;
@@ -77,6 +81,8 @@ export class ClosedLoop {
     const others = machineMicros() - before.machine - engine - user - system;
     const tookMs = performance.now() - before.atMs;
     const { completed } = this;
+    if (completed === 0)
+      throw new Error(`Expected instances that complete, but none did in ${seconds} s: measure longer, or on a quiet machine`);
     return {
       instancesPerSecond: Math.round((completed / tookMs) * 1000),
       brokerCpuMicros: Math.round(engine / completed),
