@@ -127,6 +127,23 @@ test('a raised or removed limit frees jobs that wait, and an added partition has
   expect(checker.peak).toBe(9);
 });
 
+test('a single partition keeps a concurrency without permits, and its running jobs count when partitions are added', () => {
+  const { cluster, checker, create, limit } = start(1, { workMs: 2_500 });
+  limit({ concurrency: 2, by: '=customer' });
+  create(2, 'a');
+  cluster.addWorkers(20);
+  cluster.pass(100);
+  expect([cluster.started.length, cluster.partitions[0]?.state.jobs.lanes.holdings.size]).toEqual([2, 0]);
+  cluster.submit(1, commandOf('PARTITION_ADDITION', 'ADD', -1, { partitionCount: 2 }));
+  cluster.pass(100);
+  create(4, 'a', 2);
+  cluster.addWorkers(20);
+  cluster.pass(1_000);
+  expect(cluster.started).toHaveLength(2);
+  cluster.pass(10_000);
+  expect([cluster.started.length, checker.peak]).toEqual([6, 2]);
+});
+
 test('while more jobs run than a new limit allows, none takes the place of one that ends', () => {
   let workMs = 0;
   const { cluster, create, limit } = start(2, { work: ({ key }) => [(workMs += 200), commandOf('JOB', 'COMPLETE', key, {})] });

@@ -16,7 +16,7 @@ import type { Limit } from '../state/job-limits.ts';
 
 type Command = RecordOf<'JOB_LIMIT'>;
 /** A limit as users set it. */
-type LimitTerms = Omit<Limit, 'revision' | 'keyRevision' | 'awaited'>;
+type LimitTerms = Omit<Limit, 'revision' | 'keyRevision' | 'awaited' | 'isLocal'>;
 
 /** Most job types with a limit. */
 const LIMITS_MAX = 1_000;
@@ -69,6 +69,12 @@ export const jobLimitUseCommands: Processors<'JOB_LIMIT_USE'> = {
 
 /** Sends all limits to the partitions behind `partitionId`, which are being added. They get them before any process. */
 export function copyLimits(p: Processing, partitionId: number): void {
+  for (const limit of p.state.jobLimits.all()) {
+    if (!limit.isLocal) continue;
+    // From here on it needs permits. This partition claims them for its running jobs within the step; the new ones have none.
+    const revision = p.nextKey();
+    change(p, revision, { ...limit, revision, awaited: [LENDER_PARTITION_ID], isLocal: false });
+  }
   for (const limit of p.state.jobLimits.all())
     distributeAfter(p, partitionId, 'JOB_LIMIT', 'DISTRIBUTE_SET', p.nextKey(), { ...limit, awaited: [] });
 }
@@ -114,8 +120,9 @@ function setEverywhere(p: Processing, { type, concurrency, rateCount, ratePeriod
   const before = p.state.jobLimits.get(type);
   const revision = p.nextKey();
   const keyRevision = before?.by === by ? before.keyRevision : revision;
-  const limit = { type, concurrency, rateCount, ratePeriodMs, by, revision, keyRevision, awaited: [] };
-  const awaited = concurrency === 0 ? [] : Array.from({ length: p.partitionCount }, (_, index) => index + 1);
+  const isLocal = concurrency > 0 && rateCount === 0 && p.partitionCount === 1;
+  const limit = { type, concurrency, rateCount, ratePeriodMs, by, revision, keyRevision, awaited: [], isLocal };
+  const awaited = concurrency === 0 || isLocal ? [] : Array.from({ length: p.partitionCount }, (_, index) => index + 1);
   const changed = change(p, revision, { ...limit, awaited });
   distribute(p, 'JOB_LIMIT', 'DISTRIBUTE_SET', revision, limit);
   return changed;

@@ -21,7 +21,7 @@ export function returnDue(p: Processing): PermitNote[] {
 
 /** Claims slots for the jobs that ran before this revision of a limit. The lender waits for that. */
 export function adopt(p: Processing, limit: Limit): PermitNote[] {
-  if (limit.concurrency === 0) return [];
+  if (limit.concurrency === 0 || limit.isLocal) return [];
   const busy = [...p.state.jobs.lanes.buckets()].filter((bucket) => bucket.limit === limit && bucket.running > 0);
   busy.sort((a, b) => (a.name < b.name ? -1 : 1));
   change(

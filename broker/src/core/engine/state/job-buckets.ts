@@ -35,6 +35,7 @@ export const NO_HOLDING: Holding = {
 
 /** Jobs that may be activated without asking. */
 export function usablePermits({ limit, running, holding }: Bucket): number {
+  if (limit?.isLocal === true) return Math.max(0, limit.concurrency - running);
   if (holding.isClaimed) return 0;
   const slots = limit === undefined || limit.concurrency === 0 ? Number.POSITIVE_INFINITY : Math.max(0, holding.slots - running);
   return limit === undefined || limit.rateCount === 0 ? slots : Math.min(slots, holding.starts);

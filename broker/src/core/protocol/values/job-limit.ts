@@ -22,13 +22,14 @@ export const limitFields = {
  * - `revision` is new with each change. Permits count only for the revision that they were lent in.
  * - `keyRevision` is the revision since which `by` is the same. So long, jobs keep their keys.
  * - `awaited`: the partitions that have not told the lender yet which jobs run there.
+ * - `isLocal`: it has no rate and the cluster has one partition, which counts its running jobs and needs no permits.
  */
 export const jobLimit = valueType({
   number: 231,
   level: 2,
   keyOwner: 'deployment',
   intents: { SET: 0, CHANGED: 1, REMOVE: 2, REMOVED: 3, DISTRIBUTE_SET: 4, DISTRIBUTE_REMOVE: 5, ADOPTED: 6 },
-  fields: { ...limitFields, revision: int(), keyRevision: int(), awaited: list(int()) },
+  fields: { ...limitFields, revision: int(), keyRevision: int(), awaited: list(int()), isLocal: flag() },
 });
 
 /**
