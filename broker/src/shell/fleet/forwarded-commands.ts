@@ -37,6 +37,8 @@ import { assignUserTask, claimUserTask, completeUserTask, updateUserTask } from 
 import { giveBackJob } from '../service/jobs/give-back.ts';
 import { extendLease } from '../service/jobs/outcomes.ts';
 
+const NO_BYTES = Buffer.alloc(0);
+
 /** How a message becomes bytes. */
 interface Codec<T> {
   write(message: T): Buffer;
@@ -67,6 +69,9 @@ export interface ForwardedRpc<Request = unknown, Response = unknown> extends Tra
 function codecOf<T>(message: Message<T>): Codec<T> {
   return { write: (value) => encodeMessage(message, value), read: (bytes) => message.decode(bytes) };
 }
+
+/** For a response without fields. To make a reader and a buffer for no bytes takes as long as for a small message. */
+const EMPTY_CODEC: Codec<object> = { write: () => NO_BYTES, read: () => ({}) };
 
 /** For an answer that only REST has, which shows keys as digits in any case. */
 const JSON_CODEC: Codec<object> = {
@@ -126,7 +131,7 @@ const rows: readonly ForwardedRpc[] = [
   row(claimUserTask, v1.ClaimUserTaskRequest, v1.ClaimUserTaskResponse),
   row(updateUserTask, v1.UpdateUserTaskRequest, v1.UpdateUserTaskResponse),
 
-  row(completeJob, zeebe.CompleteJobRequest, zeebe.CompleteJobResponse, outcome),
+  row(completeJob, zeebe.CompleteJobRequest, EMPTY_CODEC, outcome),
   row(failJob, zeebe.FailJobRequest, zeebe.FailJobResponse, outcome),
   row(throwError, zeebe.ThrowErrorRequest, zeebe.ThrowErrorResponse, outcome),
   row(giveBackJob, LeaseChange as Message<LeaseChange & { timeout: bigint; deadline: number }>, ChangedLease, outcome),

@@ -17,6 +17,8 @@ export type ClusterHealth = 'up' | 'silent' | 'down';
 export interface ForwardOptions extends Requester {
   /** What the proxy knows about the text of the command. */
   readonly claim?: Claim | undefined;
+  /** The request as its client has encoded it. It is sent as it is, unless a definition key in it differs in the cluster. */
+  readonly requestBytes?: Buffer | undefined;
   /** Whether the caller has stopped waiting. The command then goes to no further cluster. */
   readonly isOver?: boolean;
 }

@@ -80,7 +80,8 @@ export class OwnBackend implements ClusterBackend {
     const names = keys.isSame ? undefined : forwarded.definitionKeys;
     let bytes: Buffer;
     try {
-      bytes = forwarded.request.write(names === undefined ? request : withKeys(request, names, keys.toCluster));
+      const translated = names === undefined ? request : withKeys(request, names, keys.toCluster);
+      bytes = (translated === request ? options.requestBytes : undefined) ?? forwarded.request.write(translated);
     } catch (error) {
       return answered(refuse(status.INVALID_ARGUMENT, `the request is not valid: ${String(error)}`), undefined);
     }

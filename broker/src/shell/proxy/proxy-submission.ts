@@ -55,6 +55,10 @@ export class ProxySubmission<Request, Response> implements ForwardOptions {
     return this.#isAnswered || this.#asker.isOver === true;
   }
 
+  get requestBytes(): Buffer | undefined {
+    return this.#asker.requestBytes;
+  }
+
   start(): void {
     if (this.#index === undefined) this.#startTimeout();
     const [rpc, request, { clusters }] = [this.#rpc, this.#request, this.#context];

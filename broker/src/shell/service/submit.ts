@@ -31,6 +31,8 @@ export interface Requester {
 export interface CommandCaller<Response> extends Requester {
   /** What a proxy knows about the text of the command. */
   readonly claim?: Claim | undefined;
+  /** The request as its gRPC message, if it has come as one. A proxy passes that on. */
+  readonly requestBytes?: Buffer | undefined;
   /** Whether a batch has stopped waiting. Its commands are then not repeated. */
   readonly isOver?: boolean;
   /** Called when the command is valid, with the longest time until the answer, ms. */

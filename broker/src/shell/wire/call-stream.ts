@@ -69,14 +69,14 @@ export class CallStream implements CallOutput, SendOwner, UnaryCall<unknown> {
   /** Whether the client has sent its last frame. */
   isHalfClosed = false;
   request: unknown = undefined;
+  /** The only request of a call. */
+  requestBytes: Buffer | undefined;
   readonly #connection: CallConnection;
   readonly #method: Method;
   readonly #head: RequestHead;
   #reader: MessageReader | undefined;
   #call: StreamingCall | undefined;
   #held: HeldMessage[] | undefined;
-  /** The only request of a call, until it is complete. */
-  #requestBytes: Buffer | undefined;
   /** Why the call was refused when it began. Its request is not kept, and the status is sent when the request has ended. */
   #refused: Failure | undefined;
   #hasAllRequests = false;
@@ -297,8 +297,8 @@ export class CallStream implements CallOutput, SendOwner, UnaryCall<unknown> {
   #deliver(bytes: Buffer): void {
     if (this.#call !== undefined) {
       if (this.#read(bytes)) this.#run(() => this.#call?.emit('data', this.request));
-    } else if (this.#requestBytes !== undefined) this.finish(status.UNIMPLEMENTED, 'this method takes one request, but there were several');
-    else this.#requestBytes = bytes;
+    } else if (this.requestBytes !== undefined) this.finish(status.UNIMPLEMENTED, 'this method takes one request, but there were several');
+    else this.requestBytes = bytes;
   }
 
   /** Reads a request. Returns false if that ended the call. */
@@ -315,10 +315,10 @@ export class CallStream implements CallOutput, SendOwner, UnaryCall<unknown> {
   #finishRequests(): void {
     const { hasManyRequests, hasManyResponses, handle, refusal } = this.#method;
     if (hasManyRequests) return this.#run(() => this.#call?.emit('end'));
-    if (this.#requestBytes === undefined) return this.finish(status.UNIMPLEMENTED, 'this method takes one request, but there was none');
+    if (this.requestBytes === undefined) return this.finish(status.UNIMPLEMENTED, 'this method takes one request, but there was none');
     const refused = refusal?.();
     if (refused !== undefined) return this.finish(refused.code, refused.details);
-    if (!this.#read(this.#requestBytes)) return;
+    if (!this.#read(this.requestBytes)) return;
     if (hasManyResponses) {
       this.#call = new StreamingCall(this, this.request);
       return this.#run(() => handle(this.#call));

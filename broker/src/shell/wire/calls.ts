@@ -28,6 +28,8 @@ export interface Credentials {
 /** A call with one request and one response. */
 export interface UnaryCall<Request> {
   readonly request: Request;
+  /** The request as it has arrived, unpacked. Undefined on `grpc-js`. */
+  readonly requestBytes?: Buffer | undefined;
   /** Sends the response headers now, and not with the response. They hold no metadata. */
   sendHeaders(): void;
 }

@@ -23,6 +23,7 @@ export function commandHandler<Request, Response>(
   return (call, respond) => {
     context.submit(rpc, call.request, {
       caller: callerOf(call),
+      requestBytes: call.requestBytes,
       waits: (timeoutMs) => {
         if (timeoutMs > PING_INTERVAL_MS) call.sendHeaders();
       },
