@@ -14,8 +14,6 @@ import type { ProxiedCluster } from '../clusters.ts';
 import { type ClusterJobs, type Offer, type OfferListener, type RelayedJob, requestOf } from './cluster-jobs.ts';
 import { withFleetKeys } from './job-keys.ts';
 
-/** A confirmation waits so long for other things to say, ms. If the proxy dies meanwhile, its job runs twice. */
-const CONFIRM_DELAY_MS = 5;
 /** While the proxy holds jobs, it tells the cluster so often that it is alive, ms. */
 const HEARTBEAT_MS = 1_000;
 /** A stream without offers and jobs ends after this time, ms. */
@@ -77,7 +75,6 @@ class Feed {
   #received = 0;
   #heldJobs = 0;
   #due: 'now' | 'soon' | undefined;
-  #cancelConfirm: Cancel | undefined;
   #cancelHeartbeat: Cancel | undefined;
   #cancelIdle: Cancel | undefined;
 
@@ -112,8 +109,7 @@ class Feed {
 
   confirm(number: number): void {
     this.#heldJobs--;
-    this.#next.confirmed.push(number);
-    if (!this.isEnded) this.#cancelConfirm ??= this.#timers.schedule(CONFIRM_DELAY_MS, () => this.#flush());
+    this.#soon().confirmed.push(number);
   }
 
   giveBack(number: number): void {
@@ -161,8 +157,6 @@ class Feed {
     const request = this.#next;
     this.#next = emptyRequest();
     this.#due = undefined;
-    this.#cancelConfirm?.();
-    this.#cancelConfirm = undefined;
     request.received = this.#received;
     if (!this.isEnded) this.#stream.write(request);
   }
@@ -220,7 +214,7 @@ class Feed {
 
   #end(failure: CallFailure | undefined): void {
     this.isEnded = true;
-    for (const cancel of [this.#cancelConfirm, this.#cancelHeartbeat, this.#cancelIdle]) cancel?.();
+    for (const cancel of [this.#cancelHeartbeat, this.#cancelIdle]) cancel?.();
     const isRefused = failure?.isAnswer === true && REFUSALS.includes(failure.code);
     this.#endOffers(isRefused ? this.#refusal(failure.code, failure.problem) : undefined);
     this.#resolveEnded();
