@@ -33,6 +33,21 @@ describe('new work', () => {
     expect(await (await started(entries, 'east')).spread(100)).toEqual(expected);
   });
 
+  test('that arrives together stays together under load, and the shares still hold', async () => {
+    const fleet = await started([{ weight: 300 }, { weight: 100 }]);
+    const rounds: number[][] = [];
+    for (let round = 0; round < 50; round++) rounds.push(await fleet.spread(20));
+    expect(rounds[0]).toEqual([15, 5]);
+    expect(rounds.slice(30).filter((counts) => !counts.includes(20))).toEqual([]);
+    expect(Math.abs(fleet.cluster(1).commands.length - 250)).toBeLessThan(20);
+    expect(Math.min(...(await fleet.spread(400)))).toBeGreaterThan(70);
+    // The first spread after a pause makes up for the last run.
+    for (const count of [400, 20]) {
+      await fleet.scheduler.runFor(600);
+      expect(await fleet.spread(count)).not.toContain(0);
+    }
+  });
+
   test('follows a newer list, and no older one', async () => {
     const fleet = await started();
     const first = fleet.list;

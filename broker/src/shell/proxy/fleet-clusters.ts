@@ -6,6 +6,7 @@ import { isProblem } from '../../core/protocol/problem.ts';
 import { status } from '../../core/protocol/status.ts';
 import type { CallFailure } from '../fleet/channel.ts';
 import { listOfMessage } from '../fleet/fleet-list.ts';
+import { atEndOfRound } from '../platform/event-loop.ts';
 import type { Cancel } from '../platform/timers.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
 import { PROBE_MS } from './cluster-health.ts';
@@ -16,6 +17,13 @@ import { Rotation, sharesOf } from './shares.ts';
 
 /** The clusters are asked for their list and report with every so many probes. */
 const PROBES_PER_REPORT = 4;
+/**
+ * New work of one round of the event loop stays with one cluster, because each part of a split batch costs a write and a
+ * commit. A cluster gets at most its share of this much recent work in a row, ms, and of so many commands. So light
+ * traffic alternates, and a burst is still divided.
+ */
+const CYCLE_MS = 100;
+const CYCLE_MAX = 256;
 
 export class FleetClusters implements Clusters {
   list: FleetList | undefined;
@@ -32,6 +40,10 @@ export class FleetClusters implements Clusters {
   /** Clusters that have left the list, and may still have open commands. */
   readonly #removed = new Set<ClusterRoute>();
   readonly #otherFleets = new Set<string>();
+  /** Choices of a cluster since the last tick, and the cycle of the rotations that follows from the tick before. */
+  #picks = 0;
+  #cycle = 0;
+  #isInRound = false;
   #isSeeking = false;
   #ticks = 0;
   #cancelTick: Cancel | undefined;
@@ -77,7 +89,7 @@ export class FleetClusters implements Clusters {
   }
 
   pick(tried: readonly ProxiedCluster[] = [], mayBeForeign = false): ClusterRoute | undefined {
-    if (tried.length === 0) return this.#rotations[mayBeForeign ? 'any' : 'own'].next();
+    if (tried.length === 0) return this.#next(this.#rotations[mayBeForeign ? 'any' : 'own']);
     const shares = this.#shares((cluster) => !tried.includes(cluster) && (mayBeForeign || !cluster.entry.isForeign));
     let left = this.#parts.random.fraction();
     return (shares.find(([, share]) => (left -= share) < 0) ?? shares.at(-1))?.[0];
@@ -138,6 +150,19 @@ export class FleetClusters implements Clusters {
     for (const cluster of [...this.all, ...this.#removed]) cluster.close('now');
   }
 
+  #next(rotation: Rotation<ClusterRoute>): ClusterRoute | undefined {
+    this.#picks++;
+    if (!this.#isInRound) atEndOfRound(this.#endRuns);
+    this.#isInRound = true;
+    return rotation.next(this.#cycle);
+  }
+
+  readonly #endRuns = (): void => {
+    this.#isInRound = false;
+    this.#rotations.any.endRun();
+    this.#rotations.own.endRun();
+  };
+
   #remove(cluster: ClusterRoute): void {
     cluster.close('answered');
     this.#removed.add(cluster);
@@ -149,6 +174,8 @@ export class FleetClusters implements Clusters {
 
   #tick(): void {
     this.#cancelTick = this.#parts.timers.schedule(PROBE_MS, () => this.#tick());
+    this.#cycle = Math.min((this.#picks * CYCLE_MS) / PROBE_MS, CYCLE_MAX);
+    this.#picks = 0;
     for (const cluster of this.all) cluster.tick();
     this.#divide();
     if (this.#ticks++ % PROBES_PER_REPORT !== 0) return;

@@ -44,32 +44,52 @@ function sum(numbers: readonly number[]): number {
   return numbers.reduce((total, one) => total + one, 0);
 }
 
-/** Chooses by share, evenly spread: the smooth weighted round robin of nginx. */
+/**
+ * Chooses by share, evenly spread: the smooth weighted round robin of nginx. It can stay with one member for a run of
+ * choices, which the others then make up for.
+ */
 export class Rotation<T> {
   readonly #credits = new Map<T, number>();
   #shares: readonly (readonly [T, number])[] = [];
+  #last: T | undefined;
+  /** Choices that may still go to `#last`. */
+  #runLeft = 0;
 
   /** Members that stay keep their place in the turn. */
   update(shares: readonly (readonly [T, number])[]): void {
     this.#shares = shares.filter(([, share]) => share > 0);
     for (const member of this.#credits.keys()) if (this.shareOf(member) === 0) this.#credits.delete(member);
+    this.endRun();
   }
 
   shareOf(member: T): number {
     return this.#shares.find(([one]) => one === member)?.[1] ?? 0;
   }
 
-  next(): T | undefined {
-    let chosen: T | undefined;
+  /** A run that begins with this choice is at most as long as its member's share of `cycle` choices. */
+  next(cycle: number): T | undefined {
+    let richest: T | undefined;
+    let richestShare = 0;
     let highest = Number.NEGATIVE_INFINITY;
     for (const [member, share] of this.#shares) {
       const credit = (this.#credits.get(member) ?? 0) + share;
       this.#credits.set(member, credit);
       if (credit <= highest) continue;
-      chosen = member;
+      richest = member;
+      richestShare = share;
       highest = credit;
     }
-    if (chosen !== undefined) this.#credits.set(chosen, highest - 1);
+    if (this.#runLeft < 1) {
+      this.#last = richest;
+      this.#runLeft = cycle * richestShare;
+    }
+    this.#runLeft--;
+    const chosen = this.#last;
+    if (chosen !== undefined) this.#credits.set(chosen, (this.#credits.get(chosen) ?? 0) - 1);
     return chosen;
+  }
+
+  endRun(): void {
+    this.#runLeft = 0;
   }
 }
