@@ -16,8 +16,11 @@ import type { VariableRow } from './state/variables.ts';
 
 /** Parsed values of variables. They live as long as the rows. */
 const parsed = new WeakMap<VariableRow, FeelValue>();
+/** To read a shorter JSON text again costs less than an entry of a weak map costs the garbage collector. UTF-16 units. */
+const PARSED_LENGTH_MIN = 128;
 
 function valueOf(row: VariableRow): FeelValue {
+  if (row.value.length < PARSED_LENGTH_MIN) return fromJson(row.value);
   let value = parsed.get(row);
   if (value === undefined) {
     value = fromJson(row.value);

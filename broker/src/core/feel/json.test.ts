@@ -62,6 +62,18 @@ test('a number beyond 64 bits is only passed on', () => {
   expect(toJson(fromJson('[18446744073709551615]'))).toBe('[18446744073709551615]');
 });
 
+test('objects of a list keep their own names, however many they share with the one before', () => {
+  const entries = fc.array(fc.tuple(fc.nat(15).map(String), fc.nat()), { maxLength: 20, size: 'max' });
+  const written = (members: Iterable<readonly [string, number]>): string =>
+    `{${[...members].map(([name, n]) => `"${name}":${n}`).join(',')}}`;
+  fc.assert(
+    fc.property(entries, entries, fc.array(fc.tuple(fc.nat(20), fc.nat(2))), (shared, own, cuts) => {
+      const objects = cuts.map(([kept, added]) => [...shared.slice(0, kept), ...own.slice(0, added)]);
+      expect(toJson(fromJson(`[${objects.map(written).join(',')}]`))).toBe(`[${objects.map((one) => written(new Map(one))).join(',')}]`);
+    }),
+  );
+});
+
 test('order is kept, the last of two equal names wins', () => {
   const value = fromJson('{"b":1,"2":2,"a":3,"b":4}');
   expect(toJson(value)).toBe('{"b":4,"2":2,"a":3}');

@@ -44,22 +44,53 @@ export function firstJsonValue(text: string): FeelValue | undefined {
 }
 
 const NUMBER_FORM = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
+const ESCAPE_OR_CONTROL = /[\\\u0000-\u001f]/;
+/** A whole number with so many digits is exact as a double. */
+const EXACT_DIGITS_MAX = 15;
+/** Up to so many entries, a search through the names is faster than a map. */
+const LISTED_ENTRIES_MAX = 12;
+const NO_NAMES: readonly string[] = [];
+
+/** A small object of a JSON text. The objects of a list mostly have the same names, and then share them. */
+class ListedContext implements FeelContext {
+  readonly kind = 'context';
+  readonly #names: readonly string[];
+  readonly #values: readonly FeelValue[];
+
+  constructor(names: readonly string[], values: readonly FeelValue[]) {
+    this.#names = names;
+    this.#values = values;
+  }
+
+  get(name: string): FeelValue | undefined {
+    const index = this.#names.indexOf(name);
+    return index < 0 ? undefined : this.#values[index];
+  }
+
+  names(): Iterable<string> {
+    return this.#names;
+  }
+}
 
 class Reader {
   readonly #text: string;
   readonly #numberOf: (text: string) => FeelValue;
+  /** Whether each string ends at the next quote, and stands for itself. */
+  readonly #isPlain: boolean;
+  /** The names of the last small object of each depth. */
+  readonly #lastNames: (readonly string[] | undefined)[] = [];
   position = 0;
 
   constructor(text: string, numberOf: (text: string) => FeelValue) {
     this.#text = text;
+    this.#isPlain = !ESCAPE_OR_CONTROL.test(text);
     this.#numberOf = numberOf;
   }
 
   blanks(): void {
-    for (;;) {
+    for (; this.position < this.#text.length; this.position++) {
       const code = this.#text.charCodeAt(this.position);
       if (code !== 32 && code !== 10 && code !== 13 && code !== 9) return;
-      this.position++;
     }
   }
 
@@ -79,7 +110,7 @@ class Reader {
       case 'n':
         return this.#word('null', null);
       default:
-        return this.#number();
+        return this.#naturalNumber() ?? this.#number();
     }
   }
 
@@ -95,7 +126,7 @@ class Reader {
     if (end < 0) return undefined;
     const plain = this.#text.slice(start + 1, end);
     this.position = end + 1;
-    return /[\\\u0000-\u001f]/.test(plain) ? this.#escapedString(start) : plain;
+    return this.#isPlain || !ESCAPE_OR_CONTROL.test(plain) ? plain : this.#escapedString(start);
   }
 
   /** A regular expression for the whole string would use up its memory at some length. */
@@ -112,6 +143,23 @@ class Reader {
       if (error instanceof SyntaxError) return undefined;
       throw error;
     }
+  }
+
+  /** Most numbers are short, whole and positive. Undefined for all others. */
+  #naturalNumber(): number | undefined {
+    const start = this.position;
+    let end = start;
+    let value = 0;
+    for (; end < this.#text.length; end++) {
+      const code = this.#text.charCodeAt(end);
+      if (code === 46 || code === 69 || code === 101) return undefined;
+      if (code < 48 || code > 57) break;
+      value = value * 10 + (code - 48);
+    }
+    const digits = end - start;
+    if (digits === 0 || digits > EXACT_DIGITS_MAX || (digits > 1 && this.#text.charCodeAt(start) === 48)) return undefined;
+    this.position = end;
+    return value;
   }
 
   #number(): FeelValue | undefined {
@@ -138,22 +186,38 @@ class Reader {
   }
 
   #object(depth: number): FeelValue | undefined {
-    const entries = new Map<string, FeelValue>();
+    const expected = this.#lastNames[depth] ?? NO_NAMES;
+    /** Undefined while all names were the expected ones. */
+    let names: string[] | undefined;
+    const values: FeelValue[] = [];
     this.position++;
     this.blanks();
-    if (this.#take('}')) return contextOf(entries);
+    if (this.#take('}')) return new ListedContext(NO_NAMES, values);
     for (;;) {
       this.blanks();
       const name = this.#text.charAt(this.position) === '"' ? this.#string() : undefined;
       this.blanks();
       if (name === undefined || !this.#take(':')) return undefined;
+      if (values.length >= expected.length || name !== expected[values.length]) names ??= expected.slice(0, values.length);
+      names?.push(name);
       const value = this.value(depth);
       if (value === undefined) return undefined;
-      entries.set(name, value);
+      values.push(value);
       this.blanks();
-      if (this.#take('}')) return contextOf(entries);
+      if (this.#take('}')) break;
       if (!this.#take(',')) return undefined;
     }
+    // The copy has no spare room, and may live as long as its variable.
+    if (names === undefined && values.length === expected.length) return new ListedContext(expected, values.slice());
+    return this.#contextWith(names ?? expected.slice(0, values.length), values, depth);
+  }
+
+  /** A repeated name keeps its first place and its last value. */
+  #contextWith(names: readonly string[], values: readonly FeelValue[], depth: number): FeelContext {
+    if (names.length > LISTED_ENTRIES_MAX || names.some((name, index) => names.indexOf(name) < index))
+      return contextOf(new Map(names.map((name, index) => [name, values[index] ?? null])));
+    this.#lastNames[depth] = names;
+    return new ListedContext(names, values);
   }
 
   #take(mark: string): boolean {

@@ -14,6 +14,12 @@ test('agrees with a JSON parser on any object, with any white space', () => {
   );
 });
 
+test('finds white space wherever it stands first', () => {
+  const tokens = ['{', '"a"', ':', '[', '1', ',', '"x y"', ']', ',', '"b"', ':', '2', '}'];
+  for (let at = 0; at <= tokens.length; at++)
+    expect(Object.fromEntries(documentEntries(tokens.toSpliced(at, 0, ' ').join('')))).toEqual({ a: '[1,"x y"]', b: '2' });
+});
+
 test('keeps every digit', () => {
   expect([...documentEntries('{ "a" : 12345678901234567890123 , "b":1.0, "c":1e2 }')]).toEqual([
     ['a', '12345678901234567890123'],

@@ -8,21 +8,23 @@
  * around tokens; a repeated name keeps its last value.
  */
 export function documentEntries(text: string): Map<string, string> {
+  return compactEntries(text) ?? compactEntries(compact(text)) ?? new Map();
+}
+
+/** Splits an object in one pass. Undefined: it is none, or has white space between its tokens. */
+function compactEntries(text: string): Map<string, string> | undefined {
+  if (text.charCodeAt(0) !== 0x7b) return undefined;
   const entries = new Map<string, string>();
-  let at = skipSpace(text, 0);
-  if (text.charCodeAt(at) !== 0x7b) return entries;
-  at = skipSpace(text, at + 1);
-  while (at < text.length && text.charCodeAt(at) !== 0x7d) {
+  let at = 1;
+  while (text.charCodeAt(at) === 0x22) {
     const nameEnd = stringEnd(text, at);
+    const end = text.charCodeAt(nameEnd) === 0x3a ? valueEnd(text, nameEnd + 1) : -1;
+    if (end < 0) return undefined;
     const written = text.slice(at + 1, nameEnd - 1);
-    const name = written.includes('\\') ? (JSON.parse(`"${written}"`) as string) : written;
-    const start = skipSpace(text, skipSpace(text, nameEnd) + 1);
-    const end = valueEnd(text, start);
-    entries.set(name, compact(text.slice(start, end)));
-    at = skipSpace(text, end);
-    if (text.charCodeAt(at) === 0x2c) at = skipSpace(text, at + 1);
+    entries.set(written.includes('\\') ? (JSON.parse(`"${written}"`) as string) : written, text.slice(nameEnd + 1, end));
+    at = text.charCodeAt(end) === 0x2c ? end + 1 : end;
   }
-  return entries;
+  return isSpace(text.charCodeAt(at)) ? undefined : entries;
 }
 
 /** The JSON object of names and JSON texts. */
@@ -45,12 +47,6 @@ function isSpace(unit: number): boolean {
   return unit === 0x20 || unit === 0x0a || unit === 0x0d || unit === 0x09;
 }
 
-function skipSpace(text: string, start: number): number {
-  let at = start;
-  while (at < text.length && isSpace(text.charCodeAt(at))) at++;
-  return at;
-}
-
 /** Index behind the closing quote of the string that begins at `start`. */
 function stringEnd(text: string, start: number): number {
   let at = text.indexOf('"', start + 1);
@@ -64,11 +60,8 @@ function isEscaped(text: string, quote: number): boolean {
   return (quote - first) % 2 === 1;
 }
 
-/** Index behind the value that begins at `start`. */
+/** Index behind the value of a member that begins at `start`; -1 if there is white space between its tokens. */
 function valueEnd(text: string, start: number): number {
-  const first = text.charCodeAt(start);
-  if (first === 0x22) return stringEnd(text, start);
-  if (first !== 0x7b && first !== 0x5b) return scalarEnd(text, start);
   let depth = 0;
   let at = start;
   while (at < text.length) {
@@ -77,42 +70,27 @@ function valueEnd(text: string, start: number): number {
       at = stringEnd(text, at);
       continue;
     }
+    if (depth === 0 && (unit === 0x2c || unit === 0x7d)) return at;
     if (unit === 0x7b || unit === 0x5b) depth++;
-    else if ((unit === 0x7d || unit === 0x5d) && --depth === 0) return at + 1;
+    else if (unit === 0x7d || unit === 0x5d) depth--;
+    else if (isSpace(unit)) return -1;
     at++;
   }
   return at;
 }
 
-function scalarEnd(text: string, start: number): number {
-  let at = start;
-  while (at < text.length) {
-    const unit = text.charCodeAt(at);
-    if (unit === 0x2c || unit === 0x7d || unit === 0x5d || isSpace(unit)) return at;
-    at++;
-  }
-  return at;
-}
-
-/**
- * Drops white space between tokens; only lists and objects can have any, and most have none and
- * come back as they are.
- */
+/** Drops white space between tokens. */
 function compact(text: string): string {
-  const first = text.charCodeAt(0);
-  if ((first !== 0x7b && first !== 0x5b) || !/\s/.test(text)) return text;
-  let out = '';
-  let at = 0;
-  while (at < text.length) {
+  const parts: string[] = [];
+  let from = 0;
+  for (let at = 0; at < text.length; ) {
     const unit = text.charCodeAt(at);
-    if (unit === 0x22) {
-      const end = stringEnd(text, at);
-      out += text.slice(at, end);
-      at = end;
-    } else {
-      if (!isSpace(unit)) out += text.charAt(at);
-      at++;
+    if (isSpace(unit)) {
+      if (at > from) parts.push(text.slice(from, at));
+      from = at + 1;
     }
+    at = unit === 0x22 ? stringEnd(text, at) : at + 1;
   }
-  return out;
+  parts.push(text.slice(from));
+  return parts.join('');
 }

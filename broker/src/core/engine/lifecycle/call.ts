@@ -2,13 +2,12 @@
  * Called processes: how they begin, how they return to their call activity, and the path of calls
  * that incidents show. BPMN 2.0.2 section 13.3.5.
  */
-import { documentOf } from '../../protocol/document.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import type { Processing } from '../processing.ts';
 import type { ProcessRow } from '../state/definitions.ts';
 import { contextOf, type ElementContext, instanceValue } from './element-context.ts';
 import { startProcess } from './start.ts';
-import { setLocal, visibleVariables } from './variables.ts';
+import { setVariable, visibleVariables } from './variables.ts';
 
 /**
  * Queues the start of the called process. Its variables are written first. Without `businessId` the
@@ -27,7 +26,7 @@ export function callProcess(context: ElementContext, called: ProcessRow, busines
     const tags = p.state.creations.get(instance.processInstanceKey)?.value.tags ?? [];
     p.emit('PROCESS_INSTANCE_CREATION', 'CREATED', p.nextKey(), { ...child, businessId, tags, isCalled: true });
   }
-  setLocal(p, child, key, documentOf(variables));
+  for (const [name, value] of variables) setVariable(p, child, key, name, value);
   startProcess(p, { ...child, parentProcessInstanceKey: instance.processInstanceKey, parentElementInstanceKey: context.key });
 }
 
