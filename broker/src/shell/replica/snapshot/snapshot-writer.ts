@@ -25,6 +25,8 @@ const PAGES_PER_COMMIT = 1_000;
  * gives a batch to the database, about 1 us for each row.
  */
 const ROWS_PER_COMMIT = 6_000;
+/** The same while rows come and go; see {@link rowsBeforeNextCommit}. */
+const ROWS_PER_COMMIT_MAX = 24_000;
 /** Records after which the changed rows are counted again. A count goes through all tables. */
 const POSITIONS_PER_COUNT = 256;
 /** Periods of {@link COMMIT_INTERVAL_MS} that a new instance stays without a page: 10 to 15 seconds. */
@@ -72,6 +74,7 @@ export class SnapshotWriter {
   #isFlushDue = false;
   /** The position at which the changed rows were counted last. */
   #countedAt = 0;
+  #rowsPerCommit = ROWS_PER_COMMIT;
   /**
    * A batch that the disk refused. Its rows no longer count as changed, so it must be written
    * before any later batch.
@@ -97,7 +100,7 @@ export class SnapshotWriter {
   eventsCommitted(position: number): boolean {
     // What the disk has refused waits for the interval.
     const mayWriteEarly = this.#phase === 'waiting' && this.#refused === undefined;
-    const isEarly = mayWriteEarly && (this.#askForFlush() || this.#countChangedRows(position) >= ROWS_PER_COMMIT);
+    const isEarly = mayWriteEarly && (this.#askForFlush() || this.#countChangedRows(position) >= this.#rowsPerCommit);
     if (this.#phase !== 'due' && !isEarly) return this.#phase === 'writing' && this.#parts.machine.pages.hasTooManyNew;
     this.#cancel?.();
     this.#phase = 'writing';
@@ -167,6 +170,7 @@ export class SnapshotWriter {
     const pages = this.#parts.machine.pages.take(PAGES_PER_COMMIT, this.#lastOldKey());
     const rows: RowChange[] = [];
     for (const table of this.#parts.machine.engine.state.tables.values()) table.takeDirty(rows);
+    this.#rowsPerCommit = rowsBeforeNextCommit(rows);
     return { position, rows, pages, level: this.#parts.machine.engine.state.partition.level };
   }
 
@@ -216,4 +220,16 @@ export class SnapshotWriter {
     if (!this.#isDelayed) this.#parts.health.storeDelayed(problem);
     this.#isDelayed = true;
   }
+}
+
+/**
+ * Returns after how many changed rows the next batch is written early. A batch that both adds and deletes many rows shows
+ * that instances end as fast as they begin. Then an early batch only stores rows that the next one deletes, so the limit
+ * rises above their number.
+ */
+export function rowsBeforeNextCommit(batch: readonly RowChange[]): number {
+  let deleted = 0;
+  for (const { row } of batch) if (row === null) deleted++;
+  const replaced = Math.min(deleted, batch.length - deleted);
+  return Math.min(Math.max(ROWS_PER_COMMIT, 4 * replaced), ROWS_PER_COMMIT_MAX);
 }
