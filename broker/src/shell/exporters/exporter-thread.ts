@@ -5,6 +5,7 @@ import type { Logger } from '../platform/logger.ts';
 import type { Platform } from '../platform/platform.ts';
 import { threadFile } from '../platform/thread-file.ts';
 import type { ExportSource } from '../replica/records/export-source.ts';
+import type { CatchUp } from './collection-delay.ts';
 import { deadLetterPath } from './dead-letters.ts';
 import { errorText } from './error-text.ts';
 import { ExportTroubles, type Failure, NO_PARTITION } from './export-troubles.ts';
@@ -192,6 +193,11 @@ export class ExporterThread {
   /** Somebody waits for a position: records are not collected until then. */
   hurry(partitionId: number, position: number): void {
     this.#feeds.get(partitionId)?.hurry(position);
+  }
+
+  /** See `PartitionFeed.read`. */
+  read(partitionId: number): CatchUp | undefined {
+    return this.#feeds.get(partitionId)?.read();
   }
 
   pause(isPaused: boolean): void {

@@ -5,6 +5,7 @@ import { turn } from '../platform/event-loop.ts';
 import type { Timers } from '../platform/timers.ts';
 import { type ExportSource, packedSnapshot } from '../replica/records/export-source.ts';
 import { firstOf, type PackedRecords } from '../replica/records/packed-records.ts';
+import { type CatchUp, CollectionDelay } from './collection-delay.ts';
 import type { BatchSize, ExportedPartition, KnownRecord } from './exporter.ts';
 import { type ExporterSpec, READ_MODEL } from './exporter-spec.ts';
 import type { FromExport, ToThread } from './thread-messages.ts';
@@ -76,6 +77,7 @@ export class PartitionFeed {
   readonly id: number;
   readonly #parts: FeedParts;
   readonly #recalled: Promise<Recalled>;
+  readonly #collectionDelay: CollectionDelay;
   readonly #stopped = new AbortController();
   /** Aborts when the target has answered, or the feed is stopped. */
   readonly #opening = new AbortController();
@@ -108,6 +110,7 @@ export class PartitionFeed {
   constructor(parts: FeedParts) {
     this.id = parts.id;
     this.#parts = parts;
+    this.#collectionDelay = new CollectionDelay(parts.batch, parts.spec.name === READ_MODEL && parts.spec.isForAllReplicas, parts.clock);
     this.#recalled = parts.recall();
     this.#workingSinceMs = parts.clock.monotonicMs();
     parts.send({ kind: 'open', partition: parts.partition, feedId: parts.id });
@@ -193,6 +196,14 @@ export class PartitionFeed {
   hurry(position: number): void {
     this.#hurryTo = Math.max(this.#hurryTo, position);
     this.#endDelay();
+  }
+
+  /** Somebody reads the target. Returns what to wait for, so that it is as fresh as one that is always read. */
+  read(): CatchUp | undefined {
+    const catchUp = this.#collectionDelay.read(this.#parts.source.committedPosition);
+    if (catchUp === undefined || catchUp.position <= this.#position) return undefined;
+    this.hurry(catchUp.position);
+    return catchUp;
   }
 
   stop(): void {
@@ -284,7 +295,8 @@ export class PartitionFeed {
   }
 
   async #run(signal: AbortSignal): Promise<void> {
-    const { source, timers, batch } = this.#parts;
+    const { source, timers, batch, clock } = this.#parts;
+    let collectedBytes = 0;
     let next = await this.#begin(signal);
     let reader = source.open(next);
     while (!signal.aborted) {
@@ -300,12 +312,15 @@ export class PartitionFeed {
       } else if (read === undefined) {
         this.#flush();
         if (this.#sent.length === 0 && !signal.aborted) this.#parts.caughtUp();
+        const caughtUpAtMs = clock.monotonicMs();
         await reader.more(signal);
-        await this.#delay(next);
+        await this.#delay(next, this.#collectionDelay.next(collectedBytes, clock.monotonicMs() - caughtUpAtMs));
+        collectedBytes = 0;
       } else {
         next = read.lastPosition + 1;
         this.#read.push(read);
         this.#readBytes += read.bytes.length;
+        collectedBytes += read.bytes.length;
         if (this.#readBytes >= batch.bytes) this.#flush();
       }
     }
@@ -316,12 +331,12 @@ export class PartitionFeed {
    * There are new records from a position on. Others may follow soon, and to read and send them together
    * costs the partition much less than one by one.
    */
-  #delay(position: number): Promise<void> | void {
-    const { batch, clock, timers } = this.#parts;
+  #delay(position: number, delayMs: number): Promise<void> | void {
+    const { clock, timers } = this.#parts;
     this.#newSinceMs = clock.monotonicMs();
-    if (batch.delayMs === 0 || this.#hurryTo >= position || this.#stopped.signal.aborted) return;
+    if (delayMs === 0 || this.#hurryTo >= position || this.#stopped.signal.aborted) return;
     return new Promise((resolve) => {
-      const cancel = timers.schedule(batch.delayMs, resolve);
+      const cancel = timers.schedule(delayMs, resolve);
       this.#endDelay = () => {
         cancel();
         resolve();

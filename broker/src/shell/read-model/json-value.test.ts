@@ -19,6 +19,10 @@ test('the digest of an object is the one that databases have', () => {
   expect(comparedForms('{"b": [1.0, null], "a": "x"}').digest).toBe('1o61i4l-129xier');
 });
 
+test('a long text has the digest of its short spelling', () => {
+  expect(comparedForms(`{"b": [1.0, null],${' '.repeat(40_000)}"a": "x"}`).digest).toBe('1o61i4l-129xier');
+});
+
 test('objects that differ a little have different digests', () => {
   const texts = Array.from({ length: 10_000 }, (_, n) => {
     const [a, b] = [n % 100, Math.floor(n / 100)];

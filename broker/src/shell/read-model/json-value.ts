@@ -32,6 +32,9 @@ const CLOSE_OBJECT = 0x7d;
 /** 2^32 divided by the golden ratio. */
 const GOLDEN = 0x9e3779b9 | 0;
 const FINAL_ROUNDS = 2;
+/** Memory for the text that is hashed, in bytes. A longer one gets its own. */
+const scratch = Buffer.allocUnsafeSlow(64 * 1024);
+const scratchUnits = new DataView(scratch.buffer);
 
 /** Returns what filters compare in place of a valid JSON text. */
 export function comparedForms(json: string): ComparedForms {
@@ -78,13 +81,14 @@ function plainNumber(text: string): string {
  * members would need both, and as much space again.
  */
 function digestOf(text: string): string {
+  const units = unitsOf(text);
   const outer: Level[] = [];
   const hash: Hash = { low: 0, high: 0 };
   let level: Level = { low: 0, high: 0, isObject: false, place: 0 };
   let sumLow = 0;
   let sumHigh = 0;
   for (let at = 0; at < text.length; ) {
-    const first = text.charCodeAt(at);
+    const first = unitAt(units, at);
     if (first === CLOSE_LIST || first === CLOSE_OBJECT) level = outer.pop() ?? level;
     if (endsScalar(first) || first === COLON) {
       at++;
@@ -97,7 +101,7 @@ function digestOf(text: string): string {
       hash.high = isName ? level.high : level.high ^ Math.imul(level.place + 1, GOLDEN);
     }
     level.place++;
-    at = hashToken(hash, text, at);
+    at = hashToken(hash, text, units, at);
     if (isName) continue;
     sumLow = (sumLow + hash.low) | 0;
     sumHigh = (sumHigh + hash.high) | 0;
@@ -106,6 +110,22 @@ function digestOf(text: string): string {
     level = { low: hash.low, high: hash.high, isObject: first === OPEN_OBJECT, place: 0 };
   }
   return `${(sumHigh >>> 0).toString(36)}-${(sumLow >>> 0).toString(36)}`;
+}
+
+/** Copies the UTF-16 units of a text. A value is mostly a slice of a longer text, and `charCodeAt` resolves that for each unit. */
+function unitsOf(text: string): DataView {
+  if (2 * text.length > scratch.length) return ownUnitsOf(text);
+  scratch.write(text, 'utf16le');
+  return scratchUnits;
+}
+
+function ownUnitsOf(text: string): DataView {
+  const { buffer, byteOffset, length } = Buffer.from(text, 'utf16le');
+  return new DataView(buffer, byteOffset, length);
+}
+
+function unitAt(units: DataView, at: number): number {
+  return units.getUint16(2 * at, true);
 }
 
 /** Two halves of 32 bits. */
@@ -121,23 +141,23 @@ interface Level extends Hash {
 }
 
 /** Mixes a string, another scalar or an opening bracket into a hash. Returns where it ends. */
-function hashToken(hash: Hash, text: string, start: number): number {
-  const first = text.charCodeAt(start);
+function hashToken(hash: Hash, text: string, units: DataView, start: number): number {
+  const first = unitAt(units, start);
   const isOpening = first === OPEN_LIST || first === OPEN_OBJECT;
-  const end = isOpening ? start + 1 : first === QUOTE ? stringEnd(text, start) : scalarEnd(text, start);
-  if (first === QUOTE || isPlainScalar(text, start, end)) mix(hash, text, start, end);
+  const end = isOpening ? start + 1 : first === QUOTE ? stringEnd(units, start, text.length) : scalarEnd(units, start, text.length);
+  if (first === QUOTE || isPlainScalar(text, start, end)) mix(hash, units, start, end);
   else {
     const plain = plainNumber(text.slice(start, end));
-    mix(hash, plain, 0, plain.length);
+    mix(hash, ownUnitsOf(plain), 0, plain.length);
   }
   return end;
 }
 
 /** Takes two characters a round. Rounds behind the end spread the last ones over all bits, which a sum needs. */
-function mix(hash: Hash, text: string, start: number, end: number): void {
+function mix(hash: Hash, units: DataView, start: number, end: number): void {
   let { low, high } = hash;
   for (let at = start; at < end + 2 * FINAL_ROUNDS; at += 2) {
-    const pair = (at < end ? text.charCodeAt(at) : 0) | (at + 1 < end ? text.charCodeAt(at + 1) << 16 : 0);
+    const pair = at + 1 < end ? units.getInt32(2 * at, true) : at < end ? unitAt(units, at) : 0;
     low = (Math.imul(low ^ pair, 0x85ebca6b | 0) + high) | 0;
     low ^= low >>> 15;
     high = (Math.imul((high + low) | 0, 0xc2b2ae35 | 0) + GOLDEN) | 0;
@@ -151,16 +171,19 @@ function endsScalar(unit: number): boolean {
   return unit <= SPACE || unit === COMMA || unit === CLOSE_LIST || unit === CLOSE_OBJECT;
 }
 
-function scalarEnd(text: string, start: number): number {
+function scalarEnd(units: DataView, start: number, length: number): number {
   let at = start + 1;
-  while (at < text.length && !endsScalar(text.charCodeAt(at))) at++;
+  while (at < length && !endsScalar(unitAt(units, at))) at++;
   return at;
 }
 
-function stringEnd(text: string, start: number): number {
-  let at = start + 1;
-  while (at < text.length && text.charCodeAt(at) !== QUOTE) at += text.charCodeAt(at) === BACKSLASH ? 2 : 1;
-  return at + 1;
+function stringEnd(units: DataView, start: number, length: number): number {
+  for (let at = start + 1; at < length; at++) {
+    const unit = unitAt(units, at);
+    if (unit === QUOTE) return at + 1;
+    if (unit === BACKSLASH) at++;
+  }
+  return length;
 }
 
 /** Whether a word, a bracket or a number is in its plain form for certain. It spares most of them a copy. */

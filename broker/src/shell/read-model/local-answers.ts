@@ -3,6 +3,7 @@
  * those that it leads if all brokers write into one database.
  */
 import { isProblem, type Problem } from '../../core/protocol/problem.ts';
+import type { CatchUp } from '../exporters/collection-delay.ts';
 import type { ExporterThread } from '../exporters/exporter-thread.ts';
 import type { Timers } from '../platform/timers.ts';
 import type { Partition } from '../replica/partition.ts';
@@ -97,11 +98,13 @@ export class LocalAnswers {
 
   /** Records were exported into the read model. */
   changed(): void {
+    if (this.#listeners.size > 0) this.#read();
     for (const listener of [...this.#listeners]) listener();
   }
 
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
+    this.#read();
     return () => this.#listeners.delete(listener);
   }
 
@@ -116,6 +119,7 @@ export class LocalAnswers {
 
   /** Asks these partitions, by their numbers, all of which {@link has} knows. */
   async ask(numbers: readonly number[], question: Question, options: QuestionOptions): Promise<PartialAnswer | QuestionProblem> {
+    await this.#caughtUp();
     const late = await this.#reached(options);
     if (late !== undefined) return late;
     const partitions = numbers.flatMap((number) => this.#partitions.get(number)?.numbers ?? []);
@@ -123,6 +127,23 @@ export class LocalAnswers {
     if (refusal !== undefined) return { kind: 'unavailable', problem: `there is no history: ${refusal}`, isLasting: true };
     const { answers, completeSinceMs } = await this.#thread.ask({ partitions, question, visible: options.visible });
     return isProblem<QuestionProblem>(answers) ? answers : { answers, completeSinceMs, behindMs: this.behindMs };
+  }
+
+  /** Tells the feeds that the history has a reader. Returns what they have held back while it had none. */
+  #read(): readonly (CatchUp & { readonly partitionId: number })[] {
+    return [...this.#partitions.values()].flatMap(({ numbers: { partitionId } }) => {
+      const catchUp = this.#parts.exporter.read(partitionId);
+      return catchUp === undefined ? [] : [{ ...catchUp, partitionId }];
+    });
+  }
+
+  async #caughtUp(): Promise<void> {
+    const owed = this.#read();
+    if (owed.length === 0) return;
+    const late = new AbortController();
+    const cancel = this.#parts.timers.schedule(Math.max(...owed.map(({ waitMs }) => waitMs)), () => late.abort());
+    for (const { partitionId, position } of owed) await this.#exported(partitionId, position, late.signal);
+    cancel();
   }
 
   /** Waits for the positions that a question names. */
@@ -150,9 +171,14 @@ export class LocalAnswers {
       await new Promise<void>((resolve) => this.#parts.timers.schedule(LOOK_MS, resolve));
     const target = source.lastPosition;
     this.#parts.exporter.hurry(numbers.partitionId, target);
-    await new Promise<void>((resolve) => {
+    await this.#exported(numbers.partitionId, target, ended);
+  }
+
+  /** Resolves when the history of a partition has a position, or the signal aborts. */
+  #exported(partitionId: number, position: number, ended: AbortSignal): Promise<void> {
+    return new Promise((resolve) => {
       const look = (): void => {
-        if (!ended.aborted && this.#parts.exporter.position(numbers.partitionId) < target) return;
+        if (!ended.aborted && this.#parts.exporter.position(partitionId) < position) return;
         stop();
         ended.removeEventListener('abort', look);
         resolve();

@@ -10,6 +10,7 @@ import { TABLES_OF_INSTANCE } from '../schema.ts';
 import { change } from '../statements.ts';
 import { textHash } from '../text-hash.ts';
 import { instanceCreated } from './deeds.ts';
+import { withFlow } from './lookups.ts';
 import type { Projection } from './projection.ts';
 import { jsonOrNull, keyOrNull, type Tables, textOrNull } from './tables.ts';
 
@@ -30,8 +31,7 @@ export const processInstances: Projection<'PROCESS_INSTANCE'> = {
     const { processInstanceKey, elementId } = value;
     const created = tables.instances.created(processInstanceKey);
     if (created === undefined) tables.flowTaken(processInstanceKey, elementId);
-    else if (!`${created.flows}\n`.includes(`\n${elementId}\n`))
-      tables.instances.change(processInstanceKey, { flows: `${created.flows}\n${elementId}` });
+    else tables.instances.change(processInstanceKey, { flows: withFlow(created.flows, elementId) });
   },
   ELEMENT_MIGRATED(tables, { key, value }) {
     const { processDefinitionKey: definition, bpmnProcessId: process, elementId: element, flowScopeKey } = value;

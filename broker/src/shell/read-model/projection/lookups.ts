@@ -14,6 +14,8 @@ export class Lookups {
   #called: { readonly key: number; readonly caller: number }[] = [];
   #completed: { readonly key: number; readonly place: ElementPlace; readonly atMs: number }[] = [];
   #migrated: { readonly key: number; readonly to: ElementPlace }[] = [];
+  /** Ids of the sequence flows that were taken, by process instance. */
+  #flows = new Map<number, string[]>();
 
   /** An instance inherits from the one that called it. */
   called(key: number, caller: number): void {
@@ -30,7 +32,15 @@ export class Lookups {
     this.#migrated.push({ key, to });
   }
 
+  /** An instance that is in the database took a sequence flow. */
+  flowTaken(key: number, flowId: string): void {
+    const taken = this.#flows.get(key);
+    if (taken === undefined) this.#flows.set(key, [flowId]);
+    else taken.push(flowId);
+  }
+
   clear(): void {
+    this.#flows = new Map();
     this.#called = [];
     this.#completed = [];
     this.#migrated = [];
@@ -39,13 +49,14 @@ export class Lookups {
   /** Reads the rows, and completes the changes of the transaction. */
   *resolve(tables: Tables, dialect: Dialect): Statements<void> {
     yield* this.#inherit(tables, dialect);
+    yield* this.#addFlows(tables, dialect);
     const { counts } = tables;
-    const known = yield* rowsByKey(dialect, 'element', this.#completed);
+    const known = yield* rowsByKey(dialect, 'element', 'started', keysOf(this.#completed));
     for (const { key, place, atMs } of this.#completed) {
       const startedMs = known.get(key)?.['started'] ?? atMs;
       counts.of(place).completedMs += atMs - Number(startedMs);
     }
-    const migrated = yield* rowsByKey(dialect, 'element', this.#migrated);
+    const migrated = yield* rowsByKey(dialect, 'element', 'definition, element', keysOf(this.#migrated));
     for (const { key, to } of this.#migrated) {
       const from = migrated.get(key);
       if (from !== undefined) counts.migrated({ definition: Number(from['definition']), element: String(from['element']) }, to);
@@ -53,10 +64,17 @@ export class Lookups {
     this.clear();
   }
 
+  *#addFlows({ instances }: Tables, dialect: Dialect): Statements<void> {
+    for (const [key, row] of yield* rowsByKey(dialect, 'instance', 'flows', [...this.#flows.keys()])) {
+      const flows = (this.#flows.get(key) ?? []).reduce(withFlow, String(row['flows']));
+      if (flows !== row['flows']) instances.change(key, { flows });
+    }
+  }
+
   /** A caller can be a called instance of the same transaction. It is in the list before. */
   *#inherit({ instances }: Tables, dialect: Dialect): Statements<void> {
-    const unknown = this.#called.filter(({ caller }) => instances.created(caller) === undefined).map(({ caller: key }) => ({ key }));
-    const callers = yield* rowsByKey(dialect, 'instance', unknown);
+    const unknown = this.#called.filter(({ caller }) => instances.created(caller) === undefined).map(({ caller }) => caller);
+    const callers = yield* rowsByKey(dialect, 'instance', 'root, business, tags', unknown);
     for (const { key, caller } of this.#called) {
       const found = instances.created(caller) ?? (callers.get(caller) as InstanceRow | undefined);
       const own = instances.created(key);
@@ -69,10 +87,19 @@ export class Lookups {
   }
 }
 
-/** Returns the rows of a table that have these keys. */
-function* rowsByKey(dialect: Dialect, table: string, wanted: readonly { readonly key: number }[]): Statements<ReadonlyMap<number, SqlRow>> {
-  if (wanted.length === 0) return new Map();
-  const keys = wanted.map(({ key }) => key);
-  const rows = yield query(`SELECT * FROM ${table} WHERE ${isAmong(dialect, 'key')}`, [JSON.stringify(keys)]);
+/** Adds a sequence flow to the column `flows` of an instance that has not taken it yet. */
+export function withFlow(flows: string, flowId: string): string {
+  const line = `\n${flowId}`;
+  return flows.endsWith(line) || flows.includes(`${line}\n`) ? flows : flows + line;
+}
+
+function keysOf(items: readonly { readonly key: number }[]): readonly number[] {
+  return items.map(({ key }) => key);
+}
+
+/** Returns some columns of the rows that have these keys. */
+function* rowsByKey(dialect: Dialect, table: string, columns: string, keys: readonly number[]): Statements<ReadonlyMap<number, SqlRow>> {
+  if (keys.length === 0) return new Map();
+  const rows = yield query(`SELECT key, ${columns} FROM ${table} WHERE ${isAmong(dialect, 'key')}`, [JSON.stringify(keys)]);
   return new Map(rows.map((row) => [Number(row['key']), row]));
 }

@@ -1,6 +1,6 @@
 /** The changes of one transaction, in all tables that belong to instances, and what they need to look up. */
 import type { Dialect } from '../dialect.ts';
-import { change, type SqlValue, type Statement, type Statements } from '../statements.ts';
+import type { SqlValue, Statement, Statements } from '../statements.ts';
 import { ElementCounts, type ElementPlace } from './element-counts.ts';
 import { Lookups } from './lookups.ts';
 import { RowBuffer } from './row-buffer.ts';
@@ -72,11 +72,6 @@ const CREATIONS_MAX = 1_000;
 
 /** Limit of the element instances whose beginning is in memory. */
 const STARTS_MAX = 100_000;
-
-/** Adds a sequence flow to an instance that has not taken it yet. */
-function addFlow({ indexOf }: Dialect): string {
-  return `UPDATE instance SET flows = flows || '\n' || ?2 WHERE key = ?1 AND ${indexOf}(flows || '\n', '\n' || ?2 || '\n') = 0`;
-}
 
 /** The tables of one database. Changes are collected until {@link write}. */
 export class Tables {
@@ -165,8 +160,6 @@ export class Tables {
   readonly #deeds = new Set<number>();
   /** When active element instances of earlier transactions began. The others are in the database. */
   readonly #starts = new Map<number, number>();
-  /** Sequence flows that were taken by instances of earlier transactions. */
-  #flows: [processInstanceKey: number, flowId: string][] = [];
   /** Changes of rows that are few. */
   #added: Statement[] = [];
   #addedFirst: Statement[] = [];
@@ -194,9 +187,7 @@ export class Tables {
     yield* this.#addedFirst.splice(0);
     for (const buffer of this.#buffers) yield* buffer.write(dialect);
     yield* this.counts.write();
-    for (const taken of this.#flows) yield change(addFlow(dialect), taken);
     yield* this.#added;
-    this.#flows = [];
     this.#added = [];
   }
 
@@ -206,7 +197,6 @@ export class Tables {
     this.counts.clear();
     this.#lookups.clear();
     this.#addedFirst = [];
-    this.#flows = [];
     this.#added = [];
   }
 
@@ -222,7 +212,7 @@ export class Tables {
 
   /** An instance that is in the database took a sequence flow. */
   flowTaken(processInstanceKey: number, flowId: string): void {
-    this.#flows.push([processInstanceKey, flowId]);
+    this.#lookups.flowTaken(processInstanceKey, flowId);
   }
 
   /** An instance was created with tags or a business id. Its own event follows, or came before. */
