@@ -108,6 +108,7 @@ export class ClusterConnection {
     });
     this.proxies = new PartitionProxies({
       peers,
+      requests,
       leaders: topology,
       platform,
       clusterId,

@@ -18,7 +18,7 @@ import type { GivenHistory } from '../read-model/copy/copied-pages.ts';
 import type { PartialAnswer } from '../read-model/local-answers.ts';
 import type { Question } from '../read-model/questions/thread-messages.ts';
 import type { QuestionOptions, QuestionProblem } from '../read-model/questions.ts';
-import type { PartitionStatus } from '../replica/partition.ts';
+import type { JobRun, PartitionStatus } from '../replica/partition.ts';
 import type { Provenance } from './provenance.ts';
 
 /** A row of the table. */
@@ -130,6 +130,8 @@ export const REQUESTS = {
     { readonly type: string; readonly tenantIds: readonly string[] },
     { readonly workers: readonly ConnectedWorker[]; readonly gaps: readonly string[] }
   >(2),
+  /** To a leader: the jobs that it gives out next. See `Partition.nextJobs`. */
+  nextJobs: since<OfPartition & { readonly tenantId: string; readonly type: string }, { readonly runs?: readonly JobRun[] | undefined }>(2),
   /** When the member has sent a job to workers. The key is in decimal digits. */
   jobDeliveries: since<{ readonly jobKey: string }, { readonly deliveries: readonly JobDelivery[] }>(2),
 

@@ -28,6 +28,11 @@ export interface Partition {
    * that waits costs no CPU.
    */
   openJobDemand(subscription: JobSubscription): JobDemand;
+  /**
+   * The jobs that wait at the leader, in the order in which it gives them out. Undefined if the leader does not answer, or
+   * if the type has a limit. Never rejects.
+   */
+  nextJobs?(tenantId: string, type: string): Promise<readonly JobRun[] | undefined>;
   /** Calls the listener with jobs that are canceled while a worker has them. Notices can be lost. Returns its removal. */
   onJobsCanceled?(listener: CanceledJobsListener): () => void;
   /**
@@ -120,6 +125,14 @@ export interface JobSubscription {
    * is full.
    */
   deliver(jobs: readonly ActivatedJob[], truncated: boolean): boolean | Promise<boolean>;
+}
+
+/** Jobs that follow each other in a queue, and have the same priority and about the same age. */
+export interface JobRun {
+  readonly jobs: number;
+  readonly priority: number;
+  /** Time since their creation, in milliseconds. */
+  readonly ageMs: number;
 }
 
 /** An activated job with its variables. */

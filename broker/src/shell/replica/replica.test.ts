@@ -428,3 +428,24 @@ async function countInstances(group: ReplicaGroup, id: number): Promise<{ proces
   );
   return { processInstances: created.length };
 }
+
+test('a leader tells how old its waiting jobs are, also those of an earlier leader', async () => {
+  const group = await startGroup();
+  const first = await group.leader();
+  await submit(group, first, deploy);
+  for (const count of [2, 3]) {
+    await Promise.all(Array.from({ length: count }, () => group.partition(first).submit(create)).map((answer) => group.settled(answer)));
+    await group.scheduler.runFor(2_000);
+  }
+  const type = /type="([^"]+)"/.exec(resource.toString())?.[1] ?? '';
+  const told = async (id: number) =>
+    (await group.partition(id).nextJobs?.('<default>', type))?.map(({ jobs, ageMs }) => `${jobs} of ${Math.round(ageMs / 2_000) * 2} s`);
+  expect(await told(first)).toEqual(['2 of 4 s', '3 of 2 s']);
+  expect(await told((first % 3) + 1)).toBeUndefined();
+  group.kill(first);
+  const second = await group.leader();
+  expect(await told(second)).toEqual(['2 of 4 s', '3 of 2 s']);
+  const subscription = { type, worker: 'w', timeoutMs: 60_000, fetchVariables: [], tenantIds: [], deliver: () => true };
+  group.partition(second).openJobDemand(subscription).request(3);
+  expect(await told(second)).toEqual(['2 of 2 s']);
+});

@@ -17,6 +17,8 @@ import { Pieces, turn } from '../platform/event-loop.ts';
 import { until } from '../platform/timers.ts';
 import type { Snapshot } from '../store/snapshot.ts';
 import { JobDispatch } from './jobs/job-dispatch.ts';
+import { KeyTimes } from './jobs/key-times.ts';
+import { nextJobs } from './jobs/next-jobs.ts';
 import { Effects } from './leader/effects.ts';
 import { LeaderTime } from './leader/leader-time.ts';
 import { LogSettings } from './leader/log-settings.ts';
@@ -69,6 +71,7 @@ export class Replica implements Partition, CommittedLog {
   readonly #time: LeaderTime;
   readonly #pin: Pin | undefined;
   readonly #requests = new Requests();
+  readonly #keyTimes: KeyTimes;
   #state: ReplicaState<Leader> = { kind: 'opening' };
   /** Ends the wait of {@link start}. */
   #opened: () => void = () => undefined;
@@ -79,6 +82,7 @@ export class Replica implements Partition, CommittedLog {
     this.number = options.number;
     this.#options = options;
     this.#parts = parts;
+    this.#keyTimes = new KeyTimes(clock);
     this.#pin = parts.group.builds && new Pin(options, parts.group.builds);
     const wake = (): void => (this.#loop === undefined ? this.#apply([]) : this.#loop.wake());
     this.#contents = new ReplicaContents({
@@ -121,6 +125,9 @@ export class Replica implements Partition, CommittedLog {
   submit: Partition['submit'] = (command, options) => this.#loop?.submit(command, options) ?? Promise.resolve(this.#unavailable());
 
   openJobDemand: Partition['openJobDemand'] = (subscription) => this.dispatch.open(subscription);
+
+  nextJobs: NonNullable<Partition['nextJobs']> = async (tenantId, type) =>
+    this.#loop && nextJobs(this.state, this.#keyTimes, { tenantId, type, taken: this.dispatch.reserved(type) });
 
   onJobsCanceled: NonNullable<Partition['onJobsCanceled']> = (listener) => this.dispatch.canceled.listen(listener);
 
@@ -342,6 +349,7 @@ export class Replica implements Partition, CommittedLog {
 
   /** The state is that of `position`, and everything in it is committed. Returns whether that took some milliseconds. */
   #stateCommitted(position: number): boolean {
+    this.#keyTimes.issued(this.state.partition.lastKey);
     return this.consensus.areMembersStored && this.#contents.stateCommitted(position);
   }
 

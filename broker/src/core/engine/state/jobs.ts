@@ -130,6 +130,15 @@ export class JobQueue {
     return this.paged.count(name) === 0 ? resident.map(({ key }) => key) : this.paged.merge(name, resident, max);
   }
 
+  /** Like {@link first}, but never needs the store: it ends where a job that is paged out may come next. */
+  known(tenantId: string, type: string, max: number): readonly WaitingJob[] {
+    const name = queueName(tenantId, type);
+    const paged = this.paged.known(name);
+    const jobs = [...this.#first(name, max), ...paged.slice(0, max)].sort(compareJobs).slice(0, max);
+    const last = paged.at(-1);
+    return paged.length === this.paged.count(name) ? jobs : jobs.filter((job) => last !== undefined && compareJobs(job, last) <= 0);
+  }
+
   /** The oldest `max` keys of each lane. */
   firstOfLanes(lanes: readonly { readonly name: string; readonly priority: number; readonly max: number }[]): number[][] {
     this.paged.require(lanes);

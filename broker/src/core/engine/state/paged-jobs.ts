@@ -40,6 +40,11 @@ export class PagedJobs {
     return this.#queues.get(name)?.count ?? 0;
   }
 
+  /** The first jobs of a queue, as far as they are known without the store. */
+  known(name: string): readonly WaitingJob[] {
+    return this.#queues.get(name)?.first ?? [];
+  }
+
   /** Names and counts of all queues, in any order. */
   *counts(): Iterable<readonly [string, number]> {
     for (const [name, { count }] of this.#queues) yield [name, count];

@@ -4,6 +4,7 @@
  */
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';
+import type { PeerRequests } from '../../peers/peer-requests.ts';
 import type { Peers, RequestProblem } from '../../peers/peers.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { Answer, SubmitOptions } from '../../replica/partition.ts';
@@ -43,6 +44,8 @@ const MAJORITY = 'more than half of its brokers must run and reach each other';
 /** What the proxies of all partitions share. */
 export interface ProxyParts {
   readonly peers: Peers;
+  /** Without it, partitions do not tell which jobs wait. */
+  readonly requests?: PeerRequests | undefined;
   readonly leaders: Leaders;
   readonly platform: Pick<Platform, 'clock' | 'timers'>;
   /** Returns a new number for `SubmitOptions.requestId`. */

@@ -35,7 +35,7 @@ export interface LocalReplica {
   activationsAnswered(): Promise<void>;
 }
 
-export interface PartitionProxiesOptions extends Pick<ProxyParts, 'refusalOf'> {
+export interface PartitionProxiesOptions extends Pick<ProxyParts, 'refusalOf' | 'requests'> {
   readonly peers: Peers;
   readonly leaders: Leaders;
   readonly platform: Pick<Platform, 'clock' | 'timers' | 'random'>;
@@ -61,8 +61,8 @@ export class PartitionProxies {
 
   constructor(options: PartitionProxiesOptions) {
     this.#options = options;
-    const { peers, leaders, platform, refusalOf } = options;
-    this.#parts = { peers, leaders, platform, refusalOf, nextRequestId: requestNumbers(platform.random) };
+    const { peers, requests, leaders, platform, refusalOf } = options;
+    this.#parts = { peers, requests, leaders, platform, refusalOf, nextRequestId: requestNumbers(platform.random) };
     this.#answerMembers();
     this.#removeListeners = [
       leaders.onChange((partitionId) => this.#leaderChanged(partitionId)),
@@ -151,6 +151,9 @@ export class PartitionProxies {
       if (message.kind === 'register') this.partition(message.partitionId).register(from, message.committedPosition);
       else if (message.kind === 'canceled') this.#proxies.get(message.partitionId)?.demands.canceled(message.jobs);
     });
+    this.#options.requests?.answer('nextJobs', async (_from, { partitionId, tenantId, type }) => ({
+      runs: await this.#served.get(partitionId)?.partition.nextJobs?.(tenantId, type),
+    }));
     peers.onRequest('records', async (_from, payload, { signal }) => {
       const request = decodeReadRequest(payload);
       const served = this.#served.get(request.partitionId);

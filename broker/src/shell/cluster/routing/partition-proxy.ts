@@ -4,6 +4,7 @@
  */
 
 import { partitionNumber } from '../../../core/protocol/key.ts';
+import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { withoutStackTrace } from '../../../core/protocol/stack-traces.ts';
 import type { Answer, Partition, SubmitOptions } from '../../replica/partition.ts';
@@ -12,6 +13,9 @@ import { CommandSender, type ProxyParts } from './command-sender.ts';
 import { HeldJobs } from './held-jobs.ts';
 import { JobDemands } from './job-demands.ts';
 import { RemoteRecords } from './remote-records.ts';
+
+/** Longest wait for a leader to tell which jobs wait, in milliseconds. */
+const NEXT_JOBS_TIMEOUT_MS = 1_000;
 
 export class PartitionProxy implements Partition {
   readonly id: number;
@@ -23,7 +27,7 @@ export class PartitionProxy implements Partition {
   #local: Partition | undefined;
   readonly #sender: CommandSender;
   readonly #records: RemoteRecords;
-  readonly #refusalOf: ProxyParts['refusalOf'];
+  readonly #parts: ProxyParts;
 
   constructor(id: number, clusterId: number, parts: ProxyParts) {
     this.id = id;
@@ -32,7 +36,7 @@ export class PartitionProxy implements Partition {
     this.held = new HeldJobs(parts.platform.clock);
     this.demands = new JobDemands(id, parts, this.held);
     this.#records = new RemoteRecords(id, parts);
-    this.#refusalOf = parts.refusalOf;
+    this.#parts = parts;
   }
 
   /**
@@ -50,7 +54,7 @@ export class PartitionProxy implements Partition {
   }
 
   async submit(command: AnyCommand, options?: SubmitOptions): Promise<Answer> {
-    const refusal = this.#refusalOf?.(command);
+    const refusal = this.#parts.refusalOf?.(command);
     const plain = refusal && withoutStackTrace(command);
     if (plain !== undefined) return this.submit(plain, options);
     if (refusal !== undefined) return { kind: 'record', record: refusal, position: 0 };
@@ -62,6 +66,15 @@ export class PartitionProxy implements Partition {
   }
 
   openJobDemand: Partition['openJobDemand'] = (subscription) => this.demands.open(subscription);
+
+  /** A leader of an older build answers with a problem. */
+  nextJobs: NonNullable<Partition['nextJobs']> = async (tenantId, type) => {
+    const { leaders, requests } = this.#parts;
+    const leader = leaders.leaderOf(this.id);
+    if (leader === undefined) return undefined;
+    const answer = await requests?.ask(leader, 'nextJobs', { partitionId: this.id, tenantId, type }, NEXT_JOBS_TIMEOUT_MS);
+    return isProblem(answer) ? undefined : answer?.runs;
+  };
 
   onJobsCanceled: NonNullable<Partition['onJobsCanceled']> = (listener) => this.demands.onCanceled(listener);
 

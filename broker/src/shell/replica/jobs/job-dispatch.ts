@@ -112,6 +112,11 @@ export class JobDispatch {
     }
   }
 
+  /** Jobs of a type that the activations under way will take. */
+  reserved(type: string): number {
+    return this.#reserved.get(type) ?? 0;
+  }
+
   /** Resolves when the activations that are under way now have been answered, and their jobs are on the way to workers. */
   async answered(): Promise<void> {
     await Promise.all(this.#underWay.entries().map(([, answered]) => answered));

@@ -3,7 +3,7 @@
  * whole fleet is one.
  */
 import type { ActivatedJob as JobMessage } from '@millrace/proto/gateway';
-import type { JobDemand, JobSubscription } from '../../replica/partition.ts';
+import type { JobDemand, JobRun, JobSubscription } from '../../replica/partition.ts';
 import type { Caller } from '../authorization/caller.ts';
 import type { Refusal } from '../refusal.ts';
 
@@ -34,6 +34,8 @@ export interface JobSource<Job = LeasedJob> {
   /** Whether a push stream passes jobs on only when the worker's transport has read them. It costs a ping for each delivery. */
   readonly wantsReceipts?: boolean;
   openDemand(subscription: SourceSubscription<Job>): JobDemand;
+  /** See `Partition.nextJobs`. */
+  nextJobs?(tenantId: string, type: string): Promise<readonly JobRun[] | undefined>;
   keyOf(job: Job): bigint;
   /** Returns the job as an encoded `gateway_protocol.ActivatedJob`. */
   bytesOf(job: Job): Buffer;
@@ -44,9 +46,25 @@ export interface JobSource<Job = LeasedJob> {
   giveBack(jobs: readonly Job[]): Promise<void>;
 }
 
+/** The order of the waiting jobs of one selection over all sources, as far as it is known. */
+export interface JobOrder {
+  /** The source of the next job. Undefined if none is known, or if a source does not tell: it would never get a turn. */
+  readonly next: JobSource | undefined;
+  /** A worker will ask this source for one more job. */
+  claim(source: JobSource): void;
+  /** The source had fewer jobs than were claimed, or did not answer in time. */
+  missed(source: JobSource, why: 'empty' | 'silent'): void;
+  /** Asks the sources what waits there, unless that was done a moment ago. Call it when there may be more jobs than credits. */
+  look(): void;
+  /** Resolves when the source has served the credits of a demand, or has {@link missed}. */
+  awaitClaim(source: JobSource, demand: JobDemand): Promise<void>;
+}
+
 /** The sources of a gateway. More can be added at any time. */
 export interface JobSources {
   readonly all: readonly JobSource[];
+  /** Says which source has the next job of a selection. Undefined: all sources are treated alike. */
+  orderOf?(selection: JobSelection): JobOrder | undefined;
   /** Returns a function that removes the listener. */
   onAdded(listener: (source: JobSource) => void): () => void;
 }

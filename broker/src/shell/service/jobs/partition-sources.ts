@@ -1,12 +1,13 @@
 /** The partitions of one cluster as sources of jobs. */
 import { wireKey } from '../../../core/protocol/key.ts';
 import { JOB_KINDS, LISTENER_EVENT_TYPES } from '../../../core/protocol/values/job.ts';
-import type { ActivatedJob, JobDemand, Partition } from '../../replica/partition.ts';
+import type { ActivatedJob, JobDemand, JobRun, Partition } from '../../replica/partition.ts';
 import type { PartitionList } from '../../replica/partition-list.ts';
 import { CommandBatch } from '../command-batch.ts';
 import type { GatewayContext } from '../gateway-context.ts';
 import { giveBackJob } from './give-back.ts';
 import { headersText, type JobOrigin, jobBytes } from './job-bytes.ts';
+import { JobOrders } from './job-order.ts';
 import type { JobDetails, JobSource, JobSources, SourceSubscription } from './job-source.ts';
 import { userTaskProperties } from './user-task-properties.ts';
 
@@ -18,9 +19,15 @@ export function partitionSources(partitions: PartitionList, context: () => Gatew
     sources.set(partition, source);
     return source;
   };
+  const all = (): readonly JobSource[] => partitions.all.map(sourceOf);
+  let orders: JobOrders | undefined;
   return {
     get all() {
-      return partitions.all.map(sourceOf);
+      return all();
+    },
+    orderOf(selection) {
+      orders ??= new JobOrders({ sources: all, clock: context().clock, timers: context().timers });
+      return orders.of(selection);
     },
     onAdded: (listener) => partitions.onAdded((partition) => listener(sourceOf(partition))),
   };
@@ -39,6 +46,10 @@ class PartitionSource implements JobSource<ActivatedJob> {
 
   openDemand(subscription: SourceSubscription<ActivatedJob>): JobDemand {
     return this.#partition.openJobDemand(subscription);
+  }
+
+  async nextJobs(tenantId: string, type: string): Promise<readonly JobRun[] | undefined> {
+    return await this.#partition.nextJobs?.(tenantId, type);
   }
 
   keyOf({ key }: ActivatedJob): bigint {

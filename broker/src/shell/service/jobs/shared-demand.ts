@@ -3,7 +3,7 @@
  * it.
  */
 import type { JobDemand } from '../../replica/partition.ts';
-import type { JobSelection, JobSource, JobSources, LeasedJob, SourceSubscription } from './job-source.ts';
+import type { JobOrder, JobSelection, JobSource, JobSources, LeasedJob, SourceSubscription } from './job-source.ts';
 
 /** What a worker requests, from any source. */
 export interface SharedSubscription extends JobSelection, Pick<SourceSubscription, 'refused'> {
@@ -23,7 +23,8 @@ interface SourceDemand {
 /**
  * Distributes credits over all sources. A credit is the right to send one job.
  *
- * Every source is offered all credits, so that the worker is busy as long as any source has
+ * While more jobs are known to wait than there are credits, these go only to the sources of the next jobs.
+ * Otherwise every source is offered all credits, so that the worker is busy as long as any source has
  * jobs. When two sources deliver at the same moment, the jobs above the credits are given back.
  * When the credits are used up, the offers to the other sources are withdrawn. With a single
  * source, none of this is necessary. Sources that are added are offered the credits, too.
@@ -32,6 +33,10 @@ export class SharedDemand {
   readonly #subscription: SharedSubscription;
   readonly #sources: SourceDemand[];
   readonly #stopListening: () => void;
+  #order: JobOrder | undefined;
+  /** Pending while all credits are at the sources of claimed jobs. Further credits wait for its end. */
+  #claiming: Promise<void> | undefined;
+  #deliveries = 0;
   #credits = 0;
   #paused = false;
   #closed = false;
@@ -40,7 +45,9 @@ export class SharedDemand {
   constructor(sources: JobSources, subscription: SharedSubscription) {
     this.#subscription = subscription;
     this.#sources = sources.all.map((source) => ({ source, demand: undefined }));
+    this.#order = sources.orderOf?.(subscription);
     this.#stopListening = sources.onAdded((source) => {
+      this.#order ??= sources.orderOf?.(subscription);
       this.#sources.push({ source, demand: undefined });
       this.#offerAgain();
     });
@@ -89,6 +96,10 @@ export class SharedDemand {
    * any.
    */
   async probed(): Promise<boolean> {
+    for (const before = this.#deliveries; this.#claiming !== undefined; ) {
+      await this.#claiming;
+      if (this.#deliveries > before) return true;
+    }
     const demands = this.#sources.flatMap(({ demand }) => (demand === undefined ? [] : [demand.firstDelivery()]));
     if (demands.length === 1) return demands[0] as Promise<boolean>;
     return (await Promise.all(demands)).includes(true);
@@ -103,12 +114,40 @@ export class SharedDemand {
   }
 
   #offer(): void {
-    if (this.#credits === 0) return;
-    for (const share of this.#sources) {
-      share.demand ??= this.#open(share.source);
-      const missing = this.#credits - share.demand.openCredits;
-      if (missing > 0) share.demand.request(missing);
+    if (this.#credits === 0 || this.#claiming !== undefined) return;
+    if (this.#order?.next !== undefined && this.#askForNext(this.#order)) return;
+    for (const share of this.#sources) this.#offerAt(share, this.#credits);
+  }
+
+  #offerAt(share: SourceDemand, credits: number): JobDemand {
+    const demand = share.demand ?? this.#open(share.source);
+    share.demand = demand;
+    if (credits > demand.openCredits) demand.request(credits - demand.openCredits);
+    return demand;
+  }
+
+  /** Spends all credits on the next jobs. Returns false if too few are known for that. */
+  #askForNext(order: JobOrder): boolean {
+    const claims = new Map<JobSource, number>();
+    for (let left = this.#credits; left > 0; left--) {
+      const source = order.next;
+      if (source === undefined) return false;
+      order.claim(source);
+      claims.set(source, (claims.get(source) ?? 0) + 1);
     }
+    const asked = this.#sources.flatMap((share) => {
+      const count = claims.get(share.source) ?? 0;
+      // Its jobs would take the credits of the claimed ones.
+      if (count < (share.demand?.openCredits ?? 0)) this.#drop(share);
+      return count === 0 ? [] : [{ source: share.source, demand: this.#offerAt(share, count) }];
+    });
+    // After the requests, so that the answers leave the claimed jobs out.
+    order.look();
+    this.#claiming = Promise.all(asked.map(({ source, demand }) => order.awaitClaim(source, demand))).then(() => {
+      this.#claiming = undefined;
+      this.#offerAgain();
+    });
+    return true;
   }
 
   #open(source: JobSource): JobDemand {
@@ -117,13 +156,16 @@ export class SharedDemand {
 
   #deliver(source: JobSource, jobs: readonly LeasedJob[], truncated: boolean): boolean {
     if (jobs.length > this.#credits) {
+      this.#order?.look();
       // Another source has used the credits. The rest is offered again after this delivery.
       queueMicrotask(() => this.#offerAgain());
       return false;
     }
     this.#credits -= jobs.length;
+    this.#deliveries++;
     const taken = this.#subscription.deliver(source, jobs, truncated);
     if (this.#credits === 0 && this.#sources.length > 1) this.#withdrawOthers(source);
+    if (this.#credits === 0) this.#order?.look();
     return taken;
   }
 

@@ -10,8 +10,9 @@ import type { Timers } from '../../../platform/timers.ts';
 import { JobDispatch } from '../../../replica/jobs/job-dispatch.ts';
 import type { ActivatedJob, Answer, JobSubscription, Partition } from '../../../replica/partition.ts';
 import { PartitionList } from '../../../replica/partition-list.ts';
+import { RESERVATION_MS } from '../job-order.ts';
 import type { JobSource, JobSources } from '../job-source.ts';
-import { CreditPool, LINGER_MS, LOW_PRIORITY_WAIT_MS_MAX, RESERVATION_MS } from './credit-pool.ts';
+import { CreditPool, LINGER_MS, LOW_PRIORITY_WAIT_MS_MAX } from './credit-pool.ts';
 import type { Membership } from './member.ts';
 
 /** A partition that only counts its jobs. An activation takes `commitMs`. */

@@ -4,6 +4,7 @@
  */
 
 import type { Cancel, Timers } from '../../../platform/timers.ts';
+import { RESERVATION_MS } from '../job-order.ts';
 import type { JobSources } from '../job-source.ts';
 import type { SharedSubscription } from '../shared-demand.ts';
 import type { Lane } from './lane.ts';
@@ -14,8 +15,6 @@ import { Member, type MemberHost, type Membership } from './member.ts';
  * nothing is activated twice. A slow one leaves the jobs to other workers.
  */
 export const LINGER_MS = 20;
-/** How long a partition that does not answer keeps credits from the others, ms. */
-export const RESERVATION_MS = 250;
 /** With slow disks or networks both waits grow to so many activations, which is less than giving a job back costs. */
 const WAIT_ACTIVATIONS = 3;
 /** Longest time that counts for one activation, ms. */
@@ -57,6 +56,7 @@ export class CreditPool {
       activated: (tookMs) => {
         this.#activationMs += SMOOTHING * (Math.min(tookMs, ACTIVATION_MS_MAX) - this.#activationMs);
       },
+      orderOf: (selection) => parts.sources.orderOf?.(selection),
       leave: (member) => this.#leave(member),
     };
     this.#stopListening = parts.sources.onAdded((source) => {
@@ -161,18 +161,18 @@ export class CreditPool {
     }
   }
 
-  /** Asks for the reserved jobs, and keeps a standing offer at each lane without a backlog. */
+  /** Asks for the reserved jobs, and keeps a standing offer at each lane without a backlog, unless its jobs would jump the queue. */
   #offer(nowMs: number): void {
     if (this.#credits === 0) return;
     const isRecent = (lane: Lane): boolean => nowMs - lane.deliveredAtMs < RECENT_MS;
     let recent = 0;
     for (const { lanes } of this.#members) for (const lane of lanes) if (isRecent(lane)) recent++;
-    for (const { lanes, allowance, membership } of this.#members) {
+    for (const { lanes, allowance, membership, hasOlderJobs } of this.#members) {
       if (allowance === 0) continue;
       const part = Math.min(allowance, Math.ceil(this.#credits / membership.weight / Math.max(1, recent)));
       for (const lane of lanes) {
         if (lane.reserved > 0) lane.requestReserved();
-        else if (lane.backlog === 'none' && !lane.hasUncovered) lane.offer(isRecent(lane) ? part : 1);
+        else if (lane.backlog === 'none' && !lane.hasUncovered && !hasOlderJobs) lane.offer(isRecent(lane) ? part : 1);
       }
     }
   }

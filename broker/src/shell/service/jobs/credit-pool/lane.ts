@@ -10,6 +10,9 @@ import type { JobSelection, JobSource, LeasedJob } from '../job-source.ts';
  */
 type Backlog = 'none' | 'likely' | 'certain';
 
+/** For how many of the reserved credits the first activation had jobs, or that it did not end in time. */
+export type ProbeResult = 'all' | 'some' | 'empty' | 'silent';
+
 /** What a lane needs of its pool. */
 export interface LaneHost {
   nowMs(): number;
@@ -36,6 +39,7 @@ export class Lane {
   readonly source: JobSource;
   readonly #selection: JobSelection;
   readonly #host: LaneHost;
+  readonly #probed: (result: ProbeResult) => void;
   #demand: JobDemand | undefined;
   #probe: Probe | undefined;
   #parked: LeasedJob[] = [];
@@ -47,7 +51,8 @@ export class Lane {
   reserved = 0;
   deliveredAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(source: JobSource, selection: JobSelection, host: LaneHost) {
+  constructor(source: JobSource, selection: JobSelection, host: LaneHost, probed: (result: ProbeResult) => void) {
+    this.#probed = probed;
     this.source = source;
     this.#selection = selection;
     this.#host = host;
@@ -87,11 +92,11 @@ export class Lane {
     const probe = { startedMs: this.#host.nowMs(), missing: this.reserved };
     this.#probe = probe;
     this.#askedAtMs ??= probe.startedMs;
-    const answered = (): void => {
+    const answered = (found: boolean): void => {
       if (this.#askedAtMs === probe.startedMs) this.#askedAtMs = undefined;
-      if (this.#probe === probe) this.#endProbe(probe.missing > 0);
+      if (this.#probe === probe) this.#endProbe(probe.missing <= 0 ? 'all' : found ? 'some' : 'empty');
     };
-    demand.firstDelivery().then(answered, answered);
+    demand.firstDelivery().then(answered, () => answered(false));
   }
 
   /** Lets the partition send at least so many jobs. An offer can only grow. */
@@ -110,7 +115,7 @@ export class Lane {
   /** Gives back jobs that have been parked, and frees credits that have been reserved, for so long. */
   expire(nowMs: number, lingerMs: number, reservationMs: number): void {
     if (this.isDue(nowMs, lingerMs)) void this.withdraw();
-    else if (this.#probe !== undefined && nowMs - this.#probe.startedMs >= reservationMs) this.#endProbe(true);
+    else if (this.#probe !== undefined && nowMs - this.#probe.startedMs >= reservationMs) this.#endProbe('silent');
   }
 
   /** Ends the offer and gives parked jobs back. Resolves when no activation is under way. */
@@ -143,9 +148,12 @@ export class Lane {
     return true;
   }
 
-  #endProbe(isExhausted: boolean): void {
+  #endProbe(result: ProbeResult): void {
+    const isExhausted = result !== 'all';
     this.#probe = undefined;
-    if (isExhausted && this.#demand?.openCredits !== 0) {
+    const isEmpty = isExhausted && this.#demand?.openCredits !== 0;
+    this.#probed(isEmpty ? result : 'all');
+    if (isEmpty) {
       this.backlog = 'none';
       this.reserved = 0;
     }

@@ -1,7 +1,7 @@
 /** A subscription in a credit pool: its rank, its own limit, and its lane to each partition. */
-import type { JobSource } from '../job-source.ts';
+import type { JobOrder, JobSelection, JobSource } from '../job-source.ts';
 import type { SharedSubscription } from '../shared-demand.ts';
-import { Lane, type LaneHost } from './lane.ts';
+import { Lane, type LaneHost, type ProbeResult } from './lane.ts';
 
 /** How a subscription uses the pool. See `PoolMembership` in job_stream.proto. */
 export interface Membership {
@@ -13,6 +13,7 @@ export interface Membership {
 
 /** What a member needs of its pool. */
 export interface MemberHost extends LaneHost {
+  orderOf(selection: JobSelection): JobOrder | undefined;
   leave(member: Member): void;
 }
 
@@ -25,6 +26,7 @@ export class Member {
   /** Credits of the subscription itself. They count only when it is limited. */
   #credits = 0;
   #nextLane = 0;
+  #order: JobOrder | undefined;
   #isPaused = false;
   /** Credits that it has used, divided by its share (stride scheduling). The lowest is served next. */
   pass = 0;
@@ -60,16 +62,28 @@ export class Member {
     return this.membership.weight / this.membership.share;
   }
 
-  addSource(source: JobSource): void {
-    this.lanes.push(new Lane(source, this.#subscription, this.#host));
+  /** Whether jobs are known to wait for which no credit is set aside. */
+  get hasOlderJobs(): boolean {
+    return this.#order?.next !== undefined;
   }
 
-  /** The lane that should get the next credit: one with parked jobs, or those with a backlog in turn. */
+  addSource(source: JobSource): void {
+    this.#order ??= this.#host.orderOf(this.#subscription);
+    const probed = (result: ProbeResult): void => {
+      if (result === 'all') this.#order?.look();
+      else if (result !== 'some') this.#order?.missed(source, result);
+    };
+    this.lanes.push(new Lane(source, this.#subscription, this.#host, probed));
+  }
+
+  /** The lane that should get the next credit: one with parked jobs, that of the next job, or those with a backlog in turn. */
   nextLane(): Lane | undefined {
     const { lanes } = this;
     if (this.reserved >= this.allowance) return undefined;
     const parked = lanes.find((lane) => lane.hasUncovered);
     if (parked !== undefined) return parked;
+    const source = this.#order?.next;
+    if (source !== undefined) return lanes.find((lane) => lane.source === source);
     for (let step = 0; step < lanes.length; step++) {
       const lane = lanes[(this.#nextLane + step) % lanes.length] as Lane;
       if (lane.backlog !== 'none') return lane;
@@ -78,6 +92,7 @@ export class Member {
   }
 
   reserve(lane: Lane): void {
+    if (!lane.hasUncovered) this.#order?.claim(lane.source);
     lane.reserved += 1;
     this.#nextLane = this.lanes.indexOf(lane) + 1;
   }
