@@ -79,6 +79,11 @@ export function atLayer<I extends AnyInterceptor>(layer: Layer, interceptor: I):
 
 const indexOf = ({ layer = 'user' }: AnyInterceptor) => (layer === 'retry' ? layers.indexOf('time-out') - 0.5 : layers.indexOf(layer));
 
+/** Whether an interceptor gets the variables before the task's input schema has converted them. */
+export function precedesValidation(interceptor: AnyInterceptor): boolean {
+  return indexOf(interceptor) <= layers.indexOf('validation');
+}
+
 type Added<I> = I extends (job: Job, ctx: never, next: (ctx: infer Inner) => Promise<Outcome>) => Promise<Outcome> ? Inner : never;
 type Intersection<U> = (U extends unknown ? (value: U) => void : never) extends (value: infer I) => void ? I : never;
 

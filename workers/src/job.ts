@@ -2,8 +2,9 @@
  * A job as a handler sees it, and how it is read from the wire. Nothing here throws for what a
  * broker sent.
  */
+import { inspect } from 'node:util';
 import { type JobKey, parseJson } from '@millrace/client';
-import { messageOf } from './errors.ts';
+import { messageOf, NonRetryable } from './errors.ts';
 import type { RawJob } from './gateway.ts';
 
 /** Process variables whose shape nobody declared. */
@@ -63,16 +64,23 @@ export function isProblem(value: object): value is Problem {
   return 'problem' in value;
 }
 
-/** Reads a job. Returns a problem when its variables or headers are not JSON objects. */
+/** Longer variables are parsed when they are first read. For shorter ones, an accessor saves next to nothing. UTF-16 units. */
+const EAGER_LENGTH_MAX = 1_024;
+
+/**
+ * Reads a job. Returns a problem when its variables or headers are not JSON objects. Of long variables it checks only the
+ * braces: if they turn out to be no JSON, reading `variables` throws `NonRetryable`.
+ */
 export function readJob(raw: RawJob, cluster: string): Job | Problem {
-  const variables = readObject('variables', raw.variablesJson);
-  if (isProblem(variables)) return variables;
+  const text = raw.variablesJson;
+  const isLazy = text.length > EAGER_LENGTH_MAX && text.startsWith('{') && text.endsWith('}');
+  const variables = isLazy ? undefined : readObject('variables', text);
+  if (variables !== undefined && isProblem(variables)) return variables;
   const headers = readObject('headers', raw.headersJson);
   if (isProblem(headers)) return headers;
-  return {
+  const job = {
     key: raw.key,
     type: raw.type,
-    variables: variables.object,
     headers: stringsOf(headers.object),
     processInstanceKey: raw.processInstanceKey,
     processId: raw.processId,
@@ -90,6 +98,44 @@ export function readJob(raw: RawJob, cluster: string): Job | Problem {
     userTask: raw.userTask,
     tags: raw.tags,
   };
+  return variables === undefined ? withLazyVariables(job, text) : Object.assign(job, { variables: variables.object });
+}
+
+const SOURCE = Symbol('variables');
+
+/** Has the JSON text until the variables are read. */
+interface LazyJob {
+  readonly [SOURCE]: { text: string | undefined; variables: Variables };
+}
+
+/** An own, enumerable member, so that copies of the job have the variables. All jobs share the functions, and so their shape. */
+const lazyVariables: PropertyDescriptor = {
+  enumerable: true,
+  configurable: true,
+  get(this: LazyJob): Variables {
+    const source = this[SOURCE];
+    if (source.text === undefined) return source.variables;
+    const read = readObject('variables', source.text);
+    if (isProblem(read)) throw new NonRetryable(read.problem);
+    source.text = undefined;
+    return (source.variables = read.object);
+  },
+  set(this: LazyJob, variables: Variables) {
+    Object.assign(this[SOURCE], { text: undefined, variables });
+  },
+};
+
+/** Makes `console.log(job)` show the variables, and not their accessor. */
+const inspection: PropertyDescriptor = {
+  value(this: object): object {
+    return { ...this };
+  },
+};
+
+function withLazyVariables(job: Omit<Job, 'variables'>, text: string): Job {
+  Object.defineProperty(job, SOURCE, { value: { text, variables: empty } });
+  Object.defineProperty(job, inspect.custom, inspection);
+  return Object.defineProperty(job, 'variables', lazyVariables) as Job;
 }
 
 const stringsOf = (object: Variables): Readonly<Record<string, string>> => {

@@ -1,7 +1,7 @@
 /** A worker at work. It connects credits, sources, runner and drain. */
 import { setMaxListeners } from 'node:events';
 import { checkNamesOfCall, type NamesOf } from '@millrace/client';
-import { type Observable, Subject } from 'rxjs';
+import { defer, type Observable, Subject } from 'rxjs';
 import { Cluster } from './cluster.ts';
 import { type Connection, connect } from './connect.ts';
 import { CreditPool } from './credit-pool.ts';
@@ -93,10 +93,14 @@ class JobWorker implements RunningWorker {
   /** Jobs whose outcome the broker has not confirmed since the drain began. */
   readonly #unconfirmed: DrainReport['left'][number][] = [];
   #drained: Promise<DrainReport> | undefined;
+  #hasJobSubscribers = false;
 
   readonly status$: Observable<WorkerStatus>;
   readonly outcomes$ = this.#outcomes.asObservable();
-  readonly jobs$ = this.#jobs.asObservable();
+  readonly jobs$ = defer(() => {
+    this.#fetchAllVariables();
+    return this.#jobs;
+  });
   readonly metrics$: Observable<WorkerMetrics>;
 
   constructor(options: WorkerOptions, tasks: readonly Task[]) {
@@ -196,7 +200,20 @@ class JobWorker implements RunningWorker {
       draining: this.#draining.signal,
       switchOf: this.#pauses.switchOf,
       metricsOf: this.#metricsOf,
+      fetchOf: (task) => (task.isFetchInferred && this.#hasJobSubscribers ? [] : task.fetch),
     });
+  }
+
+  /** Subscribers of `jobs$` see a job before its schema, so sources that fetch only the schema's fields begin anew. */
+  #fetchAllVariables(): void {
+    if (this.#hasJobSubscribers) return;
+    this.#hasJobSubscribers = true;
+    for (const { type, isFetchInferred } of this.#tasks) {
+      const wanted = this.#pauses.switchOf(type);
+      if (!isFetchInferred || wanted.paused) continue;
+      wanted.pause();
+      wanted.resume();
+    }
   }
 
   /** Logs each credit that is still held after its lease. */

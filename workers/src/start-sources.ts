@@ -39,6 +39,8 @@ export interface SourcesContext {
   /** Ends the sources of one type for a while. */
   switchOf(type: string): PauseSwitch;
   metricsOf(type: string): TypeMetrics;
+  /** The variables that a source asks for when it begins. */
+  fetchOf(task: Task): readonly string[];
 }
 
 /** The sources at work. */
@@ -150,7 +152,9 @@ function sourceContext(
       type: task.type,
       worker,
       leaseMs: task.leaseMs,
-      fetch: task.fetch,
+      get fetch() {
+        return context.fetchOf(task);
+      },
       tenantIds,
     },
     openCredits: (reclaim) =>

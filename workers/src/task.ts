@@ -6,12 +6,12 @@ import type { DemandLimit } from './demand-limit.ts';
 import { demandLimitOf } from './deprecated.ts';
 import { type Duration, durationMs } from './duration.ts';
 import { type Handler, settle } from './handler.ts';
-import { type AnyInterceptor, compose, type TaskContext, type Work } from './interceptor.ts';
+import { type AnyInterceptor, compose, precedesValidation, type TaskContext, type Work } from './interceptor.ts';
 import { timeOut } from './interceptors/time-out.ts';
 import { validation } from './interceptors/validation.ts';
 import type { Job } from './job.ts';
 import type { FailurePolicy } from './report.ts';
-import { fieldsOf } from './schema-fields.ts';
+import { dropsOtherVariables, fieldsOf } from './schema-fields.ts';
 import type { Timing } from './timing.ts';
 import { createTokenBucket, type Rate, readRate } from './token-bucket.ts';
 
@@ -26,7 +26,10 @@ export interface TaskOptions<I = unknown, O = unknown> {
   readonly maxLifetime?: Duration;
   /** Longest a handler may take; default no limit but the lease. */
   readonly timeout?: Duration;
-  /** Names of the variables to fetch, or `from-schema` for the fields of `input`; default all. */
+  /**
+   * Names of the variables to fetch, or `from-schema` for the fields of `input`; an empty list fetches all. Default: all,
+   * or the fields of `input` if it is a `z.object` of Zod, and nothing but the schema would see the others.
+   */
   readonly fetch?: readonly string[] | 'from-schema';
   /** Checks and converts the variables; a job that does not fit fails without retries. */
   readonly input?: Schema<unknown, I>;
@@ -103,6 +106,8 @@ export interface Task {
   readonly renew: boolean;
   readonly lifetimeMsMax: number;
   readonly fetch: readonly string[];
+  /** Nobody asked for {@link fetch}: the input schema drops the other variables. Subscribers of `jobs$` get them all the same. */
+  readonly isFetchInferred: boolean;
   readonly weight: number;
   readonly share: number;
   readonly priority: number;
@@ -138,6 +143,8 @@ export function createTask(
   const host: TaskContext = { type, timing };
   const interceptors = [...defaults.use, ...(options.use ?? []), ...ownInterceptors(options, timing)];
   const demandLimits = interceptors.flatMap((interceptor) => demandLimitOf(interceptor, host) ?? []);
+  const seesAll = [...defaults.use, ...(options.use ?? [])].some(precedesValidation);
+  const isFetchInferred = options.fetch === undefined && !seesAll && dropsOtherVariables(options.input);
   // The types were checked where the task was declared; from here on a handler is a function of a
   // job and a context.
   const run = handler as unknown as (job: Job, ctx: JobContext) => unknown;
@@ -147,7 +154,8 @@ export function createTask(
     leaseMs: Math.max(1, durationMs(options.lease ?? defaults.lease)),
     renew: options.renew ?? true,
     lifetimeMsMax: durationMs(options.maxLifetime ?? lifetimeDefault),
-    fetch: options.fetch === 'from-schema' ? fieldsOf(options.input) : (options.fetch ?? []),
+    fetch: options.fetch === 'from-schema' || isFetchInferred ? fieldsOf(options.input) : (options.fetch ?? []),
+    isFetchInferred,
     weight: options.weight ?? 1,
     share: options.share ?? 1,
     priority: options.priority ?? 0,
