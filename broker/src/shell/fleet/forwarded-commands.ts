@@ -5,7 +5,7 @@ import * as zeebe from '@millrace/proto/gateway';
 import * as v1 from '@millrace/proto/v1/commands';
 import * as limits from '@millrace/proto/v1/limits';
 import * as suspensions from '@millrace/proto/v1/suspensions';
-import { ChangedLease, LeaseChange } from '../../gen/proto/millrace/fleet/v1/forward.ts';
+import { ChangedLease, FailureDetails, LeaseChange } from '../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { CommandRpc } from '../service/command-rpc.ts';
 import { broadcastSignal } from '../service/commands/broadcast-signal.ts';
 import { cancelProcessInstance } from '../service/commands/cancel-process-instance.ts';
@@ -79,6 +79,12 @@ const JSON_CODEC: Codec<object> = {
   read: (bytes) => JSON.parse(Buffer.from(bytes).toString()) as object,
 };
 
+/** Zeebe's request has no field for the stack trace. */
+const FAILURE: Message<zeebe.FailJobRequest & FailureDetails> = {
+  encode: (failure, writer) => FailureDetails.encode(failure, zeebe.FailJobRequest.encode(failure, writer)),
+  decode: (bytes) => ({ ...zeebe.FailJobRequest.decode(bytes), ...FailureDetails.decode(bytes) }),
+};
+
 function row<Request, Response>(
   rpc: CommandRpc<Request, Response>,
   request: Message<NoInfer<Request>>,
@@ -132,7 +138,7 @@ const rows: readonly ForwardedRpc[] = [
   row(updateUserTask, v1.UpdateUserTaskRequest, v1.UpdateUserTaskResponse),
 
   row(completeJob, zeebe.CompleteJobRequest, EMPTY_CODEC, outcome),
-  row(failJob, zeebe.FailJobRequest, zeebe.FailJobResponse, outcome),
+  row(failJob, FAILURE, zeebe.FailJobResponse, outcome),
   row(throwError, zeebe.ThrowErrorRequest, zeebe.ThrowErrorResponse, outcome),
   row(giveBackJob, LeaseChange as Message<LeaseChange & { timeout: bigint; deadline: number }>, ChangedLease, outcome),
   row(extendLease, LeaseChange as Message<LeaseChange & { timeout: bigint; deadline: number }>, ChangedLease as Message<object>, outcome),

@@ -149,11 +149,16 @@ test('each cluster applies its own rules to the caller', async () => {
   expect(await call('/millrace/v1/batch-operations', preview)).toMatchObject({ total: 8 });
 });
 
-test('incidents of all clusters are one group, and one batch operation retries them', async () => {
+test('incidents of all clusters have their stack traces, are one group, and one batch operation retries them', async () => {
+  const stream = await client.openJobStream();
   for (let failed = 0; failed < instances.length; )
     for await (const { key } of client.activateJobs({ type: 'work', lease: '5m', max: 32 })) {
-      await client.failJob({ jobKey: key, retries: 0, message: `no stock ${failed++}` });
+      await stream.report({ kind: 'fail', jobKey: key, retries: 0, message: `no stock ${failed++}`, stackTrace: `at ship (${key})` });
     }
+  await stream.end();
+  const traces = async () => (await call('/millrace/v1/search/stackTraces', {})).items;
+  await expect.poll(traces, PATIENT).toHaveLength(8);
+  for (const { jobKey, stackTrace } of await traces()) expect(stackTrace).toBe(`at ship (${jobKey})`);
   await expect
     .poll(async () => (await client.statistics('errors')).items, PATIENT)
     .toMatchObject([{ incidentCount: 8, processDefinitionKey: definitionKey }]);
