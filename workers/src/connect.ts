@@ -11,6 +11,7 @@ import {
   type JobCommand,
   type JobGateway,
   type PushSink,
+  type PushStream,
   type RawJob,
   type Status,
   type Subscription,
@@ -111,23 +112,29 @@ async function sendCommand(client: Client, jobKey: RawJob['key'], command: JobCo
   }
 }
 
-function openPush(client: Client, subscription: Subscription, sink: PushSink) {
+function openPush(client: Client, subscription: Subscription, sink: PushSink): PushStream {
   const controller = new AbortController();
   let wake = () => {};
   let paused = false;
-  const run = async () => {
-    try {
-      for await (const job of client.streamActivatedJobs(requestOf(subscription), { signal: controller.signal })) {
-        sink.onJob(job);
-        // Not asking for the next job is what holds the gateway back.
-        while (paused && !controller.signal.aborted) await new Promise<void>((resolve) => (wake = resolve));
-      }
-      sink.onEnd(undefined);
-    } catch (error) {
-      sink.onEnd(gatewayErrorOf(error));
+  let isCancelled = false;
+  // They are passed on at the end: a job that is given back earlier would be pushed to this stream again.
+  const unread: RawJob[] = [];
+  const run = async (): Promise<void> => {
+    for await (const job of client.streamActivatedJobs(requestOf(subscription), { signal: controller.signal })) {
+      if (isCancelled) unread.push(job);
+      else sink.onJob(job);
+      // Not asking for the next job is what holds the gateway back.
+      while (paused && !isCancelled) await new Promise<void>((resolve) => (wake = resolve));
     }
   };
-  void run();
+  const end = (error?: GatewayError): void => {
+    for (const job of unread) sink.onJob(job);
+    sink.onEnd(error);
+  };
+  run().then(
+    () => end(),
+    (error: unknown) => end(gatewayErrorOf(error)),
+  );
   return {
     pause() {
       paused = true;
@@ -137,8 +144,10 @@ function openPush(client: Client, subscription: Subscription, sink: PushSink) {
       wake();
     },
     cancel() {
-      controller.abort();
+      isCancelled = true;
       wake();
+      // The abort drops what is in the buffers of HTTP/2 and gRPC. Reading them needs no I/O, so it ends in this round.
+      setImmediate(() => controller.abort());
     },
   };
 }

@@ -93,6 +93,7 @@ export interface PushStream {
   /** Stops reading, so that the transport's flow control holds the broker back. */
   pause(): void;
   resume(): void;
+  /** Ends the stream. Jobs that have arrived and were not read may still reach the sink, before its `onEnd`. */
   cancel(): void;
 }
 

@@ -25,10 +25,10 @@ export interface PollEnd {
 const LATE_MS_MAX = 10_000;
 
 /**
- * A poll is cancelled so long after the worker was stopped, in milliseconds. Jobs that are already
- * on their way can then be given back. With a cancelled poll they would stay leased.
+ * A poll or push stream is cancelled so long after the worker was stopped, in milliseconds. Jobs that
+ * are already on their way can then be given back. With a cancelled call they would stay leased.
  */
-const CANCEL_GRACE_MS = 100;
+export const CANCEL_GRACE_MS = 100;
 
 /** Polls once with `asked` credits of the credits, which it uses up or returns. Never rejects. */
 export async function pollOnce(context: SourceContext, credits: SourceCredits, requested: number, waitMs: number): Promise<PollEnd> {

@@ -6,11 +6,15 @@ import { type Backoff, createBackoff } from '../backoff.ts';
 import type { SourceCredits } from '../credit-pool.ts';
 import type { GatewayError, PushStream, RawJob } from '../gateway.ts';
 import { wasOpenForLong } from '../stream-age.ts';
+import type { Cancel } from '../timing.ts';
 import { BacklogPolls } from './backlog-polls.ts';
+import { CANCEL_GRACE_MS } from './poll-once.ts';
 import { closeOn, type RunSource, type SourceContext, type SourceEnd } from './source.ts';
 
 /** A stream that lived so long resets the backoff, in milliseconds. */
 const STABLE_MS_MIN = 1_000;
+/** Longest wait for a cancelled stream to hand over its buffered jobs, in milliseconds. */
+const END_MS_MAX = 100;
 
 /** Streams and polls until it is stopped, or until the broker says that it has no streams. */
 export const runPush: RunSource = async (context) => {
@@ -86,13 +90,18 @@ class PushSource {
   }
 
   #openStream(): Promise<GatewayError | undefined> {
-    const { stop, cluster, subscription } = this.#context;
+    const { stop, timing, cluster, subscription } = this.#context;
     return new Promise((resolve) => {
+      let cancelTimer: Cancel | undefined;
       const abort = () => {
-        this.#stream?.cancel();
-        end(undefined);
+        this.#stream?.pause();
+        cancelTimer = timing.after(CANCEL_GRACE_MS, () => {
+          cancelTimer = timing.after(END_MS_MAX, () => end(undefined));
+          this.#stream?.cancel();
+        });
       };
       const end = (error: GatewayError | undefined) => {
+        cancelTimer?.();
         stop.removeEventListener('abort', abort);
         this.#stream = undefined;
         resolve(error);
@@ -106,6 +115,7 @@ class PushSource {
 
   #onJob(job: RawJob): void {
     this.#context.cluster.health.succeeded();
+    if (this.#context.stop.aborted) this.#reclaim(this.#jobsExpected);
     if (this.#jobsExpected < 1) return this.#context.onSurplus(job);
     this.#reclaim(1);
     this.#credits.received(1);

@@ -174,3 +174,19 @@ test('an empty answer at once is no reason to ask again at once', async () => {
   await sleep(20_000 / speed);
   expect(gateway.log.between(['ActivateJobs'], 0).length).toBeLessThanOrEqual(3_000);
 });
+
+test('a drain gives back the pushed jobs that wait in the buffers of the stream', async () => {
+  const gateway = await open({ push: true });
+  let finish = () => {};
+  const finished = new Promise<void>((resolve) => (finish = resolve));
+  let begun = 0;
+  const running = run(gateway, { source: 'push', max: 1, lease: '10m' }, () => (++begun === 1 ? undefined : finished));
+  await until(() => ['StreamActivatedJobs', 'ActivateJobs'].every((name) => gateway.log.calls.some(({ rpc }) => rpc === name)));
+  for (let count = 0; count < 40; count += 1) gateway.jobs.add('work');
+  await until(() => begun === 2 && gateway.jobs.leased === 39);
+  const drained = running.drain({ deadline: '1m' });
+  await until(() => gateway.jobs.leased === 1);
+  finish();
+  await drained;
+  expect([gateway.jobs.ended, gateway.jobs.leased]).toEqual([2, 0]);
+});
