@@ -11,6 +11,8 @@ export interface Brokers {
   readonly all: readonly BrokerProcess[];
   /** Has the data of all. */
   readonly folder: string;
+  /** Processor time of all so far, in microseconds. */
+  readonly cpuMicros: () => number;
   stop(): Promise<unknown>;
 }
 
@@ -24,17 +26,23 @@ export interface BrokersOptions {
   readonly profile?: string | undefined;
 }
 
+/** The flags for default settings, with some `NAME=VALUE`. A test cluster would turn the history off. */
+export function defaultsWith(settings: readonly string[]): BrokersOptions['flags'] {
+  return { 'read-model': 'sqlite', ...Object.fromEntries(settings.map((one) => one.split(/=(.*)/, 2))) };
+}
+
 export async function startBrokers({ count, partitions, flags, profile }: BrokersOptions): Promise<Brokers> {
   const nodeFlags = profile === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${profile}`];
   if (count > 1) {
     const cluster = await TestCluster.start({ brokers: count, partitions, replicationFactor: count, flags, nodeFlags });
     const all = cluster.nodes.map((node) => cluster.broker(node));
+    const cpuMicros = (): number => all.reduce((sum, one) => sum + one.cpuMicros(), 0);
     const stop = async (): Promise<void> => {
       // A process that is killed writes no profile.
       if (profile !== undefined) await Promise.all(all.map((broker) => broker.stop()));
       await cluster.stop();
     };
-    return { first: cluster.broker((await cluster.leaderOf(1)) ?? 0), all, folder: cluster.folder, stop };
+    return { first: cluster.broker((await cluster.leaderOf(1)) ?? 0), all, folder: cluster.folder, cpuMicros, stop };
   }
   const folder = mkdtempSync(join(tmpdir(), 'millrace-bench-'));
   const options = Object.entries({ partitions: String(partitions), ...flags }).flatMap(([name, value]) => [`--${name}`, value]);
@@ -43,5 +51,5 @@ export async function startBrokers({ count, partitions, flags, profile }: Broker
     await first.stop();
     rmSync(folder, { recursive: true, force: true });
   };
-  return { first, all: [first], folder, stop };
+  return { first, all: [first], folder, cpuMicros: () => first.cpuMicros(), stop };
 }
