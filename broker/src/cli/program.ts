@@ -246,6 +246,10 @@ function addBench(program: Command): void {
     .option('--target <n>', 'process instances per second that the cluster shall complete')
     .option('--tasks <n>', 'tasks of an instance; default 1')
     .option('--variables <bytes>', 'size of the variables of an instance; default 500')
+    .option('--results <bytes>', 'size of the variables that each job returns; default that of --variables')
+    .option('--calls <n>', 'processes that an instance calls; default none')
+    .option('--messages <n>', 'messages that an instance waits for; default none')
+    .option('--elements <n>', 'further elements that an instance passes: gateways, scripts, events; default none')
     .option('--cores <n>', 'processors of each broker; default those of this machine')
     .option('--seconds <n>', 'duration of each of the two measurements; default 15')
     .option('--dir <path>', 'folder on the disk that is measured; default the folder for temporary files')
@@ -264,10 +268,15 @@ broker can use. Run it while the machine does nothing else.`,
         import('./arguments.ts'),
       ]);
       const number = (name: string): number | undefined => positiveNumber(textOf(options, name), `--${name}`);
+      const count = (name: string): number | undefined => (textOf(options, name) === '0' ? 0 : number(name));
       await printCapacity({
         target: number('target'),
         tasks: number('tasks'),
         variableBytes: number('variables'),
+        resultBytes: count('results'),
+        calls: count('calls'),
+        messages: count('messages'),
+        elements: count('elements'),
         cores: number('cores'),
         seconds: number('seconds'),
         folder: textOf(options, 'dir'),

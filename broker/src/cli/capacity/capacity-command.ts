@@ -2,16 +2,13 @@
 import { availableParallelism, tmpdir } from 'node:os';
 import { printError, printTable } from '../output.ts';
 import { BUSY_SHARE, brokersFor, costsOf, instancesPerSecond, MEASURED_REPLICAS } from './formula.ts';
-import { type Measured, measureLoad, type Workload } from './load.ts';
+import { type Measured, measureLoad } from './load.ts';
 import { MeasuredBrokers } from './measured-brokers.ts';
+import { type Workload, type WorkloadOptions, workloadOf } from './workload.ts';
 
-export interface CapacityOptions {
+export interface CapacityOptions extends WorkloadOptions {
   /** Process instances per second that the cluster shall complete. Default: a table of sizes. */
   readonly target: number | undefined;
-  /** Default 1. */
-  readonly tasks: number | undefined;
-  /** Default 500. */
-  readonly variableBytes: number | undefined;
   /** Processors of each broker. Default: those of this machine. */
   readonly cores: number | undefined;
   /** Duration of each of the two measurements. Default 15. */
@@ -34,7 +31,7 @@ const OTHERS_SHARE_MAX = 0.1;
 /** Measures a broker alone and a cluster, and prints what follows for others. */
 export async function printCapacity(options: CapacityOptions): Promise<void> {
   const { cores = availableParallelism(), seconds = 15, folder = tmpdir(), target } = options;
-  const workload = { tasks: options.tasks ?? 1, variableBytes: options.variableBytes ?? 500 };
+  const workload = workloadOf(options);
   const measure = (brokers: number) => measureBrokers(brokers, folder, workload, seconds);
   const alone = await measure(1);
   const cluster = await measure(MEASURED_REPLICAS);

@@ -1,15 +1,8 @@
 /** Keeps brokers busy with instances of one process, and measures what one of them costs. */
 import { cpus } from 'node:os';
-import { type Client, createClient, type JobKey, MillraceError } from '@millrace/client';
+import { type Client, createClient, type Job, MillraceError } from '@millrace/client';
 import type { MeasuredBrokers } from './measured-brokers.ts';
-
-/** The process that is measured. */
-export interface Workload {
-  /** Tasks of an instance, one after the other. */
-  readonly tasks: number;
-  /** Size of the variables of an instance, in bytes. Each worker returns them. */
-  readonly variableBytes: number;
-}
+import { documentOf, JOB_TYPE, lastTaskOf, messagesOf, modelOf, PROCESS_ID, type Workload } from './workload.ts';
 
 /** What was seen while the brokers were busy. */
 export interface Measured {
@@ -22,38 +15,41 @@ export interface Measured {
   readonly othersShare: number;
 }
 
-const PROCESS_ID = 'millrace-capacity';
-const JOB_TYPE = 'millrace-capacity';
 /** Instances that are open at the same time, and in one call. */
-const IN_FLIGHT = 512;
-const BATCH = 64;
-/** Instances before the measurement, so that the code of the brokers is compiled, and the longest time for them. */
-const WARM_UP_INSTANCES = 20_000;
-const WARM_UP_MS_MAX = 60_000;
+const IN_FLIGHT = 256;
+const BATCH = 32;
+/** Time before the measurement, in which the code of the brokers is compiled. Seconds. */
+const WARM_UP_SECONDS = 20;
 /** Pause while enough instances are open, in milliseconds. */
 const PAUSE_MS = 2;
 
 /** Runs instances for so long, after a warm-up. */
-export async function measureLoad(brokers: MeasuredBrokers, { tasks, variableBytes }: Workload, seconds: number): Promise<Measured> {
+export async function measureLoad(
+  brokers: MeasuredBrokers,
+  workload: Workload,
+  seconds: number,
+  warmUpSeconds = WARM_UP_SECONDS,
+): Promise<Measured> {
+  const { tasks } = workload;
   const client = createClient({ addresses: brokers.gateways, env: {} });
   try {
-    await client.deploy({ name: `${PROCESS_ID}.bpmn`, content: model(tasks) });
-    const variables = { text: 'x'.repeat(Math.max(0, variableBytes - '{"text":""}'.length)) };
-    const work = await openWorker(client, variables);
+    await client.deploy({ name: `${PROCESS_ID}.bpmn`, content: modelOf(workload) });
+    const work = await openWorker(client, workload);
+    const variables = documentOf('input', workload.variableBytes);
+    let lastId = 0;
     let created = 0;
-    const run = async (durationMs: number, instancesMax: number): Promise<void> => {
-      const untilMs = performance.now() + durationMs;
-      while (performance.now() < untilMs && created < instancesMax) {
-        const room = created - work.completed / tasks < IN_FLIGHT;
-        if (room) created += await create(client, variables);
-        else await pause();
+    const run = async (durationSeconds: number): Promise<void> => {
+      const untilMs = performance.now() + durationSeconds * 1000;
+      while (performance.now() < untilMs) {
+        if (created - work.ended >= IN_FLIGHT) await pause();
+        else created += await create(client, () => ({ id: ++lastId, ...variables }));
       }
     };
-    await run(WARM_UP_MS_MAX, WARM_UP_INSTANCES);
+    await run(warmUpSeconds);
     const ownMicros = process.cpuUsage();
     const machine = machineMicros();
     const before = { completed: work.completed, cpuMicros: await brokers.cpuMicros(), atMs: performance.now() };
-    await run(seconds * 1000, Number.POSITIVE_INFINITY);
+    await run(seconds);
     const cpuMicros = (await brokers.cpuMicros()) - before.cpuMicros;
     const { user, system } = process.cpuUsage(ownMicros);
     const after = machineMicros();
@@ -79,13 +75,20 @@ function machineMicros(): { readonly busy: number; readonly all: number } {
   return { busy, all: busy + times.reduce((sum, one) => sum + one.idle, 0) * 1000 };
 }
 
-/** Completes all jobs, and counts them. */
-async function openWorker(client: Client, variables: object): Promise<{ readonly completed: number }> {
-  const work = { completed: 0 };
+/** Completes all jobs and publishes the messages. It counts the jobs, and the instances whose last job is completed. */
+async function openWorker(client: Client, workload: Workload): Promise<{ readonly completed: number; readonly ended: number }> {
+  const work = { completed: 0, ended: 0 };
+  const variables = documentOf('result', workload.resultBytes);
+  const lastTask = lastTaskOf(workload);
+  const messages = messagesOf(workload);
   const stream = await client.openJobStream();
-  const complete = async (jobKey: JobKey): Promise<void> => {
-    await stream.report({ kind: 'complete', jobKey, variables });
+  const complete = async (job: Job): Promise<void> => {
+    const isLast = job.elementId === lastTask;
+    for (const name of isLast ? messages : [])
+      await client.publishMessage({ name, correlationKey: String(job.variables['id']), timeToLive: '10s' });
+    await stream.report({ kind: 'complete', jobKey: job.key, variables });
     work.completed++;
+    if (isLast) work.ended++;
     subscription.addCredits(1);
   };
   const subscription = await stream.subscribe({
@@ -93,7 +96,7 @@ async function openWorker(client: Client, variables: object): Promise<{ readonly
     lease: '10m',
     onJobs: (jobs) => {
       // The measurement ends before the last jobs are reported.
-      for (const { key } of jobs) complete(key).catch(() => {});
+      for (const job of jobs) complete(job).catch(() => {});
     },
   });
   subscription.addCredits(IN_FLIGHT);
@@ -101,27 +104,13 @@ async function openWorker(client: Client, variables: object): Promise<{ readonly
 }
 
 /** Returns the number of instances that were created. */
-async function create(client: Client, variables: object): Promise<number> {
-  const request = { processId: PROCESS_ID, variables };
-  const answers = await client.createInstances(Array.from({ length: BATCH }, () => request));
+async function create(client: Client, nextVariables: () => object): Promise<number> {
+  const answers = await client.createInstances(
+    Array.from({ length: BATCH }, () => ({ processId: PROCESS_ID, variables: nextVariables() })),
+  );
   return answers.filter((answer) => !MillraceError.is(answer)).length;
 }
 
 function pause(): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
-}
-
-/** A process with so many tasks in a row. */
-function model(tasks: number): Uint8Array {
-  const ids = ['start', ...Array.from({ length: tasks }, (_, index) => `task-${index + 1}`), 'end'];
-  const elements = ids
-    .slice(1, -1)
-    .map(
-      (id) =>
-        `<bpmn:serviceTask id="${id}"><bpmn:extensionElements><zeebe:taskDefinition type="${JOB_TYPE}" /></bpmn:extensionElements></bpmn:serviceTask>`,
-    );
-  const flows = ids.slice(1).map((id, index) => `<bpmn:sequenceFlow id="flow-${index}" sourceRef="${ids[index]}" targetRef="${id}" />`);
-  return Buffer.from(
-    `<bpmn:definitions xmlns:bpmn="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:zeebe="http://camunda.org/schema/zeebe/1.0" id="definitions" targetNamespace="https://millrace.example"><bpmn:process id="${PROCESS_ID}" isExecutable="true"><bpmn:startEvent id="start" />${elements.join('')}<bpmn:endEvent id="end" />${flows.join('')}</bpmn:process></bpmn:definitions>`,
-  );
 }
