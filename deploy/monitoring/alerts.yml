@@ -103,6 +103,16 @@ groups:
         annotations:
           summary: A job of type {{ $labels.type }} has waited for {{ $value | humanizeDuration }}
           description: Is a worker for this type running?
+      - alert: MillraceJobPickupSlow
+        # Jobs of a type with a limit wait on purpose.
+        expr: >-
+          histogram_quantile(0.95, sum by (namespace, type, le) (rate(millrace_job_wait_seconds_bucket[5m]))) > 10
+          unless on (namespace, type) millrace_limit_waiting_jobs
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: One in 20 jobs of type {{ $labels.type }} waits more than 10 s for a worker
+          description: Add workers for this type, or raise the number of jobs that each takes at a time.
       - alert: MillraceJobsWithoutWorker
         expr: >-
           sum by (namespace, type) (millrace_jobs_open{state="waiting"}) > 0

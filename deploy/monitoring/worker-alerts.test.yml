@@ -1,4 +1,4 @@
-# Tests of the alert rule for workers: `promtool test rules worker-alerts.test.yml`.
+# Tests of the alert rules for workers: `promtool test rules worker-alerts.test.yml`.
 rule_files: [alerts.yml]
 evaluation_interval: 1m
 tests:
@@ -24,3 +24,28 @@ tests:
             exp_annotations:
               summary: 7 jobs of type left wait, and no worker asks for them
               description: "'millrace workers' shows who is connected, and whether a worker has misspelled the type."
+  - name: only the type without a limit of which a tenth waits long is reported
+    interval: 1m
+    input_series:
+      - { series: 'millrace_job_wait_seconds_bucket{instance="a", type="slow", le="10"}', values: 0+90x20 }
+      - { series: 'millrace_job_wait_seconds_bucket{instance="a", type="slow", le="30"}', values: 0+100x20 }
+      - { series: 'millrace_job_wait_seconds_bucket{instance="a", type="slow", le="+Inf"}', values: 0+100x20 }
+      - { series: 'millrace_job_wait_seconds_bucket{instance="a", type="fast", le="10"}', values: 0+8x20 }
+      - { series: 'millrace_job_wait_seconds_bucket{instance="a", type="fast", le="30"}', values: 0+10x20 }
+      - { series: 'millrace_job_wait_seconds_bucket{instance="a", type="fast", le="+Inf"}', values: 0+10x20 }
+      - { series: 'millrace_job_wait_seconds_bucket{instance="b", type="fast", le="10"}', values: 0+90x20 }
+      - { series: 'millrace_job_wait_seconds_bucket{instance="b", type="fast", le="30"}', values: 0+90x20 }
+      - { series: 'millrace_job_wait_seconds_bucket{instance="b", type="fast", le="+Inf"}', values: 0+90x20 }
+      - { series: 'millrace_job_wait_seconds_bucket{instance="a", type="limited", le="10"}', values: 0+0x20 }
+      - { series: 'millrace_job_wait_seconds_bucket{instance="a", type="limited", le="30"}', values: 0+100x20 }
+      - { series: 'millrace_job_wait_seconds_bucket{instance="a", type="limited", le="+Inf"}', values: 0+100x20 }
+      - { series: 'millrace_limit_waiting_jobs{instance="a", partition="1", type="limited"}', values: 5x20 }
+    alert_rule_test:
+      - { alertname: MillraceJobPickupSlow, eval_time: 9m, exp_alerts: [] }
+      - alertname: MillraceJobPickupSlow
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: warning, type: slow }
+            exp_annotations:
+              summary: One in 20 jobs of type slow waits more than 10 s for a worker
+              description: Add workers for this type, or raise the number of jobs that each takes at a time.

@@ -121,6 +121,7 @@ function managementView(assembly: Assembly): ManagementView {
     exporting: () => assembly.find('exporting'),
     archive: () => assembly.find('archiver')?.status() ?? [],
     readModel: () => assembly.find('readModel'),
+    jobWaits: replicas.jobWaits,
     partitionMetrics: (id) => replicas.metrics(id),
     gateway: () => assembly.find('gateway')?.context,
   };

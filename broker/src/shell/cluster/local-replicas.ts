@@ -6,6 +6,7 @@ import type { DiskState } from '../../core/membership/properties.ts';
 import { PARTITIONS_PER_CLUSTER, partitionNumber } from '../../core/protocol/key.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
 import type { Logger } from '../platform/logger.ts';
+import { JobWaits } from '../replica/jobs/job-waits.ts';
 import type { OpenedPartition, OpenPartition, OpenPartitionOptions, OpenPartitionProblem } from '../replica/open-options.ts';
 import type { Partition } from '../replica/partition.ts';
 import { hasReplica } from '../replica/raft/raft-file.ts';
@@ -65,6 +66,7 @@ export class LocalReplicas {
   /** Undefined for a gateway, which has no replicas. */
   readonly folder: ReplicaFolder | undefined;
   readonly featureLevel: FeatureLevel;
+  readonly jobWaits = new JobWaits();
   /** The exporters set it before the replicas are opened. */
   exportProgress: ExportProgress = NO_EXPORTERS;
   /** The link to other clusters sets it before the replicas are opened. */
@@ -159,6 +161,7 @@ export class LocalReplicas {
       levels: this.featureLevel.build.levels,
       firstLevel: () => this.featureLevel.common,
       fleetLink: this.fleetLink,
+      jobWaits: this.jobWaits,
       metrics,
     });
     if (isProblem(opened)) return opened;

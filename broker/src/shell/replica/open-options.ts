@@ -11,6 +11,7 @@ import type { Clock } from '../platform/clock.ts';
 import type { Logger } from '../platform/logger.ts';
 import type { Platform } from '../platform/platform.ts';
 import type { Snapshot } from '../store/snapshot.ts';
+import type { JobWaits } from './jobs/job-waits.ts';
 import type { LogHolds } from './log-holds.ts';
 import type { Partition } from './partition.ts';
 import type { LastLeader, OtherReplica } from './raft/leader-hand-over.ts';
@@ -139,6 +140,8 @@ export interface OpenPartitionOptions {
   outdated?(reason: string): void;
   /** Called when this replica leads and `OpenedPartition.addition` has changed. */
   partitionsChanged?(): void;
+  /** Counts how long the jobs that the leader gives out have waited. */
+  readonly jobWaits?: JobWaits;
   /** How a leader reaches the other clusters of its fleet. Default: it does not. */
   readonly fleetLink?:
     | {

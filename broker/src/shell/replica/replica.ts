@@ -98,6 +98,7 @@ export class Replica implements Partition, CommittedLog {
       hasLeaseTokens: () => this.state.partition.level >= 2,
       countWaiting: (tenantId, type) => (this.#loop === undefined ? 0 : offeredJobs(this.state, tenantId, type)),
       submit: (command) => this.submit(command, { exempt: true }),
+      delivered: (type, jobs) => options.jobWaits?.add(type, jobs, this.#keyTimes),
       timers,
     });
     this.consensus = this.#createConsensus();

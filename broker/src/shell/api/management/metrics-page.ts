@@ -9,13 +9,14 @@ import type { PartitionStatus } from '../../replica/partition.ts';
 import { LATENCY_BOUNDS_MS, type MethodMetrics } from '../../service/gateway-metrics.ts';
 import { addArchiveMetrics } from './archive-metrics.ts';
 import { addGroupMetrics } from './group-metrics.ts';
+import { histogramText } from './histogram-text.ts';
 import { addLimitMetrics } from './limit-metrics.ts';
 import { addLinkMetrics } from './link-metrics.ts';
 import type { ManagementView, PageRequest, ProcessView } from './page-request.ts';
 import { addExporterMetrics, addProcessMetrics } from './process-metrics.ts';
 import { withoutProcessSamples } from './public-metrics.ts';
 import { addSecurityMetrics } from './security-metrics.ts';
-import { addBacklogMetrics, addWorkerMetrics } from './worker-metrics.ts';
+import { addBacklogMetrics, addWorkerMetrics, jobWaitText } from './worker-metrics.ts';
 
 /** The metrics of a broker, and the counters of partitions that are among them. */
 interface Metrics {
@@ -37,7 +38,7 @@ export async function answerMetrics({ response, view, showsProcesses }: PageRequ
   const { registry } = metrics;
   const text = await registry.metrics();
   response.writeHead(200, { 'content-type': registry.contentType, 'cache-control': 'no-store' });
-  response.end((showsProcesses ? text : withoutProcessSamples(text)) + gatewayLatencyText(view));
+  response.end((showsProcesses ? text : withoutProcessSamples(text)) + gatewayLatencyText(view) + jobWaitText(view, showsProcesses));
 }
 
 function createRegistry(view: ManagementView): Registry {
@@ -196,21 +197,8 @@ export function gatewayLatencyText(view: ProcessView): string {
   return latencyText('millrace_gateway_call_seconds', help, 'method', view.gateway()?.metrics?.methods() ?? []);
 }
 
-/**
- * Writes a latency histogram. The gateway keeps the buckets, and the histogram type of
- * prom-client cannot take them over.
- */
+/** Writes a histogram of the latency of calls. */
 export function latencyText(name: string, help: string, label: string, series: Iterable<MethodMetrics>): string {
-  const lines = [`# HELP ${name} ${help}`, `# TYPE ${name} histogram`];
-  for (const { method, byLatency, latencySumMs } of series) {
-    const labels = `${label}="${method}"`;
-    let sum = 0;
-    for (const [index, count] of byLatency.entries()) {
-      sum += count;
-      const bound = LATENCY_BOUNDS_MS[index];
-      lines.push(`${name}_bucket{${labels},le="${bound === undefined ? '+Inf' : bound / 1000}"} ${sum}`);
-    }
-    lines.push(`${name}_sum{${labels}} ${latencySumMs / 1000}`, `${name}_count{${labels}} ${sum}`);
-  }
-  return `${lines.join('\n')}\n`;
+  const entries = [...series].map(({ method, byLatency, latencySumMs }) => [method, { counts: byLatency, sumMs: latencySumMs }] as const);
+  return histogramText({ name, help, label, boundsMs: LATENCY_BOUNDS_MS }, entries);
 }

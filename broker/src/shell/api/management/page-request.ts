@@ -7,6 +7,7 @@ import type { ArchiveStatus } from '../../archive/writing/partition-archiver.ts'
 import type { Clock } from '../../platform/clock.ts';
 import type { HealthComponent } from '../../platform/health-component.ts';
 import type { ReadModel } from '../../read-model/questions.ts';
+import type { JobWaits } from '../../replica/jobs/job-waits.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { ExporterHost } from '../../service/admin/exporters.ts';
 import type { Caller } from '../../service/authorization/caller.ts';
@@ -51,6 +52,7 @@ export interface ManagementView extends ProcessView, ExporterHost {
   partitions(): readonly Partition[];
   /** Undefined without a read model, and until it is open. */
   readModel(): ReadModel | undefined;
+  readonly jobWaits?: JobWaits;
   /** Counters of a partition. */
   partitionMetrics(id: number): Readonly<Record<string, number>>;
   gateway(): GatewayContext | undefined;

@@ -1,9 +1,11 @@
 /** Metrics of workers, and of the jobs that wait for them. Only the leader of a partition counts its jobs. */
 import { Gauge, type Registry } from 'prom-client';
 import { isProblem } from '../../../core/protocol/problem.ts';
+import { WAIT_BOUNDS_MS } from '../../replica/jobs/job-waits.ts';
 import type { Refusal } from '../../service/refusal.ts';
 import { countJobs } from '../../service/workers/job-backlog.ts';
 import { localWorkers } from '../../service/workers/worker-list.ts';
+import { histogramText } from './histogram-text.ts';
 import type { ManagementView, ProcessView } from './page-request.ts';
 
 /** Most job types with samples. Any client can make up types. */
@@ -42,4 +44,16 @@ export function addBacklogMetrics(registry: Registry, view: ManagementView): voi
         for (const state of ['waiting', 'running', 'suspended'] as const) this.inc({ type: one.type, state }, one[state]);
     },
   });
+}
+
+const JOB_WAIT = {
+  name: 'millrace_job_wait_seconds',
+  help: "Time from a job's creation until its leader gives it to a worker, by type; retries after a failure are left out",
+  label: 'type',
+  boundsMs: WAIT_BOUNDS_MS,
+};
+
+/** The histogram of the waits of jobs. Its samples name job types, so not every caller gets them. */
+export function jobWaitText(view: ManagementView, showsTypes: boolean): string {
+  return histogramText(JOB_WAIT, (showsTypes ? view.jobWaits?.byType : undefined) ?? []);
 }

@@ -26,6 +26,8 @@ export interface JobDispatchParts {
   hasLeaseTokens?(): boolean;
   /** Appends a command, also when the inbox is full. */
   submit(command: AnyCommand): Promise<Answer>;
+  /** Called with the jobs that a worker has accepted. */
+  delivered?(type: string, jobs: readonly ActivatedJob[]): void;
   readonly timers: Timers;
 }
 
@@ -198,6 +200,7 @@ export class JobDispatch {
     const accepted = !waiter.isClosed && accepts(waiter.subscription, batch);
     if (accepted === false) this.#giveBack(batch.jobs);
     else if (accepted !== true) this.#awaitReceipt(accepted, batch.jobs);
+    if (accepted !== false) this.#parts.delivered?.(waiter.subscription.type, batch.jobs);
     return accepted !== false;
   }
 
