@@ -138,9 +138,14 @@ function runningRecords({ elements, variables, jobs, userTasks }: RunningRows, m
       const scope = scopes.get(row.scopeKey);
       return valueTypes.VARIABLE.codec.complete({ ...row, ...(scope && ownerOf(scope)) });
     }),
-    tell(jobs, 'JOB', ({ state }) => (state === 'FAILED' || state === 'ERROR_THROWN' ? state : 'CREATED'), valueOfRow),
+    tell(jobs, 'JOB', ({ state }) => (state === 'FAILED' || state === 'ERROR_THROWN' ? state : 'CREATED'), jobValue),
     tell(userTasks, 'USER_TASK', 'CREATED', valueOfRow),
   ]);
+}
+
+/** A job whose outcome is held has no lease. */
+function jobValue({ state, value }: JobRow): Value<'JOB'> {
+  return state === 'REPORTED' ? { ...value, deadline: -1 } : value;
 }
 
 function valueOfRow<V>({ value }: { readonly value: V }): V {

@@ -36,6 +36,11 @@ test('so is a row in the page of an instance that is not in memory', () => {
   expect([...pageRecords(rows, moment)]).toMatchObject([{ value: valueTypes.JOB.codec.complete({ type: 'pay' }) }]);
 });
 
+test('a job whose outcome is held is exported without its lease', () => {
+  const rows = ['ACTIVATED', 'REPORTED'].map((state, key) => ({ table: TABLES.jobs, key, row: { state, value: { deadline: 5 } } }));
+  expect([...pageRecords(rows, moment)]).toMatchObject([{ value: { deadline: 5 } }, { value: { deadline: -1 } }]);
+});
+
 test('a value inside a value is completed, and a complete row is not copied', () => {
   const { initial } = valueTypes.JOB.codec;
   expect(completeRow('jobs', { value: { ...initial, result: {} } })).toEqual({ value: initial });

@@ -12,7 +12,7 @@ import { began, historyDeletions, incidents, processInstanceCreations, processIn
 import { jobBatches, jobFailed, jobs, timers, userTaskBegan, userTasks } from './jobs.ts';
 import { messages, startSubscriptions, subscriptionBegan, subscriptions } from './messages.ts';
 import type { Project, Projection } from './projection.ts';
-import { suspensions } from './suspensions.ts';
+import { heldCommands, suspensions } from './suspensions.ts';
 import type { Tables } from './tables.ts';
 
 const projections: { readonly [T in ValueTypeName]?: Projection<T> } = {
@@ -26,6 +26,7 @@ const projections: { readonly [T in ValueTypeName]?: Projection<T> } = {
   TIMER: timers,
   SUSPENSION: suspensions,
   INSTANCE_SUSPENSION: suspensions,
+  HELD_COMMAND: heldCommands,
   MESSAGE: messages,
   PROCESS_MESSAGE_SUBSCRIPTION: subscriptions,
   MESSAGE_START_EVENT_SUBSCRIPTION: startSubscriptions,

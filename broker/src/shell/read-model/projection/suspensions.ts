@@ -6,6 +6,7 @@ import type { RecordOf } from '../../../core/protocol/record.ts';
 import { SUSPENSION_KINDS } from '../../../core/protocol/values/suspension.ts';
 import { HAS_SUSPENSIONS, remember } from '../meta.ts';
 import { change } from '../statements.ts';
+import type { Projection } from './projection.ts';
 import { keyOrNull, type Tables, textOrNull } from './tables.ts';
 
 type Record = Pick<RecordOf<'SUSPENSION'>, 'value' | 'timestampMs'>;
@@ -76,4 +77,11 @@ function cleanUp(tables: Tables, nowMs: number): void {
 export const suspensions = {
   SUSPENDED: suspended,
   RESUMED: (tables: Tables, record: Record): void => end(tables, record, textOrNull(record.value.actor)),
+};
+
+/** A held outcome ends the lease of its job, which stays open. With a deadline, it would count as running until the resume. */
+export const heldCommands: Projection<'HELD_COMMAND'> = {
+  HELD(tables, { value }) {
+    if (value.kind === 'OUTCOME') tables.jobs.change(value.targetKey, { deadline: null });
+  },
 };
