@@ -3,8 +3,12 @@ import type { JobLimitUse, JobRate } from '@millrace/client';
 import { positiveNumber } from './arguments.ts';
 import type { ClientCommand, CommandCall } from './client-command.ts';
 import { UsageError } from './exit.ts';
-import { print, printResult } from './output.ts';
+import { print, printError, printResult } from './output.ts';
+import { boundsText, misspellingRemark } from './questions/job-type-controls.ts';
 import { printQuestionTable } from './questions/text.ts';
+
+/** Characters of a key that the table shows. `--json` has all. */
+const KEY_WIDTH_MAX = 60;
 
 async function limit({ client, positional: [type = ''], options, json }: CommandCall): Promise<boolean> {
   const concurrency = positiveNumber(options.text('concurrency'), '--concurrency');
@@ -18,10 +22,12 @@ async function limit({ client, positional: [type = ''], options, json }: Command
     return true;
   }
   await client.setJobLimit({ type, concurrency, rate, by });
-  const bounds = [...(concurrency === undefined ? [] : [`${concurrency} at once`]), ...(rate === undefined ? [] : [rate])].join(' and ');
+  const bounds = boundsText({ concurrency, rate, by });
   if (json) printResult({ type, concurrency, rate, by }, true);
   else if (bounds === '') print(`Job type ${type} serves the values of ${by} in turn.`);
-  else print(`Job type ${type} is limited to ${bounds}${by === undefined ? '' : ` for each value of ${by}`}.`);
+  else print(`Job type ${type} is limited to ${bounds}.`);
+  const remark = await misspellingRemark(client, type);
+  if (remark !== undefined) printError(remark);
   return true;
 }
 
@@ -33,12 +39,17 @@ async function list({ client, positional: [type], json }: CommandCall): Promise<
   return true;
 }
 
+function keyText(key: string): string {
+  const characters = Array.from(key);
+  return characters.length > KEY_WIDTH_MAX ? `${characters.slice(0, KEY_WIDTH_MAX - 1).join('')}…` : key || '(no value)';
+}
+
 function printLimits(limits: readonly JobLimitUse[], isIncomplete: boolean): void {
   const numbers = ['CONCURRENCY', 'RUNNING', 'WAITING'];
   const rows = limits.map(({ type, concurrency, rate, by, running, waiting }) => [type, concurrency, rate, by, running, waiting]);
   const texts = rows.map((row) => row.map((cell) => String(cell ?? '-')));
   printQuestionTable(['TYPE', 'CONCURRENCY', 'RATE', 'BY', 'RUNNING', 'WAITING'], texts, numbers);
-  const keys = limits.flatMap((one) => one.keys).map(({ key, running, waiting }) => [key || '(no value)', `${running}`, `${waiting}`]);
+  const keys = limits.flatMap((one) => one.keys).map(({ key, running, waiting }) => [keyText(key), `${running}`, `${waiting}`]);
   if (keys.length > 0) {
     print('');
     printQuestionTable(['KEY', 'RUNNING', 'WAITING'], keys, numbers);

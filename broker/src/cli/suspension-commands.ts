@@ -3,8 +3,9 @@ import type { Suspension, SuspensionTarget } from '@millrace/client';
 import { positiveNumber } from './arguments.ts';
 import type { ClientCommand, CommandCall } from './client-command.ts';
 import { UsageError } from './exit.ts';
-import { print, printResult } from './output.ts';
+import { print, printError, printResult } from './output.ts';
 import { keyOfInstance } from './questions/instances.ts';
+import { misspellingRemark } from './questions/job-type-controls.ts';
 import { clockTime, printQuestionTable } from './questions/text.ts';
 
 const TARGET_OPTIONS = [
@@ -27,6 +28,8 @@ async function suspend(call: CommandCall): Promise<boolean> {
   const result = await call.client.suspend({ ...target, reason: call.options.text('reason') });
   if (call.json) printResult(result, true);
   else print(`${name} ${result.changed ? 'is suspended. Jobs that workers have now may still finish.' : 'was suspended already.'}`);
+  const remark = target.jobType && (await misspellingRemark(call.client, target.jobType));
+  if (remark) printError(remark);
   return true;
 }
 

@@ -11,6 +11,7 @@ import type {
   UserTask,
 } from '@millrace/client';
 import { firstPage, ownItems } from './first-page.ts';
+import { type QueueReason, queueReasons } from './job-type-controls.ts';
 import { clockTime, count } from './text.ts';
 
 /** Most elements, jobs and tasks that are read for one table. */
@@ -69,6 +70,7 @@ export async function findWaiting(client: Client, instances: readonly ProcessIns
     itemsOf(client.messageSubscriptions.search({ filter: { processInstanceKey, ...OPEN_SUBSCRIPTION }, pageSize: ITEMS_MAX })),
     ownItems(firstPage(client.timers.search({ filter: { processInstanceKey }, sort: [{ field: 'dueDate' }], pageSize: ITEMS_MAX }))),
   ]);
+  const queueReason = await queueReasons(client, jobs);
   const of = <T extends { readonly elementInstanceKey: string | null }>(
     items: readonly T[],
     element: ElementInstance | undefined,
@@ -92,7 +94,8 @@ export async function findWaiting(client: Client, instances: readonly ProcessIns
         timers: of(timers, element),
       };
       const timeouts = timedOut.find(({ jobKey }) => jobKey === found.job?.jobKey)?.timeoutCount ?? 0;
-      return [key, { ...found, why: reason(found, timeouts) }];
+      const isHeld = Boolean(instance.suspendedDate) && found.incident === undefined && !found.job?.deadline;
+      return [key, { ...found, why: isHeld ? 'waits to be resumed' : reason(found, timeouts, queueReason) }];
     }),
   );
 }
@@ -134,11 +137,16 @@ async function itemsOf<T>(result: SearchResult<T>): Promise<readonly T[]> {
 }
 
 /** `timeouts`: how often the lease of the job has ended. */
-function reason({ element, incident, job, userTask, messages, timers }: Omit<Waiting, 'why'>, timeouts: number): string {
+function reason(
+  { element, incident, job, userTask, messages, timers }: Omit<Waiting, 'why'>,
+  timeouts: number,
+  queueReason: QueueReason,
+): string {
   if (incident !== undefined) return incident.errorMessage || incident.errorType;
   const task = openUserTask({ userTask, job });
   if (task !== undefined) return `waits for ${task.assignee ?? (task.candidateGroups.join(', ') || 'a person')}`;
-  if (job !== undefined) return jobReason(job) + (timeouts === 0 ? '' : `; timed out ${count(timeouts, 'time')} without an answer`);
+  if (job !== undefined)
+    return jobReason(job, queueReason) + (timeouts === 0 ? '' : `; timed out ${count(timeouts, 'time')} without an answer`);
   if (element === undefined) return '';
   if (element.type === 'CALL_ACTIVITY') return 'waits for the instance that it called';
   if (element.type === 'AD_HOC_SUB_PROCESS') return 'waits for one of its elements to be activated';
@@ -151,8 +159,9 @@ function reason({ element, incident, job, userTask, messages, timers }: Omit<Wai
   return times[0] === undefined ? 'waits for an event, such as a signal' : `waits until ${times[0]}`;
 }
 
-function jobReason({ type, state, worker, retries, errorMessage, deadline }: JobState): string {
+function jobReason(job: JobState, queueReason: QueueReason): string {
+  const { type, state, worker, retries, errorMessage, deadline } = job;
   if (state === 'FAILED') return `${errorMessage || 'failed'} (${retries} more ${retries === 1 ? 'try' : 'tries'})`;
   if (deadline !== null) return `${worker === '' ? NAMELESS_WORKER : `worker ${worker}`} has the job ${type} until ${clockTime(deadline)}`;
-  return `waits for a worker that does ${type}`;
+  return queueReason(job);
 }

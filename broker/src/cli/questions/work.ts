@@ -1,6 +1,6 @@
 /** `millrace tasks`, `millrace jobs` and `millrace trace-job`: who has what to do. */
 
-import type { Client, JobState, LogRecord } from '@millrace/client';
+import { type Client, type JobState, type LogRecord, MillraceError } from '@millrace/client';
 import { keyOf, positiveNumber } from '../arguments.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
 import { print, printResult } from '../output.ts';
@@ -87,15 +87,12 @@ async function printJobs({ client, positional, json }: CommandCall): Promise<boo
     group.oldestCreationTime === null ? '' : span(Date.now() - Date.parse(group.oldestCreationTime)),
     group.retrying.toLocaleString('en-US'),
     group.failed.toLocaleString('en-US'),
+    ...(suspended === 0 ? [] : [(group.suspended ?? 0).toLocaleString('en-US')]),
     group.processDefinitionId,
     group.workers.join(', ') || 'no worker has come yet',
   ]);
-  printQuestionTable(['TYPE', 'OPEN', 'OLDEST', 'RETRYING', 'STOPPED', 'PROCESS', 'LAST WORKERS'], rows, [
-    'OPEN',
-    'OLDEST',
-    'RETRYING',
-    'STOPPED',
-  ]);
+  const numbers = ['OPEN', 'OLDEST', 'RETRYING', 'STOPPED', ...(suspended === 0 ? [] : ['SUSPENDED'])];
+  printQuestionTable(['TYPE', ...numbers, 'PROCESS', 'LAST WORKERS'], rows, numbers);
   return true;
 }
 
@@ -111,6 +108,9 @@ const STEPS: Readonly<Record<string, string>> = {
   'EVENT YIELDED': 'given back: no worker is known to have it, so another one can get it',
   'EVENT RECURRED_AFTER_BACKOFF': 'the wait before the next try is over',
   'EVENT RETRIES_UPDATED': 'got new retries',
+  'EVENT PRIORITY_UPDATED': 'got the priority',
+  'EVENT HELD': 'the outcome is held until the instance is resumed',
+  'EVENT RELEASED': 'the instance was resumed',
   'EVENT ERROR_THROWN': 'ended with a BPMN error',
   'EVENT CANCELED': 'cancelled with its element',
   'COMMAND_REJECTION COMPLETE': 'the report of success came too late and was refused',
@@ -120,14 +120,38 @@ const STEPS: Readonly<Record<string, string>> = {
 /** Whether a record is about the job. A batch of activated jobs lists their keys. */
 function isAbout({ valueType, intent, recordType, key, json }: LogRecord, job: string): boolean {
   if (valueType === 'JOB') return key === job;
+  if (valueType === 'HELD_COMMAND') return json.includes('"kind":"OUTCOME"') && new RegExp(`"targetKey":${job}\\b`).test(json);
   return recordType === 'EVENT' && intent === 'ACTIVATED' && new RegExp(`"jobKeys":\\[[^\\]]*\\b${job}\\b`).test(json);
+}
+
+/** The records of the job's partition that may be about it. A broker of an older build refuses to filter by held commands. */
+async function* recordsAround(client: Client, job: string): AsyncIterable<LogRecord> {
+  const partitionIds = [Number(BigInt(job) >> COUNTER_BITS)];
+  try {
+    yield* client.followRecords({ partitionIds, valueTypes: ['JOB', 'JOB_BATCH', 'HELD_COMMAND'] });
+  } catch (error) {
+    if (!MillraceError.is(error) || error.code !== 'INVALID_ARGUMENT') throw error;
+    yield* client.followRecords({ partitionIds, valueTypes: ['JOB', 'JOB_BATCH'] });
+  }
+}
+
+/** The members of a record's value that a trace shows. */
+interface TracedValue {
+  readonly worker?: string;
+  readonly errorMessage?: string;
+  readonly priority?: number;
+}
+
+function detailOf(intent: string, { worker, errorMessage, priority }: TracedValue): string {
+  if (intent === 'ACTIVATED') return ` worker ${worker || 'without a name'}`;
+  if (intent === 'PRIORITY_UPDATED') return ` ${priority}`;
+  return (intent === 'FAILED' || intent === 'ERROR_THROWN') && errorMessage ? `: ${errorMessage}` : '';
 }
 
 async function traceJob({ client, positional, options, json }: CommandCall): Promise<boolean> {
   const job = keyOf<'job'>(positional[0] ?? '');
-  const partitionId = Number(BigInt(job) >> COUNTER_BITS);
   const steps: TraceStep[] = [];
-  for await (const record of client.followRecords({ partitionIds: [partitionId], valueTypes: ['JOB', 'JOB_BATCH'] })) {
+  for await (const record of recordsAround(client, job)) {
     if (!isAbout(record, job)) continue;
     if (json) {
       print(record.json);
@@ -135,13 +159,9 @@ async function traceJob({ client, positional, options, json }: CommandCall): Pro
     }
     const what = STEPS[`${record.recordType} ${record.intent}`];
     if (what === undefined) continue;
-    const { worker, errorMessage } = (
-      JSON.parse(record.json) as { readonly value: { readonly worker?: string; readonly errorMessage?: string } }
-    ).value;
-    const isFailure = record.intent === 'FAILED' || record.intent === 'ERROR_THROWN';
-    const detail =
-      record.intent === 'ACTIVATED' ? ` worker ${worker || 'without a name'}` : isFailure && errorMessage ? `: ${errorMessage}` : '';
-    steps.push({ atMs: record.timestampMs, what: what + detail, activatedFor: record.intent === 'ACTIVATED' ? (worker ?? '') : undefined });
+    const { value } = JSON.parse(record.json) as { readonly value: TracedValue };
+    const activatedFor = record.intent === 'ACTIVATED' ? (value.worker ?? '') : undefined;
+    steps.push({ atMs: record.timestampMs, what: what + detailOf(record.intent, value), activatedFor });
   }
   if (json && options.isSet('deliveries')) printResult(await deliveriesOf(client, job), true);
   if (json) return true;

@@ -1,0 +1,76 @@
+/** The commands tell when a suspension or a limit holds a job back. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type Client, createClient } from '@millrace/client';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { type Broker, startBroker } from '../../app/broker.ts';
+import { resolveConfig } from '../../app/config/config.ts';
+import { between, definitions, serviceTask, tag } from '../../core/model/testing/bpmn-xml.ts';
+import { collectOutput } from '../output.ts';
+import { run } from '../program.ts';
+
+const WAIT = { timeout: 10_000 };
+const dataDir = mkdtempSync(join(tmpdir(), 'millrace-controls-'));
+let broker: Broker;
+let client: Client;
+
+beforeAll(async () => {
+  broker = await startBroker(resolveConfig({ flags: { dataDir, port: '0', managementPort: '0', restPort: '0' }, environment: {} }));
+  client = createClient({ address: broker.gatewayAddress, env: {} });
+});
+
+afterAll(async () => {
+  await client.close();
+  await broker.stop();
+  rmSync(dataDir, { recursive: true, force: true });
+});
+
+async function millrace(...argv: string[]): Promise<string> {
+  const lines: string[] = [];
+  await collectOutput(lines, () => run([...argv, '--address', broker.gatewayAddress]));
+  return lines.join('\n');
+}
+
+/** Starts an instance with one job, and waits until the history has it. The name is also its business id and job type. */
+async function start(name: string, variables = {}): Promise<string> {
+  const content = definitions(tag('bpmn:process', { id: `p-${name}`, isExecutable: 'true' }, ...between(name, serviceTask(name))));
+  await client.deploy({ name: `${name}.bpmn`, content });
+  const { processInstanceKey } = await client.createInstance({ processId: `p-${name}`, businessId: name, variables });
+  await expect.poll(() => client.getJobBacklog({ types: [name] }), WAIT).toMatchObject({ waiting: 1 });
+  return processInstanceKey;
+}
+
+test('a waiting job names the limit or the suspension of its type', async () => {
+  await start('render');
+  expect(await millrace('limit', 'render', '--concurrency', '2', '--by', '=customer')).not.toContain('Did you mean');
+  expect(await millrace('show', 'render')).toContain('does render, which is limited to 2 at once for each value of =customer.');
+  await client.suspend({ jobType: 'render' });
+  await expect.poll(() => millrace('show', 'render'), WAIT).toContain('waits until the job type render is resumed');
+  expect(await millrace('jobs', 'render')).toMatch(/STOPPED +SUSPENDED .*\nrender +0 +0 +0 +1 /);
+});
+
+test('a limit or suspension of a misspelled type names the type that may be meant', async () => {
+  await start('send-mail');
+  expect(await millrace('suspend', '--job-type', 'send_mail')).toContain('Did you mean "send-mail"?');
+  expect(await millrace('limit', 'sendmail', '--rate', '5/s')).toContain('Did you mean "send-mail"?');
+  expect(await millrace('limit', 'not-deployed-yet', '--rate', '5/s')).toBe('Job type not-deployed-yet is limited to 5/s.');
+});
+
+test('a long key does not push the counts out of sight', async () => {
+  await client.setJobLimit({ type: 'index', by: '=text' });
+  await start('index', { text: 'x'.repeat(300) });
+  expect(await millrace('limits', 'index')).toMatch(/\nx{59}… +0 +1$/);
+});
+
+test('a job whose completion is held counts as suspended, and its trace says so', async () => {
+  const processInstanceKey = await start('charge');
+  let jobKey = '';
+  for await (const { key } of client.activateJobs({ type: 'charge', lease: '10m', max: 1 })) jobKey = key;
+  await client.updateJob({ jobKey, priority: 7 });
+  await client.suspend({ processInstanceKey });
+  await client.completeJob({ jobKey });
+  await expect.poll(() => client.getJobBacklog({ types: ['charge'] }), WAIT).toMatchObject({ backlog: 0, running: 0, suspended: 1 });
+  expect(await millrace('instances', '--process', 'p-charge')).toContain('waits to be resumed');
+  expect(await millrace('trace-job', jobKey)).toMatch(/got the priority 7\n.*reported success\n.*the outcome is held/);
+});

@@ -1,0 +1,51 @@
+/** What keeps the jobs of a type from its workers: a suspension of the type, or a limit. */
+import { type Client, type JobLimitUse, type JobState, MillraceError } from '@millrace/client';
+import { areSimilarTypes } from '../../shell/service/workers/similar-types.ts';
+
+/** These calls only add to an answer, so they must not hold it up. */
+const BRIEFLY = { deadline: '2s', retry: false } as const;
+/** Most suspensions that are read, the newest first. */
+const SUSPENSIONS_MAX = 1_000;
+
+/** Undefined if the gateway does not know the call, the caller may not make it, or a partition is down. */
+async function ifAnswered<T>(call: Promise<T>): Promise<T | undefined> {
+  try {
+    return await call;
+  } catch (error) {
+    if (MillraceError.is(error)) return undefined;
+    throw error;
+  }
+}
+
+/** `2 at once and 50/s for each value of =customer`. Empty if the limit caps nothing. */
+export function boundsText({ concurrency, rate, by }: Partial<Pick<JobLimitUse, 'concurrency' | 'rate' | 'by'>>): string {
+  const bounds = [...(concurrency === undefined ? [] : [`${concurrency} at once`]), ...(rate === undefined ? [] : [rate])].join(' and ');
+  return bounds === '' || by === undefined ? bounds : `${bounds} for each value of ${by}`;
+}
+
+/** Says why a job that no worker has is waiting. */
+export type QueueReason = (job: Pick<JobState, 'type' | 'tenantId'>) => string;
+
+/** It asks the gateway only if one of the jobs is in the queue of its type. */
+export async function queueReasons(client: Client, jobs: readonly JobState[]): Promise<QueueReason> {
+  const [suspended, limited] = jobs.some(({ state, deadline }) => state !== 'FAILED' && deadline === null)
+    ? await Promise.all([
+        ifAnswered(client.listSuspensions({ limit: SUSPENSIONS_MAX }, BRIEFLY)),
+        ifAnswered(client.listJobLimits({}, BRIEFLY)),
+      ])
+    : [];
+  return ({ type, tenantId }) => {
+    if (suspended?.suspensions.some((one) => one.kind === 'jobType' && one.name === type && one.tenantId === tenantId))
+      return `waits until the job type ${type} is resumed`;
+    const bounds = boundsText(limited?.limits.find((one) => one.type === type) ?? {});
+    return `waits for a worker that does ${type}${bounds === '' ? '' : `, which is limited to ${bounds}`}`;
+  };
+}
+
+/** Any job type can be limited or suspended, so a typo succeeds. Returns a warning if the type looks like one. */
+export async function misspellingRemark(client: Client, type: string): Promise<string | undefined> {
+  const { jobTypes = [], workers = [] } = (await ifAnswered(client.listWorkers({}, BRIEFLY))) ?? {};
+  const known = [...jobTypes, ...workers.flatMap(({ subscriptions }) => subscriptions)].map((one) => one.type);
+  const meant = known.includes(type) ? undefined : known.find((other) => areSimilarTypes(type, other));
+  return meant && `Job type ${JSON.stringify(type)} has no open jobs and no workers. Did you mean ${JSON.stringify(meant)}?`;
+}
