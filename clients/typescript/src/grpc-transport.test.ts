@@ -458,3 +458,9 @@ describe('close', () => {
     expect(await ended).toMatchObject([{ reason: { code: 'CLOSED' } }]);
   });
 });
+
+it.each([2 ** 31, 1.5])('rejects %d for a field of 32 bits as an invalid argument', async (priority) => {
+  const { address } = await stub();
+  const refused = { code: 'INVALID_ARGUMENT', message: expect.stringContaining(String(priority)), details: { notWritten: true } };
+  await expect(client({ address }).updateJob({ jobKey: '1', priority })).rejects.toMatchObject(refused);
+});

@@ -11,7 +11,7 @@ import { allowManyListeners, anySignal, withDeadline } from './cancellation.ts';
 import type { Connections } from './connections.ts';
 import { parseDuration } from './duration.ts';
 import type { Endpoint } from './endpoint.ts';
-import { type ErrorDetails, MillraceError } from './errors.ts';
+import { type ErrorDetails, invalidArgument, MillraceError } from './errors.ts';
 import type { GatewayList } from './gateway-list.ts';
 import type { Call, Interceptor } from './interceptor.ts';
 import type { CallOptions, Headers } from './options.ts';
@@ -195,7 +195,7 @@ export class GrpcTransport implements Transport {
   #send<Q, A>(endpoint: Endpoint, method: Method<Q, A>, call: Call<Q>, attempt: Attempt): Promise<Answered<A>> {
     return new Promise((resolve, reject) => {
       const { metadata, untilMs, isLong } = attempt;
-      const message = method.requestSerialize(call.request);
+      const message = serialized(method, call.request);
       const details = { method: call.method, address: endpoint.address };
       let hasEnded = false;
       const request = { path: method.path, message, metadata, deadlineMs: untilMs };
@@ -324,4 +324,13 @@ function nameOf(path: string): string {
 
 function serviceOf(path: string): string {
   return path.slice(1, path.lastIndexOf('/'));
+}
+
+/** The encoder throws for a value that does not fit its field, such as a fraction for a whole number. */
+function serialized<Q, A>(method: Method<Q, A>, request: Q): Buffer {
+  try {
+    return method.requestSerialize(request);
+  } catch (error) {
+    throw invalidArgument(`Expected each value of the request to fit its field, but found: ${(error as Error).message}`, error);
+  }
 }
