@@ -1,6 +1,7 @@
 /** The network of this machine: TCP, with TLS if there are credentials. */
 import net from 'node:net';
 import tls from 'node:tls';
+import { atEndOfRound } from './event-loop.ts';
 import type { Connection, ConnectionEnd, Credentials, Listener, Network, NetworkAddress } from './network.ts';
 import { MESSAGE_BYTES_MAX, NO_REST, SEND_BUFFER_BYTES_MAX } from './network.ts';
 
@@ -62,9 +63,10 @@ class SocketConnection implements Connection {
   readonly #socket: net.Socket;
   readonly #messageListeners: ((message: Uint8Array) => void)[] = [];
   readonly #closeListeners: ((end: ConnectionEnd) => void)[] = [];
-  /** Messages of this turn of the event loop, each with its length. They become one write. */
+  /** Messages of this round of the event loop, each in two parts. They become one write, whichever partitions they are for. */
   #unsent: Uint8Array[] = [];
   #unsentBytes = 0;
+  #uncopiedBytes = 0;
   #received: Buffer[] = [];
   #receivedBytes = 0;
   /** Bytes that must be there before the next message can be read. */
@@ -84,10 +86,10 @@ class SocketConnection implements Connection {
       throw new Error(`Expected a message of at most ${MESSAGE_BYTES_MAX} bytes, but it has ${messageBytes}`);
     const waitingBytes = this.#unsentBytes + this.#socket.writableLength;
     if (!this.#isOpen || waitingBytes + messageBytes > SEND_BUFFER_BYTES_MAX) return false;
-    if (this.#unsent.length === 0) process.nextTick(() => this.#write());
-    const length = Buffer.allocUnsafe(LENGTH_BYTES);
-    length.writeUInt32LE(messageBytes);
-    this.#unsent.push(length, message, rest);
+    if (this.#unsent.length === 0) atEndOfRound(() => this.#write());
+    this.#unsent.push(message, rest);
+    if (message.length >= UNCOPIED_BYTES_MIN) this.#uncopiedBytes += message.length;
+    if (rest.length >= UNCOPIED_BYTES_MIN) this.#uncopiedBytes += rest.length;
     this.#unsentBytes += LENGTH_BYTES + messageBytes;
     return true;
   }
@@ -110,23 +112,30 @@ class SocketConnection implements Connection {
 
   #write(): void {
     const parts = this.#unsent;
+    // Each write to the socket costs more than a copy of small parts.
+    const copied = Buffer.allocUnsafe(this.#unsentBytes - this.#uncopiedBytes);
+    const hasLargeParts = this.#uncopiedBytes > 0;
     this.#unsent = [];
     this.#unsentBytes = 0;
+    this.#uncopiedBytes = 0;
     if (parts.length === 0 || !this.#isOpen) return;
-    this.#socket.cork();
-    let first = 0;
-    for (const [index, part] of parts.entries()) {
-      if (part.length < UNCOPIED_BYTES_MIN) continue;
-      this.#writeSmall(parts.slice(first, index));
+    if (hasLargeParts) this.#socket.cork();
+    let from = 0;
+    let at = 0;
+    for (let index = 0; index < parts.length; index++) {
+      const part = parts[index] as Uint8Array;
+      if (index % 2 === 0) at = copied.writeUInt32LE(part.length + (parts[index + 1] as Uint8Array).length, at);
+      if (part.length < UNCOPIED_BYTES_MIN) {
+        copied.set(part, at);
+        at += part.length;
+        continue;
+      }
+      if (at > from) this.#socket.write(copied.subarray(from, at));
       this.#socket.write(part);
-      first = index + 1;
+      from = at;
     }
-    this.#writeSmall(parts.slice(first));
-    this.#socket.uncork();
-  }
-
-  #writeSmall(parts: readonly Uint8Array[]): void {
-    if (parts.length > 0) this.#socket.write(Buffer.concat(parts));
+    if (at > from) this.#socket.write(from === 0 ? copied : copied.subarray(from));
+    if (hasLargeParts) this.#socket.uncork();
   }
 
   #receive(bytes: Buffer): void {

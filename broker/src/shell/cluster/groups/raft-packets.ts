@@ -24,7 +24,7 @@ export class RaftPackets {
   readonly #peers: Peers;
   readonly #replicas = new Map<number, RaftReplica>();
   /** The newest replica of each broker, by partition and node id. */
-  readonly #others = new Map<string, number>();
+  readonly #others = new Map<number, Map<number, number>>();
 
   constructor(peers: Peers) {
     this.#peers = peers;
@@ -34,7 +34,8 @@ export class RaftPackets {
         const replica = this.#replicas.get(partition);
         // What was meant for a replica whose disk was lost is not for the one that took its place.
         if (replica === undefined || replica.replicaId !== packet.to) return;
-        this.#others.set(`${partition} ${nodeIdOf(packet.from)}`, packet.from);
+        if (!this.#others.has(partition)) this.#others.set(partition, new Map());
+        this.#others.get(partition)?.set(nodeIdOf(packet.from), packet.from);
         replica.receivePacket(packet);
       });
     }
@@ -52,7 +53,7 @@ export class RaftPackets {
   }
 
   #replicaOf(partition: number, member: string): number {
-    return this.#others.get(`${partition} ${member}`) ?? replicaIdOf(Number(member), 0);
+    return this.#others.get(partition)?.get(Number(member)) ?? replicaIdOf(Number(member), 0);
   }
 
   /** Sends a packet to another replica of a partition. It may get lost. */
@@ -139,14 +140,15 @@ export function decodeRaftPacket(payload: Uint8Array): { readonly partition: num
   const number = (index: number): number => buffer.readDoubleLE(12 + index * 8);
   const snapshotBytes = buffer.readUInt32LE(HEADER_BYTES - 4);
   let at = HEADER_BYTES;
-  const entries = Array.from({ length: buffer.readUInt32LE(HEADER_BYTES - 8) }, (): Entry => {
+  const entries: Entry[] = [];
+  for (let left = buffer.readUInt32LE(HEADER_BYTES - 8); left > 0; left--) {
     const [first, last, term] = [buffer.readDoubleLE(at), buffer.readDoubleLE(at + 8), buffer.readDoubleLE(at + 16)];
     const entryKind = ENTRY_KINDS[buffer.readUInt8(at + 24)] ?? 'records';
     const start = at + ENTRY_BYTES;
     at = start + buffer.readUInt32LE(at + 25);
     if (at > buffer.length) throw new RangeError(`Expected ${at} bytes, but the packet has ${buffer.length}`);
-    return { first, last, term, kind: entryKind, bytes: buffer.subarray(start, at) };
-  });
+    entries.push({ first, last, term, kind: entryKind, bytes: buffer.subarray(start, at) });
+  }
   const snapshot = snapshotBytes === 0 ? null : (JSON.parse(buffer.toString('utf8', at, at + snapshotBytes)) as SnapshotState);
   const packet: Packet = {
     kind,
