@@ -382,6 +382,7 @@ export class Replica implements Partition, CommittedLog {
         effects,
         requests: this.#requests,
         clock: this.#time.begin(lastTimestampMs),
+        monotonicMs: () => platform.clock.monotonicMs(),
         random: platform.random,
         timers: platform.timers,
         pieces: new Pieces(platform.clock),

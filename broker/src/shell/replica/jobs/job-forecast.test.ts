@@ -5,7 +5,7 @@ import { Table } from '../../../core/engine/state/table.ts';
 import { UndoLog } from '../../../core/engine/state/undo-log.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
-import { JobForecast } from './job-forecast.ts';
+import { JobForecast, MISSES_MAX } from './job-forecast.ts';
 
 const made = [{ kind: 'jobsAvailable', type: 'pack', tenantId: '<default>' }] as const;
 
@@ -30,8 +30,28 @@ test('a process is expected to create the job that it created last, and is expec
   forecast.processed(forecast.originOf(create('order')), made);
   expect(expectedOf(create('order'), create('order'), create('other'))).toEqual({ pack: 2 });
   expect(expectedOf()).toEqual({});
-  forecast.processed(forecast.originOf(create('order')), []);
-  expect(expectedOf(create('order'))).toEqual({});
+});
+
+test('several jobs and types are expected, also of a command that creates them only now and then', () => {
+  const { forecast, expectedOf } = openForecast();
+  const origin = forecast.originOf(create('order'));
+  for (let round = 0; round < 2; round++) forecast.processed(origin, [...made, { ...made[0], type: 'bill' }, ...made]);
+  for (let miss = 1; miss < MISSES_MAX; miss++) forecast.processed(origin, []);
+  expect(expectedOf(create('order'))).toEqual({ pack: 2, bill: 1 });
+  forecast.processed(origin, made);
+  expect(expectedOf(create('order'))).toEqual({ pack: 1 });
+});
+
+test('a message is expected to create the job that it created last', () => {
+  const { forecast, expectedOf } = openForecast();
+  const correlate = (messageName: string): AnyCommand => ({
+    valueType: 'PROCESS_MESSAGE_SUBSCRIPTION',
+    intent: 'CORRELATE',
+    key: -1,
+    value: valueTypes.PROCESS_MESSAGE_SUBSCRIPTION.codec.complete({ bpmnProcessId: 'order', messageName }),
+  });
+  forecast.processed(forecast.originOf(correlate('paid')), made);
+  expect(expectedOf(correlate('paid'), correlate('canceled'))).toEqual({ pack: 1 });
 });
 
 test('the completion of a job is expected to create the next job of its process', () => {

@@ -8,10 +8,12 @@ import type { Table } from '../../../core/engine/state/table.ts';
 import type { Effect } from '../../../core/engine/step.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 
-/** After so many changes of what it expects, the forecast learns anew. That limits what it remembers, too. */
-const CHANGES_MAX = 10_000;
+/** After so many new entries, the forecast learns anew. That limits what it remembers. */
+const ENTRIES_MAX = 10_000;
+/** Jobs are expected until so many commands in a row have created none. At a join, only one of the branches does. */
+export const MISSES_MAX = 8;
 
-/** What the jobs of a command depend on: a new instance of a process, or an element whose job is done. */
+/** What the jobs of a command depend on: a new instance of a process, or an element whose job is done or whose message has come. */
 export interface JobOrigin {
   /** Id of the process, or the key of its definition. */
   readonly process: string | number;
@@ -19,13 +21,21 @@ export interface JobOrigin {
   readonly elementId: string;
 }
 
-/** The forecast of one partition. It expects of a command what the last one of its kind has done. */
+/** The jobs of one type that commands of one origin create. */
+interface Made {
+  readonly type: string;
+  /** As many as the last command that has created any. */
+  jobs: number;
+  misses: number;
+}
+
+/** The forecast of one partition. It expects of a command what the last ones of its kind have done. */
 export class JobForecast {
   readonly #jobs: Table<number, JobRow>;
-  /** The type of the last job, by the process and the element that it came from. */
-  readonly #types = new Map<JobOrigin['process'], Map<string, string>>();
-  /** Changes of {@link #types} since it was empty. */
-  #changes = 0;
+  /** By process and element. */
+  readonly #made = new Map<JobOrigin['process'], Map<string, Made[]>>();
+  /** Entries that were added to {@link #made} since it was empty. */
+  #entries = 0;
   /** Number of jobs that the waiting commands will probably create, by type. */
   #expected = new Map<string, number>();
 
@@ -34,11 +44,11 @@ export class JobForecast {
     this.#jobs = jobs;
   }
 
-  /** Must be called with each command that is put into the inbox. */
+  /** Must be called with each command that waits for the next batch. */
   waiting(command: AnyCommand): void {
     const origin = this.originOf(command);
-    const type = origin && this.#types.get(origin.process)?.get(origin.elementId);
-    if (type !== undefined) this.#expected.set(type, (this.#expected.get(type) ?? 0) + 1);
+    const made = origin && this.#made.get(origin.process)?.get(origin.elementId);
+    if (made !== undefined) for (const { type, jobs } of made) this.#expected.set(type, (this.#expected.get(type) ?? 0) + jobs);
   }
 
   /** Returns the expected jobs by type, once. */
@@ -52,6 +62,9 @@ export class JobForecast {
   originOf({ valueType, key, value, intent }: AnyCommand): JobOrigin | undefined {
     if (valueType === 'PROCESS_INSTANCE_CREATION')
       return { process: value.bpmnProcessId === '' ? value.processDefinitionKey : value.bpmnProcessId, elementId: '' };
+    // The command of another partition names the message, but not always the element.
+    if (valueType === 'PROCESS_MESSAGE_SUBSCRIPTION' && intent === 'CORRELATE')
+      return { process: value.bpmnProcessId, elementId: value.messageName };
     const job = valueType === 'JOB' && intent === 'COMPLETE' ? this.#jobs.get(key)?.value : undefined;
     return job && { process: job.processDefinitionKey, elementId: job.elementId };
   }
@@ -59,20 +72,32 @@ export class JobForecast {
   /** Learns from a command that was processed. */
   processed(origin: JobOrigin | undefined, effects: readonly Effect[]): void {
     if (origin === undefined) return;
-    const made = effects.find((effect) => effect.kind === 'jobsAvailable');
-    const types = this.#types.get(origin.process);
-    if (types?.get(origin.elementId) !== made?.type) this.#learn(origin, made?.type);
+    if (this.#entries >= ENTRIES_MAX) {
+      this.#made.clear();
+      this.#entries = 0;
+    }
+    let made = this.#made.get(origin.process)?.get(origin.elementId);
+    if (made !== undefined) for (const entry of made) entry.misses++;
+    for (const effect of effects) {
+      if (effect.kind !== 'jobsAvailable') continue;
+      made ??= this.#open(origin);
+      const entry = made.find(({ type }) => type === effect.type) ?? this.#add(made, effect.type);
+      entry.jobs = entry.misses === 0 ? entry.jobs + 1 : 1;
+      entry.misses = 0;
+    }
+    for (let at = (made?.length ?? 0) - 1; at >= 0; at--) if ((made?.[at]?.misses ?? 0) >= MISSES_MAX) made?.splice(at, 1);
   }
 
-  #learn({ process, elementId }: JobOrigin, type: string | undefined): void {
-    if (this.#changes >= CHANGES_MAX) {
-      this.#types.clear();
-      this.#changes = 0;
-    }
-    const types = this.#types.get(process) ?? new Map<string, string>();
-    this.#types.set(process, types);
-    if (type === undefined) types.delete(elementId);
-    else types.set(elementId, type);
-    this.#changes++;
+  #open({ process, elementId }: JobOrigin): Made[] {
+    const made: Made[] = [];
+    this.#made.set(process, (this.#made.get(process) ?? new Map<string, Made[]>()).set(elementId, made));
+    return made;
+  }
+
+  #add(made: Made[], type: string): Made {
+    const entry = { type, jobs: 0, misses: 0 };
+    made.push(entry);
+    this.#entries++;
+    return entry;
   }
 }

@@ -31,6 +31,7 @@ export interface PartitionLoopParts {
   /** Outlives the loop, so that no request number is ever used twice. */
   readonly requests: Requests;
   readonly clock: LogClock;
+  monotonicMs(): number;
   readonly random: Random;
   readonly timers: Timers;
   readonly pieces: Pieces;

@@ -9,6 +9,12 @@ import type { Outbox } from './outbox.ts';
 
 /** Events may wait so long for the next command, so that they need no sync of their own. In milliseconds. */
 const EVENTS_WAIT_MS = 5;
+/**
+ * Where commits are slow, they wait for the time of so many commits, up to a limit in milliseconds: a command that comes during
+ * a commit of events alone loses that time.
+ */
+const EVENTS_WAIT_COMMITS = 4;
+const EVENTS_WAIT_MS_MAX = 50;
 /** Pause after an append that found the disk full, in milliseconds. */
 const DISK_FULL_PAUSE_MS = 500;
 
@@ -29,6 +35,9 @@ export class Pacer {
   /** {@link wake} was called while the loop ran, and it may have been past the step for which it was called. */
   #isWokenAgain = false;
   #isPaused = false;
+  #appendedAtMs = 0;
+  /** How long the last commit took. */
+  #commitMs = 0;
   /** The timer of events that wait, or `over` when they must not wait any longer. */
   #eventsWait: Cancel | 'over' | undefined;
 
@@ -70,7 +79,12 @@ export class Pacer {
     return this.yieldsAfterAnswers && this.mustAppend;
   }
 
-  /** For the same reason, answers leave first. The events are encoded while the clients read them. */
+  /** Other partitions append when the event loop has read all connections, so one round serves all that has arrived. */
+  get collectsBeforeAppend(): boolean {
+    return !this.yieldsAfterAnswers && this.mustAppend;
+  }
+
+  /** Before such a sync, answers leave. The events are encoded while the clients read them. */
   get yieldsAfterAnswers(): boolean {
     return this.#parts.isOnlyPartition?.() === true;
   }
@@ -95,12 +109,18 @@ export class Pacer {
   appending(): void {
     if (typeof this.#eventsWait === 'function') this.#eventsWait();
     this.#eventsWait = undefined;
+    this.#appendedAtMs = this.#parts.monotonicMs();
+  }
+
+  committed(): void {
+    this.#commitMs = this.#parts.monotonicMs() - this.#appendedAtMs;
   }
 
   /** The loop has no work, but may have events left. */
   resting(): void {
     if (!this.#queues.next.hasEvents) return;
-    this.#eventsWait ??= this.#parts.timers.schedule(EVENTS_WAIT_MS, () => {
+    const waitMs = Math.min(EVENTS_WAIT_MS_MAX, Math.max(EVENTS_WAIT_MS, Math.round(EVENTS_WAIT_COMMITS * this.#commitMs)));
+    this.#eventsWait ??= this.#parts.timers.schedule(waitMs, () => {
       this.#eventsWait = 'over';
       this.wake();
     });

@@ -47,6 +47,7 @@ async function openLoop(
       pages: machine.pages,
       replication: { batchBytes: 1024 * 1024, isAwaited: false, announceSilence: () => {}, append, commit: async () => undefined },
       clock: new LogClock(clock, 0, () => {}),
+      monotonicMs,
       random: createSeededRandom(1),
       timers: systemTimers,
       pieces: new Pieces(clock),
@@ -76,12 +77,12 @@ test('many small batches in a row are not one piece of work', async () => {
   await loop.close();
 });
 
-test('the commands that all connections bring in one round share a sync that blocks the thread', async () => {
+test.each([true, false])('the commands that all connections bring in one round share a sync; only partition: %s', async (isOnly) => {
   const sizes: number[] = [];
   const loop = await openLoop(
     ({ count }) => void sizes.push(count),
     () => 0,
-    true,
+    isOnly,
   );
   // Node runs the promises of each connection before it reads from the next one.
   await Promise.all(Array.from({ length: 20 }, () => new Promise((resolve) => setImmediate(() => resolve(loop.submit(signal))))));
@@ -151,5 +152,20 @@ test('commands that a slow partition leaves in its full inbox are refused, and l
   const late = answers.filter((answer) => answer.kind === 'exhausted' && answer.reason === LATE_REASON);
   expect(late.length).toBeGreaterThan(1_000);
   expect((await loop.submit(signal)).kind).toBe('record');
+  await loop.close();
+});
+
+test.each([
+  [0, 5],
+  [4, 16],
+  [500, 50],
+])('after a commit of %i ms, events wait %i ms for the next command', async (commitMs, waitMs) => {
+  let nowMs = 0;
+  const append = (): undefined => void (nowMs += commitMs);
+  const loop = await openLoop(append, () => nowMs);
+  const schedule = vi.spyOn(systemTimers, 'schedule');
+  await loop.submit(signal);
+  await expect.poll(() => schedule.mock.calls.map(([delayMs]) => delayMs)).toContain(waitMs);
+  schedule.mockRestore();
   await loop.close();
 });

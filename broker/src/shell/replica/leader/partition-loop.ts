@@ -6,6 +6,7 @@
  */
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';
+import { atEndOfRound } from '../../platform/event-loop.ts';
 import { DISK_FULL_REASON } from '../disk-monitor.ts';
 import type { Answer, SubmitOptions } from '../partition.ts';
 import { Admission } from './admission.ts';
@@ -140,6 +141,7 @@ export class PartitionLoop {
   submitInternal(command: AnyCommand): void {
     if (!this.isOpen || this.#parts.engine.refusalOf(command, this.#admission.comingLevel) !== undefined) return;
     this.#next.addInternal(command);
+    this.#committed.forecast.waiting(command);
     this.wake();
   }
 
@@ -177,6 +179,7 @@ export class PartitionLoop {
       this.#collectDue();
       if (pacer.yieldsBeforeAppend) await pieces.next();
       do {
+        if (pacer.collectsBeforeAppend) await new Promise<void>(atEndOfRound);
         if (this.#phase.hasStopped || (pacer.mustAppend && !(await this.#appendAndCommit()))) return;
         // A commit may end in the same round of the event loop, so the piece before it goes on.
         if (pieces.isOver) await pieces.next();
@@ -208,6 +211,7 @@ export class PartitionLoop {
     }
     const problem = refused ?? (await replication.commit());
     if (this.#phase.value === 'deposed') return false;
+    this.#pacer.committed();
     if (problem === undefined) this.#committed.add(this.#next.takeCommitted());
     else this.#stop(problem);
     return problem === undefined;
