@@ -4,6 +4,7 @@ import {
   type Credit,
   type DeliveryAck,
   JobsRevoked_Reason,
+  type Outcome,
   type OutcomeBatch,
   type Subscribe,
   type WorkRequest,
@@ -211,10 +212,14 @@ export class JobStreamSession implements SubscriptionStream {
       );
     this.#batches++;
     if (this.#batches >= BATCHES_MAX) this.#call.pause();
+    const pool = this.#pool;
+    const ends = pool === undefined ? 0 : outcomes.reduce((sum, outcome) => sum + (freesCredit(outcome) ? 1 : 0), 0);
+    pool?.outcomesBegun(ends);
     settleOutcomes({ batch, outcomes }, this.context, { caller: this.#caller }, (results) => {
       this.#batches--;
       if (this.#batches === BATCHES_MAX - 1) this.#call.resume();
       this.send(jobStreamMessage({ results }));
+      if (!this.#ended) pool?.outcomesEnded(ends);
       if (this.#halfClosed) this.#finish();
     });
   }
@@ -267,4 +272,9 @@ export class JobStreamSession implements SubscriptionStream {
     this.context.metrics.open.jobStreams--;
     this.context.metrics.method('Work').ended(code, this.context.clock.monotonicMs() - this.#startedMs);
   }
+}
+
+/** A worker that gives a job back has no room, and one that extends a lease is not done. */
+function freesCredit({ giveBack, extendLease }: Outcome): boolean {
+  return giveBack === undefined && extendLease === undefined;
 }

@@ -1,6 +1,6 @@
 /** Tests the pool over real job dispatches on a simulated clock, with a worker that returns each credit after a while. */
 import fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
 import { valueTypes } from '../../../../core/protocol/value-types.ts';
 import { createSeededRandom } from '../../../platform/random.ts';
@@ -13,7 +13,7 @@ import { PartitionList } from '../../../replica/partition-list.ts';
 import { RESERVATION_MS } from '../job-order.ts';
 import type { JobSource, JobSources } from '../job-source.ts';
 import { CreditPool, LINGER_MS, LOW_PRIORITY_WAIT_MS_MAX } from './credit-pool.ts';
-import type { Membership } from './member.ts';
+import type { Member, Membership } from './member.ts';
 
 /** A partition that only counts its jobs. An activation takes `commitMs`. */
 function openPartition(id: number, timers: Timers) {
@@ -44,12 +44,12 @@ function openPartition(id: number, timers: Timers) {
   return { id, state, add, waiting, openJobDemand: (subscription: JobSubscription) => dispatch.open(subscription) };
 }
 
-function openWorker(max: number, types: Record<string, Partial<Membership>>, { partitionCount = 1, handlerMs = 5 } = {}) {
+function openWorker(max: number, types: Record<string, Partial<Membership>>, { partitionCount = 1, handlerMs = 5, reportMs = 0 } = {}) {
   const scheduler = createSimScheduler(createSeededRandom(1));
   const timers = createSimTimers(scheduler);
   const partitions = Array.from({ length: partitionCount }, (_, index) => openPartition(index + 1, timers));
   const list = new PartitionList(partitions as unknown as Partition[]);
-  const seen = { order: [] as string[], held: 0, heldMax: 0, givenBack: 0 };
+  const seen = { order: [] as string[], held: 0, heldMax: 0, givenBack: 0, keepsCredits: false };
   const sourceOf = ({ openJobDemand, add }: (typeof partitions)[number]) =>
     ({
       openDemand: openJobDemand,
@@ -70,10 +70,16 @@ function openWorker(max: number, types: Record<string, Partial<Membership>>, { p
       seen.order.push(...jobs.map(() => type));
       seen.held += credits;
       seen.heldMax = Math.max(seen.heldMax, seen.held);
-      timers.schedule(handlerMs, () => {
+      const free = (): void => {
         seen.held -= credits;
-        pool.request(credits);
-      });
+        if (!seen.keepsCredits) pool.request(credits);
+      };
+      const report = (): void => {
+        pool.outcomesBegun(jobs.length);
+        timers.schedule(reportMs, () => pool.outcomesEnded(jobs.length));
+        timers.schedule(reportMs + 1, free);
+      };
+      timers.schedule(handlerMs, reportMs === 0 ? free : report);
       return true;
     };
     return pool.join({ type, worker: 'w', timeoutMs: 60_000, fetchVariables: [], tenantIds: [], deliver }, membership);
@@ -227,4 +233,45 @@ test('every job is sent once, and never beyond the credits', async () => {
     ),
     { numRuns: 60 },
   );
+});
+
+test.each([1, 3])('the next jobs are activated while outcomes are committed, and wait for their credits: %i partitions', async (partitionCount) => {
+  const worker = openWorker(6, { light: {}, heavy: { weight: 2 } }, { partitionCount, handlerMs: 1, reportMs: 10 });
+  for (const [index, { state }] of worker.partitions.entries()) {
+    state.commitMs = 10;
+    worker.add('light', 1_000, index);
+  }
+  await worker.run(1_200);
+  // A job takes 12 ms, and would take 22 ms with an activation of its own.
+  expect(worker.count('light')).toBeGreaterThan(550);
+  expect(worker.seen.givenBack).toBe(0);
+  worker.add('heavy', 1_000);
+  await worker.run(600);
+  expect(worker.count('heavy')).toBeGreaterThan(40);
+  expect(worker.seen.heldMax).toBe(6);
+});
+
+test('jobs that were activated for credits that never come are given back, and no further ones are held', async () => {
+  const worker = openWorker(6, { work: {} }, { handlerMs: 1, reportMs: 10 });
+  worker.seen.keepsCredits = true;
+  worker.add('work', 100);
+  await worker.run(2 * RESERVATION_MS);
+  const { givenBack } = worker.seen;
+  await worker.run(2_000);
+  expect([worker.count('work'), worker.partitions[0]?.waiting.get('work'), worker.seen.givenBack]).toEqual([6, 94, givenBack]);
+});
+
+test('a pass of the pool does not look at idle types, and they still get their jobs at once', async () => {
+  const idle = Object.fromEntries(Array.from({ length: 200 }, (_, index) => [`idle-${index}`, {}]));
+  const worker = openWorker(400, { work: {}, ...idle });
+  await worker.run(100);
+  const looks = vi.spyOn(worker.members[7] as Member, 'nextLane');
+  for (let step = 0; step < 100; step++) {
+    worker.add('work', 1);
+    await worker.run(1);
+  }
+  expect(looks.mock.calls.length).toBeLessThan(15);
+  worker.add('idle-6', 1);
+  await worker.run(2);
+  expect(worker.count('idle-6')).toBe(1);
 });

@@ -7,8 +7,9 @@ import type { Cancel, Timers } from '../../../platform/timers.ts';
 import { RESERVATION_MS } from '../job-order.ts';
 import type { JobSources } from '../job-source.ts';
 import type { SharedSubscription } from '../shared-demand.ts';
+import { ComingCredits } from './coming-credits.ts';
 import type { Lane } from './lane.ts';
-import { Member, type MemberHost, type Membership } from './member.ts';
+import { Member, type Membership } from './member.ts';
 
 /**
  * How long activated jobs and standing offers wait for a credit, ms. A fast worker sends one in time, so
@@ -25,6 +26,8 @@ const SMOOTHING = 0.25;
 export const LOW_PRIORITY_WAIT_MS_MAX = 10_000;
 /** A lane that brought a job within this time is offered a full part of the credits, ms. */
 const RECENT_MS = 1_000;
+/** Time between two passes that also look at idle members, ms for each member. */
+const SURVEY_MS_PER_MEMBER = 0.1;
 
 export interface CreditPoolParts {
   readonly sources: JobSources;
@@ -36,32 +39,30 @@ export interface CreditPoolParts {
 export class CreditPool {
   readonly #parts: CreditPoolParts;
   readonly #members = new Set<Member>();
-  readonly #host: MemberHost;
+  /** The members that a pass looks at. A worker may have hundreds of job types, most of them idle. */
+  readonly #busy = new Set<Member>();
   readonly #stopListening: () => void;
   /** By priority, the pass of the member that was served last. One that was idle goes on from there. */
   readonly #passes = new Map<number, number>();
   /** Credits that no job has used yet, reserved ones among them. */
   #credits = 0;
+  readonly #coming = new ComingCredits();
   #grantedAtMs = 0;
   #activationMs = 0;
   #sentAtMs = Number.NEGATIVE_INFINITY;
+  #surveyedAtMs = Number.NEGATIVE_INFINITY;
+  /** Lanes that had brought a job within {@link RECENT_MS} at the last survey. */
+  #recentLanes = 0;
   #isScheduled = false;
   #cancelSweep: Cancel | undefined;
 
   constructor(parts: CreditPoolParts) {
     this.#parts = parts;
-    this.#host = {
-      nowMs: parts.nowMs,
-      changed: () => this.#schedule(),
-      activated: (tookMs) => {
-        this.#activationMs += SMOOTHING * (Math.min(tookMs, ACTIVATION_MS_MAX) - this.#activationMs);
-      },
-      orderOf: (selection) => parts.sources.orderOf?.(selection),
-      leave: (member) => this.#leave(member),
-    };
     this.#stopListening = parts.sources.onAdded((source) => {
-      for (const member of this.#members) member.addSource(source);
-      this.#schedule();
+      for (const member of this.#members) {
+        member.addSource(source);
+        this.#changed(member);
+      }
     });
   }
 
@@ -71,24 +72,49 @@ export class CreditPool {
   }
 
   join(subscription: SharedSubscription, membership: Membership): Member {
-    const member = new Member(subscription, membership, this.#host);
+    const member: Member = new Member(subscription, membership, {
+      nowMs: this.#parts.nowMs,
+      changed: () => this.#changed(member),
+      activated: (tookMs) => {
+        this.#activationMs += SMOOTHING * (Math.min(tookMs, ACTIVATION_MS_MAX) - this.#activationMs);
+      },
+      orderOf: (selection) => this.#parts.sources.orderOf?.(selection),
+      leave: () => this.#leave(member),
+    });
     for (const source of this.#parts.sources.all) member.addSource(source);
     this.#members.add(member);
-    this.#schedule();
+    this.#changed(member);
     return member;
   }
 
   request(count: number): void {
     if (count <= 0) return;
     this.#credits += count;
+    this.#coming.arrived(count);
     this.#grantedAtMs = this.#parts.nowMs();
     this.#schedule();
+  }
+
+  /**
+   * The worker has reported so many jobs, and will return their credits when it has the results. The next jobs are activated
+   * meanwhile, in the commit of these outcomes, and are sent when the credits are there.
+   */
+  outcomesBegun(count: number): void {
+    this.#coming.begun(count);
+    if (this.#credits < this.#coming.credits) this.#schedule();
+  }
+
+  /** Their results were sent. */
+  outcomesEnded(count: number): void {
+    this.#coming.ended(count, this.#parts.nowMs());
+    this.#scheduleSweep();
   }
 
   /** Removes up to `count` unused credits. Returns their number. */
   takeBack(count: number): number {
     const taken = Math.min(count, this.#credits);
     this.#credits -= taken;
+    this.#coming.distrust();
     for (const member of this.#members) member.unreserve();
     this.#schedule();
     return taken;
@@ -100,7 +126,13 @@ export class CreditPool {
     this.#cancelSweep?.();
   }
 
+  #changed(member: Member): void {
+    if (this.#members.has(member)) this.#busy.add(member);
+    this.#schedule();
+  }
+
   #leave(member: Member): void {
+    this.#busy.delete(member);
     this.#members.delete(member);
     const { priority } = member.membership;
     if (![...this.#members].some(({ membership }) => membership.priority === priority)) this.#passes.delete(priority);
@@ -114,18 +146,30 @@ export class CreditPool {
     queueMicrotask(() => {
       this.#isScheduled = false;
       const nowMs = this.#parts.nowMs();
+      if (nowMs - this.#surveyedAtMs >= SURVEY_MS_PER_MEMBER * this.#members.size) this.#survey(nowMs);
       this.#reserve(nowMs);
       this.#send(nowMs);
       this.#offer(nowMs);
+      for (const member of this.#busy) if (member.isIdle) this.#busy.delete(member);
       this.#scheduleSweep();
     });
   }
 
+  /** Includes idle members in this pass, so that their standing offers follow the free credits. */
+  #survey(nowMs: number): void {
+    this.#surveyedAtMs = nowMs;
+    this.#recentLanes = 0;
+    for (const member of this.#members) {
+      this.#busy.add(member);
+      for (const lane of member.lanes) if (isRecent(lane, nowMs)) this.#recentLanes++;
+    }
+  }
+
   /** Sets the free credits aside for the members that have jobs, or probably have. */
   #reserve(nowMs: number): void {
-    let free = this.#credits;
+    let free = this.#credits + this.#coming.credits;
     const wanting: Member[] = [];
-    for (const member of this.#members) {
+    for (const member of this.#busy) {
       const { reserved, membership } = member;
       free -= reserved * membership.weight;
       if (member.nextLane() !== undefined) {
@@ -149,8 +193,8 @@ export class CreditPool {
   }
 
   #send(nowMs: number): void {
-    for (const member of this.#members) {
-      const jobs = member.send();
+    for (const member of this.#busy) {
+      const jobs = member.send(Math.floor(this.#credits / member.membership.weight));
       if (jobs === 0) continue;
       const { priority, weight } = member.membership;
       this.#credits -= jobs * weight;
@@ -163,25 +207,23 @@ export class CreditPool {
 
   /** Asks for the reserved jobs, and keeps a standing offer at each lane without a backlog, unless its jobs would jump the queue. */
   #offer(nowMs: number): void {
-    if (this.#credits === 0) return;
-    const isRecent = (lane: Lane): boolean => nowMs - lane.deliveredAtMs < RECENT_MS;
-    let recent = 0;
-    for (const { lanes } of this.#members) for (const lane of lanes) if (isRecent(lane)) recent++;
-    for (const { lanes, allowance, membership, hasOlderJobs } of this.#members) {
+    const credits = this.#credits + this.#coming.credits;
+    if (credits === 0) return;
+    for (const { lanes, allowance, membership, hasOlderJobs } of this.#busy) {
       if (allowance === 0) continue;
-      const part = Math.min(allowance, Math.ceil(this.#credits / membership.weight / Math.max(1, recent)));
+      const part = Math.min(allowance, Math.ceil(credits / membership.weight / Math.max(1, this.#recentLanes)));
       for (const lane of lanes) {
-        if (lane.reserved > 0) lane.requestReserved();
-        else if (lane.backlog === 'none' && !lane.hasUncovered && !hasOlderJobs) lane.offer(isRecent(lane) ? part : 1);
+        if (lane.lacking > 0) lane.requestReserved();
+        else if (lane.backlog === 'none' && !lane.hasUncovered && !hasOlderJobs) lane.offer(isRecent(lane, nowMs) ? part : 1);
       }
     }
   }
 
   #scheduleSweep(): void {
     if (this.#cancelSweep !== undefined) return;
-    for (const { lanes, allowance } of this.#members) {
+    for (const { lanes, allowance } of this.#credits === 0 ? this.#members : this.#busy) {
       const isFull = this.#credits === 0 || allowance === 0;
-      if (!lanes.some((lane) => lane.isPending || (isFull && lane.isOpen))) continue;
+      if (!this.#coming.isOwed && !lanes.some((lane) => lane.isPending || (isFull && lane.isOpen))) continue;
       this.#cancelSweep = this.#parts.timers.schedule(LINGER_MS, () => this.#sweep());
       return;
     }
@@ -217,12 +259,15 @@ export class CreditPool {
     const nowMs = this.#parts.nowMs();
     const slowMs = WAIT_ACTIVATIONS * this.#activationMs;
     const lingerMs = Math.max(LINGER_MS, slowMs);
+    const reservationMs = Math.max(RESERVATION_MS, slowMs);
+    if (this.#coming.expire(nowMs - reservationMs)) for (const member of this.#members) member.unreserve();
+    this.#survey(nowMs);
     this.#preferParked(nowMs, lingerMs);
-    const isFull = this.#credits === 0 && nowMs - this.#grantedAtMs >= lingerMs;
+    const isFull = this.#credits + this.#coming.credits === 0 && nowMs - this.#grantedAtMs >= lingerMs;
     const lowest = Math.min(...[...this.#members].map(({ membership }) => membership.priority));
     for (const { lanes, allowance, membership } of this.#members) {
       for (const lane of lanes) {
-        lane.expire(nowMs, lingerMs, Math.max(RESERVATION_MS, slowMs));
+        lane.expire(nowMs, lingerMs, reservationMs);
         if (!lane.isOpen || !(isFull || allowance === 0)) continue;
         void lane.withdraw();
         // Jobs may come unseen from now on, and must be looked for before lower priorities are served.
@@ -231,6 +276,10 @@ export class CreditPool {
     }
     this.#schedule();
   }
+}
+
+function isRecent(lane: Lane, nowMs: number): boolean {
+  return nowMs - lane.deliveredAtMs < RECENT_MS;
 }
 
 function comesFirst(one: Member, other: Member, nowMs: number): boolean {

@@ -43,7 +43,8 @@ export class Lane {
   #demand: JobDemand | undefined;
   #probe: Probe | undefined;
   #parked: LeasedJob[] = [];
-  #parkedAtMs = 0;
+  /** When each parked job arrived. */
+  #arrivedAtMs: number[] = [];
   /** When jobs were asked for that have neither come nor been denied. */
   #askedAtMs: number | undefined;
   backlog: Backlog = 'likely';
@@ -63,6 +64,11 @@ export class Lane {
     return this.#parked.length > this.reserved;
   }
 
+  /** Reserved credits for which no job is parked. */
+  get lacking(): number {
+    return Math.max(0, this.reserved - this.#parked.length);
+  }
+
   /** Whether it holds jobs or credits that {@link expire} may have to free. */
   get isPending(): boolean {
     return this.#parked.length > 0 || this.reserved > 0;
@@ -70,7 +76,17 @@ export class Lane {
 
   /** When the oldest parked job arrived. Infinity without one. */
   get parkedAtMs(): number {
-    return this.#parked.length > 0 ? this.#parkedAtMs : Number.POSITIVE_INFINITY;
+    return this.#arrivedAtMs[0] ?? Number.POSITIVE_INFINITY;
+  }
+
+  /** When the oldest job without a reserved credit arrived. Infinity without one. */
+  get uncoveredAtMs(): number {
+    return this.#arrivedAtMs[this.reserved] ?? Number.POSITIVE_INFINITY;
+  }
+
+  /** Whether it only waits for jobs, with a standing offer. */
+  get isIdle(): boolean {
+    return this.backlog === 'none' && !this.isPending && (this.#demand?.openCredits ?? 0) > 0;
   }
 
   get isOpen(): boolean {
@@ -78,18 +94,19 @@ export class Lane {
   }
 
   /** Removes the parked jobs that have credits, oldest first. */
-  takeCovered(): readonly LeasedJob[] {
-    const jobs = this.#parked.splice(0, this.reserved);
+  takeCovered(max: number): readonly LeasedJob[] {
+    const jobs = this.#parked.splice(0, Math.min(max, this.reserved));
+    this.#arrivedAtMs.splice(0, jobs.length);
     this.reserved -= jobs.length;
     return jobs;
   }
 
-  /** Asks for as many jobs as are reserved, and finds out whether there are so many. */
+  /** Asks for as many jobs as are lacking, and finds out whether there are so many. */
   requestReserved(): void {
-    const demand = this.offer(this.reserved);
+    const demand = this.offer(this.lacking);
     if (this.backlog === 'certain') this.backlog = 'likely';
     if (this.#probe !== undefined) return;
-    const probe = { startedMs: this.#host.nowMs(), missing: this.reserved };
+    const probe = { startedMs: this.#host.nowMs(), missing: this.lacking };
     this.#probe = probe;
     this.#askedAtMs ??= probe.startedMs;
     const answered = (found: boolean): void => {
@@ -127,6 +144,7 @@ export class Lane {
     this.reserved = 0;
     if (this.#parked.length > 0) {
       this.backlog = 'certain';
+      this.#arrivedAtMs = [];
       void this.source.giveBack(this.#parked.splice(0));
     }
     await demand?.close();
@@ -137,7 +155,7 @@ export class Lane {
     this.deliveredAtMs = this.#host.nowMs();
     if (this.#askedAtMs !== undefined) this.#host.activated(this.deliveredAtMs - this.#askedAtMs);
     this.#askedAtMs = undefined;
-    if (this.#parked.length === 0) this.#parkedAtMs = this.deliveredAtMs;
+    this.#arrivedAtMs = this.#arrivedAtMs.concat(jobs.map(() => this.deliveredAtMs));
     this.#parked = this.#parked.concat(jobs);
     if (this.#probe !== undefined) this.#probe.missing -= jobs.length;
     // The partition counts the credits that it has not used only after this call.
@@ -155,8 +173,8 @@ export class Lane {
     this.#probed(isEmpty ? result : 'all');
     if (isEmpty) {
       this.backlog = 'none';
-      this.reserved = 0;
+      this.reserved -= this.lacking;
     }
-    if (isExhausted || this.reserved > 0) this.#host.changed();
+    if (isExhausted || this.lacking > 0) this.#host.changed();
   }
 }

@@ -14,7 +14,7 @@ export interface Membership {
 /** What a member needs of its pool. */
 export interface MemberHost extends LaneHost {
   orderOf(selection: JobSelection): JobOrder | undefined;
-  leave(member: Member): void;
+  leave(): void;
 }
 
 /** To its subscription, a member looks like a `SharedDemand` whose credits are the subscription's limit. */
@@ -57,6 +57,11 @@ export class Member {
     return jobs;
   }
 
+  /** Whether the pool has nothing to do for it until it calls `changed`. */
+  get isIdle(): boolean {
+    return this.waitingSinceMs === undefined && this.allowance > 0 && this.lanes.every((lane) => lane.isIdle);
+  }
+
   /** What one job adds to {@link pass}. */
   get stride(): number {
     return this.membership.weight / this.membership.share;
@@ -76,11 +81,12 @@ export class Member {
     this.lanes.push(new Lane(source, this.#subscription, this.#host, probed));
   }
 
-  /** The lane that should get the next credit: one with parked jobs, that of the next job, or those with a backlog in turn. */
+  /** The lane that should get the next credit: that of the oldest parked job, that of the next job, or those with a backlog in turn. */
   nextLane(): Lane | undefined {
     const { lanes } = this;
     if (this.reserved >= this.allowance) return undefined;
-    const parked = lanes.find((lane) => lane.hasUncovered);
+    let parked: Lane | undefined;
+    for (const lane of lanes) if (lane.uncoveredAtMs < (parked?.uncoveredAtMs ?? Number.POSITIVE_INFINITY)) parked = lane;
     if (parked !== undefined) return parked;
     const source = this.#order?.next;
     if (source !== undefined) return lanes.find((lane) => lane.source === source);
@@ -102,12 +108,12 @@ export class Member {
     for (const lane of this.lanes) lane.reserved = 0;
   }
 
-  /** Sends the parked jobs that have credits. Returns their number. */
-  send(): number {
+  /** Sends the parked jobs that have credits, at most `jobsMax`. Returns their number. */
+  send(jobsMax: number): number {
     let sent = 0;
     for (const lane of this.lanes) {
       if (lane.reserved === 0) continue;
-      const jobs = lane.takeCovered();
+      const jobs = lane.takeCovered(jobsMax - sent);
       if (jobs.length === 0) continue;
       sent += jobs.length;
       if (this.membership.limited) this.#credits -= jobs.length;
@@ -142,7 +148,7 @@ export class Member {
 
   /** Leaves the pool. No job is delivered afterwards. */
   async close(): Promise<void> {
-    this.#host.leave(this);
+    this.#host.leave();
     await Promise.all(this.lanes.map((lane) => lane.withdraw()));
   }
 }
