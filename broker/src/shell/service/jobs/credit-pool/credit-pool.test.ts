@@ -13,7 +13,7 @@ import { PartitionList } from '../../../replica/partition-list.ts';
 import { RESERVATION_MS } from '../job-order.ts';
 import type { JobSource, JobSources } from '../job-source.ts';
 import { CreditPool, LINGER_MS, LOW_PRIORITY_WAIT_MS_MAX } from './credit-pool.ts';
-import type { Member, Membership } from './member.ts';
+import type { Membership } from './member.ts';
 
 /** A partition that only counts its jobs. An activation takes `commitMs`. */
 function openPartition(id: number, timers: Timers) {
@@ -235,21 +235,24 @@ test('every job is sent once, and never beyond the credits', async () => {
   );
 });
 
-test.each([1, 3])('the next jobs are activated while outcomes are committed, and wait for their credits: %i partitions', async (partitionCount) => {
-  const worker = openWorker(6, { light: {}, heavy: { weight: 2 } }, { partitionCount, handlerMs: 1, reportMs: 10 });
-  for (const [index, { state }] of worker.partitions.entries()) {
-    state.commitMs = 10;
-    worker.add('light', 1_000, index);
-  }
-  await worker.run(1_200);
-  // A job takes 12 ms, and would take 22 ms with an activation of its own.
-  expect(worker.count('light')).toBeGreaterThan(550);
-  expect(worker.seen.givenBack).toBe(0);
-  worker.add('heavy', 1_000);
-  await worker.run(600);
-  expect(worker.count('heavy')).toBeGreaterThan(40);
-  expect(worker.seen.heldMax).toBe(6);
-});
+test.each([1, 3])(
+  'the next jobs are activated while outcomes are committed, and wait for their credits: %i partitions',
+  async (partitionCount) => {
+    const worker = openWorker(6, { light: {}, heavy: { weight: 2 } }, { partitionCount, handlerMs: 1, reportMs: 10 });
+    for (const [index, { state }] of worker.partitions.entries()) {
+      state.commitMs = 10;
+      worker.add('light', 1_000, index);
+    }
+    await worker.run(1_200);
+    // A job takes 12 ms, and would take 22 ms with an activation of its own.
+    expect(worker.count('light')).toBeGreaterThan(550);
+    expect(worker.seen.givenBack).toBe(0);
+    worker.add('heavy', 1_000);
+    await worker.run(600);
+    expect(worker.count('heavy')).toBeGreaterThan(40);
+    expect(worker.seen.heldMax).toBe(6);
+  },
+);
 
 test('jobs that were activated for credits that never come are given back, and no further ones are held', async () => {
   const worker = openWorker(6, { work: {} }, { handlerMs: 1, reportMs: 10 });
@@ -265,12 +268,12 @@ test('a pass of the pool does not look at idle types, and they still get their j
   const idle = Object.fromEntries(Array.from({ length: 200 }, (_, index) => [`idle-${index}`, {}]));
   const worker = openWorker(400, { work: {}, ...idle });
   await worker.run(100);
-  const looks = vi.spyOn(worker.members[7] as Member, 'nextLane');
+  const looks = worker.members.slice(1).map((member) => vi.spyOn(member, 'nextLane'));
   for (let step = 0; step < 100; step++) {
     worker.add('work', 1);
     await worker.run(1);
   }
-  expect(looks.mock.calls.length).toBeLessThan(15);
+  expect(Math.max(...looks.map(({ mock }) => mock.calls.length))).toBeLessThan(15);
   worker.add('idle-6', 1);
   await worker.run(2);
   expect(worker.count('idle-6')).toBe(1);
