@@ -1,7 +1,10 @@
-/** The table of the broker's figures on the performance page: absolute values from the stored results of the suite. */
+/** The tables of the broker's figures on the performance page: absolute values from the stored results of the suite. */
 import { median } from './bench-pairs.mjs';
+import { runs } from './bench-runs.mjs';
 
 const MARKED_TABLE = /(<!-- npm run bench suite writes this table -->\n)(?:\|.*\n)*/;
+const MARKED_DEFAULTS = /(<!-- npm run bench suite writes the table of default settings -->\n)(?:\|.*\n)*/;
+const MARKED_TARGETS = /(<!-- npm run bench suite writes the table of targets -->\n)(?:\|.*\n)*/;
 
 /** Text, run, figure and unit of each row. `bases` takes the other side of a pair. */
 const ROWS = [
@@ -24,7 +27,7 @@ const ROWS = [
 ];
 
 /**
- * Returns the page with its marked table written anew. Rows that were not measured are left out.
+ * Returns the page with its marked tables written anew. Rows that were not measured are left out.
  * @param {string} page
  * @param {Record<string, { commit: string, figures: Record<string, Record<string, number[]>> }>} results
  * @returns {string}
@@ -33,8 +36,43 @@ export function withHeadlineTable(page, results) {
   const lines = ROWS.flatMap(([text, run, figure, unit, side = 'values']) => {
     const values = results[run]?.figures[figure]?.[side];
     if (values === undefined) return [];
-    const amount = `${median(values).toLocaleString('en-US', { maximumSignificantDigits: 2 })} ${unit}`.trim();
+    const amount = `${rounded(median(values))} ${unit}`.trim();
     return [`| ${text} | ${amount} | \`${run}\` |\n`];
   });
-  return page.replace(MARKED_TABLE, (_all, mark) => `${mark}| What | Result | ID |\n|---|---|---|\n${lines.join('')}`);
+  const measured = runs.filter(({ id }) => id.startsWith('default-') && id in results);
+  const defaults = measured.flatMap((run) => defaultLinesOf(run, results[run.id].figures));
+  const targets = measured.flatMap((run) => targetLinesOf(run, results[run.id].figures));
+  return page
+    .replace(MARKED_TABLE, tableWith(['What', 'Result', 'ID'], lines))
+    .replace(MARKED_DEFAULTS, tableWith(['Load', 'Instances per second', 'Server CPU', 'CPU with the client', 'p50', 'p99'], defaults))
+    .replace(MARKED_TARGETS, tableWith(['Ratio', 'Median', 'Pairs', 'Target', 'Result'], targets));
+}
+
+/** Returns what replaces a marked table. */
+function tableWith(head, lines) {
+  return (_all, mark) => `${mark}| ${head.join(' | ')} |\n|${'---|'.repeat(head.length)}\n${lines.join('')}`;
+}
+
+function rounded(number, digits = 2) {
+  return number.toLocaleString('en-US', { maximumSignificantDigits: digits });
+}
+
+/** Our figures of a run, and below them those of BullMQ. */
+function defaultLinesOf({ what, pairs }, figures) {
+  const lineOf = (text, side) => {
+    const cells = Object.entries({ rate: '', server: ' µs', both: ' µs', p50: ' ms', p99: ' ms' });
+    return `| ${text} | ${cells.map(([id, unit]) => rounded(median(figures[id][side])) + unit).join(' | ')} |\n`;
+  };
+  return [lineOf(what, 'values'), ...(pairs === 'bullmq' ? [lineOf('The same with BullMQ', 'bases')] : [])];
+}
+
+function targetLinesOf(run, figures) {
+  return run.figures.flatMap(({ id, text, atMost, atLeast }) => {
+    if (atMost === undefined && atLeast === undefined) return [];
+    const { ratios } = figures[id];
+    const ratio = median(ratios);
+    const [target, isMet] = atMost === undefined ? [`at least ${atLeast}`, ratio >= atLeast] : [`at most ${atMost}`, ratio <= atMost];
+    const all = ratios.map((one) => rounded(one)).join(', ');
+    return [`| ${text} | ${rounded(ratio, 3)} | ${all} | ${target} | ${isMet ? 'met' : '**missed**'} |\n`];
+  });
 }

@@ -103,5 +103,8 @@ function valuesOf({ side, name, where }, sides) {
 /** The commit of this build. Changed pages do not count: the suite itself writes some. */
 function ownCommit() {
   const git = (...flags) => execFileSync('git', flags, { cwd: root, encoding: 'utf8' }).trim();
-  return git('rev-parse', '--short=7', 'HEAD') + (git('status', '--porcelain', '--', ':!docs') === '' ? '' : ' with changes');
+  return (
+    git('rev-parse', '--short=7', 'HEAD') +
+    (git('status', '--porcelain', '--', ':!docs', ':!test/bench/results.*') === '' ? '' : ' with changes')
+  );
 }

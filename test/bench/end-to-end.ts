@@ -5,6 +5,7 @@
  *
  * Flags: `--shape job,repair` (default `job`), `--brokers 1,3` (default 1), `--in-flight 1,256` (default 256), `--seconds 10`,
  * `--warm-up 10`, `--partitions N` (default: one for each broker; with 1, all counts are told apart for leader and follower),
+ * `--proxy yes` (client and worker use a proxy),
  * `--set NAME=VALUE` (a flag of the brokers, such as `read-model=off`; repeatable), `--profile DIR` (CPU profiles of the brokers).
  */
 import { parseArgs } from 'node:util';
@@ -21,6 +22,7 @@ const { values: flags } = parseArgs({
     seconds: { type: 'string', default: END_TO_END_DEFAULTS.seconds },
     partitions: { type: 'string' },
     set: { type: 'string', multiple: true, default: [] },
+    proxy: { type: 'string', default: 'no' },
     profile: { type: 'string' },
   },
 });
@@ -29,6 +31,7 @@ const common = {
   seconds: Number(flags.seconds),
   flags: defaultsWith(flags.set),
   profile: flags.profile,
+  hasProxy: flags.proxy === 'yes',
 };
 
 for (const shape of flags.shape.split(','))

@@ -31,6 +31,14 @@ describe('the page on performance', () => {
     expect(filesOf(results)['test/bench/results.svg']).toContain('missed: 0.26, at most 0.25');
   });
 
+  it('has the figures of default settings with those of BullMQ, and calls a missed target missed', () => {
+    const figures = { rate: ratios(2), server: ratios(1), both: ratios(0.5, 0.7, 0.6), p50: ratios(0.1), p99: ratios(0.2) };
+    const page = filesOf({ 'default-job': { ...about, figures } })['docs/performance.md'];
+    expect(page).toContain('| One job, 256 in flight | 800 | 400 µs | 240 µs | 40 ms | 80 ms |\n| The same with BullMQ | 400 |');
+    expect(page).toContain('instances per second | 2 | 2 | at least 1.8 | met |');
+    expect(page).toContain('| 0.6 | 0.5, 0.7, 0.6 | at most 0.55 | **missed** |');
+  });
+
   it('knows bars that must be reached, and bars of 0', () => {
     const results = { overload: { ...about, figures: { peak: { values: [0.8] }, 'burst-lost': { values: [0] } } } };
     expect(rowOf(results, 'Share of the peak')).toContain('| 0.8 | at least 0.9 | **missed** |');

@@ -1,5 +1,6 @@
 /** One run of the benchmark `end-to-end`, on brokers of its own. */
 import { setTimeout as wait } from 'node:timers/promises';
+import { type BrokerProcess, startProxyProcess } from '../../broker-process.ts';
 import { type BrokersOptions, startBrokers } from '../load/brokers.ts';
 import { ClosedLoop, type LoopFigures } from '../load/closed-loop.ts';
 import { startApplication } from './application.ts';
@@ -8,6 +9,8 @@ import { countsOf, perInstance } from './broker-counts.ts';
 export interface Run extends BrokersOptions {
   readonly shape: string;
   readonly inFlight: number;
+  /** Whether client and worker reach the brokers through a proxy. */
+  readonly hasProxy?: boolean;
   readonly warmUpSeconds: number;
   readonly seconds: number;
 }
@@ -17,15 +20,22 @@ interface RunFigures extends LoopFigures {
   readonly refused: number;
   /** Resident memory of the largest broker at the end. */
   readonly megabytes: number;
+  /** The proxy's part of `brokerCpuMicros`. */
+  readonly proxyCpuMicros?: number;
 }
 
 /** Returns the figures of a run, with the counts of {@link perInstance}. */
-export async function measureShape({ shape, inFlight, warmUpSeconds, seconds, ...options }: Run): Promise<RunFigures> {
+export async function measureShape({ shape, inFlight, hasProxy, warmUpSeconds, seconds, ...options }: Run): Promise<RunFigures> {
   const brokers = await startBrokers(options);
+  let proxy: BrokerProcess | undefined;
   try {
     const { all } = brokers;
+    // All processes share a few processors, so the cluster may be late without being at fault.
+    const proxyFlags = ['--rest-port', '0', '--silence-timeout-ms', '10000', '--clusters', brokers.first.gateway];
+    proxy = hasProxy === true ? await startProxyProcess(proxyFlags) : undefined;
+    const proxyMicros = (): number => proxy?.cpuMicros() ?? 0;
     const loop = new ClosedLoop(inFlight);
-    const addresses = all.map(({ gateway }) => gateway);
+    const addresses = (proxy === undefined ? all : [proxy]).map(({ gateway }) => gateway);
     const application = await startApplication(shape, addresses, loop);
     // The first request over HTTP makes V8 compile the code of all sockets anew. That belongs to the warm-up.
     await Promise.all(all.map(countsOf));
@@ -33,14 +43,17 @@ export async function measureShape({ shape, inFlight, warmUpSeconds, seconds, ..
     await wait(warmUpSeconds * 1000);
     const before = await Promise.all(all.map(countsOf));
     const refusedBefore = application.refused();
-    const figures = await loop.measure(seconds, brokers.cpuMicros);
+    const proxyBefore = proxyMicros();
+    const figures = await loop.measure(seconds, () => brokers.cpuMicros() + proxyMicros());
+    const ofProxy = proxy && { proxyCpuMicros: Math.round((proxyMicros() - proxyBefore) / loop.completed) };
     const counts = perInstance(before, await Promise.all(all.map(countsOf)), loop.completed);
     const megabytes = Math.round(Math.max(...all.map((one) => one.residentBytes())) / 2 ** 20);
     const refused = application.refused() - refusedBefore;
     loop.stop();
     await application.close();
-    return { ...figures, refused, megabytes, ...counts };
+    return { ...figures, ...ofProxy, refused, megabytes, ...counts };
   } finally {
+    await proxy?.kill();
     await brokers.stop();
   }
 }
