@@ -98,7 +98,9 @@ class JavaClient {
   }
 
   static void cluster() throws Exception {
-    call("topology", () -> client.newTopologyRequest(), answer -> answer.getBrokers().size() == 1);
+    // A proxy shows the broker of each cluster.
+    int brokers = Math.max(1, Integer.parseInt(System.getenv().getOrDefault("CLUSTERS", "0")));
+    call("topology", () -> client.newTopologyRequest(), answer -> answer.getBrokers().size() == brokers);
     call("status", () -> client.newStatusRequest());
     call("pin clock", () -> client.newPinClockCommand().time(Instant.now()));
     call("reset clock", () -> client.newResetClockCommand());
