@@ -155,7 +155,8 @@ function openPush(client: Client, subscription: Subscription, sink: PushSink): P
 /** A command as our job stream sends it. */
 function outcomeOf(jobKey: RawJob['key'], command: JobCommand): JobOutcome {
   if (command.kind === 'giveBack') return { kind: 'giveBack', jobKey };
-  if (command.kind !== 'fail') return { ...command, jobKey };
+  if (command.kind === 'complete') return { kind: 'complete', jobKey, variables: command.variables, result: command.result };
+  if (command.kind === 'error') return { ...command, jobKey };
   const { backoffMs, ...failure } = command;
   return { ...failure, jobKey, backoff: backoffMs };
 }

@@ -18,8 +18,8 @@ export type Handler<I = Variables, O = object, C extends object = JobContext> = 
 ) => HandlerResult<O> | Promise<HandlerResult<O>> | Observable<HandlerResult<O>>;
 
 /** The promise of what a handler returned. */
-export function settle(result: unknown, signal: AbortSignal): unknown {
-  return isObservable(result) ? lastOf(result, signal) : result;
+export function settle(result: unknown, ctx: Pick<JobContext, 'signal'>): unknown {
+  return isObservable(result) ? lastOf(result, ctx.signal) : result;
 }
 
 function lastOf(source: Observable<unknown>, signal: AbortSignal): Promise<unknown> {

@@ -129,7 +129,8 @@ export function compose(interceptors: readonly AnyInterceptor[], innermost: (job
  * A handler that gives up because the worker stops has not failed: its job goes back with all its
  * retries, unless it has chosen how many are left.
  */
-function unlessClosing(end: Outcome, { signal }: JobContext): Outcome {
-  const isClosing = signal.aborted && LeaseLost.is(signal.reason) && signal.reason.why === 'closing';
-  return isClosing && end.kind === 'fail' && end.retries === undefined ? outcome.giveBack() : end;
+function unlessClosing(end: Outcome, ctx: JobContext): Outcome {
+  if (end.kind !== 'fail' || end.retries !== undefined) return end;
+  const { signal } = ctx;
+  return signal.aborted && LeaseLost.is(signal.reason) && signal.reason.why === 'closing' ? outcome.giveBack() : end;
 }

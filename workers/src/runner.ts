@@ -253,7 +253,6 @@ export class Runner {
     const { timing, metricsOf, log, onEnd, onUnconfirmed } = this.#context;
     const { raw, task, cluster, redelivery } = held;
     const { kind, attempts, ambiguous, problem } = settled;
-    const job = { type: task.type, key: raw.key, cluster: cluster.id };
     const isFinal = finalKinds.has(kind);
     if (this.#held.get(id) === held) this.#held.delete(id);
     this.#rememberAttempt(id, isFinal ? undefined : held.attempt);
@@ -267,8 +266,8 @@ export class Runner {
       if (kind === 'gone' && ambiguous) log.debug('job settled, as far as one can tell', fields);
       else log.warn('job not settled as intended', fields);
     }
-    if (kind === 'unknown') onUnconfirmed(job);
-    onEnd({ kind, attempts, ambiguous, problem, ...job, heldMs: timing.now() - held.sinceMs });
+    if (kind === 'unknown') onUnconfirmed({ type: task.type, key: raw.key, cluster: cluster.id });
+    onEnd({ kind, attempts, ambiguous, problem, type: task.type, key: raw.key, cluster: cluster.id, heldMs: timing.now() - held.sinceMs });
   }
 
   /** Remembers the attempts of a job that may come again; undefined forgets the job. */
@@ -294,7 +293,10 @@ function lateMessage({ raw, task, sinceMs }: HeldJob, nowMs: number): string {
 function contextOf({ raw, cluster, task, lease, attempt }: HeldJob, log: Logger, progress: JobContext['progress']): JobContext {
   let jobLog: Logger | undefined;
   return {
-    signal: lease.signal,
+    // Most handlers never read it, and Node takes several microseconds to make one.
+    get signal() {
+      return lease.signal;
+    },
     lease: { deadline: () => lease.deadline(), extend: async (time) => lease.extend(durationMs(time)) },
     get log() {
       jobLog ??= withFields(log, { type: task.type, jobKey: raw.key, processInstanceKey: raw.processInstanceKey, cluster: cluster.id });

@@ -164,7 +164,7 @@ export function createTask(
     tenants: options.tenants ?? defaults.tenants,
     failure: options.retry ?? {},
     onDuplicate: options.onDuplicate ?? 'join',
-    work: compose(interceptors, (job, ctx) => settle(run(job, ctx), ctx.signal)),
+    work: compose(interceptors, (job, ctx) => settle(run(job, ctx), ctx)),
     waiting,
   };
 }

@@ -24,7 +24,7 @@ async function work<V, C extends object, O>(
   if (ctx.signal.aborted) return end(outcome.giveBack());
   let ending: Outcome;
   try {
-    ending = outcomeOfValue(await settle(handler(job, ctx), ctx.signal));
+    ending = outcomeOfValue(await settle(handler(job, ctx), ctx));
   } catch (error) {
     ending = outcomeOfError(error);
   }

@@ -72,6 +72,6 @@ export async function runHandler<V = Variables, C extends object = JobContext>(
     ...options.ctx,
   };
   const run = handler as unknown as (job: Job, ctx: JobContext) => unknown;
-  const handle = compose(options.use ?? [], (given, context) => settle(run(given, context), context.signal));
+  const handle = compose(options.use ?? [], (given, context) => settle(run(given, context), context));
   return comparable(await handle(testJob<V>(job) as unknown as Job, ctx));
 }
