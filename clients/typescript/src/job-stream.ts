@@ -15,6 +15,7 @@ import {
   WorkRequest,
   type WorkResponse,
 } from '@millrace/proto/v1/job_stream';
+import { DeliveryAcks } from './delivery-acks.ts';
 import { parseDuration } from './duration.ts';
 import { codeOf, invalidArgument, MillraceError } from './errors.ts';
 import { jobFromWire } from './job.ts';
@@ -87,6 +88,7 @@ class GrpcJobStream implements JobStream {
     if (!hasRoom) this.#stream.once('drain', () => this.#outcomes.resume());
     return hasRoom;
   });
+  readonly #acks = new DeliveryAcks((message) => this.#send(message));
   /** Undefined until the gateway has taken a subscription into its pool. */
   #pool: StreamPool | undefined;
   /** Number of the newest subscription, from 1. */
@@ -161,6 +163,7 @@ class GrpcJobStream implements JobStream {
       const message = outcomeToWire(outcome);
       const bytes = bytesWhenLarge(message);
       if (bytes > GATEWAY_BYTES_MAX) return Promise.reject(tooLarge(this.address, bytes));
+      if (outcome.kind === 'complete') this.#acks.completed(outcome.jobKey);
       return this.#outcomes.add(message);
     } catch (error) {
       return Promise.reject(MillraceError.from(error));
@@ -171,7 +174,10 @@ class GrpcJobStream implements JobStream {
     if (!this.#isEnding && !this.#isClosed) {
       this.#isEnding = true;
       const timeout = setTimeout(() => this.#stream.cancel(), END_GRACE_MS);
-      void this.#outcomes.whenEmpty().then(() => this.#stream.end());
+      void this.#outcomes.whenEmpty().then(() => {
+        this.#acks.flush();
+        this.#stream.end();
+      });
       void this.closed.then(() => clearTimeout(timeout));
     }
     await this.closed;
@@ -227,8 +233,8 @@ class GrpcJobStream implements JobStream {
     // Without an acknowledgement the gateway takes the jobs back.
     if (subscription === undefined) return;
     const received = jobs.map((job) => jobFromWire(job));
+    this.#acks.arrived(number, sequence, received);
     subscription.deliver(received, waiting);
-    this.#send({ deliveryAck: { subscription: number, sequence } });
   }
 
   #onRevoked({ jobKeys, reason }: JobsRevoked): void {
