@@ -1,8 +1,10 @@
 /** The connection to one gateway: its channel, its state, and the backoff after failures. */
 import { type ChannelCredentials, type ChannelOptions, Client, connectivityState, status } from '@grpc/grpc-js';
+import { CommandSender } from './command-sender.ts';
 import { type ErrorDetails, MillraceError } from './errors.ts';
 import { type GatewaySilence, HEALTH_CHECK_PATH } from './gateway-silence.ts';
 import type { CredentialsSource } from './tls.ts';
+import type { UnaryCall, UnaryDone } from './unary-call.ts';
 
 /** How an endpoint connects. */
 export interface EndpointSettings {
@@ -26,6 +28,7 @@ export class Endpoint {
   /** Shared with the client's other connections to this gateway. */
   readonly silence: GatewaySilence;
   readonly #settings: EndpointSettings;
+  readonly #commands = new CommandSender();
   #credentials: ChannelCredentials;
   #client: Client;
   #isClosed = false;
@@ -56,6 +59,11 @@ export class Endpoint {
   /** Other gateways are tried first until this moment, ms since the epoch; 0: none has failed. */
   get backoffUntilMs(): number {
     return this.#backoffUntilMs;
+  }
+
+  /** Starts a call that the gateway answers at once: see {@link CommandSender.start}. */
+  startCommand(call: UnaryCall, identity: string, done: UnaryDone): () => void {
+    return this.#commands.start(this.#client, call, identity, done);
   }
 
   /** Resolves with whether the gateway answers within a second. */
@@ -90,6 +98,7 @@ export class Endpoint {
   /** Closes the channel. */
   close(): void {
     this.#isClosed = true;
+    this.#commands.close();
     this.#client.close();
   }
 
@@ -160,6 +169,7 @@ export class Endpoint {
   /** Calls that are open on the old channel go on to their end. */
   #replaceChannel(): void {
     if (this.#isClosed) return;
+    this.#commands.close();
     this.#client.close();
     this.#client = new Client(this.address, this.#credentials, this.#settings.channel);
   }

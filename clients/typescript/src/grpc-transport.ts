@@ -6,7 +6,7 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import { type Client, type ClientDuplexStream, type ClientReadableStream, type Metadata, status } from '@grpc/grpc-js';
 import type { Authenticator } from './authenticator.ts';
-import { CallMetadata } from './call-metadata.ts';
+import { CallMetadata, type PreparedMetadata } from './call-metadata.ts';
 import { allowManyListeners, anySignal, withDeadline } from './cancellation.ts';
 import type { Connections } from './connections.ts';
 import { parseDuration } from './duration.ts';
@@ -18,7 +18,7 @@ import type { CallOptions, Headers } from './options.ts';
 import { callWithRetries, type RetryPolicy, retryPolicy } from './retry.ts';
 import { RunningCalls } from './running-calls.ts';
 import type { AnsweredBy, CallTraits, Method, OpenStream, Transport } from './transport.ts';
-import { startUnaryCall } from './unary-call.ts';
+import { startUnaryCall, type UnaryDone } from './unary-call.ts';
 
 /** What a transport works with. */
 export interface GrpcTransportOptions {
@@ -34,8 +34,7 @@ export interface GrpcTransportOptions {
 }
 
 /** What one attempt sends beside its message. */
-interface Attempt {
-  readonly metadata: Metadata;
+interface Attempt extends PreparedMetadata {
   /** When the attempt is over, ms since the epoch. */
   readonly untilMs: number;
   /**
@@ -181,25 +180,25 @@ export class GrpcTransport implements Transport {
     const { address } = endpoint;
     this.#checkOpen(call.method, call.signal);
     try {
-      return await this.#send(endpoint, method, call, { metadata, untilMs, isLong });
+      return await this.#send(endpoint, method, call, { metadata, authorization, untilMs, isLong });
     } catch (error) {
       const failure = MillraceError.from(error, { method: call.method, address });
       // The gateway did not look at a call whose token it refused. With a new token, one more
       // attempt is always safe.
       if (failure.code !== 'UNAUTHENTICATED' || !this.#options.authenticator.invalidate(authorization)) throw failure;
       const renewed = await withDeadline(this.#metadata.prepare(call.method, call.headers), untilMs, call.signal);
-      return this.#send(endpoint, method, call, { metadata: renewed.metadata, untilMs, isLong });
+      return this.#send(endpoint, method, call, { ...renewed, untilMs, isLong });
     }
   }
 
   #send<Q, A>(endpoint: Endpoint, method: Method<Q, A>, call: Call<Q>, attempt: Attempt): Promise<Answered<A>> {
     return new Promise((resolve, reject) => {
-      const { metadata, untilMs, isLong } = attempt;
+      const { metadata, authorization, untilMs, isLong } = attempt;
       const message = serialized(method, call.request);
       const details = { method: call.method, address: endpoint.address };
       let hasEnded = false;
       const request = { path: method.path, message, metadata, deadlineMs: untilMs };
-      const cancel = startUnaryCall(endpoint.client, request, (failure, answer, trailer) => {
+      const done: UnaryDone = (failure, answer, trailer) => {
         if (hasEnded) return;
         hasEnded = true;
         call.signal?.removeEventListener('abort', cancel);
@@ -213,7 +212,10 @@ export class GrpcTransport implements Transport {
         } catch (error) {
           reject(MillraceError.from(error, details));
         }
-      });
+      };
+      const cancel = isLong
+        ? startUnaryCall(endpoint.client, request, done)
+        : endpoint.startCommand(request, `${JSON.stringify(call.headers)}${authorization}`, done);
       if (!isLong) endpoint.silence.asked();
       const remove = this.#running.add(!isLong, cancel);
       call.signal?.addEventListener('abort', cancel, { once: true });

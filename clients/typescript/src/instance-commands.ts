@@ -300,10 +300,10 @@ async function create(
   if (request.requestId !== undefined) return createOnce(transport, request, request.requestId, undefined, options);
   const message = createToWire(request, transport.tenantId);
   const created = options === undefined && joined.isPossible ? await joined.create(message) : undefined;
-  if (created !== undefined) return createdFromWire(created);
+  if (created !== undefined) return createdFromWire(created.instance, created.positions);
   const answer = await write(transport, GatewayService.createProcessInstance, message, { idempotent: false }, options);
   joined.learn(answer.positions);
-  return createdFromWire({ ...answer, repeated: false });
+  return createdFromWire(answer, answer.positions);
 }
 
 async function createAndAwait(transport: Transport, request: AwaitResultRequest, options?: CallOptions): Promise<CompletedInstance> {
@@ -333,7 +333,7 @@ async function createWithResult(
   };
   const traits = { idempotent: false, waitMs };
   const answer = await write(transport, GatewayService.createProcessInstanceWithResult, message, traits, options);
-  return { ...createdFromWire({ ...answer, repeated: false }), variables: decodeVariables(answer.variables) };
+  return { ...createdFromWire(answer, answer.positions), variables: decodeVariables(answer.variables) };
 }
 
 /** Uses Millrace's own call, which knows request ids. Without `waitMs` it does not wait for the result. */
@@ -353,7 +353,7 @@ async function createOnce(
   };
   const rule = { idempotent: true, waitMs: waitMs ?? 0 };
   const answer = await transport.unary(CommandsService.createProcessInstance, message, rule, options);
-  return { ...createdFromWire({ ...answer, ...writtenFromWire(answer) }), variables: decodeVariables(answer.variables) };
+  return { ...createdFromWire(answer, tokensFromWire(answer.positions)), variables: decodeVariables(answer.variables) };
 }
 
 async function createMany(
@@ -372,7 +372,7 @@ async function createMany(
   const answer = await transport.unary(CommandsService.createProcessInstances, { items }, { idempotent }, options);
   const positions = tokensFromWire(answer.positions);
   return answer.results.map((result) => {
-    if (result.instance !== undefined) return createdFromWire({ ...result.instance, positions });
+    if (result.instance !== undefined) return createdFromWire(result.instance, positions);
     return itemError('CreateProcessInstances', result.code, result.message);
   });
 }
@@ -395,23 +395,24 @@ function createToWire(request: CreateInstanceRequest, tenantId: string): WireCre
   };
 }
 
-function createdFromWire(answer: {
+interface WireCreated {
   readonly processDefinitionKey: bigint;
   readonly bpmnProcessId: string;
   readonly version: number;
   readonly processInstanceKey: bigint;
   readonly tenantId: string;
-  readonly repeated: boolean;
-  readonly positions: readonly PositionToken[];
-}): CreatedInstance {
+  readonly repeated?: boolean;
+}
+
+function createdFromWire(answer: WireCreated, positions: readonly PositionToken[]): CreatedInstance {
   return {
     processDefinitionKey: keyFromWire(answer.processDefinitionKey),
     processId: answer.bpmnProcessId,
     version: answer.version,
     processInstanceKey: keyFromWire(answer.processInstanceKey),
     tenantId: answer.tenantId,
-    repeated: answer.repeated,
-    positions: answer.positions,
+    repeated: answer.repeated ?? false,
+    positions,
   };
 }
 

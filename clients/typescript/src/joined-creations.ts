@@ -21,7 +21,9 @@ interface Waiting {
 }
 
 /** The answer for one instance. */
-export type Created = Omit<CreateProcessInstanceResponse, 'positions'> & Written;
+interface Created extends Written {
+  readonly instance: CreateProcessInstanceResponse;
+}
 
 /** The creations of one client. */
 export class JoinedCreations {
@@ -98,7 +100,7 @@ export class JoinedCreations {
   }
 
   #settle(one: Waiting | undefined, result: CreateProcessInstancesResult, positions: readonly PositionToken[]): void {
-    if (result.instance !== undefined) return one?.resolve({ ...result.instance, positions });
+    if (result.instance !== undefined) return one?.resolve({ instance: result.instance, positions });
     const error = this.#errorOf(result);
     // Nothing was written for it, so it can be tried again alone.
     return error.retryable ? one?.resolve(undefined) : one?.reject(error);

@@ -3,6 +3,9 @@
  */
 import type { PositionToken as WireToken } from '@millrace/proto/v1/position';
 
+/** Metadata behind an answer of Zeebe's service: `partition=position`. */
+export const POSITION_FIELD = 'millrace-position';
+
 /** A position in the log of one partition. */
 export interface PositionToken {
   /** Number of the partition, as in the upper bits of keys. */

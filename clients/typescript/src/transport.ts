@@ -1,9 +1,10 @@
 /**
  * What the commands of the client need from the layer below: unary calls and streams. Types only.
  */
-import type { ClientDuplexStream, ClientReadableStream, Metadata } from '@grpc/grpc-js';
+import type { ClientDuplexStream, ClientReadableStream } from '@grpc/grpc-js';
 import type { Duration } from './duration.ts';
 import type { CallOptions } from './options.ts';
+import type { Trailer } from './unary-call.ts';
 
 /** One RPC of the contract, as the generated services describe it. */
 export interface Method<Q, A> {
@@ -33,8 +34,7 @@ export interface CallTraits {
 export interface AnsweredBy {
   /** The gateway, host:port. */
   readonly address: string;
-  /** Metadata behind the message. */
-  readonly trailer: Metadata;
+  readonly trailer: Trailer;
 }
 
 /** Sends calls to the gateways of one cluster. Every promise rejects with MillraceError only. */

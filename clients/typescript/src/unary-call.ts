@@ -20,15 +20,16 @@ export interface UnaryCall {
   readonly deadlineMs: number;
 }
 
+/** Metadata behind an answer. */
+export type Trailer = Pick<Metadata, 'get'>;
+
+export type UnaryDone = (failure: CallFailure | undefined, answer: Buffer, trailer: Trailer) => void;
+
 /**
  * Starts a call. `done` is called exactly once. Returns a function that cancels the call. Throws
  * when the channel is closed.
  */
-export function startUnaryCall(
-  client: Client,
-  call: UnaryCall,
-  done: (failure: CallFailure | undefined, answer: Buffer, trailer: Metadata) => void,
-): () => void {
+export function startUnaryCall(client: Client, call: UnaryCall, done: UnaryDone): () => void {
   const wire = client.getChannel().createCall(call.path, call.deadlineMs, undefined, null, undefined);
   let answer: Buffer | undefined;
   wire.start(call.metadata, {
@@ -49,8 +50,8 @@ export function startUnaryCall(
   return () => wire.cancelWithStatus(status.CANCELLED, 'cancelled by the client');
 }
 
-const NO_BYTES = Buffer.alloc(0);
+export const NO_BYTES = Buffer.alloc(0);
 
-function failureOf(code: number, details: string): CallFailure {
+export function failureOf(code: number, details: string): CallFailure {
   return Object.assign(new Error(`${code} ${status[code]}: ${details}`), { code, details });
 }

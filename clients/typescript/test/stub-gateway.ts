@@ -16,6 +16,7 @@ import {
 } from '@grpc/grpc-js';
 import { type ActivatedJob, GatewayService } from '@millrace/proto/gateway';
 import { AdminService } from '@millrace/proto/v1/admin';
+import { CommandStreamService, type StreamCommandsRequest, type StreamCommandsResponse } from '@millrace/proto/v1/command_stream';
 import { CommandsService } from '@millrace/proto/v1/commands';
 import { JobStreamService, type WorkRequest, type WorkResponse } from '@millrace/proto/v1/job_stream';
 import { RecordsService } from '@millrace/proto/v1/records';
@@ -89,6 +90,7 @@ export async function startStubGateway(
     unary?: Record<string, UnaryStub>;
     streams?: Record<string, StreamStub>;
     work?: WorkStub;
+    streamCommands?: handleBidiStreamingCall<StreamCommandsRequest, StreamCommandsResponse>;
     /** Metadata behind each unary answer. */
     trailer?: Metadata;
   } = {},
@@ -131,6 +133,7 @@ export async function startStubGateway(
   server.addService(RecordsService, implementation(RecordsService));
   if (stubs.work !== undefined)
     server.addService(JobStreamService, { work: stubs.work as handleBidiStreamingCall<WorkRequest, WorkResponse> });
+  if (stubs.streamCommands !== undefined) server.addService(CommandStreamService, { streamCommands: stubs.streamCommands });
 
   const bound = await new Promise<number>((resolve, reject) =>
     server.bindAsync(`${host}:${port}`, credentials, (error, actual) => (error === null ? resolve(actual) : reject(error))),

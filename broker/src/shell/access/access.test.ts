@@ -5,8 +5,10 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { status } from '@grpc/grpc-js';
+import { credentials, Metadata, status } from '@grpc/grpc-js';
 import { type Client, createClient } from '@millrace/client';
+import { PublishMessageRequest } from '@millrace/proto/gateway';
+import { CommandStreamClient, type StreamCommandsResponse, StreamedMethod } from '@millrace/proto/v1/command_stream';
 import { exportJWK, generateKeyPair, SignJWT } from 'jose';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Broker, startBroker } from '../../app/broker.ts';
@@ -225,4 +227,18 @@ test('a broker of a cluster needs a word about who may join from other machines'
   const short = join(folder, 'short');
   writeFileSync(short, 'secret\n');
   await expect(start({ clusterSecretFile: short })).rejects.toThrow(`the secret in ${short} has 6 characters: write at least 32`);
+});
+
+test('each command on a stream needs the permission of its own method', async () => {
+  const request = Buffer.from(PublishMessageRequest.encode(PublishMessageRequest.create({ name: 'streamed' })).finish());
+  const codeFor = async (name: string): Promise<number | undefined> => {
+    const client = new CommandStreamClient(broker.gatewayAddress, credentials.createInsecure());
+    const stream = client.streamCommands(Metadata.fromHttp2Headers({ authorization: `Basic ${btoa(`${name}:secret of ${name}`)}` }));
+    stream.end({ commands: [{ id: 1, method: StreamedMethod.STREAMED_METHOD_PUBLISH_MESSAGE, request }] });
+    const messages = (await stream.toArray().finally(() => client.close())) as StreamCommandsResponse[];
+    return messages.flatMap(({ answers }) => answers)[0]?.code;
+  };
+  expect(await codeFor('ada')).toBe(status.OK);
+  expect(await codeFor('worker')).toBe(status.PERMISSION_DENIED);
+  await expect(codeFor('nobody')).rejects.toMatchObject({ code: status.UNAUTHENTICATED });
 });

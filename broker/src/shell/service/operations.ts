@@ -149,6 +149,8 @@ const rows = {
   locateWebPage: { permission: ['open'], routing: 'local' },
   // Metrics that name processes, where they are not public. The caller's rule must have no limits.
   processMetrics: { permission: ['read', 'administer'], routing: 'local' },
+  // Each command on the stream needs the permission of its own row.
+  streamCommands: { permission: ['identify'], routing: 'local' },
   topology: { permission: ['identify'], routing: 'cluster' },
   getTopology: { permission: ['identify'], routing: 'cluster' },
   getStatus: { permission: ['identify'], routing: 'cluster' },

@@ -10,6 +10,7 @@ import type { HandlersOf, ServiceHost } from '../../wire/calls.ts';
 import { type ConnectionServer, GrpcServer, type GrpcServerOptions } from '../../wire/grpc-server.ts';
 import { createListener, type TlsFiles } from '../../wire/listener.ts';
 import { addForwarding } from '../fleet/forwarding.ts';
+import { CommandStreams } from '../v1/command-stream.ts';
 import { addMillraceServices } from '../v1/millrace-services.ts';
 import { gatewayService } from '../zeebe/gateway-service.ts';
 import { rpcs } from '../zeebe/rpc/rpcs.ts';
@@ -76,7 +77,10 @@ export async function serveGrpc<Context extends ServiceContext>(
   add: (server: ServiceHost, context: Context) => void,
 ): Promise<Gateway<Context>> {
   const server = await createServer(options, context);
-  add(guardedServices(server, options.access), context);
+  const streams = new CommandStreams(server, { shuttingDown: shuttingDown.signal, log: options.log, refusalOf: refusalsOfWork(context) });
+  const guarded = guardedServices(streams, options.access);
+  add(guarded, context);
+  streams.addTo(guarded);
   const acceptor = await createListener(options, (socket) => server.accept(socket));
   const bound = await listen(acceptor, options.host, options.port);
   return {

@@ -83,7 +83,8 @@ function guard(handler: Handler, operation: Operation, access: Access | undefine
       if (refusal !== undefined) return refuseCall(refusal);
       callers.set(call, found);
       if (operation === operations.forward && access !== undefined) guards.set(call, access);
-      if (respond === undefined && access !== undefined)
+      // A stream of commands outlives a change of the rules, because each of its commands is checked.
+      if (respond === undefined && access !== undefined && operation !== operations.streamCommands)
         for (const caller of new Set([sender ?? found, found]))
           call.once?.(
             'cancelled',

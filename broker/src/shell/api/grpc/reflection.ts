@@ -11,7 +11,9 @@ import type { DuplexCall, ServiceHost } from '../../wire/calls.ts';
 const VERSIONS = ['v1', 'v1alpha'] as const;
 const FILES = [
   'gateway/gateway.proto',
-  ...['admin', 'commands', 'fleet', 'job_stream', 'limits', 'records', 'suspensions', 'workers'].map((name) => `millrace/v1/${name}.proto`),
+  ...['admin', 'command_stream', 'commands', 'fleet', 'job_stream', 'limits', 'records', 'suspensions', 'workers'].map(
+    (name) => `millrace/v1/${name}.proto`,
+  ),
 ];
 
 type RawStream = DuplexCall<Buffer, Buffer>;

@@ -537,6 +537,107 @@ impl ReplicaHealth {
         }
     }
 }
+/// A message from the client.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct StreamCommandsRequest {
+    /// They are begun in this order. 1,000 at most.
+    #[prost(message, repeated, tag="1")]
+    pub commands: ::prost::alloc::vec::Vec<StreamedCommand>,
+}
+/// A message from the gateway.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct StreamCommandsResponse {
+    /// Answers to commands of any earlier messages.
+    #[prost(message, repeated, tag="1")]
+    pub answers: ::prost::alloc::vec::Vec<StreamedAnswer>,
+    /// The gateway will shut down. The client should close its side, and use another gateway.
+    #[prost(bool, tag="2")]
+    pub closing: bool,
+}
+/// One unary call.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct StreamedCommand {
+    /// Number that the client chooses. The answer has the same.
+    #[prost(uint32, tag="1")]
+    pub id: u32,
+    /// The method that is called. UNIMPLEMENTED if the server does not know the value.
+    #[prost(enumeration="StreamedMethod", tag="2")]
+    pub method: i32,
+    /// The encoded request of that method.
+    #[prost(bytes="vec", tag="3")]
+    pub request: ::prost::alloc::vec::Vec<u8>,
+}
+/// The end of one unary call.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct StreamedAnswer {
+    /// Number of the command.
+    #[prost(uint32, tag="1")]
+    pub id: u32,
+    /// A google.rpc.Code; 0 means success.
+    #[prost(int32, tag="2")]
+    pub code: i32,
+    /// Why the command has failed; empty for success.
+    #[prost(string, tag="3")]
+    pub message: ::prost::alloc::string::String,
+    /// The encoded response of the method; empty after a failure.
+    #[prost(bytes="vec", tag="4")]
+    pub response: ::prost::alloc::vec::Vec<u8>,
+    /// Name of the trailer that the call would have, such as `millrace-position`; empty for none.
+    #[prost(string, tag="5")]
+    pub trailer_name: ::prost::alloc::string::String,
+    /// Value of that trailer.
+    #[prost(string, tag="6")]
+    pub trailer_value: ::prost::alloc::string::String,
+}
+/// The methods that the stream carries.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum StreamedMethod {
+    /// No method.
+    Unspecified = 0,
+    /// gateway_protocol.Gateway/CreateProcessInstance.
+    CreateProcessInstance = 1,
+    /// gateway_protocol.Gateway/PublishMessage.
+    PublishMessage = 2,
+    /// gateway_protocol.Gateway/CompleteJob.
+    CompleteJob = 3,
+    /// millrace.v1.Commands/CreateProcessInstance.
+    V1CreateProcessInstance = 4,
+    /// millrace.v1.Commands/CreateProcessInstances.
+    V1CreateProcessInstances = 5,
+    /// millrace.v1.Commands/PublishMessage.
+    V1PublishMessage = 6,
+}
+impl StreamedMethod {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "STREAMED_METHOD_UNSPECIFIED",
+            Self::CreateProcessInstance => "STREAMED_METHOD_CREATE_PROCESS_INSTANCE",
+            Self::PublishMessage => "STREAMED_METHOD_PUBLISH_MESSAGE",
+            Self::CompleteJob => "STREAMED_METHOD_COMPLETE_JOB",
+            Self::V1CreateProcessInstance => "STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCE",
+            Self::V1CreateProcessInstances => "STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCES",
+            Self::V1PublishMessage => "STREAMED_METHOD_V1_PUBLISH_MESSAGE",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "STREAMED_METHOD_UNSPECIFIED" => Some(Self::Unspecified),
+            "STREAMED_METHOD_CREATE_PROCESS_INSTANCE" => Some(Self::CreateProcessInstance),
+            "STREAMED_METHOD_PUBLISH_MESSAGE" => Some(Self::PublishMessage),
+            "STREAMED_METHOD_COMPLETE_JOB" => Some(Self::CompleteJob),
+            "STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCE" => Some(Self::V1CreateProcessInstance),
+            "STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCES" => Some(Self::V1CreateProcessInstances),
+            "STREAMED_METHOD_V1_PUBLISH_MESSAGE" => Some(Self::V1PublishMessage),
+            _ => None,
+        }
+    }
+}
 /// The instance to start.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct CreateProcessInstanceRequest {

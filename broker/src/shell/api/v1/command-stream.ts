@@ -1,0 +1,193 @@
+/** The service millrace.v1.CommandStream: runs the handlers of unary methods for the commands of a stream. */
+
+import type { MethodDefinition, ServiceDefinition } from '@grpc/grpc-js';
+import { encodeMessage } from '@millrace/proto/fast-writer';
+import { GatewayService } from '@millrace/proto/gateway';
+import {
+  CommandStreamService,
+  type StreamCommandsRequest,
+  StreamCommandsResponse,
+  type StreamedAnswer,
+  type StreamedCommand,
+  StreamedMethod,
+} from '@millrace/proto/v1/command_stream';
+import { CommandsService } from '@millrace/proto/v1/commands';
+import { status } from '../../../core/protocol/status.ts';
+import type { Logger } from '../../platform/logger.ts';
+import type { Credentials, DuplexCall, Failure, HandlersOf, ServiceHost, Trailer, UnaryHandler } from '../../wire/calls.ts';
+
+/** Most commands of one message. With so many unanswered ones, nothing more is read from the client. */
+const COMMANDS_MAX = 1000;
+/** A message with so many bytes of answers gets no more. */
+const MESSAGE_BYTES = 512 * 1024;
+const NO_BYTES = Buffer.alloc(0);
+
+const NUMBERS: ReadonlyMap<string, StreamedMethod> = new Map<string, StreamedMethod>([
+  [GatewayService.createProcessInstance.path, StreamedMethod.STREAMED_METHOD_CREATE_PROCESS_INSTANCE],
+  [GatewayService.publishMessage.path, StreamedMethod.STREAMED_METHOD_PUBLISH_MESSAGE],
+  [GatewayService.completeJob.path, StreamedMethod.STREAMED_METHOD_COMPLETE_JOB],
+  [CommandsService.createProcessInstance.path, StreamedMethod.STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCE],
+  [CommandsService.createProcessInstances.path, StreamedMethod.STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCES],
+  [CommandsService.publishMessage.path, StreamedMethod.STREAMED_METHOD_V1_PUBLISH_MESSAGE],
+]);
+
+const service = {
+  streamCommands: {
+    ...CommandStreamService.streamCommands,
+    responseSerialize: (response: StreamCommandsResponse): Buffer => encodeMessage(StreamCommandsResponse, response),
+  },
+};
+
+interface Method {
+  readonly definition: MethodDefinition<unknown, unknown>;
+  readonly handle: UnaryHandler<unknown, unknown>;
+  readonly refusal: (() => Failure | undefined) | undefined;
+}
+
+export interface CommandStreamParts {
+  readonly shuttingDown: AbortSignal;
+  readonly log?: Logger | undefined;
+  /** As the option of the gRPC server. */
+  refusalOf(path: string): Method['refusal'];
+}
+
+type Call = DuplexCall<StreamCommandsRequest, StreamCommandsResponse> & { readonly credentials: Credentials };
+
+/**
+ * Stands between a server and its services, and keeps the handlers of the methods that a stream carries. It must get them
+ * with their guards, so that each command is checked.
+ */
+export class CommandStreams implements ServiceHost {
+  readonly #server: ServiceHost;
+  readonly #parts: CommandStreamParts;
+  readonly #methods = new Map<StreamedMethod, Method>();
+
+  constructor(server: ServiceHost, parts: CommandStreamParts) {
+    this.#server = server;
+    this.#parts = parts;
+  }
+
+  addService<Service extends ServiceDefinition>(added: Service, handlers: HandlersOf<Service>): void {
+    for (const [name, definition] of Object.entries(added)) {
+      const number = NUMBERS.get(definition.path);
+      const handle = handlers[name as keyof Service] as Method['handle'];
+      if (number !== undefined) this.#methods.set(number, { definition, handle, refusal: this.#parts.refusalOf(definition.path) });
+    }
+    this.#server.addService(added, handlers);
+  }
+
+  /** Adds the service of the stream itself. */
+  addTo(host: ServiceHost): void {
+    host.addService(service, { streamCommands: (call) => new CommandSession(call as Call, this.#methods, this.#parts).start() });
+  }
+}
+
+class CommandSession {
+  readonly #call: Call;
+  readonly #credentials: Credentials;
+  readonly #methods: ReadonlyMap<StreamedMethod, Method>;
+  readonly #parts: CommandStreamParts;
+  #answers: StreamedAnswer[] = [];
+  #answerBytes = 0;
+  #unanswered = 0;
+  #hasRoom = true;
+  #isPaused = false;
+  #hasAllRequests = false;
+
+  constructor(call: Call, methods: ReadonlyMap<StreamedMethod, Method>, parts: CommandStreamParts) {
+    this.#call = call;
+    this.#credentials = call.credentials;
+    this.#methods = methods;
+    this.#parts = parts;
+  }
+
+  start(): void {
+    const [call, { shuttingDown }] = [this.#call, this.#parts];
+    const announceStop = (): void => this.#write([]);
+    shuttingDown.addEventListener('abort', announceStop, { once: true });
+    call.on('cancelled', () => shuttingDown.removeEventListener('abort', announceStop));
+    call.on('drain', () => {
+      this.#hasRoom = true;
+      this.#regulate();
+    });
+    call.on('end', () => {
+      this.#hasAllRequests = true;
+      this.#flush();
+    });
+    call.on('data', (request: StreamCommandsRequest) => this.#receive(request));
+    this.#write([]);
+  }
+
+  #receive({ commands }: StreamCommandsRequest): void {
+    if (commands.length > COMMANDS_MAX) {
+      const details = `too many commands in one message: ${commands.length} (limit ${COMMANDS_MAX}); send several messages`;
+      return void this.#call.emit('error', { code: status.INVALID_ARGUMENT, details });
+    }
+    this.#unanswered += commands.length;
+    for (const command of commands) {
+      const failure = this.#begin(command);
+      if (failure !== undefined) this.#answer(command.id, failure, NO_BYTES, undefined);
+    }
+    this.#regulate();
+  }
+
+  #begin({ id, method: number, request: requestBytes }: StreamedCommand): Failure | undefined {
+    const method = this.#methods.get(number);
+    if (method === undefined) return { code: status.UNIMPLEMENTED, details: `the stream carries no method ${number}: call it by itself` };
+    const { definition, handle, refusal } = method;
+    const refused = refusal?.();
+    if (refused !== undefined) return refused;
+    let request: unknown;
+    try {
+      request = definition.requestDeserialize(requestBytes);
+    } catch (error) {
+      return { code: status.INVALID_ARGUMENT, details: `the request of ${definition.path} cannot be read: ${String(error)}` };
+    }
+    const call = { request, requestBytes, credentials: this.#credentials, sendHeaders };
+    try {
+      handle(call, (failure, response, trailer) =>
+        this.#answer(id, failure, failure === null ? definition.responseSerialize(response) : NO_BYTES, trailer),
+      );
+    } catch (error) {
+      this.#parts.log?.error({ error: error instanceof Error ? error.stack : String(error) }, 'a call has failed with an internal error');
+      return { code: status.UNKNOWN, details: 'internal error: the call could not be handled' };
+    }
+    return undefined;
+  }
+
+  #answer(id: number, failure: Failure | null, response: Buffer, trailer: Trailer | undefined): void {
+    this.#unanswered--;
+    // The answers to one batch of the log come in one run of microtasks.
+    if (this.#answers.length === 0) queueMicrotask(this.#flush);
+    const message = failure?.details ?? '';
+    const code = failure?.code ?? status.OK;
+    this.#answers.push({ id, code, message, response, trailerName: trailer?.name ?? '', trailerValue: trailer?.value ?? '' });
+    this.#answerBytes += response.length + message.length;
+    if (this.#answerBytes >= MESSAGE_BYTES) this.#flush();
+  }
+
+  readonly #flush = (): void => {
+    const answers = this.#answers;
+    this.#answers = [];
+    this.#answerBytes = 0;
+    if (answers.length > 0) this.#write(answers);
+    if (this.#hasAllRequests && this.#unanswered === 0 && !this.#call.cancelled) this.#call.end();
+    else this.#regulate();
+  };
+
+  #write(answers: StreamedAnswer[]): void {
+    if (!this.#call.cancelled && !this.#call.write({ answers, closing: this.#parts.shuttingDown.aborted })) this.#hasRoom = false;
+  }
+
+  /** A client that does not read its answers, or is far ahead of them, gets no more commands run. */
+  #regulate(): void {
+    const mustPause = !this.#hasRoom || this.#unanswered >= COMMANDS_MAX;
+    if (mustPause === this.#isPaused) return;
+    this.#isPaused = mustPause;
+    if (mustPause) this.#call.pause();
+    else this.#call.resume();
+  }
+}
+
+/** The stream has sent its headers. */
+function sendHeaders(): void {}

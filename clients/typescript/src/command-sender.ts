@@ -1,0 +1,73 @@
+/**
+ * Sends the commands for one gateway: each as a call of its own, or on a stream while they follow each other closely. A call
+ * costs a program several times as much processor time as a message on a stream.
+ */
+import type { Client } from '@grpc/grpc-js';
+import { GatewayService } from '@millrace/proto/gateway';
+import { StreamedMethod } from '@millrace/proto/v1/command_stream';
+import { CommandsService } from '@millrace/proto/v1/commands';
+import { CommandStream, REQUEST_BYTES_MAX, TICK_MS } from './command-stream.ts';
+import { POSITION_FIELD } from './position-token.ts';
+import { startUnaryCall, type UnaryCall, type UnaryDone } from './unary-call.ts';
+
+/** A stream is opened after so many commands with the same metadata, each within a tick of the one before. */
+const STREAK_MIN = 16;
+/** A stream notices a deadline up to a tick late, so it carries no command with less time than this, ms. */
+const DEADLINE_MS_MIN = 1_000;
+/** No stream is opened for so long after one that the gateway has not answered, ms. */
+const RETRY_MS = 60_000;
+
+const METHODS: ReadonlyMap<string, StreamedMethod> = new Map<string, StreamedMethod>([
+  [GatewayService.createProcessInstance.path, StreamedMethod.STREAMED_METHOD_CREATE_PROCESS_INSTANCE],
+  [GatewayService.publishMessage.path, StreamedMethod.STREAMED_METHOD_PUBLISH_MESSAGE],
+  [GatewayService.completeJob.path, StreamedMethod.STREAMED_METHOD_COMPLETE_JOB],
+  [CommandsService.createProcessInstance.path, StreamedMethod.STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCE],
+  [CommandsService.createProcessInstances.path, StreamedMethod.STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCES],
+  [CommandsService.publishMessage.path, StreamedMethod.STREAMED_METHOD_V1_PUBLISH_MESSAGE],
+]);
+
+export class CommandSender {
+  /** Also those that wait for their last answers. */
+  readonly #streams = new Set<CommandStream>();
+  #current: { readonly stream: CommandStream; readonly identity: string } | undefined;
+  /** Other gateways are never asked for a stream. */
+  #isMillrace = false;
+  #streak = 0;
+  #lastIdentity = '';
+  #lastMs = 0;
+  #retryAtMs = 0;
+
+  /** Does what `startUnaryCall` does. `identity` is equal for calls with equal metadata. */
+  start(client: Client, call: UnaryCall, identity: string, done: UnaryDone): () => void {
+    const method = METHODS.get(call.path);
+    const nowMs = Date.now();
+    if (method === undefined || call.message.length > REQUEST_BYTES_MAX || call.deadlineMs - nowMs < DEADLINE_MS_MIN)
+      return startUnaryCall(client, call, done);
+    this.#streak = identity === this.#lastIdentity && nowMs - this.#lastMs <= TICK_MS ? this.#streak + 1 : 1;
+    this.#lastIdentity = identity;
+    this.#lastMs = nowMs;
+    const current = this.#current;
+    if (current?.identity === identity && current.stream.takesCommands) return current.stream.send(method, call, done);
+    const cancel = startUnaryCall(client, call, (failure, answer, trailer) => {
+      this.#isMillrace ||= failure === undefined && (call.path.startsWith('/millrace.') || trailer.get(POSITION_FIELD).length > 0);
+      done(failure, answer, trailer);
+    });
+    const isWanted = this.#isMillrace && this.#streak >= STREAK_MIN && nowMs >= this.#retryAtMs;
+    if (isWanted && (current === undefined || current.stream.isSpent)) this.#open(client, call, identity);
+    return cancel;
+  }
+
+  /** Must be called before the channel is closed. Open commands go on to their end. */
+  close(): void {
+    for (const stream of this.#streams) stream.close();
+  }
+
+  #open(client: Client, { metadata }: UnaryCall, identity: string): void {
+    const stream: CommandStream = new CommandStream(client, metadata, (hasWorked) => {
+      this.#streams.delete(stream);
+      if (!hasWorked) this.#retryAtMs = Date.now() + RETRY_MS;
+    });
+    this.#streams.add(stream);
+    this.#current = { stream, identity };
+  }
+}
