@@ -278,3 +278,16 @@ test('a pass of the pool does not look at idle types, and they still get their j
   await worker.run(2);
   expect(worker.count('idle-6')).toBe(1);
 });
+
+test('a burst that a standing offer has brought is not given back while the worker keeps returning credits', async () => {
+  const worker = openWorker(6, { work: {} }, { partitionCount: 3, handlerMs: 0, reportMs: 14 });
+  // Each partition is left with an offer for all credits.
+  for (const index of [0, 1, 2]) {
+    worker.add('work', 1, index);
+    await worker.run(100);
+  }
+  await worker.run(1_500);
+  for (const index of [0, 1, 2]) worker.add('work', 6, index);
+  await worker.run(200);
+  expect([worker.count('work'), worker.seen.givenBack]).toEqual([21, 0]);
+});

@@ -18,6 +18,8 @@ import { Member, type Membership } from './member.ts';
 export const LINGER_MS = 20;
 /** With slow disks or networks both waits grow to so many activations, which is less than giving a job back costs. */
 const WAIT_ACTIVATIONS = 3;
+/** Parked jobs wait so many times as long while credits are on their way: the worker is about to take them. */
+const FLOWING_FACTOR = 3;
 /** Longest time that counts for one activation, ms. */
 const ACTIVATION_MS_MAX = 500;
 /** Weight of the latest activation in their moving average. */
@@ -259,15 +261,16 @@ export class CreditPool {
     const nowMs = this.#parts.nowMs();
     const slowMs = WAIT_ACTIVATIONS * this.#activationMs;
     const lingerMs = Math.max(LINGER_MS, slowMs);
+    const parkMs = this.#coming.credits > 0 ? FLOWING_FACTOR * lingerMs : lingerMs;
     const reservationMs = Math.max(RESERVATION_MS, slowMs);
     if (this.#coming.expire(nowMs - reservationMs)) for (const member of this.#members) member.unreserve();
     this.#survey(nowMs);
-    this.#preferParked(nowMs, lingerMs);
+    this.#preferParked(nowMs, parkMs);
     const isFull = this.#credits + this.#coming.credits === 0 && nowMs - this.#grantedAtMs >= lingerMs;
     const lowest = Math.min(...[...this.#members].map(({ membership }) => membership.priority));
     for (const { lanes, allowance, membership } of this.#members) {
       for (const lane of lanes) {
-        lane.expire(nowMs, lingerMs, reservationMs);
+        lane.expire(nowMs, parkMs, reservationMs);
         if (!lane.isOpen || !(isFull || allowance === 0)) continue;
         void lane.withdraw();
         // Jobs may come unseen from now on, and must be looked for before lower priorities are served.
