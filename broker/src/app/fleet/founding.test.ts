@@ -119,3 +119,26 @@ test('a cluster that returns without its data gets nothing until it is given up 
   await clusters.ok(fleet.addCluster({ cluster: spec('b') }, {}));
   expect((await clusters.create('b', 'service-task')).intent).toBe('CREATED');
 });
+
+test('a cluster that takes the id of a removed one gives out none of its keys, in any partition', async () => {
+  const clusters = await LinkedClusters.founded('a', 'b');
+  const fleet = clusters.fleet('a');
+  await clusters.deploy('a', model('service-task.bpmn'));
+  let highest = 0;
+  for (const partitionId of [1, 2]) highest = Math.max(highest, (await clusters.create('b', 'service-task', {}, partitionId)).value.processInstanceKey);
+  expect(highest).toBeLessThan(100);
+  for (const partitions of [2, 3]) {
+    clusters.kill('b');
+    await clusters.start('b', { clusterId: '1', partitions: String(partitions) });
+    await clusters.ok(fleet.declareClusterLost({ clusterId: 1 }, {}));
+    await clusters.ok(fleet.removeCluster({ clusterId: 1, confirmEmpty: false }, {}));
+    await clusters.ok(fleet.addCluster({ cluster: spec('b') }, {}));
+    // The keys must also follow from the log.
+    clusters.kill('b');
+    await clusters.start('b');
+    const keys: number[] = [];
+    for (let id = 1; id <= partitions; id++) keys.push((await clusters.create('b', 'service-task', {}, id)).value.processInstanceKey);
+    expect(Math.min(...keys)).toBeGreaterThan(highest + 1_000);
+    highest = Math.max(...keys);
+  }
+});

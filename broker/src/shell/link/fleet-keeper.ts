@@ -8,6 +8,7 @@ import { entryOf, type FleetEntry, isLinked, isNewerList } from '../../core/prot
 import { isProblem, type Problem } from '../../core/protocol/problem.ts';
 import type { Logger } from '../platform/logger.ts';
 import type { Platform } from '../platform/platform.ts';
+import { jumpFrom } from '../restore/jump.ts';
 import type { Clusters } from './clusters.ts';
 import { copyDefinitions } from './copy-definitions.ts';
 import { nextChange } from './home-decisions.ts';
@@ -23,7 +24,7 @@ const QUICK_LOOK_MS = 50;
 
 export interface KeeperParts {
   readonly clusters: Clusters;
-  readonly platform: Pick<Platform, 'timers' | 'random'>;
+  readonly platform: Pick<Platform, 'clock' | 'timers' | 'random'>;
   readonly log: Logger;
   /** The state of partition 1, while this broker leads it. */
   state(): State | undefined;
@@ -198,7 +199,11 @@ export class FleetKeeper {
     if (isProblem(seen)) return seen;
     if (isProblem(home)) return home;
     const problem = joinProblem(entry, seen, home);
-    return problem === undefined ? await cluster.submit(joinCommand(fleet, seen, platform.random)) : { problem };
+    if (problem !== undefined) return { problem };
+    // An earlier cluster may have had this id, and workers and databases still hold its keys. A founder has no predecessor.
+    const nowMs = platform.clock.nowMs();
+    const keyFloor = entry.joinedAt > 1 ? jumpFrom(fleet.knownRevision, { nowMs, newestMs: nowMs }) : 0;
+    return await cluster.submit(joinCommand(fleet, seen, platform.random, keyFloor));
   }
 
   async #decide(): Promise<void> {

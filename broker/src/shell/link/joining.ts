@@ -34,8 +34,8 @@ export function randomId(random: Random): string {
 }
 
 /** `seen` must have the definitions. */
-export function joinCommand({ list, succession }: Pick<Fleet, 'list' | 'succession'>, seen: Inspection, random: Random): AnyCommand {
-  return fleetCommand('JOIN', { list, succession, identity: randomId(random), digest: seen.digest });
+export function joinCommand({ list, succession }: Pick<Fleet, 'list' | 'succession'>, seen: Inspection, random: Random, keyFloor = 0): AnyCommand {
+  return fleetCommand('JOIN', { list, succession, identity: randomId(random), digest: seen.digest, keyFloor });
 }
 
 export function refuseWeight(weight: number): Refusal | undefined {

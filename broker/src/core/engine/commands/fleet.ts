@@ -72,7 +72,7 @@ function answer(p: Processing): undefined {
 }
 
 /** The first list wins. A member answers with its own list, so two callers who found a fleet at once get the same. */
-function join(p: Processing, { value: { list, succession, identity, digest } }: Command): Rejection | undefined {
+function join(p: Processing, { value: { list, succession, identity, digest, keyFloor } }: Command): Rejection | undefined {
   const clusterId = clusterIdOf(p.config);
   const known = p.state.fleet.list;
   const isLeaving = p.state.fleet.isRestored && list.clusters.length === 1;
@@ -93,7 +93,7 @@ function join(p: Processing, { value: { list, succession, identity, digest } }: 
     changeFleet(p, { ...fleet.codec.initial, list: first, identity, revision, knownRevision: revision });
   } else {
     giveUpHome(p);
-    changeFleet(p, { ...fleet.codec.initial, list, succession, identity });
+    changeFleet(p, { ...fleet.codec.initial, list, succession, identity, keyFloor });
   }
   return answer(p);
 }

@@ -4,6 +4,7 @@ import type { Appliers } from './applier.ts';
 export const fleetEvents: Appliers<'FLEET'> = {
   CHANGED(state, { key, value }) {
     state.fleet.change(value);
+    state.partition.useKey(value.keyFloor);
     // Any cluster can become the home, and its definitions must then get higher keys than all that there were.
     if (state.ownsDefinitions) state.partition.useKey(value.knownRevision);
     else state.distributions.receive(key);

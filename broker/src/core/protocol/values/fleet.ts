@@ -54,7 +54,8 @@ const succession = shape({
  * the `identity` and `timeline` of the own cluster; the `revision` of the home's definitions that the cluster has, and the highest one
  * that it has received (`knownRevision`); and whether it takes no creates until it has that one (`isBehind`).
  *
- * - JOIN makes a cluster a member, if its definitions still have the `digest`. ADOPT brings it a newer list.
+ * - JOIN makes a cluster a member, if its definitions still have the `digest`. The keys of all its partitions then go on
+ *   above `keyFloor`. ADOPT brings it a newer list.
  * - ADD, WEIGH, DRAIN, ACTIVATE, LOSE and REMOVE are what operators ask the home about `cluster`. FORCE goes to the new home.
  * - UPDATE, PROMOTE, SETTLE and HAND_OVER are what the home does by itself when the other clusters are ready for it.
  *   These and REMOVE name the `listVersion` for which that was seen.
@@ -93,6 +94,7 @@ export const fleet = valueType({
     listVersion: int(),
     digest: text(),
     timeline: int(),
+    keyFloor: int(),
   },
 });
 
