@@ -1,6 +1,6 @@
 /** Looks at the clusters that an operator names, and makes their entries for the list. */
 import { GatewayService } from '@millrace/proto/gateway';
-import type { ClusterSpec } from '@millrace/proto/v1/fleet';
+import { type ClusterSpec, FleetService } from '@millrace/proto/v1/fleet';
 import { CLUSTERS_MAX, type FleetEntry } from '../../core/protocol/fleet-list.ts';
 import { PARTITIONS_PER_CLUSTER } from '../../core/protocol/key.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
@@ -34,7 +34,12 @@ export function randomId(random: Random): string {
 }
 
 /** `seen` must have the definitions. */
-export function joinCommand({ list, succession }: Pick<Fleet, 'list' | 'succession'>, seen: Inspection, random: Random, keyFloor = 0): AnyCommand {
+export function joinCommand(
+  { list, succession }: Pick<Fleet, 'list' | 'succession'>,
+  seen: Inspection,
+  random: Random,
+  keyFloor = 0,
+): AnyCommand {
   return fleetCommand('JOIN', { list, succession, identity: randomId(random), digest: seen.digest, keyFloor });
 }
 
@@ -56,6 +61,8 @@ export function refuseSpec({ addresses, site, weight = 0, foreignId = 0 }: Clust
 export async function candidateOf(clusters: Clusters, spec: ClusterSpec): Promise<Candidate | Refusal> {
   const { site, weight = clusterEntry.initial.weight } = spec;
   const given = clusterEntry.complete({ addresses: [...new Set(spec.addresses)], site, weight });
+  const mixed = spec.foreign ? undefined : await refuseMixture(clusters, given.addresses);
+  if (mixed !== undefined) return mixed;
   const found = await clusters.visit(given, async (cluster) => {
     const seen = spec.foreign ? undefined : await cluster.inspect({ withDefinitions: true });
     if (seen === undefined || (isProblem(seen) && seen.code === status.UNIMPLEMENTED)) return await foreignCandidate(cluster, given, spec);
@@ -85,7 +92,13 @@ export function refuseSameId(first: FleetEntry, second: FleetEntry): Refusal {
 }
 
 async function foreignCandidate({ channel }: RemoteCluster, given: FleetEntry, { foreignId }: ClusterSpec): Promise<Candidate | Refusal> {
-  const topology = await channel.call(GatewayService.topology, {}, { timeoutMs: TOPOLOGY_MS });
+  const [topology, listed] = await Promise.all([
+    channel.call(GatewayService.topology, {}, { timeoutMs: TOPOLOGY_MS }),
+    channel.call(FleetService.listClusters, { localOnly: true }, { timeoutMs: TOPOLOGY_MS }),
+  ]);
+  // A proxy looks like a foreign cluster, and would be sent its own calls.
+  if (!isProblem(listed) && listed.fromProxy)
+    return refuse(status.FAILED_PRECONDITION, 'it is a proxy; name a broker or gateway of the cluster');
   if (isProblem(topology)) return topology;
   if (topology.partitionsCount >= PARTITIONS_PER_CLUSTER)
     return refuse(
@@ -98,10 +111,27 @@ async function foreignCandidate({ channel }: RemoteCluster, given: FleetEntry, {
   return { entry: { ...given, id, isForeign: true, state: 'active' }, seen: undefined };
 }
 
+/** Only the first address that answers is used, so a wrong one would show at the next outage. Those that do not answer pass. */
+async function refuseMixture(clusters: Clusters, addresses: readonly string[]): Promise<Refusal | undefined> {
+  if (addresses.length < 2) return undefined;
+  const answers = await Promise.all(addresses.map((address) => inspectAt(clusters, address)));
+  const places = answers.flatMap((seen, index) => {
+    if (isProblem(seen)) return seen.code === status.UNIMPLEMENTED ? { address: addresses[index], owner: 'foreign' } : [];
+    return { address: addresses[index], owner: `${seen.report.clusterId} ${seen.origin}` };
+  });
+  const other = places.find(({ owner }) => owner !== places[0]?.owner);
+  const cure = 'name the gateways of one cluster only, and each further cluster by itself';
+  return other && invalid(`${places[0]?.address} and ${other.address} belong to different clusters: ${cure}`);
+}
+
+function inspectAt(clusters: Clusters, address: string): Promise<Inspection | Refusal> {
+  return clusters.visit({ id: -1, addresses: [address] }, (one) => one.inspect());
+}
+
 /** A broker may advertise an address that only its own network reaches, so each is tried. */
 async function otherAddresses(clusters: Clusters, { addresses, origin }: Inspection, given: readonly string[]): Promise<readonly string[]> {
   const others = addresses.filter((address) => ADDRESS.test(address) && !given.includes(address)).slice(0, ADDRESSES_MAX);
-  const answers = await Promise.all(others.map((address) => clusters.visit({ id: -1, addresses: [address] }, (one) => one.inspect())));
+  const answers = await Promise.all(others.map((address) => inspectAt(clusters, address)));
   return others.filter((_, index) => (answers[index] as Partial<Inspection>).origin === origin).sort();
 }
 
