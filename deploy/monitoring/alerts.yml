@@ -201,7 +201,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: Cluster {{ $labels.cluster }} answers heartbeats, but its commands hang or it has no leader
+          summary: Cluster {{ $labels.cluster }} answers heartbeats, but its commands hang, it has no leader, or it is paused
           description: New instances avoid it, and its own wait. Check its disks, and 'millrace status' at its own address.
       - alert: MillraceNoClusterTakesWork
         # A proxy without a list has no metrics of clusters.

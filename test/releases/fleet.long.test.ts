@@ -95,7 +95,10 @@ test('a restored cluster stays outside until it is activated, and a restored cop
   rmSync(place('1'), { recursive: true });
   await restore({ locations: [place('archive')], mode: 'restore', dataDir: place('1') });
   const { client } = connect(await fleet.startCluster(1));
+  const ownProblems = async () => (await client.listClusters({ localOnly: true })).clusters[1]?.problems.join();
+  await expect.poll(ownProblems, { timeout }).toMatch(/paused after a restore.*admin resume --address 127/);
   await client.resumeCluster();
+  await expect.poll(ownProblems, { timeout }).not.toContain('paused');
   await expect(client.createInstance({ processId: 'service-task' })).rejects.toThrow(/restored from a backup/);
   await expect
     .poll(() => atHome.channel.call(FleetService.listClusters, { localOnly: false }), { timeout })

@@ -125,7 +125,8 @@ test('a cluster that takes the id of a removed one gives out none of its keys, i
   const fleet = clusters.fleet('a');
   await clusters.deploy('a', model('service-task.bpmn'));
   let highest = 0;
-  for (const partitionId of [1, 2]) highest = Math.max(highest, (await clusters.create('b', 'service-task', {}, partitionId)).value.processInstanceKey);
+  for (const partitionId of [1, 2])
+    highest = Math.max(highest, (await clusters.create('b', 'service-task', {}, partitionId)).value.processInstanceKey);
   expect(highest).toBeLessThan(100);
   for (const partitions of [2, 3]) {
     clusters.kill('b');
@@ -141,4 +142,16 @@ test('a cluster that takes the id of a removed one gives out none of its keys, i
     expect(Math.min(...keys)).toBeGreaterThan(highest + 1_000);
     highest = Math.max(...keys);
   }
+});
+
+test('addresses of two clusters are not taken for those of one, and a home without its data names force-home', async () => {
+  const clusters = await LinkedClusters.founded('a', 'b');
+  const add = (...addresses: string[]) => clusters.run(clusters.fleet('a').addCluster({ cluster: spec('b', { addresses }) }, {}));
+  expect(problemOf(await add('b:1', 'z:1', 'a:1'))).toMatch(/b:1 and a:1 belong to different clusters/);
+  expect(await add('b:1', 'z:1')).toMatchObject({ list: { clusters: [{}, { addresses: ['b:1', 'z:1'] }] } });
+  clusters.kill('a');
+  await clusters.start('a', { clusterId: '0' });
+  expect(problemOf(await clusters.run(clusters.fleet('b').declareClusterLost({ clusterId: 0 }, {})))).toMatch(
+    /force-home ID.*then 'lost 0'/,
+  );
 });

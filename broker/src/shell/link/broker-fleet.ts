@@ -6,6 +6,7 @@ import { isNotHome } from '../../core/protocol/fleet-refusals.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../core/protocol/record.ts';
 import { status } from '../../core/protocol/status.ts';
+import { replacementOf } from '../fleet/cures.ts';
 import { listMessage } from '../fleet/fleet-list.ts';
 import type { FleetService, ListAfterwards } from '../fleet/fleet-service.ts';
 import type { Platform } from '../platform/platform.ts';
@@ -117,13 +118,7 @@ export class BrokerFleet implements FleetService {
       const known = entryOf(list, entry.id);
       const isSame =
         known?.isForeign === entry.isForeign && (known.identity === '' ? isAtAddress(known) : known.identity === entry.identity);
-      if (known !== undefined && !isSame)
-        return isAtAddress(known)
-          ? refuse(
-              status.FAILED_PRECONDITION,
-              `${nameOf(known)} is not the cluster that has joined: run 'millrace clusters lost ${known.id}' and 'remove ${known.id}' first`,
-            )
-          : refuseSameId(known, entry);
+      if (known !== undefined && !isSame) return isAtAddress(known) ? refuseOther(known, entry, list) : refuseSameId(known, entry);
       const home = entryOf(list, list.homeId);
       if (known === undefined && candidate.seen !== undefined && home !== undefined) {
         const atHome = await this.#clusters.of(home).inspect({ withDefinitions: true });
@@ -212,6 +207,17 @@ export class BrokerFleet implements FleetService {
 
 function afterwards(changed: Fleet | Refusal): ListAfterwards | Refusal {
   return isProblem(changed) ? changed : { list: listMessage(changed.list) };
+}
+
+/** What answers at the addresses of `known` is to be added as something else. */
+function refuseOther(known: FleetEntry, { isForeign }: FleetEntry, { homeId }: FleetList): Refusal {
+  const [kind, flag] = known.isForeign ? ['foreign', 'with'] : ['not foreign', 'without'];
+  return refuse(
+    status.FAILED_PRECONDITION,
+    known.isForeign === isForeign
+      ? `${nameOf(known)} is not the cluster that has joined: run ${replacementOf(known.id, homeId)}`
+      : `${nameOf(known)} is in the list already, and is ${kind}: add it ${flag} --foreign to change its addresses, or drain and remove it first`,
+  );
 }
 
 function homeFailure(home: FleetEntry, { code, problem }: Refusal): Refusal {

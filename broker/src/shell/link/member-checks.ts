@@ -2,6 +2,7 @@
 import { entryOf, type FleetEntry, type FleetList } from '../../core/protocol/fleet-list.ts';
 import { partitionNumber, wireKey } from '../../core/protocol/key.ts';
 import { FLEET_LEVEL } from '../../core/protocol/values/fleet.ts';
+import { replacementOf } from '../fleet/cures.ts';
 import type { Inspection } from './member-cluster.ts';
 
 /** So many conflicting definitions are named. */
@@ -19,9 +20,9 @@ export function fleetIdOf({ fleet, report }: Inspection): string | undefined {
 }
 
 /** Why what answers at the addresses of an entry is another cluster. */
-export function identityProblem({ fleetId }: FleetList, entry: FleetEntry, seen: Inspection): string | undefined {
+export function identityProblem({ fleetId, homeId }: FleetList, entry: FleetEntry, seen: Inspection): string | undefined {
   const { clusterId, identity } = seen.report;
-  const cure = `or run 'millrace clusters lost ${entry.id}', 'remove ${entry.id}' and 'add ADDRESS'`;
+  const cure = `or run ${replacementOf(entry.id, homeId)}`;
   if (clusterId !== entry.id)
     return `the address of ${nameOf(entry)} leads to cluster ${clusterId}: give the right one to 'millrace clusters add', ${cure}`;
   if ((fleetIdOf(seen) ?? fleetId) !== fleetId) return otherFleetProblem(entry);

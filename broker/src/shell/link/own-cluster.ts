@@ -1,11 +1,13 @@
 /** The cluster of this broker or gateway, as its fleet sees it. It asks the leaders of the partitions, wherever they are. */
 import type { ClusterReport } from '@millrace/proto/v1/fleet';
 import type { ReportDetails } from '../../core/engine/fleet/report.ts';
+import { entryOf } from '../../core/protocol/fleet-list.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../core/protocol/record.ts';
 import { status } from '../../core/protocol/status.ts';
 import { HELD_HASHES_MAX } from '../../core/protocol/text-owner.ts';
 import type { Member } from '../cluster/member.ts';
+import { pausedProblem } from '../fleet/cures.ts';
 import type { Timers } from '../platform/timers.ts';
 import { type Refusal, recordOrRefusal, refuse } from '../service/refusal.ts';
 import { type Fleet, type Inspection, type LeaderReport, type LinkAddress, type MemberCluster, newestOf } from './member-cluster.ts';
@@ -132,6 +134,8 @@ export class OwnCluster implements MemberCluster {
     const sum = (read: (report: LeaderReport) => number): number => reports.reduce((total, report) => total + read(report), 0);
     const lowest = (read: (report: LeaderReport) => number | undefined): number => Math.min(...reports.map((report) => read(report) ?? 0));
     const silentPartitions = ids.filter((id) => !reports.some(({ partitionId }) => partitionId === id));
+    const address = (fleet && entryOf(fleet.list, this.id)?.addresses[0]) ?? this.address;
+    const paused = reports.some(({ isPaused }) => isPaused) ? [{ clusterId: this.id, text: pausedProblem(address) }] : [];
     return {
       clusterId: this.id,
       identity: fleet?.identity ?? '',
@@ -152,7 +156,7 @@ export class OwnCluster implements MemberCluster {
         startTimers: BigInt(sum(({ startTimers }) => startTimers)),
         batchOperations: BigInt(sum(({ batchOperations }) => batchOperations)),
       },
-      problems: [...(first?.problems ?? [])],
+      problems: [...(first?.problems ?? []), ...paused],
       uninformedClusters: [...new Set(reports.flatMap(({ behind }) => behind))],
     };
   }

@@ -1,9 +1,10 @@
 /** One cluster behind a proxy: its entry in the list, the way to it, its health and its counts. */
 import type { ClusterReport } from '@millrace/proto/v1/fleet';
-import type { FleetEntry } from '../../core/protocol/fleet-list.ts';
+import type { FleetEntry, FleetList } from '../../core/protocol/fleet-list.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
 import { status } from '../../core/protocol/status.ts';
 import type { Channel, OpenChannel } from '../fleet/channel.ts';
+import { isPausedProblem, replacementOf } from '../fleet/cures.ts';
 import type { Clock } from '../platform/clock.ts';
 import type { Logger } from '../platform/logger.ts';
 import type { Random } from '../platform/random.ts';
@@ -53,11 +54,13 @@ export class ClusterRoute implements ProxiedCluster {
   #mismatch: string | undefined;
   /** When it was ready again after an outage. Infinity: it may still lack deployments. */
   #returnedMs = Number.NEGATIVE_INFINITY;
+  #homeId: number;
   #isClosed = false;
 
   /** `changed` is called when its health has changed. */
-  constructor(entry: FleetEntry, keyClusterId: number, parts: ProxyParts, changed: () => void) {
+  constructor(entry: FleetEntry, { keyClusterId, homeId }: FleetList, parts: ProxyParts, changed: () => void) {
     this.id = entry.id;
+    this.#homeId = homeId;
     this.entry = entry;
     this.definitionKeys = definitionKeysOf(entry.id, keyClusterId);
     this.calls = new MethodMetrics(String(entry.id));
@@ -87,6 +90,8 @@ export class ClusterRoute implements ProxiedCluster {
   get weakness(): string {
     if (this.health !== 'up') return '';
     if (this.#judge.isLeaderless) return 'none of its partitions has a leader';
+    const paused = this.report?.problems.find(isPausedProblem);
+    if (paused !== undefined) return paused.text;
     return this.#watch.isStalled ? `it answers heartbeats, but commands have waited for over ${this.#parts.silenceMs} ms` : '';
   }
 
@@ -147,7 +152,8 @@ export class ClusterRoute implements ProxiedCluster {
   }
 
   /** Takes the entry of a newer list. */
-  update(entry: FleetEntry): void {
+  update(entry: FleetEntry, { homeId }: FleetList): void {
+    this.#homeId = homeId;
     const isMoved = entry.addresses.join() !== this.entry.addresses.join();
     this.entry = entry;
     this.#compare();
@@ -187,7 +193,7 @@ export class ClusterRoute implements ProxiedCluster {
   }
 
   #compare(): void {
-    const mismatch = this.report && mismatchOf(this.entry, this.report);
+    const mismatch = this.report && mismatchOf(this.entry, this.report, this.#homeId);
     if (mismatch === this.#mismatch) return;
     this.#mismatch = mismatch;
     this.#healthChanged();
@@ -224,10 +230,10 @@ export class ClusterRoute implements ProxiedCluster {
   }
 }
 
-function mismatchOf({ id, identity, timeline }: FleetEntry, report: ClusterReport): string | undefined {
+function mismatchOf({ id, identity, timeline }: FleetEntry, report: ClusterReport, homeId: number): string | undefined {
   if (identity === '') return undefined;
   if (report.identity !== identity)
-    return `its addresses lead to other data than the list names. If its data is gone, run \`millrace clusters lost ${id}\`, remove it, and add it again`;
+    return `its addresses lead to other data than the list names. If its data is gone, run ${replacementOf(id, homeId)}`;
   if (Number(report.timeline) !== timeline)
     return `it was restored from a backup: accept that with \`millrace clusters activate ${id}\`. If it is the home, first run \`millrace clusters force-home ID\` with the cluster that has the newest deployments`;
   return undefined;

@@ -132,9 +132,9 @@ export class FleetClusters implements Clusters {
     this.seedProblem = undefined;
     this.all = list.clusters.map((entry) => {
       const known = before.find(({ id, entry: { isForeign } }) => id === entry.id && isForeign === entry.isForeign);
-      const cluster: ClusterRoute = known ?? new ClusterRoute(entry, list.keyClusterId, this.#parts, () => this.#healthChanged(cluster));
+      const cluster: ClusterRoute = known ?? new ClusterRoute(entry, list, this.#parts, () => this.#healthChanged(cluster));
       if (known === undefined) cluster.tick();
-      else known.update(entry);
+      else known.update(entry, list);
       return cluster;
     });
     for (const cluster of before) if (!this.all.includes(cluster)) this.#remove(cluster);

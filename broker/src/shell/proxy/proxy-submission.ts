@@ -83,10 +83,17 @@ export class ProxySubmission<Request, Response> implements ForwardOptions {
     }
     cluster.forward(this.#rpc, this.#request, this, (result, written) => {
       const isMoved = isProblem<Refusal>(result) && result.code === status.FAILED_PRECONDITION && isNotHome(result.problem);
-      if (!isMoved) this.#end(result, written);
+      if (!isMoved) this.#end(this.#withCure(result, cluster), written);
       else if (isListNew) this.#end(refuse(status.UNAVAILABLE, 'the home of the fleet is changing; repeat the call'), undefined);
       else void clusters.refresh().then(() => this.isOver || this.#sendTo(find, true));
     });
+  }
+
+  /** Other calls fail over, so the caller would wonder why this one does not. */
+  #withCure(result: Response | Refusal, { unavailable }: ProxiedCluster): Response | Refusal {
+    if (this.#rpc.operation.routing !== 'home' || !isProblem<Refusal>(result) || result.problem !== unavailable?.problem) return result;
+    const cure = "repeat the call when it is back, or run 'millrace clusters force-home ID' with another cluster";
+    return { ...result, problem: `${result.problem}. It is the home, which decides on deployments: ${cure}` };
   }
 
   async #sendEverywhere(merge: (responses: readonly Response[]) => Response): Promise<void> {

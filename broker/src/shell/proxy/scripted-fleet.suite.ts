@@ -14,6 +14,7 @@ import { status } from '../../core/protocol/status.ts';
 import { clusterEntry, clusterList } from '../../core/protocol/values/fleet.ts';
 import { addForwarding } from '../api/fleet/forwarding.ts';
 import { type CallFailure, type Channel, type ChannelStream, unaryCall } from '../fleet/channel.ts';
+import { pausedProblem } from '../fleet/cures.ts';
 import { listMessage } from '../fleet/fleet-list.ts';
 import { createSeededRandom } from '../platform/random.ts';
 import { createSimPlatform } from '../platform/simulated/sim-platform.ts';
@@ -29,6 +30,7 @@ export class ScriptedCluster {
   state: 'running' | 'frozen' | 'dead' = 'running';
   revision = 1n;
   hasLeader = true;
+  isPaused = false;
   /** What it answers to each command, if not success. */
   refusal: Refusal | undefined;
   /** This many of each two commands get no answer. See {@link ScriptedCluster.release}. */
@@ -181,7 +183,13 @@ export class ScriptedFleet {
       return answerWith(() =>
         ListClustersResponse.fromPartial({
           list: listMessage(this.list),
-          reports: [{ clusterId: cluster.id, revision: cluster.revision }],
+          reports: [
+            {
+              clusterId: cluster.id,
+              revision: cluster.revision,
+              problems: cluster.isPaused ? [{ text: pausedProblem(String(cluster.id)) }] : [],
+            },
+          ],
         }),
       );
     const addService = (_service: ServiceDefinition, handlers: object): void => (handlers as { forward(call: object): void }).forward(call);

@@ -29,6 +29,8 @@ export interface PartitionReport extends MessagesReport {
   readonly isUsed: boolean;
   /** That of the cluster, if this is the deployment partition. */
   readonly timeline: number;
+  /** Whether it waits for `admin resume` after a restore. */
+  readonly isPaused: boolean;
   readonly routedCount: number;
   readonly instances: number;
   readonly startTimers: number;
@@ -55,6 +57,7 @@ export function partitionReport(state: State, config: EngineConfig, nowMs: numbe
     level: state.partition.level,
     isUsed: state.partition.isUsed,
     timeline: timelineOf(state),
+    isPaused: state.timeline.isPaused,
     routedCount: state.routing.row?.partitionCount ?? config.firstPartitionCount,
     instances,
     startTimers: state.ownsDefinitions ? startTimerKeys(state).length : 0,

@@ -34,7 +34,7 @@ const metrics: Readonly<Record<string, ClusterMetric>> = {
   },
   up: { help: '1 while this proxy sends calls to the cluster', read: ({ health }) => Number(health === 'up') },
   impaired: {
-    help: '1 while the cluster is up, but its commands hang or it has no leader',
+    help: '1 while the cluster is up, but its commands hang, it has no leader, or it is paused',
     read: ({ weakness }) => Number(weakness !== ''),
   },
   home: { help: '1 for the home of the fleet', read: ({ id }, { list }) => Number(id === list?.homeId) },
