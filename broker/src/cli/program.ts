@@ -310,6 +310,11 @@ function addClients(program: Command, outcome: { code: number }, commands: Clien
   addExporter(admin);
   const clusters = program.command('clusters').description('show the clusters behind a proxy; add, weight, drain or remove one');
   for (const command of clustersCommands) addClientCommand(connected(command.name, command.description, clusters), command, outcome);
+  // The default command would take a mistyped one for its argument.
+  clusters.hook('preSubcommand', ({ args: [word] }, command) => {
+    if (word !== undefined && !word.startsWith('-') && word !== command.name())
+      clusters.error(`error: unknown command '${word}': see 'millrace clusters --help'`);
+  });
   for (const command of rpcCommands) addRpc(connected(command.name, command.description), command);
 }
 

@@ -26,7 +26,8 @@ const commands: readonly ClientCommand[] = [
   },
   {
     name: 'add',
-    description: 'add a cluster, or change the addresses and the site of one; it gets new instances when it has all deployments',
+    description:
+      'add one cluster by the addresses of its gateways, or change its addresses and site; it gets new instances when it has all deployments',
     arguments: '<addresses...>',
     options: [
       ['--site <name>', 'proxies prefer the clusters of their own site'],
@@ -35,13 +36,16 @@ const commands: readonly ClientCommand[] = [
       ['--foreign-id <n>', 'the id of a foreign cluster; default: 0 if it is free, which leaves its keys as they are'],
     ],
     async run({ client, positional, options, json }) {
+      const weight = wholeNumber(options.text('weight'), '--weight');
       const added = await client.addCluster({
-        addresses: positional.flatMap((text) => text.split(',')).map((address) => address.trim()),
+        addresses: positional.flatMap((text) => text.split(/[,+]/)).map((address) => address.trim()),
         site: options.text('site'),
-        weight: wholeNumber(options.text('weight'), '--weight'),
+        weight,
         foreign: options.isSet('foreign'),
         foreignId: wholeNumber(options.text('foreignId'), '--foreign-id'),
       });
+      // A cluster that is in the list already keeps its weight in the first call.
+      if (weight !== undefined) await client.setClusterWeight({ clusterId: added.clusterId, weight });
       const joining = added.state === 'joining' ? ": it becomes active when it has all deployments, see 'millrace clusters'" : '';
       return done(json, `${added.foreign ? 'foreign ' : ''}cluster ${added.clusterId} is ${added.state}${joining}`, added);
     },
@@ -74,7 +78,8 @@ const commands: readonly ClientCommand[] = [
     async run(call) {
       const clusterId = idOf(call);
       await call.client.activateCluster({ clusterId });
-      const state = (await call.client.listClusters()).clusters.find((cluster) => cluster.clusterId === clusterId)?.state;
+      const { state, problems = [] } = (await call.client.listClusters()).clusters.find((one) => one.clusterId === clusterId) ?? {};
+      for (const problem of problems) printError(`Warning about cluster ${clusterId}: ${problem}`);
       const line = state === 'joining' ? 'becomes active when it has all deployments' : 'is active';
       return done(call.json, `cluster ${clusterId} ${line}`, { clusterId, state });
     },

@@ -17,7 +17,10 @@ export async function drain({ client, options, json }: CommandCall, clusterId: n
   const waits = options.isSet('wait') || timeout !== undefined;
   const deadlineMs = Date.now() + parseDuration((timeout ?? TIMEOUT_DEFAULT) as Duration);
   const foreign = `cluster ${clusterId} is foreign, and cannot say what it has left: look there, then run 'millrace clusters remove ${clusterId} --confirm-empty'`;
-  if (waits && (await find(client, clusterId))?.foreign === true) throw new UsageError(`--wait is not possible: ${foreign}`);
+  if (waits && (await find(client, clusterId))?.foreign === true)
+    throw new UsageError(
+      `--wait is not possible, and nothing was changed: drain it without the flag. The foreign cluster ${clusterId} cannot say what it has left`,
+    );
   await client.drainCluster({ clusterId });
   if (!json) print(`cluster ${clusterId} gets no new instances, and finishes those that it has`);
   for (let shown = ''; ; await wait(LOOK_MS)) {

@@ -135,6 +135,16 @@ test('admin exporter names the clusters', async () => {
   expect(await millraceAt(undefined, 'admin', 'exporter', '--management', fleet.proxy.managementAddress)).toMatch(OWN_ADDRESS);
 });
 
+test('add corrects a member, and refuses what is no further cluster', async () => {
+  const address = fleet.brokers[1]?.gatewayAddress ?? '';
+  expect(await millrace('clusters', 'add', `${address}+${address}`, '--weight', '7')).toBe('0 cluster 1 is active\n');
+  expect((await client.listClusters()).clusters[1]).toMatchObject({ weight: 7, addresses: [address] });
+  expect(await millrace('clusters', 'add', address, '--foreign')).toMatch(/^1 .*in the list already, and is not foreign/);
+  expect(await millrace('clusters', 'add', fleet.proxy.gatewayAddress, '--foreign-id', '5')).toMatch(/^1 .*it is a proxy/);
+  expect(await millrace('clusters', 'drian', '1')).toMatch(/^2 error: unknown command 'drian'/);
+  expect(await millrace('clusters', '--json')).toMatch(/^0 /);
+});
+
 test('a cluster is weighted, drained to zero, removed, and another one is added', async () => {
   expect(await millrace('clusters', 'weight', '1', '300')).toBe('0 cluster 1 has the weight 300\n');
   expect(await millrace('clusters', 'weight', '16', '1')).toMatch(/^2 .*from 0 to 15/);
