@@ -34,6 +34,13 @@ export function documentOf(entries: Iterable<readonly [string, string]>): string
   return `{${text}}`;
 }
 
+/** The same for the rows of variables. Each job needs it, so it makes no pairs of them. */
+export function documentOfVariables(variables: Iterable<{ readonly name: string; readonly value: string }>): string {
+  let text = '';
+  for (const { name, value } of variables) text += `${text === '' ? '' : ','}${quoted(name)}:${value}`;
+  return `{${text}}`;
+}
+
 /** Returns a name as JSON. Most need no escapes, and to see that takes less time than a call of `JSON.stringify`. */
 function quoted(name: string): string {
   for (let at = 0; at < name.length; at++) {

@@ -1,6 +1,6 @@
 /** Processor of JOB_BATCH ACTIVATE: gives the first available jobs of a type to a worker. */
 
-import { documentEntries, documentOf } from '../../protocol/document.ts';
+import { documentEntries, documentOf, documentOfVariables } from '../../protocol/document.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { contextOf, failure } from '../lifecycle/element-context.ts';
@@ -96,9 +96,9 @@ function variablesOf(p: Processing, job: Job, fetchVariables: readonly string[])
   // A listener also sees the variables with which the task will be completed.
   const task =
     job.jobKind === 'TASK_LISTENER' ? p.state.userTasks.get(p.state.elements.get(job.elementInstanceKey)?.userTaskKey ?? -1) : undefined;
-  if (task?.draft !== undefined) for (const [name, value] of documentEntries(task.draft.variables)) visible.set(name, value);
-  if (fetchVariables.length === 0) return documentOf(visible);
-  return documentOf([...visible].filter(([name]) => fetchVariables.includes(name)));
+  if (task?.draft === undefined) return documentOfVariables(visible);
+  const all = new Map([...visible.map(({ name, value }) => [name, value] as const), ...documentEntries(task.draft.variables)]);
+  return documentOf([...all].filter(([name]) => fetchVariables.length === 0 || fetchVariables.includes(name)));
 }
 
 /**

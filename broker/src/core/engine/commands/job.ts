@@ -320,10 +320,10 @@ function listenerProblem(
 function openJob(p: Processing, command: Command, verb: string, states: readonly JobState[]): JobRow | Rejection {
   const { key } = command;
   const row = p.state.jobs.get(key);
-  const name = wireKey(p.config.partition, key);
+  const refused = (type: Rejection['type'], reason: string): Rejection =>
+    rejection(type, `Expected to ${verb} job with key '${wireKey(p.config.partition, key)}', but ${reason}`);
   // For all but the engine, a job whose outcome is held has ended, and one that is set aside still waits.
-  if (row === undefined || row.state === 'REPORTED')
-    return rejection('NOT_FOUND', `Expected to ${verb} job with key '${name}', but no such job was found`);
+  if (row === undefined || row.state === 'REPORTED') return refused('NOT_FOUND', 'no such job was found');
   if (states.includes(row.state === 'SUSPENDED' ? 'ACTIVATABLE' : row.state)) return refuseStaleLease(p, command, row.value) ?? row;
-  return rejection('INVALID_STATE', `Expected to ${verb} job with key '${name}', but it is in state '${row.state}'`);
+  return refused('INVALID_STATE', `it is in state '${row.state}'`);
 }

@@ -2,7 +2,7 @@
  * The process itself: the outermost scope. When it completes, a caller that waits for the result is
  * answered. BPMN 2.0.2 section 10.
  */
-import { documentOf } from '../../protocol/document.ts';
+import { documentOfVariables } from '../../protocol/document.ts';
 import { returnToCaller } from '../lifecycle/call.ts';
 import { deleteCompensation } from '../lifecycle/compensation.ts';
 import type { ElementContext } from '../lifecycle/element-context.ts';
@@ -53,7 +53,7 @@ function answerResult(context: ElementContext): void {
   p.awaited.delete(key);
   const fetchVariables = awaited?.fetchVariables ?? (wish.includes(ALL_VARIABLES) ? [] : wish);
   const rows = [...p.state.variables.of(key).values()].filter((row) => fetchVariables.length === 0 || fetchVariables.includes(row.name));
-  const variables = documentOf(rows.map((row) => [row.name, row.value] as const));
+  const variables = documentOfVariables(rows);
   const result = {
     bpmnProcessId: instance.bpmnProcessId,
     processDefinitionKey: instance.processDefinitionKey,

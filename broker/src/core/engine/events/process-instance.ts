@@ -2,7 +2,7 @@
  * Appliers of PROCESS_INSTANCE and VARIABLE: element instances and their variables come, change and
  * go.
  */
-import { documentOf } from '../../protocol/document.ts';
+import { documentOfVariables } from '../../protocol/document.ts';
 import type { RecordOf } from '../../protocol/record.ts';
 import { JOINING_GATEWAYS } from '../../protocol/values/process-instance.ts';
 import type { ElementInstanceRow, ElementState } from '../state/element-instances.ts';
@@ -129,7 +129,7 @@ function completed(state: State, record: Record): void {
   const caller = value.flowScopeKey < 0 ? state.elements.get(value.parentElementInstanceKey) : undefined;
   if (value.flowScopeKey < 0) forgetCompensations(state, record);
   if (caller?.state === 'ACTIVATED') {
-    const variables = documentOf([...state.variables.of(key).values()].map((row) => [row.name, row.value] as const));
+    const variables = documentOfVariables(state.variables.of(key).values());
     state.triggers.table.put(caller.key, {
       key: caller.key,
       scopeKey: caller.key,

@@ -17,21 +17,25 @@ export function callProcess(context: ElementContext, called: ProcessRow, busines
   const { p, instance, element } = context;
   const { bpmnProcessId, version, processDefinitionKey, tenantId } = called.value;
   const passes = element.calledElement?.propagateAllParentVariables === true;
-  const variables = passes ? [...visibleVariables(p, context.key)] : localsOf(context);
+  const variables = passes ? visibleVariables(p, context.key) : [...p.state.variables.of(context.key).values()];
   // A key is used up by its first event. Without variables that event is the activation, which
   // creates the key.
   const key = variables.length === 0 && businessId === undefined ? -1 : p.nextKey();
-  const child = { processInstanceKey: key, processDefinitionKey, bpmnProcessId, version, tenantId };
+  const child = {
+    processInstanceKey: key,
+    processDefinitionKey,
+    bpmnProcessId,
+    version,
+    tenantId,
+    parentProcessInstanceKey: instance.processInstanceKey,
+    parentElementInstanceKey: context.key,
+  };
   if (businessId !== undefined) {
     const tags = p.state.creations.get(instance.processInstanceKey)?.value.tags ?? [];
     p.emit('PROCESS_INSTANCE_CREATION', 'CREATED', p.nextKey(), { ...child, businessId, tags, isCalled: true });
   }
-  for (const [name, value] of variables) setVariable(p, child, key, name, value);
-  startProcess(p, { ...child, parentProcessInstanceKey: instance.processInstanceKey, parentElementInstanceKey: context.key });
-}
-
-function localsOf(context: ElementContext): readonly (readonly [string, string])[] {
-  return [...context.p.state.variables.of(context.key).values()].map((row) => [row.name, row.value] as const);
+  for (const { name, value } of variables) setVariable(p, child, key, name, value);
+  startProcess(p, child);
 }
 
 /**

@@ -16,7 +16,9 @@ export function isJoinReady(p: Processing, scope: ElementInstanceRow, element: E
 export function recheckJoins(p: Processing, scope: ElementInstanceRow): void {
   const taken = p.state.elements.takenFlows(scope.key);
   if (taken.length === 0) return;
-  const ready = inclusiveJoinsOf(p.models.process(scope.processDefinitionKey)).filter((join) => isInclusiveJoinReady(p, scope, join));
+  const joins = inclusiveJoinsOf(p.models.process(scope.processDefinitionKey));
+  if (joins.length === 0) return;
+  const ready = joins.filter((join) => isInclusiveJoinReady(p, scope, join));
   const firstArrival = ({ id }: ExecutableElement): number => taken.findIndex(({ targetId }) => targetId === id);
   for (const join of ready.sort((a, b) => firstArrival(a) - firstArrival(b)))
     p.followWhole('PROCESS_INSTANCE', 'ACTIVATE_ELEMENT', -1, valueInScope(scope, join));

@@ -7,7 +7,7 @@
 import { fromJson, jsonLength, toJson } from '../../feel/json.ts';
 import { JSON_LENGTH_MAX } from '../../feel/limits.ts';
 import { type FeelValue, isList } from '../../feel/value.ts';
-import { documentEntries, documentOf } from '../../protocol/document.ts';
+import { documentEntries, documentOfVariables } from '../../protocol/document.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import type { Processing } from '../processing.ts';
 import type { ElementInstanceRow } from '../state/element-instances.ts';
@@ -100,21 +100,29 @@ export function setDocument(p: Processing, owner: Owner, { scopeKey, updateSeman
 export function mergeLocalVariables(p: Processing, element: ElementInstanceRow): void {
   const variables = p.state.variables.of(element.key);
   if (variables.size === 0) return;
-  const local = [...variables.values()].map((row) => [row.name, row.value] as const);
-  mergeVariables(p, element, element.flowScopeKey, documentOf(local));
+  mergeVariables(p, element, element.flowScopeKey, documentOfVariables(variables.values()));
 }
 
 /**
- * The variables that a scope sees, by name; the nearest scope wins. With `wanted`, only those names
- * must be complete.
+ * The variables that a scope sees, those of the nearest scope first; they hide others of their names. `wanted`: only
+ * these names. An empty list means all.
  */
-export function visibleVariables(p: Processing, scopeKey: number, wanted: readonly string[] = []): Map<string, string> {
-  const visible = new Map<string, string>();
+export function visibleVariables(p: Processing, scopeKey: number, wanted: readonly string[] = []): VariableRow[] {
+  const visible: VariableRow[] = [];
+  const nearer: ReadonlyMap<string, VariableRow>[] = [];
   for (let scope = p.state.elements.get(scopeKey); scope !== undefined; scope = p.state.elements.get(scope.flowScopeKey)) {
     writeKeptOutputs(p, scope.key, wanted);
-    for (const [name, row] of p.state.variables.of(scope.key)) if (!visible.has(name)) visible.set(name, row.value);
+    const own = p.state.variables.of(scope.key);
+    if (own.size === 0) continue;
+    for (const row of own.values()) if ((wanted.length === 0 || wanted.includes(row.name)) && !isAmong(row, nearer)) visible.push(row);
+    nearer.push(own);
   }
   return visible;
+}
+
+function isAmong({ name }: VariableRow, scopes: readonly ReadonlyMap<string, VariableRow>[]): boolean {
+  for (const scope of scopes) if (scope.has(name)) return true;
+  return false;
 }
 
 /** The output of a child and its position in the list, from 1. */

@@ -79,6 +79,7 @@ export class InstanceSizes {
     if (this.#called.size === 0) return own;
     const noted = this.#called.get(instanceKey);
     const called = this.#calledByRoot.get(noted?.rootKey ?? instanceKey);
+    if (noted === undefined && called === EMPTY) return own;
     const { elements, bytes } = noted ?? EMPTY;
     return { elements: own.elements + called.elements - elements, bytes: own.bytes + called.bytes - bytes };
   }

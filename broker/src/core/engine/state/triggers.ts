@@ -44,12 +44,12 @@ export class EventTriggers {
 
   /** The oldest pending trigger of an element instance for one event. */
   firstFor(scopeKey: number, targetElementId: string): EventTriggerRow | undefined {
-    return this.#pending(scopeKey).find((row) => row.targetElementId === targetElementId);
+    return this.#find(scopeKey, (row) => row.targetElementId === targetElementId);
   }
 
   /** The oldest pending trigger of a scope that starts this event sub-process. */
   firstStarting(scopeKey: number, eventSubProcessId: string): EventTriggerRow | undefined {
-    return this.#pending(scopeKey).find((row) => row.startsElementId === eventSubProcessId);
+    return this.#find(scopeKey, (row) => row.startsElementId === eventSubProcessId);
   }
 
   /**
@@ -57,7 +57,7 @@ export class EventTriggers {
    * sub-processes, which run beside it.
    */
   isDecided(scopeKey: number): boolean {
-    return this.#ofScope.has(scopeKey) && this.#pending(scopeKey).some((row) => row.startsElementId === '');
+    return this.#ofScope.has(scopeKey) && this.#find(scopeKey, (row) => row.startsElementId === '') !== undefined;
   }
 
   /**
@@ -66,14 +66,15 @@ export class EventTriggers {
    */
   isAnyStarting(scopeKey: number, interruptedBy: string): boolean {
     if (!this.#ofScope.has(scopeKey)) return false;
-    return this.#pending(scopeKey).some((row) => row.startsElementId !== '' && ['', row.targetElementId].includes(interruptedBy));
+    return this.#find(scopeKey, (row) => row.startsElementId !== '' && ['', row.targetElementId].includes(interruptedBy)) !== undefined;
   }
 
-  #pending(scopeKey: number): EventTriggerRow[] {
-    return this.#ofScope
-      .keys(scopeKey)
-      .map((key) => this.table.get(key))
-      .filter((row) => row !== undefined);
+  #find(scopeKey: number, fits: (row: EventTriggerRow) => boolean): EventTriggerRow | undefined {
+    for (const key of this.#ofScope.keys(scopeKey)) {
+      const row = this.table.get(key);
+      if (row !== undefined && fits(row)) return row;
+    }
+    return undefined;
   }
 
   /** The element instance has ended: what was on its way is void. */

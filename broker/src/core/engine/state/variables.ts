@@ -80,9 +80,11 @@ export class Variables {
   /** The scope has ended: its variables go with it. */
   removeScope(scopeKey: number): void {
     this.#requireScope(scopeKey);
-    const rows = this.#scopes.get(scopeKey);
-    if (rows === undefined) return;
-    for (const row of [...rows.values()]) this.table.delete(row.key);
+    // The index goes as a whole: row by row, its map would shrink again and again. An undo adds the rows to a new one.
+    const scope = this.#scopes.delete(scopeKey);
+    if (scope === undefined) return;
+    this.#bytesChanged(scopeKey, -scope.bytes);
+    for (const row of scope.values()) this.table.delete(row.key);
   }
 
   #add(row: VariableRow): void {
