@@ -13,7 +13,7 @@ export const chineseCauses = {
   Decisions: '决策',
   'These are the latest {n} of {total}.': '这是 {total} 个中最近的 {n} 个。',
   'No rule matched': '没有匹配的规则',
-  'Matched rules: {rules}': '匹配的规则：{rules}',
+  'Matched: rule {rules}': '匹配的规则：{rules}',
   'Hit policy: {policy}': '命中策略：{policy}',
   Rule: '规则',
   Inputs: '输入',

@@ -359,7 +359,8 @@ export const chinese = {
   incident: '异常',
   'Move between rows': '在行间移动',
   'Open the row': '打开该行',
-  'Go to overview, processes, instances, incidents, tasks, jobs, brokers': '转到概览、流程、实例、异常、任务、作业、Broker',
+  'Go to overview, processes, instances, incidents, tasks, jobs, workers, limits, brokers':
+    '转到概览、流程、实例、异常、任务、作业、Worker、限额、Broker',
   'Show keyboard shortcuts': '显示快捷键',
   retried: '重试',
   moved: '移动',

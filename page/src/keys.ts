@@ -11,6 +11,8 @@ const VIEW_KEYS: Readonly<Record<string, string>> = {
   e: '/incidents',
   t: '/tasks',
   j: '/jobs',
+  w: '/workers',
+  l: '/limits',
   b: '/brokers',
 };
 
@@ -18,7 +20,7 @@ const KEYS = [
   ['/', 'Search'],
   ['↑ ↓', 'Move between rows'],
   ['Enter', 'Open the row'],
-  ['g o, g p, g i, g e, g t, g j, g b', 'Go to overview, processes, instances, incidents, tasks, jobs, brokers'],
+  ['g o, g p, g i, g e, g t, g j, g w, g l, g b', 'Go to overview, processes, instances, incidents, tasks, jobs, workers, limits, brokers'],
   ['?', 'Show keyboard shortcuts'],
 ] as const;
 

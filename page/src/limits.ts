@@ -30,6 +30,12 @@ export function limitsOf(type = ''): Promise<{ readonly items: readonly JobLimit
   return read(`/millrace/v1/job-limits?${new URLSearchParams({ type })}`);
 }
 
+/** The job types whose limit caps something. None for a person who may not list limits. */
+export async function cappedTypes(): Promise<readonly string[]> {
+  const { items } = await limitsOf().catch(() => ({ items: [] }));
+  return items.filter(({ concurrency, rateCount }) => concurrency + rateCount > 0).map(({ type }) => type);
+}
+
 /** The broker says what is wrong with the values. */
 export async function setLimit(limit: Readonly<Record<keyof JobLimit, unknown>>): Promise<void> {
   await ownCommand('/job-limits', limit, 'PUT');

@@ -39,7 +39,12 @@ test('three buttons suspend, and the overview lists and resumes', async () => {
   await overview.getByRole('row', { name: `anonymous suspended ${started.processInstanceKey} accepted` }).waitFor();
   await overview.getByRole('link', { name: '1 suspended' }).waitFor();
   await look(overview, 'overview');
-  for (const reason of ['release', 'outage', 'fraud']) {
+  for (const reason of ['release', 'fraud', 'outage']) {
+    if (reason === 'outage') {
+      await instance.bringToFront();
+      await instance.getByRole('link', { name: 'Its job type is suspended.' }).waitFor();
+      await overview.bringToFront();
+    }
     const row = overview.getByRole('row').filter({ hasText: reason });
     await row.getByRole('button', { name: 'Resume…' }).click();
     await overview.getByRole('button', { name: 'Resume', exact: true }).click();

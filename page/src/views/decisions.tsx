@@ -142,7 +142,7 @@ function Outcome({ decision, matchedRules }: Pick<Evaluated, 'matchedRules'> & {
   return (
     <>
       {decisionDefinitionType === 'DECISION_TABLE' &&
-        (rules === '' ? <b class="warning">{t('No rule matched')}</b> : <span>{t('Matched rules: {rules}', { rules })}</span>)}
+        (rules === '' ? <b class="warning">{t('No rule matched')}</b> : <span>{t('Matched: rule {rules}', { rules })}</span>)}
       <span>
         {t('Result')} <code>{result.length > RESULT_LENGTH_MAX ? `${result.slice(0, RESULT_LENGTH_MAX)}…` : result}</code>
       </span>

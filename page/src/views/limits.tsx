@@ -18,8 +18,10 @@ function periodText(ms: number): string {
   return PERIODS[ms] ?? (ms % 1000 === 0 ? `${ms / 1000}s` : `${ms}ms`);
 }
 
-/** What is no number goes to the broker as it is. */
+/** What is no number goes to the broker as it is. For the broker 0 is no cap, the opposite of what a person means by it. */
 function numberOf(text = ''): unknown {
+  if (text.trim() !== '' && Number(text) === 0)
+    throw new Error(t('A limit is at least 1. To stop all jobs of the type, suspend it under Jobs. For no cap, leave the field empty.'));
   return text.trim() === '' ? 0 : Number.isFinite(Number(text)) ? Number(text) : text;
 }
 

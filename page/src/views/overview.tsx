@@ -10,6 +10,7 @@ import { type Elements, nameOf, useElements } from '../elements.ts';
 import { missingClusters } from '../fleet.ts';
 import { titleOf } from '../instances.ts';
 import { later } from '../later.ts';
+import { cappedTypes } from '../limits.ts';
 import { Diagram } from '../parts/diagram.tsx';
 import { InstanceTable, type ListedInstance, withPlaces } from '../parts/instance-table.tsx';
 import { LatestActions } from '../parts/latest-actions.tsx';
@@ -38,6 +39,8 @@ interface Situation {
   readonly processes: readonly Process[];
   readonly incidents: readonly ErrorGroup[];
   readonly jobs: readonly JobGroup[];
+  /** Job types with a limit. */
+  readonly capped: readonly string[];
   readonly firstTask: { readonly processInstanceKey: string; readonly title: string; readonly elementName: string } | undefined;
 }
 
@@ -67,6 +70,7 @@ async function situation(): Promise<Situation> {
     processes: processesOf(definitions),
     incidents: acrossVersions(incidents),
     jobs: jobs.filter(isLong),
+    capped: jobs.some(isLong) ? await cappedTypes() : [],
     firstTask: task,
   };
 }
@@ -144,7 +148,7 @@ function AnswerLine({ incidents, jobs, firstTask: task, elements }: SituationPro
 }
 
 /** What stands still, the largest group first. */
-function Causes({ incidents, jobs, processes, elements }: SituationProps): JSX.Element | null {
+function Causes({ incidents, jobs, capped, processes, elements }: SituationProps): JSX.Element | null {
   if (incidents.length + jobs.length === 0) return null;
   const processName = (id: string): string => processes.find(({ processDefinitionId }) => processDefinitionId === id)?.name ?? id;
   return (
@@ -193,7 +197,10 @@ function Causes({ incidents, jobs, processes, elements }: SituationProps): JSX.E
                 <Mark state="running" />
               </span>
               <a href={link('/jobs', { type })} tabIndex={-1}>
-                {t('Jobs of type {type} wait for a worker', { type })}
+                {t(
+                  capped.includes(type) ? 'Jobs of type {type} wait for their limit or a worker' : 'Jobs of type {type} wait for a worker',
+                  { type },
+                )}
               </a>
             </td>
             <td class="wide dim">{processName(processDefinitionId)}</td>

@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks';
 import { NEW_TRIES, publish, retry } from '../actions.ts';
 import { link } from '../address.ts';
 import { type Item, search } from '../api.ts';
+import { cappedTypes } from '../limits.ts';
 import { ActionButton } from '../parts/action-button.tsx';
 import { ask } from '../parts/dialog.tsx';
 import { Explanation, JobTrace } from '../parts/explanation.tsx';
@@ -152,6 +153,17 @@ function jobStateText({ state, type, deadline, retries, worker, errorMessage }: 
   return t('No worker has taken the job {type} yet.', { type });
 }
 
+/** Links to the suspension or the limit that may keep a waiting job from its workers. */
+function TypeControl({ type, tenantId }: Item<'jobs'>): JSX.Element | null {
+  const { value } = useAnswer(`${tenantId} ${type}`, async () => {
+    const filter = { kind: 'JOB_TYPE', name: type, tenantId, endDate: { $exists: false } } as const;
+    if ((await search('suspensions', { filter })).items.length > 0) return 'suspended';
+    return (await cappedTypes()).includes(type) ? 'limited' : undefined;
+  });
+  if (value === 'suspended') return <a href={link('/jobs', { type })}>{t('Its job type is suspended.')}</a>;
+  return value === 'limited' ? <a href={link('/limits', { type })}>{t('Its job type has a limit.')}</a> : null;
+}
+
 /** The reason for one active element. Undefined: another element says it. */
 function ElementReason({
   element,
@@ -176,7 +188,8 @@ function ElementReason({
   return (
     <Reason>
       <p>
-        <WaitsAt {...element} /> {job !== undefined && jobText(job)}
+        <WaitsAt {...element} /> {job !== undefined && jobText(job)}{' '}
+        {job?.deadline === null && job.state !== 'FAILED' && <TypeControl {...job} />}
         {job === undefined && timer !== undefined && t('It continues at {time}.', { time: clock(timer.dueDate) })}
         {child !== undefined && (
           <a href={link(`/instances/${child.processInstanceKey}`)}>{t('It waits for the instance that it called.')}</a>
