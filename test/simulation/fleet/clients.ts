@@ -67,9 +67,10 @@ export class Clients {
   }
 
   /** Does what one client would do next. */
-  act(): void {
+  act(isMeetingsOnly: boolean): void {
     const shared = `s${this.#random.integer(SHARED_TEXTS)}`;
     const half = (): unknown => this.#halves.splice(this.#random.integer(this.#halves.length || 1), 1)[0]?.();
+    if (isMeetingsOnly) return void (this.#random.integer(3) === 0 ? this.#beginMeeting() : half());
     const repeat = (): unknown => this.#repeats[this.#random.integer(this.#repeats.length || 1)]?.();
     const actions: readonly (readonly [weight: number, run: () => unknown])[] = [
       [4, () => this.create('plain', { definitionKey: this.#random.integer(3) === 0 ? this.deployed.at(-1)?.processDefinitionKey : 0n })],

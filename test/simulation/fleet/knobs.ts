@@ -17,6 +17,8 @@ export interface Knobs {
   readonly delayMsMax: number;
   readonly syncMsMax: number;
   readonly callRate: number;
+  /** Whether clients only create instances that wait, and publish their messages. */
+  readonly isMeetingsOnly: boolean;
   /** Lines that are cut, connections that are reset, proxies, brokers and whole sites that die or stand still. */
   readonly cutRate: number;
   readonly resetRate: number;
@@ -46,6 +48,7 @@ export function drawKnobs(random: Random): Knobs {
     delayMsMax: oneOf(1, 10, 10, 80),
     syncMsMax: oneOf(1, 1, 5, 40),
     callRate: oneOf(3, 5, 8),
+    isMeetingsOnly: false,
     cutRate: oneOf(0, 0.5, 1.2),
     resetRate: oneOf(0, 0, 0.5, 2),
     proxyRate: oneOf(0, 0, 0.3, 0.6),

@@ -41,7 +41,12 @@ const takeLostForUnwritten: typeof forward = function (this: ClusterRoute, rpc, 
 export const plantedBugs: readonly PlantedFleetBug[] = [
   refuted('a message is copied to every cluster', 1, /^message twice/, {}),
   refuted('each cluster is asked, and one keeps the message', 1, /^message lost/, {}),
-  refuted('a subscription has one row for all clusters', 1, /^message lost/, { cutRate: 1, faultMsMax: 4_000 }),
+  refuted('a subscription has one row for all clusters', 6, /^message lost/, {
+    isMeetingsOnly: true,
+    callRate: 20,
+    cutRate: 1,
+    faultMsMax: 4_000,
+  }),
   refuted('the log has no era', 4, /^text held twice/, { changeRate: 4, callRate: 3 }),
   refuted('a call steps aside to another cluster', 1, /^text held twice/, { brokerRate: 0.3, faultMsMax: 4_000 }),
   {

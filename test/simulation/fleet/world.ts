@@ -114,14 +114,14 @@ class World {
 
   async #work(): Promise<void> {
     const { scheduler } = this.#fleet;
-    const { callRate, changeRate } = this.#knobs;
+    const { callRate, changeRate, isMeetingsOnly } = this.#knobs;
     for (const endMs = scheduler.elapsedMs() + FAULTS_MS; scheduler.elapsedMs() < endMs; ) {
       const stepMs = Math.ceil(STEP_MS_MAX ** this.#random.fraction());
       this.#faults.draw(stepMs);
       if (this.#random.fraction() < (changeRate * stepMs) / 1000) void this.#change();
       // Calls come in bursts, so that they meet each other and the faults.
       if (this.#random.fraction() < (callRate * stepMs) / 2000)
-        for (let count = this.#random.integer(3); count >= 0; count--) this.#clients.act();
+        for (let count = this.#random.integer(3); count >= 0; count--) this.#clients.act(isMeetingsOnly);
       await scheduler.runFor(stepMs);
     }
   }
