@@ -80,7 +80,7 @@ test('a poll takes what waits and ends', async () => {
     kind: 0,
     listenerEventType: 6,
   });
-  expect(partition.demands).toBe(0);
+  await until(() => partition.demands === 0);
 });
 
 test('a waiting poll is answered by a new job', async () => {
@@ -207,7 +207,7 @@ test('a gateway that shuts down ends streams and polls with UNAVAILABLE and answ
   await gateway.close();
   expect(await streamCode).toBe(status.UNAVAILABLE);
   expect((await parked).code).toBe(status.UNAVAILABLE);
-  expect(partition.demands).toBe(0);
+  await until(() => partition.demands === 0);
 });
 
 test('the bytes written by hand are what the generated code reads', async () => {
