@@ -9,7 +9,9 @@ function controlsOf(clusters: LinkedClusters, name: string): readonly object[] {
   return [1, 2].map((partitionId) => {
     const { jobLimits, suspensions } = clusters.state(name, partitionId);
     return {
-      limits: jobLimits.all().map(({ revision: _revision, keyRevision: _keyRevision, awaited: _awaited, ...terms }) => terms),
+      limits: jobLimits
+        .all()
+        .map(({ revision: _revision, keyRevision: _keyRevision, awaited: _awaited, isLocal: _isLocal, ...terms }) => terms),
       suspended: suspensions.named().map(({ value }) => value.name),
     };
   });
