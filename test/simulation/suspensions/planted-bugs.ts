@@ -62,7 +62,7 @@ export const plantedBugs: readonly PlantedSuspensionBug[] = [
   },
   {
     name: 'a full queue drops signals',
-    firstSeed: 10,
+    firstSeed: 62,
     found: /has handled|do not end/,
     member: replacing(heldCommandEvents, 'HELD', holdUnlessFull),
   },
