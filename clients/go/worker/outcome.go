@@ -92,8 +92,10 @@ func (t *task) outcomeOf(job *gatewaypb.ActivatedJob, result any, err error) *ou
 }
 
 func (t *task) failureOf(job *gatewaypb.ActivatedJob, err error) *outcome {
-	trace := stackTrace(err)
-	fail := &millracepb.FailOutcome{Retries: max(0, job.Retries-1), Message: shortened(err.Error()), StackTrace: &trace}
+	fail := &millracepb.FailOutcome{Retries: max(0, job.Retries-1), Message: shortened(err.Error())}
+	if trace := stackTrace(err); trace != "" {
+		fail.StackTrace = &trace
+	}
 	wait := time.Duration(0)
 	if failure := (*Failure)(nil); errors.As(err, &failure) {
 		if failure.Retries != nil {
