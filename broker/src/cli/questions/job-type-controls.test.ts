@@ -1,30 +1,12 @@
 /** The commands tell when a suspension or a limit holds a job back. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { type Client, createClient } from '@millrace/client';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { type Broker, startBroker } from '../../app/broker.ts';
-import { resolveConfig } from '../../app/config/config.ts';
+import { expect, test } from 'vitest';
 import { between, definitions, serviceTask, tag } from '../../core/model/testing/bpmn-xml.ts';
 import { collectOutput } from '../output.ts';
 import { run } from '../program.ts';
+import { startTestBroker } from './test-broker.suite.ts';
 
 const WAIT = { timeout: 10_000 };
-const dataDir = mkdtempSync(join(tmpdir(), 'millrace-controls-'));
-let broker: Broker;
-let client: Client;
-
-beforeAll(async () => {
-  broker = await startBroker(resolveConfig({ flags: { dataDir, port: '0', managementPort: '0', restPort: '0' }, environment: {} }));
-  client = createClient({ address: broker.gatewayAddress, env: {} });
-});
-
-afterAll(async () => {
-  await client.close();
-  await broker.stop();
-  rmSync(dataDir, { recursive: true, force: true });
-});
+const { broker, client } = await startTestBroker();
 
 async function millrace(...argv: string[]): Promise<string> {
   const lines: string[] = [];

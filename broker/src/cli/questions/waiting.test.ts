@@ -1,27 +1,9 @@
 /** `show` and `instances` find the job or incident that holds an instance up, in whatever element it is. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { type Client, createClient } from '@millrace/client';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { type Broker, startBroker } from '../../app/broker.ts';
-import { resolveConfig } from '../../app/config/config.ts';
+import { expect, test, vi } from 'vitest';
 import { run } from '../program.ts';
+import { startTestBroker } from './test-broker.suite.ts';
 
-const dataDir = mkdtempSync(join(tmpdir(), 'millrace-waiting-'));
-let broker: Broker;
-let client: Client;
-
-beforeAll(async () => {
-  broker = await startBroker(resolveConfig({ flags: { dataDir, port: '0', managementPort: '0', restPort: '0' }, environment: {} }));
-  client = createClient({ address: broker.gatewayAddress, env: {} });
-});
-
-afterAll(async () => {
-  await client.close();
-  await broker.stop();
-  rmSync(dataDir, { recursive: true, force: true });
-});
+const { broker, client } = await startTestBroker();
 
 async function millrace(...argv: string[]): Promise<string> {
   const write = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
