@@ -9,9 +9,9 @@ const tool = (path, ...args) => ['node', `node_modules/${path}`, ...args];
 
 /** The command of each check. Its exit code decides. */
 const gates = {
-  'types of sources': tool('typescript/bin/tsc', '-b', '--pretty', 'false'),
-  'types of tests': tool('typescript/bin/tsc', '-p', 'test/tsconfig.json', '--pretty', 'false'),
-  'types of the page': tool('typescript/bin/tsc', '-b', 'page', '--pretty', 'false'),
+  'types of sources': tool('@typescript/native/bin/tsc', '-b', '--pretty', 'false'),
+  'types of tests': tool('@typescript/native/bin/tsc', '-p', 'test/tsconfig.json', '--pretty', 'false'),
+  'types of the page': tool('@typescript/native/bin/tsc', '-b', 'page', '--pretty', 'false'),
   lint: tool('oxlint/bin/oxlint', '--type-aware', '--deny-warnings', '--no-error-on-unmatched-pattern'),
   'import borders': ['node', 'scripts/check-borders.mjs'],
   'dead code': tool('knip/bin/knip.js', '--no-progress'),

@@ -78,12 +78,13 @@ function nameEngine() {
 
 const isSource = (path) => /\.(ts|json)$/.test(path) && !/\.(test|suite)\.ts$/.test(path);
 
+/** Uses the native compiler. The package `typescript` is an older version, whose API the checks and TypeDoc need. */
 async function build() {
   const inputs = [...listFiles(['tsconfig.json', 'tsconfig.base.json', ...compiledFolders], isSource), '.cache/generate.stamp'];
   const outputs = compiledFolders.map((folder) => `${folder}/dist`);
   if (isFresh('build', inputs, outputs)) return true;
   clearStamp('build');
-  if (!(await runStep('compiling', ['node', 'node_modules/typescript/bin/tsc', '-b']))) return false;
+  if (!(await runStep('compiling', ['node', 'node_modules/@typescript/native/bin/tsc', '-b']))) return false;
   leaveStamp('build', inputs);
   return true;
 }

@@ -1,19 +1,16 @@
 /** Lets Node 20 run TypeScript files by removing their types. It does not check them. */
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
-import typescript from 'typescript';
+import { transformSync } from 'rolldown/utils';
 
-const compilerOptions = {
-  target: typescript.ScriptTarget.ES2023,
-  module: typescript.ModuleKind.ESNext,
-  verbatimModuleSyntax: true,
-  inlineSourceMap: true,
-};
+const options = { target: 'es2023', sourcemap: true, tsconfig: false, typescript: { onlyRemoveTypeImports: true } };
 
 /** Node's loader hook: TypeScript files are turned into JavaScript, all else goes its usual way. */
 export async function load(url, context, nextLoad) {
   if (!url.startsWith('file:') || !url.endsWith('.ts')) return nextLoad(url, context);
   const fileName = fileURLToPath(url);
-  const { outputText } = typescript.transpileModule(await readFile(fileName, 'utf8'), { fileName, compilerOptions });
-  return { format: 'module', source: outputText, shortCircuit: true };
+  const { code, map, errors } = transformSync(fileName, await readFile(fileName, 'utf8'), options);
+  if (errors.length > 0) throw new SyntaxError(errors.map(({ message }) => message).join('\n'));
+  const inlineMap = `data:application/json;base64,${Buffer.from(JSON.stringify(map)).toString('base64')}`;
+  return { format: 'module', source: `${code}\n//# sourceMappingURL=${inlineMap}`, shortCircuit: true };
 }

@@ -74,7 +74,7 @@ const files: Readonly<Record<string, string>> = {
   'proto/src/a.ts': '// One line.',
   'rolldown/package.json': JSON.stringify({ name: 'rolldown', version: '1.0.0', exports: './index.mjs' }),
   'rolldown/index.mjs': startBundler,
-  'typescript/package.json': JSON.stringify({ name: 'typescript', version: '1.0.0' }),
+  'typescript/package.json': JSON.stringify({ name: '@typescript/native', version: '1.0.0' }),
   'typescript/bin/tsc': compiler,
   'vite/package.json': JSON.stringify({ name: 'vite', version: '1.0.0' }),
   'vite/bin/vite.js': bundler,
@@ -86,7 +86,7 @@ const files: Readonly<Record<string, string>> = {
 };
 
 function packageName(folder: string): string {
-  return folder === 'proto' ? '@millrace/proto' : folder;
+  return { proto: '@millrace/proto', typescript: '@typescript/native' }[folder] ?? folder;
 }
 
 /** How a script ended, and what it said on both outputs. */
