@@ -43,6 +43,7 @@ export function dueCommands(state: State, nowMs: number, max: number, lostBefore
   const messageKeys = state.messages.deadlines.due(untilMs, max);
   if (messageKeys.length > 0) commands.push({ valueType: 'MESSAGE_BATCH', intent: 'EXPIRE', key: -1, value: { messageKeys } });
   addMessageRequests(state, requests, commands);
+  addMoves(state, requests, commands);
   if ([state.jobs.lanes.returns, state.permitPools.schedule].some((due) => (due.next() ?? Number.POSITIVE_INFINITY) <= untilMs))
     commands.push({ valueType: 'JOB_PERMIT', intent: 'SETTLE', key: -1, value: valueTypes.JOB_PERMIT.codec.initial });
   for (const partitionId of requests(state.permitLinks.due, (row) => row.sentAtMs))
@@ -70,6 +71,14 @@ function timerCommands(state: State, nowMs: number, max: number): AnyCommand[] {
   const rows = due.flatMap(({ key, value }) => (value === undefined ? [] : [{ key, value }]));
   rows.sort((a, b) => a.value.dueDate - b.value.dueDate || a.value.elementInstanceKey - b.value.elementInstanceKey || a.key - b.key);
   return rows.map(({ key, value }) => ({ valueType: 'TIMER', intent: 'TRIGGER', key, value }));
+}
+
+function addMoves({ moves }: State, requests: FindRequests, commands: AnyCommand[]): void {
+  for (const key of requests(moves.due, ({ phase, sent }) => (phase === 'SEALED' || phase === 'MOVED' ? sent.sentAtMs : undefined))) {
+    const row = moves.departures.get(key);
+    const waiting = row?.phase === 'WAITING' ? { processInstanceKey: row.value.processInstanceKey, attempt: row.sent.retries } : {};
+    commands.push({ valueType: 'INSTANCE_MOVE', intent: 'CONTINUE', key, value: valueTypes.INSTANCE_MOVE.codec.complete(waiting) });
+  }
 }
 
 /** Adds the repeated requests about messages and signals. */

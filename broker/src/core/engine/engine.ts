@@ -9,6 +9,9 @@ import { applyEvent } from './events/index.ts';
 import { testConditions } from './lifecycle/conditions.ts';
 import { announcePermits } from './limits/job-selection.ts';
 import { Models } from './models.ts';
+import { postponeMoves } from './move/follow-ups.ts';
+import { callerObstacle } from './move/obstacles.ts';
+import { withMoveRemark } from './move/old-keys.ts';
 import { missingRowsOf } from './paging.ts';
 import { type EngineConfig, OversizedRecord, Processing, RecordAboveLevel } from './processing.ts';
 import type { MissingRows } from './state/residency.ts';
@@ -56,6 +59,7 @@ export class Engine {
     this.state.undoLog.begin();
     try {
       const followUps = this.#run(p);
+      if (followUps.length > 0 && this.state.moves.isAnyWaiting) postponeMoves(p, followUps);
       this.state.residency.check();
       announcePermits(p);
       this.state.partition.commitKeys();
@@ -132,7 +136,11 @@ export class Engine {
    * were sent before `lostBeforeMs` are due now. Default: none is.
    */
   due(nowMs: number, max: number, lostBeforeMs = -1): AnyCommand[] {
-    return dueCommands(this.state, nowMs, max, lostBeforeMs);
+    return dueCommands(this.state, nowMs, max, lostBeforeMs).map((command) => {
+      if (command.valueType !== 'INSTANCE_MOVE') return command;
+      const caller = this.#callers.results.get(command.value.processInstanceKey);
+      return { ...command, value: { ...command.value, ...callerObstacle(caller, nowMs) } };
+    });
   }
 
   /** The time of the next due command; undefined if there is none. Milliseconds since 1970. */
@@ -149,7 +157,7 @@ export class Engine {
       p.records.length = 0;
       p.answers.length = 0;
       p.effects.length = 0;
-      p.reject(refusal);
+      p.reject(withMoveRemark(this.state, p.command, refusal));
       return [];
     }
     let budget = this.config.followUpsMax;

@@ -9,7 +9,7 @@ import type { State } from './state/state.ts';
 export interface MessagesReport {
   /** Messages whose time to live has not ended. */
   readonly bufferedMessages: number;
-  /** Signals, messages, offers and subscriptions that another partition has not answered. */
+  /** Signals, messages, offers, subscriptions and moves that another partition has not answered. */
   readonly deliveries: number;
   /** Request ids that the partition remembers. */
   readonly requestIds: number;
@@ -19,7 +19,7 @@ export interface MessagesReport {
   readonly heldHashes: readonly number[];
   /** Ids of the clusters that lack subscriptions of this partition. A message there could miss its instance. */
   readonly behind: readonly number[];
-  /** Ids of the clusters that have not acknowledged a message, or a signal whose instances they start. They must not be removed yet. */
+  /** Ids of the clusters that have not acknowledged a message, a move, or a signal whose instances they start. They must not be removed yet. */
   readonly owed: readonly number[];
 }
 
@@ -39,16 +39,16 @@ export class MessagesLeft {
   /** `nowMs`: by the clock of the log. */
   report(nowMs: number): MessagesReport {
     const { messages, requests, signals, messageDeliveries, fleetDeliveries, messageSubscriptions, linkedClusters } = this.#state;
-    const { processMessageSubscriptions: subscriptions } = this.#state;
+    const { processMessageSubscriptions: subscriptions, moves } = this.#state;
     const ids = linkedClusters.all.map(({ clusterId }) => clusterId);
     const unanswered = ids.reduce((sum, id) => sum + subscriptions.unanswered(id), messageSubscriptions.offeredAbroad);
     return {
       bufferedMessages: messages.table.size,
-      deliveries: signals.deliveries.size + messageDeliveries.table.size + fleetDeliveries.table.size + unanswered,
+      deliveries: signals.deliveries.size + messageDeliveries.table.size + fleetDeliveries.table.size + unanswered + moves.openCount,
       requestIds: requests.creates.size + requests.table.size,
       ...this.#held(),
       behind: ids.filter((id) => this.#isBehind(id, nowMs)),
-      owed: ids.filter((id) => fleetDeliveries.owes(id - clusterIdOf(this.#config))),
+      owed: ids.filter((id) => fleetDeliveries.owes(id - clusterIdOf(this.#config)) || moves.isOpenToCluster(id)),
     };
   }
 

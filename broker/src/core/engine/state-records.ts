@@ -6,6 +6,7 @@
 import { FIRST_LEVEL } from '../protocol/levels.ts';
 import type { AnyRecord } from '../protocol/record.ts';
 import { type Intent, type Value, type ValueTypeName, valueTypes } from '../protocol/value-types.ts';
+import { elementRowOf, userTaskRowOf } from './move/table-rows.ts';
 import type { BatchOperations } from './state/batch-operations.ts';
 import type { ElementInstanceRow } from './state/element-instances.ts';
 import type { PageRow } from './state/instance-pages.ts';
@@ -105,6 +106,29 @@ export function instanceRecords(state: State, moment: Moment): Records {
     tell(state.signalSubscriptions.table.entries(), 'SIGNAL_SUBSCRIPTION', 'CREATED', valueOfRow),
     tell(state.conditionalSubscriptions.table.entries(), 'CONDITIONAL_SUBSCRIPTION', 'CREATED', valueOfRow),
     tell(withItems(state.batchOperations), 'BATCH_OPERATION', 'CREATED', valueOfRow),
+  ]);
+}
+
+/** Returns events that describe the instances of an INSTANCE_MOVE ARRIVED, in the order of {@link instanceRecords}. */
+export function arrivedRecords(arrived: Moment & { readonly value: Value<'INSTANCE_MOVE'> }): Records {
+  const tell = tellAt(arrived);
+  const { rows } = arrived.value;
+  const keyed = <R extends { readonly key: number }>(list: readonly R[]): (readonly [number, R])[] => list.map((row) => [row.key, row]);
+  const running: RunningRows = {
+    elements: keyed(rows.elements.map(elementRowOf)),
+    variables: keyed(rows.variables),
+    jobs: keyed(rows.jobs),
+    userTasks: rows.userTasks.map((entry) => [entry.key, userTaskRowOf(entry)]),
+  };
+  return chain([
+    runningRecords(running, arrived),
+    tell(keyed(rows.creations), 'PROCESS_INSTANCE_CREATION', 'CREATED', valueOfRow),
+    tell(keyed(rows.suspensions), 'INSTANCE_SUSPENSION', 'SUSPENDED', valueOfRow),
+    tell(keyed(rows.incidents), 'INCIDENT', 'CREATED', valueOfRow),
+    tell(keyed(rows.timers), 'TIMER', 'CREATED', valueOfRow),
+    tell(keyed(rows.subscriptions), 'PROCESS_MESSAGE_SUBSCRIPTION', 'CREATED', valueOfRow),
+    tell(keyed(rows.signals), 'SIGNAL_SUBSCRIPTION', 'CREATED', valueOfRow),
+    tell(keyed(rows.conditions), 'CONDITIONAL_SUBSCRIPTION', 'CREATED', valueOfRow),
   ]);
 }
 

@@ -42,7 +42,14 @@ export type Effect =
   /** A job of this type is available. */
   | { readonly kind: 'jobsAvailable'; readonly type: string; readonly tenantId: string }
   /** A job was canceled while this worker had it. */
-  | { readonly kind: 'jobCanceled'; readonly key: number; readonly type: string; readonly worker: string; readonly tenantId: string }
+  | {
+      readonly kind: 'jobCanceled';
+      readonly key: number;
+      readonly type: string;
+      readonly worker: string;
+      readonly tenantId: string;
+      readonly formerKeys?: readonly bigint[];
+    }
   /**
    * Append this command to the log of another partition, or of this one after `delayMs`. It may arrive
    * several times.
@@ -64,6 +71,8 @@ export interface AwaitedResult {
   readonly requestId: number;
   /** Variables of the result. Empty: all variables of the process. */
   readonly fetchVariables: readonly string[];
+  /** Of a process instance: when the caller began to wait, in milliseconds since 1970. */
+  readonly sinceMs?: number;
 }
 
 /** A caller that is answered when every partition has processed a distributed command. */

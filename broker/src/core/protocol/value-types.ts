@@ -10,6 +10,7 @@ import { deployment, form, process, resource, resourceDeletion } from './values/
 import { fleet, fleetCopy } from './values/fleet.ts';
 import { historyDeletion } from './values/history-deletion.ts';
 import { error, incident } from './values/incident.ts';
+import { instanceMove, keyLookup } from './values/instance-move.ts';
 import { job, jobBatch, userTask } from './values/job.ts';
 import { jobLimit, jobLimitKey, jobLimitUse, jobPermit } from './values/job-limit.ts';
 import { fleetDelivery, linkedCluster } from './values/linked-cluster.ts';
@@ -88,6 +89,8 @@ export const valueTypes = {
   SUSPENSION: suspension,
   HELD_COMMAND: heldCommand,
   FULL_QUEUE: fullQueue,
+  INSTANCE_MOVE: instanceMove,
+  KEY_LOOKUP: keyLookup,
   RESOURCE: resource,
   AD_HOC_SUB_PROCESS_INSTRUCTION: adHocSubProcessInstruction,
   CONDITIONAL_SUBSCRIPTION: conditionalSubscription,

@@ -52,6 +52,7 @@ const rows = {
   deleteProcessInstance: { permission: ['operate'], routing: 'key' },
   setVariables: { permission: ['operate'], routing: 'key' },
   resolveIncident: { permission: ['operate'], routing: 'key' },
+  moveInstance: { permission: ['administer'], routing: 'key', endsWork: true },
   activateAdHocElements: { permission: ['operate'], routing: 'key' },
 
   // Messages, signals and evaluations
@@ -175,6 +176,7 @@ const rows = {
 
   // What proxies and other clusters call
   inspectMember: { permission: ['forward'], routing: 'cluster' },
+  locateKeys: { permission: ['forward'], routing: 'all' },
   submitToMember: { permission: ['forward'], routing: 'home' },
   carryCommands: { permission: ['forward'], routing: 'cluster' },
   forward: { permission: ['forward'], routing: 'cluster' },

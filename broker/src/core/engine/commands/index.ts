@@ -5,6 +5,7 @@
 import { compileLookup } from '../../protocol/compile-lookup.ts';
 import { type AnyRecord, type Rejection, rejection } from '../../protocol/record.ts';
 import type { ValueTypeName } from '../../protocol/value-types.ts';
+import { keyLookupCommands } from '../move/old-keys.ts';
 import type { Processing, Processors } from '../processing.ts';
 import { fullQueueCommands } from '../suspension/full-queues.ts';
 import { adHocSubProcessInstructionCommands } from './ad-hoc-sub-process-instruction.ts';
@@ -20,6 +21,7 @@ import { fleetCopyCommands } from './fleet-copy.ts';
 import { heldCommandCommands } from './held-command.ts';
 import { historyDeletionCommands } from './history-deletion.ts';
 import { incidentCommands } from './incident.ts';
+import { instanceMoveCommands } from './instance-move.ts';
 import { jobCommands } from './job.ts';
 import { jobBatchCommands } from './job-batch.ts';
 import { jobLimitCommands, jobLimitUseCommands, jobPermitCommands } from './job-limit.ts';
@@ -85,6 +87,8 @@ const processors: { readonly [T in ValueTypeName]: Processors<T> } = {
   SUSPENSION: suspensionCommands,
   HELD_COMMAND: heldCommandCommands,
   FULL_QUEUE: fullQueueCommands,
+  INSTANCE_MOVE: instanceMoveCommands,
+  KEY_LOOKUP: keyLookupCommands,
   CLOCK: clockCommands,
   AD_HOC_SUB_PROCESS_INSTRUCTION: adHocSubProcessInstructionCommands,
   CONDITIONAL_SUBSCRIPTION: conditionalSubscriptionCommands,

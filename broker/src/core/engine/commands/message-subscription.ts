@@ -12,6 +12,7 @@ import { handOverRefused, offerBuffered, sendOffer } from '../lifecycle/messages
 import { isOfPairing } from '../lifecycle/pairing.ts';
 import { askedBefore, decides, forward, partitionOf } from '../lifecycle/routing.ts';
 import { firstCreating, migrateSubscription } from '../lifecycle/subscription-kinds.ts';
+import { readdress } from '../move/subscriptions.ts';
 import { type Processing, type Processors, partitionIdOf } from '../processing.ts';
 import type { MessageSubscriptionRow } from '../state/message-subscriptions.ts';
 
@@ -33,6 +34,7 @@ export const messageSubscriptionCommands: Processors<'MESSAGE_SUBSCRIPTION'> = {
 function create(p: Processing, command: Command): Rejection | undefined {
   const { value } = command;
   if (!isOfPairing(p, value.subscriptionKey, value.pairing)) return undefined;
+  const hasMoved = readdress(p, value);
   const known = p.state.messageSubscriptions.keyOf(value);
   const row = known === undefined ? undefined : p.state.messageSubscriptions.get(known);
   // The answer to an offer comes to this partition. It may end the subscription, so no other one opens it now.
@@ -40,7 +42,8 @@ function create(p: Processing, command: Command): Rejection | undefined {
   if (known !== undefined && row !== undefined) {
     if (row.value.revision < value.revision) updateDefinition(p, known, row, value);
     if (row.state === 'CORRELATING') sendOffer(p, known);
-    else acknowledge(p, 'CREATE', value);
+    // The source of a move may have taken this offer, and then it does not open the subscription at the target.
+    if (row.state !== 'CORRELATING' || hasMoved) acknowledge(p, 'CREATE', value);
     return undefined;
   }
   if (isAcknowledged(value) || p.state.settledSubscriptions.has(value)) {
@@ -97,7 +100,9 @@ function rejectOffer(p: Processing, row: MessageSubscriptionRow): void {
  */
 function remove(p: Processing, command: Command): Rejection | undefined {
   const { value } = command;
-  if (!isOfPairing(p, value.subscriptionKey, value.pairing) || forwardRequest(p, command)) return undefined;
+  if (!isOfPairing(p, value.subscriptionKey, value.pairing)) return undefined;
+  readdress(p, value);
+  if (forwardRequest(p, command)) return undefined;
   const key = p.state.messageSubscriptions.keyOf(value);
   const row = key === undefined ? undefined : p.state.messageSubscriptions.get(key);
   if (key !== undefined && row !== undefined) {

@@ -80,12 +80,13 @@ function awaitAgain(p: Processing, command: Command, { value, result }: Pick<Req
   }
   if (p.state.elements.get(key) === undefined) {
     const instance = wireKey(p.config.partition, key);
+    const problem = p.state.moves.departureOf(key) === undefined ? 'has ended without one' : 'has moved, and goes on elsewhere';
     return rejection(
       'INVALID_STATE',
-      `Expected to wait for the result of process instance ${instance}, which this request id has created, but it has ended without one`,
+      `Expected to wait for the result of process instance ${instance}, which this request id has created, but it ${problem}`,
     );
   }
-  p.awaited.set(key, { requestId: command.requestId, fetchVariables: command.value.fetchVariables });
+  p.awaited.set(key, { requestId: command.requestId, fetchVariables: command.value.fetchVariables, sinceMs: p.nowMs });
   return undefined;
 }
 
@@ -200,7 +201,7 @@ function startInstance(
       fetchVariables: NO_NAMES,
     };
     const event = p.emitWhole('PROCESS_INSTANCE_CREATION', 'CREATED', p.nextKey(), awaited ? { ...value, ...keptWish(command) } : value);
-    if (awaited) p.awaited.set(key, { requestId: command.requestId, fetchVariables: command.value.fetchVariables });
+    if (awaited) p.awaited.set(key, { requestId: command.requestId, fetchVariables: command.value.fetchVariables, sinceMs: p.nowMs });
     else p.answer(event);
   };
   if (command.value.startInstructions.length === 0) {

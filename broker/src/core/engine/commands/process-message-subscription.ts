@@ -10,6 +10,7 @@ import { isOfPairing } from '../lifecycle/pairing.ts';
 import { closeSiblings } from '../lifecycle/subscription-copies.ts';
 import { answerOffer, sendSubscription } from '../lifecycle/subscription-kinds.ts';
 import { canTrigger } from '../lifecycle/trigger.ts';
+import { withholdAnswer } from '../move/subscriptions.ts';
 import { type Processing, type Processors, partitionIdOf } from '../processing.ts';
 import type { ProcessMessageSubscriptionRow } from '../state/message-subscriptions.ts';
 import { reportFullQueue } from '../suspension/full-queues.ts';
@@ -48,6 +49,7 @@ function correlate(p: Processing, command: Command): Rejection | undefined {
     return undefined;
   }
   const found = find(p, value);
+  if (found === undefined && withholdAnswer(p, value)) return undefined;
   if (found === undefined || wasOffered(found.row.value, value)) {
     const interrupting = found === undefined || found.row.value.interrupting;
     answerOffer(p, 'CORRELATE', { ...value, interrupting }, offeredBy, found?.row.value);

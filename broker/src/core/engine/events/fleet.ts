@@ -5,6 +5,8 @@ export const fleetEvents: Appliers<'FLEET'> = {
   CHANGED(state, { key, value }) {
     state.fleet.change(value);
     state.partition.useKey(value.keyFloor);
+    // A removed cluster may have had this id, and its instances may run elsewhere.
+    if (value.keyFloor > 0) state.moves.noteMoved(value.keyFloor);
     // Any cluster can become the home, and its definitions must then get higher keys than all that there were.
     if (state.ownsDefinitions) state.partition.useKey(value.knownRevision);
     else state.distributions.receive(key);

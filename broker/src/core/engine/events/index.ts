@@ -14,6 +14,7 @@ import {
   resourceEvents,
 } from './deployment.ts';
 import { fleetEvents } from './fleet.ts';
+import { instanceMoveEvents } from './instance-move.ts';
 import { incidentEvents, jobBatchEvents, jobEvents, userTaskEvents } from './job.ts';
 import { jobLimitEvents, jobLimitKeyEvents, jobPermitEvents } from './job-limit.ts';
 import { fleetDeliveryEvents, linkedClusterEvents } from './linked-cluster.ts';
@@ -93,6 +94,8 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
   SUSPENSION: suspensionEvents,
   HELD_COMMAND: heldCommandEvents,
   FULL_QUEUE: fullQueueEvents,
+  INSTANCE_MOVE: instanceMoveEvents,
+  KEY_LOOKUP: { LOCATED: noStateChange },
   CLOCK: { PINNED: noStateChange, RESETTED: noStateChange, ADVANCED: noStateChange },
   AD_HOC_SUB_PROCESS_INSTRUCTION: {
     ACTIVATED: noStateChange,

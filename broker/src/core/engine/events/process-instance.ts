@@ -112,6 +112,7 @@ function ended(state: State, record: Record): void {
   }
   state.creations.table.delete(record.key);
   state.sizes.ended(record.key);
+  if (state.moves.formerKeys.size > 0) state.moves.formerKeys.delete(record.key);
   state.suspensions.instanceEnded(record.key);
   state.partition.banned.delete(record.key);
   state.messageStarts.locks.delete(record.key);

@@ -75,7 +75,10 @@ export function announceJob(p: Processing, { type, tenantId }: Value<'JOB'>): vo
 
 /** Tells the worker of a job that is being canceled, if it has one. */
 export function revokeJob(p: Processing, key: number, { state, value: { type, worker, tenantId } }: JobRow): void {
-  if (state === 'ACTIVATED') p.effects.push({ kind: 'jobCanceled', key, type, worker, tenantId });
+  if (state !== 'ACTIVATED') return;
+  const { moves } = p.state;
+  const former = moves.cameLeased(key) ? { formerKeys: moves.formerKeysOfJob(key) } : undefined;
+  p.effects.push({ kind: 'jobCanceled', key, type, worker, tenantId, ...former });
 }
 
 /** Cancels a job and resolves its incident. Does nothing if the job has already ended. */

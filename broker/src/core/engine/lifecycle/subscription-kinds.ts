@@ -157,8 +157,17 @@ function send(
   value: Value<'PROCESS_MESSAGE_SUBSCRIPTION'>,
   firstUnacknowledged: number,
 ): void {
+  p.send(partitionId, 'MESSAGE_SUBSCRIPTION', intent, -1, subscriptionRequest(p, value, firstUnacknowledged));
+}
+
+/** A subscription as the partition of the message sees it. */
+export function subscriptionRequest(
+  p: Processing,
+  value: Value<'PROCESS_MESSAGE_SUBSCRIPTION'>,
+  firstUnacknowledged: number,
+): Partial<Value<'MESSAGE_SUBSCRIPTION'>> {
   const { messageName, correlationKey, interrupting, bpmnProcessId, tenantId, offer, revision, pairing } = value;
-  p.send(partitionId, 'MESSAGE_SUBSCRIPTION', intent, -1, {
+  return {
     subscriptionKey: wireKey(p.config.partition, value.subscriptionKey),
     firstUnacknowledged,
     offer,
@@ -172,7 +181,9 @@ function send(
     interrupting,
     bpmnProcessId,
     tenantId,
-  });
+    formerKey: value.formerKey,
+    formerElementKey: value.formerElementKey,
+  };
 }
 
 /** The lowest key of a subscription that this partition may still ask another one to open. */

@@ -48,13 +48,13 @@ class Sums {
  * and what is in memory must never decide a step. So called instances also have a stored row with their size.
  */
 export class InstanceSizes {
-  readonly #called: Table<number, CalledInstanceRow>;
+  readonly called: Table<number, CalledInstanceRow>;
   readonly #own = new Sums();
   readonly #calledByRoot = new Sums();
 
   constructor(undoLog: UndoLog, elements: ElementInstances, variables: Variables) {
-    this.#called = new Table('called-instances', undoLog);
-    this.#called.watch((_key, before, after) => {
+    this.called = new Table('called-instances', undoLog);
+    this.called.watch((_key, before, after) => {
       if (before !== undefined) this.#calledByRoot.add(before.rootKey, -before.elements, -before.bytes);
       if (after !== undefined) this.#calledByRoot.add(after.rootKey, after.elements, after.bytes);
     });
@@ -76,8 +76,8 @@ export class InstanceSizes {
   /** The size of an instance in memory, and of all called instances below the same root. */
   of(instanceKey: number): InstanceSize {
     const own = this.#own.get(instanceKey);
-    if (this.#called.size === 0) return own;
-    const noted = this.#called.get(instanceKey);
+    if (this.called.size === 0) return own;
+    const noted = this.called.get(instanceKey);
     const called = this.#calledByRoot.get(noted?.rootKey ?? instanceKey);
     if (noted === undefined && called === EMPTY) return own;
     const { elements, bytes } = noted ?? EMPTY;
@@ -86,17 +86,17 @@ export class InstanceSizes {
 
   /** The instance whose size a call of this one adds to. */
   rootOf(instanceKey: number): number {
-    return this.#called.get(instanceKey)?.rootKey ?? instanceKey;
+    return this.called.get(instanceKey)?.rootKey ?? instanceKey;
   }
 
   addCalled(instanceKey: number, rootKey: number): void {
     const { elements, bytes } = this.#own.get(instanceKey);
-    this.#called.put(instanceKey, { rootKey, elements, bytes });
+    this.called.put(instanceKey, { rootKey, elements, bytes });
   }
 
   /** Notes the size of a called instance if it has changed much. Does nothing for other instances. */
   note(instanceKey: number): void {
-    const noted = this.#called.get(instanceKey);
+    const noted = this.called.get(instanceKey);
     if (noted === undefined) return;
     const own = this.#own.get(instanceKey);
     const hasChanged = (of: keyof InstanceSize): boolean => Math.abs(own[of] - noted[of]) > NOTED_CHANGE_MIN[of] + noted[of] / 8;
@@ -104,7 +104,7 @@ export class InstanceSizes {
   }
 
   ended(instanceKey: number): void {
-    this.#called.delete(instanceKey);
+    this.called.delete(instanceKey);
   }
 }
 

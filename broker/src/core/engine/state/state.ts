@@ -23,6 +23,7 @@ import {
 } from './message-subscriptions.ts';
 import { MessageTransfers } from './message-transfers.ts';
 import { Messages } from './messages.ts';
+import { Moves } from './moves.ts';
 import { PartitionState } from './partition-state.ts';
 import { PermitLinks } from './permit-links.ts';
 import { PermitPools } from './permit-pools.ts';
@@ -74,6 +75,7 @@ export class State {
   readonly timers = new Timers(this.undoLog, this.#isBanned);
   readonly suspensions = new Suspensions(this.undoLog);
   readonly fullQueues = new FullQueues(this.undoLog);
+  readonly moves = new Moves(this.undoLog, this.partition, this.elements);
   readonly creations = new Creations(this.undoLog);
   readonly messages = new Messages(this.undoLog);
   readonly messageSubscriptions = new MessageSubscriptions(this.undoLog);
@@ -108,6 +110,7 @@ export class State {
     this.processMessageSubscriptions.requests,
     this.distributions.due,
     this.permitLinks.due,
+    this.moves.due,
     this.signals.unacknowledged,
     this.messageDeliveries.unacknowledged,
     this.linkedClusters,

@@ -36,6 +36,11 @@ export class EventTriggers {
     this.#ofScope = indexBy(this.table, (row) => row.scopeKey);
   }
 
+  /** Keys of the pending triggers of an element instance. */
+  ofScope(scopeKey: number): readonly number[] {
+    return this.#ofScope.keys(scopeKey);
+  }
+
   /** The oldest pending trigger of an element instance. */
   first(scopeKey: number): EventTriggerRow | undefined {
     const key = this.#ofScope.first(scopeKey);

@@ -153,6 +153,11 @@ export class LoopOutputs {
     return this.#lengths.get(bodyKey) ?? 0;
   }
 
+  /** Keys of the children whose outputs wait. */
+  keysOf(bodyKey: number): readonly number[] {
+    return this.#ofBody.keys(bodyKey);
+  }
+
   /** The outputs that wait, in the order of completion. */
   of(bodyKey: number): readonly LoopOutputRow[] {
     return this.#ofBody

@@ -55,6 +55,9 @@ export const messageCorrelation = valueType({
   },
 });
 
+/** Of an instance that has moved: the keys that the subscription and its element had before. */
+const formerAddress = { formerKey: since(2, remoteKey()), formerElementKey: since(2, remoteKey()) };
+
 /**
  * MESSAGE_SUBSCRIPTION: an element that waits for a message, seen from the message's partition.
  * RETRY is ours: an offer without an answer is made again. Instance keys are remote: the waiting
@@ -98,6 +101,7 @@ export const messageSubscription = valueType({
     revision: int(),
     askedPartitionId: int(),
     pairing: since(2, int()),
+    ...formerAddress,
   },
 });
 
@@ -132,6 +136,7 @@ export const processMessageSubscription = valueType({
     pairing: since(2, int()),
     isConsumed: since(2, flag()),
     timeToLive: since(2, int()),
+    ...formerAddress,
   },
 });
 

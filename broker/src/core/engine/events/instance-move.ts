@@ -1,0 +1,59 @@
+/** Appliers of INSTANCE_MOVE: the rows of an instance leave their tables, and return or arrive. */
+import type { RecordOf } from '../../protocol/record.ts';
+import { instanceRows } from '../../protocol/values/instance-rows.ts';
+import { ALL_LISTS, ID_LISTS, putRows, RUNNING_LISTS, removeRows } from '../move/table-rows.ts';
+import type { DepartureRow } from '../state/moves.ts';
+import { countAttempt } from '../state/remote-requests.ts';
+import type { State } from '../state/state.ts';
+import { type Appliers, noStateChange } from './applier.ts';
+
+type Record = RecordOf<'INSTANCE_MOVE'>;
+
+export const instanceMoveEvents: Appliers<'INSTANCE_MOVE'> = {
+  CHECKED: noStateChange,
+  STARTED: (state, record) => enter(state, record, 'WAITING'),
+  POSTPONED: attempted,
+  SEALED(state, record) {
+    removeRows(state, record.value.rows, RUNNING_LISTS);
+    state.moves.noteMoved(record.value.keys.reduce((highest, { key }) => Math.max(highest, key), -1));
+    enter(state, record, 'SEALED');
+  },
+  REPEATED: attempted,
+  CANCELING(state, record) {
+    const row = departure(state, record);
+    state.moves.departures.put(record.key, { ...row, value: { ...row.value, obstacle: 'CANCELED' } });
+  },
+  REFUSED(state, record) {
+    putRows(state, departure(state, record).value.rows, RUNNING_LISTS);
+    state.moves.departures.delete(record.key);
+  },
+  MOVED(state, record) {
+    removeRows(state, departure(state, record).value.rows, ID_LISTS);
+    enter(state, record, 'MOVED');
+  },
+  SETTLED: (state, record) => enter(state, { ...record, value: departure(state, record).value }, 'SETTLED'),
+  FORGOTTEN(state, record) {
+    state.moves.formerKeys.delete(departure(state, record).value.processInstanceKey);
+    state.moves.departures.delete(record.key);
+  },
+  ARRIVED(state, { value }) {
+    putRows(state, value.rows, ALL_LISTS);
+    state.moves.addVerdict({ ...value, rows: instanceRows.initial });
+  },
+  DECLINED: (state, { value }) => state.moves.addVerdict(value),
+};
+
+function enter(state: State, { key, value, timestampMs }: Record, phase: DepartureRow['phase']): void {
+  state.moves.departures.put(key, { phase, value, sinceMs: timestampMs, sent: countAttempt(timestampMs, undefined) });
+}
+
+function attempted(state: State, record: Record): void {
+  const row = departure(state, record);
+  state.moves.departures.put(record.key, { ...row, sent: countAttempt(record.timestampMs, row.sent) });
+}
+
+function departure(state: State, { key }: Record): DepartureRow {
+  const row = state.moves.departures.get(key);
+  if (row === undefined) throw new Error(`Expected move ${key} to exist, but it does not`);
+  return row;
+}

@@ -1,0 +1,44 @@
+/** Gives the rows of an instance keys of the partition that it has come to. */
+import type { Field } from '../../protocol/field.ts';
+import { type Value, type ValueTypeName, valueTypes } from '../../protocol/value-types.ts';
+import { type InstanceRows, instanceRows } from '../../protocol/values/instance-rows.ts';
+import { decode, encode } from '../lifecycle/distribution.ts';
+import { instanceSuspensionId } from '../state/suspensions.ts';
+
+type KeyMap = (key: number) => number;
+
+/** The new keys have the order of the old ones, because the engine takes that for the age of rows. */
+export function renumber(rows: InstanceRows, nextKey: () => number): { readonly rows: InstanceRows; readonly newKeyOf: KeyMap } {
+  const used = new Set<number>();
+  mapRows(rows, (key) => {
+    used.add(key);
+    return key;
+  });
+  const newKeys = new Map([...used].sort((one, other) => one - other).map((key) => [key, nextKey()]));
+  const newKeyOf: KeyMap = (key) => newKeys.get(key) ?? -1;
+  return { rows: mapRows(rows, newKeyOf), newKeyOf };
+}
+
+function mapRows(rows: InstanceRows, map: KeyMap): InstanceRows {
+  const mapped = mapKeys(instanceRows, rows, map) as InstanceRows;
+  return { ...mapped, held: mapped.held.map(({ key, value }) => ({ key, value: mapHeld(value, map) })) };
+}
+
+/** A held command also has keys in a text and in bytes. */
+function mapHeld(held: Value<'HELD_COMMAND'>, map: KeyMap): Value<'HELD_COMMAND'> {
+  const suspended = Number(held.heldBy);
+  const heldBy = held.heldBy === instanceSuspensionId(suspended) ? instanceSuspensionId(map(suspended)) : held.heldBy;
+  if (held.valueType === '') return { ...held, heldBy };
+  const type = held.valueType as ValueTypeName;
+  return { ...held, heldBy, commandValue: encode(type, mapKeys(valueTypes[type].codec, decode(type, held.commandValue), map)) };
+}
+
+function mapKeys({ kind, initial, fields, item }: Field<unknown>, value: unknown, map: KeyMap): unknown {
+  if (value === initial) return value;
+  if (kind === 'key') return map(value as number);
+  if (item !== undefined && Array.isArray(value)) return value.map((entry) => mapKeys(item, entry, map));
+  if (fields === undefined) return value;
+  const mapped: Record<string, unknown> = { ...(value as object) };
+  for (const name in fields) mapped[name] = mapKeys(fields[name] as Field<unknown>, mapped[name], map);
+  return mapped;
+}

@@ -1,0 +1,211 @@
+/** A move at its source: the instance is frozen and sent, and then ends here or runs again. */
+import { entryOf } from '../../protocol/fleet-list.ts';
+import { counterOfKey, wireKey } from '../../protocol/key.ts';
+import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
+import { instanceMove } from '../../protocol/values/instance-move.ts';
+import { clusterIdOf } from '../fleet/membership.ts';
+import { handOverNext, sendRelease } from '../lifecycle/messages.ts';
+import { partitionIn } from '../lifecycle/pairing.ts';
+import { deleteProcessWhenUnused } from '../lifecycle/process-definition.ts';
+import { decides } from '../lifecycle/routing.ts';
+import type { Processing } from '../processing.ts';
+import { type DepartureRow, FORWARDING_MS, type Move, targetOf } from '../state/moves.ts';
+import { chooseTarget } from './choose-target.ts';
+import { clientKeysOf, collectRows, instanceKeysOf } from './collect-rows.ts';
+import { rootOf } from './follow-ups.ts';
+import {
+  busy,
+  CANCELED,
+  callerObstacle,
+  needsOf,
+  type Obstacle,
+  obstacle,
+  passingObstacle,
+  sourceObstacle,
+  TOO_LARGE,
+} from './obstacles.ts';
+import { offerJobs } from './offer-jobs.ts';
+import { reopenSubscriptions } from './subscriptions.ts';
+
+type Command = RecordOf<'INSTANCE_MOVE'>;
+
+/** Most moves of one partition that are not settled. */
+const OPEN_MOVES_MAX = 10_000;
+
+const { rows: NO_ROWS } = instanceMove.codec.initial;
+
+export function startMove(p: Processing, command: Command): Rejection | undefined {
+  const known = moveOfRoot(p, command.key);
+  if (known !== undefined) return awaitEnd(p, known);
+  const move = plan(p, command);
+  if (move === undefined) return notFound(p, command);
+  if (move.obstacle !== 'NONE') return answer(p, 'REFUSED', move);
+  if (p.state.moves.openCount >= OPEN_MOVES_MAX) return answer(p, 'REFUSED', { ...move, ...busy(`${OPEN_MOVES_MAX} moves are open`) });
+  const key = p.nextKey();
+  const { value } = p.emitWhole('INSTANCE_MOVE', 'STARTED', key, { ...move, moveKey: wireKey(p.config.partition, key) });
+  return awaitEnd(p, { phase: 'WAITING', value });
+}
+
+export function checkMove(p: Processing, command: Command): Rejection | undefined {
+  const known = moveOfRoot(p, command.key);
+  if (known !== undefined) return answer(p, hasLeft(known) ? 'MOVED' : 'CHECKED', known.value);
+  const planned = plan(p, command);
+  if (planned === undefined) return notFound(p, command);
+  const move = planned.obstacle === 'NONE' ? { ...pack(p, planned), ...callerObstacle(p.awaited.get(command.key), p.nowMs) } : planned;
+  return answer(p, move.obstacle === 'NONE' ? 'CHECKED' : 'REFUSED', move);
+}
+
+/** The target may have a sealed instance already, so to call its move off is to ask for a refusal. */
+export function cancelMove(p: Processing, { key }: Command): Rejection | undefined {
+  const known = moveOfRoot(p, key);
+  if (known === undefined)
+    return rejection('NOT_FOUND', `Expected to call off the move of instance ${wireKey(p.config.partition, key)}, but it has none`);
+  awaitEnd(p, known);
+  if (hasLeft(known)) return undefined;
+  if (known.phase === 'WAITING' || targetState(p, known.value) === 'lost') return refuse(p, known, CANCELED);
+  p.emit('INSTANCE_MOVE', 'CANCELING', keyOf(known.value), CANCELED);
+  return askTarget(p, known.value, false);
+}
+
+/** Does what is due for a move. */
+export function continueMove(p: Processing, { key, value: due }: Command): undefined {
+  const row = p.state.moves.departures.get(key);
+  if (row === undefined) return;
+  const { phase, value } = row;
+  if (phase === 'WAITING') return seal(p, row, due);
+  if (phase === 'SETTLED') {
+    if (p.nowMs >= row.sinceMs + FORWARDING_MS) p.emit('INSTANCE_MOVE', 'FORGOTTEN', key, {});
+  } else if (targetState(p, value) !== 'removed') {
+    p.emit('INSTANCE_MOVE', 'REPEATED', key, {});
+    askTarget(p, value, phase === 'SEALED' && value.obstacle === 'NONE');
+  } else if (phase === 'MOVED') p.emit('INSTANCE_MOVE', 'SETTLED', key, {});
+  else refuse(p, row, obstacle('NO_TARGET', `cluster ${value.clusterId} was removed from the fleet: choose another one`));
+}
+
+/** Processes the verdict of the target. It may come twice or late. */
+export function concludeMove(p: Processing, { key, value: verdict }: Command): undefined {
+  const row = p.state.moves.departures.get(key);
+  if (row === undefined || row.phase === 'WAITING' || row.phase === 'SETTLED') return;
+  if (row.phase === 'SEALED' && verdict.obstacle !== 'NONE') return refuse(p, row, obstacle(verdict.obstacle, verdict.reason));
+  if (row.phase === 'SEALED') leave(p, row, verdict);
+  if (verdict.isSettled) p.emit('INSTANCE_MOVE', 'SETTLED', key, {});
+}
+
+/** Returns the move with its target, or with an obstacle. Undefined: there is no such instance. */
+function plan(p: Processing, { key, value }: Command): Move | undefined {
+  const { clusterId, partitionId, allowsSignals, patienceMs } = value;
+  const row = p.state.elements.get(key);
+  if (row === undefined || row.flowScopeKey >= 0) return undefined;
+  const { bpmnProcessId, tenantId } = row;
+  const asked = { processInstanceKey: key, bpmnProcessId, tenantId, clusterId, partitionId, allowsSignals, patienceMs };
+  const target =
+    row.parentProcessInstanceKey < 0
+      ? chooseTarget(p, row, asked)
+      : obstacle('CALLED', `another instance has called it: move the root instance ${wireKey(p.config.partition, rootOf(p.state, key))}`);
+  return instanceMove.codec.complete({ ...asked, ...target });
+}
+
+/** Returns the move with its rows, and perhaps with an obstacle. */
+function pack(p: Processing, planned: Move): Move {
+  const collected = collectRows(p.state, planned.processInstanceKey);
+  if (collected === undefined) return { ...planned, ...TOO_LARGE };
+  const { rows, bytes } = collected;
+  const keys = [...clientKeysOf(rows), ...rows.subscriptions.map(({ key }) => key)].map((key) => ({ key, otherKey: -1n }));
+  const move = { ...planned, rows, bytes, keys, instanceKeys: instanceKeysOf(rows), needs: needsOf(p, planned.clusterId, rows) };
+  return { ...move, ...sourceObstacle(p, move) };
+}
+
+function seal(p: Processing, row: DepartureRow, due: Move): undefined {
+  const isPatient = p.nowMs < row.sinceMs + row.value.patienceMs;
+  const root = p.state.elements.get(row.value.processInstanceKey);
+  if (root === undefined) return refuse(p, row, obstacle('ENDED', 'it has ended before it could move'));
+  if (due.obstacle !== 'NONE') return refuse(p, row, obstacle(due.obstacle, due.reason));
+  // See `follow-ups.ts`.
+  if (due.attempt !== row.sent.retries) return isPatient ? undefined : refuse(p, row, busy('it runs without a pause'));
+  // The list or the routing may have changed since the start.
+  const target = chooseTarget(p, root, row.value);
+  if ('obstacle' in target) return refuse(p, row, target);
+  const move = pack(p, row.value);
+  if (move.obstacle !== 'NONE') return refuse(p, row, obstacle(move.obstacle, move.reason));
+  const passing = passingObstacle(p, move);
+  // Only this partition can answer a caller that waits for the listeners of a user task.
+  const mayBeAwaited = move.rows.userTasks.some(({ state }) => state === 'ASSIGNING' || state === 'UPDATING' || state === 'COMPLETING');
+  if (isPatient && (passing !== undefined || mayBeAwaited)) return void p.emit('INSTANCE_MOVE', 'POSTPONED', keyOf(move), {});
+  if (passing !== undefined) return refuse(p, row, passing);
+  p.emitWhole('INSTANCE_MOVE', 'SEALED', keyOf(move), move);
+  askTarget(p, move, true);
+}
+
+/** Without the rows, the target repeats its verdict, or refuses. */
+function askTarget(p: Processing, move: Move, withRows: boolean): undefined {
+  const { clusterId, partitionId, moveKey, keys } = move;
+  const firstUnsettled = p.state.moves.firstOpenTo(targetOf(move)) ?? 0;
+  const request = { ...(withRows ? move : { moveKey, keys }), processInstanceKey: -1, firstUnsettled };
+  p.send(partitionIn(clusterId - clusterIdOf(p.config), partitionId), 'INSTANCE_MOVE', 'IMPORT', -1, request);
+}
+
+function refuse(p: Processing, { phase, value, sinceMs }: DepartureRow, refusal: Obstacle): undefined {
+  const frozenMs = phase === 'SEALED' ? p.nowMs - sinceMs : 0;
+  answerAwaited(p, p.emitWhole('INSTANCE_MOVE', 'REFUSED', keyOf(value), { ...value, ...refusal, rows: NO_ROWS, keys: [], frozenMs }));
+  offerJobs(p, value.rows);
+  reopenSubscriptions(p, value.rows);
+}
+
+function leave(p: Processing, { value, sinceMs }: DepartureRow, { keys }: Move): void {
+  const otherKey = keys.find(({ key }) => key === value.processInstanceKey)?.otherKey ?? -1n;
+  const moved = { ...value, ...obstacle('NONE', ''), rows: NO_ROWS, keys, otherKey, frozenMs: p.nowMs - sinceMs };
+  const event = p.emitWhole('INSTANCE_MOVE', 'MOVED', keyOf(value), moved);
+  answerAwaited(p, event);
+  const rejectionReason = `Expected to wait for the result, but the process instance has moved and goes on as ${otherKey}: the command has taken effect, so do not repeat it`;
+  for (const key of [value.processInstanceKey, ...value.rows.userTasks.map((task) => task.key)])
+    answerAwaited(p, { ...event, key, recordType: 'COMMAND_REJECTION', rejectionType: 'INVALID_STATE', rejectionReason });
+  // The messages that wait for a start lock follow it.
+  for (const { key, ...lock } of value.rows.locks)
+    if (decides(p, lock.correlationKey)) handOverNext(p, lock);
+    else sendRelease(p, key, { processInstanceKey: wireKey(p.config.partition, key), ...lock });
+  for (const { key } of value.needs.definitions) deleteProcessWhenUnused(p, key);
+}
+
+/** A cluster that is lost may return with the instance. One that was removed never does. */
+function targetState(p: Processing, { clusterId, needs }: Move): string {
+  if (clusterId === clusterIdOf(p.config)) return 'active';
+  const { list } = p.state.fleet;
+  const entry = list && entryOf(list, clusterId);
+  return entry?.identity === needs.identity ? entry.state : 'removed';
+}
+
+function moveOfRoot(p: Processing, key: number): DepartureRow | undefined {
+  const row = p.state.moves.departureOf(key);
+  return row?.value.processInstanceKey === key ? row : undefined;
+}
+
+function hasLeft({ phase }: Pick<DepartureRow, 'phase'>): boolean {
+  return phase === 'MOVED' || phase === 'SETTLED';
+}
+
+function keyOf({ moveKey }: Move): number {
+  return counterOfKey(moveKey);
+}
+
+/** Of several callers, the newest one gets the end. The one before it is told to ask again. */
+function awaitEnd(p: Processing, row: Pick<DepartureRow, 'phase' | 'value'>): undefined {
+  if (hasLeft(row)) return answer(p, 'MOVED', row.value);
+  if (p.command.requestId === 0) return;
+  const replaced = { ...row.value, rows: NO_ROWS, ...busy('another caller has taken its move over') };
+  answerAwaited(p, p.compose('INSTANCE_MOVE', 'REFUSED', keyOf(row.value), replaced));
+  p.awaited.set(keyOf(row.value), { requestId: p.command.requestId, fetchVariables: [] });
+}
+
+function answerAwaited(p: Processing, record: Command): void {
+  p.answerTo(p.awaited.get(record.key)?.requestId ?? 0, record);
+  p.awaited.delete(record.key);
+}
+
+function answer(p: Processing, intent: 'MOVED' | 'CHECKED' | 'REFUSED', move: Move): undefined {
+  p.answer(p.compose('INSTANCE_MOVE', intent, keyOf(move), { ...move, rows: NO_ROWS }));
+}
+
+function notFound(p: Processing, { key }: Command): Rejection {
+  const name = wireKey(p.config.partition, key);
+  return rejection('NOT_FOUND', `Expected to move a process instance with key '${name}', but no such instance runs on its partition`);
+}

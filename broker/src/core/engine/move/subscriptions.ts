@@ -1,0 +1,110 @@
+/**
+ * The message subscriptions of a moving instance stay open, and only change their address. The source answers no offer for
+ * them, so the partition of the message keeps it, and makes it again to the target.
+ */
+import { entryOf } from '../../protocol/fleet-list.ts';
+import { clustersAway, counterOfKey, PARTITIONS_PER_CLUSTER, wireKey } from '../../protocol/key.ts';
+import { partitionOfMessage } from '../../protocol/partition-of-message.ts';
+import type { RecordOf } from '../../protocol/record.ts';
+import type { Value } from '../../protocol/value-types.ts';
+import type { InstanceRows } from '../../protocol/values/instance-rows.ts';
+import { clusterIdOf } from '../fleet/membership.ts';
+import { pairingWith, partitionIn } from '../lifecycle/pairing.ts';
+import { decides, partitionOf } from '../lifecycle/routing.ts';
+import { openMissingCopy } from '../lifecycle/subscription-copies.ts';
+import { firstCreating, sendSubscription, subscriptionRequest } from '../lifecycle/subscription-kinds.ts';
+import { type Processing, partitionIdOf } from '../processing.ts';
+
+type Entry = InstanceRows['subscriptions'][number];
+
+/** At the target: the row for its own cluster becomes the original, and the others become copies. `source`: a partition number. */
+export function adoptSubscriptions(p: Processing, source: number, before: InstanceRows, { subscriptions }: InstanceRows): Entry[] {
+  const ownId = clusterIdOf(p.config);
+  const { list } = p.state.fleet;
+  const clusterOf = ({ value }: Entry): number => (value.originalKey < 0 ? clustersAway(source) : value.clusterId);
+  const groupOf = ({ key, value }: Entry): number => (value.originalKey < 0 ? key : value.originalKey);
+  const originals = new Map(subscriptions.filter((entry) => clusterOf(entry) === ownId).map((entry) => [groupOf(entry), entry.key]));
+  const addressOf = (entry: Entry): Partial<Entry['value']> => {
+    const [clusterId, { correlationKey }] = [clusterOf(entry), entry.value];
+    if (clusterId === ownId) return { subscriptionPartitionId: partitionOf(p, correlationKey), originalKey: -1, clusterId: -1, pairing: 0 };
+    const partitionId = partitionOfMessage(correlationKey, (list && entryOf(list, clusterId)?.routedCount) || 1);
+    const subscriptionPartitionId = partitionIn(clusterId - ownId, partitionId);
+    return { subscriptionPartitionId, originalKey: originals.get(groupOf(entry)) ?? -1, clusterId, pairing: pairingWith(p, clusterId) };
+  };
+  return subscriptions.map((entry, index) => {
+    const { key, value } = before.subscriptions[index] as Entry;
+    const former = { formerKey: wireKey(source, key), formerElementKey: wireKey(source, value.elementInstanceKey) };
+    return { key: entry.key, value: { ...entry.value, subscriptionKey: entry.key, ...former, ...addressOf(entry) } };
+  });
+}
+
+/** At the target. These are ordinary requests to open a subscription, so they are repeated until they are answered. */
+export function requestReaddressing(p: Processing, rows: InstanceRows): void {
+  for (const { key, value } of rows.subscriptions) {
+    p.emitWhole('PROCESS_MESSAGE_SUBSCRIPTION', 'CREATING', key, value);
+    sendSubscription(p, 'CREATE', value);
+  }
+  openMissingCopies(p, rows);
+}
+
+/** At the target: whether the partition of the message may still have the address of the source. */
+export function isReaddressing(p: Processing, key: number): boolean {
+  const row = p.state.processMessageSubscriptions.get(key);
+  return row !== undefined && row.state !== 'CREATED';
+}
+
+/** At the source, after a refusal: follows what has changed in the fleet, and asks for the offers that it has ignored. */
+export function reopenSubscriptions(p: Processing, rows: InstanceRows): void {
+  for (const { key, value } of rows.subscriptions)
+    if (value.pairing === 0 || p.state.linkedClusters.accepts(value.clusterId, value.pairing)) sendSubscription(p, 'CREATE', value);
+    else p.emitWhole('PROCESS_MESSAGE_SUBSCRIPTION', 'DELETED', key, value);
+  openMissingCopies(p, rows);
+}
+
+function openMissingCopies(p: Processing, { subscriptions }: InstanceRows): void {
+  for (const cluster of p.state.linkedClusters.all)
+    if (cluster.phase !== 'LEAVING') for (const { key } of subscriptions) openMissingCopy(p, key, cluster);
+}
+
+/** On the partition of the message: gives a subscription the address in a request of the target, and returns whether it did. */
+export function readdress(p: Processing, request: Value<'MESSAGE_SUBSCRIPTION'>): boolean {
+  const { formerKey: subscriptionKey, formerElementKey: elementInstanceKey, messageName } = request;
+  if (subscriptionKey < 0n) return false;
+  const key = p.state.messageSubscriptions.keyOf({ subscriptionKey, elementInstanceKey, messageName }) ?? -1;
+  const row = p.state.messageSubscriptions.get(key);
+  // After a change of the routing, a row without an offer may be on its way to another partition.
+  if (row === undefined || (row.state !== 'CORRELATING' && !decides(p, request.correlationKey))) return false;
+  const { messageKey, variables, offer, revision, bpmnProcessId } = row.value;
+  const value = { ...request, messageKey, offer, revision, bpmnProcessId };
+  const newKey = p.nextKey();
+  p.emitWhole('MESSAGE_SUBSCRIPTION', 'DELETED', key, { ...row.value, variables: '{}' });
+  p.emitWhole('MESSAGE_SUBSCRIPTION', 'CREATED', newKey, value);
+  if (row.state === 'CORRELATING') p.emitWhole('MESSAGE_SUBSCRIPTION', 'CORRELATING', newKey, { ...value, variables });
+  return true;
+}
+
+/** At the source: whether an offer is for a subscription that is frozen or has left. The target hears who has made it. */
+export function withholdAnswer(p: Processing, offer: Value<'PROCESS_MESSAGE_SUBSCRIPTION'>): boolean {
+  // Subscriptions of version 0.1 are known by their element.
+  const row = p.state.moves.departureOf(offer.subscriptionKey < 0 ? offer.elementInstanceKey : offer.subscriptionKey);
+  if (row === undefined || row.phase === 'WAITING') return false;
+  const moved = row.phase === 'MOVED' ? row.value.keys.find(({ key }) => key === offer.subscriptionKey)?.otherKey : undefined;
+  if (moved !== undefined)
+    p.send(partitionIdOf(p.config, moved), 'INSTANCE_MOVE', 'REMIND', counterOfKey(moved), { otherKey: offer.messageKey });
+  return true;
+}
+
+/**
+ * At the target: sends its request to the partition that has made an offer. While the routing changes, the new partition of
+ * a correlation key waits for the former one, and that waits for the answer to its offer.
+ */
+export function remind(p: Processing, { key, value: { otherKey: messageKey } }: RecordOf<'INSTANCE_MOVE'>): undefined {
+  const row = p.state.processMessageSubscriptions.get(key);
+  if (row === undefined || row.state === 'CREATED') return;
+  const [asked, offeredBy] = [row.value.subscriptionPartitionId, partitionIdOf(p.config, messageKey)];
+  if (asked === offeredBy) return;
+  p.send(offeredBy, 'MESSAGE_SUBSCRIPTION', row.state === 'CREATING' ? 'CREATE' : 'DELETE', -1, {
+    ...subscriptionRequest(p, row.value, firstCreating(p, asked)),
+    askedPartitionId: asked - clustersAway(asked) * PARTITIONS_PER_CLUSTER,
+  });
+}

@@ -1,0 +1,80 @@
+/** Takes the rows of a move out of their tables, and puts them in. For appliers. */
+import type { InstanceRows } from '../../protocol/values/instance-rows.ts';
+import type { ElementInstanceRow } from '../state/element-instances.ts';
+import type { UserTaskRow } from '../state/jobs.ts';
+import type { State } from '../state/state.ts';
+import { instanceSuspensionId } from '../state/suspensions.ts';
+import { TABLES, type TableName } from '../state/tables.ts';
+import { MOVED_TABLES } from './moved-tables.ts';
+
+export type ListName = keyof InstanceRows;
+type Entry<L extends ListName> = InstanceRows[L][number];
+
+export function elementRowOf(entry: Entry<'elements'>): ElementInstanceRow {
+  return { ...entry, loop: entry.loop[0] };
+}
+
+export function userTaskRowOf({ state, value, draft, listenersDone }: Entry<'userTasks'>): UserTaskRow {
+  return { state, value, draft: draft[0], listenersDone };
+}
+
+const PUT: { readonly [L in ListName]: (state: State, entry: Entry<L>) => void } = {
+  elements: ({ elements }, entry) => elements.table.put(entry.key, elementRowOf(entry)),
+  flows: ({ elements }, { key, flows }) => elements.flows.put(key, { scopeKey: key, flows }),
+  variables: ({ variables }, row) => variables.put(row),
+  jobs: ({ jobs }, { key, state, value }) => jobs.put(key, state, value),
+  userTasks: ({ userTasks }, entry) => userTasks.put(entry.key, userTaskRowOf(entry)),
+  incidents: ({ incidents }, { key, value }) => incidents.table.put(key, { value }),
+  triggers: ({ triggers }, row) => triggers.table.put(row.key, row),
+  timers: ({ timers }, { key, value, isHeld }) => timers.table.put(key, isHeld ? { value, isHeld } : { value }),
+  subscriptions: (state, { key, value }) =>
+    state.processMessageSubscriptions.table.put(key, { value, state: 'CREATED', request: undefined }),
+  signals: ({ signalSubscriptions }, { key, value }) => signalSubscriptions.table.put(key, { value }),
+  conditions: ({ conditionalSubscriptions }, { key, value }) => conditionalSubscriptions.table.put(key, { value }),
+  compensations: ({ compensations }, row) => compensations.table.put(row.key, row),
+  loopOutputs: ({ loopOutputs }, { key, ...row }) => loopOutputs.table.put(key, row),
+  sizes: ({ sizes }, { key, ...row }) => sizes.called.put(key, row),
+  suspensions: ({ suspensions }, row) => suspensions.table.put(instanceSuspensionId(row.key), row),
+  held: ({ suspensions }, { key, value }) => suspensions.held.put(key, { value }),
+  creations: ({ creations }, { key, value, isCalled }) => creations.table.put(key, isCalled ? { value, isCalled } : { value }),
+  locks: ({ messageStarts }, { key, ...row }) => messageStarts.locks.put(key, row),
+  formerKeys: ({ moves }, { key, ...row }) => moves.formerKeys.put(key, row),
+};
+
+const TABLE_IDS = new Map(
+  Object.entries(MOVED_TABLES).flatMap(([table, list]) => (list === 'stays' ? [] : [[list, TABLES[table as TableName]] as const])),
+);
+
+export const ALL_LISTS: readonly ListName[] = [...TABLE_IDS.keys()];
+/** A frozen instance keeps its business id and its start lock until the target has them. */
+export const ID_LISTS: readonly ListName[] = ['creations', 'locks'];
+/** Without these rows nothing can reach an instance, and nothing of it comes due. */
+export const RUNNING_LISTS = ALL_LISTS.filter((list) => !ID_LISTS.includes(list) && list !== 'formerKeys');
+
+export function putRows(state: State, rows: InstanceRows, lists: readonly ListName[]): void {
+  requireRows(state, rows);
+  for (const list of lists) for (const entry of rows[list]) PUT[list](state, entry as never);
+}
+
+export function removeRows(state: State, rows: InstanceRows, lists: readonly ListName[]): void {
+  requireRows(state, rows);
+  for (const list of lists.toReversed()) {
+    // A job also leaves its lane.
+    const table = list === 'jobs' ? state.jobs : state.tables.get(TABLE_IDS.get(list) ?? -1);
+    for (const { key } of rows[list].toReversed())
+      if (list === 'suspensions') state.suspensions.table.delete(instanceSuspensionId(key));
+      else table?.delete(key);
+  }
+}
+
+function requireRows(state: State, { elements, jobs, userTasks }: InstanceRows): void {
+  if (!state.residency.isUsed) return;
+  const keys = [...elements, ...jobs, ...userTasks].map(({ key }) => key);
+  requireAll(state, keys);
+}
+
+/** Stops the step if any of these keys is paged out, so that all are loaded with one read. */
+export function requireAll({ residency, elements, jobs, userTasks }: State, keys: readonly number[]): void {
+  const missing = keys.filter((key) => residency.isUnknown(key) && [elements, jobs, userTasks].every(({ table }) => !table.has(key)));
+  if (missing.length > 0) residency.stop(missing);
+}

@@ -1,0 +1,121 @@
+/** Records of process instances that move to another partition. The README of the engine explains the protocol. */
+import { definitionKey, flag, int, key, list, remoteKey, shape, text, word } from '../field.ts';
+import { valueType } from '../value-type.ts';
+import { instanceRows, keyPair } from './instance-rows.ts';
+
+/**
+ * Why an instance does not move.
+ *
+ * - BUSY: something is under way, and a later attempt may succeed.
+ * - CALLED: it moves only with its root instance.
+ * - BANNED: the engine has failed at it.
+ * - AWAITED: its creator may wait for its result.
+ * - SIGNAL: it waits for a signal, and `allowsSignals` is not set.
+ * - HOLDS_ID: its business id or start lock belongs to another place than the target.
+ * - TOO_LARGE: it has too many bytes, or too deep a chain of calls.
+ * - NO_TARGET: the target does not exist, or takes no instances.
+ * - NO_DEFINITION: the target lacks one of its process definitions.
+ * - SUSPENDED: its process or one of its job types is suspended, but not at the target.
+ * - STANDBY: the promotion of a standby could lose or double it.
+ * - CANCELED: the move was called off.
+ * - ENDED: it has ended while the move waited.
+ */
+const OBSTACLES = [
+  'NONE',
+  'BUSY',
+  'CALLED',
+  'BANNED',
+  'AWAITED',
+  'SIGNAL',
+  'HOLDS_ID',
+  'TOO_LARGE',
+  'NO_TARGET',
+  'NO_DEFINITION',
+  'SUSPENDED',
+  'STANDBY',
+  'CANCELED',
+  'ENDED',
+] as const;
+
+/**
+ * INSTANCE_MOVE: a root instance goes to another partition with all that it has called. Clients give MOVE, CHECK and CANCEL
+ * with the key of the instance, and get MOVED, CHECKED or REFUSED. MOVED ends the instance at the source, and ARRIVED begins it
+ * at the target. The other records of the source have the key of the move.
+ */
+export const instanceMove = valueType({
+  number: 245,
+  level: 2,
+  intents: {
+    MOVE: 0,
+    CHECK: 1,
+    CHECKED: 2,
+    CANCEL: 3,
+    CANCELING: 4,
+    STARTED: 5,
+    POSTPONED: 6,
+    CONTINUE: 7,
+    SEALED: 8,
+    REPEATED: 9,
+    IMPORT: 10,
+    ARRIVED: 11,
+    DECLINED: 12,
+    CONCLUDE: 13,
+    MOVED: 14,
+    REFUSED: 15,
+    REMIND: 16,
+    SETTLED: 17,
+    FORGOTTEN: 18,
+  },
+  fields: {
+    processInstanceKey: key(),
+    bpmnProcessId: text(),
+    tenantId: text('<default>'),
+    /** Of the target. In a command, -1 is any other active cluster. */
+    clusterId: int(-1),
+    /** Of the target, within its cluster. In a command, 0 is any. */
+    partitionId: int(),
+    /** The instance moves although it may miss a signal that is broadcast meanwhile, or get it twice. */
+    allowsSignals: flag(),
+    /** How long the move waits for an instance that is busy, in milliseconds. The instance runs meanwhile. */
+    patienceMs: int(5_000),
+    obstacle: word(OBSTACLES, 'NONE'),
+    reason: text(),
+    /** The key of the root on the other partition. Of REMIND: the message that was offered. */
+    otherKey: remoteKey(),
+    /** The root and the instances that it has called. */
+    instanceKeys: list(key()),
+    /** Element instances, jobs, user tasks, incidents and message subscriptions. */
+    keys: list(keyPair),
+    /** From SEALED to MOVED, in milliseconds. */
+    frozenMs: int(),
+    rows: instanceRows,
+    /** The size of the rows in their binary form. */
+    bytes: int(),
+    /** Names the move between the two partitions. */
+    moveKey: remoteKey(),
+    /** The source has settled all its moves to this target with a lower counter. */
+    firstUnsettled: int(),
+    /** Of CONTINUE: how often the move had been postponed when the command became due. */
+    attempt: int(),
+    /** Of CONCLUDE: no subscription has the address of the source any more. */
+    isSettled: flag(),
+    /** What the target must have in common with the source. */
+    needs: shape({
+      identity: text(),
+      members: text(),
+      definitions: list(shape({ key: definitionKey(), checksum: text() })),
+      suspensions: list(text()),
+    }),
+  },
+});
+
+/**
+ * KEY_LOOKUP: asks a partition what has become of the first of `keys`. LOCATED is only an answer, in which the keys of that
+ * instance are replaced. It runs HERE, is FROZEN here, or has LEFT for the partition of the new keys.
+ */
+export const keyLookup = valueType({
+  number: 246,
+  level: 2,
+  intents: { LOCATE: 0, LOCATED: 1 },
+  fields: { keys: list(remoteKey()), place: word(['UNKNOWN', 'HERE', 'FROZEN', 'LEFT'], 'UNKNOWN') },
+});

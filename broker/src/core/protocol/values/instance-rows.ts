@@ -1,0 +1,71 @@
+/**
+ * The rows of a root instance and of all that it has called, as they travel in a move. The target gives a new number to
+ * every field of the kind `key`. The tables of `core/engine/state/` explain the members.
+ */
+import { definitionKey, documentText, type FieldValue, flag, int, key, list, longText, remoteKey, shape, text, word } from '../field.ts';
+import { incident } from './incident.ts';
+import { job, userTask } from './job.ts';
+import { processMessageSubscription } from './message.ts';
+import { ELEMENT_TYPES, EVENT_TYPES, processInstanceCreation } from './process-instance.ts';
+import { heldCommand, instanceSuspension } from './suspension.ts';
+import { compensationSubscription, conditionalSubscription, signalSubscription, timer } from './trigger.ts';
+
+/** A key of this partition, and the key that the same thing has or had on another one. */
+export const keyPair = shape({ key: key(), otherKey: remoteKey() });
+export type KeyPair = FieldValue<typeof keyPair>;
+
+const element = shape({
+  key: key(),
+  state: word(['ACTIVATING', 'ACTIVATED', 'COMPLETING', 'TERMINATING'], 'ACTIVATED'),
+  elementId: text(),
+  elementType: word(ELEMENT_TYPES, 'UNSPECIFIED'),
+  eventType: word(EVENT_TYPES, 'UNSPECIFIED'),
+  flowScopeKey: key(),
+  processInstanceKey: key(),
+  processDefinitionKey: definitionKey(),
+  bpmnProcessId: text(),
+  version: int(),
+  tenantId: text('<default>'),
+  parentProcessInstanceKey: key(),
+  parentElementInstanceKey: key(),
+  calledInstanceKey: key(),
+  jobKey: key(),
+  listenersDone: int(),
+  interruptedBy: text(),
+  loopCounter: int(),
+  /** One entry or none. */
+  loop: list(shape({ completed: int(), terminated: int(), size: int() })),
+  fulfilled: flag(),
+  callDepth: int(),
+  correlationLock: text(),
+  userTaskKey: key(),
+});
+
+const jobState = word(['ACTIVATABLE', 'ACTIVATED', 'FAILED', 'ERROR_THROWN', 'SUSPENDED', 'REPORTED'], 'ACTIVATABLE');
+const taskState = word(['CREATING', 'CREATED', 'ASSIGNING', 'UPDATING', 'COMPLETING', 'CANCELING'], 'CREATED');
+
+/** Each list is ordered by key, so the root is the first element. */
+export const instanceRows = shape({
+  elements: list(element),
+  flows: list(shape({ key: key(), flows: list(shape({ targetId: text(), flowId: text(), count: int() })) })),
+  variables: list(shape({ key: key(), scopeKey: key(), name: text(), value: longText() })),
+  jobs: list(shape({ key: key(), state: jobState, value: job.codec })),
+  /** `draft` has one entry or none. */
+  userTasks: list(shape({ key: key(), state: taskState, value: userTask.codec, draft: list(userTask.codec), listenersDone: int() })),
+  incidents: list(shape({ key: key(), value: incident.codec })),
+  triggers: list(shape({ key: key(), scopeKey: key(), targetElementId: text(), variables: documentText(), startsElementId: text() })),
+  timers: list(shape({ key: key(), value: timer.codec, isHeld: flag() })),
+  subscriptions: list(shape({ key: key(), value: processMessageSubscription.codec })),
+  signals: list(shape({ key: key(), value: signalSubscription.codec })),
+  conditions: list(shape({ key: key(), value: conditionalSubscription.codec })),
+  compensations: list(shape({ key: key(), state: word(['OPEN', 'TRIGGERED', 'HANDLING'], 'OPEN'), value: compensationSubscription.codec })),
+  loopOutputs: list(shape({ key: key(), bodyKey: key(), loopCounter: int(), output: text() })),
+  sizes: list(shape({ key: key(), rootKey: key(), elements: int(), bytes: int() })),
+  suspensions: list(shape({ key: key(), value: instanceSuspension.codec })),
+  held: list(shape({ key: key(), value: heldCommand.codec })),
+  creations: list(shape({ key: key(), value: processInstanceCreation.codec, isCalled: flag() })),
+  locks: list(shape({ key: key(), tenantId: text('<default>'), bpmnProcessId: text(), correlationKey: text() })),
+  formerKeys: list(shape({ key: key(), pairs: list(keyPair), leased: list(key()) })),
+});
+
+export type InstanceRows = FieldValue<typeof instanceRows>;
