@@ -1,4 +1,6 @@
 /** Puts together all that a broker or gateway does for a fleet. While its cluster is in none, nothing runs. */
+
+import { isProblem } from '../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../core/protocol/record.ts';
 import type { Member } from '../cluster/member.ts';
 import type { OpenChannel } from '../fleet/channel.ts';
@@ -11,6 +13,7 @@ import { FleetKeeper } from './fleet-keeper.ts';
 import { answerAsLeader } from './leader-answers.ts';
 import { LinkSender } from './link-sender.ts';
 import { type Fleet, type LinkStatus, newestOf } from './member-cluster.ts';
+import { MovedCommands } from './moved-commands.ts';
 import { OwnCluster } from './own-cluster.ts';
 
 export interface FleetLinkParts {
@@ -25,6 +28,7 @@ export interface FleetLinkParts {
 export class FleetLink {
   readonly own: OwnCluster;
   readonly service: FleetService;
+  readonly moved: MovedCommands;
   readonly #member: Member;
   readonly #clusters: Clusters;
   readonly #sender: LinkSender;
@@ -38,6 +42,7 @@ export class FleetLink {
     this.own = new OwnCluster(clusterId, member, platform.timers);
     const clusters = new Clusters(this.own, openChannel);
     this.#clusters = clusters;
+    this.moved = new MovedCommands(clusters, async () => (await this.#known())?.list);
     this.service = new BrokerFleet(clusters, platform);
     this.#keeper = new FleetKeeper({ clusters, platform, log, state: () => replicas.leading(1)?.state() });
     this.#sender = new LinkSender({
@@ -79,6 +84,13 @@ export class FleetLink {
     this.#links = links;
     this.#clusters.keepOnly(list);
     this.#member.replicas.repeatRequests();
+  }
+
+  /** A gateway has no replica, and asks the leaders. */
+  async #known(): Promise<Fleet | undefined> {
+    if (this.#member.replicas.byId.size > 0) return this.#newest();
+    const inspection = await this.own.inspect();
+    return isProblem(inspection) ? undefined : inspection.fleet;
   }
 
   #newest(): Fleet | undefined {

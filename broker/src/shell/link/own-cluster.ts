@@ -9,6 +9,7 @@ import { HELD_HASHES_MAX } from '../../core/protocol/text-owner.ts';
 import type { Member } from '../cluster/member.ts';
 import { pausedProblem } from '../fleet/cures.ts';
 import type { Timers } from '../platform/timers.ts';
+import { type Located, locateInCluster } from '../service/moved-keys.ts';
 import { type Refusal, recordOrRefusal, refuse } from '../service/refusal.ts';
 import { type Fleet, type Inspection, type LeaderReport, type LinkAddress, type MemberCluster, newestOf } from './member-cluster.ts';
 import { NO_LEADERS } from './remote-cluster.ts';
@@ -89,6 +90,10 @@ export class OwnCluster implements MemberCluster {
         else resolve(answer.kind === 'record' ? refuse(record.code, answer.record.rejectionReason) : record);
       });
     });
+  }
+
+  locate(keys: readonly bigint[]): Promise<Located | Refusal> {
+    return locateInCluster(this.#member.usable.all, this.#timers, keys);
   }
 
   /** Hands commands of another cluster to the leader of their partition. */

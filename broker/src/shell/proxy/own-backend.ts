@@ -8,9 +8,10 @@ import { forwardedRpc } from '../fleet/forwarded-commands.ts';
 import type { CommandRpc } from '../service/command-rpc.ts';
 import type { OfJob } from '../service/jobs/job-command.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
+import { withKeys } from '../service/with-keys.ts';
 import type { ClusterBackend, HealthSigns } from './cluster-backend.ts';
 import type { Answered, ForwardOptions } from './clusters.ts';
-import { type DefinitionKeys, withKeys } from './definition-keys.ts';
+import { type DefinitionKeys } from './definition-keys.ts';
 import { ForwardStream, type Outgoing } from './forward-stream.ts';
 
 /** Most commands of one cluster without an answer, and most bytes that wait to be sent to it. */

@@ -1,13 +1,16 @@
 /** The way of a command through a proxy: routing, time-out and counting. The cluster checks the request and the caller's limits. */
 
+import { isLinked } from '../../core/protocol/fleet-list.ts';
 import { isNotHome } from '../../core/protocol/fleet-refusals.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
 import { status } from '../../core/protocol/status.ts';
 import { forwardedRpc } from '../fleet/forwarded-commands.ts';
+import { locateAt } from '../fleet/locate-keys.ts';
 import type { Cancel } from '../platform/timers.ts';
 import type { Caller } from '../service/authorization/caller.ts';
 import type { CommandRpc } from '../service/command-rpc.ts';
 import type { ServiceContext } from '../service/gateway-context.ts';
+import { followKeys, followsMoves, type Locate, locateInFleet } from '../service/moved-keys.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
 import { durationMs } from '../service/request-fields.ts';
 import type { CommandCaller, WrittenCommand } from '../service/submit.ts';
@@ -28,7 +31,9 @@ export class ProxySubmission<Request, Response> implements ForwardOptions {
   readonly actor: string | undefined;
   readonly #rpc: CommandRpc<Request, Response>;
   readonly #context: ProxyContext;
-  readonly #request: Request;
+  /** Its keys change when their instance has left a cluster that is gone. */
+  #request: Request;
+  #hasMoved = false;
   readonly #asker: CommandCaller<Response>;
   readonly #index: number | undefined;
   #startedMs = 0;
@@ -56,7 +61,7 @@ export class ProxySubmission<Request, Response> implements ForwardOptions {
   }
 
   get requestBytes(): Buffer | undefined {
-    return this.#asker.requestBytes;
+    return this.#hasMoved ? undefined : this.#asker.requestBytes;
   }
 
   start(): void {
@@ -64,7 +69,7 @@ export class ProxySubmission<Request, Response> implements ForwardOptions {
     const [rpc, request, { clusters }] = [this.#rpc, this.#request, this.#context];
     const refusal = tooFast(rpc, request, this);
     if (refusal !== undefined) return this.#end(refusal, undefined);
-    if (rpc.keyOf !== undefined) return this.#sendTo(() => clusters.ofKey(rpc.keyOf(request)));
+    if (rpc.keyOf !== undefined) return this.#sendTo(() => clusters.ofKey(rpc.keyOf(this.#request)));
     const merge = forwardedRpc(rpc)?.everywhere;
     if (merge !== undefined) return void this.#sendEverywhere(merge);
     if (rpc.operation.routing === 'home') return this.#sendTo(() => clusters.home());
@@ -78,15 +83,35 @@ export class ProxySubmission<Request, Response> implements ForwardOptions {
     const { clusters } = this.#context;
     const cluster = find();
     if (isProblem<Refusal>(cluster)) {
-      if (isListNew) return this.#end(cluster, undefined);
+      if (isListNew) return void this.#follow(cluster);
       return void clusters.lookUp(find).then((found) => this.isOver || this.#sendTo(() => found, true));
     }
+    // A cluster that answers follows its former keys itself.
+    if (cluster.entry.state !== 'active' && cluster.unavailable !== undefined && this.#rpc.keyOf !== undefined)
+      return void this.#follow(cluster.unavailable);
     cluster.forward(this.#rpc, this.#request, this, (result, written) => {
       const isMoved = isProblem<Refusal>(result) && result.code === status.FAILED_PRECONDITION && isNotHome(result.problem);
       if (!isMoved) this.#end(this.#withCure(result, cluster), written);
       else if (isListNew) this.#end(refuse(status.UNAVAILABLE, 'the home of the fleet is changing; repeat the call'), undefined);
       else void clusters.refresh().then(() => this.isOver || this.#sendTo(find, true));
     });
+  }
+
+  /** Looks for the instance of a key in the other clusters. `refusal` is the answer if none has it. */
+  async #follow(refusal: Refusal): Promise<void> {
+    const [{ keyOf, operation }, { clusters, timers }] = [this.#rpc, this.#context];
+    if (keyOf === undefined || !followsMoves(operation)) return this.#end(refusal, undefined);
+    const askers = clusters.all
+      .filter(({ entry }) => isLinked(entry))
+      .map(({ id, channel, unavailable }): [number, Locate] => [id, unavailable ? async () => unavailable : locateAt(id, channel)]);
+    const locate: Locate = (keys) => locateInFleet(new Map(askers), keys);
+    const found = await followKeys(this.#request, keyOf(this.#request), { locate, timers, isOver: () => this.isOver });
+    if (this.isOver) return;
+    if (isProblem<Refusal>(found)) return this.#end(refusal.code === status.NOT_FOUND ? found : refusal, undefined);
+    if (found === undefined || found.request === this.#request) return this.#end(refusal, undefined);
+    this.#request = found.request;
+    this.#hasMoved = true;
+    this.#sendTo(() => clusters.ofKey(keyOf(found.request)));
   }
 
   /** Other calls fail over, so the caller would wonder why this one does not. */

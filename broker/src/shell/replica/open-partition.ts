@@ -53,7 +53,7 @@ export async function openPartition(
     holds: replica.holds,
     storedState: () => replica.storedState(),
     diskState: () => replica.diskState,
-    leases: () => replica.state.jobs.leases.dueDates(),
+    leases: () => new Map([...replica.state.jobs.leases.dueDates()].filter(([key]) => !replica.state.moves.cameLeased(key))),
     activationsAnswered: () => replica.dispatch.answered(),
     state: () => replica.state,
     fleetReport: (details) => partitionReport(replica.state, engineConfigOf(options), platform.clock.nowMs(), details),

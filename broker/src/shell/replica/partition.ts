@@ -144,6 +144,8 @@ export interface ActivatedJob {
 
 /** A job that was canceled while it was activated. */
 export interface CanceledJob {
+  /** Of a job that has moved with its lease: the whole keys by which its worker may know it. */
+  readonly formerKeys?: readonly bigint[];
   /** Counter part of the key. */
   readonly key: number;
   readonly type: string;

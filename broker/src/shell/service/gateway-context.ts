@@ -77,7 +77,7 @@ export interface GatewayContext extends ServiceContext {
   /** Moves the clock. Undefined unless the broker was started with a controlled clock. */
   readonly clockControl?: ClockControl | undefined;
   /** Serves the other clusters of a fleet. Undefined in tests. */
-  readonly link?: Pick<FleetLink, 'own' | 'status'> | undefined;
+  readonly link?: Pick<FleetLink, 'own' | 'status' | 'moved'> | undefined;
   /** The archive of all partitions. Undefined in tests. */
   readonly archive?: Pick<ClusterArchive, 'status' | 'backUp'> | undefined;
 }

@@ -4,9 +4,12 @@
  */
 
 import { type Claim, withClaim } from '../../core/protocol/claim.ts';
+import { clusterOfKey, partitionOfKey } from '../../core/protocol/key.ts';
+import { withoutMoveRemark } from '../../core/protocol/moved-keys.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../core/protocol/record.ts';
 import { status } from '../../core/protocol/status.ts';
+import { FLEET_LEVEL } from '../../core/protocol/values/fleet.ts';
 import type { Cancel } from '../platform/timers.ts';
 import type { Answer, Partition } from '../replica/partition.ts';
 import type { Caller } from './authorization/caller.ts';
@@ -14,6 +17,7 @@ import { limitedToTenants, refusalOfTarget } from './authorization/command-limit
 import type { CommandRpc } from './command-rpc.ts';
 import type { GatewayContext } from './gateway-context.ts';
 import { hasCaughtUp } from './late-definitions.ts';
+import { followKeys, followsMoves, keysOf, type Locate, locateInCluster, locateInFleet } from './moved-keys.ts';
 import type { Operation } from './operations.ts';
 import { followRedirections, isRedirection } from './redirects.ts';
 import { type Refusal, recordOrRefusal, refuse } from './refusal.ts';
@@ -80,7 +84,8 @@ const LATE_REASON = 'the partition has not received the latest deployments yet: 
 export class Submission<Request, Response> {
   readonly #rpc: CommandRpc<Request, Response>;
   readonly #context: GatewayContext;
-  readonly #request: Request;
+  /** Its keys change when their instance has moved. */
+  #request: Request;
   readonly #caller: CommandCaller<Response>;
   readonly #index: number | undefined;
   #startedMs = 0;
@@ -110,13 +115,18 @@ export class Submission<Request, Response> {
   }
 
   start(): void {
-    const isAlone = this.#index === undefined;
-    if (isAlone) this.#startedMs = this.#context.clock.monotonicMs();
-    const prepared = tooFast(this.#rpc, this.#request, this.#caller) ?? this.#rpc.prepare(this.#request, this.#context);
-    if (isProblem(prepared)) return this.#end(prepared, undefined);
+    if (this.#index === undefined) this.#startedMs = this.#context.clock.monotonicMs();
+    const refusal = tooFast(this.#rpc, this.#request, this.#caller);
+    if (refusal === undefined) this.#submit();
+    else this.#end(refusal, undefined);
+  }
+
+  #submit(): void {
+    const prepared = this.#rpc.prepare(this.#request, this.#context);
+    if (isProblem(prepared)) return this.#refuseUnsent(prepared);
     const partition = this.#route();
-    if (isProblem(partition)) return this.#end({ ...partition, isUnwritten: true }, undefined);
-    if (isAlone) this.#startTimeout();
+    if (isProblem(partition)) return this.#refuseUnsent({ ...partition, isUnwritten: true });
+    this.#startTimeout();
     const { caller, actor, claim } = this.#caller;
     const command = claim === undefined ? prepared : withClaim(prepared, claim);
     if (caller === undefined) this.#try(withActor(command, actor), partition);
@@ -139,6 +149,7 @@ export class Submission<Request, Response> {
   }
 
   #startTimeout(): void {
+    if (this.#index !== undefined || this.#cancelTimeout !== undefined) return;
     const { commandTimeout, timers } = this.#context;
     const resultTimeout = this.#rpc.resultTimeoutOf?.(this.#request);
     // The partition is told to stop waiting for the result when the time is over.
@@ -192,7 +203,40 @@ export class Submission<Request, Response> {
     if (other !== undefined) return this.#try(command, other);
     if (this.#waitsForDefinitions(command, partition, answer)) return;
     const written = answer.kind === 'record' ? { partitionNumber: partition.number, position: answer.position } : undefined;
-    this.#end(this.#result(partition, answer), written);
+    const missed = withoutRemark(answer);
+    if (missed === undefined) this.#end(this.#result(partition, answer), written);
+    else void this.#follow(this.#result(partition, missed), written);
+  }
+
+  /** Keys of a partition that is gone, or of several partitions, may be former keys of one instance. */
+  #refuseUnsent(refusal: Refusal): void {
+    const { router, cluster } = this.#context;
+    const key = this.#rpc.keyOf?.(this.#request) ?? 0n;
+    const canMove = partitionOfKey(key) > 0 && (cluster.upgrade?.level ?? 0) >= FLEET_LEVEL && followsMoves(this.#rpc.operation);
+    if (canMove && (isProblem(router.ofKey(key)) || new Set(keysOf(this.#request, key).map(partitionOfKey)).size > 1))
+      void this.#follow(refusal, undefined);
+    else this.#end(refusal, undefined);
+  }
+
+  /** Repeats the command where its instance runs now. `missed` is the answer if it has not moved. */
+  async #follow(missed: Response | Refusal, written: WrittenCommand | undefined): Promise<void> {
+    const { router, timers, link, cluster } = this.#context;
+    const { keyOf } = this.#rpc;
+    if (keyOf === undefined) return this.#end(missed, written);
+    this.#startTimeout();
+    const own: Locate = (keys) => locateInCluster(router.all, timers, keys);
+    const clusters = new Map([[cluster.clusterId, own], ...((await link?.moved.others()) ?? [])]);
+    const locate: Locate = (keys) => locateInFleet(clusters, keys);
+    const found = await followKeys(this.#request, keyOf(this.#request), { locate, timers, isOver: () => this.#isOver });
+    if (this.#isOver) return;
+    if (isProblem<Refusal>(found)) return this.#end(found, undefined);
+    // With the same keys, only a command that has met a frozen instance can get another answer.
+    if (found === undefined || (found.request === this.#request && written === undefined)) return this.#end(missed, written);
+    this.#request = found.request;
+    const clusterId = clusterOfKey(keyOf(found.request));
+    if (link === undefined || clusterId === cluster.clusterId) return this.#submit();
+    const [result, there] = await link.moved.forward(clusterId, this.#rpc, found.request, this.#caller);
+    if (!this.#isOver) this.#end(result, there);
   }
 
   #redirect(command: AnyCommand, partition: Partition, answer: Answer): void {
@@ -256,6 +300,13 @@ export class Submission<Request, Response> {
     }
     this.#caller.answer(result, written, this.#index);
   }
+}
+
+/** Of a rejection which says that the instance may have moved: the same without that remark. */
+function withoutRemark(answer: Answer): Answer | undefined {
+  if (answer.kind !== 'record' || answer.record.rejectionType !== 'NOT_FOUND') return undefined;
+  const rejectionReason = withoutMoveRemark(answer.record.rejectionReason);
+  return rejectionReason === undefined ? undefined : { ...answer, record: { ...answer.record, rejectionReason } };
 }
 
 function withActor(command: AnyCommand, actor: string | undefined): AnyCommand {

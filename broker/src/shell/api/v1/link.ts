@@ -18,6 +18,10 @@ export function addLink(server: ServiceHost, { link }: Pick<GatewayContext, 'lin
       const inspection = await own.inspect(request);
       return isProblem(inspection) ? inspection : inspectionMessage(inspection);
     }),
+    locateKeys: unaryHandler(async ({ keys }) => {
+      const found = await own.locate(keys);
+      return isProblem(found) ? found : { ...found, keys: [...found.keys] };
+    }),
     submitToMember: piecesHandler(async ({ clusterId }, bytes) => {
       if (clusterId !== own.id)
         return refuse(status.FAILED_PRECONDITION, `the address leads to cluster ${own.id}, and not to ${clusterId}`);

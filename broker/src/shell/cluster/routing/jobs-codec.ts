@@ -192,15 +192,18 @@ function readDemand(input: ByteReader): Pick<DemandMessage, 'heldJobs' | 'change
   return { heldJobs, changes, readsCanceled: !input.done && (input.byte() & READS_CANCELED) !== 0 };
 }
 
-function writeCanceledJob({ key, type, worker, tenantId }: CanceledJob): void {
+function writeCanceledJob({ key, type, worker, tenantId, formerKeys = [] }: CanceledJob): void {
   scratch.varint(key);
   scratch.text(type);
   scratch.text(worker);
   scratch.text(tenantId);
+  writeList(formerKeys, (former) => scratch.i64(former));
 }
 
 function readCanceledJob(input: ByteReader): CanceledJob {
-  return { key: input.varint(), type: input.text(), worker: input.text(), tenantId: input.text() };
+  const job = { key: input.varint(), type: input.text(), worker: input.text(), tenantId: input.text() };
+  const formerKeys = readList(input, () => input.i64());
+  return formerKeys.length === 0 ? job : { ...job, formerKeys };
 }
 
 function writeLeftJobs({ nowMs, leases }: LeftJobs): void {

@@ -18,7 +18,7 @@ export const REMEMBERED_MS = 2_000;
 const REMEMBERED_JOBS_MAX = 10_000;
 
 /** A canceled job with the key that clients see. */
-export interface CancelNotice extends Omit<CanceledJob, 'key'> {
+export interface CancelNotice extends Omit<CanceledJob, 'key' | 'formerKeys'> {
   readonly key: bigint;
 }
 
@@ -127,7 +127,11 @@ export function partitionCancelFeed(partitions: PartitionList): CancelFeed {
       partition.onJobsCanceled?.((jobs) => {
         const visible = allowed === undefined ? jobs : jobs.filter(({ tenantId }) => allowed.includes(tenantId));
         if (visible.length === 0) return;
-        announce(visible.map(({ key, type, worker, tenantId }) => ({ key: wireKey(partition.number, key), type, worker, tenantId })));
+        announce(
+          visible.flatMap(({ key: counter, formerKeys = [], type, worker, tenantId }) =>
+            [wireKey(partition.number, counter), ...formerKeys].map((key) => ({ key, type, worker, tenantId })),
+          ),
+        );
       });
     const stops = partitions.all.map(listen);
     stops.push(partitions.onAdded((partition) => void stops.push(listen(partition))));
