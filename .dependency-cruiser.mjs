@@ -163,6 +163,7 @@ export default {
     layer('exporters', ['platform', 'log', 'store', 'replica', 'peers', 'cluster', 'read-model']),
     layer('archive', ['platform', 'log', 'store', 'replica', 'peers', 'cluster', 'read-model', 'exporters']),
     layer('restore', ['platform', 'log', 'store', 'replica', 'peers', 'cluster', 'read-model', 'exporters', 'archive']),
+    layer('standby', ['platform', 'replica', 'cluster', 'read-model', 'archive', 'restore']),
     // The context holds what every transport needs, also of a fleet.
     layer(
       'service',

@@ -1,4 +1,5 @@
 /** Starts a list of parts in order, and stops them in reverse. A broker and a gateway are two such lists. */
+
 import type { FileAccess } from '../shell/access/file-access.ts';
 import type { SecurityFiles } from '../shell/access/security-files.ts';
 import type { Gateway } from '../shell/api/grpc/gateway.ts';
@@ -20,6 +21,7 @@ import type { ProxyContext, ProxyService } from '../shell/proxy/proxy-context.ts
 import type { ReadModel } from '../shell/read-model/questions.ts';
 import type { OpenPartition } from '../shell/replica/open-options.ts';
 import type { LocalClusterView } from '../shell/service/admin/local-cluster-view.ts';
+import type { Standby } from '../shell/standby/standby.ts';
 import type { Config } from './config/config.ts';
 import type { DataFolder } from './data-folder.ts';
 
@@ -48,6 +50,7 @@ interface Provided {
   /** These two are what a proxy has in place of `member` and `gateway`. */
   proxy: ProxyService;
   proxyGateway: Gateway<ProxyContext>;
+  standby: Standby;
   rest: Rest;
   security: SecurityFiles;
 }
@@ -62,6 +65,8 @@ export interface Environment {
   readonly openPartition: OpenPartition;
   /** Connects to another cluster. */
   readonly openChannel: OpenChannel;
+  /** See `BrokerParts`. */
+  readonly onSuperseded?: (() => void) | undefined;
 }
 
 export class Assembly {

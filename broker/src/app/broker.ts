@@ -11,6 +11,7 @@ import { completeParts, type OwnParts, type PublicPartition, publicPartition } f
 import { archive, lastLogChunks } from './parts/archive.ts';
 import { batchOperations, dataFolder, leaderHandOver, replicas, singleUpgrade, storage } from './parts/data.ts';
 import { exporters, readModel } from './parts/exporters.ts';
+import { fence } from './parts/fence.ts';
 import { fleetLink } from './parts/fleet.ts';
 import { brokerMember, clusterView, gatewayMember, knownLeaders } from './parts/member.ts';
 import { clientPorts, managementPort } from './parts/ports.ts';
@@ -42,6 +43,8 @@ export type FleetProxy = Omit<Broker, 'partitions'>;
 /** Replacements for parts of the broker. Tests use them. */
 export interface BrokerParts extends OwnParts {
   readonly log?: Logger;
+  /** Called when the broker has stopped for good, because a promoted standby or a restored copy has replaced its cluster. */
+  readonly onSuperseded?: () => void;
 }
 
 /** The parts of a broker, in the order of their start. */
@@ -56,6 +59,7 @@ const BROKER: readonly Part[] = [
   exporters,
   archive,
   fleetLink,
+  fence,
   // A part that observes the replicas comes before this one.
   replicas,
   singleUpgrade,
@@ -122,11 +126,24 @@ async function start(parts: readonly Part[], config: Config, replacements: Broke
   return { ...running(assembly), gatewayAddress: assembly.get('gateway').address, partitions };
 }
 
-async function assemble(parts: readonly Part[], config: Config, { log = silent, ...replacements }: BrokerParts): Promise<Assembly> {
+/** Starts a list of parts. */
+export async function assemble(
+  parts: readonly Part[],
+  config: Config,
+  { log = silent, onSuperseded, ...replacements }: BrokerParts,
+): Promise<Assembly> {
   const { platform: given = systemPlatform, openPartition = openOwnPartition } = completeParts(replacements);
   const controlledClock = config.clock === 'controlled' ? createControlledClock(given.clock) : undefined;
   const platform = controlledClock === undefined ? given : { ...given, clock: controlledClock };
-  const assembly = new Assembly({ config, platform, log, controlledClock, openPartition, openChannel: channelsOf(config, platform) });
+  const assembly = new Assembly({
+    config,
+    platform,
+    log,
+    controlledClock,
+    openPartition,
+    onSuperseded,
+    openChannel: channelsOf(config, platform),
+  });
   await assembly.start(parts);
   return assembly;
 }

@@ -2,6 +2,7 @@
  * Opens the data folder of a broker. A lock keeps other brokers out. The file `broker.json` says
  * which broker wrote the data, so that no other broker and no older version uses it.
  */
+
 import { dirname, join } from 'node:path';
 import { FIRST_LEVEL, LEVELS, type LevelRange, rangeText } from '../core/protocol/levels.ts';
 import { isProblem, type Problem } from '../core/protocol/problem.ts';
@@ -14,6 +15,7 @@ import { type Disk, type DiskLock, diskErrorCode } from '../shell/platform/disk.
 import type { Platform } from '../shell/platform/platform.ts';
 import { sampleLog } from '../shell/replica/raft/log-samples.ts';
 import { hasOthers, hasVoted, readRecord } from '../shell/replica/raft/raft-file.ts';
+import type { PromotedFrom } from '../shell/standby/promotion-watch.ts';
 import type { Config } from './config/config.ts';
 import { PARTITIONS_MAX } from './config/options/cluster.ts';
 
@@ -27,6 +29,8 @@ const IDENTITY = 'broker.json';
 export const LOCK = 'lock';
 /** Folder in which `millrace restore` writes until it is complete. */
 export const UNFINISHED_RESTORE = 'restore.part';
+/** Folder with what only a standby has. */
+export const STANDBY = 'standby';
 /** Folder that a removed partition has until it is deleted. */
 const REMOVED = 'removed-partition';
 /** Folders of the replicas that were set aside, by the cause. Only an operator deletes them. */
@@ -59,6 +63,10 @@ interface Identity {
   /** See `Provenance`. */
   readonly clusterIdentity?: string | undefined;
   readonly logSamples?: LogSamples | undefined;
+  /** Missing unless a standby has written the folder. */
+  readonly promotedFrom?: PromotedFrom | undefined;
+  /** Whether another timeline has replaced this one. No broker starts with such a folder. */
+  readonly isSuperseded?: boolean | undefined;
 }
 
 /** Earlier versions wrote no id of the folder. */
@@ -78,6 +86,9 @@ export interface DataFolder extends ProvenanceStore, LevelStore {
   /** See `isClusterFounded` in `broker.json`. */
   readonly isClusterFounded: boolean;
   setClusterFounded(): Promise<void>;
+  /** See `broker.json` for these two. */
+  readonly promotedFrom: PromotedFrom | undefined;
+  setSuperseded(): Promise<void>;
   /** Whether an earlier release can still open the folder. Nothing in it may be written before {@link upgrade}. */
   readonly needsUpgrade: boolean;
   /** Marks the folder as one with the newest formats, which earlier releases refuse. Resolves when that is durable. */
@@ -164,7 +175,7 @@ export function firstPartitionCountOf(disk: Disk, dataDir: string): number | und
 }
 
 /** What a restore reads of the copy of a data folder. */
-export interface FolderFacts extends Pick<Identity, 'clusterId' | 'partitions'> {
+export interface FolderFacts extends Pick<Identity, 'clusterId' | 'partitions' | 'promotedFrom' | 'isSuperseded'> {
   readonly path: string;
   readonly identity: string | undefined;
   readonly partitionIds: readonly number[];
@@ -173,17 +184,17 @@ export interface FolderFacts extends Pick<Identity, 'clusterId' | 'partitions'> 
 export function readFolderFacts(disk: Disk, path: string): FolderFacts | Problem {
   const found = readIdentity(disk, join(path, IDENTITY));
   if (found === undefined) return { problem: `${join(path, IDENTITY)} cannot be read: use another copy` };
-  const { format, recordFormat = 0, version, clusterId, partitions, clusterIdentity: identity } = found;
+  const { format, recordFormat = 0, version, clusterId, partitions, clusterIdentity: identity, promotedFrom, isSuperseded } = found;
   if (format > DATA_FORMAT || recordFormat > RECORD_FORMAT || (found.level ?? 0) > LEVELS.max)
     return { problem: `the newer version ${version} has written ${path}: restore it with that version` };
-  return { path, clusterId, partitions, identity, partitionIds: partitionIdsIn(disk, path) };
+  return { path, clusterId, partitions, identity, promotedFrom, isSuperseded, partitionIds: partitionIdsIn(disk, path) };
 }
 
 /** Writes `broker.json` of a restored folder, as broker 0 has it. */
 export function markRestoredFolder(
   { disk, random }: Pick<Platform, 'disk' | 'random'>,
   path: string,
-  facts: Pick<Identity, 'version' | 'clusterId' | 'partitions' | 'clusterIdentity' | 'level'>,
+  facts: Pick<Identity, 'version' | 'clusterId' | 'partitions' | 'clusterIdentity' | 'level' | 'promotedFrom'>,
 ): Promise<void> {
   const folderId = Buffer.from(random.bytes(ID_BYTES)).toString('hex');
   return writeIdentity(disk, path, { format: DATA_FORMAT, recordFormat: RECORD_FORMAT, nodeId: 0, folderId, ...facts });
@@ -254,6 +265,8 @@ function folderWith(disk: Disk, path: string, found: Identity, lock: DiskLock, v
       return identity.isClusterFounded === true;
     },
     setClusterFounded,
+    promotedFrom: found.promotedFrom,
+    setSuperseded: () => change({ isSuperseded: true }),
     get level() {
       return identity.level ?? 0;
     },
@@ -320,8 +333,8 @@ async function checkIdentity(disk: Disk, path: string, config: Config, version: 
   };
   const file = join(path, IDENTITY);
   const found = disk.fileSize(file) === null ? null : readIdentity(disk, file);
-  if (found === null && disk.fileSize(join(path, UNFINISHED_RESTORE)) !== null)
-    return { problem: `data folder ${path} has a restore that did not end: run \`millrace restore\` again, or empty the folder` };
+  const unusable = restoreProblemOf(disk, path, found);
+  if (unusable !== undefined) return unusable;
   // A broker that the others have refused has left no data, and may come back with other options.
   if (found === null || (found !== undefined && found.isClusterFounded !== true && partitionIdsIn(disk, path).length === 0)) {
     // The id stays: that of broker 0 is the identity of a new cluster, and others may have taken it already.
@@ -353,6 +366,23 @@ async function checkIdentity(disk: Disk, path: string, config: Config, version: 
   const renewed = { ...found, folderId: found.folderId ?? folderId, version: needsUpgrade(found) ? found.version : version };
   if (found.folderId === undefined || found.version !== renewed.version) await writeIdentity(disk, path, renewed);
   return renewed;
+}
+
+/** Refuses a folder whose timeline has ended, or has not begun. */
+function restoreProblemOf(disk: Disk, path: string, found: StoredIdentity | null | undefined): Problem | undefined {
+  if (found !== null) return found?.isSuperseded === true ? supersededProblem(path) : undefined;
+  if (disk.fileSize(join(path, UNFINISHED_RESTORE)) !== null)
+    return { problem: `data folder ${path} has a restore that did not end: run \`millrace restore\` again, or empty the folder` };
+  if (disk.fileSize(join(path, STANDBY)) === null) return undefined;
+  return {
+    problem: `data folder ${path} belongs to a standby: start it with 'millrace restore --follow', and run 'millrace admin promote'`,
+  };
+}
+
+export function supersededProblem(path: string): Problem {
+  return {
+    problem: `a promoted standby or a restored copy has replaced this cluster, so no broker may run with the data folder ${path} again: list what was lost with 'millrace log lost', and make this site the standby with 'millrace restore --follow'`,
+  };
 }
 
 /** Refuses a folder whose feature level this build does not support, before anything in it is written. */

@@ -52,7 +52,10 @@ export async function runServer(kind: ServerKind, flags: ConfigSources['flags'],
   const starter = cluster.isWorker ? supervisor : terminal(kind, log);
   let broker: FleetProxy;
   try {
-    broker = await { broker: startBroker, gateway: startGateway, proxy: startProxy }[kind](config, { log });
+    broker = await { broker: startBroker, gateway: startGateway, proxy: startProxy }[kind](config, {
+      log,
+      onSuperseded: () => process.exit(EXIT.failure),
+    });
   } catch (error) {
     if (!(error instanceof StartError)) throw error;
     starter.failed(error.message);
@@ -76,7 +79,7 @@ export async function runServer(kind: ServerKind, flags: ConfigSources['flags'],
 }
 
 /** The starter of a process that no supervisor has started. */
-function terminal(kind: ServerKind, log: Pino): Starter {
+export function terminal(kind: ServerKind, log: Pino): Starter {
   return {
     failed: (problem) => void process.stderr.write(`${problem}\n`),
     // Logged at every log level, because scripts and people wait for this line.
@@ -91,7 +94,7 @@ function terminal(kind: ServerKind, log: Pino): Starter {
 }
 
 /** Everything is on disk. The timer does not keep the process alive, so it fires only if something else does. */
-function exitSoon(log: Logger): void {
+export function exitSoon(log: Logger): void {
   systemPlatform.timers.schedule(EXIT_MS_MAX, () => {
     log.warn({ open: process.getActiveResourcesInfo() }, 'something is still open after the stop; the process ends all the same');
     process.exit(EXIT.success);

@@ -1,7 +1,9 @@
 /** `millrace admin exporter`: shows the exporters, and pauses, resumes or drops one of them. */
+
 import type { ExporterStatus } from '../shell/exporters/exporter-thread.ts';
 import { UsageError } from './exit.ts';
 import { type BrokerExporters, exporterRows } from './exporter-rows.ts';
+import { callManagement, managementUrl } from './management-call.ts';
 import { printTable } from './output.ts';
 
 /** Longest wait for the answer, in milliseconds. A broker waits for the others for up to 10 s. */
@@ -28,33 +30,19 @@ export interface ExporterCommand {
 /** Asks a broker, which changes the exporter on all others, too. Prints the exporters of all brokers then. */
 export async function runExporterCommand({ management, name, action, json }: ExporterCommand): Promise<void> {
   if (name !== undefined && action === undefined) throw new UsageError(`missing: what to do with '${name}': pause, resume, drop or skip`);
-  if (/^:?\d+$/.test(management))
-    throw new UsageError(`--management '${management}' has no host: use 127.0.0.1:${management.replace(':', '')}, for example`);
-  const url = new URL('/exporters', management.includes('://') ? management : `http://${management}`);
+  const url = managementUrl('/exporters', management, '--management');
   if (name !== undefined && action !== undefined) url.search = new URLSearchParams({ name, action }).toString();
   url.searchParams.set('brokers', 'all');
-  const response = await fetch(url, {
-    method: name === undefined ? 'GET' : 'POST',
-    headers: authorization(process.env),
-    signal: AbortSignal.timeout(ANSWER_MS_MAX),
-  }).catch((error: Error) => {
-    const { message } = error.cause instanceof Error ? error.cause : error;
-    throw new Error(`no broker answers at ${url.host}: ${CURE} (${message})`);
-  });
+  const response = await callManagement(
+    name === undefined ? 'GET' : 'POST',
+    url,
+    ANSWER_MS_MAX,
+    `no broker answers at ${url.host}: ${CURE}`,
+  );
   const answer = (await response.json().catch(() => null)) as Answer | null;
   if (typeof answer?.error === 'string') throw new Error(answer.error);
   if (answer?.exporters === undefined) throw new Error(`${url.host} is not the management port of a broker: ${CURE}`);
   const { exporters, brokers = [{ nodeId: 0, partitionIds: [], exporters }] } = answer;
   if (json) process.stdout.write(`${JSON.stringify(answer)}\n`);
   else printTable(['EXPORTER', 'STATE', 'BEHIND', 'REASON'], exporterRows(brokers));
-}
-
-/** The variables are those of the client. */
-function authorization({
-  MILLRACE_TOKEN: token,
-  MILLRACE_BASIC_USERNAME: user,
-  MILLRACE_BASIC_PASSWORD: password = '',
-}: NodeJS.ProcessEnv): Readonly<Record<string, string>> {
-  if (token !== undefined) return { authorization: `Bearer ${token}` };
-  return user === undefined ? {} : { authorization: `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}` };
 }

@@ -29,7 +29,7 @@ export interface LogSelection {
 }
 
 /** The log of one partition in a data folder. */
-interface PartitionLog {
+export interface PartitionLog {
   readonly directory: string;
   readonly origin: RecordOrigin;
 }
@@ -39,22 +39,27 @@ export async function printLog(dataDir: string, selection: LogSelection, json: b
   let sound = true;
   for (const { directory, origin } of logsOf(dataDir, selection.partition)) {
     const wanted = recordFilter(selection, origin);
-    const complete = new CompleteBatches<LogBatch>();
-    const report = await readLog(
-      systemPlatform.disk,
-      directory,
-      (batch) => {
-        for (const record of complete.add(batch, lastEntryOf(batch.body)).flatMap(({ body }) => new BatchReader(body).rest())) {
-          if (wanted(record)) print(json ? recordJson(record, origin) : recordLine(record, origin));
-        }
-      },
-      selection.from ?? 0,
-    );
+    const report = await readRecords({ directory }, selection.from ?? 0, (record) => {
+      if (wanted(record)) print(json ? recordJson(record, origin) : recordLine(record, origin));
+    });
     if (report.refusal === undefined) continue;
     printError(`partition ${origin.partitionId}: ${report.refusal.problem}`);
     sound = false;
   }
   return sound;
+}
+
+/** Visits the records of whole steps, from the batch with a position on. */
+export function readRecords(
+  { directory }: Pick<PartitionLog, 'directory'>,
+  from: number,
+  visit: (record: AnyRecord) => void,
+): Promise<LogReport> {
+  const complete = new CompleteBatches<LogBatch>();
+  const visitBatch = (batch: LogBatch): void => {
+    for (const record of complete.add(batch, lastEntryOf(batch.body)).flatMap(({ body }) => new BatchReader(body).rest())) visit(record);
+  };
+  return readLog(systemPlatform.disk, directory, visitBatch, from);
 }
 
 /**
@@ -94,7 +99,8 @@ function reportLines(partition: number, report: LogReport): string[] {
   return [head, ...segments, ...leftovers, ...tornLine, refusal === undefined ? '  sound' : `  DAMAGED: ${refusal.problem}`];
 }
 
-function logsOf(dataDir: string, wanted: number | undefined): readonly PartitionLog[] {
+/** `wanted`: only this partition. */
+export function logsOf(dataDir: string, wanted: number | undefined): readonly PartitionLog[] {
   const folder = join(dataDir, 'partitions');
   if (!existsSync(folder)) throw new UsageError(`${dataDir} is not a data folder: it holds no partitions`);
   if (isLockedByOther(join(dataDir, LOCK)))
@@ -147,7 +153,7 @@ const TYPE_LETTERS = { COMMAND: 'C', EVENT: 'E', COMMAND_REJECTION: 'R' } as con
  * Returns the line for a record: position, source position, type, intent and key, and the fields
  * that distinguish it from others.
  */
-function recordLine(record: AnyRecord, origin: RecordOrigin): string {
+export function recordLine(record: AnyRecord, origin: RecordOrigin): string {
   const time = new Date(record.timestampMs).toISOString();
   const what = `${record.valueType} ${record.intent}`.padEnd(44);
   const key = record.key < 0 ? '-' : keyDigits(origin).local(record.key);

@@ -2,6 +2,7 @@
  * Defines the commands of `millrace`. Each loads its own modules when it runs, so that the program
  * starts fast.
  */
+
 import { Command, CommanderError, Option } from 'commander';
 import { configOptions, environmentName } from '../app/config/config.ts';
 import { brokerVersion } from '../shell/version.ts';
@@ -12,6 +13,8 @@ import { EXIT, UsageError } from './exit.ts';
 import { addProjectCommands } from './project/project-commands.ts';
 import type { RestoreOptions } from './restore-command.ts';
 import type { CommandOptions, RpcCommand } from './rpc-command.ts';
+import type { LostOptions } from './standby/lost-command.ts';
+import type { PromoteOptions } from './standby/standby-commands.ts';
 import { printableLines } from './terminal.ts';
 
 type Options = Readonly<Record<string, string | string[] | boolean | undefined>>;
@@ -151,6 +154,16 @@ function addLog(program: Command, outcome: { code: number }): void {
       outcome.code = (await printLog(dir, selection, options['json'] === true)) ? EXIT.success : EXIT.failure;
     });
   log
+    .command('lost <dir>')
+    .description('print what a forced promotion has lost, from a data folder of the former site')
+    .requiredOption('--archive <url>', 'the archive of the promoted cluster')
+    .option('--all', 'print every lost event, also those of elements, variables and subscriptions')
+    .option('--json', 'print one JSON object a line, with variables')
+    .action(async (dir: string, options: LostOptions) => {
+      const { printLost } = await import('./standby/lost-command.ts');
+      outcome.code = (await printLost(dir, options)) ? EXIT.success : EXIT.failure;
+    });
+  log
     .command('verify <dir>')
     .description('check every segment, batch, link and meta slot of a data folder')
     .option('--partition <n>', 'only this partition')
@@ -184,7 +197,7 @@ may be missing afterwards. A lost broker must never start again with its old dat
 }
 
 function addRestore(program: Command, outcome: { code: number }): void {
-  program
+  const restore = program
     .command('restore')
     .description('write a data folder from an archive, to a point in time; or make the copy of a data folder safe to start')
     .option('--archive <url...>', 'a folder or s3://bucket/prefix; or copies of the data folders of one cluster')
@@ -194,10 +207,21 @@ function addRestore(program: Command, outcome: { code: number }): void {
     .option('--dry-run', 'print where the partitions are cut, and write nothing')
     .option('--verify', 'restore into a temporary folder, check the whole archive, and write nothing else')
     .option('--json', 'print the result as JSON')
-    .action(async (options: RestoreOptions) => {
-      const { runRestore } = await import('./restore-command.ts');
-      outcome.code = (await runRestore(options)) ? EXIT.success : EXIT.failure;
-    });
+    .option('--follow', "run as a standby until 'millrace admin promote', and then as broker 0; it takes the options of 'millrace broker'");
+  const broker = new Command();
+  addServer(broker, 'broker', outcome);
+  const ofBroker = broker.options.filter(({ long }) => !restore.options.some((own) => own.long === long));
+  for (const option of ofBroker) restore.addOption(option.hideHelp());
+  restore.action(async (options: RestoreOptions & { readonly follow?: boolean }) => {
+    if (options.follow === true) {
+      outcome.code = await (await import('./standby/follow-command.ts')).runFollow(options);
+      return;
+    }
+    const stray = ofBroker.find((option) => restore.getOptionValueSource(option.attributeName()) === 'cli');
+    if (stray !== undefined) throw new UsageError(`${stray.long} is an option of a standby: add --follow, or leave it out`);
+    const { runRestore } = await import('./restore-command.ts');
+    outcome.code = (await runRestore(options)) ? EXIT.success : EXIT.failure;
+  });
 }
 
 function addTypes(program: Command, outcome: { code: number }): void {
@@ -295,7 +319,14 @@ function addClients(program: Command, outcome: { code: number }, commands: Clien
       .option('--json', 'print one line of JSON');
   connected('status', 'show brokers, partitions, roles, positions and health')
     .option('--hash', 'compare the state of all replicas, which reads all of it')
+    .addOption(new Option('--standby <address>', 'show the standby with this management port, and its lag').conflicts(['hash', 'address']))
     .action(async (options: Options) => {
+      const standby = textOf(options, 'standby');
+      if (standby !== undefined) {
+        const { printStandby } = await import('./standby/standby-commands.ts');
+        outcome.code = (await printStandby(standby, options['json'] === true)) ? EXIT.success : EXIT.failure;
+        return;
+      }
       const [{ withClient }, { printStatus }] = await Promise.all([import('./with-client.ts'), import('./status-command.ts')]);
       const healthy = await withClient(textOf(options, 'address'), (client) =>
         printStatus(client, { json: options['json'] === true, comparesReplicas: options['hash'] === true }),
@@ -308,6 +339,7 @@ function addClients(program: Command, outcome: { code: number }, commands: Clien
   const admin = program.command('admin').description('change partitions, their replicas and exporters, while the brokers run');
   for (const command of adminCommands) addClientCommand(connected(command.name, command.description, admin), command, outcome);
   addExporter(admin);
+  addPromote(admin);
   const clusters = program.command('clusters').description('show the clusters behind a proxy; add, weight, drain or remove one');
   for (const command of clustersCommands) addClientCommand(connected(command.name, command.description, clusters), command, outcome);
   // The default command would take a mistyped one for its argument.
@@ -330,6 +362,19 @@ function addExporter(admin: Command): void {
       const { runExporterCommand } = await import('./exporter-command.ts');
       await runExporterCommand({ management: textOf(options, 'management') ?? '', name, action, json: options['json'] === true });
     });
+}
+
+function addPromote(admin: Command): void {
+  admin
+    .command('promote')
+    .description('make a standby the cluster; without --force, the cluster hands over and nothing is lost')
+    .option('--standby <address>', "management port of 'millrace restore --follow'", '127.0.0.1:9600')
+    .option('--force', 'do not wait for the cluster, and lose what it has not archived')
+    .option('--as-is', 'with --force, if the archive is lost too: take what the standby has')
+    .option('--yes', 'do not ask before a forced promotion')
+    .addOption(new Option('--cancel <archive>', 'call off a planned promotion whose standby is gone').conflicts(['force', 'asIs', 'json']))
+    .option('--json', 'print one line of JSON')
+    .action(async (options: PromoteOptions) => (await import('./standby/standby-commands.ts')).runPromote(options));
 }
 
 function addClientCommand(commander: Command, command: ClientCommand, outcome: { code: number }): void {

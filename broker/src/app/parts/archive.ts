@@ -12,7 +12,12 @@ import { ARCHIVE_DEFAULTS } from '../config/options/archive.ts';
 export async function archive(assembly: Assembly): Promise<void> {
   const { archive: location } = assembly.environment.config;
   const member = assembly.get('member');
-  const own = location === undefined || member.nodeId === undefined ? undefined : await openArchiver(assembly, location);
+  useArchiver(assembly, location === undefined || member.nodeId === undefined ? undefined : await openArchiver(assembly, location));
+}
+
+/** The same with an archiver that is open. Simulations bring their own. */
+export function useArchiver(assembly: Assembly, own: Archiver | undefined): void {
+  const member = assembly.get('member');
   if (own !== undefined) {
     member.replicas.observe(own);
     assembly.provide('archiver', own);

@@ -94,7 +94,8 @@ export async function folderSource(
   };
 }
 
-function processFolders(dataDir: string): readonly string[] {
+/** The data folders of the further processes of a broker. */
+export function processFolders(dataDir: string): readonly string[] {
   const folder = join(dataDir, 'processes');
   const names = existsSync(folder) ? readdirSync(folder).filter((name) => /^\d+$/.test(name)) : [];
   return names.map((name) => join(folder, name)).filter(isDataFolder);

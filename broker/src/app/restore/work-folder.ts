@@ -93,7 +93,8 @@ export async function publish(path: string, dataDir: string): Promise<void> {
   await disk.syncDirectory(dirname(resolve(dataDir)));
 }
 
-async function syncFolders(path: string): Promise<void> {
+/** Makes the entries of a folder durable, at any depth. */
+export async function syncFolders(path: string): Promise<void> {
   for (const entry of readdirSync(path, { withFileTypes: true })) if (entry.isDirectory()) await syncFolders(join(path, entry.name));
   await disk.syncDirectory(path);
 }

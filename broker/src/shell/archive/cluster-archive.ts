@@ -8,6 +8,8 @@ import type { ArchiveStatus, TakenBase } from './writing/partition-archiver.ts';
 /** Limits of the wait for a broker's status, and for a base of any size. In milliseconds. */
 const STATUS_MS_MAX = 1_000;
 const BASE_MS_MAX = 6 * 3_600_000;
+/** The same for a barrier. */
+const BARRIER_MS_MAX = 8_000;
 /** Tries of one backup while leaders change, and the pause before the next one in milliseconds. */
 const BACKUP_TRIES_MAX = 10;
 const ELECTION_PAUSE_MS = 1_000;
@@ -42,6 +44,7 @@ export class ClusterArchive {
       partitions: own?.status().filter(({ isLeader }) => isLeader) ?? [],
     }));
     if (own === undefined) return;
+    requests.answer('archiveBarrier', async (_, { partitionId }) => (await own.barrier(partitionId)) ?? {});
     requests.answer('takeBase', (_, { partitionId }) => own.backUp(partitionId));
     requests.answer('archiveUpTo', async (_, { partitionId, timeMs }) => (await own.confirm(partitionId, timeMs)) ?? {});
   }
@@ -77,6 +80,21 @@ export class ClusterArchive {
       leaders = await this.status();
       if (leaders.every(({ nodeId }, index) => nodeId === asked[index]?.nodeId)) return result;
     }
+  }
+
+  /**
+   * Resolves when no promotion can lose what the cluster has processed before this call, or with the reason why one could. It asks all
+   * partitions, because a consistent cut drops a step whose cause is missing.
+   */
+  async barrier(): Promise<Problem | undefined> {
+    const leaders = await this.status();
+    if (leaders.length === 0) return { problem: 'no broker with an archive answers' };
+    const missing = leaders.find(({ nodeId }) => nodeId < 0);
+    if (missing !== undefined) return failed(missing.partitionId, missing);
+    const passed = await ofAll(leaders, (member, partitionId) =>
+      this.#parts.requests.ask(member, 'archiveBarrier', { partitionId }, BARRIER_MS_MAX),
+    );
+    return isProblem(passed) ? passed : undefined;
   }
 
   async #backUpAt(leaders: readonly LeaderStatus[]): Promise<Backup | Problem> {

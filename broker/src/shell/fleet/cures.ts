@@ -18,3 +18,6 @@ export function replacementOf(id: number, homeId: number | undefined): string {
   const first = id === homeId ? "force-home ID' with another cluster, then '" : '';
   return `'millrace clusters ${first}lost ${id}', 'remove ${id}' and 'add ADDRESS'`;
 }
+
+export const FORMER_TIMELINE =
+  "its addresses lead to a former timeline: stop those brokers, and give the present addresses to 'millrace clusters add'";

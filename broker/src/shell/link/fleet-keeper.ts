@@ -3,11 +3,13 @@
  * returns. In the home it also lets clusters join, sends them lists and definitions, and moves them on to their next state.
  * It keeps nothing that the next leader could not find out again.
  */
+
 import type { State } from '../../core/engine/state/state.ts';
 import { entryOf, type FleetEntry, isLinked, isNewerList } from '../../core/protocol/fleet-list.ts';
 import { isProblem, type Problem } from '../../core/protocol/problem.ts';
 import type { Logger } from '../platform/logger.ts';
 import type { Platform } from '../platform/platform.ts';
+import { until } from '../platform/timers.ts';
 import { jumpFrom } from '../restore/jump.ts';
 import type { Clusters } from './clusters.ts';
 import { copyDefinitions } from './copy-definitions.ts';
@@ -15,6 +17,7 @@ import { nextChange } from './home-decisions.ts';
 import { joinCommand } from './joining.ts';
 import { joinProblem, memberProblem, nameOf } from './member-checks.ts';
 import { adoptCommand, type Fleet, fleetCommand, type Inspection, type LeaderReport, type LinkStatus } from './member-cluster.ts';
+import { mustRejoin, rejoin } from './rejoining.ts';
 
 /** Pause between two looks at a cluster, in milliseconds. */
 const LOOK_MS = 1_000;
@@ -28,6 +31,8 @@ export interface KeeperParts {
   readonly log: Logger;
   /** The state of partition 1, while this broker leads it. */
   state(): State | undefined;
+  /** The gateways of the own cluster, as others reach them. Empty until that of this broker is open. */
+  addresses(): readonly string[];
 }
 
 /** The loop for one cluster. Each has its own, so a silent one delays no other. */
@@ -107,6 +112,8 @@ export class FleetKeeper {
   #entry(id: number): FleetEntry | undefined {
     const list = this.#fleet?.list;
     const entry = list && entryOf(list, this.#parts.clusters.own.id) && entryOf(list, id);
+    const state = this.#parts.state();
+    if (id === this.#parts.clusters.own.id && state !== undefined && mustRejoin(state)) return entry;
     return entry === undefined || entry.isForeign || entry.state === 'lost' ? undefined : entry;
   }
 
@@ -151,6 +158,8 @@ export class FleetKeeper {
 
   async #look(entry: FleetEntry, watch: Watch): Promise<Problem | undefined> {
     const { clusters } = this.#parts;
+    const state = this.#parts.state();
+    if (entry.id === clusters.own.id && state !== undefined && mustRejoin(state)) return this.#rejoin(state, watch);
     const before = watch.seen;
     const seen = await clusters.of(entry).inspect();
     const fleet = this.#fleet;
@@ -164,6 +173,8 @@ export class FleetKeeper {
       return undefined;
     }
     const problem = memberProblem(fleet.list, entryOf(fleet.list, entry.id) ?? entry, seen);
+    // A promoted standby may know only the former address of a home that was promoted, too.
+    if (problem !== undefined && this.#isHome && lacksList(entry, seen, fleet)) await clusters.of(entry).submit(adoptCommand(fleet));
     if (problem !== undefined) return { problem };
     Object.assign(watch, { seen, revision: Number(seen.report.revision) });
     if (entry.id === clusters.own.id) return undefined;
@@ -171,6 +182,18 @@ export class FleetKeeper {
     if (before?.leaders !== seen.leaders) clusters.own.repeatRequests();
     const failure = this.#isHome ? await this.#bringUp(entry, watch, seen, fleet) : undefined;
     return failure && { problem: `${nameOf(entry)} cannot be brought up to date: ${failure.problem}` };
+  }
+
+  async #rejoin(state: State, watch: Watch): Promise<Problem | undefined> {
+    const { clusters, platform, addresses } = this.#parts;
+    const before = state.fleet.value;
+    watch.seen = undefined;
+    await until(platform.timers, () => addresses().length > 0, LOOK_MS);
+    const failure = await rejoin(clusters, state, addresses(), platform.clock.nowMs());
+    watch.isWoken = state.fleet.value !== before;
+    return (
+      failure && { problem: `cluster ${clusters.own.id} was promoted, and is not in the list at its new address yet: ${failure.problem}` }
+    );
   }
 
   /** Sends a cluster what it lacks. If that was anything, the next look follows at once. */
@@ -226,4 +249,8 @@ export class FleetKeeper {
     const next = isProblem(changed) || changed.list.homeId === own.id ? undefined : this.#entry(changed.list.homeId);
     if (next !== undefined) await this.#parts.clusters.of(next).submit(adoptCommand(changed as Fleet));
   }
+}
+
+function lacksList({ identity, timeline }: FleetEntry, { report, fleet: known }: Inspection, { list }: Fleet): boolean {
+  return report.identity === identity && Number(report.timeline) !== timeline && isNewerList(list, known?.list);
 }

@@ -1,11 +1,13 @@
 /** Puts together all that a broker or gateway does for a fleet. While its cluster is in none, nothing runs. */
 
+import type { Problem } from '../../core/protocol/problem.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../core/protocol/record.ts';
 import type { Member } from '../cluster/member.ts';
 import type { OpenChannel } from '../fleet/channel.ts';
 import type { FleetService } from '../fleet/fleet-service.ts';
 import type { Logger } from '../platform/logger.ts';
+import { addressText } from '../platform/network.ts';
 import type { Platform } from '../platform/platform.ts';
 import { BrokerFleet } from './broker-fleet.ts';
 import { Clusters } from './clusters.ts';
@@ -14,6 +16,7 @@ import { answerAsLeader } from './leader-answers.ts';
 import { LinkSender } from './link-sender.ts';
 import { type Fleet, type LinkStatus, newestOf } from './member-cluster.ts';
 import { MovedCommands } from './moved-commands.ts';
+import { OutputCommit } from './output-commit.ts';
 import { OwnCluster } from './own-cluster.ts';
 
 export interface FleetLinkParts {
@@ -23,12 +26,19 @@ export interface FleetLinkParts {
   readonly platform: Pick<Platform, 'clock' | 'timers' | 'random'>;
   readonly log: Logger;
   readonly openChannel: OpenChannel;
+  /** The name under which others reach this member. */
+  readonly advertiseHost: string;
+  /** See `ClusterArchive.barrier`. Undefined without an archive. */
+  readonly barrier: (() => Promise<Problem | undefined>) | undefined;
 }
 
 export class FleetLink {
   readonly own: OwnCluster;
   readonly service: FleetService;
   readonly moved: MovedCommands;
+  /** Is called when the list names a later timeline of this cluster. */
+  onSuperseded: () => void = () => undefined;
+  readonly #output: OutputCommit | undefined;
   readonly #member: Member;
   readonly #clusters: Clusters;
   readonly #sender: LinkSender;
@@ -36,7 +46,7 @@ export class FleetLink {
   /** Who was linked with whom at the last change. */
   #links = '';
 
-  constructor({ clusterId, member, platform, log, openChannel }: FleetLinkParts) {
+  constructor({ clusterId, member, platform, log, openChannel, advertiseHost, barrier }: FleetLinkParts) {
     const { replicas, requests } = member;
     this.#member = member;
     this.own = new OwnCluster(clusterId, member, platform.timers);
@@ -44,7 +54,14 @@ export class FleetLink {
     this.#clusters = clusters;
     this.moved = new MovedCommands(clusters, async () => (await this.#known())?.list);
     this.service = new BrokerFleet(clusters, platform);
-    this.#keeper = new FleetKeeper({ clusters, platform, log, state: () => replicas.leading(1)?.state() });
+    this.#output = barrier && new OutputCommit(barrier, log);
+    this.#keeper = new FleetKeeper({
+      clusters,
+      platform,
+      log,
+      addresses: () => gatewaysOf(member, advertiseHost),
+      state: () => replicas.leading(1)?.state(),
+    });
     this.#sender = new LinkSender({
       platform,
       log,
@@ -73,15 +90,20 @@ export class FleetLink {
 
   /** A partition that was restored must not speak for the timeline that the others know. */
   #send(fromId: number, toNumber: number, command: AnyCommand): void {
-    if (this.#member.replicas.byId.get(fromId)?.state().fleet.isRestored === false) this.#sender.send(toNumber, command);
+    if (this.#member.replicas.byId.get(fromId)?.state().fleet.isRestored !== false) return;
+    if (this.#output === undefined) this.#sender.send(toNumber, command);
+    else this.#output.release(command, () => this.#sender.send(toNumber, command));
   }
 
   #changed(isAwaited: boolean): void {
+    if ([...this.#member.replicas.byId.values()].some((replica) => replica.state().fleet.isSuperseded)) this.onSuperseded();
     this.#keeper.wake(isAwaited);
     const list = this.#newest()?.list;
-    const links = list?.clusters.map(({ id, identity, joinedAt }) => `${id} ${identity} ${joinedAt}`).join() ?? '';
-    if (list === undefined || links === this.#links) return;
-    this.#links = links;
+    const links = list?.clusters.map(({ id, identity, joinedAt, timeline }) => `${id} ${identity} ${joinedAt} ${timeline}`).join() ?? '';
+    // A restored partition sends nothing until it has the list with its timeline, and each gets that at its own time.
+    const silent = [...this.#member.replicas.byId.values()].filter((replica) => replica.state().fleet.isRestored).length;
+    if (list === undefined || `${links} ${silent}` === this.#links) return;
+    this.#links = `${links} ${silent}`;
     this.#clusters.keepOnly(list);
     this.#member.replicas.repeatRequests();
   }
@@ -96,4 +118,13 @@ export class FleetLink {
   #newest(): Fleet | undefined {
     return newestOf([...this.#member.replicas.byId.values()].map((replica) => replica.state().fleet.value));
   }
+}
+
+/** A gateway may listen on all interfaces, so only its port counts. */
+function gatewaysOf(member: Member, advertiseHost: string): readonly string[] {
+  if (member.addresses.gateway === '') return [];
+  const brokers = [{ host: advertiseHost, gatewayAddress: member.addresses.gateway }, ...member.otherBrokers()];
+  return brokers.flatMap(({ host, gatewayAddress }) =>
+    gatewayAddress === '' ? [] : addressText({ host, port: Number(gatewayAddress.split(':').at(-1)) }),
+  );
 }

@@ -2,7 +2,7 @@
 import { entryOf, type FleetEntry, type FleetList } from '../../core/protocol/fleet-list.ts';
 import { partitionNumber, wireKey } from '../../core/protocol/key.ts';
 import { FLEET_LEVEL } from '../../core/protocol/values/fleet.ts';
-import { replacementOf } from '../fleet/cures.ts';
+import { FORMER_TIMELINE, replacementOf } from '../fleet/cures.ts';
 import type { Inspection } from './member-cluster.ts';
 
 /** So many conflicting definitions are named. */
@@ -34,6 +34,7 @@ export function identityProblem({ fleetId, homeId }: FleetList, entry: FleetEntr
 export function memberProblem(list: FleetList, entry: FleetEntry, seen: Inspection): string | undefined {
   const problem = identityProblem(list, entry, seen);
   if (problem !== undefined || entry.identity === '' || Number(seen.report.timeline) === entry.timeline) return problem;
+  if (Number(seen.report.timeline) < entry.timeline) return `${nameOf(entry)}: ${FORMER_TIMELINE}`;
   const cure = entry.id === list.homeId ? "force-home ID' with the cluster that has the newest deployments" : `activate ${entry.id}'`;
   return `${nameOf(entry)} was restored from a backup, and has lost what came after it: to accept that, run 'millrace clusters ${cure}`;
 }

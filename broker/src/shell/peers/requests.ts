@@ -117,6 +117,8 @@ export const REQUESTS = {
   takeBase: since<OfPartition, TakenBase>(1),
   /** To a leader: answers when it has seen in the archive that a time can be restored. */
   archiveUpTo: since<OfPartition & { readonly timeMs: number }, Empty>(1),
+  /** To a leader: answers when every standby that is promoted will have what it has processed. */
+  archiveBarrier: since<OfPartition, Empty>(2),
 
   /** What the partitions that the broker leads add to the report of the cluster. */
   fleetReports: since<ReportDetails, readonly LeaderReport[]>(2),

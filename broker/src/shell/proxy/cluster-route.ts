@@ -4,7 +4,7 @@ import type { FleetEntry, FleetList } from '../../core/protocol/fleet-list.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
 import { status } from '../../core/protocol/status.ts';
 import type { Channel, OpenChannel } from '../fleet/channel.ts';
-import { isPausedProblem, replacementOf } from '../fleet/cures.ts';
+import { FORMER_TIMELINE, isPausedProblem, replacementOf } from '../fleet/cures.ts';
 import type { Clock } from '../platform/clock.ts';
 import type { Logger } from '../platform/logger.ts';
 import type { Random } from '../platform/random.ts';
@@ -55,12 +55,15 @@ export class ClusterRoute implements ProxiedCluster {
   /** When it was ready again after an outage. Infinity: it may still lack deployments. */
   #returnedMs = Number.NEGATIVE_INFINITY;
   #homeId: number;
+  /** The highest timeline that any list has named for this identity. The list of a forced home may name a lower one. */
+  #timeline: number;
   #isClosed = false;
 
   /** `changed` is called when its health has changed. */
   constructor(entry: FleetEntry, { keyClusterId, homeId }: FleetList, parts: ProxyParts, changed: () => void) {
     this.id = entry.id;
     this.#homeId = homeId;
+    this.#timeline = entry.timeline;
     this.entry = entry;
     this.definitionKeys = definitionKeysOf(entry.id, keyClusterId);
     this.calls = new MethodMetrics(String(entry.id));
@@ -155,6 +158,7 @@ export class ClusterRoute implements ProxiedCluster {
   update(entry: FleetEntry, { homeId }: FleetList): void {
     this.#homeId = homeId;
     const isMoved = entry.addresses.join() !== this.entry.addresses.join();
+    this.#timeline = Math.max(entry.timeline, entry.identity === this.entry.identity ? this.#timeline : 0);
     this.entry = entry;
     this.#compare();
     if (!isMoved) return;
@@ -193,7 +197,8 @@ export class ClusterRoute implements ProxiedCluster {
   }
 
   #compare(): void {
-    const mismatch = this.report && mismatchOf(this.entry, this.report, this.#homeId);
+    const mismatch =
+      this.entry.timeline < this.#timeline ? FORMER_TIMELINE : this.report && mismatchOf(this.entry, this.report, this.#homeId);
     if (mismatch === this.#mismatch) return;
     this.#mismatch = mismatch;
     this.#healthChanged();
@@ -234,6 +239,7 @@ function mismatchOf({ id, identity, timeline }: FleetEntry, report: ClusterRepor
   if (identity === '') return undefined;
   if (report.identity !== identity)
     return `its addresses lead to other data than the list names. If its data is gone, run ${replacementOf(id, homeId)}`;
+  if (Number(report.timeline) < timeline) return FORMER_TIMELINE;
   if (Number(report.timeline) !== timeline)
     return `it was restored from a backup: accept that with \`millrace clusters activate ${id}\`. If it is the home, first run \`millrace clusters force-home ID\` with the cluster that has the newest deployments`;
   return undefined;

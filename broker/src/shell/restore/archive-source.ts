@@ -1,4 +1,5 @@
 /** Finds what an archive has for a time, and says what is missing if it has nothing. */
+
 import { open } from 'node:fs/promises';
 import { LEVELS } from '../../core/protocol/levels.ts';
 import { RECORD_FORMAT } from '../../core/protocol/record-codec.ts';
@@ -6,6 +7,7 @@ import { type LogRun, type PartitionCatalogue, readCatalogue, type TimelineCatal
 import { type Base, PART_BYTES, readBase } from '../archive/format/bases.ts';
 import { listChunks, readLog } from '../archive/format/log-chunks.ts';
 import { getMark } from '../archive/format/marks.ts';
+import type { PartitionPlace } from '../archive/format/timelines.ts';
 import type { ArchiveStore } from '../archive/stores/archive-store.ts';
 import { FIRST_POSITION } from '../replica/raft/raft-entries.ts';
 import {
@@ -155,7 +157,8 @@ function describeDamage(timelines: readonly TimelineCatalogue[]): string {
   return timelines.flatMap(({ damage }) => damage.map((message) => `\n${message}`)).join('');
 }
 
-function sourceOf(partition: PartitionCatalogue, run: LogRun, isAdded: boolean): PartitionSource {
+/** `isAdded`: the cluster did not begin with this partition. */
+export function sourceOf(partition: PartitionPlace, run: LogRun, isAdded: boolean): PartitionSource {
   const { firstPosition, lastPosition, chunks, bases } = run;
   const stored = bases.map((base) => ({
     position: base.position,
@@ -174,7 +177,7 @@ function sourceOf(partition: PartitionCatalogue, run: LogRun, isAdded: boolean):
   };
 }
 
-function historyOf(partition: PartitionCatalogue, base: Base): SourceHistory | undefined {
+function historyOf(partition: PartitionPlace, base: Base): SourceHistory | undefined {
   if (base.historyPosition === undefined || base.history.length === 0) return undefined;
   return {
     position: base.historyPosition,
@@ -190,12 +193,7 @@ function historyOf(partition: PartitionCatalogue, base: Base): SourceHistory | u
   };
 }
 
-async function* piecesOf(
-  partition: PartitionCatalogue,
-  base: Base,
-  kind: 'state' | 'history',
-  advance: Advance,
-): AsyncIterable<Uint8Array> {
+async function* piecesOf(partition: PartitionPlace, base: Base, kind: 'state' | 'history', advance: Advance): AsyncIterable<Uint8Array> {
   if (base.level > LEVELS.max || base.recordFormat > RECORD_FORMAT)
     throw new RestoreError(
       `version ${base.build} has written this part of the archive at feature level ${base.level}, and this version supports levels up to ${LEVELS.max}: restore it with that version, or choose an earlier --to`,

@@ -56,7 +56,7 @@ interface Section {
 
 /** `advanceOf` is called whenever the log of a partition is read. Rejects with a {@link RestoreError} if there is no cut. */
 export async function computeCut(
-  source: RestoreSource,
+  source: Pick<RestoreSource, 'partitions' | 'toMs' | 'earliestMs' | 'keepsUnprocessed'>,
   advanceOf: (partitionId: number) => Advance,
   notesMax = NOTES_MAX,
 ): Promise<readonly PartitionCut[]> {

@@ -8,7 +8,7 @@ import { ReadModelWriter } from '../read-model/read-model-writer.ts';
 import { FIRST_POSITION } from '../replica/raft/raft-entries.ts';
 import { packBatches } from '../replica/records/packed-records.ts';
 import type { RestoredPartition } from './restored-partition.ts';
-import { type Advance, RestoreError } from './source.ts';
+import { type Advance, type PartitionSource, RestoreError } from './source.ts';
 import { appendedBatches } from './source-log.ts';
 
 /** Bytes of the log that are written with one transaction. */
@@ -30,7 +30,7 @@ export async function restoreHistory(folder: string, restored: RestoredPartition
     const writer = await openWriter(path, restored.number);
     try {
       if (writer !== undefined && fits(writer.position)) {
-        await addLog(writer, restored, (fraction) => advance((1 + fraction) / 2));
+        await endHistory(writer, restored, (fraction) => advance((1 + fraction) / 2));
         return true;
       }
     } finally {
@@ -42,7 +42,7 @@ export async function restoreHistory(folder: string, restored: RestoredPartition
 }
 
 /** Resolves with undefined if the file is damaged. */
-async function openWriter(path: string, partition: number): Promise<ReadModelWriter | undefined> {
+export async function openWriter(path: string, partition: number): Promise<ReadModelWriter | undefined> {
   let database: SqlDatabase | undefined;
   try {
     database = new SqlDatabase(path);
@@ -56,16 +56,26 @@ async function openWriter(path: string, partition: number): Promise<ReadModelWri
   }
 }
 
-async function addLog(writer: ReadModelWriter, { cut, endPosition, origin }: RestoredPartition, advance: Advance): Promise<void> {
+/** Adds the rest of the former timeline. The history goes on where the new log begins, whose term is above all that it knows. */
+export function endHistory(writer: ReadModelWriter, { cut, endPosition, origin }: RestoredPartition, advance: Advance): Promise<void> {
+  return addLog(writer, cut.source, { endPosition, term: origin.term, jumpTo: origin.index }, advance);
+}
+
+/** Adds the whole steps up to `endPosition`. `jumpTo`: the position of the history afterwards; default: that of its last record. */
+export async function addLog(
+  writer: ReadModelWriter,
+  source: PartitionSource,
+  { endPosition, term, jumpTo }: { readonly endPosition: number; readonly term: number; readonly jumpTo?: number },
+  advance: Advance,
+): Promise<void> {
   let collected: LogBatch[] = [];
   let bytes = 0;
   const write = async (lastPosition: number): Promise<void> => {
-    // The new term is higher than all that the database knows.
-    const range = { firstPosition: writer.position + 1, lastPosition, term: origin.term };
+    const range = { firstPosition: writer.position + 1, lastPosition, term };
     await writer.write({ ...range, snapshot: 'no', packed: [packBatches(collected, range)] });
     [collected, bytes] = [[], 0];
   };
-  for await (const batches of appendedBatches(cut.source, { position: writer.position + 1, endPosition }, advance)) {
+  for await (const batches of appendedBatches(source, { position: writer.position + 1, endPosition }, advance)) {
     for (const batch of batches.filter(({ firstPosition }) => firstPosition <= endPosition)) {
       collected.push(upTo(batch, endPosition));
       bytes += batch.body.length;
@@ -74,8 +84,8 @@ async function addLog(writer: ReadModelWriter, { cut, endPosition, origin }: Res
     if (lastPosition >= endPosition) break;
     if (bytes >= TRANSACTION_BYTES) await write(lastPosition);
   }
-  // The history goes on where the new log begins.
-  await write(origin.index);
+  const position = jumpTo ?? collected.at(-1)?.lastPosition ?? 0;
+  if (position > writer.position) await write(position);
 }
 
 /** Records refer only to earlier ones, so a batch can end anywhere. */

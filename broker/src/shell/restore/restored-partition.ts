@@ -1,7 +1,9 @@
 /** Writes the folder of a restored partition: its state at the cut, a new log far ahead, and a group with one member. */
+import type { State } from '../../core/engine/state/state.ts';
 import { partitionNumber } from '../../core/protocol/key.ts';
 import type { AnyRecord } from '../../core/protocol/record.ts';
-import { timeline } from '../../core/protocol/values/timeline.ts';
+import type { Value } from '../../core/protocol/value-types.ts';
+import { PROMOTION_LEVEL, timeline } from '../../core/protocol/values/timeline.ts';
 import { EMPTY_CONFIGURATION } from '../../core/raft/configuration.ts';
 import { openLog } from '../log/open-log.ts';
 import type { Platform } from '../platform/platform.ts';
@@ -9,7 +11,7 @@ import { RecordBatch } from '../replica/leader/record-batch.ts';
 import { folderOf, type Origin, RaftFile } from '../replica/raft/raft-file.ts';
 import { engineConfigOf, type OpenStore } from '../replica/state/log-and-state.ts';
 import type { PartitionCut } from './cut.ts';
-import { jumpFrom } from './jump.ts';
+import { type JumpTimes, jumpFrom } from './jump.ts';
 import { orThrow, RestoredState } from './restored-state.ts';
 import type { Advance, RestoreSource } from './source.ts';
 
@@ -48,46 +50,73 @@ export interface RestoredPartition {
 
 export async function restorePartition(source: RestoreSource, cut: PartitionCut, target: PartitionTarget): Promise<RestoredPartition> {
   const { platform, openStore, directory, advanceOf } = target;
-  const { clusterId, firstPartitionCount, newestMs } = source;
-  const { partitionId: id, lastPosition } = cut.source;
-  const number = partitionNumber(clusterId, id);
   platform.disk.makeDirectory(directory);
-  const config = engineConfigOf({ id, number, firstPartitionCount, clusterId });
+  const config = configOf(source, cut.source.partitionId);
   const restored = await RestoredState.from(cut.base, config, () => openStore(folderOf(directory, 'state', 0)), advanceOf('base'));
   try {
-    const { endPosition, commands } = await restored.replay(cut, advanceOf('replay'));
-    const { partition } = restored.state;
-    const times = { nowMs: platform.clock.nowMs(), newestMs };
-    const origin = {
-      generation: 0,
-      index: jumpFrom(lastPosition, times),
-      term: jumpFrom(cut.term, times),
-    };
-    // Each key has a record, so the lost time has used fewer keys than positions.
-    const event = restoredEvent(
-      { ...cut, timeMs: cut.timeMs || times.nowMs },
-      origin,
-      jumpFrom(partition.lastKey + lastPosition - cut.position, times),
-    );
-    await restored.apply([event]);
-    await restored.store(origin.index);
-    // A timer that was due is triggered again after the pause.
-    await writeLog(target, origin, [event, ...commands.filter(({ valueType }) => valueType !== 'TIMER')]);
-    await writeRaftFile(target, origin);
-    const partitionCount = partition.addition?.value.partitionCount ?? firstPartitionCount;
-    return { cut, number, endPosition, origin, partitionCount, level: partition.level, isAdding: partition.addition?.isComplete === false };
+    const start = { ...source, nowMs: platform.clock.nowMs(), promotion: 'NONE', staysPaused: true } as const;
+    return await beginTimeline(restored, cut, start, target);
   } finally {
     await restored.close();
   }
 }
 
+type Cluster = Pick<RestoreSource, 'clusterId' | 'firstPartitionCount'>;
+
+export function configOf({ clusterId, firstPartitionCount }: Cluster, id: number): ReturnType<typeof engineConfigOf> {
+  return engineConfigOf({ id, number: partitionNumber(clusterId, id), firstPartitionCount, clusterId });
+}
+
+/** The number of partitions, as the state of the first one knows it. */
+export function partitionCountOf({ partition }: State, { firstPartitionCount }: Cluster): number {
+  return partition.addition?.value.partitionCount ?? firstPartitionCount;
+}
+
+/** How a timeline begins. */
+export interface TimelineStart extends Cluster, JumpTimes, Pick<Value<'TIMELINE'>, 'promotion'> {
+  /** Whether it waits for `admin resume`. */
+  readonly staysPaused: boolean;
+}
+
+/** Brings a state to its cut, and writes the new log and the Raft file. After a crash, it can be repeated with the same arguments. */
+export async function beginTimeline(
+  restored: RestoredState,
+  cut: PartitionCut,
+  start: TimelineStart,
+  target: PartitionTarget,
+): Promise<RestoredPartition> {
+  const { partitionId, lastPosition } = cut.source;
+  const { endPosition, commands } = await restored.replay(cut, target.advanceOf('replay'));
+  const { partition } = restored.state;
+  const origin = { generation: 0, index: jumpFrom(lastPosition, start), term: jumpFrom(cut.term, start) };
+  // Each key has a record, so the lost time has used fewer keys than positions.
+  const lastKey =
+    restored.storedPosition === origin.index ? partition.lastKey : jumpFrom(partition.lastKey + lastPosition - cut.position, start);
+  const promotion = partition.level >= PROMOTION_LEVEL ? start.promotion : 'NONE';
+  const event = restoredEvent({ cutPosition: cut.position, cutTime: cut.timeMs || start.nowMs, promotion }, origin, lastKey);
+  await restored.apply([event]);
+  await restored.store(origin.index);
+  // A timer that was due is triggered again after the pause.
+  const records = [event, ...commands.filter(({ valueType }) => valueType !== 'TIMER')];
+  const resume = { recordType: 'COMMAND', intent: 'RESUME', sourcePosition: -1, key: -1, value: timeline.codec.initial };
+  if (!start.staysPaused) records.push({ ...event, ...resume, timestampMs: records.at(-1)?.timestampMs } as AnyRecord);
+  await writeLog(target, origin, records);
+  await writeRaftFile(target, origin);
+  const [number, partitionCount] = [partitionNumber(start.clusterId, partitionId), partitionCountOf(restored.state, start)];
+  return { cut, number, endPosition, origin, partitionCount, level: partition.level, isAdding: partition.addition?.isComplete === false };
+}
+
 /** The stored state has its effect. It is in the log for exporters, whose targets have records of the lost time. */
-function restoredEvent({ position: cutPosition, timeMs: cutTime }: PartitionCut, { index }: Origin, lastKey: number): AnyRecord {
+function restoredEvent(
+  value: Pick<Value<'TIMELINE'>, 'cutPosition' | 'cutTime' | 'promotion'>,
+  { index }: Origin,
+  lastKey: number,
+): AnyRecord {
   return {
     position: index + 1,
     sourcePosition: index,
     key: lastKey,
-    timestampMs: cutTime,
+    timestampMs: value.cutTime,
     recordType: 'EVENT',
     valueType: 'TIMELINE',
     intent: 'RESTORED',
@@ -96,11 +125,12 @@ function restoredEvent({ position: cutPosition, timeMs: cutTime }: PartitionCut,
     operationReference: -1,
     requestId: 0,
     randomBytes: undefined,
-    value: timeline.codec.complete({ cutPosition, cutTime }),
+    value: timeline.codec.complete(value),
   };
 }
 
 async function writeLog({ platform, directory }: PartitionTarget, { index, term }: Origin, records: readonly AnyRecord[]): Promise<void> {
+  platform.disk.removeDirectory(folderOf(directory, 'log', 0));
   const { log } = orThrow(
     await openLog(platform, {
       directory: folderOf(directory, 'log', 0),

@@ -55,6 +55,11 @@ export class RestoredState {
       throw error;
     }
     orThrow(await empty.close());
+    return RestoredState.load(config, open);
+  }
+
+  /** Goes on with the state that a store has. */
+  static async load(config: EngineConfig, open: () => ReturnType<OpenStore>): Promise<RestoredState> {
     const { store } = orThrow(await open());
     const machine = await StateMachine.load(config, store, WAITING_IN_MEMORY_MAX);
     if (isProblem(machine)) await store.close();
@@ -63,6 +68,16 @@ export class RestoredState {
 
   get state(): State {
     return this.#machine.engine.state;
+  }
+
+  /** The store has the effects of the commands up to here. */
+  get storedPosition(): number {
+    return this.#store.committedPosition;
+  }
+
+  /** The same after a power failure. */
+  get durablePosition(): number {
+    return this.#store.durablePosition;
   }
 
   /** Applies the events of all commands up to the cut. */
@@ -86,7 +101,7 @@ export class RestoredState {
       uncommitted += events.length;
       if (uncommitted < EVENTS_PER_COMMIT) continue;
       uncommitted = 0;
-      await this.#commit(base.position, this.#lastOldKey);
+      await this.#commit((events.at(-1) as AnyRecord).sourcePosition, this.#lastOldKey);
     }
     return { endPosition: firstLost === undefined ? source.lastPosition : firstLost.position - 1, commands };
   }

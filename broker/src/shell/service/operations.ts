@@ -134,6 +134,7 @@ const rows = {
   finalizeUpgrade: { permission: ['administer'], routing: 'home', endsWork: true },
   getStateHash: { permission: ['administer'], routing: 'cluster' },
   resumeCluster: { permission: ['administer'], routing: 'all', endsWork: true },
+  promoteStandby: { permission: ['administer'], routing: 'cluster' },
   inspectCluster: { permission: ['administer'], routing: 'cluster' },
   listBannedInstances: { permission: ['administer'], routing: 'local' },
   listExporters: { permission: ['administer'], routing: 'cluster' },

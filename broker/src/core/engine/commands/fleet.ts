@@ -6,7 +6,7 @@ import { settled, withEra } from '../../protocol/text-owner.ts';
 import { fleet } from '../../protocol/values/fleet.ts';
 import { definitionsDigest } from '../deployment/stored-deployments.ts';
 import { changeFleet, storeFleet } from '../fleet/change.ts';
-import { activated, drained, type EntryChange, lost, promoted, refuseRemoval, updated, weighed } from '../fleet/list-changes.ts';
+import { activated, drained, type EntryChange, lost, promoted, refuseRemoval, relocated, updated, weighed } from '../fleet/list-changes.ts';
 import { clusterIdOf, FORCED_SKIP, isHome, refuseDecision, timelineOf } from '../fleet/membership.ts';
 import { giveUpHome, takeHome } from '../fleet/succession.ts';
 import { acknowledge, answerWhenDistributed, isProcessedDistribution, releaseCallers } from '../lifecycle/distribution.ts';
@@ -21,6 +21,7 @@ export const fleetCommands: Processors<'FLEET'> = {
   JOIN: join,
   ADOPT: asMember(adopt),
   FORCE: asMember(force),
+  RELOCATE: asMember(relocate),
   ADD: asHome(add),
   WEIGH: asHome(changing(weighed)),
   DRAIN: asHome(changing(drained)),
@@ -113,7 +114,10 @@ function adopt(p: Processing, known: Fleet, { list, succession }: Fleet): undefi
   if (refuseDecision(p) === undefined) changeFleet(p, { list: { ...list, version: list.version + 1 }, succession: taken, isBehind: false });
 }
 
-/** `asked.list` is the newest one that the caller has found, and `asked.revision` a key above those of all clusters. */
+/**
+ * `asked.list` is the newest one that the caller has found, and `asked.revision` a key above those of all clusters. A promoted
+ * standby names itself as `asked.cluster`.
+ */
 function force(p: Processing, known: Fleet, asked: Fleet): Rejection | undefined {
   const clusterId = clusterIdOf(p.config);
   const { list, succession } = isNewerList(asked.list, known.list) ? asked : known;
@@ -126,10 +130,12 @@ function force(p: Processing, known: Fleet, asked: Fleet): Rejection | undefined
   if (isHome(p) && succession.hasTimers) giveUpHome(p);
   const taken = isHome(p) && !succession.hasTimers ? succession : takeHome(p, succession);
   const skipped = { ...list, version: list.version + FORCED_SKIP, era: list.era + FORCED_SKIP };
+  const standby = asked.cluster.identity === '' ? undefined : relocated(entry, asked.cluster, skipped, asked.timeline);
+  if (isProblem<Rejection>(standby)) return standby;
   const own =
     entry.state === 'lost' || entry.timeline !== timeline ? (activated(entry, { ...entry, timeline }, skipped) as FleetEntry) : entry;
   const forced = {
-    ...withEntry(skipped, own),
+    ...withEntry(skipped, standby ?? own),
     version: skipped.version + 1,
     epoch: list.epoch + 1,
     forcedBy: clusterId,
@@ -138,6 +144,19 @@ function force(p: Processing, known: Fleet, asked: Fleet): Rejection | undefined
   const next = { list: withEra(skipped, forced), succession: { ...taken, firstKey } };
   changeFleet(p, { ...next, revision: firstKey, knownRevision: firstKey, isBehind: false });
   return undefined;
+}
+
+/** A home that has lost nothing enters its own new place. One that has lost something needs a force. */
+function relocate(p: Processing, { list, succession }: Fleet, { cluster, timeline: completeSince }: Fleet): Rejection | undefined {
+  const entry = entryOf(list, cluster.id);
+  if (entry === undefined) return unknownCluster(cluster.id);
+  const isOwn = isHome(p) && cluster.id === list.homeId && cluster.timeline === timelineOf(p.state) && completeSince <= entry.timeline;
+  const changed = (isOwn ? undefined : refuseDecision(p)) ?? relocated(entry, cluster, list, completeSince);
+  if (isProblem<Rejection>(changed)) return changed;
+  // It has become the home during its promotion, and has opened the timers then.
+  if (succession.hasTimers)
+    changeFleet(p, { succession: { ...fleet.codec.initial.succession, firstKey: succession.firstKey }, isBehind: false });
+  return decide(p, list, withEntry(list, changed));
 }
 
 function add(p: Processing, { list }: Fleet, { cluster }: Fleet): Rejection | undefined {

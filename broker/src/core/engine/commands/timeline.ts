@@ -1,9 +1,17 @@
-/** Processors of TIMELINE: the causes of commands of other partitions, and the end of the pause after a restore. */
+/** Processors of TIMELINE: the causes of commands of other partitions, the end of the pause after a restore, and planned promotions. */
+import { rejection } from '../../protocol/record.ts';
 import type { Processors } from '../processing.ts';
 
 export const timelineCommands: Processors<'TIMELINE'> = {
   NOTE_CAUSES(p, { value }) {
-    p.emitWhole('TIMELINE', 'CAUSES_NOTED', -1, value);
+    p.answer(p.emitWhole('TIMELINE', 'CAUSES_NOTED', -1, value));
+    return undefined;
+  },
+  QUIESCE(p, { value }) {
+    if (!p.state.timeline.isBefore(value))
+      return rejection('INVALID_STATE', `Expected the next phase of promotion ${value.attempt}, but ${value.intake} is over`);
+    if (value.intake === 'OPEN') p.effects.push({ kind: 'resumed' });
+    p.answer(p.emitWhole('TIMELINE', 'QUIESCED', -1, value));
     return undefined;
   },
   RESUME(p, { value }) {

@@ -145,7 +145,8 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
   },
   TIMELINE: {
     CAUSES_NOTED: (state, { value }) => state.timeline.note(value.causes),
-    RESTORED: (state, { position, value }) => state.timeline.restored({ position, cutPosition: value.cutPosition }),
+    RESTORED: (state, { position, value }) => state.timeline.restored(position, value),
+    QUIESCED: (state, { value }) => state.timeline.quiesced(value),
     RESUMED: (state) => state.timeline.resumed(),
   },
   FLEET: fleetEvents,

@@ -23,6 +23,19 @@ export const activated: EntryChange = (entry, { timeline }, list) => {
   return { ...entry, state, timeline, joinedAt: list.version + 1 };
 };
 
+/**
+ * The entry of a promoted standby, which has lost nothing since the timeline `completeSince`. If it lacks something that the
+ * others have seen, it gets a new pairing, so that all open their subscriptions anew.
+ */
+export function relocated(entry: FleetEntry, asked: FleetEntry, list: FleetList, completeSince: number): FleetEntry | Rejection {
+  const { identity, timeline, addresses } = asked;
+  if (identity !== entry.identity || timeline < entry.timeline) return refused(entry, 'relocate', 'another copy of it has taken its place');
+  if (timeline === entry.timeline) return entry;
+  if (entry.state !== 'lost' && completeSince <= entry.timeline) return { ...entry, timeline, addresses };
+  const rejoined = { ...(activated(entry, asked, list) as FleetEntry), addresses };
+  return entry.state === 'draining' ? { ...rejoined, state: 'draining' } : rejoined;
+}
+
 export const lost: EntryChange = (entry, _asked, list) =>
   refuseHome(entry, 'give up', list, "run 'millrace clusters force-home ID' with another cluster first") ??
   refuseLastOwner(entry, 'give up', list) ?? { ...entry, state: 'lost' };

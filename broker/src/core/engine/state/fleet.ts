@@ -46,6 +46,13 @@ export class FleetState {
     return value.list.clusters.some(({ identity, timeline }) => identity === value.identity && timeline !== value.timeline);
   }
 
+  /** Whether the list names a later timeline of this cluster. */
+  get isSuperseded(): boolean {
+    if (this.#row === undefined || this.#row.restorePosition !== this.#restorePosition) return false;
+    const { value } = this.#row;
+    return value.list.clusters.some(({ identity, timeline }) => identity === value.identity && timeline > value.timeline);
+  }
+
   change(value: Value<'FLEET'>): void {
     this.#table.put(FLEET, { value, restorePosition: this.#restorePosition });
   }

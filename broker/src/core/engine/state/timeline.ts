@@ -1,5 +1,8 @@
 /** What a restore needs to know of a partition, and whether it is paused after one. */
+
 import type { Cause } from '../../protocol/record.ts';
+import type { Value } from '../../protocol/value-types.ts';
+import { INTAKES } from '../../protocol/values/timeline.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
@@ -10,7 +13,11 @@ interface TimelineRow {
   readonly causes: readonly number[];
   readonly isPaused: boolean;
   readonly restore?: LastRestore;
+  readonly quiescence?: Quiescence;
 }
+
+/** How far a partition is with a planned promotion. */
+export type Quiescence = Pick<Value<'TIMELINE'>, 'attempt' | 'intake'>;
 
 /** Where the last restore of a partition has left out positions. */
 export interface LastRestore {
@@ -18,6 +25,8 @@ export interface LastRestore {
   readonly cutPosition: number;
   /** That of the event RESTORED, with which this timeline begins. */
   readonly position: number;
+  /** Only of a promoted standby: the position of the oldest timeline of which it has lost nothing. After a forced promotion, its own. */
+  readonly completeSince?: number;
 }
 
 const FIRST_ROW: TimelineRow = { causes: [], isPaused: false };
@@ -59,12 +68,35 @@ export class Timeline {
     return this.#row.restore;
   }
 
+  /** Whether the leader takes no commands, because a standby is about to replace the cluster. */
+  get isQuiescent(): boolean {
+    const { quiescence } = this.#row;
+    return quiescence !== undefined && quiescence.intake !== 'OPEN';
+  }
+
+  isAt({ attempt, intake }: Quiescence): boolean {
+    return this.#row.quiescence?.attempt === attempt && this.#row.quiescence.intake === intake;
+  }
+
+  /** Phases only advance, so a broker that has read an outdated request does no harm. */
+  isBefore({ attempt, intake }: Quiescence): boolean {
+    const { quiescence: own } = this.#row;
+    return own === undefined || (attempt - own.attempt || INTAKES.indexOf(intake) - INTAKES.indexOf(own.intake)) > 0;
+  }
+
+  quiesced({ attempt, intake }: Quiescence): void {
+    this.#table.put(TIMELINE, { ...this.#row, quiescence: { attempt, intake } });
+  }
+
   note(causes: readonly Cause[]): void {
     this.#table.put(TIMELINE, { ...this.#row, causes: withCauses(this.causes, causes) });
   }
 
-  restored(restore: LastRestore): void {
-    this.#table.put(TIMELINE, { ...this.#row, isPaused: true, restore });
+  restored(position: number, { cutPosition, promotion }: Value<'TIMELINE'>): void {
+    const { causes, restore: before } = this.#row;
+    const completeSince = promotion === 'PLANNED' ? (before?.completeSince ?? before?.position ?? 0) : position;
+    const restore = { position, cutPosition, ...(promotion !== 'NONE' && { completeSince }) };
+    this.#table.put(TIMELINE, { causes, isPaused: true, restore });
   }
 
   resumed(): void {

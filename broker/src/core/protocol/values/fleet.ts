@@ -57,6 +57,7 @@ const succession = shape({
  * - JOIN makes a cluster a member, if its definitions still have the `digest`. The keys of all its partitions then go on
  *   above `keyFloor`. ADOPT brings it a newer list.
  * - ADD, WEIGH, DRAIN, ACTIVATE, LOSE and REMOVE are what operators ask the home about `cluster`. FORCE goes to the new home.
+ * - RELOCATE tells the home of the promoted standby of `cluster`, which has lost nothing since the `timeline`.
  * - UPDATE, PROMOTE, SETTLE and HAND_OVER are what the home does by itself when the other clusters are ready for it.
  *   These and REMOVE name the `listVersion` for which that was seen.
  * - RELEASE answers the deployments up to `revision`. DISTRIBUTE brings a change to the other partitions.
@@ -82,6 +83,7 @@ export const fleet = valueType({
     RELEASE: 13,
     DISTRIBUTE: 14,
     CHANGED: 15,
+    RELOCATE: 16,
   },
   fields: {
     list: clusterList,

@@ -1,6 +1,12 @@
 /** Records that let a cluster be restored to a point in time, and that say when it was. */
-import { int, list, shape } from '../field.ts';
+import { int, list, shape, since, word } from '../field.ts';
 import { valueType } from '../value-type.ts';
+
+/** The feature level of planned promotions. */
+export const PROMOTION_LEVEL = 2;
+
+/** The phases of one attempt at a planned promotion, in their order. */
+export const INTAKES = ['CLOSING', 'CLOSED', 'OPEN'] as const;
 
 /**
  * TIMELINE: the place of a partition in the life of its cluster.
@@ -9,11 +15,21 @@ import { valueType } from '../value-type.ts';
  *   has caused one of them. A restore includes these commands only if it includes their causes.
  * - RESTORED is the first record after a restore, and pauses the partition until RESUMED. Its key is the last one that
  *   counts as used. What followed from commands behind `cutPosition` has not happened. `cutTime` is the time of the last
- *   command that has, in milliseconds since 1970.
+ *   command that has, in milliseconds since 1970. `promotion` says whether a standby has written it.
+ * - QUIESCE prepares the `attempt` at a planned promotion. From the `intake` CLOSING on, the leader takes no commands. CLOSED
+ *   follows the last one, and OPEN calls the attempt off.
  */
 export const timeline = valueType({
   number: 215,
   level: 1,
-  intents: { NOTE_CAUSES: 0, CAUSES_NOTED: 1, RESTORED: 2, RESUME: 3, RESUMED: 4 },
-  fields: { causes: list(shape({ partitionId: int(), position: int() })), cutPosition: int(), cutTime: int() },
+  intents: { NOTE_CAUSES: 0, CAUSES_NOTED: 1, RESTORED: 2, RESUME: 3, RESUMED: 4, QUIESCE: 5, QUIESCED: 6 },
+  intentLevels: { QUIESCE: PROMOTION_LEVEL, QUIESCED: PROMOTION_LEVEL },
+  fields: {
+    causes: list(shape({ partitionId: int(), position: int() })),
+    cutPosition: int(),
+    cutTime: int(),
+    promotion: since(PROMOTION_LEVEL, word(['NONE', 'PLANNED', 'FORCED'], 'NONE')),
+    attempt: since(PROMOTION_LEVEL, int()),
+    intake: since(PROMOTION_LEVEL, word(INTAKES, 'OPEN')),
+  },
 });

@@ -54,8 +54,8 @@ export async function putCompressed(store: ArchiveStore, key: string, content: U
   return { bytes: object.length, checksum };
 }
 
-/** Rejects if the object is missing or damaged, or is not the expected one. */
-export async function getCompressed(store: ArchiveStore, key: string, expected?: ObjectSum): Promise<Buffer> {
+/** Reads a compressed object as it is stored. Rejects if it is missing or damaged, or is not the expected one. */
+export async function getChecked(store: ArchiveStore, key: string, expected?: ObjectSum): Promise<Buffer> {
   const found = await store.get(key);
   if (found === undefined) throw damaged(store, key, 'is missing');
   const object = Buffer.from(found.buffer, found.byteOffset, found.length);
@@ -64,6 +64,12 @@ export async function getCompressed(store: ArchiveStore, key: string, expected?:
   if (checksum !== checksumOf(key, object.subarray(8))) throw damaged(store, key, 'is damaged (wrong checksum)');
   if (expected !== undefined && expected.checksum !== checksum) throw damaged(store, key, 'is not the object that its manifest names');
   checkFormat(store, key, object.readUInt32LE(8));
+  return object;
+}
+
+/** Reads the content of such an object. */
+export async function getCompressed(store: ArchiveStore, key: string, expected?: ObjectSum): Promise<Buffer> {
+  const object = await getChecked(store, key, expected);
   const bytes = object.readUInt32LE(12) + constants.Z_MIN_CHUNK;
   const decompress = bytes <= SYNC_BYTES_MAX ? brotliDecompressSync : promisify(brotliDecompress);
   return decompress(object.subarray(HEADER_BYTES), { chunkSize: bytes, maxOutputLength: bytes });

@@ -3,6 +3,7 @@
  * folder of its own, so two pasts never mix. Its name is the identity that the cluster has in it.
  *
  *     archive.json, archive-copy.json
+ *     promotions/TIMELINE.json
  *     timelines/TIMELINE/partitions/ID/manifests/BASE.json
  *                                     /bases/BASE/state-N, history-N
  *                                     /log/MILLIONS/FIRST-LAST-TIME

@@ -1,5 +1,7 @@
 /** Archives the replicas of a broker. */
+
 import type { Problem } from '../../../core/protocol/problem.ts';
+import { getPromotion } from '../format/promotions.ts';
 import type { ArchivedReplica, ArchiverParts } from './archiver-parts.ts';
 import type { InTurn } from './base-schedule.ts';
 import { type ArchiveStatus, PartitionArchiver, type TakenBase } from './partition-archiver.ts';
@@ -13,6 +15,10 @@ export class Archiver {
 
   constructor(parts: ArchiverParts) {
     this.#parts = parts;
+  }
+
+  get store(): ArchiverParts['store'] {
+    return this.#parts.store;
   }
 
   opened(replica: ArchivedReplica): void {
@@ -37,6 +43,17 @@ export class Archiver {
   async confirm(partitionId: number, timeMs: number): Promise<Problem | undefined> {
     const partition = this.#partitions.get(partitionId);
     return partition === undefined ? notHere(partitionId) : partition.confirm(timeMs);
+  }
+
+  /** See {@link PartitionArchiver.barrier}. It fails if a standby was promoted, which may have read the archive before. */
+  async barrier(partitionId: number): Promise<Problem | undefined> {
+    const partition = this.#partitions.get(partitionId);
+    const refusal = partition === undefined ? notHere(partitionId) : await partition.barrier();
+    if (refusal !== undefined) return refusal;
+    return getPromotion(this.store, this.#parts.identity() ?? '').then(
+      (promotion) => (promotion?.state === 'promoted' ? { problem: 'a standby has replaced this cluster' } : undefined),
+      (error: Error) => ({ problem: error.message }),
+    );
   }
 
   /** Archives what is committed, within a few seconds. */

@@ -2,7 +2,9 @@
  * Archives one replica while it leads. As a follower it only learns how far the leader has come, and keeps the log behind
  * that. Nothing in the broker waits for it.
  */
+
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
+import { timeline as timelineValue } from '../../../core/protocol/values/timeline.ts';
 import { type Cancel, until } from '../../platform/timers.ts';
 import { type Base, partsOfBase } from '../format/bases.ts';
 import { getMark } from '../format/marks.ts';
@@ -22,6 +24,8 @@ const CHECK_MS = 600_000;
 /** Limit of the wait for the last chunk at a stop, and for the log of a backup. In milliseconds. */
 const CLOSE_MS_MAX = 3_000;
 const BACKUP_LOG_MS_MAX = 60_000;
+/** Limit of each wait of a barrier, in milliseconds. */
+const BARRIER_MS_MAX = 3_000;
 /** A new replica writes its first record up to so long before its archiver exists, in milliseconds. */
 const OPENING_MS_MAX = 5_000;
 
@@ -167,6 +171,22 @@ export class PartitionArchiver {
   /** Archives what is committed, if the store works. Call it before the replica hands over or closes. */
   async flush(): Promise<void> {
     if (this.#problem === '') await this.#reach(0, this.#replica.partition.status().lastPosition, CLOSE_MS_MAX);
+  }
+
+  /** Resolves when all that any leader of the partition has processed before this call can be restored, or with the reason why not. */
+  async barrier(): Promise<Problem | undefined> {
+    const { partition } = this.#replica;
+    // Its commit proves that no other broker leads.
+    const answer = await partition.submit(
+      { valueType: 'TIMELINE', intent: 'NOTE_CAUSES', key: -1, value: timelineValue.codec.initial },
+      { exempt: true },
+    );
+    if (answer.kind !== 'record') return { problem: answer.reason };
+    const { lastPosition, term } = partition.status();
+    await until(this.#parts.platform.timers, () => partition.status().committedPosition >= lastPosition, BARRIER_MS_MAX);
+    const refusal = await this.#reach(0, lastPosition, BARRIER_MS_MAX);
+    if (refusal !== undefined || this.#lead?.term !== term) return refusal ?? this.#notLeading();
+    return this.#lead.base === undefined ? { problem: `the archive has no base of partition ${partition.id} yet` } : undefined;
   }
 
   close(): void {

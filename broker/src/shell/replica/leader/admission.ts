@@ -13,6 +13,13 @@ const COMMANDS_BYTES_MAX = 1024 * 1024;
 /** Limit of one command, in bytes. Zeebe 8.6 has the same. */
 const COMMAND_BYTES_MAX = 4 * 1024 * 1024;
 
+const QUIESCENT: Answer = {
+  kind: 'unavailable',
+  reason:
+    "the cluster hands over to its standby: repeat the call there. If the standby is gone, run 'millrace admin promote --cancel ARCHIVE'",
+  written: 'no',
+};
+
 export class Admission {
   /** The feature level of the settings that go in front of the next command. An unused partition has no level before that. */
   comingLevel = 0;
@@ -36,6 +43,7 @@ export class Admission {
     const { engine, metrics } = this.#parts;
     const { phase } = this.#queues;
     if (!phase.isOpen) return Promise.resolve(phase.unavailable('no'));
+    if (engine.state.timeline.isQuiescent && command.intent !== 'QUIESCE') return Promise.resolve(QUIESCENT);
     const bytes = estimateBytes(command);
     if (bytes > COMMAND_BYTES_MAX) {
       return Promise.resolve({ kind: 'tooLarge', reason: `the command is too large: it has ${bytes} bytes (limit ${COMMAND_BYTES_MAX})` });

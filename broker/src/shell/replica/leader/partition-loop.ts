@@ -139,7 +139,7 @@ export class PartitionLoop {
    * dropped: its partition is ahead of this one, and repeats it.
    */
   submitInternal(command: AnyCommand): void {
-    if (!this.isOpen || this.#parts.engine.refusalOf(command, this.#admission.comingLevel) !== undefined) return;
+    if (!this.#takesWork || this.#parts.engine.refusalOf(command, this.#admission.comingLevel) !== undefined) return;
     this.#next.addInternal(command);
     this.#committed.forecast.waiting(command);
     this.wake();
@@ -236,8 +236,12 @@ export class PartitionLoop {
     else count(this.#parts.metrics, 'commands', processed);
   }
 
+  get #takesWork(): boolean {
+    return this.isOpen && !this.#parts.engine.state.timeline.isQuiescent;
+  }
+
   #collectDue(): void {
-    if (this.isOpen && this.#committed.isEmpty) this.#next.addDue();
+    if (this.#takesWork && this.#committed.isEmpty) this.#next.addDue();
   }
 
   #stop({ kind, problem }: ReplicationProblem): void {

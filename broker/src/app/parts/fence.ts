@@ -1,0 +1,40 @@
+/** The part that stops a broker for good when another timeline has replaced its own. */
+import { until } from '../../shell/platform/timers.ts';
+import { PromotionWatch } from '../../shell/standby/promotion-watch.ts';
+import type { Assembly } from '../assembly.ts';
+import { supersededProblem } from '../data-folder.ts';
+import { StartError } from '../start-error.ts';
+
+/** Longest wait of the start for the archive, in milliseconds. */
+const ARCHIVE_MS_MAX = 2_000;
+
+/** It comes before the replicas, so that a site that returns gives out no job. */
+export async function fence(assembly: Assembly): Promise<void> {
+  const { platform, log, onSuperseded } = assembly.environment;
+  const [folder, archiver, { replicas }] = [assembly.get('folder'), assembly.find('archiver'), assembly.get('member')];
+  const { problem } = supersededProblem(folder.path);
+  let marked: Promise<void> | undefined;
+  const stop = async (): Promise<void> => {
+    await marked;
+    await until(platform.timers, () => assembly.phase !== 'starting', Number.POSITIVE_INFINITY);
+    if (assembly.phase === 'stopping') return;
+    log.error({}, problem);
+    await assembly.stop().finally(onSuperseded);
+  };
+  const superseded = (): void => {
+    if (marked !== undefined) return;
+    const report = (error: unknown): void => log.error({}, `the broker cannot stop cleanly: ${String(error)}`);
+    marked = folder.setSuperseded().catch(report);
+    stop().catch(report);
+  };
+  assembly.get('fleetLink').onSuperseded = superseded;
+  if (archiver === undefined) return;
+  const { timers } = platform;
+  const timeline = (): string | undefined => folder.provenance.identity;
+  const watch = new PromotionWatch({ timers, log, archiver, replicas, promotedFrom: folder.promotedFrom, timeline, superseded });
+  assembly.onStop(() => watch.close());
+  await Promise.race([watch.looked, new Promise<void>((resolve) => assembly.onStop(timers.schedule(ARCHIVE_MS_MAX, resolve)))]);
+  if (marked === undefined) return;
+  await marked;
+  throw new StartError(problem);
+}

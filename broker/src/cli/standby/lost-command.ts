@@ -1,0 +1,87 @@
+/** `millrace log lost`: prints what a replaced cluster has done after the cut at which its standby took over. */
+import { type FolderFacts, readFolderFacts } from '../../app/data-folder.ts';
+import { isDataFolder, processFolders } from '../../app/restore/folder-source.ts';
+import { formerFolders } from '../../app/restore/standby-folder.ts';
+import type { AnyRecord } from '../../core/protocol/record.ts';
+import { recordJson } from '../../core/protocol/record-json.ts';
+import { getPromotion } from '../../shell/archive/format/promotions.ts';
+import { openArchiveStore } from '../../shell/archive/stores/open-store.ts';
+import { systemPlatform } from '../../shell/platform/platform.ts';
+import { FIRST_POSITION } from '../../shell/replica/raft/raft-entries.ts';
+import { orThrow } from '../../shell/restore/restored-state.ts';
+import { UsageError } from '../exit.ts';
+import { logsOf, type PartitionLog, readRecords, recordLine } from '../log-command.ts';
+import { print, printError } from '../output.ts';
+
+/** Records that only follow from others, or that the brokers write for themselves. */
+const DETAILS =
+  /^(TIMELINE|PARTITION|VARIABLE|PROCESS_EVENT|COMMAND_DISTRIBUTION|LINKED_CLUSTER|REQUEST_BATCH|JOB_PERMIT|.*_SUBSCRIPTION)$/;
+
+export interface LostOptions {
+  readonly archive: string;
+  readonly all?: boolean;
+  readonly json?: boolean;
+}
+
+/** Resolves with false if the list is incomplete. */
+export async function printLost(dataDir: string, options: LostOptions): Promise<boolean> {
+  const paths = [...[dataDir].filter(isDataFolder), ...formerFolders(dataDir)];
+  if (paths.length === 0) throw new UsageError(`${dataDir} is not a data folder: name that of a broker at the former site`);
+  const store = await openArchiveStore(options.archive);
+  const results: boolean[] = [];
+  try {
+    for (const facts of paths.map((path) => orThrow(readFolderFacts(systemPlatform.disk, path)))) {
+      const cuts = (await getPromotion(store, facts.identity ?? ''))?.cutPositions;
+      if (cuts !== undefined) results.push(await printTimeline(facts, cuts, options));
+    }
+  } finally {
+    store.close();
+  }
+  if (results.length > 0) return !results.includes(false);
+  throw new Error(
+    `the archive ${store.location} knows of no standby that has replaced the cluster of ${dataDir}: name the --archive of the promoted broker`,
+  );
+}
+
+async function printTimeline({ path, identity }: FolderFacts, cuts: readonly number[], options: LostOptions): Promise<boolean> {
+  const logs = [path, ...processFolders(path)].flatMap((folder) => logsOf(folder, undefined));
+  const problems = cuts.flatMap((_, index) =>
+    logs.some(({ origin }) => origin.partitionId === index + 1)
+      ? []
+      : `partition ${index + 1} is not in ${path}: also list the folder of another broker`,
+  );
+  let count = 0;
+  for (const log of logs) {
+    const problem = await visitLost(log, cuts[log.origin.partitionId - 1] ?? 0, (record) => {
+      if (options.all !== true && !isOfInterest(record)) return;
+      count++;
+      print(options.json === true ? recordJson(record, log.origin) : recordLine(record, log.origin));
+    });
+    if (problem !== undefined) problems.push(`partition ${log.origin.partitionId}: ${problem}`);
+  }
+  for (const line of [`timeline ${identity}: ${count} lost ${count === 1 ? 'record' : 'records'}`, ...problems]) printError(line);
+  return problems.length === 0;
+}
+
+/** Visits the events behind the cut, and then the commands without events: a leader answers before it writes those. */
+async function visitLost(log: PartitionLog, cut: number, visit: (record: AnyRecord) => void): Promise<string | undefined> {
+  const open: AnyRecord[] = [];
+  const { refusal, segments } = await readRecords(log, cut + 1, (record) => {
+    if (record.recordType === 'COMMAND') return void (record.position > cut && open.push(record));
+    while (open[0] !== undefined && open[0].position <= record.sourcePosition) open.shift();
+    if (record.recordType === 'EVENT' && record.sourcePosition > cut) visit(record);
+  });
+  for (const command of open) visit(command);
+  const first = segments[0]?.firstPosition ?? 0;
+  const isCut = first > Math.max(cut + 1, FIRST_POSITION);
+  return (
+    refusal?.problem ??
+    (isCut ? `positions ${cut + 1} to ${first - 1} were lost, too, and this log does not have them any more` : undefined)
+  );
+}
+
+function isOfInterest(record: AnyRecord): boolean {
+  if (record.valueType === 'JOB_BATCH') return record.value.jobKeys.length > 0;
+  if (record.valueType !== 'PROCESS_INSTANCE' || record.recordType === 'COMMAND') return !DETAILS.test(record.valueType);
+  return record.key === record.value.processInstanceKey && record.intent.endsWith('ED');
+}

@@ -1,0 +1,42 @@
+/** The management pages of a standby. */
+import { Gauge, Registry } from 'prom-client';
+import { isProblem } from '../../../core/protocol/problem.ts';
+import { operations } from '../../service/operations.ts';
+import { PROMOTION_MODES, type Standby, type StandbyStatus } from '../../standby/standby.ts';
+import { type Pages, processPages } from './management.ts';
+import { answerJson, type PageRequest, type ProcessView } from './page-request.ts';
+
+interface StandbyView extends ProcessView {
+  readonly standby: Pick<Standby, 'status' | 'promote'>;
+}
+
+const gauges = {
+  lag_seconds: ['Age of the newest moment that the standby has completely', ({ lagMs }) => lagMs / 1000],
+  healthy: [
+    '1 while the standby has a consistent copy and can read the archive',
+    ({ state, problem }) => Number(state !== 'loading' && problem === ''),
+  ],
+} as const satisfies Record<string, readonly [string, (status: StandbyStatus) => number]>;
+
+export const standbyPages: Pages<StandbyView> = {
+  ...Object.fromEntries(Object.entries(processPages).filter(([name]) => name.includes('/health/'))),
+  'GET /metrics': [operations.metrics, answerMetrics],
+  'GET /standby': [operations.inspectCluster, ({ response, view }) => answerJson(response, 200, { standby: view.standby.status() })],
+  'POST /promote': [operations.promoteStandby, answerPromotion],
+};
+
+async function answerMetrics({ response, view }: PageRequest<StandbyView>): Promise<void> {
+  const [registry, status] = [new Registry(), view.standby.status()];
+  for (const [name, [help, read]] of Object.entries(gauges))
+    new Gauge({ name: `millrace_standby_${name}`, help, registers: [registry] }).set(read(status));
+  const text = await registry.metrics();
+  response.writeHead(200, { 'content-type': registry.contentType }).end(text);
+}
+
+async function answerPromotion({ response, view, url }: PageRequest<StandbyView>): Promise<void> {
+  const mode = PROMOTION_MODES.find((one) => one === url.searchParams.get('mode'));
+  if (mode === undefined) return answerJson(response, 400, { error: `'mode' must be one of ${PROMOTION_MODES.join(', ')}` });
+  const promoted = await view.standby.promote(mode);
+  if (isProblem(promoted)) answerJson(response, 409, { error: promoted.problem });
+  else answerJson(response, 200, { promoted });
+}

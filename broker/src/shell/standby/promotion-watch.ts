@@ -1,0 +1,106 @@
+/** The part of a promotion that the brokers of the followed cluster play: they stop taking commands, or stop for good. */
+import type { Quiescence } from '../../core/engine/state/timeline.ts';
+import { timeline as timelineValue } from '../../core/protocol/values/timeline.ts';
+import { getPromotion, type Promotion, putPromotion } from '../archive/format/promotions.ts';
+import type { Archiver } from '../archive/writing/archiver.ts';
+import type { LocalReplica, LocalReplicas } from '../cluster/local-replicas.ts';
+import type { Logger } from '../platform/logger.ts';
+import type { Cancel, Timers } from '../platform/timers.ts';
+import type { Promoted } from './standby-parts.ts';
+
+/** Pause between two looks at the archive, and the same during a planned promotion. In milliseconds. */
+const LOOK_MS = 1_000;
+const QUICK_LOOK_MS = 100;
+
+/** Where a promoted broker comes from. */
+export type PromotedFrom = Pick<Promoted, 'formerTimeline' | 'promotion'>;
+
+export interface WatchParts {
+  readonly timers: Timers;
+  readonly log: Logger;
+  readonly archiver: Archiver;
+  readonly replicas: LocalReplicas;
+  /** It is written to the archive, which lacks the cut, and after a promotion without the archive also the fence. */
+  readonly promotedFrom: PromotedFrom | undefined;
+  /** Undefined until the broker has learned the identity of its cluster. */
+  timeline(): string | undefined;
+  superseded(): void;
+}
+
+export class PromotionWatch {
+  /** Resolves after the first look. */
+  readonly looked: Promise<void>;
+  readonly #parts: WatchParts;
+  /** Ids of the partitions whose command is under way. */
+  readonly #busy = new Set<number>();
+  #unwritten: PromotedFrom | undefined;
+  #cancel: Cancel | undefined;
+  #isClosed = false;
+
+  constructor(parts: WatchParts) {
+    this.#parts = parts;
+    this.#unwritten = parts.promotedFrom;
+    this.looked = this.#look();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#cancel?.();
+  }
+
+  async #look(): Promise<void> {
+    const { timers, replicas, superseded } = this.#parts;
+    // The archiver reports a store that does not work.
+    const promotion = await this.#read().catch(() => undefined);
+    if (this.#isClosed) return;
+    if (promotion?.state === 'promoted') return superseded();
+    for (const id of replicas.byId.keys()) {
+      const replica = replicas.leading(id);
+      const next = promotion && replica && nextPhase(replica, promotion);
+      if (next !== undefined && replica !== undefined && !this.#busy.has(id)) void this.#enter(replica, next);
+    }
+    this.#cancel = timers.schedule(promotion?.state === 'requested' ? QUICK_LOOK_MS : LOOK_MS, () => void this.#look());
+  }
+
+  async #read(): Promise<Promotion | undefined> {
+    const { store } = this.#parts.archiver;
+    const timeline = this.#parts.timeline();
+    const own = timeline === undefined ? undefined : await getPromotion(store, timeline);
+    if (this.#unwritten === undefined || own?.state === 'promoted') return own;
+    const { formerTimeline, promotion } = this.#unwritten;
+    const found = await getPromotion(store, formerTimeline);
+    // Two standbys were promoted. The archive decides which of them is the cluster.
+    if (found?.state === 'promoted' && found.successor !== promotion.successor && found.cutPositions !== undefined) return found;
+    if (found?.cutPositions === undefined) await putPromotion(store, formerTimeline, promotion);
+    this.#unwritten = undefined;
+    return own;
+  }
+
+  async #enter({ partition }: LocalReplica, phase: Quiescence): Promise<void> {
+    const { archiver, replicas, log, timers } = this.#parts;
+    this.#busy.add(partition.id);
+    const value = timelineValue.codec.complete(phase);
+    const answer = await partition.submit({ valueType: 'TIMELINE', intent: 'QUIESCE', key: -1, value }, { exempt: true });
+    this.#busy.delete(partition.id);
+    if (answer.kind !== 'record' || answer.record.recordType !== 'EVENT') return;
+    log.info({ partition: partition.id }, NEWS[phase.intake]);
+    if (phase.intake === 'CLOSED') await archiver.flush();
+    // Commands between partitions were dropped. By then, the other brokers take them again, too.
+    if (phase.intake === 'OPEN') timers.schedule(LOOK_MS, () => replicas.repeatRequests());
+  }
+}
+
+const NEWS = {
+  CLOSING: 'the partition takes no commands, because its standby is being promoted',
+  CLOSED: 'the partition has written its last record for the standby',
+  OPEN: 'the promotion was called off, and the partition takes commands again',
+} as const;
+
+/** Only a document opens a partition again. If the archive is empty or silent, the standby may run already. */
+function nextPhase(replica: LocalReplica, { state, attempt }: Promotion): Quiescence | undefined {
+  const { timeline } = replica.state();
+  const { inbox, lastPosition, processedPosition } = replica.partition.status();
+  const isDrained = timeline.isAt({ attempt, intake: 'CLOSING' }) && inbox.commands === 0 && processedPosition === lastPosition;
+  const next = { attempt, intake: state === 'canceled' ? 'OPEN' : isDrained ? 'CLOSED' : 'CLOSING' } as const;
+  return timeline.isBefore(next) && (state === 'requested' || timeline.isQuiescent) ? next : undefined;
+}
