@@ -48,6 +48,11 @@ export function startBrokerProcess(
   return startServer(['broker', '--data-dir', dataDir, ...flags], nodeFlags, program);
 }
 
+/** Starts a standby. Of its addresses, only `management` is known before its promotion. */
+export function startStandbyProcess(flags: readonly string[]): Promise<BrokerProcess> {
+  return startServer(['restore', '--follow', ...flags], [], undefined);
+}
+
 /** Starts a gateway that runs alone. */
 export function startGatewayProcess(flags: readonly string[]): Promise<BrokerProcess> {
   return startServer(['gateway', ...flags], [], otherProgram);
@@ -121,7 +126,7 @@ function ready(child: ChildProcess): Promise<Addresses> {
     });
     child.stdout?.setEncoding('utf8').on('data', function read(this: unknown, text: string) {
       output += text;
-      const line = output.split('\n').find((one) => /millrace (broker|gateway|proxy) ready/.test(one) && one.endsWith('}'));
+      const line = output.split('\n').find((one) => /millrace (broker|gateway|proxy|standby) ready/.test(one) && one.endsWith('}'));
       if (line === undefined) return;
       clearTimeout(timer);
       output = '';

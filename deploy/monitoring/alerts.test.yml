@@ -99,6 +99,31 @@ tests:
       - eval_time: 15m
         alertname: MillraceCertificateExpires
         exp_alerts: []
+  # A standby cannot read the archive from minute 5 to minute 25.
+  - interval: 1m
+    input_series:
+      - series: 'millrace_standby_lag_seconds{instance="s"}'
+        values: 1x4 0+60x20 1x10
+      - series: 'millrace_standby_healthy{instance="s"}'
+        values: 1x4 0x20 1x10
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: MillraceStandbyBehind
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: s }
+            exp_annotations:
+              summary: Standby s is 10m 0s behind its cluster
+              description: "'millrace status --standby' says why."
+      - eval_time: 22m
+        alertname: MillraceStandbyFails
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: s }
+            exp_annotations:
+              summary: Standby s has no consistent copy, or cannot read the archive
+              description: "'millrace status --standby' says why."
+      - eval_time: 30m
+        alertname: MillraceStandbyBehind
+        exp_alerts: []
   # The store of partition 1 is down from minute 5 to minute 25, and leaves a gap.
   - interval: 1m
     input_series:

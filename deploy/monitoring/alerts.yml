@@ -148,6 +148,20 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Exporter {{ $labels.exporter }} has missed records, because it was too far behind
+      - alert: MillraceStandbyBehind
+        expr: millrace_standby_lag_seconds > 60
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: Standby {{ $labels.instance }} is {{ $value | humanizeDuration }} behind its cluster
+          description: "'millrace status --standby' says why."
+      - alert: MillraceStandbyFails
+        expr: millrace_standby_healthy == 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: Standby {{ $labels.instance }} has no consistent copy, or cannot read the archive
+          description: "'millrace status --standby' says why."
       - alert: MillraceArchiveBehind
         expr: max by (partition) (millrace_archive_restore_point_age_seconds) > 60
         for: 5m

@@ -69,8 +69,8 @@ test('a broker answers the probes, and has every metric that the alerts and the 
     expect((await fetch(`${url}${container?.[probe].httpGet.path}`)).status).toBe(200);
   const metrics = await (await fetch(`${url}/metrics`)).text();
   const used = `${read('deploy/monitoring/alerts.yml')}${read('deploy/monitoring/grafana-dashboard.json')}`.match(/millrace_\w+/g) ?? [];
-  // two-sites.test.ts has those of a proxy.
-  const ofBrokers = used.filter((name) => !name.startsWith('millrace_proxy_'));
+  // two-sites.test.ts has those of a proxy, and ../archive/standby.long.test.ts those of a standby.
+  const ofBrokers = used.filter((name) => !/^millrace_(proxy|standby)_/.test(name));
   expect(ofBrokers.filter((name) => !metrics.includes(`# TYPE ${name.replace(/_bucket$/, '')} `))).toEqual([]);
 });
 

@@ -19,7 +19,10 @@ export interface RunningFleet {
 }
 
 /** What a row has measured, and found wrong, besides the ledger. */
-export type Findings = Partial<Pick<RowResult, 'failoversMs' | 'lost' | 'missed' | 'remarks'>>;
+export type Findings = Partial<Pick<RowResult, 'failoversMs' | 'lost' | 'missed' | 'remarks'>> & {
+  /** The REST addresses of the clusters, if the row has changed them. */
+  readonly histories?: readonly (string | undefined)[];
+};
 
 export function runInFleet(
   options: FleetOptions & FleetLoadOptions,
@@ -39,7 +42,8 @@ export function runInFleet(
       await load.finish();
       const { ledger } = load;
       const lost = [...(findings.lost ?? []), ...ledger.open.map((label) => `the job of instance ${label} did not come`)];
-      if (lost.length === 0) lost.push(...(await historyFaults(fleet, load)));
+      const { histories = fleet.sites.map((site) => fleet.cluster(site).broker(0).rest) } = findings;
+      if (lost.length === 0) lost.push(...(await historyFaults(histories, load)));
       const seen = { acknowledged: ledger.acknowledged, lost: [...lost, ...ledger.lost], doubled: ledger.doubled };
       return { failoversMs: [], ...findings, ...seen, rounds, longestPauseMs: longestPauseMs(load) };
     } finally {
@@ -77,9 +81,9 @@ export function allWork(load: FleetLoad, clusterIds: readonly number[]): Promise
 }
 
 /** The histories of the clusters have exactly the instances that clients and workers have met, and all are completed. */
-async function historyFaults(fleet: TestFleet, { ledger }: FleetLoad): Promise<readonly string[]> {
+async function historyFaults(histories: NonNullable<Findings['histories']>, { ledger }: FleetLoad): Promise<readonly string[]> {
   const problem = await lastingProblem(async () => {
-    const instances = (await Promise.all(fleet.sites.map((site) => instancesOf(fleet.cluster(site).broker(0).rest)))).flat();
+    const instances = (await Promise.all(histories.map(instancesOf))).flat();
     const open = instances.find(({ state }) => state !== 'COMPLETED');
     if (open !== undefined) return `instance ${open.processInstanceKey} is ${open.state}`;
     const [ended, met] = [instances.map(({ processInstanceKey }) => processInstanceKey).sort(), ledger.instanceKeys.toSorted()];

@@ -11,6 +11,7 @@ import { hasGo } from './history.ts';
 import { limitRows } from './limit-rows.ts';
 import { type AnyRow, type Row, runRow } from './row.ts';
 import { allRows } from './rows.ts';
+import { standbyRows } from './standby-rows.ts';
 import { olderProgram, upgradeRows } from './upgrade-rows.ts';
 
 const ROUNDS_DEFAULT = '3';
@@ -20,7 +21,7 @@ const SHOWN_MAX = 10;
 const { values: flags } = parseArgs({
   options: { row: { type: 'string', multiple: true }, rounds: { type: 'string', default: ROUNDS_DEFAULT }, from: { type: 'string' } },
 });
-const known = [...allRows, ...upgradeRows, ...archiveRows, ...fleetRows, ...limitRows, foreignRow(flags.from)];
+const known = [...allRows, ...upgradeRows, ...archiveRows, ...fleetRows, ...limitRows, ...standbyRows, foreignRow(flags.from)];
 const rows = flags.row === undefined ? known : known.filter(({ number }) => flags.row?.includes(String(number)));
 const rounds = Number(flags.rounds);
 if (rows.length === 0 || !(rounds > 0)) {

@@ -1,0 +1,73 @@
+/** A standby as an operator meets it: real processes, commands and messages. */
+import { readFileSync, renameSync } from 'node:fs';
+import { type Client, createClient } from '@millrace/client';
+import { afterAll, expect, test } from 'vitest';
+import { create, history, SERVICE_TASK, takeJobs, temporaryPlaces } from '../../broker/src/app/restore/restore.suite.ts';
+import { startBrokerProcess } from '../broker-process.ts';
+import { StandbySite } from '../faults/standby-site.ts';
+import { millrace, succeeds } from './program.ts';
+
+const place = temporaryPlaces();
+const archive = place('archive');
+const PORTS = ['--port', '0', '--management-port', '0', '--rest-port', '0'];
+const WAIT = { timeout: 60_000 };
+const ends: (() => Promise<unknown>)[] = [];
+afterAll(() => Promise.all(ends.map((end) => end())));
+
+function connect(address: string): Client {
+  const client = createClient({ address, env: {}, deadline: '1m' });
+  ends.push(() => client.close());
+  return client;
+}
+
+async function refusal(...words: readonly string[]): Promise<string> {
+  const { code, stderr } = await millrace(words);
+  return `${code}: ${stderr}`;
+}
+
+test('a fail-over lists what it has lost and fences the former site, and the fail-back loses nothing', { timeout: 300_000 }, async () => {
+  const [east, west] = [await StandbySite.at(place('east'), archive), await StandbySite.at(place('west'), archive)];
+  const brokerFlags = ['--partitions', '2', '--archive', archive, ...PORTS];
+  const [broker] = await Promise.all([startBrokerProcess(east.dataDir, brokerFlags), west.start()]);
+  ends.push(...[broker, east, west].map((one) => () => one.kill()));
+  const first = connect(broker.gateway);
+  await first.deploy(SERVICE_TASK);
+  const finished = await create(first, 'finished');
+  for (const { key } of await takeJobs(first, 1)) await first.completeJob({ jobKey: key });
+  const running = await create(first, 'running');
+  await west.caughtUp();
+  expect(await succeeds('status', '--standby', west.management)).toMatch(/following, [\d.]+ s behind\n.*\n1 +\d+ +yes\n2 +\d+ +yes/);
+  const metrics = await (await fetch(`http://${west.management}/metrics`)).text();
+  const alerts = readFileSync(new URL('../../deploy/monitoring/alerts.yml', import.meta.url), 'utf8');
+  expect(metrics).toContain('millrace_standby_healthy 1');
+  expect(metrics.match(/^millrace_\w+/gm)).toEqual(alerts.match(/millrace_standby_\w+/g));
+
+  // The standby misses the last instance, and then the archive is gone with the site.
+  await west.kill();
+  const lost = await create(first, 'lost');
+  await broker.kill();
+  expect(await refusal('broker', '--data-dir', west.dataDir, ...PORTS)).toMatch(/^1: .*belongs to a standby/);
+  await expect(east.start()).rejects.toThrow('no standby has replaced');
+  renameSync(archive, place('away'));
+  await west.start();
+  await expect(west.promote('--force')).rejects.toThrow('confirm with --yes');
+  await expect(west.promote('--force', '--yes')).rejects.toThrow('add --as-is');
+  expect(await west.promote('--force', '--yes', '--as-is')).toContain('It has all work up to');
+  const second = connect(west.gateway);
+  const jobs = await takeJobs(second, 1);
+  expect(jobs.map(({ processInstanceKey }) => processInstanceKey)).toEqual([running]);
+
+  expect(await refusal('broker', '--data-dir', east.dataDir, ...brokerFlags)).toMatch(/^1: .*has replaced this cluster/);
+  await east.start();
+  const listed = await succeeds('log', 'lost', east.dataDir, '--archive', archive, '--json');
+  expect([listed.includes('"label":"lost"'), listed.includes('"label":"running"')]).toEqual([true, false]);
+
+  await east.caughtUp();
+  const last = await create(second, 'last');
+  expect(await east.promote()).toContain('Nothing was lost');
+  const third = connect(east.gateway);
+  for (const { key } of jobs) await third.completeJob({ jobKey: key });
+  await expect.poll(() => history(third), WAIT).toEqual({ [finished]: 'COMPLETED', [running]: 'COMPLETED', [last]: 'ACTIVE' });
+  expect(last).not.toBe(lost);
+  await expect.poll(async () => (await west.status())?.state, WAIT).toBe('following');
+});
