@@ -3,7 +3,8 @@
  * off. The limit is so wide that it holds no job back. In turn: no limit, ten keys, and a key for each instance.
  * It prints the processor time for each instance, and the median ratios. Targets: 1.3 for `limitRatio`, 1 for `keysRatio`.
  *
- * Flags: `--instances 100000` (of each run), `--rounds 5`, `--partitions 1`, `--max 256` (jobs that the worker has at once).
+ * Flags: `--instances 100000` (of each run), `--rounds 5`, `--partitions 1`, `--max 256` (jobs that the worker has at once),
+ * `--concurrency` (of each key; default `--max`. Below the number of partitions, every key borrows its permits).
  */
 import { parseArgs } from 'node:util';
 import { firstValueFrom, skip } from 'rxjs';
@@ -13,7 +14,13 @@ import { straightProcess } from './load/straight-process.ts';
 
 const option = (value: string) => ({ type: 'string', default: value }) as const;
 const { values: flags } = parseArgs({
-  options: { instances: option('100000'), rounds: option('5'), partitions: option('1'), max: option('256') },
+  options: {
+    instances: option('100000'),
+    rounds: option('5'),
+    partitions: option('1'),
+    max: option('256'),
+    concurrency: { type: 'string' },
+  },
 });
 const instances = Number(flags.instances);
 const CREATES_UNDER_WAY = 200;
@@ -26,7 +33,7 @@ const client = createClient({ address: broker.process.gateway });
 
 async function cpuMicrosOf(run: Run): Promise<number> {
   if (run === 'noLimit') await client.removeJobLimit({ type: 'work' });
-  else await client.setJobLimit({ type: 'work', concurrency: Number(flags.max), by: '=customer' });
+  else await client.setJobLimit({ type: 'work', concurrency: Number(flags.concurrency ?? flags.max), by: '=customer' });
   const used = broker.measure();
   let left = instances;
   const create = async (): Promise<void> => {

@@ -41,6 +41,41 @@ test('a concurrency is fully used when work waits at one partition, also after o
   expect(checker.peak).toBe(7);
 });
 
+test.each([3, 256])('with a concurrency of %i, keys with one job need no permits, also on an added partition', (concurrency) => {
+  let permitEvents = 0;
+  const { cluster, create, limit } = start(2, { seen: (_id, { valueType }) => void (permitEvents += Number(valueType === 'JOB_PERMIT')) });
+  limit({ concurrency, by: '=customer' });
+  cluster.submit(1, commandOf('PARTITION_ADDITION', 'ADD', -1, { partitionCount: 3 }));
+  cluster.pass(5_000);
+  permitEvents = 0;
+  cluster.addWorkers(20);
+  for (let index = 0; index < 60; index++) create(1, `customer-${index}`, 1 + (index % 3));
+  cluster.pass(5_000);
+  expect({ started: cluster.started.length, permitEvents }).toEqual({ started: 60, permitEvents: 0 });
+});
+
+test.each([3, 13])('one partition gets all %i slots of a key, and the others have their reserves back afterwards', (concurrency) => {
+  const { cluster, checker, create, limit } = start(3, { workMs: 500 });
+  limit({ concurrency, by: '=customer' });
+  cluster.addWorkers(50);
+  create(2 * concurrency, 'a', 3);
+  cluster.pass(100);
+  expect(checker.peak).toBe(concurrency);
+  cluster.pass(10_000);
+  expect(cluster.partitions.map(({ state }) => state.jobs.lanes.holdings.size)).toEqual([0, 0, 0]);
+});
+
+test('a key whose running jobs fill a new limit has no reserves', () => {
+  const { cluster, create, limit, order } = start(3, { workMs: 2_000 });
+  cluster.addWorkers(20);
+  create(3, 'a', 2);
+  limit({ concurrency: 3, by: '=customer' });
+  create(3, 'a');
+  create(1, 'b', 3);
+  cluster.pass(500);
+  expect(order()).toBe('aaab');
+});
+
 test('one slot goes round all partitions that have work', () => {
   const { cluster, create, limit } = start(3);
   limit({ concurrency: 1 });

@@ -2,7 +2,7 @@
 import { JobLanes } from '../../../broker/src/core/engine/state/job-lanes.ts';
 import { PermitLinks } from '../../../broker/src/core/engine/state/permit-links.ts';
 import { PermitPools } from '../../../broker/src/core/engine/state/permit-pools.ts';
-import type { Pool } from '../../../broker/src/core/protocol/values/job-limit.ts';
+import type { Holding, Pool } from '../../../broker/src/core/protocol/values/job-limit.ts';
 import { type PlantedMember, withMember } from '../planted-member.ts';
 import { type LimitsOutcome, runSeed } from './world.ts';
 
@@ -25,6 +25,12 @@ function forgetHolders(this: PermitPools, pool: Pool, nowMs: number): void {
   put.call(this, { ...pool, shares: pool.shares.filter(({ wanted }) => wanted > 0) }, nowMs);
 }
 
+const { putHolding } = JobLanes.prototype;
+
+function keepReserve(this: JobLanes, holding: Holding): void {
+  putHolding.call(this, { ...holding, isPooled: false });
+}
+
 const { sent } = PermitLinks.prototype;
 
 function repeatNothing(this: PermitLinks, partitionId: number, _notes: unknown, nowMs: number): void {
@@ -43,6 +49,12 @@ export const plantedBugs: readonly PlantedLimitBug[] = [
     seed: 7,
     breaks: /^concurrency/,
     member: [JobLanes.prototype, 'buckets', { value: () => [] }],
+  },
+  {
+    name: 'a partition keeps a reserve that was pooled',
+    seed: 1,
+    breaks: /^concurrency/,
+    member: [JobLanes.prototype, 'putHolding', { value: keepReserve }],
   },
   { name: 'the lender forgets earlier starts', seed: 9, breaks: /^rate/, member: [PermitPools.prototype, 'put', { value: forgetArrival }] },
   {

@@ -28,6 +28,8 @@ function pick<T>(random: Random, ...items: readonly T[]): T {
 }
 
 function drawLimit(random: Random): Partial<Limit> {
+  // Partitions have reserves only under such a limit.
+  if (random.integer(3) === 0) return { concurrency: pick(random, 2, 3, 4, 8), by: '=customer' };
   const concurrency = pick(random, 0, 1, 2, 2, 5);
   const rateCount = pick(random, 0, 0, 5, 40);
   return { concurrency, rateCount, ratePeriodMs: 1_000, by: concurrency + rateCount === 0 ? '=customer' : pick(random, '', '=customer') };

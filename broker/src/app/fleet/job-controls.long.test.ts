@@ -11,7 +11,7 @@ function controlsOf(clusters: LinkedClusters, name: string): readonly object[] {
     return {
       limits: jobLimits
         .all()
-        .map(({ revision: _revision, keyRevision: _keyRevision, awaited: _awaited, isLocal: _isLocal, ...terms }) => terms),
+        .map(({ type, concurrency, rateCount, ratePeriodMs, by }) => ({ type, concurrency, rateCount, ratePeriodMs, by })),
       suspended: suspensions.named().map(({ value }) => value.name),
     };
   });

@@ -6,9 +6,9 @@ import { definitionsChanged } from '../fleet/definitions.ts';
 import { isHome } from '../fleet/membership.ts';
 import { acknowledge, answerWhenDistributed, distribute, distributeAfter, isProcessedDistribution } from '../lifecycle/distribution.ts';
 import { adopt, returnDue, takeGrants } from '../limits/borrower.ts';
-import { tellBorrowers, tellLender } from '../limits/exchange.ts';
+import { answerBorrower, tellBorrowers, tellLender } from '../limits/exchange.ts';
 import { assignBuckets, compileKey } from '../limits/job-keys.ts';
-import { lendDue, takeRequests } from '../limits/lender.ts';
+import { lendDue } from '../limits/lender.ts';
 import { limitUse } from '../limits/limit-use.ts';
 import { receiveNotes, repeatNotes } from '../limits/link.ts';
 import type { Processing, Processors } from '../processing.ts';
@@ -16,7 +16,7 @@ import type { Limit } from '../state/job-limits.ts';
 
 type Command = RecordOf<'JOB_LIMIT'>;
 /** A limit as users set it. */
-type LimitTerms = Omit<Limit, 'revision' | 'keyRevision' | 'awaited' | 'isLocal'>;
+type LimitTerms = Omit<Limit, 'revision' | 'keyRevision' | 'awaited' | 'partitionCount' | 'reserve'>;
 
 /** Most job types with a limit. */
 const LIMITS_MAX = 1_000;
@@ -46,7 +46,7 @@ export const jobPermitCommands: Processors<'JOB_PERMIT'> = {
   EXCHANGE(p, { value }) {
     const notes = receiveNotes(p, value);
     if (value.partitionId === LENDER_PARTITION_ID) takeGrants(p, notes);
-    else tellBorrowers(p, takeRequests(p, value.partitionId, notes));
+    else answerBorrower(p, value.partitionId, notes);
     return undefined;
   },
   RETRY(p, { value }) {
@@ -69,14 +69,13 @@ export const jobLimitUseCommands: Processors<'JOB_LIMIT_USE'> = {
 
 /** Sends all limits to the partitions behind `partitionId`, which are being added. They get them before any process. */
 export function copyLimits(p: Processing, partitionId: number): void {
-  for (const limit of p.state.jobLimits.all()) {
-    if (!limit.isLocal) continue;
-    // From here on it needs permits. This partition claims them for its running jobs within the step; the new ones have none.
-    const revision = p.nextKey();
-    change(p, revision, { ...limit, revision, awaited: [LENDER_PARTITION_ID], isLocal: false });
-  }
   for (const limit of p.state.jobLimits.all())
-    distributeAfter(p, partitionId, 'JOB_LIMIT', 'DISTRIBUTE_SET', p.nextKey(), { ...limit, awaited: [] });
+    distributeAfter(p, partitionId, 'JOB_LIMIT', 'DISTRIBUTE_SET', p.nextKey(), { ...limit, awaited: [], reserve: 0 });
+}
+
+/** Gives limits a new revision, which voids their permits and deals out reserves to the partitions that there are now. */
+export function renewLimits(p: Processing, isOutdated: (limit: Limit) => boolean = () => true): void {
+  for (const limit of p.state.jobLimits.all()) if (isOutdated(limit)) setEverywhere(p, limit);
 }
 
 /** A cluster that joins a fleet, or returns to it, takes over the limits of the home. */
@@ -120,9 +119,9 @@ function setEverywhere(p: Processing, { type, concurrency, rateCount, ratePeriod
   const before = p.state.jobLimits.get(type);
   const revision = p.nextKey();
   const keyRevision = before?.by === by ? before.keyRevision : revision;
-  const isLocal = concurrency > 0 && rateCount === 0 && p.partitionCount === 1;
-  const limit = { type, concurrency, rateCount, ratePeriodMs, by, revision, keyRevision, awaited: [], isLocal };
-  const awaited = concurrency === 0 || isLocal ? [] : Array.from({ length: p.partitionCount }, (_, index) => index + 1);
+  const { partitionCount } = p;
+  const limit = { type, concurrency, rateCount, ratePeriodMs, by, revision, keyRevision, awaited: [], partitionCount, reserve: 0 };
+  const awaited = concurrency === 0 ? [] : Array.from({ length: partitionCount }, (_, index) => index + 1);
   const changed = change(p, revision, { ...limit, awaited });
   distribute(p, 'JOB_LIMIT', 'DISTRIBUTE_SET', revision, limit);
   return changed;

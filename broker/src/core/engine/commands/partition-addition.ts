@@ -10,7 +10,7 @@ import { valueTypes } from '../../protocol/value-types.ts';
 import { definitionKeys, nextDeployment } from '../deployment/stored-deployments.ts';
 import { acknowledge, distribute, distributeAfter, isProcessedDistribution } from '../lifecycle/distribution.ts';
 import type { Processing, Processors } from '../processing.ts';
-import { copyLimits } from './job-limit.ts';
+import { copyLimits, renewLimits } from './job-limit.ts';
 import { raiseLevel } from './partition.ts';
 import { changeRouting } from './routing.ts';
 import { copySuspensions } from './suspension.ts';
@@ -64,6 +64,7 @@ export function continueAddition(p: Processing): void {
     p.emit('PARTITION_ADDITION', 'ADDED', -1, { partitionCount, previousCount });
     p.effects.push({ kind: 'partitionsChanged' });
     changeRouting(p);
+    renewLimits(p, ({ concurrency, rateCount }) => concurrency > 0 && rateCount === 0);
     return;
   }
   const key = p.nextKey();

@@ -1,7 +1,7 @@
 /** A partition's side of permits. The functions change its holdings, and return what the lender must be told. */
 import type { Holding, PermitNote } from '../../protocol/values/job-limit.ts';
 import type { Processing } from '../processing.ts';
-import { type Bucket, missingPermits, NO_HOLDING, usablePermits } from '../state/job-buckets.ts';
+import { type Bucket, beyondReserve, missingPermits, NO_HOLDING, usablePermits } from '../state/job-buckets.ts';
 import { bucketName, type Limit } from '../state/job-limits.ts';
 import { NOTES_MAX, noteOf } from './link.ts';
 
@@ -21,7 +21,7 @@ export function returnDue(p: Processing): PermitNote[] {
 
 /** Claims slots for the jobs that ran before this revision of a limit. The lender waits for that. */
 export function adopt(p: Processing, limit: Limit): PermitNote[] {
-  if (limit.concurrency === 0 || limit.isLocal) return [];
+  if (limit.concurrency === 0) return [];
   const busy = [...p.state.jobs.lanes.buckets()].filter((bucket) => bucket.limit === limit && bucket.running > 0);
   busy.sort((a, b) => (a.name < b.name ? -1 : 1));
   change(
@@ -35,16 +35,21 @@ export function adopt(p: Processing, limit: Limit): PermitNote[] {
 /** Adds what the lender has sent. A message has at most one note for a bucket. */
 export function takeGrants(p: Processing, notes: readonly PermitNote[]): void {
   const holdings: Holding[] = [];
-  for (const { revision, bucket, granted, isRecalled } of notes) {
+  for (const { revision, bucket, slots, granted, isRecalled, isPooled, isAdoption } of notes) {
     const { limit, holding } = p.state.jobs.lanes.bucket(bucket);
     if (limit?.revision !== revision) continue;
+    if (isAdoption) {
+      p.emit('JOB_LIMIT', 'ADOPTED', revision, { ...limit, reserve: slots });
+      continue;
+    }
     holdings.push({
       bucket,
-      slots: holding.slots + (limit.concurrency > 0 ? granted : 0),
+      slots: holding.slots + slots + (limit.concurrency > 0 ? granted : 0),
       starts: holding.starts + (limit.rateCount > 0 ? granted : 0),
       wanted: Math.max(0, holding.wanted - granted),
       isRecalled,
-      grantedAtMs: granted > 0 ? p.nowMs : holding.grantedAtMs,
+      isPooled,
+      grantedAtMs: granted + slots > 0 ? p.nowMs : holding.grantedAtMs,
       isUsed: granted === 0 && holding.isUsed,
       // The lender grants only while all slots together are within the limit.
       isClaimed: granted === 0 && holding.isClaimed,
@@ -57,10 +62,11 @@ export function takeGrants(p: Processing, notes: readonly PermitNote[]): void {
 function giveBack(p: Processing, buckets: readonly Bucket[], wantedOf: (bucket: Bucket) => number): PermitNote[] {
   const holdings: Holding[] = [];
   const notes = buckets.map((bucket) => {
-    const { name, limit, running, holding } = bucket;
-    const slots = Math.min(holding.slots, running);
+    const { name, limit, holding } = bucket;
+    const slots = Math.min(holding.slots, Math.max(0, beyondReserve(bucket)));
     const wanted = wantedOf(bucket);
-    holdings.push({ ...holding, bucket: name, slots, starts: 0, wanted, isRecalled: holding.isRecalled && slots > 0 });
+    const [isRecalled, isClaimed] = [holding.isRecalled && slots > 0, holding.isClaimed && slots > 0];
+    holdings.push({ ...holding, bucket: name, slots, starts: 0, wanted, isRecalled, isClaimed });
     return noteOf(limit as Limit, name, { slots: holding.slots - slots, starts: holding.starts, wanted });
   });
   change(p, holdings);

@@ -13,8 +13,8 @@ export const NOTES_MAX = 1_000;
 const REPEATED_MAX = 64;
 
 export function noteOf({ revision }: Limit, bucket: string, members: Partial<PermitNote>): PermitNote {
-  const { slots = 0, starts = 0, wanted = 0, isAdoption = false, granted = 0, isRecalled = false } = members;
-  return { revision, bucket, slots, starts, wanted, isAdoption, granted, isRecalled };
+  const { slots = 0, starts = 0, wanted = 0, isAdoption = false, granted = 0, isRecalled = false, isPooled = false } = members;
+  return { revision, bucket, slots, starts, wanted, isAdoption, granted, isRecalled, isPooled };
 }
 
 export function sendNotes(p: Processing, partitionId: number, all: readonly PermitNote[]): void {

@@ -31,13 +31,20 @@ export const NO_HOLDING: Holding = {
   grantedAtMs: 0,
   isUsed: false,
   isClaimed: false,
+  isPooled: false,
 };
 
+/** Running jobs that need a borrowed slot. Below 0 while a part of the reserve is free. */
+export function beyondReserve({ limit, running, holding }: Bucket): number {
+  return limit === undefined || holding.isPooled ? running : running - limit.reserve;
+}
+
 /** Jobs that may be activated without asking. */
-export function usablePermits({ limit, running, holding }: Bucket): number {
-  if (limit?.isLocal === true) return Math.max(0, limit.concurrency - running);
+export function usablePermits(bucket: Bucket): number {
+  const { limit, holding } = bucket;
   if (holding.isClaimed) return 0;
-  const slots = limit === undefined || limit.concurrency === 0 ? Number.POSITIVE_INFINITY : Math.max(0, holding.slots - running);
+  const slots =
+    limit === undefined || limit.concurrency === 0 ? Number.POSITIVE_INFINITY : Math.max(0, holding.slots - beyondReserve(bucket));
   return limit === undefined || limit.rateCount === 0 ? slots : Math.min(slots, holding.starts);
 }
 
@@ -52,8 +59,8 @@ export function missingPermits(bucket: Bucket): number {
 
 /** When the permits that no job uses go back to the lender. Undefined if there are none. */
 export function returnAtMs(bucket: Bucket): number | undefined {
-  const { running, waiting, holding } = bucket;
-  if (holding.slots <= running && holding.starts === 0) return undefined;
+  const { waiting, holding } = bucket;
+  if (holding.slots <= Math.max(0, beyondReserve(bucket)) && holding.starts === 0) return undefined;
   if (holding.isClaimed || (holding.isRecalled && (waiting === 0 || usablePermits(bucket) === 0))) return 0;
   // A permit that was not used yet stays, however slow the disk is. Otherwise it could go round for ever.
   return holding.isRecalled && holding.isUsed ? holding.grantedAtMs + SLICE_MS : roundUp(holding.grantedAtMs + KEPT_MS, SWEEP_MS);

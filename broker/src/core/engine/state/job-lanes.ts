@@ -21,7 +21,7 @@ interface Job {
   readonly bucket?: string;
 }
 
-type OwnBucket = { -readonly [N in keyof Bucket]: Bucket[N] } & { readonly groups: Group[] };
+type OwnBucket = { -readonly [N in keyof Bucket]: Bucket[N] } & { groups: Group[] };
 
 /** Names a lane. No tenant is empty, so no queue of a job type has such a name. */
 export function laneName({ tenantId, priority }: Pick<LaneRow, 'tenantId' | 'priority'>, bucket: string): string {
@@ -106,7 +106,7 @@ export class JobLanes {
   }
 
   putHolding(holding: Holding): void {
-    if (holding.slots === 0 && holding.starts === 0 && holding.wanted === 0) this.holdings.delete(holding.bucket);
+    if (holding.slots === 0 && holding.starts === 0 && holding.wanted === 0 && !holding.isPooled) this.holdings.delete(holding.bucket);
     else this.holdings.put(holding.bucket, holding);
   }
 
@@ -169,7 +169,8 @@ export class JobLanes {
     let group = bucket.groups.find(({ turns }) => turns.tenantId === lane.tenantId);
     if (group === undefined) {
       group = { bucket, turns: this.#openTurns(lane), lanes: [], waiting: 0, offered: 0, place: undefined };
-      bucket.groups.push(group);
+      // Most buckets have one group, and `push` would allocate room for 17.
+      bucket.groups = bucket.groups.concat(group);
     }
     group.turns.change(group, before, after);
     bucket.waiting += (after?.waiting ?? 0) - (before?.waiting ?? 0);

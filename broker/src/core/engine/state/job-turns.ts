@@ -19,7 +19,7 @@ export interface Group {
   readonly bucket: Bucket;
   readonly turns: Turns;
   /** The highest priority is the last. */
-  readonly lanes: LaneRow[];
+  lanes: LaneRow[];
   waiting: number;
   /** Its part of {@link Turns.offered}. */
   offered: number;
@@ -63,6 +63,7 @@ export class Turns {
     const { lanes } = group;
     const at = placeOf(lanes, (after ?? before)?.priority ?? 0);
     if (after === undefined) lanes.splice(at, 1);
+    else if (lanes.length === 0) group.lanes = [after];
     else if (before === undefined) lanes.splice(at, 0, after);
     else lanes[at] = after;
     const more = (after?.waiting ?? 0) - (before?.waiting ?? 0);

@@ -25,15 +25,21 @@ export function startsAllowed(limit: Limit, arrivalUs: number, nowMs: number): n
 }
 
 /** Slots that no partition has. Below 0 while more jobs run than a new limit allows. */
-export function slotsLeft({ concurrency }: Limit, shares: Pool['shares']): number {
-  return concurrency === 0 ? Number.POSITIVE_INFINITY : shares.reduce((left, { slots }) => left - slots, concurrency);
+export function slotsLeft({ concurrency, reserve, partitionCount }: Limit, { shares, isPooled }: Pool): number {
+  if (concurrency === 0) return Number.POSITIVE_INFINITY;
+  return shares.reduce((left, { slots }) => left - slots, isPooled ? concurrency : concurrency - reserve * partitionCount);
+}
+
+/** Whether a partition waits for slots that only the reserves have. */
+export function mustPool(limit: Limit, pool: Pool): boolean {
+  return limit.reserve > 0 && !pool.isPooled && slotsLeft(limit, pool) <= 0 && pool.shares.some(({ wanted }) => wanted > 0);
 }
 
 /** Whether a partition has slots that another one waits for, or that the limit does not have. */
-export function mustReturn(limit: Limit, shares: Pool['shares'], share: Pool['shares'][number]): boolean {
+export function mustReturn(limit: Limit, pool: Pool, share: Pool['shares'][number]): boolean {
   if (share.slots === 0) return false;
-  const left = slotsLeft(limit, shares);
-  return left < 0 || (left === 0 && shares.some((other) => other !== share && other.wanted > 0));
+  const left = slotsLeft(limit, pool);
+  return left < 0 || (left === 0 && pool.shares.some((other) => other !== share && other.wanted > 0));
 }
 
 export function roundUp(ms: number, stepMs: number): number {
@@ -64,10 +70,11 @@ export class PermitPools {
   }
 }
 
-function dueAtMs(limit: Limit, { shares, arrivalUs }: Pool): number | undefined {
+function dueAtMs(limit: Limit, pool: Pool): number | undefined {
+  const { shares, arrivalUs } = pool;
   if (shares.length === 0) return roundUp(arrivalUs / 1000, SWEEP_MS);
   if (limit.awaited.length > 0) return undefined;
-  if (shares.some((share) => share.isRecalled !== mustReturn(limit, shares, share))) return 0;
-  if (slotsLeft(limit, shares) <= 0 || shares.every(({ wanted }) => wanted === 0)) return undefined;
+  if (mustPool(limit, pool) || shares.some((share) => share.isRecalled !== mustReturn(limit, pool, share))) return 0;
+  if (slotsLeft(limit, pool) <= 0 || shares.every(({ wanted }) => wanted === 0)) return undefined;
   return limit.rateCount === 0 ? 0 : roundUp(arrivalUs / 1000 - BURST_MS, TICK_MS);
 }

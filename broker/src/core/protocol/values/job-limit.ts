@@ -22,14 +22,14 @@ export const limitFields = {
  * - `revision` is new with each change. Permits count only for the revision that they were lent in.
  * - `keyRevision` is the revision since which `by` is the same. So long, jobs keep their keys.
  * - `awaited`: the partitions that have not told the lender yet which jobs run there.
- * - `isLocal`: it has no rate and the cluster has one partition, which counts its running jobs and needs no permits.
+ * - `reserve`: slots of every bucket that each of the first `partitionCount` partitions has without asking. 0 while one is awaited.
  */
 export const jobLimit = valueType({
   number: 231,
   level: 2,
   keyOwner: 'deployment',
   intents: { SET: 0, CHANGED: 1, REMOVE: 2, REMOVED: 3, DISTRIBUTE_SET: 4, DISTRIBUTE_REMOVE: 5, ADOPTED: 6 },
-  fields: { ...limitFields, revision: int(), keyRevision: int(), awaited: list(int()), isLocal: flag() },
+  fields: { ...limitFields, revision: int(), keyRevision: int(), awaited: list(int()), partitionCount: int(), reserve: int() },
 });
 
 /**
@@ -47,18 +47,20 @@ export const jobLimitKey = valueType({
 const note = shape({
   revision: int(),
   bucket: text(),
-  /** To the lender: slots that are given back. Negative for jobs that ran when the limit was set. */
+  /** To the lender: slots that are given back. Negative for jobs that ran when the limit was set. From the lender: those of the reserve. */
   slots: int(),
   /** To the lender: starts that are given back unused. */
   starts: int(),
   /** To the lender: so many permits are wanted from now on. */
   wanted: int(),
-  /** To the lender: the partition works with this revision, and has reported all its running jobs. */
+  /** To the lender: the partition works with this revision, and has reported all its running jobs. From the lender: all have. */
   isAdoption: flag(),
   /** From the lender: new permits. Each is a slot of the concurrency and a start of the rate. */
   granted: int(),
   /** From the lender: another partition waits for the slots. */
   isRecalled: flag(),
+  /** From the lender: as in the pool. */
+  isPooled: flag(),
 });
 export type PermitNote = FieldValue<typeof note>;
 
@@ -76,6 +78,8 @@ const holding = shape({
   isUsed: flag(),
   /** The slots are those of jobs that ran before the limit. They may be more than it allows, so no other job gets them. */
   isClaimed: flag(),
+  /** The partition has no reserve of this bucket. */
+  isPooled: flag(),
 });
 export type Holding = FieldValue<typeof holding>;
 
@@ -86,6 +90,8 @@ const pool = shape({
   shares: list(shape({ partitionId: int(), slots: int(), wanted: int(), isRecalled: flag() })),
   /** The theoretical arrival time of the generic cell rate algorithm, in microseconds since 1970. */
   arrivalUs: int(),
+  /** The reserves of this bucket are lent like its other slots. */
+  isPooled: flag(),
 });
 export type Pool = FieldValue<typeof pool>;
 
