@@ -129,13 +129,13 @@ async function sendWithCopies<Response>(
   const { event } = copy;
   // A deployment would give a draining cluster new start events.
   const targets = foreign.filter(({ entry: { state } }) => state === 'active' || (state === 'draining' && event !== undefined));
-  const starts = targets.length > 0 && event !== undefined && (await startEvents.has(event));
+  const starts = targets.length > 0 && event !== undefined && (await startsProcess(event, startEvents, parts));
   if (isProblem<Refusal>(starts)) return [starts];
   // It would start an instance in each cluster.
   if (starts || targets.length === 0) return send();
   for (let tries = 1; tries < COPY_TRIES_MAX && targets.some(({ health }) => health === 'silent'); tries++)
     await pause(parts, COPY_PAUSE_MS);
-  const away = targets.find(({ health }) => health !== 'up');
+  const away = targets.find((cluster) => cluster.health !== 'up' && !isGivenUp(cluster, parts));
   const cure = ({ id }: ProxiedCluster): string =>
     event === undefined ? `\`millrace clusters drain ${id}\` ends its deployments` : `\`millrace clusters lost ${id}\` gives it up`;
   if (away !== undefined) {
@@ -155,11 +155,27 @@ async function sendWithCopies<Response>(
   return [refuse(code, `${cause}. Repeat it when that can succeed; ${cure(cluster)}. Its answer: ${failure.problem}`)];
 }
 
+/** A partition that is busy or elects a leader leaves a report out. Clients do not repeat a message without an id, so the proxy waits. */
+async function startsProcess(event: StartEvent, startEvents: StartEvents, parts: Parts): Promise<boolean | Refusal> {
+  const endMs = parts.clock.monotonicMs() + COPY_TRIES_MAX * COPY_PAUSE_MS;
+  for (;;) {
+    const starts = await startEvents.has(event);
+    if (!isProblem<Refusal>(starts) || parts.clock.monotonicMs() >= endMs) return starts;
+    await pause(parts, COPY_PAUSE_MS);
+  }
+}
+
+/** Whether a cluster was removed or declared lost while a call was under way. */
+function isGivenUp({ id }: ProxiedCluster, { clusters }: Parts): boolean {
+  return !clusters.all.some((listed) => listed.id === id && listed.entry.state !== 'lost');
+}
+
 /** Resolves with the reason if the cluster may lack what it needs. */
 async function copyTo(cluster: ProxiedCluster, { rpc, request, event, isRepeatable }: Copy, parts: Parts): Promise<Refusal | undefined> {
   for (let tries = 1; ; tries++) {
     const result = await new Promise((resolve) => cluster.forward(rpc, request as never, {}, resolve));
     if (!isProblem<Refusal>(result) || result.code === status.ALREADY_EXISTS) return undefined;
+    if (isGivenUp(cluster, parts)) return undefined;
     // Nothing waits in a cluster that lacks signals, or the tenant.
     const lacksTenant = result.code === status.INVALID_ARGUMENT && event?.tenantId !== DEFAULT_TENANT;
     if (event !== undefined && (result.code === status.UNIMPLEMENTED || lacksTenant)) return undefined;
