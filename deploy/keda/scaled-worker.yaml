@@ -11,10 +11,11 @@ spec:
   pollingInterval: 15
   # Seconds without a job until the last pod is stopped.
   cooldownPeriod: 300
-  # Pods to run while the brokers cannot tell the backlog.
+  # While the brokers cannot tell the backlog, keep the running pods, and at least two. Before KEDA 2.17, remove `behavior`.
   fallback:
     failureThreshold: 4
     replicas: 2
+    behavior: currentReplicasIfHigher
   triggers:
     - type: metrics-api
       metricType: AverageValue
