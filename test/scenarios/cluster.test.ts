@@ -10,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { drive, type Target } from '../conformance/runner/drive.ts';
 import { openGateway, openOwn } from '../conformance/runner/gateway.ts';
 import { settleByMarker } from '../conformance/runner/quiet.ts';
-import { createPartitionSource, type RecordSource } from '../conformance/runner/record.ts';
+import { createPartitionSource, type LogRecord, type RecordSource } from '../conformance/runner/record.ts';
 import { resultOf } from '../conformance/runner/result.ts';
 import { actOnOurUserTask } from '../conformance/runner/user-task.ts';
 import { TestCluster } from '../faults/cluster.ts';
@@ -26,7 +26,7 @@ const CLOCK_STEP_MS = 250;
 const CLOCK_STEPS_MAX = 100;
 /** Commands between two partitions must arrive in this time, also on a busy machine. */
 const QUIET_GAP_MS = 20;
-/** An answer that takes longer waits for the clock. */
+/** An answer that takes longer may wait for the clock. */
 const ANSWER_WAIT_MS = 1_000;
 /** What a result says about the elements in front of it; see `resultOf`. */
 const PART = /^(.*?)( terminated| migrated| resolved| timed out| can be activated again| created| completed)?$/;
@@ -68,13 +68,15 @@ describe('three brokers with three partitions', () => {
     const client = openGateway(cluster.broker(0).gateway);
     const own = openOwn(cluster.broker(0).gateway);
     const records = await leadersRecords(cluster);
+    const unread: LogRecord[] = [];
+    const rest = async (): Promise<void> => void unread.push(...(await settleByMarker(client, records, QUIET_GAP_MS, PARTITIONS)));
     target = {
       client,
       own,
       modelsUrls,
       verbs: ownCommands,
       version: 'Millrace',
-      settle: () => settleByMarker(client, records, QUIET_GAP_MS, PARTITIONS),
+      settle: () => rest().then(() => unread.splice(0)),
       actOnUserTask: (step, names) => actOnOurUserTask(step, own, names),
       // A packet between partitions may get lost while the leaders change. It is repeated when time passes.
       async answered(outcome) {
@@ -84,6 +86,8 @@ describe('three brokers with three partitions', () => {
         });
         for (let waits = 0; isOpen; waits++) {
           await Promise.race([settled, sleep(ANSWER_WAIT_MS)]);
+          // Brokers that are only slow must not see time pass: it would end leases and fire timers.
+          if (isOpen && waits > 0) await rest();
           if (isOpen && waits > 0) await moveClocks({ advance: `PT${ANSWER_WAIT_MS / 1000}S` });
         }
         return settled;
