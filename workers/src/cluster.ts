@@ -16,6 +16,7 @@ export class Cluster {
   readonly gateway: JobGateway;
   readonly health: ClusterHealth;
   readonly channel: JobStreamChannel;
+  readonly #holds = new Set<Promise<void>>();
 
   constructor(id: string, gateway: JobGateway, timing: Timing, weight = 1, role: ClusterRole = 'active') {
     this.id = id;
@@ -31,6 +32,23 @@ export class Cluster {
    * otherwise.
    */
   sendCommand(jobKey: RawJob['key'], command: JobCommand, limits: CallLimits): Promise<void> {
+    if (this.#holds.size > 0 && (command.kind === 'giveBack' || command.kind === 'fail'))
+      return Promise.all(this.#holds).then(() => this.#send(jobKey, command, limits));
+    return this.#send(jobKey, command, limits);
+  }
+
+  /** Commands that make a job available again wait until the result is called. */
+  holdReturns(): () => void {
+    let release = () => {};
+    const hold = new Promise<void>((resolve) => (release = resolve));
+    this.#holds.add(hold);
+    return () => {
+      this.#holds.delete(hold);
+      release();
+    };
+  }
+
+  #send(jobKey: RawJob['key'], command: JobCommand, limits: CallLimits): Promise<void> {
     const carrier = this.channel.state === 'open' ? this.channel : this.gateway;
     return carrier.sendCommand(jobKey, command, limits);
   }

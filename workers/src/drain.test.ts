@@ -52,6 +52,32 @@ test('a drain waits until jobs nobody asked for are back', async () => {
   expect(new Set(answers)).toEqual(new Set(keys));
 });
 
+test('a stopping worker gives no job back while the gateway may still push it to its stream', async () => {
+  const { timing, gateway, declare } = setUpWorker({ push: true }, { source: 'push', leakDetection: false });
+  const seen: string[] = [];
+  const [openPush, sendCommand] = [gateway.openPush.bind(gateway), gateway.sendCommand.bind(gateway)];
+  gateway.openPush = (subscription, sink) => {
+    const stream = openPush(subscription, sink);
+    const cancel = () => {
+      timing.after(20, () => seen.push('the gateway sees the cancellation'));
+      stream.cancel();
+    };
+    return { ...stream, cancel };
+  };
+  gateway.sendCommand = (jobKey, command, limits) => {
+    seen.push(command.kind);
+    return sendCommand(jobKey, command, limits);
+  };
+  const running = declare()
+    .task('work', (_, { signal }) => untilAborted(signal))
+    .run();
+  await timing.advance(100);
+  gateway.add('work');
+  await timing.advance(100);
+  expect(await closed(running.drain({ deadline: 0 }), timing)).toMatchObject({ left: [] });
+  expect(seen).toEqual(['the gateway sees the cancellation', 'giveBack']);
+});
+
 /** Ends when the worker stops, as `fetch(url, { signal })` does. */
 const untilAborted = async (signal: AbortSignal) => {
   await new Promise((resolve) => signal.addEventListener('abort', resolve));

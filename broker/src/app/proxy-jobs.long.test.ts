@@ -105,9 +105,12 @@ test('a push stream gets them as they come', async () => {
   expectBoth(jobs);
 });
 
-test('jobs that are on their way when a push stream is cancelled are free at once', async () => {
+test.each([
+  ['proxy', 2],
+  ['broker', 1],
+])('jobs that are on their way when the push stream of a %s is cancelled are free at once', async (server, pushed) => {
   // This client answers no ping, like one whose cancellation is faster than the jobs.
-  const raw = new RawClient(fleet.proxy.gatewayAddress);
+  const raw = new RawClient((server === 'proxy' ? fleet.proxy : fleet.brokers[0])?.gatewayAddress ?? '');
   onTestFinished(() => raw.close());
   const request = StreamActivatedJobsRequest.create({ type: 'work', timeout: 3_600_000n, tenantIds: ['a'] });
   const headers = { ':path': GatewayService.streamActivatedJobs.path, authorization: `Basic ${btoa('ada:secret')}` };
@@ -120,7 +123,7 @@ test('jobs that are on their way when a push stream is cancelled are free at onc
           .body(stream)
           .toString()
           .match(/"label"/g),
-      ).toHaveLength(2),
+      ).toHaveLength(pushed),
     WAIT,
   );
   raw.send(frame(FRAME.resetStream, 0, stream, u32(ERROR.cancel)));

@@ -5,6 +5,7 @@ import type { SourceCredits } from '../credit-pool.ts';
 import { messageOf } from '../errors.ts';
 import { isUnreached, type RawJob, statusOf } from '../gateway.ts';
 import type { Cancel } from '../timing.ts';
+import { cancelAfterGrace } from './cancel-grace.ts';
 import { closeOn, type SourceContext } from './source.ts';
 
 /** How a poll ended. */
@@ -24,12 +25,6 @@ export interface PollEnd {
  */
 const LATE_MS_MAX = 10_000;
 
-/**
- * A poll or push stream is cancelled so long after the worker was stopped, in milliseconds. Jobs that
- * are already on their way can then be given back. With a cancelled call they would stay leased.
- */
-export const CANCEL_GRACE_MS = 100;
-
 /** Polls once with `asked` credits of the credits, which it uses up or returns. Never rejects. */
 export async function pollOnce(context: SourceContext, credits: SourceCredits, requested: number, waitMs: number): Promise<PollEnd> {
   const { cluster, timing, stop } = context;
@@ -37,7 +32,7 @@ export async function pollOnce(context: SourceContext, credits: SourceCredits, r
   const call = new AbortController();
   let cancel: Cancel = () => {};
   const forget = closeOn(stop, () => {
-    cancel = timing.after(CANCEL_GRACE_MS, () => call.abort());
+    cancel = cancelAfterGrace(context, () => call.abort());
   });
   let jobs = 0;
   // The jobs of a message begin at once: their leases run while the gateway looks for more.

@@ -8,7 +8,7 @@ import type { GatewayError, PushStream, RawJob } from '../gateway.ts';
 import { wasOpenForLong } from '../stream-age.ts';
 import type { Cancel } from '../timing.ts';
 import { BacklogPolls } from './backlog-polls.ts';
-import { CANCEL_GRACE_MS } from './poll-once.ts';
+import { cancelAfterGrace } from './cancel-grace.ts';
 import { closeOn, type RunSource, type SourceContext, type SourceEnd } from './source.ts';
 
 /** A stream that lived so long resets the backoff, in milliseconds. */
@@ -95,7 +95,7 @@ class PushSource {
       let cancelTimer: Cancel | undefined;
       const abort = () => {
         this.#stream?.pause();
-        cancelTimer = timing.after(CANCEL_GRACE_MS, () => {
+        cancelTimer = cancelAfterGrace(this.#context, () => {
           cancelTimer = timing.after(END_MS_MAX, () => end(undefined));
           this.#stream?.cancel();
         });

@@ -123,6 +123,18 @@ describe.each([
     expect(running.metrics()).toMatchObject({ held: 0, requested: 0 });
   });
 
+  test('jobs that are sent just as a stalling worker stops are given back', async () => {
+    const gateway = await open(offers);
+    const running = run(gateway, { source, max: 4 });
+    await until(() => gateway.log.open(source === 'poll' ? 'ActivateJobs' : 'jobStream' in offers ? 'Work' : 'StreamActivatedJobs') > 0);
+    await new Promise(setImmediate);
+    for (let count = 0; count < 3; count++) gateway.jobs.add('work');
+    const drained = running.drain({ deadline: '10s' });
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 150);
+    expect(await drained).toMatchObject({ clean: true, left: [] });
+    await until(() => gateway.jobs.leased === 0);
+  });
+
   test('drain leaves nothing open', async () => {
     const gateway = await open({ ...offers, jobs: [{ type: 'work', count: 20 }] });
     const running = run(gateway, { source, max: 4 }, () => sleep(30));

@@ -68,8 +68,7 @@ export class PushStream {
     this.#context.metrics.jobs.pushed += jobs.length;
     this.#context.workers.deliveries.sent(this.#registration.recipient, source, jobs);
     for (const job of jobs) this.#write(source, job, source.bytesOf(job));
-    if (source.wantsReceipts === true && this.#call.whenRead?.(() => this.#read(jobs)) === true)
-      for (const job of jobs) this.#unread.set(job, source);
+    if (this.#call.whenRead?.(() => this.#read(jobs)) === true) for (const job of jobs) this.#unread.set(job, source);
     return true;
   }
 

@@ -18,8 +18,6 @@ export interface FleetJobsParts extends DemandParts {
 
 export class FleetJobs implements JobSources, JobSource<RelayedJob> {
   readonly all: readonly JobSource[] = [this];
-  /** Clusters answer at different times, so jobs of one are often on their way when a worker stops. */
-  readonly wantsReceipts = true;
   readonly #parts: FleetJobsParts;
   readonly #stopListening: Cancel;
   #clusters = new Map<ProxiedCluster, ClusterJobs>();

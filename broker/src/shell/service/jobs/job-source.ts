@@ -31,8 +31,6 @@ export interface SourceSubscription<Job = LeasedJob> extends JobSelection {
 
 /** Each job that `deliver` accepts must end in {@link passedOn} or {@link giveBack}. */
 export interface JobSource<Job = LeasedJob> {
-  /** Whether a push stream passes jobs on only when the worker's transport has read them. It costs a ping for each delivery. */
-  readonly wantsReceipts?: boolean;
   openDemand(subscription: SourceSubscription<Job>): JobDemand;
   /** See `Partition.nextJobs`. */
   nextJobs?(tenantId: string, type: string): Promise<readonly JobRun[] | undefined>;
