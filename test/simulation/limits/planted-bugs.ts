@@ -40,23 +40,23 @@ function repeatNothing(this: PermitLinks, partitionId: number, _notes: unknown, 
 export const plantedBugs: readonly PlantedLimitBug[] = [
   {
     name: 'the lender forgets the slots of a partition that wants no more',
-    seed: 7,
+    seed: 3,
     breaks: /^concurrency/,
     member: [PermitPools.prototype, 'put', { value: forgetHolders }],
   },
   {
     name: 'jobs that ran before a limit do not count',
-    seed: 7,
+    seed: 9,
     breaks: /^concurrency/,
     member: [JobLanes.prototype, 'buckets', { value: () => [] }],
   },
   {
     name: 'a partition keeps a reserve that was pooled',
-    seed: 1,
+    seed: 9,
     breaks: /^concurrency/,
     member: [JobLanes.prototype, 'putHolding', { value: keepReserve }],
   },
-  { name: 'the lender forgets earlier starts', seed: 9, breaks: /^rate/, member: [PermitPools.prototype, 'put', { value: forgetArrival }] },
+  { name: 'the lender forgets earlier starts', seed: 4, breaks: /^rate/, member: [PermitPools.prototype, 'put', { value: forgetArrival }] },
   {
     name: 'a lost message is repeated without its notes',
     seed: 2,
