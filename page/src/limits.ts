@@ -26,7 +26,9 @@ export interface JobLimitUse extends JobLimit, Use {
 export const limitChanges = signal(0);
 
 /** With a type: only its limit, with the busiest keys. */
-export function limitsOf(type = ''): Promise<{ readonly items: readonly JobLimitUse[]; readonly isIncomplete: boolean }> {
+export function limitsOf(
+  type = '',
+): Promise<{ readonly items: readonly JobLimitUse[]; readonly isIncomplete: boolean; readonly gaps: readonly string[] }> {
   return read(`/millrace/v1/job-limits?${new URLSearchParams({ type })}`);
 }
 

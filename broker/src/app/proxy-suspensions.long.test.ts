@@ -47,11 +47,20 @@ test('a job gets a lease token through the proxy, and needs it', { timeout }, as
   expect((await rest(`/v2/jobs/${jobKey}/completion`, { jobLeaseToken })).status).toBe(204);
 });
 
-test('a process is suspended in all clusters, also in one that returns or joins', { timeout }, async () => {
+test('a process is suspended in all clusters, also in one that returns or joins; lists name one that is down', { timeout }, async () => {
   const client = clientOf(fleet.proxy);
   await client.suspend({ processId: 'process' });
   for (const member of [...fleet.brokers, fleet.proxy]) await expectSuspended(member, ['process']);
+  await client.setJobLimit({ type: 'mail', concurrency: 2 });
+  expect(await client.listJobLimits()).toMatchObject({ isIncomplete: false, gaps: [] });
   await fleet.brokers[1]?.stop();
+  const gaps = [expect.stringMatching(/^cluster 1\b/)];
+  expect(await client.listSuspensions()).toMatchObject({ suspensions: [{ name: 'process' }], gaps });
+  expect(await client.listJobLimits()).toMatchObject({
+    limits: [{ type: 'mail', differsBetweenClusters: false }],
+    isIncomplete: true,
+    gaps,
+  });
   await clientOf(fleet.brokers[0] ?? fleet.proxy).suspend({ jobType: 'work' });
   await expectSuspended(await fleet.startCluster(1), ['process', 'work']);
   const added = await fleet.addCluster();

@@ -32,10 +32,11 @@ async function limit({ client, positional: [type = ''], options, json }: Command
 }
 
 async function list({ client, positional: [type], json }: CommandCall): Promise<boolean> {
-  const { limits, isIncomplete } = await client.listJobLimits({ type });
+  const { limits, isIncomplete, gaps } = await client.listJobLimits({ type });
   if (json) for (const one of limits) printResult({ ...one, isIncomplete }, true);
   else if (limits.length === 0) print(type === undefined ? 'No job type has a limit.' : `Job type ${type} has no limit.`);
-  else printLimits(limits, isIncomplete);
+  else printLimits(limits, isIncomplete && gaps.length === 0);
+  for (const gap of gaps) printError(`Incomplete: ${gap}`);
   return true;
 }
 

@@ -49,7 +49,10 @@ function rowOf({ kind, name, processInstanceKey, startMs, suspendedBy, endMs, re
 
 async function list({ client, options, json }: CommandCall): Promise<boolean> {
   const includeEnded = options.isSet('ended');
-  const { suspensions, hasMore } = await client.listSuspensions({ includeEnded, limit: positiveNumber(options.text('limit'), '--limit') });
+  const { suspensions, hasMore, gaps } = await client.listSuspensions({
+    includeEnded,
+    limit: positiveNumber(options.text('limit'), '--limit'),
+  });
   if (json) for (const suspension of suspensions) printResult(suspension, true);
   else if (suspensions.length === 0) print('Nothing is suspended.');
   else {
@@ -57,6 +60,7 @@ async function list({ client, options, json }: CommandCall): Promise<boolean> {
     printQuestionTable(['KIND', 'WHAT', 'SINCE', 'BY', ...(includeEnded ? ['UNTIL', 'RESUMED BY'] : []), 'REASON'], rows);
     if (hasMore) print(`These are the newest ${rows.length}. More: --limit N`);
   }
+  for (const gap of gaps) printError(`Incomplete: ${gap}`);
   return true;
 }
 

@@ -56,7 +56,7 @@ type JobKeyUse struct {
 type JobLimits struct {
 	// Limits are sorted by job type.
 	Limits []JobLimitUse
-	// Incomplete: a partition has not answered, and its jobs are not counted.
+	// Incomplete: a partition or cluster has not answered, and its jobs are not counted.
 	Incomplete bool
 }
 

@@ -335,8 +335,10 @@ type ListJobLimitsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Sorted by job type.
 	Limits []*JobLimitUse `protobuf:"bytes,1,rep,name=limits,proto3" json:"limits,omitempty"`
-	// Whether a partition has not answered, so that its jobs are missing from the numbers.
-	IsIncomplete  bool `protobuf:"varint,2,opt,name=is_incomplete,json=isIncomplete,proto3" json:"is_incomplete,omitempty"`
+	// Whether a partition or cluster has not answered, so that its jobs are missing from the numbers.
+	IsIncomplete bool `protobuf:"varint,2,opt,name=is_incomplete,json=isIncomplete,proto3" json:"is_incomplete,omitempty"`
+	// Behind a proxy: a sentence for each cluster that is missing.
+	Gaps          []string `protobuf:"bytes,3,rep,name=gaps,proto3" json:"gaps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -383,6 +385,13 @@ func (x *ListJobLimitsResponse) GetIsIncomplete() bool {
 		return x.IsIncomplete
 	}
 	return false
+}
+
+func (x *ListJobLimitsResponse) GetGaps() []string {
+	if x != nil {
+		return x.Gaps
+	}
+	return nil
 }
 
 // A limit, and the jobs that it holds for.
@@ -560,10 +569,11 @@ const file_millrace_v1_limits_proto_rawDesc = "" +
 	"\x16RemoveJobLimitResponse\x12\x18\n" +
 	"\aremoved\x18\x01 \x01(\bR\aremoved\"*\n" +
 	"\x14ListJobLimitsRequest\x12\x12\n" +
-	"\x04type\x18\x01 \x01(\tR\x04type\"n\n" +
+	"\x04type\x18\x01 \x01(\tR\x04type\"\x82\x01\n" +
 	"\x15ListJobLimitsResponse\x120\n" +
 	"\x06limits\x18\x01 \x03(\v2\x18.millrace.v1.JobLimitUseR\x06limits\x12#\n" +
-	"\ris_incomplete\x18\x02 \x01(\bR\fisIncomplete\"\x83\x02\n" +
+	"\ris_incomplete\x18\x02 \x01(\bR\fisIncomplete\x12\x12\n" +
+	"\x04gaps\x18\x03 \x03(\tR\x04gaps\"\x83\x02\n" +
 	"\vJobLimitUse\x12+\n" +
 	"\x05limit\x18\x01 \x01(\v2\x15.millrace.v1.JobLimitR\x05limit\x12\x18\n" +
 	"\arunning\x18\x02 \x01(\x05R\arunning\x12\x18\n" +

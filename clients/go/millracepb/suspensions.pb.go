@@ -833,7 +833,9 @@ type ListSuspensionsResponse struct {
 	// The newest first.
 	Suspensions []*Suspension `protobuf:"bytes,1,rep,name=suspensions,proto3" json:"suspensions,omitempty"`
 	// Whether there are more than the limit.
-	HasMore       bool `protobuf:"varint,2,opt,name=has_more,json=hasMore,proto3" json:"has_more,omitempty"`
+	HasMore bool `protobuf:"varint,2,opt,name=has_more,json=hasMore,proto3" json:"has_more,omitempty"`
+	// Behind a proxy: a sentence for each cluster that is missing.
+	Gaps          []string `protobuf:"bytes,3,rep,name=gaps,proto3" json:"gaps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -880,6 +882,13 @@ func (x *ListSuspensionsResponse) GetHasMore() bool {
 		return x.HasMore
 	}
 	return false
+}
+
+func (x *ListSuspensionsResponse) GetGaps() []string {
+	if x != nil {
+		return x.Gaps
+	}
+	return nil
 }
 
 // One suspension.
@@ -1050,10 +1059,11 @@ const file_millrace_v1_suspensions_proto_rawDesc = "" +
 	"\ttenant_id\x18\x01 \x01(\tR\btenantId\x12#\n" +
 	"\rinclude_ended\x18\x02 \x01(\bR\fincludeEnded\x12\x14\n" +
 	"\x05limit\x18\x03 \x01(\x05R\x05limit\x120\n" +
-	"\x05after\x18\x04 \x03(\v2\x1a.millrace.v1.PositionTokenR\x05after\"o\n" +
+	"\x05after\x18\x04 \x03(\v2\x1a.millrace.v1.PositionTokenR\x05after\"\x83\x01\n" +
 	"\x17ListSuspensionsResponse\x129\n" +
 	"\vsuspensions\x18\x01 \x03(\v2\x17.millrace.v1.SuspensionR\vsuspensions\x12\x19\n" +
-	"\bhas_more\x18\x02 \x01(\bR\ahasMore\"\xac\x02\n" +
+	"\bhas_more\x18\x02 \x01(\bR\ahasMore\x12\x12\n" +
+	"\x04gaps\x18\x03 \x03(\tR\x04gaps\"\xac\x02\n" +
 	"\n" +
 	"Suspension\x12/\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1b.millrace.v1.SuspensionKindR\x04kind\x12\x12\n" +

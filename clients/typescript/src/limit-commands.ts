@@ -55,8 +55,8 @@ export interface LimitCommands {
    */
   removeJobLimit(request: { readonly type: string }, options?: CallOptions): Promise<{ readonly removed: boolean }>;
   /**
-   * Lists the limits with their use, sorted by job type; with a `type`, only that one. `isIncomplete`: a partition has
-   * not answered, and its jobs are not counted.
+   * Lists the limits with their use, sorted by job type; with a `type`, only that one. `isIncomplete`: a partition or
+   * cluster has not answered, and its jobs are not counted. `gaps` has a sentence for each such cluster.
    *
    * @example
    * const { limits } = await client.listJobLimits();
@@ -64,7 +64,7 @@ export interface LimitCommands {
   listJobLimits(
     request?: { readonly type?: string | undefined },
     options?: CallOptions,
-  ): Promise<{ readonly limits: readonly JobLimitUse[]; readonly isIncomplete: boolean }>;
+  ): Promise<{ readonly limits: readonly JobLimitUse[]; readonly isIncomplete: boolean; readonly gaps: readonly string[] }>;
 }
 
 const INT32_MAX = 2 ** 31 - 1;
@@ -82,8 +82,8 @@ export function createLimitCommands(transport: Transport): LimitCommands {
     removeJobLimit: ({ type }, options) => transport.unary(LimitsService.removeJobLimit, { type }, IDEMPOTENT, options),
     async listJobLimits(request, options) {
       const type = request?.type ?? '';
-      const { limits, isIncomplete } = await transport.unary(LimitsService.listJobLimits, { type }, IDEMPOTENT, options);
-      return { limits: limits.map(fromWire), isIncomplete };
+      const { limits, isIncomplete, gaps } = await transport.unary(LimitsService.listJobLimits, { type }, IDEMPOTENT, options);
+      return { limits: limits.map(fromWire), isIncomplete, gaps };
     },
   };
 }

@@ -80,7 +80,8 @@ export interface SuspensionCommands {
    */
   resume(request: SuspensionTarget, options?: CallOptions): Promise<SuspensionChange>;
   /**
-   * Lists what is suspended, the newest first. UNIMPLEMENTED when the broker keeps no history.
+   * Lists what is suspended, the newest first. UNIMPLEMENTED when the broker keeps no history. Behind a proxy, `gaps` has a
+   * sentence for each cluster that is missing.
    *
    * @example
    * const { suspensions } = await client.listSuspensions();
@@ -88,7 +89,7 @@ export interface SuspensionCommands {
   listSuspensions(
     request?: ListSuspensionsRequest,
     options?: CallOptions,
-  ): Promise<{ readonly suspensions: readonly Suspension[]; readonly hasMore: boolean }>;
+  ): Promise<{ readonly suspensions: readonly Suspension[]; readonly hasMore: boolean; readonly gaps: readonly string[] }>;
 }
 
 const SUSPEND = [SuspensionsService.suspendProcessInstance, SuspensionsService.suspendProcess, SuspensionsService.suspendJobType] as const;
@@ -122,8 +123,13 @@ export function createSuspensionCommands(transport: Transport): SuspensionComman
     async listSuspensions(request = {}, options) {
       const { tenantId = transport.tenantId, includeEnded = false, limit = 0, after = [] } = request;
       const message = { tenantId, includeEnded, limit, after: tokensToWire(after) };
-      const { suspensions, hasMore } = await transport.unary(SuspensionsService.listSuspensions, message, { idempotent: true }, options);
-      return { suspensions: suspensions.map(fromWire), hasMore };
+      const { suspensions, hasMore, gaps } = await transport.unary(
+        SuspensionsService.listSuspensions,
+        message,
+        { idempotent: true },
+        options,
+      );
+      return { suspensions: suspensions.map(fromWire), hasMore, gaps };
     },
   };
 }

@@ -148,7 +148,7 @@ function LimitTable({ limits, chosen }: { readonly limits: readonly JobLimitUse[
 export function Limits({ query }: { readonly query: Query }): JSX.Element {
   const { value, problem } = useAnswer(`limits ${limitChanges.value}`, () => limitsOf());
   if (value === undefined) return <Pending problem={problem} />;
-  const { items, isIncomplete } = value;
+  const { items, isIncomplete, gaps } = value;
   const chosen = items.find(({ type }) => type === query['type']) ?? items[0];
   return (
     <>
@@ -156,7 +156,12 @@ export function Limits({ query }: { readonly query: Query }): JSX.Element {
       <p>
         <ActionButton onClick={() => askToSet()}>{t('Set a limit…')}</ActionButton>
       </p>
-      {isIncomplete && <p class="warning">{t('A partition has not answered, so its jobs are not counted.')}</p>}
+      {gaps.map((gap) => (
+        <p key={gap} class="warning">
+          {gap}
+        </p>
+      ))}
+      {isIncomplete && gaps.length === 0 && <p class="warning">{t('A partition has not answered, so its jobs are not counted.')}</p>}
       {chosen !== undefined && (
         <div class="side">
           <LimitTable limits={items} chosen={chosen} />

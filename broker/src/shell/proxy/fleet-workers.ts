@@ -4,25 +4,16 @@
  */
 import { type ConnectedWorker, WorkersService } from '@millrace/proto/v1/workers';
 import { isProblem } from '../../core/protocol/problem.ts';
-import { status } from '../../core/protocol/status.ts';
-import type { ChannelMethod } from '../fleet/channel.ts';
 import type { Refusal } from '../service/refusal.ts';
-import type { Requester } from '../service/submit.ts';
 import { addBacklogs, refusalOfBacklog } from '../service/workers/job-backlog.ts';
 import type { LocalWorkers } from '../service/workers/local-workers.ts';
 import { localWorkers, mergeWorkers, openJobTypes, shortened } from '../service/workers/worker-list.ts';
 import { inOrderOfTime, visibleTenants, type WorkerQueries } from '../service/workers/worker-queries.ts';
-import type { Clusters, ProxiedCluster } from './clusters.ts';
-import { clusterOfKey, lookUpAll, missingNow, naming } from './queries/coverage.ts';
+import type { Clusters } from './clusters.ts';
+import { gather, isDenial } from './gather.ts';
+import { clusterOfKey, lookUpAll } from './queries/coverage.ts';
 
 const THIS_PROXY = 'this proxy';
-
-interface Gathered<Response> {
-  readonly answers: readonly { readonly cluster: string; readonly answer: Response }[];
-  readonly gaps: string[];
-  /** Of the clusters that were asked, and have failed. */
-  readonly failures: readonly Refusal[];
-}
 
 export function fleetWorkers(clusters: Clusters, local: LocalWorkers): WorkerQueries {
   return {
@@ -65,10 +56,6 @@ export function fleetWorkers(clusters: Clusters, local: LocalWorkers): WorkerQue
   };
 }
 
-function isDenial({ code }: Refusal): boolean {
-  return code === status.PERMISSION_DENIED || code === status.UNAUTHENTICATED;
-}
-
 /** A cluster also sees the workers of this proxy, by their names. */
 function withoutOwn(workers: readonly ConnectedWorker[], own: readonly ConnectedWorker[]): ConnectedWorker[] {
   const known = new Set(own.flatMap(({ name, subscriptions }) => subscriptions.map(({ type }) => JSON.stringify([name, type]))));
@@ -77,30 +64,4 @@ function withoutOwn(workers: readonly ConnectedWorker[], own: readonly Connected
     const subscriptions = worker.subscriptions.filter(({ type }) => !known.has(JSON.stringify([worker.name, type])));
     return subscriptions.length === 0 ? [] : [{ ...worker, subscriptions }];
   });
-}
-
-async function gather<Request, Response extends { readonly gaps: readonly string[] }>(
-  asked: readonly ProxiedCluster[],
-  method: ChannelMethod<Request, Response>,
-  request: Request,
-  { caller }: Requester,
-): Promise<Gathered<Response>> {
-  const answers: { readonly cluster: string; readonly answer: Response }[] = [];
-  const gaps: string[] = [];
-  const failures: Refusal[] = [];
-  const asking = asked.map(async (cluster) => {
-    const missing = missingNow(cluster);
-    if (missing !== undefined) return void gaps.push(missing.reason);
-    const answer: Response | Refusal = await cluster.channel.call(method, request, { caller });
-    if (isProblem<Refusal>(answer)) {
-      const problem = naming(cluster, answer.problem);
-      failures.push({ code: answer.code, problem });
-      gaps.push(problem);
-    } else {
-      answers.push({ cluster: `cluster ${cluster.id}`, answer });
-      gaps.push(...answer.gaps.map((gap) => naming(cluster, gap)));
-    }
-  });
-  await Promise.all(asking);
-  return { answers, gaps: gaps.sort(), failures };
 }

@@ -25,6 +25,7 @@ import { FleetClusters } from './fleet-clusters.ts';
 import { FleetTopology } from './fleet-topology.ts';
 import { fleetWorkers } from './fleet-workers.ts';
 import { withForeignClusters } from './foreign/foreign-routing.ts';
+import { gather, isDenial } from './gather.ts';
 import { FleetJobs } from './jobs/fleet-jobs.ts';
 import { ProxySubmission } from './proxy-submission.ts';
 import { fleetQueries } from './queries/fleet-queries.ts';
@@ -74,9 +75,12 @@ export function openProxyService(options: ProxyOptions): ProxyService {
     fleet: proxyFleet(clusters),
     readModel: () => readModel,
     moveClock: (move, requester) => moveClocks(clusters, ownClock, move, requester),
-    async listJobLimits(request, { caller }) {
-      const answers = await askEverywhere(clusters, LimitsService.listJobLimits, request, caller);
-      return isProblem<Refusal>(answers) ? answers : mergeJobLimits(answers);
+    async listJobLimits(request, requester) {
+      const ours = clusters.all.filter(({ entry }) => !entry.isForeign);
+      const { answers, gaps, failures } = await gather(ours, LimitsService.listJobLimits, request, requester);
+      if (answers.length === 0) return failures[0] ?? clusters.noneAvailable();
+      const lists = answers.map(({ answer }) => answer);
+      return failures.find(isDenial) ?? mergeJobLimits(lists, gaps);
     },
     // Each cluster refuses for itself.
     isFull: () => false,

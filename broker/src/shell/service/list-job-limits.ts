@@ -16,7 +16,7 @@ const inspectPartition: CommandRpc<ListJobLimitsRequest, ListJobLimitsResponse> 
   prepare: ({ type }) => ({ valueType: 'JOB_LIMIT_USE', intent: 'INSPECT', key: -1, value: jobLimitUse.codec.complete({ type }) }),
   respond(answer) {
     const record = expectRecord(answer, 'JOB_LIMIT_USE');
-    return isProblem(record) ? record : { limits: record.value.limits.map(toWire), isIncomplete: false };
+    return isProblem(record) ? record : { limits: record.value.limits.map(toWire), isIncomplete: false, gaps: [] };
   },
 };
 
@@ -35,14 +35,14 @@ export async function listJobLimits(
   const results = await submitAll(inspectPartition, request, context, requester);
   const answers = results.filter((result): result is ListJobLimitsResponse => !isProblem(result));
   if (answers.length === 0) return results[0] as Refusal;
-  return { limits: addUp(answers, () => false), isIncomplete: answers.length < results.length };
+  return { limits: addUp(answers, () => false), isIncomplete: answers.length < results.length, gaps: [] };
 }
 
-/** Makes one list of those of several clusters. */
-export function mergeJobLimits(answers: readonly ListJobLimitsResponse[]): ListJobLimitsResponse {
+/** Makes one list of those of several clusters. `gaps` name those that have not answered. */
+export function mergeJobLimits(answers: readonly ListJobLimitsResponse[], gaps: string[]): ListJobLimitsResponse {
   const differs = (parts: readonly JobLimitUse[]): boolean =>
     parts.length < answers.length || new Set(parts.map(({ limit }) => JSON.stringify(limit))).size > 1;
-  return { limits: addUp(answers, differs), isIncomplete: answers.some(({ isIncomplete }) => isIncomplete) };
+  return { limits: addUp(answers, differs), isIncomplete: gaps.length > 0 || answers.some(({ isIncomplete }) => isIncomplete), gaps };
 }
 
 function addUp(answers: readonly ListJobLimitsResponse[], differs: (parts: readonly JobLimitUse[]) => boolean): JobLimitUse[] {

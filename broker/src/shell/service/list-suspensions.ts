@@ -28,11 +28,19 @@ export async function listSuspensions(
   if (readModel === undefined) return NO_HISTORY;
   const filter = { ...(tenantId !== '' && { tenantId }), ...(!includeEnded && { endDate: { $exists: false } }) };
   const search = { filter, sort: [{ field: 'startDate', order: 'DESC' }], page: { limit: limit || LIMIT_DEFAULT } } as const;
-  const page = await readModel.search('suspensions', search, { after, visible: caller?.visible });
+  const gaps: string[] = [];
+  const page = await readModel.search('suspensions', search, {
+    after,
+    visible: caller?.visible,
+    isPartial: true,
+    // Foreign clusters have no suspensions.
+    onMissing: (missing) => gaps.push(...missing.flatMap(({ cause, reason }) => (cause === 'foreign' ? [] : reason))),
+  });
   if (isProblem<QuestionProblem>(page)) return refusalOfQuery(page);
   return {
     suspensions: distinctSuspensions(page.items).map(toWire),
     hasMore: page.hasMoreTotalItems || page.totalItems > page.items.length,
+    gaps,
   };
 }
 

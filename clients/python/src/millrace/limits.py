@@ -50,7 +50,7 @@ class JobLimits:
     limits: tuple[JobLimit, ...]
     """Sorted by job type."""
     is_incomplete: bool
-    """A partition has not answered, and its jobs are not counted."""
+    """A partition or cluster has not answered, and its jobs are not counted."""
 
 
 class LimitCommands:

@@ -25,12 +25,12 @@ export const jobLimitOperations: readonly Operation[] = [
     path: '/job-limits',
     summary: 'Lists the limits of job types with their use. With a type: that one, with its busiest keys.',
     query: { type: text.schema },
-    answer: object({ items: list(limitUse), isIncomplete: flag }).schema,
+    answer: object({ items: list(limitUse), isIncomplete: flag, gaps: list(text) }).schema,
     async run(request, _body, { gateway }) {
-      const { limits, isIncomplete } = accepted(
+      const { limits, isIncomplete, gaps } = accepted(
         await gateway.listJobLimits({ type: request.query.get('type') ?? '' }, requesterOf(request)),
       );
-      return { body: writeJson({ items: limits.map(({ limit, ...use }) => ({ ...limit, ...use })), isIncomplete }) };
+      return { body: writeJson({ items: limits.map(({ limit, ...use }) => ({ ...limit, ...use })), isIncomplete, gaps }) };
     },
   },
   command({

@@ -1838,9 +1838,12 @@ pub struct ListJobLimitsResponse {
     /// Sorted by job type.
     #[prost(message, repeated, tag="1")]
     pub limits: ::prost::alloc::vec::Vec<JobLimitUse>,
-    /// Whether a partition has not answered, so that its jobs are missing from the numbers.
+    /// Whether a partition or cluster has not answered, so that its jobs are missing from the numbers.
     #[prost(bool, tag="2")]
     pub is_incomplete: bool,
+    /// Behind a proxy: a sentence for each cluster that is missing.
+    #[prost(string, repeated, tag="3")]
+    pub gaps: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 /// A limit, and the jobs that it holds for.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -2153,6 +2156,9 @@ pub struct ListSuspensionsResponse {
     /// Whether there are more than the limit.
     #[prost(bool, tag="2")]
     pub has_more: bool,
+    /// Behind a proxy: a sentence for each cluster that is missing.
+    #[prost(string, repeated, tag="3")]
+    pub gaps: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 /// One suspension.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

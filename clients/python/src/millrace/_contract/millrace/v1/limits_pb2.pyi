@@ -48,12 +48,14 @@ class ListJobLimitsRequest(_message.Message):
     def __init__(self, type: _Optional[str] = ...) -> None: ...
 
 class ListJobLimitsResponse(_message.Message):
-    __slots__ = ("limits", "is_incomplete")
+    __slots__ = ("limits", "is_incomplete", "gaps")
     LIMITS_FIELD_NUMBER: _ClassVar[int]
     IS_INCOMPLETE_FIELD_NUMBER: _ClassVar[int]
+    GAPS_FIELD_NUMBER: _ClassVar[int]
     limits: _containers.RepeatedCompositeFieldContainer[JobLimitUse]
     is_incomplete: bool
-    def __init__(self, limits: _Optional[_Iterable[_Union[JobLimitUse, _Mapping]]] = ..., is_incomplete: bool = ...) -> None: ...
+    gaps: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, limits: _Optional[_Iterable[_Union[JobLimitUse, _Mapping]]] = ..., is_incomplete: bool = ..., gaps: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class JobLimitUse(_message.Message):
     __slots__ = ("limit", "running", "waiting", "keys", "awaited_partitions", "differs_between_clusters")

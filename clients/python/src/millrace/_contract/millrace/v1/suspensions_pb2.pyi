@@ -129,12 +129,14 @@ class ListSuspensionsRequest(_message.Message):
     def __init__(self, tenant_id: _Optional[str] = ..., include_ended: bool = ..., limit: _Optional[int] = ..., after: _Optional[_Iterable[_Union[_position_pb2.PositionToken, _Mapping]]] = ...) -> None: ...
 
 class ListSuspensionsResponse(_message.Message):
-    __slots__ = ("suspensions", "has_more")
+    __slots__ = ("suspensions", "has_more", "gaps")
     SUSPENSIONS_FIELD_NUMBER: _ClassVar[int]
     HAS_MORE_FIELD_NUMBER: _ClassVar[int]
+    GAPS_FIELD_NUMBER: _ClassVar[int]
     suspensions: _containers.RepeatedCompositeFieldContainer[Suspension]
     has_more: bool
-    def __init__(self, suspensions: _Optional[_Iterable[_Union[Suspension, _Mapping]]] = ..., has_more: bool = ...) -> None: ...
+    gaps: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, suspensions: _Optional[_Iterable[_Union[Suspension, _Mapping]]] = ..., has_more: bool = ..., gaps: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class Suspension(_message.Message):
     __slots__ = ("kind", "name", "process_instance_key", "tenant_id", "reason", "start_ms", "suspended_by", "end_ms", "resumed_by")

@@ -25,7 +25,7 @@ public final class Limits {
    * The limits of a cluster.
    *
    * @param limits sorted by job type
-   * @param isIncomplete a partition has not answered, and its jobs are not counted
+   * @param isIncomplete a partition or cluster has not answered, and its jobs are not counted
    */
   public record Listing(List<Use> limits, boolean isIncomplete) {}
 
