@@ -1,5 +1,5 @@
 #!/bin/sh
-# Writes src/contract from the contract.
+# Writes src/contract from the contract. src/contract/released is its output at the first release, and never changes.
 set -e
 command -v cargo >/dev/null || { echo "cargo is not installed"; exit 77; }
 

@@ -54,3 +54,6 @@ pub use worker::{
 
 /// The generated client of the gateway, for [`Client::call`].
 pub type Gateway = contract::gateway_protocol::gateway_client::GatewayClient<tonic::transport::Channel>;
+
+/// The generated client that [`Client::call_latest`] hands over.
+pub type LatestGateway = contract::gateway_protocol::latest::gateway_client::GatewayClient<tonic::transport::Channel>;

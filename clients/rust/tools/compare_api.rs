@@ -18,8 +18,8 @@ fn main() -> ExitCode {
         .iter()
         .chain(diff.changed.iter().map(|item| &item.old))
         .map(ToString::to_string)
-        // The check of the proto files covers the module `contract`.
-        .filter(|item| item.find("millrace::") != item.find("millrace::contract::"))
+        // The check of the proto files covers the modules `latest`, which may grow.
+        .filter(|item| !item.contains("::latest::"))
         .collect();
     if gone.is_empty() {
         return ExitCode::SUCCESS;

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use super::{ANSWER_BYTES_MAX, Client, Policy};
 use crate::Error;
-use crate::contract::millrace::v1 as wire;
-use crate::contract::millrace::v1::limits_client::LimitsClient;
+use crate::contract::millrace::v1::latest as wire;
+use crate::contract::millrace::v1::latest::limits_client::LimitsClient;
 
 /// How many jobs of a type may run, and how fast they may start, over all workers and tenants of the cluster. It
 /// needs at least one of concurrency, rate and `by`.
@@ -99,7 +99,7 @@ pub struct JobLimitUse {
 pub struct JobLimits {
     /// Sorted by job type.
     pub limits: Vec<JobLimitUse>,
-    /// A partition has not answered, and its jobs are not counted.
+    /// A partition or cluster has not answered, and its jobs are not counted.
     pub is_incomplete: bool,
 }
 

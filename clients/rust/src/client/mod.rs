@@ -13,9 +13,10 @@ use tokio::time::{Instant, sleep, timeout};
 use tonic::transport::{Channel, ClientTlsConfig, Endpoint};
 use tonic::{Code, Request, Response, Status};
 
+use crate::LatestGateway;
 use crate::contract::gateway_protocol::gateway_client::GatewayClient;
 use crate::contract::millrace::v1::commands_client::CommandsClient;
-use crate::contract::millrace::v1::job_stream_client::JobStreamClient;
+use crate::contract::millrace::v1::latest::job_stream_client::JobStreamClient;
 use crate::random::random_part;
 use crate::{Auth, Error, environment};
 pub use commands::{Failure, Message};
@@ -191,6 +192,17 @@ impl Client {
             "EvaluateConditional",
         ];
         self.call_with(self.policy(method, !starts_something.contains(&method)), message, send).await
+    }
+
+    /// Like [`call`](Self::call), for the messages and methods of [`latest`](crate::contract::gateway_protocol::latest).
+    pub async fn call_latest<Q, A, F, Fut>(&self, method: &'static str, message: Q, send: F) -> Result<A, Error>
+    where
+        Q: Clone,
+        F: Fn(LatestGateway, Request<Q>) -> Fut,
+        Fut: Future<Output = Result<Response<A>, Status>>,
+    {
+        let gateway = LatestGateway::new(self.commands.clone()).max_decoding_message_size(ANSWER_BYTES_MAX);
+        self.call(method, message, |_, request| send(gateway.clone(), request)).await
     }
 
     fn policy(&self, method: &'static str, is_repeatable: bool) -> Policy {

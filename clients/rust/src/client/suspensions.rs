@@ -4,8 +4,8 @@ use tonic::transport::Channel;
 
 use super::{Client, Policy};
 use crate::Error;
-use crate::contract::millrace::v1 as wire;
-use crate::contract::millrace::v1::suspensions_client::SuspensionsClient;
+use crate::contract::millrace::v1::latest as wire;
+use crate::contract::millrace::v1::latest::suspensions_client::SuspensionsClient;
 
 impl Client {
     /// Suspends a process instance and all that it has called. Timers, messages, signals and the outcomes of running

@@ -1,21 +1,15 @@
 //! The messages and services of the contract, as generated from it.
 //!
-//! The contract grows: a message can gain fields in any release. End a struct literal with `..Default::default()`, and
-//! a pattern with `..`. The requests of RPCs keep the fields of their first release all the same; the modules `latest`
-//! have them with all fields, such as lease tokens. The generated clients take both.
+//! Messages and clients keep the fields and methods of their first release, because a struct literal names every field.
+//! The modules `latest` have them with all later ones, such as lease tokens. These can grow in any release: end their
+//! literals with `..Default::default()`, and their patterns with `..`.
 #![allow(missing_docs, clippy::all, rustdoc::all)]
-
-mod released;
 
 /// The gateway that Zeebe has as well.
 pub mod gateway_protocol {
-    pub use super::released::{
-        ActivateJobsRequest, CompleteJobRequest, FailJobRequest, StreamActivatedJobsRequest, ThrowErrorRequest, UpdateJobRetriesRequest,
-        UpdateJobTimeoutRequest,
-    };
-    pub use latest::*;
+    include!("released/gateway_protocol.rs");
 
-    /// Every message with all its fields.
+    /// Every message with all its fields. [`Client::call_latest`](crate::Client::call_latest) sends them.
     pub mod latest {
         include!("gateway_protocol/gateway_protocol.rs");
     }
@@ -28,10 +22,9 @@ pub mod millrace {
 
     /// Version 1.
     pub mod v1 {
-        pub use crate::contract::released::UpdateJobRequest;
-        pub use latest::*;
+        include!("released/millrace.v1.rs");
 
-        /// Every message with all its fields.
+        /// Every message with all its fields. Messages of the gateway within them are the released ones.
         pub mod latest {
             include!("millrace/v1/millrace.v1.rs");
         }

@@ -13,8 +13,8 @@ use super::report::late;
 use super::session::Session;
 use crate::Error;
 use crate::contract::gateway_protocol::ActivatedJob;
-use crate::contract::millrace::v1::ExtendLeaseOutcome;
-use crate::contract::millrace::v1::outcome::Kind;
+use crate::contract::millrace::v1::latest::ExtendLeaseOutcome;
+use crate::contract::millrace::v1::latest::outcome::Kind;
 use crate::random::random_part;
 
 /// Longest time for one renewal, and the least that it gets.

@@ -13,8 +13,8 @@ use serde::de::DeserializeOwned;
 use super::progress::Checkpoints;
 use crate::client::object_text;
 use crate::contract::gateway_protocol::ActivatedJob;
-use crate::contract::millrace::v1::outcome::Kind;
-use crate::contract::millrace::v1::{FailOutcome, ThrowErrorOutcome};
+use crate::contract::millrace::v1::latest::outcome::Kind;
+use crate::contract::millrace::v1::latest::{FailOutcome, ThrowErrorOutcome};
 
 /// Why a job is not this worker's any more.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -6,18 +6,19 @@ use std::time::Duration;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep, timeout};
 use tonic::Code;
-use tracing::{debug, warn};
+use tracing::{debug, info, warn};
 
 use super::JobRef;
 use super::health::{backoff_after, concerns_one_call, unreached_backoff_after};
 use super::held::Phase;
+use super::job::Lost;
 use super::session::{End, Session, State};
 use super::stream::{Pending, Recipient};
 use crate::Error;
 use crate::contract::gateway_protocol as gateway;
 use crate::contract::gateway_protocol::ActivatedJob;
-use crate::contract::millrace::v1::outcome::Kind;
-use crate::contract::millrace::v1::{FailOutcome, GiveBackOutcome};
+use crate::contract::millrace::v1::latest::outcome::Kind;
+use crate::contract::millrace::v1::latest::{FailOutcome, GiveBackOutcome};
 
 /// Longest time for one attempt.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -43,6 +44,8 @@ pub(super) fn stream_not_open() -> Error {
 enum Ending {
     Settled,
     Gone(String),
+    /// The broker has ended it while it was in hand, mostly because its instance was canceled.
+    TakenAway,
     /// It is gone, most likely because the broker has written an earlier attempt, whose answer got lost.
     LikelyDone(String),
     Refused(String),
@@ -81,10 +84,11 @@ impl Session {
                     Some(outbox) => outbox.push(key, kind, Recipient::Job(report, deadline.min(now + ATTEMPT_TIMEOUT))),
                     None => drop(tokio::spawn(self.clone().repeat(report, kind, None))),
                 },
-                Err(_) => {
+                Err(lost) => {
                     // Nothing is sent for it.
                     let problem = "expected to have the job, but the broker has taken it back".to_owned();
-                    self.finish(state, &report, &Kind::GiveBack(GiveBackOutcome {}), Ending::Gone(problem), false);
+                    let ending = if lost == Lost::Gone { Ending::TakenAway } else { Ending::Gone(problem) };
+                    self.finish(state, &report, &Kind::GiveBack(GiveBackOutcome {}), ending, false);
                     self.distribute(state);
                 }
             }
@@ -124,7 +128,7 @@ impl Session {
         }
         // After its last outcome, another delivery of the job was on its way already.
         let is_over = match &ending {
-            Ending::Gone(_) | Ending::LikelyDone(_) => true,
+            Ending::Gone(_) | Ending::TakenAway | Ending::LikelyDone(_) => true,
             Ending::Settled => matches!(kind, Kind::Complete(_) | Kind::ThrowError(_)),
             _ => false,
         };
@@ -251,6 +255,10 @@ impl Session {
                 debug!(code = "worker-job-gone", r#type = job_type, job_key = key, problem, "job settled, as far as one can tell");
                 None
             }
+            Ending::TakenAway => {
+                info!(code = "worker-job-gone", r#type = job_type, job_key = key, "job taken away by the broker");
+                None
+            }
             Ending::Gone(problem) => Some(("worker-job-gone", problem)),
             Ending::Refused(problem) => Some(("worker-job-refused", problem)),
             Ending::Unknown(problem) => Some(("worker-job-unknown", problem)),
@@ -260,7 +268,7 @@ impl Session {
         }
         let settled = &mut state.counts[task].settled;
         *match (&ending, kind) {
-            (Ending::Gone(_) | Ending::LikelyDone(_), _) => &mut settled.gone,
+            (Ending::Gone(_) | Ending::TakenAway | Ending::LikelyDone(_), _) => &mut settled.gone,
             (Ending::Refused(_), _) => &mut settled.refused,
             (Ending::Unknown(_), _) => &mut settled.unknown,
             (Ending::Settled, Kind::Complete(_)) => &mut settled.completed,
@@ -299,7 +307,7 @@ mod tests {
     use tokio::task::JoinSet;
 
     use super::*;
-    use crate::contract::millrace::v1::CompleteOutcome;
+    use crate::contract::millrace::v1::latest::CompleteOutcome;
     use crate::{Auth, Client, Job, Worker};
 
     #[tokio::test]

@@ -22,8 +22,8 @@ use super::task::default_backoff;
 use super::{JobRef, Settings, Task};
 use crate::Client;
 use crate::contract::gateway_protocol::ActivatedJob;
-use crate::contract::millrace::v1::outcome::Kind;
-use crate::contract::millrace::v1::{CompleteOutcome, GiveBackOutcome};
+use crate::contract::millrace::v1::latest::outcome::Kind;
+use crate::contract::millrace::v1::latest::{CompleteOutcome, GiveBackOutcome};
 
 /// After a handler that took less, the next jobs of its type run one after another where they arrive, without
 /// a task for each. A handler that computes for longer would hold up the stream, so it gets a task.

@@ -21,10 +21,11 @@ use super::report::{Report, late, stream_ended, stream_not_open};
 use super::session::Session;
 use super::sources::Others;
 use crate::Error;
-use crate::contract::millrace::v1::outcome::Kind;
-use crate::contract::millrace::v1::work_request::Frame as Request;
-use crate::contract::millrace::v1::work_response::Frame as Response;
-use crate::contract::millrace::v1::{
+use crate::contract::millrace::v1::latest::jobs_revoked::Reason;
+use crate::contract::millrace::v1::latest::outcome::Kind;
+use crate::contract::millrace::v1::latest::work_request::Frame as Request;
+use crate::contract::millrace::v1::latest::work_response::Frame as Response;
+use crate::contract::millrace::v1::latest::{
     Credit, DeliveryAck, Outcome, OutcomeBatch, PoolMembership, ResultBatch, Subscribe, Subscribed, Unsubscribe, WorkRequest, WorkResponse,
 };
 
@@ -421,7 +422,12 @@ impl Open<'_> {
                 state.credits.returned(slot, returned.count as usize);
                 session.distribute(&mut state);
             }
-            Response::Revoked(revoked) => session.abort(Some(&revoked.job_keys), Lost::Gone),
+            Response::Revoked(revoked) => {
+                if revoked.reason() != Reason::Canceled {
+                    warn!(code = "worker-jobs-revoked", jobs = revoked.job_keys.len(), reason = ?revoked.reason(), "jobs revoked");
+                }
+                session.abort(Some(&revoked.job_keys), Lost::Gone);
+            }
             Response::Subscribed(_) | Response::Drain(_) => {}
         }
     }
@@ -469,7 +475,7 @@ impl Open<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::contract::millrace::v1::CompleteOutcome;
+    use crate::contract::millrace::v1::latest::CompleteOutcome;
 
     fn is_waiting(outbox: &Outbox) -> Vec<bool> {
         outbox.waiting.values().flatten().map(|one| matches!(one.recipient, Recipient::Job(..))).collect()
