@@ -158,6 +158,7 @@ export class Runner {
 
   /** The broker has taken these jobs away: aborts their handlers. */
   revoke(clusterId: string, jobKeys: readonly string[], reason: string): void {
+    if (reason !== 'canceled') this.#context.log.warn('jobs revoked', { code: 'worker-jobs-revoked', jobs: jobKeys.length, reason });
     for (const key of jobKeys) {
       this.#held.get(`${clusterId}/${key}`)?.lease.abort('gone', `The broker took job ${key} away: ${reason}`);
     }
@@ -264,6 +265,7 @@ export class Runner {
       const fields = { code: `worker-job-${kind}`, type: task.type, jobKey: raw.key, cluster: cluster.id, problem };
       // The broker has most likely written the first attempt, and its answer got lost.
       if (kind === 'gone' && ambiguous) log.debug('job settled, as far as one can tell', fields);
+      else if (kind === 'gone' && held.lease.lost?.why === 'gone') log.info('job taken away by the broker', fields);
       else log.warn('job not settled as intended', fields);
     }
     if (kind === 'unknown') onUnconfirmed({ type: task.type, key: raw.key, cluster: cluster.id });

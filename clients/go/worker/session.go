@@ -345,6 +345,10 @@ func (s *session) finish(held *heldJob, how ending, err error) {
 		// Run has returned, and its error names the job.
 		return
 	}
+	if how == endGone && errors.Is(err, ErrGone) {
+		s.log.InfoContext(s.values, "job taken away by the broker", "code", "worker-job-gone", "type", t.jobType, "jobKey", key, "problem", err)
+		return
+	}
 	if how == endUnknown || how == endRefused || how == endGone {
 		level := slog.LevelWarn
 		if known := (*millrace.Error)(nil); how == endGone && errors.As(err, &known) && known.MaybeWritten {

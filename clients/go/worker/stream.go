@@ -274,7 +274,7 @@ func (o *openStream) read() error {
 				one.credits.returned(int(frame.CreditReturned.Count))
 			}
 		case *millracepb.WorkResponse_Revoked:
-			o.source.session.revoke(frame.Revoked.JobKeys)
+			o.source.session.revoke(frame.Revoked)
 		case *millracepb.WorkResponse_Drain:
 			o.finishSending()
 		}
@@ -585,7 +585,11 @@ func (o *openStream) end() {
 }
 
 // revoke aborts the handlers of jobs that the broker has taken away.
-func (s *session) revoke(keys []int64) {
+func (s *session) revoke(revoked *millracepb.JobsRevoked) {
+	keys := revoked.JobKeys
+	if revoked.Reason != millracepb.JobsRevoked_REASON_CANCELED {
+		s.log.Warn("jobs revoked", "code", "worker-jobs-revoked", "jobs", len(keys), "reason", revoked.Reason.String())
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, key := range keys {

@@ -449,8 +449,9 @@ describe('streams', () => {
     expect(running.metrics()).toMatchObject({ held: 0, requested: 0 });
   });
 
-  test('a revoked job aborts its handler', async () => {
-    const { timing, gateway, declare } = setUpWorker({ jobStream: true }, { leakDetection: false });
+  test('a revoked job aborts its handler, and its cancellation is no warning', async () => {
+    const log = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
+    const { timing, gateway, declare } = setUpWorker({ jobStream: true }, { leakDetection: false, log });
     const reasons: unknown[] = [];
     const running = declare()
       .task('work', async (_job, ctx) => {
@@ -464,6 +465,8 @@ describe('streams', () => {
     gateway.revoke([key]);
     await timing.advance(100);
     expect(reasons).toMatchObject([{ why: 'gone' }]);
+    expect(log.warn).not.toHaveBeenCalled();
+    expect(log.info).toHaveBeenCalledWith('job taken away by the broker', expect.objectContaining({ jobKey: key }));
     expect(gateway.commands).toEqual([]);
     await closed(running.drain(), timing);
   });

@@ -404,10 +404,12 @@ class Runner:
         if end is not None:
             if end == "unknown" and self.is_draining:
                 self.unconfirmed.append(held)
+            is_taken_away = end == "gone" and held.lost == "gone"
+            level = logging.INFO if is_taken_away else logging.WARNING
             event(
-                logging.DEBUG if is_likely_done else logging.WARNING,
+                logging.DEBUG if is_likely_done else level,
                 f"worker-job-{end}",
-                "job not settled as intended",
+                "job taken away by the broker" if is_taken_away else "job not settled as intended",
                 type=wire.type,
                 job_key=wire.key,
                 problem=problem,

@@ -200,7 +200,11 @@ class JobStream:
             elif returned.subscription == POOL and self.pool_returned is not None:
                 self.pool_returned(returned.count)
         elif kind == "revoked":
-            self._revoked(message.revoked.job_keys)
+            revoked = message.revoked
+            if revoked.reason != revoked.REASON_CANCELED:
+                fields: dict[str, Any] = {"jobs": len(revoked.job_keys), "reason": revoked.reason}
+                event(logging.WARNING, "worker-jobs-revoked", "jobs revoked", **fields)
+            self._revoked(revoked.job_keys)
         elif kind == "drain":
             self.end()
 

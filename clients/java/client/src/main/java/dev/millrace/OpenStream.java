@@ -3,6 +3,7 @@ package dev.millrace;
 import dev.millrace.contract.v1.Credit;
 import dev.millrace.contract.v1.DeliveryAck;
 import dev.millrace.contract.v1.JobBatch;
+import dev.millrace.contract.v1.JobsRevoked;
 import dev.millrace.contract.v1.Outcome;
 import dev.millrace.contract.v1.OutcomeBatch;
 import dev.millrace.contract.v1.ResultBatch;
@@ -281,19 +282,29 @@ final class OpenStream implements ClientResponseObserver<WorkRequest, WorkRespon
               session.distribute();
             });
       }
-      case REVOKED ->
-          session.locked(
-              () -> {
-                for (var key : message.getRevoked().getJobKeysList()) {
-                  var job = session.held.get(key);
-                  if (job != null) {
-                    job.abort(Lost.GONE);
-                  }
-                }
-              });
+      case REVOKED -> revoke(message.getRevoked());
       case DRAIN -> finish();
       default -> {}
     }
+  }
+
+  private void revoke(JobsRevoked revoked) {
+    if (revoked.getReason() != JobsRevoked.Reason.REASON_CANCELED) {
+      session
+          .warn("worker-jobs-revoked")
+          .addKeyValue("jobs", revoked.getJobKeysCount())
+          .addKeyValue("reason", revoked.getReason())
+          .log("jobs revoked");
+    }
+    session.locked(
+        () -> {
+          for (var key : revoked.getJobKeysList()) {
+            var job = session.held.get(key);
+            if (job != null) {
+              job.abort(Lost.GONE);
+            }
+          }
+        });
   }
 
   private Credits.Share share(int subscription) {

@@ -381,11 +381,13 @@ final class Session {
     if (how == Ending.GONE || how == Ending.UNKNOWN || how == Ending.REFUSED) {
       // The broker has most likely written an earlier attempt, and its answer got lost.
       var isLikelyDone = how == Ending.GONE && problem != null && problem.isMaybeWritten();
-      describe(isLikelyDone ? LOG.atDebug() : LOG.atWarn(), "worker-job-" + how.label())
+      var isTakenAway = how == Ending.GONE && job.lost == Lost.GONE;
+      var level = isTakenAway ? LOG.atInfo() : LOG.atWarn();
+      describe(isLikelyDone ? LOG.atDebug() : level, "worker-job-" + how.label())
           .addKeyValue("type", task.type())
           .addKeyValue("jobKey", job.wire.getKey())
           .addKeyValue("problem", problem == null ? job.lost : problem.getMessage())
-          .log("job not settled as intended");
+          .log(isTakenAway ? "job taken away by the broker" : "job not settled as intended");
     }
   }
 
