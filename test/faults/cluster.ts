@@ -184,6 +184,12 @@ export class TestCluster {
     this.#partitionCount = partitionCount;
   }
 
+  /** Begins to remove the highest partition. */
+  async removePartition(): Promise<void> {
+    const partitionCount = --this.#partitionCount;
+    await this.#operate((client) => client.removePartitions({ partitionCount }));
+  }
+
   /** Runs `millrace` as an operator does, and resolves with what it prints. */
   async command(...words: readonly string[]): Promise<string> {
     const { stdout } = await promisify(execFile)(process.execPath, [program, ...words, '--address', this.addresses.join(',')]);

@@ -13,11 +13,13 @@ const LOOK_MS = 200;
 
 const module = fileURLToPath(new URL('noting-exporter.mjs', import.meta.url));
 
+export const TWO_EXPORTERS = { exporter: [`steady:${module}`, `unsteady:${module}`] };
+
 export const exporterRows: readonly Row[] = [
   {
     number: 22,
     fault: 'the target of an exporter is down, and a leader is killed meanwhile',
-    cluster: { ...THREE, flags: { exporter: [`steady:${module}`, `unsteady:${module}`] } },
+    cluster: { ...THREE, flags: TWO_EXPORTERS },
     async run(running) {
       const { cluster, works } = running;
       const switches = cluster.nodes.map((node) => join(cluster.dataDir(node), 'exporters', 'unsteady', 'down'));
@@ -35,7 +37,7 @@ export const exporterRows: readonly Row[] = [
 ];
 
 /** Resolves when the exporter whose target was down has all records that the other one has now. */
-async function gotTheSame(cluster: TestCluster, partition: number): Promise<void> {
+export async function gotTheSame(cluster: TestCluster, partition: number): Promise<void> {
   const expected = positionsOf(cluster, 'steady', partition);
   for (let waitedMs = 0; waitedMs < BEHIND_MS_MAX; waitedMs += LOOK_MS) {
     const found = positionsOf(cluster, 'unsteady', partition);

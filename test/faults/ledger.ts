@@ -30,6 +30,12 @@ export class Ledger {
   /** What there is more than once, or was never asked for, as sentences. */
   readonly doubled: string[] = [];
   readonly #instances: Instance[] = [];
+  readonly #isFormerKey: (instanceKey: string) => boolean;
+
+  /** `isFormerKey`: whether an instance with this key may move, and so get a second one. */
+  constructor(isFormerKey: (instanceKey: string) => boolean = () => false) {
+    this.#isFormerKey = isFormerKey;
+  }
 
   /** Begins an instance, and returns its label. */
   creating(needsMessage: boolean): number {
@@ -91,7 +97,9 @@ export class Ledger {
     const { instanceKeys } = this.#of(label);
     if (instanceKeys.has(instanceKey)) return;
     instanceKeys.add(instanceKey);
-    if (instanceKeys.size > 1) this.doubled.push(`instance ${label} is there ${instanceKeys.size} times: ${[...instanceKeys].join(', ')}`);
+    const hasMoved = instanceKeys.size === 2 && [...instanceKeys].filter(this.#isFormerKey).length === 1;
+    if (instanceKeys.size > 1 && !hasMoved)
+      this.doubled.push(`instance ${label} is there ${instanceKeys.size} times: ${[...instanceKeys].join(', ')}`);
   }
 
   #of(label: number): Instance {

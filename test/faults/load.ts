@@ -43,6 +43,8 @@ export interface LoadOptions {
   readonly waiting?: number;
   /** Instances and messages have request ids, and their clients know all gateways. Then each failed call counts as lost. */
   readonly hasRequestIds?: true;
+  /** Its instances move, and get other keys. */
+  readonly removedPartition?: number;
 }
 
 /** What came of a load. */
@@ -81,7 +83,7 @@ export class Load implements Workload {
   /** Each client that creates instances has one of them. */
   readonly #creating: readonly Client[];
   readonly #options: LoadOptions;
-  readonly #ledger = new Ledger();
+  readonly #ledger = new Ledger((key) => partitionOf(key) === this.#options.removedPartition);
   /** Tells the instances of this load from those of earlier ones. */
   readonly #run = randomUUID();
   readonly #noMoreInstances = new AbortController();
@@ -287,6 +289,6 @@ export class Load implements Workload {
 }
 
 /** The upper 13 bits of a key name its partition. */
-function partitionOf(key: string): number {
+export function partitionOf(key: string): number {
   return Number(BigInt(key) >> 51n);
 }

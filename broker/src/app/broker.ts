@@ -14,6 +14,7 @@ import { exporters, readModel } from './parts/exporters.ts';
 import { fence } from './parts/fence.ts';
 import { fleetLink } from './parts/fleet.ts';
 import { brokerMember, clusterView, gatewayMember, knownLeaders } from './parts/member.ts';
+import { partitionRemoval } from './parts/partition-removal.ts';
 import { clientPorts, managementPort } from './parts/ports.ts';
 import { access, channelsOf, exposureChecks, securityFiles } from './parts/security.ts';
 
@@ -66,6 +67,7 @@ const BROKER: readonly Part[] = [
   readModel,
   clientPorts,
   batchOperations,
+  partitionRemoval,
   securityFiles,
   leaderHandOver,
   lastLogChunks,

@@ -1,4 +1,5 @@
-/** `millrace admin`: adds partitions, and changes which brokers have their replicas, while the cluster runs. */
+/** `millrace admin`: adds and removes partitions, and changes which brokers have their replicas, while the cluster runs. */
+
 import type { BalanceRequest } from '@millrace/client';
 import { type Client, type ClusterState, type Duration, MillraceError } from '@millrace/client';
 import { nodeIdList, wholeNumber } from './arguments.ts';
@@ -7,6 +8,7 @@ import { isProxy } from './clusters/proxy-status.ts';
 import { UsageError } from './exit.ts';
 import { finalizeCommand } from './finalize-command.ts';
 import { shownId, withShownIds } from './partition-ids.ts';
+import { removePartitionsCommand } from './remove-partitions.ts';
 import { resumeCommand } from './restore-resume.ts';
 
 /** Limit of one call. A broker answers after a minute at the latest. */
@@ -60,6 +62,7 @@ export const adminCommands: readonly ClientCommand[] = [
       return true;
     },
   },
+  removePartitionsCommand,
 ];
 
 async function balance(client: Client, request: BalanceRequest): Promise<void> {

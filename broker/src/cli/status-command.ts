@@ -6,8 +6,9 @@ import { describeZoneRisk } from '../shell/service/admin/zone-risks.ts';
 import { describeArchive, describeArchiveFaults } from './backup/archive-status.ts';
 import { describeFleet, localFleet, printProxyStatus } from './clusters/proxy-status.ts';
 import { UsageError } from './exit.ts';
-import { printError, printTable } from './output.ts';
+import { print, printError, printTable } from './output.ts';
 import { shownId, withShownIds } from './partition-ids.ts';
+import { describeRemoval } from './remove-partitions.ts';
 import { compareCluster, describeComparison, type ReplicaComparison } from './replica-hashes.ts';
 import { describePause } from './restore-resume.ts';
 import { describeBuilds } from './status-builds.ts';
@@ -33,7 +34,8 @@ export async function printStatus(
   const state = answer && withShownIds(answer);
   if (comparesReplicas && state === undefined) throw new UsageError('--hash needs a gateway of Millrace');
   const comparisons = comparesReplicas && answer !== undefined ? await compareCluster(answer) : undefined;
-  if (json) process.stdout.write(`${JSON.stringify({ ...(answer ?? topology), comparisons })}\n`);
+  const removal = answer && (await client.partitionRemoval({}, { deadline: '3s', retry: false }).catch(() => undefined));
+  if (json) process.stdout.write(`${JSON.stringify({ ...(answer ?? topology), comparisons, removal })}\n`);
   else {
     process.stdout.write(
       `cluster of ${topology.clusterSize}, ${topology.partitionsCount} partitions, version ${topology.gatewayVersion}\n`,
@@ -43,6 +45,7 @@ export async function printStatus(
     else printState(state);
     for (const line of [...describeZones(state), ...describeFleet(fleet)]) process.stdout.write(`${line}\n`);
     if (state?.messageMove !== undefined) process.stdout.write(`${describeMove(state.messageMove)}\n`);
+    for (const line of describeRemoval(removal)) print(line);
     for (const line of describePause(state)) process.stdout.write(`${line}\n`);
     for (const line of state === undefined ? [] : describeArchive(state)) process.stdout.write(`${line}\n`);
     for (const comparison of comparisons ?? [])

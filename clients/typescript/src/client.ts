@@ -31,6 +31,7 @@ import { createLimitCommands, type LimitCommands } from './limit-commands.ts';
 import { createMessageCommands, type MessageCommands } from './message-commands.ts';
 import { GATEWAY_BYTES_MAX } from './message-size.ts';
 import type { CallOptions, ClientOptions, CloseOptions } from './options.ts';
+import { createPartitionCommands, type PartitionCommands } from './partition-commands.ts';
 import { createQuestions, type Questions } from './questions/questions.ts';
 import { RestAddress } from './questions/rest-address.ts';
 import { type RestSettings, withQuestionDefaults } from './questions/rest-calls.ts';
@@ -56,6 +57,7 @@ export interface Client
     JobSources,
     UserTaskCommands,
     ClusterCommands,
+    PartitionCommands,
     BackupCommands,
     FleetCommands,
     SuspensionCommands,
@@ -196,6 +198,7 @@ function clientOver(
       ...createJobSources(transport),
       ...createUserTaskCommands(transport),
       ...createClusterCommands(transport),
+      ...createPartitionCommands(transport),
       ...createBackupCommands(transport),
       ...createFleetCommands(transport),
       ...createSuspensionCommands(transport),

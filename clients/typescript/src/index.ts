@@ -80,6 +80,7 @@ export type {
 } from './message-commands.ts';
 export type { OAuthOptions } from './oauth.ts';
 export type { CallOptions, ClientOptions, CloseOptions, Headers, RetryOptions } from './options.ts';
+export type { PartitionCommands, PartitionRemoval, RemovePartitionsRequest } from './partition-commands.ts';
 export type { PositionToken, Written } from './position-token.ts';
 export type { BatchOperation, BatchOperationItem, BatchOperations, BatchRequest } from './questions/batch-operations.ts';
 export type {

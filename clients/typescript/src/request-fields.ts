@@ -14,6 +14,7 @@ import { type NamesOf, unknownField, unknownName } from './known-names.ts';
 import type { LimitCommands } from './limit-commands.ts';
 import type { MessageCommands } from './message-commands.ts';
 import type { CallOptions } from './options.ts';
+import type { PartitionCommands } from './partition-commands.ts';
 import type { ResourceCommands } from './resource-commands.ts';
 import type { SuspensionCommands } from './suspension-commands.ts';
 import type { UserTaskCommands } from './user-task-commands.ts';
@@ -27,6 +28,7 @@ type Commands = InstanceCommands &
   UserTaskCommands &
   SuspensionCommands &
   LimitCommands &
+  PartitionCommands &
   WorkerCommands &
   ClusterCommands &
   FleetCommands &
@@ -137,6 +139,8 @@ const REQUEST_FIELDS: RequestFields = {
   assignUserTask: { ...OF_USER_TASK, assignee: REQUIRED, allowOverride: OPTIONAL },
   claimUserTask: { ...OF_USER_TASK, assignee: REQUIRED },
   updateUserTask: { ...OF_USER_TASK, changes: REQUIRED },
+  removePartitions: { partitionCount: REQUIRED, dryRun: OPTIONAL, dropHistory: OPTIONAL, allowSignals: OPTIONAL },
+  partitionRemoval: {},
   stateHash: { partitionId: REQUIRED, position: OPTIONAL, timeout: OPTIONAL },
   listClusters: { localOnly: OPTIONAL },
   foundFleet: { clusters: REQUIRED },
@@ -168,6 +172,7 @@ const REQUEST_OPTIONAL: ReadonlySet<string> = new Set<keyof Commands>([
   'listSuspensions',
   'listJobLimits',
   'listWorkers',
+  'partitionRemoval',
   'finalizeUpgrade',
   'followRecords',
   'balanceReplicas',

@@ -31,6 +31,7 @@ export function readModel(assembly: Assembly): void {
     get partitions() {
       return usable.all.map(({ number }) => number);
     },
+    hasRemovals: () => usable.removal !== undefined,
     local,
     askOther: connection && remoteQueries(requests, connection.topology, config.clusterId),
   });

@@ -2,8 +2,10 @@
  * Copies of data folders as the source of a restore. Opening a log or a store changes its files, so the restore works on
  * copies of the copies, and the user's stay as they are.
  */
+
 import { cpSync, existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Deletion } from '../../core/engine/state/partition-removal.ts';
 import { partitionNumber } from '../../core/protocol/key.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
 import type { LogBatch } from '../../shell/log/batch.ts';
@@ -13,7 +15,7 @@ import { scanLog } from '../../shell/log/scan.ts';
 import { isLockedByOther } from '../../shell/platform/node-lock.ts';
 import { systemPlatform } from '../../shell/platform/platform.ts';
 import { databasePath } from '../../shell/read-model/copy/database-files.ts';
-import { FIRST_POSITION } from '../../shell/replica/raft/raft-entries.ts';
+import { beginsLog } from '../../shell/replica/raft/raft-entries.ts';
 import { folderOf, readRecord } from '../../shell/replica/raft/raft-file.ts';
 import { engineConfigOf } from '../../shell/replica/state/log-and-state.ts';
 import { StateMachine } from '../../shell/replica/state/state-machine.ts';
@@ -57,15 +59,18 @@ export async function folderSource(
   const foreign = folders.find((other) => other.identity !== identity || other.clusterId !== clusterId);
   if (foreign !== undefined)
     throw new RestoreError(`${path} and ${foreign.path} belong to different clusters, or to different restores of one`);
-  const count = Math.max(firstPartitionCount, ...folders.flatMap(({ partitionIds }) => partitionIds));
+  const highest = Math.max(...folders.flatMap(({ partitionIds }) => partitionIds));
+  let deletion: Deletion | undefined;
   const partitions: PartitionSource[] = [];
   const warnings: string[] = [];
-  for (let id = 1; id <= count; id++) {
+  for (let id = 1; id <= Math.max(highest, deletion?.partitionCount ?? firstPartitionCount); id++) {
     const advance = progress('copy', id);
     const replica = await bestReplica(folders, id, warnings);
     const { log, store } = await openCopy(replica, partitionFolder(scratch, id), onClose);
     const config = engineConfigOf({ id, number: partitionNumber(clusterId, id), firstPartitionCount, clusterId });
-    const { causes } = orThrow(await StateMachine.load(config, store)).engine.state.timeline;
+    const { timeline, removal } = orThrow(await StateMachine.load(config, store)).engine.state;
+    const { causes } = timeline;
+    if (id === 1) deletion = removal.deletion;
     const { firstPosition, lastPosition } = log;
     const base = { position: store.committedPosition, timeMs: 0, causes, pieces: () => piecesOf(store) };
     const histories = [EMPTY_HISTORY, ...historyOf(replica)];
@@ -86,6 +91,7 @@ export async function folderSource(
     clusterId,
     firstPartitionCount,
     partitions,
+    deletion,
     toMs: undefined,
     newestMs: 0,
     earliestMs: 0,
@@ -142,7 +148,8 @@ async function openCopy(
   const { store } = orThrow(await openRocksStore(join(copy, 'state')));
   onClose(() => store.close());
   const { committedPosition } = store;
-  if (log.firstPosition <= Math.max(committedPosition + 1, FIRST_POSITION) && committedPosition <= log.lastPosition) return { log, store };
+  if ((log.firstPosition <= committedPosition + 1 || beginsLog(log.firstPosition)) && committedPosition <= log.lastPosition)
+    return { log, store };
   throw new RestoreError(
     `the log in ${directory} has positions ${log.firstPosition} to ${log.lastPosition}, and the state is at ${committedPosition}: use a copy that was taken while the broker was stopped`,
   );

@@ -122,18 +122,25 @@ test.each([
   ['one change', [ALL], delivery, 50],
   // No packet is under way as long as it takes until the next change.
   ['two changes', [3, ALL], fc.constantFrom(...deliveries), 20],
+  ['a removal', [ALL, FIRST, FIRST], fc.constantFrom(...deliveries), 10],
+  ['a removal that is called off', [ALL, 3, ALL], fc.constantFrom(...deliveries), 5],
 ])('a message is taken by exactly one of those who wait, before, during and after %s', (_name, counts, fate, numRuns) => {
   const actions = fc.array(action, { minLength: 1, maxLength: 10 });
+  const last = counts.at(-1) ?? FIRST;
   fc.assert(
     fc.property(fc.array(fate, { maxLength: 80 }), actions, actions, (wires, before, after) => {
       let sent = 0;
       const cluster = new EngineCluster(FIRST, () => wires[sent++] ?? 'arrives');
       const clients = new Clients(cluster);
+      for (const id of [1, FIRST])
+        cluster.run(id, { valueType: 'PARTITION', intent: 'CONFIGURE', key: -1, value: valueTypes.PARTITION.codec.complete({ level: 2 }) });
       cluster.deploy('message-catch');
       for (const one of before) play(cluster, clients, one);
       for (const count of counts) {
         cluster.pass(count === counts[0] ? 0 : BETWEEN_CHANGES_S);
-        cluster.addPartitions(count);
+        const value = valueTypes.PARTITION_REMOVAL.codec.complete({ partitionCount: count });
+        if (count > cluster.engines.length) cluster.addPartitions(count);
+        else cluster.run(1, { valueType: 'PARTITION_REMOVAL', intent: 'DRAIN', key: -1, value });
         for (const one of after) play(cluster, clients, one);
       }
       settle(cluster, clients);
@@ -148,7 +155,7 @@ test.each([
       expect(messages.length + left.length).toBe(clients.published);
       const waiting = states.flatMap((state, index) =>
         [...state.messageSubscriptions.table.entries()].map(([, { value }]) => {
-          expect(partitionOfMessage(value.correlationKey, ALL)).toBe(index + 1);
+          expect(partitionOfMessage(value.correlationKey, last)).toBe(index + 1);
           return value.correlationKey;
         }),
       );
@@ -156,7 +163,7 @@ test.each([
         states.flatMap((state) => [...state.elements.table.entries()].filter(([, row]) => row.flowScopeKey < 0)).length,
       );
       expect(left.filter((key) => waiting.includes(key))).toEqual([]);
-      expect(cluster.engines[0]?.state.routing.row).toEqual({ partitionCount: ALL, previousCount: ALL });
+      expect(cluster.engines[0]?.state.routing.row).toEqual({ partitionCount: last, previousCount: last });
     }),
     { numRuns },
   );

@@ -118,8 +118,10 @@ export class Processing {
     return this.emittedBytes < STEP_BYTES_MAX && steps < EVALUATION_STEPS_IN_STEP_MAX;
   }
 
-  /** Number of partitions, with those that are being added. */
+  /** Number of partitions, with those that are being added or drained. */
   get partitionCount(): number {
+    const removal = this.state.removal.open;
+    if (removal?.isClosed === true) return removal.partitionCount;
     return this.state.partition.addition?.value.partitionCount ?? this.config.firstPartitionCount;
   }
 

@@ -64,10 +64,16 @@ export interface MemberProperties {
   readonly protocolMax: number;
   readonly disk: DiskState;
   readonly partitions: readonly PartitionProperties[];
-  /** Number of partitions that clients can use, as far as this member knows. It only grows. */
+  /** Number of partitions that clients can use, as far as this member knows. */
   readonly partitionCount: number;
-  /** Number of partitions over which correlation keys are hashed, as far as this member knows. It only grows. */
+  /** Number of partitions over which correlation keys are hashed, as far as this member knows. */
   readonly routedCount: number;
+  /**
+   * Undefined until partitions are removed for the first time. The numbers of a higher `revision` replace those of a lower one;
+   * within one, they only grow. `stayingCount`: the partitions that get new work; 0 for all. `lastKey`: no deleted partition has
+   * used a higher counter.
+   */
+  readonly removal?: { readonly revision: number; readonly stayingCount: number; readonly lastKey: number } | undefined;
   readonly location: Location;
   /** Default: a build without a name or levels. */
   readonly build?: BuildProperties;
@@ -83,6 +89,7 @@ const FIXED_BYTES = 1 + 1 + 2 + 2 + 2 + 2 + 2 + 2;
 const LOCATION_BYTES = 1 + 1;
 /** Three levels and the length of a text. */
 const BUILD_BYTES = 2 + 2 + 2 + 1;
+const REMOVAL_BYTES = 2 * NUMBER_BYTES + 2;
 const NO_BUILD: BuildProperties = { build: '', levelMin: 0, levelMax: 0, level: 0 };
 /** Partition, role, health, term, lag. */
 const PARTITION_BYTES = 2 + 1 + 1 + 2 * NUMBER_BYTES;
@@ -94,7 +101,11 @@ export function encodeProperties(properties: MemberProperties): Uint8Array {
   const { zone, leaderRank } = properties.location;
   const { build, levelMin, levelMax, level } = properties.build ?? NO_BUILD;
   const textBytes = version.length + gatewayAddress.length + zone.length + build.length;
-  const writer = new FieldWriter(FIXED_BYTES + LOCATION_BYTES + BUILD_BYTES + textBytes + partitions.length * PARTITION_BYTES);
+  const { removal } = properties;
+  const removalBytes = removal === undefined ? 0 : REMOVAL_BYTES;
+  const writer = new FieldWriter(
+    FIXED_BYTES + LOCATION_BYTES + BUILD_BYTES + removalBytes + textBytes + partitions.length * PARTITION_BYTES,
+  );
   writer.u8(KINDS.indexOf(kind));
   writer.u8(DISK_STATES.indexOf(disk));
   writer.u16(protocolMin);
@@ -115,6 +126,11 @@ export function encodeProperties(properties: MemberProperties): Uint8Array {
   writer.u8(LEADER_RANKS.indexOf(leaderRank));
   writer.text(build);
   for (const number of [levelMin, levelMax, level]) writer.u16(number);
+  if (removal !== undefined) {
+    writer.number(removal.revision);
+    writer.u16(removal.stayingCount);
+    writer.number(removal.lastKey);
+  }
   return writer.bytes;
 }
 
@@ -150,6 +166,7 @@ function readProperties(reader: FieldReader): MemberProperties {
     routedCount: reader.u16(),
     location: { zone: reader.text(), leaderRank: reader.oneOf(LEADER_RANKS) },
     ...readBuild(reader),
+    ...(!reader.isDone && { removal: { revision: reader.number(), stayingCount: reader.u16(), lastKey: reader.number() } }),
   };
 }
 

@@ -25,7 +25,7 @@ import {
   messageTransfer,
   processMessageSubscription,
 } from './values/message.ts';
-import { clock, commandDistribution, partition, partitionAddition, requestBatch, routing } from './values/partition.ts';
+import { clock, commandDistribution, partition, partitionAddition, partitionRemoval, requestBatch, routing } from './values/partition.ts';
 import {
   adHocSubProcessInstruction,
   processInstance,
@@ -99,6 +99,7 @@ export const valueTypes = {
   BATCH_OPERATION: batchOperation,
   HISTORY_DELETION: historyDeletion,
   PARTITION_ADDITION: partitionAddition,
+  PARTITION_REMOVAL: partitionRemoval,
   ROUTING: routing,
   MESSAGE_START_LOCK: messageStartLock,
   MESSAGE_TRANSFER: messageTransfer,

@@ -1,4 +1,5 @@
 /** What can be restored from an archive. It reads listings, manifests and marks, but no log and no part of a base. */
+import type { Deletion } from '../../core/engine/state/partition-removal.ts';
 import { type Base, completeBases } from './format/bases.ts';
 import { type LogChunk, listChunks } from './format/log-chunks.ts';
 import { listMarks, type Mark } from './format/marks.ts';
@@ -30,10 +31,19 @@ export interface PartitionCatalogue extends PartitionPlace {
   readonly addedMs: number;
 }
 
-export interface TimelineCatalogue {
-  readonly timeline: string;
+/** A part of a timeline in which no partition was deleted. */
+export interface Period {
+  /** It begins with this one. Undefined for the first period. */
+  readonly deletion?: Deletion | undefined;
   /** All partitions that the cluster had, by id, also those of which the archive has nothing. */
   readonly partitions: readonly PartitionCatalogue[];
+}
+
+/** A timeline with its last period. */
+export interface TimelineCatalogue extends Period {
+  readonly timeline: string;
+  /** All of them, the oldest first. */
+  readonly periods: readonly Period[];
   /** The times that all partitions can be restored to, the oldest first. */
   readonly ranges: readonly TimeRange[];
   /** Messages about damaged manifests and marks, and about incomplete bases. These are left out. */
@@ -75,30 +85,67 @@ export function runsOf(chunks: readonly LogChunk[], bases: readonly Base[], mark
   }));
 }
 
+interface FoundLog {
+  readonly runs: readonly LogRun[];
+  /** A partition that was deleted and added again has several. */
+  readonly origins: readonly Base[];
+}
+
+/** What partition 1 has said about the others at a time. */
+type Count = Pick<Base, 'timeMs' | 'partitionCount' | 'deletion'>;
+
 async function readTimeline(store: ArchiveStore, timeline: string, owner: ArchiveOwner, damage: string[]): Promise<TimelineCatalogue> {
   const onDamage = (message: string): void => void damage.push(message);
-  const found = new Map<number, { readonly runs: readonly LogRun[]; readonly originMs: number }>();
-  const counts: { readonly timeMs: number; readonly partitionCount: number }[] = [];
+  const found = new Map<number, FoundLog>();
+  const counts: Count[] = [];
   for (const place of await listPartitions(store, timeline)) {
     // The chunks come last: a broker may be writing, and marks and bases refer to them.
     const marks = await listMarks(place, onDamage);
     const bases = await completeBases(place, onDamage);
     const chunks: LogChunk[] = [];
     for await (const chunk of listChunks(place)) chunks.push(chunk);
-    const originMs = bases.find(({ reason }) => reason === 'origin')?.timeMs ?? 0;
-    found.set(place.partitionId, { runs: runsOf(chunks, bases, marks), originMs });
+    const origins = bases.filter(({ reason }) => reason === 'origin');
+    found.set(place.partitionId, { runs: runsOf(chunks, bases, marks), origins });
     // Partition 1 adds the others, so it knows of them first.
-    if (place.partitionId === 1)
-      counts.push(...bases, ...marks.map(({ untilMs, partitionCount }) => ({ timeMs: untilMs, partitionCount })));
+    if (place.partitionId === 1) counts.push(...bases, ...marks.map((mark) => ({ ...mark, timeMs: mark.untilMs })));
   }
-  const count = Math.max(owner.firstPartitionCount, ...found.keys(), ...counts.map(({ partitionCount }) => partitionCount));
-  const partitions = Array.from({ length: count }, (_, index): PartitionCatalogue => {
-    const partitionId = index + 1;
-    const { runs = [], originMs = 0 } = found.get(partitionId) ?? {};
-    const absent = counts.filter(({ partitionCount }) => partitionCount < partitionId).map(({ timeMs }) => timeMs + 1);
-    return { store, timeline, partitionId, runs, addedMs: partitionId > owner.firstPartitionCount ? Math.max(originMs, ...absent) : 0 };
+  const deletions = [...new Map(counts.flatMap(({ deletion }) => (deletion ? [[deletion.timeMs, deletion] as const] : []))).values()];
+  deletions.sort((left, right) => left.timeMs - right.timeMs);
+  const periods = [undefined, ...deletions].map((deletion): Period => {
+    const own = counts.filter((count) => count.deletion?.timeMs === deletion?.timeMs);
+    const partitions = partitionsOf(logsSince(found, deletion), own, deletion?.partitionCount ?? owner.firstPartitionCount);
+    return { deletion, partitions: partitions.map((partition) => ({ store, timeline, ...partition })) };
   });
-  return { timeline, partitions, ranges: partitions.map(rangesOf).reduce(intersect), damage };
+  const ranges = periods.flatMap(({ deletion, partitions }, index) =>
+    partitions.map(rangesOf).reduce(intersect, [{ fromMs: deletion?.timeMs ?? 0, untilMs: (deletions[index]?.timeMs ?? Infinity) - 1 }]),
+  );
+  return { timeline, ...(periods.at(-1) as Period), periods, ranges, damage };
+}
+
+/** Leaves out the logs of the partitions that were deleted. */
+function logsSince(found: ReadonlyMap<number, FoundLog>, deletion: Deletion | undefined): ReadonlyMap<number, FoundLog> {
+  if (deletion === undefined) return found;
+  const logs = [...found].flatMap(([id, log]) => {
+    if (id <= deletion.partitionCount) return [[id, log] as const];
+    const runs = log.runs.filter(({ firstPosition }) => firstPosition > deletion.lastPosition);
+    const origins = log.origins.filter(({ firstLogPosition }) => firstLogPosition > deletion.lastPosition);
+    return runs.length === 0 ? [] : [[id, { runs, origins }] as const];
+  });
+  return new Map(logs);
+}
+
+function partitionsOf(
+  found: ReadonlyMap<number, FoundLog>,
+  counts: readonly Count[],
+  firstCount: number,
+): readonly Omit<PartitionCatalogue, 'store' | 'timeline'>[] {
+  const count = Math.max(firstCount, ...found.keys(), ...counts.map(({ partitionCount }) => partitionCount));
+  return Array.from({ length: count }, (_, index) => {
+    const partitionId = index + 1;
+    const { runs = [], origins = [] } = found.get(partitionId) ?? {};
+    const absent = counts.filter(({ partitionCount }) => partitionCount < partitionId).map(({ timeMs }) => timeMs + 1);
+    return { partitionId, runs, addedMs: partitionId > firstCount ? Math.max(origins[0]?.timeMs ?? 0, ...absent) : 0 };
+  });
 }
 
 function rangesOf({ runs, addedMs }: PartitionCatalogue): readonly TimeRange[] {

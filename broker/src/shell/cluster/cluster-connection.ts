@@ -11,7 +11,7 @@ import type { Platform } from '../platform/platform.ts';
 import { brokerVersion } from '../version.ts';
 import { ClockWatch } from './clocks/clock-watch.ts';
 import { ClusterIdentity, type ProvenanceStore } from './cluster-identity.ts';
-import { ClusterPartitions } from './cluster-partitions.ts';
+import { ClusterPartitions, type PartitionCounts } from './cluster-partitions.ts';
 import { GroupClient } from './groups/group-client.ts';
 import { KnownBrokers } from './known-brokers.ts';
 import type { LocalReplicas } from './local-replicas.ts';
@@ -78,11 +78,8 @@ export class ClusterConnection {
       (id) => this.proxies.partition(id),
       () => this.topology.update(),
     );
-    const partitionsAdded = (partitionCount: number, routedCount: number): void => {
-      this.partitions.usable.route(routedCount);
-      this.partitions.use(partitionCount);
-    };
-    this.topology = new Topology({ platform, peers, contactPoints, timeoutFactor, describe: () => this.#describe(), partitionsAdded, log });
+    const partitionsTold = (counts: PartitionCounts): void => void this.partitions.use(counts);
+    this.topology = new Topology({ platform, peers, contactPoints, timeoutFactor, describe: () => this.#describe(), partitionsTold, log });
     const { requests, topology } = this;
     const brokers = new KnownBrokers(peers, topology, requests, clusterSize);
     this.brokers = brokers;
@@ -121,7 +118,7 @@ export class ClusterConnection {
     });
     topology.onChange(() => replicas.repeatRequests());
     peers.onConnection((_member, { isOpen }) => (isOpen ? replicas.repeatRequests() : undefined));
-    this.partitions.use(settings.partitions);
+    this.partitions.use({ partitionCount: settings.partitions, routedCount: 0 });
   }
 
   /** Aborts when {@link close} begins. */
@@ -141,7 +138,6 @@ export class ClusterConnection {
 
   /** What this member tells the others by gossip. */
   #describe(): MemberProperties {
-    const { usable } = this.partitions;
     return {
       kind: this.settings.nodeId === undefined ? 'gateway' : 'broker',
       version: brokerVersion,
@@ -153,8 +149,7 @@ export class ClusterConnection {
         const { id, role, term, health, committedPosition, processedPosition } = partition.status();
         return { partition: id, role, term, health, lagRecords: Math.max(0, committedPosition - processedPosition) };
       }),
-      partitionCount: usable.all.length,
-      routedCount: usable.routedCount,
+      ...this.partitions.counts,
       location: this.settings.location,
       build: this.#replicas.featureLevel.properties,
     };

@@ -5,7 +5,6 @@ import type { PartitionList } from '../replica/partition-list.ts';
 import type { BrokerView } from './broker-view.ts';
 import type { ClockWatch } from './clocks/clock-watch.ts';
 import { ClusterConnection, type ConnectionOptions } from './cluster-connection.ts';
-import { idsBetween } from './cluster-partitions.ts';
 import type { GroupClient } from './groups/group-client.ts';
 import { GroupWatch } from './groups/group-watch.ts';
 import { Replication } from './groups/replication.ts';
@@ -56,6 +55,8 @@ export class ClusterMember implements Member {
       nodeIds: () => [...(nodeId === undefined ? [] : [nodeId]), ...brokers.aliveOthers()],
       folderOf: (node) => this.#folderOf(node),
       locationOf: (node) => brokers.locationOf(node),
+      highestReplica: () =>
+        Math.max(0, ...replicas.ids, ...brokers.others().flatMap(({ alive, partitions }) => (alive ? partitions.map(({ id }) => id) : []))),
       groupOf: (id) => groups.groupOf(id),
     });
     if (nodeId === undefined || replicas.folder === undefined) return;
@@ -78,6 +79,10 @@ export class ClusterMember implements Member {
 
   askOtherBrokers(): Promise<readonly BrokerView[]> {
     return this.connection.brokers.askOthers();
+  }
+
+  leaderOf(partitionId: number): string | undefined {
+    return this.connection.topology.leaderOf(partitionId);
   }
 
   hasLeader(partitionId: number): boolean {
@@ -109,7 +114,7 @@ export class ClusterMember implements Member {
   async knowsLeaders(): Promise<boolean> {
     const { settings, closing } = this.connection;
     for (let waitedMs = 0; waitedMs < LEADERS_WAIT_MS && !closing.aborted; waitedMs += LEADERS_POLL_MS) {
-      if (idsBetween(1, settings.partitions).every((id) => this.hasLeader(id))) return true;
+      if (this.usable.all.slice(0, settings.partitions).every(({ id }) => this.hasLeader(id))) return true;
       await this.#pause(LEADERS_POLL_MS);
     }
     return false;

@@ -2,6 +2,7 @@
  * The owner of the replicas on this broker. Nothing else opens or closes one, or moves its folder. The member decides
  * which replicas there shall be; whoever reads them is told through a `ReplicaObserver`.
  */
+
 import type { DiskState } from '../../core/membership/properties.ts';
 import { PARTITIONS_PER_CLUSTER, partitionNumber } from '../../core/protocol/key.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
@@ -12,6 +13,7 @@ import type { Partition } from '../replica/partition.ts';
 import { hasReplica } from '../replica/raft/raft-file.ts';
 import type { ProvenanceStore } from './cluster-identity.ts';
 import { idsBetween } from './cluster-partitions.ts';
+import type { PartitionPlan } from './placement/partition-plan.ts';
 import { FeatureLevel, type LevelStore } from './upgrade/feature-level.ts';
 import { ownBuild } from './upgrade/own-build.ts';
 
@@ -40,7 +42,10 @@ export type ReplicaSettings = Pick<
 >;
 
 /** How one replica reaches the rest of its cluster. */
-export type ReplicaLinks = Pick<OpenPartitionOptions, 'send' | 'replica' | 'isOnlyPartition' | 'outdated' | 'partitionsChanged'>;
+export type ReplicaLinks = Pick<
+  OpenPartitionOptions,
+  'send' | 'replica' | 'isOnlyPartition' | 'outdated' | 'partitionsChanged' | 'beginsAfter'
+>;
 
 /** Follows the replicas of this broker. Register it before they are opened. */
 export interface ReplicaObserver {
@@ -191,6 +196,20 @@ export class LocalReplicas {
   /** Closes a replica that was removed from its group, and deletes its data. */
   remove(id: number): Promise<void> {
     return this.#giveUp(id, 'deleted', () => this.#ownFolder().removePartition(id));
+  }
+
+  /**
+   * Removes the replicas of deleted partitions. The plan may be old, so the position decides: a partition that was added again
+   * has begun behind it. A replica without members has no data.
+   */
+  async removeDeleted({ deletion, partitionCount }: PartitionPlan): Promise<void> {
+    if (deletion === undefined) return;
+    for (const [id, replica] of [...this.#open]) {
+      const { index } = replica.members();
+      if (id <= (index === 0 ? partitionCount : deletion.partitionCount) || index >= deletion.lastPosition) continue;
+      this.#log.info({ partition: id }, 'the partition was removed from the cluster, and its data is deleted');
+      await this.remove(id);
+    }
   }
 
   /** Closes a replica that does not fit its group, and keeps its data where no broker uses it. */

@@ -44,6 +44,8 @@ export interface Member {
   otherBrokers(): readonly BrokerView[];
   /** The same with the positions of their replicas, as far as they answer within a second. */
   askOtherBrokers(): Promise<readonly BrokerView[]>;
+  /** Id of the member that leads a partition, as far as is known. */
+  leaderOf(partitionId: number): string | undefined;
   hasLeader(partitionId: number): boolean;
   /** Whether no leader of a partition has been known for {@link LEADERLESS_MS}. */
   isLeaderless(partitionId: number): boolean;

@@ -24,6 +24,7 @@ export class SingleBroker implements Member {
   readonly groups = undefined;
   readonly #firstPartitionCount: number;
   readonly #partitions: ClusterPartitions;
+  #isOpen = false;
 
   constructor({ nodeId, partitions }: { readonly nodeId: number; readonly partitions: number }, replicas: LocalReplicas, timers: Timers) {
     this.nodeId = nodeId;
@@ -43,6 +44,7 @@ export class SingleBroker implements Member {
       nodeIds: () => [nodeId],
       folderOf: async () => replicas.folder?.id ?? '',
       locationOf: () => NO_LOCATION,
+      highestReplica: () => Math.max(...replicas.ids),
       groupOf: async () => ({ nodeIds: [nodeId], plan: this.#plan() }),
     });
   }
@@ -53,6 +55,10 @@ export class SingleBroker implements Member {
 
   async askOtherBrokers(): Promise<readonly BrokerView[]> {
     return [];
+  }
+
+  leaderOf(partitionId: number): string | undefined {
+    return this.hasLeader(partitionId) ? String(this.nodeId) : undefined;
   }
 
   hasLeader(partitionId: number): boolean {
@@ -80,13 +86,23 @@ export class SingleBroker implements Member {
   }
 
   async openReplicas(): Promise<Problem | undefined> {
-    const ids = this.replicas.reserve(idsBetween(1, this.#firstPartitionCount));
-    const problems = await Promise.all(ids.map((id) => this.replicas.open(id, this.#links())));
-    const problem = problems.find((found) => found !== undefined);
+    const { replicas } = this;
+    const first = idsBetween(1, this.#firstPartitionCount);
+    // Partition 1 knows whether a missing one was deleted.
+    const problem =
+      (await this.#open(first.filter((id) => replicas.isStored(id) || !replicas.isStored(1)))) ??
+      (await this.#open(first.filter((id) => replicas.isStored(id) || id <= (this.#plan()?.deletion?.partitionCount ?? id))));
     if (problem !== undefined) return problem;
-    this.#partitions.use(this.#firstPartitionCount);
+    this.#isOpen = true;
+    if (this.#plan()?.removal === undefined) this.#partitions.use({ partitionCount: first.length, routedCount: 0 });
     await this.#followPlan();
     return undefined;
+  }
+
+  async #open(first: readonly number[]): Promise<Problem | undefined> {
+    const ids = this.replicas.reserve(first).filter((id) => !this.replicas.byId.has(id));
+    const problems = await Promise.all(ids.map((id) => this.replicas.open(id, this.#links())));
+    return problems.find((found) => found !== undefined);
   }
 
   endRequests(): Promise<void> {
@@ -114,7 +130,10 @@ export class SingleBroker implements Member {
 
   async #followPlan(): Promise<void> {
     const plan = this.#plan();
-    const added = plan === undefined ? [] : this.#partitions.follow(plan, this.nodeId, this.replicas.folder?.id);
-    await Promise.all(added.map(({ partitionId }) => this.replicas.add(partitionId, () => this.#links())));
+    if (plan === undefined || !this.#isOpen) return;
+    const added = this.#partitions.follow(plan, this.nodeId, this.replicas.folder?.id);
+    await this.replicas.removeDeleted(plan);
+    const links = (): ReplicaLinks => ({ ...this.#links(), beginsAfter: plan.deletion });
+    await Promise.all(added.map(({ partitionId }) => this.replicas.add(partitionId, links)));
   }
 }

@@ -39,9 +39,9 @@ class TestMember {
       peers,
       contactPoints: ['m0:1', 'm9:1'],
       describe: () => this.#describe(),
-      partitionsAdded: (partitionCount, routedCount) => {
-        this.partitionCount = partitionCount;
-        this.routedCount = routedCount;
+      partitionsTold: ({ partitionCount, routedCount }) => {
+        this.partitionCount = Math.max(this.partitionCount, partitionCount);
+        this.routedCount = Math.max(this.routedCount, routedCount);
       },
       log,
     });

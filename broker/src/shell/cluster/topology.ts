@@ -2,6 +2,7 @@
  * Who is in the cluster, and who leads which partition. Members tell each other by gossip, so this
  * is a hint for routing: the leader that is named may just have lost its role.
  */
+
 import { Membership } from '../../core/membership/membership.ts';
 import { decodePacket, encodePacket } from '../../core/membership/packet-codec.ts';
 import { decodeProperties, encodeProperties, findLeader, type MemberProperties } from '../../core/membership/properties.ts';
@@ -10,6 +11,7 @@ import { isProblem } from '../../core/protocol/problem.ts';
 import type { ConnectedPeers } from '../peers/connected-peers.ts';
 import type { Logger } from '../platform/logger.ts';
 import type { Platform } from '../platform/platform.ts';
+import type { PartitionCounts } from './cluster-partitions.ts';
 import { RivalLeaders } from './groups/rival-leaders.ts';
 
 /** Time between two ticks of the membership. Its default settings are made for this. */
@@ -30,8 +32,8 @@ export interface TopologyOptions {
   readonly timeoutFactor?: number;
   /** Returns what this member says about itself now. Called often. */
   describe(): MemberProperties;
-  /** Called when another member knows a higher number than before. See {@link MemberProperties}. */
-  partitionsAdded(partitionCount: number, routedCount: number): void;
+  /** Called with the numbers that another member has told. They may be old. */
+  partitionsTold(counts: PartitionCounts): void;
   readonly log: Logger;
 }
 
@@ -57,9 +59,6 @@ export class Topology {
   readonly #startMs: number;
   readonly #rivals: RivalLeaders;
   readonly #listeners = new Set<(partitionId: number) => void>();
-  /** The highest numbers that a member has told. */
-  #partitionCount = 0;
-  #routedCount = 0;
   /** What this member last said about itself, without and with its lags. */
   #told: Uint8Array;
   #toldWithLags: Uint8Array;
@@ -236,12 +235,7 @@ export class Topology {
     if (status === 'alive' || status === 'suspect') this.#reachable.set(id, properties);
     else this.#reachable.delete(id);
     peers.setAddress(id, address);
-    const { partitionCount, routedCount } = properties;
-    if (partitionCount > this.#partitionCount || routedCount > this.#routedCount) {
-      this.#partitionCount = Math.max(this.#partitionCount, partitionCount);
-      this.#routedCount = Math.max(this.#routedCount, routedCount);
-      this.#options.partitionsAdded(this.#partitionCount, this.#routedCount);
-    }
+    if (id !== peers.id) this.#options.partitionsTold(properties);
     if (id === peers.id || known?.status === status) return;
     if (status === 'dead') log.warn({ member: id, address, status }, 'a member does not answer and counts as dead');
     else log.info({ member: id, address, status }, 'a member has a new status');

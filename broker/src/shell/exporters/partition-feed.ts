@@ -354,7 +354,8 @@ export class PartitionFeed {
   /** Returns the first position to read. */
   async #begin(signal: AbortSignal): Promise<number> {
     const { source, spec } = this.#parts;
-    if (this.#position > 0) return this.#position + 1;
+    // A target may have the records of a deleted partition with this id. The positions in between never had any.
+    if (this.#position > 0) return Math.max(this.#position + 1, source.isWhole ? source.firstPosition : 0);
     if (spec.start === 'log' || spec.start === 'now') return source.firstPosition;
     if (spec.start === 'history' && (source.isWhole || (await this.#isRestored(signal)))) return source.firstPosition;
     return await this.#sendSnapshot(signal);

@@ -5,6 +5,7 @@
  * Brokers of different releases exchange these types. So a row only gains optional fields, and any other change is a
  * new row with a new level. This file imports types only, which is why it may name the layers above it.
  */
+
 import type { ConnectedWorker, JobDelivery } from '@millrace/proto/v1/workers';
 import type { ReportDetails } from '../../core/engine/fleet/report.ts';
 import { type Location } from '../../core/membership/properties.ts';
@@ -19,6 +20,7 @@ import type { PartialAnswer } from '../read-model/local-answers.ts';
 import type { Question } from '../read-model/questions/thread-messages.ts';
 import type { QuestionOptions, QuestionProblem } from '../read-model/questions.ts';
 import type { JobRun, PartitionStatus } from '../replica/partition.ts';
+import type { LeaderRemovalReport, RemovalAnswer, RemovalOrder } from '../service/admin/removal/removal-progress.ts';
 import type { Provenance } from './provenance.ts';
 
 /** A row of the table. */
@@ -103,6 +105,11 @@ export const REQUESTS = {
   pollGroups: since<Empty, Empty>(0),
   /** The members of the broker's partitions, and the progress of those that it leads. */
   groupReports: since<Empty, GroupReports>(0),
+
+  /** To the leader of partition 1: begins or changes a removal of partitions, and says how far it is. */
+  partitionRemoval: since<{ readonly order: RemovalOrder | undefined }, RemovalAnswer>(2),
+  /** What is left in the partitions that the broker leads. */
+  removalReports: since<Empty, readonly LeaderRemovalReport[]>(2),
 
   /** The status of the broker's exporters. */
   exporterStates: since<Empty, readonly ExporterStatus[]>(0),

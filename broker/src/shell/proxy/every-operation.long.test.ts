@@ -19,6 +19,7 @@ import { operations } from '../service/operations.ts';
 
 /** These are about one cluster. All others must work. */
 const REFUSED: ReadonlySet<string> = new Set([
+  ...['removePartitions', 'getPartitionRemoval'],
   ...['addReplica', 'removeReplica', 'addPartitions', 'balanceReplicas', 'takeBackup', 'finalizeUpgrade', 'getStateHash'],
   ...['resumeCluster', 'inspectCluster', 'listBannedInstances', 'listExporters', 'changeExporter'],
 ]);

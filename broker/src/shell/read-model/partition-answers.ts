@@ -15,6 +15,8 @@ export type AskOther = (number: number, question: Question, options: QuestionOpt
 export interface PartitionAnswersParts {
   /** Numbers of all partitions of the cluster, as in the upper bits of keys. */
   readonly partitions: readonly number[];
+  /** Whether clients may still have positions of partitions that were removed. */
+  hasRemovals?(): boolean;
   /** Undefined for a gateway that has no data. */
   readonly local: LocalAnswers | undefined;
   /** Undefined for a single broker. */
@@ -99,7 +101,8 @@ export class PartitionAnswers implements AnswerSource {
   #partitionsFor({ after = [], partitions }: QuestionOptions, isDeployed: boolean): readonly number[] | QuestionProblem {
     const { partitions: all, local } = this.#parts;
     const unknown = after.find(({ partitionId }) => !all.includes(partitionId));
-    if (unknown !== undefined) return { kind: 'invalid', problem: `the position is of an unknown partition ${unknown.partitionId}` };
+    if (unknown !== undefined && this.#parts.hasRemovals?.() !== true)
+      return { kind: 'invalid', problem: `the position is of an unknown partition ${unknown.partitionId}` };
     if (!isDeployed) return partitions ?? all;
     const written = all.find((number) => after.some(({ partitionId }) => partitionId === number));
     return [written ?? all.find((number) => local?.has(number) === true) ?? all[0] ?? 0];

@@ -94,6 +94,8 @@ export interface OpenPartitionOptions {
   readonly timeZone: string;
   /** The identity of the cluster. A new partition begins with it. */
   readonly identity?: string | undefined;
+  /** A new partition begins behind this position, with this term. Default: at the start. */
+  readonly beginsAfter?: { readonly lastPosition: number; readonly lastTerm: number } | undefined;
   /** The feature levels that this build supports. Default: `LEVELS`. */
   readonly levels?: FeatureLevels | undefined;
   /** Returns the feature level with which a new cluster begins. Default: the highest of `levels`. */

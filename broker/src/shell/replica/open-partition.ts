@@ -28,7 +28,7 @@ export async function openPartition(
   replicate: Replicate = (sound) => sound,
 ): Promise<OpenedPartition> {
   const { platform, directory, replica: group = ALONE } = options;
-  const file = await RaftFile.open(platform.disk, directory, firstRecord(group, options.identity));
+  const file = await RaftFile.open(platform.disk, directory, firstRecord(group, options));
   if (isProblem(file)) return file;
   const { origin } = file.record;
   const lost = lostRecordProblem(options, origin.generation);
@@ -68,12 +68,13 @@ export async function openPartition(
 }
 
 /** A replica without first members has nothing: the leader must send it a snapshot. */
-function firstRecord({ id, firstMembers }: ReplicaOptions, identity: string | undefined): RaftRecord {
-  const origin = firstMembers.length === 0 ? { generation: 0, index: 0, term: 0 } : FIRST_ORIGIN;
+function firstRecord({ id, firstMembers }: ReplicaOptions, { identity, beginsAfter }: OpenPartitionOptions): RaftRecord {
+  const first = beginsAfter && { generation: 0, index: beginsAfter.lastPosition, term: beginsAfter.lastTerm };
+  const origin = firstMembers.length === 0 ? { generation: 0, index: 0, term: 0 } : (first ?? FIRST_ORIGIN);
   const voters = [...firstMembers].sort((left, right) => left - right);
   return {
     id,
-    hardState: { term: 0, vote: 0, commit: 0, commitTerm: 0 },
+    hardState: { term: origin === first ? first.term : 0, vote: 0, commit: 0, commitTerm: 0 },
     members: { index: origin.index, configuration: { ...EMPTY_CONFIGURATION, voters, ...(identity !== undefined && { identity }) } },
     origin,
   };

@@ -9,7 +9,7 @@ import { listChunks, readLog } from '../archive/format/log-chunks.ts';
 import { getMark } from '../archive/format/marks.ts';
 import type { PartitionPlace } from '../archive/format/timelines.ts';
 import type { ArchiveStore } from '../archive/stores/archive-store.ts';
-import { FIRST_POSITION } from '../replica/raft/raft-entries.ts';
+import { beginsLog } from '../replica/raft/raft-entries.ts';
 import {
   type Advance,
   EMPTY_BASE,
@@ -48,12 +48,14 @@ export async function archiveSource(store: ArchiveStore, point: RestorePoint): P
   const { owner, timelines } = await readCatalogue(store);
   const { clusterId, firstPartitionCount } = owner;
   const { to } = point;
-  const timeline = chooseTimeline(store, timelines, point);
-  if (to === undefined) await checkEnd(store, timeline, firstPartitionCount);
   const toMs = typeof to === 'number' ? to : undefined;
+  const whole = chooseTimeline(store, timelines, point);
+  const timeline = { ...whole, ...whole.periods.findLast(({ deletion }) => (deletion?.timeMs ?? 0) <= (toMs ?? Infinity)) };
+  const lastingCount = timeline.deletion?.partitionCount ?? firstPartitionCount;
+  if (to === undefined) await checkEnd(store, timeline, lastingCount);
   const partitions = timeline.partitions.map((partition) => {
     const run = partition.runs.findLast(({ bases }) => bases.some(({ timeMs }) => timeMs <= (toMs ?? Infinity)));
-    const isAdded = partition.partitionId > firstPartitionCount;
+    const isAdded = partition.partitionId > lastingCount;
     if (run !== undefined) return sourceOf(partition, run, isAdded);
     if (isAdded) return emptyPartition(partition.partitionId);
     throw incomplete(store, timeline, `it has no base of partition ${partition.partitionId}`);
@@ -66,6 +68,7 @@ export async function archiveSource(store: ArchiveStore, point: RestorePoint): P
     clusterId,
     firstPartitionCount,
     partitions,
+    deletion: timeline.deletion,
     toMs,
     newestMs,
     earliestMs,
@@ -171,7 +174,7 @@ export function sourceOf(partition: PartitionPlace, run: LogRun, isAdded: boolea
     firstPosition,
     lastPosition,
     // The cut of partition 1 may lie before it has added this one.
-    bases: isAdded && firstPosition <= FIRST_POSITION ? [EMPTY_BASE, ...stored] : stored,
+    bases: isAdded && beginsLog(firstPosition) ? [EMPTY_BASE, ...stored] : stored,
     histories: [EMPTY_HISTORY, ...bases.flatMap((base) => historyOf(partition, base) ?? [])],
     read: (position) => readLog(partition, chunks, position),
   };

@@ -11,8 +11,9 @@ const READS_MAX = 8;
 const DAMAGE_MAX = 100;
 
 /** Resolves with a message for each object that is damaged or missing. */
-export async function checkTimeline({ partitions, damage }: TimelineCatalogue, advance: Advance): Promise<readonly string[]> {
-  const reads = partitions.flatMap((partition) =>
+export async function checkTimeline({ periods, damage }: TimelineCatalogue, advance: Advance): Promise<readonly string[]> {
+  // Only later periods leave logs out.
+  const reads = (periods[0]?.partitions ?? []).flatMap((partition) =>
     partition.runs.flatMap(({ chunks, bases }) => [
       ...chunks.map((chunk) => () => getChunk(partition, chunk)),
       ...bases.flatMap((base) => (['state', 'history'] as const).map((kind) => () => drain(readBase(partition, base, kind)))),

@@ -56,7 +56,7 @@ interface Section {
 
 /** `advanceOf` is called whenever the log of a partition is read. Rejects with a {@link RestoreError} if there is no cut. */
 export async function computeCut(
-  source: Pick<RestoreSource, 'partitions' | 'toMs' | 'earliestMs' | 'keepsUnprocessed'>,
+  source: Pick<RestoreSource, 'partitions' | 'deletion' | 'toMs' | 'earliestMs' | 'keepsUnprocessed'>,
   advanceOf: (partitionId: number) => Advance,
   notesMax = NOTES_MAX,
 ): Promise<readonly PartitionCut[]> {
@@ -69,7 +69,9 @@ export async function computeCut(
     sections.push(await read(partition, Infinity, base));
   }
   const missingOf = (causes: readonly Cause[]): Cause | undefined =>
-    causes.find(({ partitionId, position }) => position > positionOf(sections[partitionId - 1]));
+    causes.find(
+      ({ partitionId, position }) => position > Math.max(positionOf(sections[partitionId - 1]), deletedUpTo(source.deletion, partitionId)),
+    );
   // Each round lowers a limit or takes an older base, so it ends.
   for (let hasChanged = true; hasChanged; ) {
     hasChanged = false;
@@ -98,6 +100,11 @@ export async function computeCut(
     const position = positionOf(section);
     return { source: section.source, base, position, keptPosition: source.keepsUnprocessed ? limit : position, timeMs, term };
   });
+}
+
+/** The log of a partition up to this position is that of a deleted one. */
+export function deletedUpTo(deletion: RestoreSource['deletion'], partitionId: number): number {
+  return deletion !== undefined && partitionId > deletion.partitionCount ? deletion.lastPosition : 0;
 }
 
 function positionOf(section: Section | undefined): number {

@@ -5,7 +5,7 @@ import type { LogBatch } from '../log/batch.ts';
 import { databasePath, emptyDatabase } from '../read-model/copy/database-files.ts';
 import { isDamage, SqlDatabase } from '../read-model/database.ts';
 import { ReadModelWriter } from '../read-model/read-model-writer.ts';
-import { FIRST_POSITION } from '../replica/raft/raft-entries.ts';
+import { beginsLog } from '../replica/raft/raft-entries.ts';
 import { packBatches } from '../replica/records/packed-records.ts';
 import type { RestoredPartition } from './restored-partition.ts';
 import { type Advance, type PartitionSource, RestoreError } from './source.ts';
@@ -21,7 +21,7 @@ const TRANSACTION_BYTES = 4 * 1024 * 1024;
 export async function restoreHistory(folder: string, restored: RestoredPartition, advance: Advance): Promise<boolean> {
   const { source } = restored.cut;
   const fits = (position: number): boolean =>
-    position <= restored.endPosition && Math.max(position + 1, FIRST_POSITION) >= source.firstPosition;
+    position <= restored.endPosition && (position + 1 >= source.firstPosition || beginsLog(source.firstPosition));
   mkdirSync(folder, { recursive: true });
   for (const history of source.histories.toReversed()) {
     if (history.position !== undefined && !fits(history.position)) continue;

@@ -1,4 +1,5 @@
 /** What a restore reads: an archive, or copies of data folders. */
+import type { Deletion } from '../../core/engine/state/partition-removal.ts';
 import type { LogBatch } from '../log/batch.ts';
 
 /** A restore cannot be done. The message names the cause and the cure. */
@@ -51,6 +52,8 @@ export interface RestoreSource {
   readonly firstPartitionCount: number;
   /** By id, without a gap. */
   readonly partitions: readonly PartitionSource[];
+  /** The last one before the wanted time. All that the deleted partitions have done has happened. */
+  readonly deletion?: Deletion | undefined;
   /** The wanted time, in milliseconds since 1970; undefined for all that there is. */
   readonly toMs: number | undefined;
   /** The newest time that the source knows of, in milliseconds since 1970. */

@@ -15,6 +15,7 @@ import type { Timers } from '../platform/timers.ts';
 import type { ReadModel } from '../read-model/questions.ts';
 import type { AddedPartition, MessageMove } from '../replica/partition-list.ts';
 import type { ClockMove } from './admin/clock-move.ts';
+import type { RemovalAnswer, RemovalOrder } from './admin/removal/removal-progress.ts';
 import type { GatewayMetrics } from './gateway-metrics.ts';
 import type { CanceledJobs } from './jobs/canceled-jobs.ts';
 import type { JobSources } from './jobs/job-source.ts';
@@ -118,6 +119,8 @@ export interface ClusterView {
    * reason why not. `isDryRun`: only returns what would be added. A call that is repeated goes on.
    */
   addPartitions(partitionCount: number, isDryRun: boolean): Promise<readonly AddedPartition[] | ChangeProblem>;
+  /** Asks the leader of partition 1. Undefined in tests. */
+  partitionRemoval?(order: RemovalOrder | undefined): Promise<RemovalAnswer | Problem>;
 }
 
 /** The feature level in force, and the software of the members. */

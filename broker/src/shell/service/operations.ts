@@ -127,6 +127,8 @@ const rows = {
   addReplica: { permission: ['administer'], routing: 'cluster' },
   removeReplica: { permission: ['administer'], routing: 'cluster' },
   addPartitions: { permission: ['administer'], routing: 'cluster' },
+  removePartitions: { permission: ['administer'], routing: 'cluster' },
+  getPartitionRemoval: { permission: ['administer'], routing: 'cluster' },
   // Its plan holds nothing that `getTopology` does not show. Without `dryRun`, it needs `moveReplicas`.
   balanceReplicas: { permission: ['identify'], routing: 'cluster' },
   moveReplicas: { permission: ['administer'], routing: 'cluster' },

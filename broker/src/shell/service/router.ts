@@ -3,8 +3,9 @@
  * after the other.
  */
 
-import { partitionNumber, partitionOfKey, wireKey } from '../../core/protocol/key.ts';
+import { clusterOfKey, counterOfKey, partitionNumber, partitionOfKey, wireKey } from '../../core/protocol/key.ts';
 import { partitionOfMessage } from '../../core/protocol/partition-of-message.ts';
+import { isProblem } from '../../core/protocol/problem.ts';
 import { status } from '../../core/protocol/status.ts';
 import type { Partition } from '../replica/partition.ts';
 import type { PartitionList } from '../replica/partition-list.ts';
@@ -52,10 +53,17 @@ export class Router {
 
   /**
    * Returns the partition that created a key. An unknown partition gives UNAVAILABLE, as in Zeebe:
-   * the gateway may not know it yet.
+   * the gateway may not know it yet. A deleted one gives NOT_FOUND.
    */
   ofKey(key: bigint): Partition | Refusal {
-    return this.#ofNumber(partitionOfKey(key));
+    const found = this.#ofNumber(partitionOfKey(key));
+    const { removal } = this.partitions;
+    if (removal === undefined || !isProblem(found) || counterOfKey(key) > removal.lastKey || clusterOfKey(key) !== this.#clusterId)
+      return found;
+    return refuse(
+      status.NOT_FOUND,
+      `Expected to find something with key '${key}', but its partition was removed, and no running instance has had it`,
+    );
   }
 
   /**
@@ -63,7 +71,7 @@ export class Router {
    * another one; see `redirects.ts`.
    */
   ofText(text: string): Partition | Refusal {
-    return this.ofId(partitionOfMessage(text, Math.max(this.#firstCount, this.partitions.routedCount)));
+    return this.ofId(partitionOfMessage(text, this.partitions.routedCount || this.#firstCount));
   }
 
   /** Returns a partition by its id. */
@@ -78,13 +86,13 @@ export class Router {
 
   /** Returns the next partition in turn. */
   next(): Partition | Refusal {
-    const partition = this.all[this.#turn++ % this.all.length];
+    const partition = this.all[this.#turn++ % this.partitions.stayingCount];
     return partition ?? refuse(status.UNAVAILABLE, 'Expected to pick a partition for the command, but the gateway is not aware of any');
   }
 
   /** Returns a partition for a command that the `tried` ones did not take. The others share such commands evenly. */
   untried(tried: readonly Partition[]): Partition | undefined {
-    const others = this.all.filter((partition) => !tried.includes(partition));
+    const others = this.all.slice(0, this.partitions.stayingCount).filter((partition) => !tried.includes(partition));
     return others[this.#failOverTurn++ % others.length];
   }
 

@@ -144,7 +144,7 @@ export class Submission<Request, Response> {
     const text = textOf?.(this.#request) ?? '';
     if (operation.routing === 'text' || text !== '') return router.ofText(text);
     this.#isMovable = true;
-    this.#triesLeft = router.all.length;
+    this.#triesLeft = router.partitions.stayingCount;
     return router.next();
   }
 

@@ -4,7 +4,7 @@ import type { LogRun } from '../archive/catalogue.ts';
 import { getDocument, putDocument } from '../archive/format/objects.ts';
 import type { Promotion } from '../archive/format/promotions.ts';
 import { listPartitions, type PartitionPlace, partitionFolder, readOwner, restoredIdentity } from '../archive/format/timelines.ts';
-import { computeCut } from '../restore/cut.ts';
+import { computeCut, deletedUpTo } from '../restore/cut.ts';
 import { partitionCountOf } from '../restore/restored-partition.ts';
 import { emptyPartition, RestoreError } from '../restore/source.ts';
 import { deletePartition, newestBase, PartitionCopy, seedPartition } from './partition-copy.ts';
@@ -82,6 +82,7 @@ export class ClusterCopy {
     await this.#open();
     try {
       await this.#advance();
+      if (await this.#forgetDeleted()) await this.#advance();
       const { clock } = this.#parts.platform;
       if (clock.monotonicMs() < this.#checkpointAtMs) return;
       for (const copy of this.#partitions.values()) await copy.checkpoint(this.#partitions.size);
@@ -161,7 +162,7 @@ export class ClusterCopy {
     if (copies.some(({ id, mirror }) => mirror.lastPosition < (this.#record.seeds[id]?.lastPosition ?? 0))) return;
     const length = Math.max(...this.#partitions.keys());
     const partitions = Array.from({ length }, (_, index) => this.#partitions.get(index + 1)?.source ?? emptyPartition(index + 1));
-    const source = { partitions, toMs: undefined, earliestMs: 0, keepsUnprocessed: false };
+    const source = { partitions, deletion: this.#deletion, toMs: undefined, earliestMs: 0, keepsUnprocessed: false };
     const cuts = await computeCut(source, () => () => undefined).catch((error: unknown) => {
       // Bases are taken at different times. The newest one fits when the other logs have come as far.
       if (!(error instanceof RestoreError)) throw error;
@@ -170,10 +171,26 @@ export class ClusterCopy {
     this.#appliedEnds = cuts === undefined ? undefined : ends;
   }
 
+  get #deletion(): State['removal']['deletion'] {
+    return this.#partitions.get(1)?.state.removal.deletion;
+  }
+
+  /** Resolves with whether there were copies of partitions that the cluster has deleted. */
+  async #forgetDeleted(): Promise<boolean> {
+    // One without a seed position has begun empty, for a promotion.
+    const deleted = Object.entries(this.#record.seeds).filter(
+      ([id, { lastPosition }]) => lastPosition > 0 && lastPosition < deletedUpTo(this.#deletion, Number(id)),
+    );
+    for (const [id] of deleted) await this.#forget(Number(id));
+    return deleted.length > 0;
+  }
+
   /** A partition that must have a base, and has none. */
   get #missingId(): number | undefined {
     const isAdding = this.#partitions.get(1)?.state.partition.addition?.isComplete === false;
-    return this.#ids.find((id) => !this.#partitions.has(id) && !(isAdding && id > this.#record.firstPartitionCount));
+    return this.#ids.find(
+      (id) => !this.#partitions.has(id) && !(isAdding && id > (this.#deletion?.partitionCount ?? this.#record.firstPartitionCount)),
+    );
   }
 
   async #open(): Promise<void> {
@@ -191,7 +208,7 @@ export class ClusterCopy {
     const places = await listPartitions(archive, timeline);
     for (const place of places) {
       const run = this.#partitions.has(place.partitionId) ? undefined : await newestBase(place);
-      if (run !== undefined) await this.#seed(place.partitionId, run);
+      if (run !== undefined && run.lastPosition > deletedUpTo(this.#deletion, place.partitionId)) await this.#seed(place.partitionId, run);
     }
     // A folder that is not mounted must not look like an archive without news.
     const missing = places.length === 0 ? 1 : this.#missingId;

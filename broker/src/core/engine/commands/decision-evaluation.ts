@@ -2,17 +2,21 @@
  * Processor of DECISION_EVALUATION EVALUATE: evaluates a decision for a client. A failed evaluation
  * is an answer, too.
  */
+
 import type { Scope } from '../../feel/expression.ts';
 import { fromJson } from '../../feel/json.ts';
 import { documentEntries } from '../../protocol/document.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { recordEvaluation } from '../lifecycle/decision.ts';
+import { redirectNewWork } from '../lifecycle/routing.ts';
 import type { Processing, Processors } from '../processing.ts';
 
 export const decisionEvaluationCommands: Processors<'DECISION_EVALUATION'> = { EVALUATE: evaluate };
 
 function evaluate(p: Processing, command: RecordOf<'DECISION_EVALUATION'>): Rejection | undefined {
+  const elsewhere = redirectNewWork(p);
+  if (elsewhere !== undefined) return elsewhere;
   const { decisionId, decisionKey, variables, tenantId } = command.value;
   const byId = decisionId !== '';
   const row = byId ? p.state.decisions.versions.latest(tenantId, decisionId) : p.state.decisions.get(decisionKey);

@@ -33,6 +33,7 @@ import { messageSubscriptionCommands } from './message-subscription.ts';
 import { forwardedCommandCommands, messageTransferCommands } from './message-transfer.ts';
 import { partitionCommands } from './partition.ts';
 import { partitionAdditionCommands } from './partition-addition.ts';
+import { partitionRemovalCommands } from './partition-removal.ts';
 import { activateBatch, processInstanceCommands, terminateBatch } from './process-instance.ts';
 import { processInstanceCreationCommands } from './process-instance-creation.ts';
 import { processInstanceMigrationCommands } from './process-instance-migration.ts';
@@ -97,6 +98,7 @@ const processors: { readonly [T in ValueTypeName]: Processors<T> } = {
   BATCH_OPERATION: batchOperationCommands,
   HISTORY_DELETION: historyDeletionCommands,
   PARTITION_ADDITION: partitionAdditionCommands,
+  PARTITION_REMOVAL: partitionRemovalCommands,
   ROUTING: routingCommands,
   MESSAGE_START_LOCK: messageStartLockCommands,
   MESSAGE_TRANSFER: messageTransferCommands,

@@ -12,6 +12,7 @@ import { acknowledge, distribute, distributeAfter, isProcessedDistribution } fro
 import type { Processing, Processors } from '../processing.ts';
 import { copyLimits, renewLimits } from './job-limit.ts';
 import { raiseLevel } from './partition.ts';
+import { skipDeletedKeys } from './partition-removal.ts';
 import { changeRouting } from './routing.ts';
 import { copySuspensions } from './suspension.ts';
 
@@ -24,6 +25,8 @@ function add(p: Processing, { value }: Command): Rejection | undefined {
   const { partitionCount, firstReplicas } = value;
   if (p.state.partition.addition?.isComplete === false)
     return rejection('INVALID_STATE', `Expected to add partitions, but those up to ${previousCount} are still being added`);
+  if (p.state.removal.open !== undefined)
+    return rejection('INVALID_STATE', "Expected to add partitions, but some are still being removed: see 'millrace status'");
   if (partitionCount <= previousCount || partitionCount >= PARTITIONS_PER_CLUSTER)
     return rejection(
       'INVALID_ARGUMENT',
@@ -34,6 +37,7 @@ function add(p: Processing, { value }: Command): Rejection | undefined {
   p.answer(p.emit('PARTITION_ADDITION', 'ADDING', key, adding));
   const announced = { partitionCount, previousCount, routedCount: p.routing.partitionCount, level: p.state.partition.level };
   distribute(p, 'PARTITION_ADDITION', 'ANNOUNCE', key, valueTypes.PARTITION_ADDITION.codec.complete(announced));
+  skipDeletedKeys(p, previousCount);
   copySuspensions(p, previousCount);
   copyLimits(p, previousCount);
   const fleet = p.state.fleet.value;

@@ -39,7 +39,9 @@ function create(p: Processing, command: Command, awaited: boolean): Rejection | 
   if (value.awaitedBy > 0)
     return rejection('NOT_FOUND', `Expected to find the process instance that request ${value.awaitedBy} awaits, but none found`);
   if (answerRepeat(p, command)) return undefined;
-  const elsewhere = redirectRequest(p, value.businessId || value.requestId) ?? refuseInFleet(p, value);
+  const redirected = redirectRequest(p, value.businessId || value.requestId);
+  // After a change of the routing, the former partition of a business id may still have its instance.
+  const elsewhere = redirected === undefined ? refuseInFleet(p, value) : (refuseRunning(p, value, processIdOf(p, value)) ?? redirected);
   if (elsewhere !== undefined) return elsewhere;
   const row = findDefinition(p, value);
   if (isProblem(row)) return row;
@@ -52,8 +54,11 @@ function create(p: Processing, command: Command, awaited: boolean): Rejection | 
 /** A former owner of the text only says whether it holds it, also while it takes no new instances. */
 function refuseInFleet(p: Processing, value: Command['value']): Rejection | undefined {
   if (value.claim !== 'IF_HELD') return refuseEra(p, value) ?? refuseCreate(p);
-  const bpmnProcessId = value.bpmnProcessId || (p.state.definitions.get(value.processDefinitionKey)?.value.bpmnProcessId ?? '');
-  return refuseRunning(p, value, bpmnProcessId) ?? refuseEra(p, value) ?? verdict('notHeld');
+  return refuseRunning(p, value, processIdOf(p, value)) ?? refuseEra(p, value) ?? verdict('notHeld');
+}
+
+function processIdOf(p: Processing, value: Command['value']): string {
+  return value.bpmnProcessId || (p.state.definitions.get(value.processDefinitionKey)?.value.bpmnProcessId ?? '');
 }
 
 function refuseRunning(p: Processing, { tenantId, businessId }: Command['value'], bpmnProcessId: string): Rejection | undefined {

@@ -1,21 +1,26 @@
 /**
- * Processors of ROUTING. After partitions were added, correlation keys and request ids are hashed over all of
- * them. The deployment partition tells the others, and they send each other what has to move. An hour later
+ * Processors of ROUTING. When partitions are added or removed, correlation keys and request ids are hashed over those that
+ * stay. The deployment partition tells the others, and they send each other what has to move. An hour later
  * nobody remembers requests that were answered before, and no packet from before is under way. Then requests go
  * to the new partition at once, and the routing can change again.
  */
+
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { acknowledge, distribute, isProcessedDistribution } from '../lifecycle/distribution.ts';
 import { beginTransfer } from '../lifecycle/message-transfer.ts';
 import type { Processing, Processors } from '../processing.ts';
+import { isInFleet } from '../removal-report.ts';
 
 type Command = RecordOf<'ROUTING'>;
 
 export const routingCommands: Processors<'ROUTING'> = { CHANGE: change, SETTLE: settle };
 
-/** Begins to use all partitions, unless the last change is not settled yet. Then it follows later. */
+/** Begins to use all partitions that stay, unless the last change is not settled yet. Then it follows later. */
 export function changeRouting(p: Processing): void {
-  const { partitionCount, routing } = p;
+  const { routing } = p;
+  const partitionCount = p.state.removal.open?.partitionCount ?? p.partitionCount;
+  // Other clusters take the highest number that they have heard of.
+  if (partitionCount < routing.partitionCount && isInFleet(p.state)) return;
   const isSettled = routing.previousCount === routing.partitionCount;
   if (p.state.partition.addition?.isComplete !== true || !isSettled || partitionCount === routing.partitionCount) return;
   const key = p.nextKey();

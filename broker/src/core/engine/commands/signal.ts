@@ -8,6 +8,7 @@ import { type RecordOf, type Rejection, rejection } from '../../protocol/record.
 import type { Value } from '../../protocol/value-types.ts';
 import { contextOf } from '../lifecycle/element-context.ts';
 import { relaySignal } from '../lifecycle/fleet-deliveries.ts';
+import { redirectNewWork } from '../lifecycle/routing.ts';
 import { startByEvent } from '../lifecycle/start.ts';
 import { canTrigger } from '../lifecycle/trigger.ts';
 import { type Processing, type Processors, partitionIdOf } from '../processing.ts';
@@ -37,7 +38,7 @@ function broadcast(p: Processing, command: Command): Rejection | undefined {
   else if (value.sourceKey >= 0n) receiveSignal(p, value);
   else if (value.isRelayed) broadcastSignal(p, value);
   else {
-    const refused = command.requestId > 0 ? refuseSignal(p, value) : undefined;
+    const refused = command.requestId > 0 ? (redirectNewWork(p) ?? refuseSignal(p, value)) : undefined;
     if (refused !== undefined) return refused;
     broadcastSignal(p, relaySignal(p, value) ? value : { ...value, startsNothing: true });
   }

@@ -121,6 +121,29 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
     COPYING: (state, { key, value }) => state.partition.copyDefinitions(key, value.copied),
     ADDED: (state) => state.partition.completeAddition(),
   },
+  PARTITION_REMOVAL: {
+    DRAINING(state, record) {
+      state.partition.setCount(record.value.previousCount);
+      state.removal.put(record.value, false);
+      receive(state, record);
+    },
+    CLOSED(state, record) {
+      state.removal.put(record.value, true);
+      receive(state, record);
+    },
+    DELETED(state, record) {
+      const { partitionCount, previousCount } = record.value;
+      state.partition.setCount(partitionCount);
+      state.removal.deleted(record.value, record.timestampMs);
+      for (let id = partitionCount + 1; id <= previousCount; id++) state.permitLinks.forget(id);
+      receive(state, record);
+    },
+    KEYS_SKIPPED(state, record) {
+      state.partition.useKey(record.value.lastKey);
+      state.moves.noteMoved(record.value.lastKey);
+      receive(state, record);
+    },
+  },
   ROUTING: {
     CHANGED(state, record) {
       state.routing.change(record.value);
@@ -130,6 +153,7 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
     COMPLETED: (state, record) => state.routing.complete(record.timestampMs),
     SETTLED(state, record) {
       state.routing.settle();
+      state.removal.routingSettled();
       receive(state, record);
     },
   },

@@ -1,8 +1,10 @@
 /** What one partition adds to the report of its cluster. It only reads the state, and travels between brokers as JSON. */
+
 import type { Value } from '../../protocol/value-types.ts';
 import { definitionKeys, definitionsDigest } from '../deployment/stored-deployments.ts';
 import { MessagesLeft, type MessagesReport } from '../messages-left.ts';
 import type { EngineConfig } from '../processing.ts';
+import { instanceCount } from '../removal-report.ts';
 import type { State } from '../state/state.ts';
 import { timelineOf } from './membership.ts';
 import { type StartEvent, startEventsOf } from './start-events.ts';
@@ -49,8 +51,6 @@ export function partitionReport(state: State, config: EngineConfig, nowMs: numbe
   const messages = searches.get(state) ?? new MessagesLeft({ state, config });
   searches.set(state, messages);
   const withDefinitions = asked.withDefinitions && state.ownsDefinitions;
-  let instances = 0;
-  for (const [key] of state.definitions.table.entries()) instances += state.elements.instanceCount(key);
   return {
     ...messages.report(nowMs),
     fleet: state.fleet.value,
@@ -59,7 +59,7 @@ export function partitionReport(state: State, config: EngineConfig, nowMs: numbe
     timeline: timelineOf(state),
     isPaused: state.timeline.isPaused,
     routedCount: state.routing.row?.partitionCount ?? config.firstPartitionCount,
-    instances,
+    instances: instanceCount(state),
     startTimers: state.ownsDefinitions ? startTimerKeys(state).length : 0,
     batchOperations: state.batchOperations.table.size,
     keys: asked.withKeys && state.ownsDefinitions ? definitionKeys(state) : [],

@@ -47,9 +47,24 @@ export function redirectMessage(p: Processing, correlationKey: string): Rejectio
  * processed.
  */
 export function redirectRequest(p: Processing, requestId: string): Rejection | undefined {
-  if (requestId === '') return undefined;
+  if (requestId === '') return redirectNewWork(p);
   const partitionId = partitionOf(p, requestId);
   return partitionId === p.config.partitionId ? undefined : redirection(partitionId);
+}
+
+/** A partition that is being removed sends what any partition can do to one that stays. */
+export function redirectNewWork(p: Processing): Rejection | undefined {
+  const removal = p.state.removal.open;
+  if (removal === undefined || p.config.partitionId <= removal.partitionCount) return undefined;
+  return redirection(1 + (p.config.partitionId % removal.partitionCount));
+}
+
+/** Whether another partition of this cluster has stopped passing on what it is asked about correlation keys, or soon will. */
+export function hasLeftRouting(p: Processing, partitionId: number): boolean {
+  const routing = p.state.routing.row;
+  return (
+    routing !== undefined && partitionId !== p.config.partitionId && partitionId > Math.max(routing.partitionCount, routing.previousCount)
+  );
 }
 
 /** The `askedPartitionId` that a subscription has on the partition `to`. */
@@ -81,7 +96,7 @@ export function forward<T extends ValueTypeName>(
 export function receiveForwarded(p: Processing, value: Value<'FORWARDED_COMMAND'>): void {
   const { partitionCount, correlationKey, commandKey, commandValue, waits } = value;
   const isOnItsWay = partitionOf(p, correlationKey) === p.config.partitionId && !decides(p, correlationKey);
-  if (partitionCount > p.routing.partitionCount || isOnItsWay) {
+  if (partitionCount !== p.routing.partitionCount || isOnItsWay) {
     if (waits < WAITS_MAX) wait(p, { ...value, waits: waits + 1 });
     return;
   }

@@ -16,7 +16,7 @@ import type { Value } from '../../protocol/value-types.ts';
 import { correlationKeyOf, evaluate, evaluateText, scopeOf, stringOf, wrongType } from '../expressions.ts';
 import type { Processing } from '../processing.ts';
 import { type ElementContext, type Failure, failure } from './element-context.ts';
-import { decides, partitionOf } from './routing.ts';
+import { decides, hasLeftRouting, partitionOf } from './routing.ts';
 import { openCopies } from './subscription-copies.ts';
 
 /** Opens a subscription whose expressions are evaluated. */
@@ -133,6 +133,11 @@ export function sendSubscription(
   value: Value<'PROCESS_MESSAGE_SUBSCRIPTION'>,
 ): void {
   const { subscriptionPartitionId: partitionId } = value;
+  if (value.pairing === 0 && hasLeftRouting(p, partitionId)) {
+    // As the removed partition would have passed it on.
+    const request = { ...subscriptionRequest(p, value, firstCreating(p, partitionId)), askedPartitionId: partitionId };
+    return p.send(partitionOf(p, value.correlationKey), 'MESSAGE_SUBSCRIPTION', intent, -1, request);
+  }
   send(p, partitionId, intent, value, partitionId === p.config.partitionId ? -1 : firstCreating(p, partitionId));
 }
 

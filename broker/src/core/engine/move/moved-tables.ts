@@ -54,6 +54,7 @@ export const MOVED_TABLES: Readonly<Record<TableName, keyof InstanceRows | 'stay
   'partition-additions': 'stays',
   'batch-operations': 'stays',
   'batch-items': 'stays',
+  'partition-removals': 'stays',
   routing: 'stays',
   'message-transfers': 'stays',
   'taken-messages': 'stays',

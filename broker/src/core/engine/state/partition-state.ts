@@ -1,7 +1,7 @@
 /** The state of the partition itself. */
 import { FIRST_LEVEL } from '../../protocol/levels.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { partition } from '../../protocol/values/partition.ts';
+import { partition, partitionAddition } from '../../protocol/values/partition.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
@@ -86,6 +86,12 @@ export class PartitionState {
 
   putAddition(row: PartitionAdditionRow): void {
     this.#additions.put(LAST, row);
+  }
+
+  /** Notes how many partitions there are, as an addition that has ended. */
+  setCount(partitionCount: number): void {
+    const value = partitionAddition.codec.complete({ partitionCount, previousCount: partitionCount });
+    this.putAddition({ value, distributionKey: -1, isComplete: true });
   }
 
   /** The next definitions are on their way to the new partitions. */

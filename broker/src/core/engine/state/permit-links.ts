@@ -48,6 +48,11 @@ export class PermitLinks {
     this.#table.put(partitionId, { ...row, received, ...rest });
   }
 
+  /** A partition that is added again counts its messages from the start. */
+  forget(partitionId: number): void {
+    this.#table.delete(partitionId);
+  }
+
   repeated(partitionId: number, nowMs: number): void {
     const row = this.get(partitionId);
     this.#table.put(partitionId, { ...row, sentAtMs: nowMs, waitMs: Math.min(2 * row.waitMs, RETRY_LAST_MS) });

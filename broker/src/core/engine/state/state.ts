@@ -24,6 +24,7 @@ import {
 import { MessageTransfers } from './message-transfers.ts';
 import { Messages } from './messages.ts';
 import { Moves } from './moves.ts';
+import { PartitionRemoval } from './partition-removal.ts';
 import { PartitionState } from './partition-state.ts';
 import { PermitLinks } from './permit-links.ts';
 import { PermitPools } from './permit-pools.ts';
@@ -90,6 +91,7 @@ export class State {
   readonly requestAges = [this.requests.createsByAge, this.requests.byAge];
   readonly signals = new Signals(this.undoLog);
   readonly routing = new Routing(this.undoLog);
+  readonly removal = new PartitionRemoval(this.undoLog);
   readonly linkedClusters = new LinkedClusters(this.undoLog, this.processMessageSubscriptions);
   readonly fleetDeliveries = new FleetDeliveries(this.undoLog);
   readonly messageTransfers = new MessageTransfers(this.undoLog);

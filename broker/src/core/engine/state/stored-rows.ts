@@ -111,6 +111,7 @@ const COMPLETIONS: Readonly<Record<TableName, Complete | undefined>> = {
   'partition-additions': keeping('PARTITION_ADDITION'),
   'batch-operations': keeping('BATCH_OPERATION'),
   'batch-items': undefined,
+  'partition-removals': undefined,
   routing: undefined,
   'message-transfers': keeping('MESSAGE_TRANSFER'),
   suspensions: keeping('SUSPENSION'),

@@ -52,6 +52,7 @@ export const TABLES = {
   'message-transfers': 58,
   'taken-messages': 59,
   'start-lock-releases': 60,
+  'partition-removals': 61,
   'acknowledged-requests': 70,
   'called-instances': 71,
   timeline: 72,

@@ -2,7 +2,7 @@
  * Records about a partition itself: its configuration, its clock, and commands for the other
  * partitions.
  */
-import { bytes, definitionKey, int, list, shape, since, text } from '../field.ts';
+import { bytes, definitionKey, flag, int, list, shape, since, text } from '../field.ts';
 import { valueType } from '../value-type.ts';
 
 /**
@@ -50,8 +50,32 @@ export const partitionAddition = valueType({
 });
 
 /**
+ * PARTITION_REMOVAL: the cluster gives up the partitions above `partitionCount`. The deployment partition decides each step,
+ * and the others repeat it. DRAINING: they take no new work, and their messages and instances move. CLOSED: they get no more
+ * signals and deployments. DELETED: the brokers delete them. A partition that is added later begins behind `lastKey`
+ * (KEYS_SKIPPED), `lastPosition` and `lastTerm`. `dropsHistory`: do not wait until their history has expired.
+ * `allowsSignals`: see INSTANCE_MOVE. `revision`: that of the removal for which CLOSE or DELETE was decided.
+ */
+export const partitionRemoval = valueType({
+  number: 230,
+  level: 2,
+  keyOwner: 'deployment',
+  intents: { DRAIN: 0, DRAINING: 1, CLOSE: 2, CLOSED: 3, DELETE: 4, DELETED: 5, SKIP_KEYS: 6, KEYS_SKIPPED: 7 },
+  fields: {
+    partitionCount: int(),
+    previousCount: int(),
+    dropsHistory: flag(),
+    allowsSignals: flag(),
+    revision: int(),
+    lastKey: int(),
+    lastPosition: int(),
+    lastTerm: int(),
+  },
+});
+
+/**
  * ROUTING: a correlation key or a request id belongs to the partition that its hash over `partitionCount`
- * names. The deployment partition changes the number when there are more partitions (CHANGED), and all others
+ * names. The deployment partition changes the number when there are more or fewer partitions (CHANGED), and all others
  * follow. Requests still go first to the partition that the hash over `previousCount` names, because that one
  * knows the requests that it has answered. SETTLED ends this.
  */

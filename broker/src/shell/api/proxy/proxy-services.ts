@@ -1,6 +1,7 @@
 /** The gRPC services of a proxy. Most are those of a broker, on another context. */
 
 import { AdminService, GetTopologyResponse } from '@millrace/proto/v1/admin';
+import { PartitionsService } from '@millrace/proto/v1/partitions';
 import { notInProxy } from '../../proxy/own-address.ts';
 import type { ProxyContext } from '../../proxy/proxy-context.ts';
 import type { Failure, HandlersOf, ResponseStream, ServiceHost } from '../../wire/calls.ts';
@@ -45,6 +46,10 @@ function addProxyAdmin(server: ServiceHost, { cluster, clusters }: ProxyContext,
     const brokers = (await cluster.askBrokers()).map((broker) => brokerOf(broker, { clusterId: 0 }));
     const sizes = { clusterSize, partitionCount, replicationFactor };
     return GetTopologyResponse.fromPartial({ ...sizes, clusterId, nodeId, version, brokers, restAddress: restAddress() });
+  });
+  server.addService(PartitionsService, {
+    removePartitions: unaryHandler<object, never>(async () => notInProxy('RemovePartitions', clusters)),
+    getPartitionRemoval: unaryHandler<object, never>(async () => notInProxy('GetPartitionRemoval', clusters)),
   });
   server.addService(AdminService, { ...Object.fromEntries(refusals), getTopology } as HandlersOf<typeof AdminService>);
 }

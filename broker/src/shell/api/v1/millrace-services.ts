@@ -12,6 +12,7 @@ import { addRecords } from './follow-records.ts';
 import { addJobStream } from './job-stream.ts';
 import { addLimits } from './limits.ts';
 import { addLink } from './link.ts';
+import { addPartitionsService } from './partitions.ts';
 import { addSuspensions } from './suspensions.ts';
 import { addWorkers } from './workers.ts';
 
@@ -25,6 +26,7 @@ export function addMillraceServices(server: ServiceHost, context: GatewayContext
   addWorkers(server, context);
   addRecords(server, context);
   addAdmin(server, context);
+  addPartitionsService(server, context);
   addFleet(server, context);
   addLink(server, context);
   addFleetQueries(server, context);

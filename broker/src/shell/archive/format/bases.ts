@@ -2,6 +2,7 @@
  * A base is a copy of the state of a partition, and of its SQLite history. It counts when its manifest is written, which
  * comes last.
  */
+import type { Deletion } from '../../../core/engine/state/partition-removal.ts';
 import {
   type Compress,
   DamagedObject,
@@ -33,6 +34,8 @@ export interface BaseFacts {
   readonly historyPosition?: number | undefined;
   /** Partitions that the cluster had then. */
   readonly partitionCount: number;
+  /** The last time that partitions were deleted. */
+  readonly deletion?: Deletion | undefined;
   /** By sender (partition id - 1): no command in the base has a later cause in the sender's log. */
   readonly causes: readonly number[];
   readonly identity: string;

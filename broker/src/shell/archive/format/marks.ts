@@ -2,6 +2,7 @@
  * Marks say how far the log of a partition is archived. Without them, an idle partition would look like one whose uploads
  * have stopped.
  */
+import type { Deletion } from '../../../core/engine/state/partition-removal.ts';
 import { DamagedObject, getDocument, putDocument } from './objects.ts';
 import { type PartitionPlace, partitionFolder, sortable } from './timelines.ts';
 
@@ -12,6 +13,8 @@ export interface Mark {
   readonly untilMs: number;
   /** Partitions that the cluster had then. */
   readonly partitionCount: number;
+  /** The last time that partitions were deleted. */
+  readonly deletion?: Deletion | undefined;
   /** For the next leader: where that chunk begins, where the log without a gap begins, and the newest point with a base. */
   readonly chunkPosition?: number;
   readonly runPosition?: number;

@@ -8,7 +8,7 @@ import { DamagedObject } from '../format/objects.ts';
 import type { PartitionPlace } from '../format/timelines.ts';
 import { ArchiveError } from '../stores/archive-store.ts';
 
-export type ArchiveEnd = Required<Omit<Mark, 'partitionCount'>>;
+export type ArchiveEnd = Required<Omit<Mark, 'partitionCount' | 'deletion'>>;
 
 /** Resolves with undefined if the archive has no log of the partition. Rejects if it has another past than `committed`. */
 export async function findArchiveEnd(place: PartitionPlace, committed: CommittedLog): Promise<ArchiveEnd | undefined> {

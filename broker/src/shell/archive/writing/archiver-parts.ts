@@ -38,5 +38,5 @@ export interface ArchiverParts {
 
 /** Partitions that the cluster has, as far as this replica knows. */
 export function partitionCountOf({ firstPartitionCount }: ArchiverParts, replica: ArchivedReplica): number {
-  return Math.max(firstPartitionCount, replica.partition.id, replica.state().partition.addition?.value.partitionCount ?? 0);
+  return Math.max(replica.partition.id, replica.state().partition.addition?.value.partitionCount ?? firstPartitionCount);
 }

@@ -34,6 +34,10 @@ export class Archiver {
     return [...this.#partitions.values()].map((partition) => partition.status());
   }
 
+  lacksRecords(partitionId: number): boolean {
+    return this.#partitions.get(partitionId)?.lacksRecords ?? true;
+  }
+
   /** See {@link PartitionArchiver.backUp}. */
   async backUp(partitionId: number): Promise<TakenBase | Problem> {
     return (await this.#partitions.get(partitionId)?.backUp()) ?? notHere(partitionId);

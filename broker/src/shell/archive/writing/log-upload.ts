@@ -4,7 +4,7 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import { type LogBatch, lastEntryOf } from '../../log/batch.ts';
 import type { LogReader } from '../../log/reader.ts';
 import { turn } from '../../platform/event-loop.ts';
-import { FIRST_POSITION, isRecord } from '../../replica/raft/raft-entries.ts';
+import { beginsLog, isRecord } from '../../replica/raft/raft-entries.ts';
 import { readCommitted } from '../../replica/records/record-reader.ts';
 import { putChunk } from '../format/log-chunks.ts';
 import { keepMark, type Mark, putMark } from '../format/marks.ts';
@@ -97,10 +97,11 @@ export class LogUpload {
   async #beginRun(before: ArchiveEnd | undefined, batches: readonly LogBatch[], untilMs: number): Promise<void> {
     const { platform, compress } = this.#parts;
     if (before !== undefined) await keepMark(this.#place, this.#markOf(before));
-    else if (batches[0]?.firstPosition === FIRST_POSITION)
+    if (batches[0] !== undefined && beginsLog(batches[0].firstPosition))
       await this.#listener.beginsAtOrigin(timeOf(batches.find(hasRecords), 'first') ?? platform.clock.nowMs());
     const { firstPosition, lastPosition } = await putChunk(this.#place, batches, untilMs, compress);
-    if (before !== undefined) this.#listener.gap(before.position + 1, firstPosition - 1);
+    // What came before a whole log is that of a deleted partition.
+    if (before !== undefined && !beginsLog(firstPosition)) this.#listener.gap(before.position + 1, firstPosition - 1);
     const restorableMs = before?.restorableMs ?? 0;
     await this.#advance({ position: lastPosition, untilMs, chunkPosition: firstPosition, runPosition: firstPosition, restorableMs }, true);
   }
@@ -108,7 +109,7 @@ export class LogUpload {
   /** The log that a base of state and history needs. Older segments would be the next to be deleted. */
   #runStart(): number {
     const { firstPosition, snapshotPosition, exportedPosition } = this.#replica.partition.status();
-    if (firstPosition === FIRST_POSITION && this.#end === undefined) return firstPosition;
+    if (beginsLog(firstPosition)) return firstPosition;
     return Math.max(firstPosition, Math.min(snapshotPosition, exportedPosition) + 1);
   }
 
@@ -141,7 +142,7 @@ export class LogUpload {
   }
 
   #markOf(end: ArchiveEnd): Mark {
-    return { ...end, partitionCount: partitionCountOf(this.#parts, this.#replica) };
+    return { ...end, partitionCount: partitionCountOf(this.#parts, this.#replica), deletion: this.#replica.state().removal.deletion };
   }
 }
 

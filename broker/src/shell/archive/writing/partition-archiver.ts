@@ -111,6 +111,10 @@ export class PartitionArchiver {
     return { ...facts, problem: this.#problem || problem || loss };
   }
 
+  get lacksRecords(): boolean {
+    return this.#position < this.#replica.partition.status().lastPosition;
+  }
+
   /** Takes a base, and another one if the store has lost what the first needs. Resolves when it can be restored. */
   async backUp(): Promise<TakenBase | Problem> {
     const gaps = this.#gaps;

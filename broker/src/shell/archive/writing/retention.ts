@@ -6,7 +6,7 @@
 import { type Base, basesFolder, completeBases, listBases, manifestKey, timeOfBase } from '../format/bases.ts';
 import { listChunks } from '../format/log-chunks.ts';
 import { getMark, keptMarkKey, listMarks } from '../format/marks.ts';
-import { listPartitions, listTimelines, type PartitionPlace, timelineFolder } from '../format/timelines.ts';
+import { listPartitions, listTimelines, type PartitionPlace, partitionFolder, timelineFolder } from '../format/timelines.ts';
 import type { ArchiveStore } from '../stores/archive-store.ts';
 import type { ArchiveSettings } from './archiver-parts.ts';
 
@@ -29,13 +29,17 @@ interface OldBase {
 
 const ignore = (): void => undefined;
 
-/** Applies the retention to one partition. Partition 1 also deletes other timelines that have ended long ago. */
+/** Applies the retention to one partition. Partition 1 also deletes other timelines and partitions that have ended long ago. */
 export async function applyRetention(place: PartitionPlace, partitionCount: number, keep: Keep): Promise<void> {
   const places = Array.from({ length: partitionCount }, (_, index) => ({ ...place, partitionId: index + 1 }));
   let newestMs = Number.POSITIVE_INFINITY;
   for (const other of places) newestMs = Math.min(newestMs, (await getMark(other))?.restorableMs ?? 0);
   if (newestMs === 0) return;
-  if (place.partitionId === 1) await deleteEndedTimelines(place, newestMs - Math.max(keep.keepLogMs, keep.keepBasesMs));
+  if (place.partitionId === 1) {
+    const beforeMs = newestMs - Math.max(keep.keepLogMs, keep.keepBasesMs);
+    await deleteEndedTimelines(place, beforeMs);
+    await deleteRemovedPartitions(place, partitionCount, beforeMs);
+  }
   const bases = await completeBases(place, ignore);
   const horizonMs = newestMs - keep.keepLogMs - MARGIN_MS;
   const oldestWithLog = bases.findLastIndex(({ timeMs }) => timeMs <= horizonMs);
@@ -83,6 +87,13 @@ async function deleteEndedTimelines({ store, timeline: own }: PartitionPlace, be
     for (const place of await listPartitions(store, timeline)) endMs = Math.max(endMs, (await getMark(place))?.untilMs ?? 0);
     // A timeline without a mark may be about to begin.
     if (endMs > 0 && endMs < beforeMs) await deleteFolder(store, timelineFolder(timeline));
+  }
+}
+
+async function deleteRemovedPartitions({ store, timeline }: PartitionPlace, partitionCount: number, beforeMs: number): Promise<void> {
+  for (const place of (await listPartitions(store, timeline)).filter(({ partitionId }) => partitionId > partitionCount)) {
+    const endMs = (await getMark(place))?.untilMs ?? 0;
+    if (endMs > 0 && endMs < beforeMs) await deleteFolder(store, partitionFolder(place));
   }
 }
 

@@ -1,7 +1,7 @@
 /** Copies the state and the history of a partition to the archive, while the partition goes on. */
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { RECORD_FORMAT } from '../../../core/protocol/record-codec.ts';
-import { FIRST_POSITION } from '../../replica/raft/raft-entries.ts';
+import { beginsLog, FIRST_POSITION } from '../../replica/raft/raft-entries.ts';
 import type { Snapshot } from '../../store/snapshot.ts';
 import { type Base, type BaseFacts, putBase } from '../format/bases.ts';
 import type { PartitionPlace } from '../format/timelines.ts';
@@ -23,7 +23,8 @@ export interface BaseOrder {
 
 /** Notes that the log is archived from its first record, so the empty state is a base. */
 export function putOrigin(order: BaseOrder, timeMs: number): Promise<Base> {
-  const positions = { position: 0, firstLogPosition: FIRST_POSITION, lastLogPosition: FIRST_POSITION };
+  const first = Math.max(FIRST_POSITION, order.replica.committedLog.log.firstPosition);
+  const positions = { position: 0, firstLogPosition: first, lastLogPosition: first };
   return putBase(order.place, { ...factsOf(order), ...positions, causes: [], timeMs, reason: 'origin' }, {}, order.parts.compress);
 }
 
@@ -35,7 +36,7 @@ export async function takeBase(order: BaseOrder, reason: BaseFacts['reason'], en
   try {
     signal.throwIfAborted();
     state = await replica.storedState();
-    const firstLogPosition = Math.max(FIRST_POSITION, Math.min(state.position, history?.position ?? state.position) + 1);
+    const firstLogPosition = neededFrom(Math.min(state.position, history?.position ?? state.position), end.runPosition);
     if (firstLogPosition < end.runPosition)
       throw new ArchiveError(
         `the stored state of partition ${place.partitionId} is older than the archived log: try again in some seconds`,
@@ -56,14 +57,20 @@ export async function takeBase(order: BaseOrder, reason: BaseFacts['reason'], en
   }
 }
 
+/** The first position of the log that a copy at `position` needs. */
+function neededFrom(position: number, runPosition: number): number {
+  return Math.max(beginsLog(runPosition) ? runPosition : 0, FIRST_POSITION, position + 1);
+}
+
 function factsOf({
   parts,
   replica,
   place,
-}: BaseOrder): Pick<BaseFacts, 'partitionCount' | 'causes' | 'identity' | 'level' | 'recordFormat' | 'build'> {
-  const { partition, timeline } = replica.state();
+}: BaseOrder): Pick<BaseFacts, 'partitionCount' | 'deletion' | 'causes' | 'identity' | 'level' | 'recordFormat' | 'build'> {
+  const { partition, timeline, removal } = replica.state();
   return {
     partitionCount: partitionCountOf(parts, replica),
+    deletion: removal.deletion,
     causes: timeline.causes,
     identity: place.timeline,
     level: partition.level,
@@ -76,7 +83,7 @@ function factsOf({
 async function historyFrom({ parts, place, signal }: BaseOrder, runPosition: number): Promise<Snapshot<Uint8Array> | undefined> {
   for (let tries = 1; parts.history !== undefined && !signal.aborted; tries++) {
     const history = await parts.history(place.partitionId);
-    if (!isProblem(history) && Math.max(FIRST_POSITION, history.position + 1) >= runPosition) return history;
+    if (!isProblem(history) && neededFrom(history.position, runPosition) >= runPosition) return history;
     if (!isProblem(history)) await history.close();
     if (tries === HISTORY_TRIES) {
       const cause = isProblem(history) ? history.problem : 'it is behind the archived log';

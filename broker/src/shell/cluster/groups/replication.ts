@@ -98,10 +98,10 @@ export class Replication implements ReplicaHost {
   }
 
   /** Opens a replica without data. `firstNodes`: see {@link #links}. */
-  async open(partitionId: number, firstNodes: readonly number[] = []): Promise<void> {
+  async open(partitionId: number, firstNodes: readonly number[] = [], beginsAfter?: ReplicaLinks['beginsAfter']): Promise<void> {
     // Data without the identity of its cluster could be taken for that of another one.
     if (!(await this.#cluster.identity.learn()) || !this.#isStarted) return;
-    await this.#replicas.add(partitionId, () => this.#links(partitionId, firstNodes));
+    await this.#replicas.add(partitionId, () => ({ ...this.#links(partitionId, firstNodes), beginsAfter }));
   }
 
   remove(partitionId: number): Promise<void> {
@@ -115,7 +115,8 @@ export class Replication implements ReplicaHost {
   async learn(partitionId: number, { exported, plan }: Group): Promise<void> {
     this.#replicas.exportProgress.learn(partitionId, exported);
     const added = plan === undefined ? [] : this.#cluster.partitions.follow(plan, this.#nodeId, this.#folder.id);
-    await Promise.all(added.map(({ partitionId: id, nodeIds }) => this.open(id, nodeIds)));
+    if (plan?.deletion !== undefined) await this.#replicas.removeDeleted(plan);
+    await Promise.all(added.map(({ partitionId: id, nodeIds }) => this.open(id, nodeIds, plan?.deletion)));
   }
 
   async noteFounding(): Promise<void> {

@@ -1,6 +1,6 @@
 /** Which brokers have a replica of a partition, and which of them shall lead it. */
 import type { Location } from '../../../core/membership/properties.ts';
-import { planReplicas } from './partition-plan.ts';
+import { placeNewPartitions } from './partition-plan.ts';
 
 /** The size of a cluster. */
 export interface ClusterShape {
@@ -33,5 +33,7 @@ export function replicasOf(partition: number, { brokers, replicationFactor }: Cl
 export function zonedReplicasOf(partition: number, locations: readonly Location[], replicationFactor: number): readonly number[] {
   const brokers = locations.map((location, nodeId) => ({ ...location, nodeId, folderId: '', replicas: 0, led: 0 }));
   const upToIt = Array.from({ length: partition }, (_, index) => index + 1);
-  return planReplicas(upToIt, brokers, replicationFactor).flatMap(({ partitionId, nodeId }) => (partitionId === partition ? [nodeId] : []));
+  return placeNewPartitions(upToIt, brokers, replicationFactor).flatMap(({ partitionId, nodeId }) =>
+    partitionId === partition ? [nodeId] : [],
+  );
 }

@@ -7,7 +7,7 @@ import type { Timers } from '../../platform/timers.ts';
 import { PartitionList } from '../../replica/partition-list.ts';
 import { event, FakePartition, rejection } from '../../service/testing/fake-partition.ts';
 import { PartitionAdditions } from './partition-additions.ts';
-import { type PartitionPlan, type PlannedBroker, planReplicas } from './partition-plan.ts';
+import { type PartitionPlan, type PlannedBroker, placeNewPartitions } from './partition-plan.ts';
 
 /** Every wait ends at once. */
 const timers: Timers = {
@@ -33,6 +33,7 @@ function startCluster(): Cluster {
   const down = new Set<number>();
   const nodeIds = [0, 1, 2];
   const additions = new PartitionAdditions({
+    highestReplica: () => 0,
     usable,
     timers,
     nodeIds: () => nodeIds.filter((nodeId) => !down.has(nodeId)),
@@ -56,7 +57,7 @@ test('new partitions go to the brokers with the fewest replicas, and each broker
     replicas,
     led,
   });
-  const plan = planReplicas([4, 5, 6], [broker(0, 3, 1), broker(1, 3, 2), broker(2, 3, 0), broker(3, 0, 0)], 2);
+  const plan = placeNewPartitions([4, 5, 6], [broker(0, 3, 1), broker(1, 3, 2), broker(2, 3, 0), broker(3, 0, 0)], 2);
   expect(plan.map(({ partitionId, nodeId }) => `${partitionId} on ${nodeId}`)).toEqual([
     '4 on 2',
     '4 on 3',
@@ -87,7 +88,10 @@ test('what is not possible is refused with its reason, and nothing is written', 
   const cluster = startCluster();
   const { additions, first, down } = cluster;
   const refusal = (count: number): Promise<unknown> => additions.add(count, false);
-  expect(await refusal(1)).toEqual({ problem: 'the number of partitions is 2, and it can only grow', isGoingOn: false });
+  expect(await refusal(1)).toEqual({
+    problem: "the number of partitions is 2, and 'millrace admin remove-partitions' lowers it",
+    isGoingOn: false,
+  });
   expect(await refusal(64)).toEqual({ problem: 'a cluster has at most 63 partitions', isGoingOn: false });
   expect(await refusal(2)).toEqual([]);
   down.add(2);
@@ -117,6 +121,7 @@ test('a partition that is just getting or losing a replica does not change how m
     [2, 0, 1, 3],
   ];
   const additions = new PartitionAdditions({
+    highestReplica: () => 0,
     usable: new PartitionList(groups.map((_, index) => new FakePartition(index + 1))),
     timers,
     nodeIds: () => [0, 1, 2, 3],
@@ -129,6 +134,7 @@ test('a partition that is just getting or losing a replica does not change how m
 
 test('a new partition gets one replica in each zone, although the emptiest brokers share one', async () => {
   const additions = new PartitionAdditions({
+    highestReplica: () => 0,
     usable: new PartitionList([new FakePartition(1)]),
     timers,
     nodeIds: () => [0, 1, 2, 3, 4],

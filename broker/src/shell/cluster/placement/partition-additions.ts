@@ -9,7 +9,7 @@ import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
 import type { Timers } from '../../platform/timers.ts';
 import type { AddedPartition, MessageMove, PartitionList } from '../../replica/partition-list.ts';
-import { type FirstReplicas, type PartitionPlan, type PlannedBroker, planReplicas } from './partition-plan.ts';
+import { type FirstReplicas, type PartitionPlan, type PlannedBroker, placeNewPartitions } from './partition-plan.ts';
 
 /** Longest wait for the new partitions, and the time between two looks, in milliseconds. */
 const ADD_MS_MAX = 60_000;
@@ -34,6 +34,8 @@ export interface PartitionAdditionsParts {
   /** Id of the data folder of a broker. */
   folderOf(nodeId: number): Promise<string | Problem>;
   locationOf(nodeId: number): Location;
+  /** The highest id of a partition that a broker is known to have a replica of. */
+  highestReplica(): number;
   groupOf(partitionId: number): Promise<PartitionGroup | Problem>;
 }
 
@@ -65,6 +67,8 @@ export class PartitionAdditions {
     if (isProblem(first)) return refused(first.problem);
     const last = first.plan;
     const current = last?.partitionCount ?? this.#parts.usable.all.length;
+    const removing = removalRefusal(last, this.#parts.highestReplica());
+    if (removing !== undefined) return refused(removing);
     const isAdding = last?.isComplete === false;
     if (partitionCount === current) {
       const added = isAdding ? addedBy(last.firstReplicas) : [];
@@ -102,7 +106,7 @@ export class PartitionAdditions {
     if (able.length < replicationFactor)
       return { problem: `a partition gets ${replicationFactor} replicas, and ${able.length} brokers answer: start the others` };
     const ids = Array.from({ length: partitionCount - current }, (_, index) => current + 1 + index);
-    return planReplicas(ids, able, replicationFactor);
+    return placeNewPartitions(ids, able, replicationFactor);
   }
 
   async #begin(partitionCount: number, firstReplicas: FirstReplicas): Promise<AdditionProblem | undefined> {
@@ -130,8 +134,19 @@ function usualSize(groups: readonly (readonly number[])[]): number {
   return sizes[Math.floor(sizes.length / 2)] ?? 1;
 }
 
+function removalRefusal(plan: PartitionPlan | undefined, highestReplica: number): string | undefined {
+  if (plan?.removal === undefined) return undefined;
+  const { partitionCount, removal } = plan;
+  // A new group must not meet a replica of the deleted one.
+  if (removal.isClosed || highestReplica > partitionCount)
+    return "partitions are being deleted: repeat the command when 'millrace status' no longer shows them";
+  if (removal.stayingCount === 0) return undefined;
+  return `the partitions above ${removal.stayingCount} are being removed: 'millrace admin remove-partitions ${partitionCount}' calls that off`;
+}
+
 function refusalOf(partitionCount: number, current: number): Problem | undefined {
-  if (partitionCount < current) return { problem: `the number of partitions is ${current}, and it can only grow` };
+  if (partitionCount < current)
+    return { problem: `the number of partitions is ${current}, and 'millrace admin remove-partitions' lowers it` };
   if (partitionCount >= PARTITIONS_PER_CLUSTER) return { problem: `a cluster has at most ${PARTITIONS_PER_CLUSTER - 1} partitions` };
   return undefined;
 }

@@ -1,6 +1,7 @@
 /** Which partitions were added last, and which brokers begin them. The log of partition 1 has the plan. */
+import type { Deletion } from '../../../core/engine/state/partition-removal.ts';
 import type { State } from '../../../core/engine/state/state.ts';
-import type { Location } from '../../../core/membership/properties.ts';
+import type { Location, MemberProperties } from '../../../core/membership/properties.ts';
 import type { Value } from '../../../core/protocol/value-types.ts';
 import type { MessageMove } from '../../replica/partition-list.ts';
 import { orderOf } from './leader-balance.ts';
@@ -18,6 +19,9 @@ export interface PartitionPlan {
   readonly routedCount: number;
   /** Undefined when all messages are where their correlation keys belong. */
   readonly messageMove: MessageMove | undefined;
+  /** `isClosed`: clients can use only the partitions that stay. */
+  readonly removal?: (MemberProperties['removal'] & { readonly isClosed: boolean }) | undefined;
+  readonly deletion?: Deletion | undefined;
 }
 
 /** What is known of a broker when partitions are planned. */
@@ -30,18 +34,28 @@ export interface PlannedBroker extends Location {
   readonly led: number;
 }
 
-/** Returns the plan that the state of partition 1 has. Undefined if no partitions were ever added. */
+/** Returns the plan that the state of partition 1 has. Undefined if the number of partitions has never changed. */
 export function planOf(state: State): PartitionPlan | undefined {
   const { partition, routing } = state;
   const { addition } = partition;
+  const { revision, open, deletion } = state.removal;
   if (addition === undefined) return undefined;
   const { partitionCount, firstReplicas } = addition.value;
-  const { isComplete } = addition;
-  return { partitionCount, isComplete, firstReplicas, routedCount: routing.row?.previousCount ?? 0, messageMove: moveOf(state) };
+  return {
+    partitionCount,
+    isComplete: addition.isComplete,
+    firstReplicas,
+    routedCount: routing.row?.previousCount ?? 0,
+    messageMove: moveOf(state, open?.partitionCount ?? partitionCount),
+    ...(revision > 0 && {
+      removal: { revision, stayingCount: open?.partitionCount ?? 0, lastKey: deletion?.lastKey ?? 0, isClosed: open?.isClosed === true },
+      deletion,
+    }),
+  };
 }
 
-function moveOf({ partition, routing, messageTransfers }: State): MessageMove | undefined {
-  const { partitionCount = 0, previousCount = 0 } = partition.addition?.value ?? {};
+function moveOf({ partition, routing, messageTransfers }: State, partitionCount: number): MessageMove | undefined {
+  const previousCount = partition.addition?.value.previousCount ?? partitionCount;
   const { row = { partitionCount: previousCount, previousCount } } = routing;
   // The next move begins when the last one is settled.
   if (row.previousCount === row.partitionCount || row.completedAtMs !== undefined)
@@ -55,7 +69,11 @@ function moveOf({ partition, routing, messageTransfers }: State): MessageMove | 
  * Gives each new partition to the brokers that have the fewest replicas, spread over their zones. Of these, the one of the best
  * rank that leads the fewest partitions comes first: it shall lead.
  */
-export function planReplicas(partitionIds: readonly number[], brokers: readonly PlannedBroker[], replicationFactor: number): FirstReplicas {
+export function placeNewPartitions(
+  partitionIds: readonly number[],
+  brokers: readonly PlannedBroker[],
+  replicationFactor: number,
+): FirstReplicas {
   const loads = brokers.map((broker) => ({ ...broker }));
   return partitionIds.flatMap((partitionId) => {
     loads.sort((left, right) => left.replicas - right.replicas || left.led - right.led || left.nodeId - right.nodeId);

@@ -13,6 +13,18 @@ import { ENTRY_LENGTH_BYTES, type LogBatch, type PackedEntries } from '../../log
  * begin with; see core/raft/README.md.
  */
 export const FIRST_POSITION = 2;
+/** A partition that is added after one was deleted begins a multiple of this higher, so no position is used twice. */
+const LOG_DISTANCE = 2 ** 40;
+
+/** Whether a log that has this position has all its records. */
+export function beginsLog(position: number): boolean {
+  return position <= FIRST_POSITION || position % LOG_DISTANCE === FIRST_POSITION;
+}
+
+/** The first position of a new log above one that has reached `position`. */
+export function firstPositionAbove(position: number): number {
+  return Math.ceil(position / LOG_DISTANCE) * LOG_DISTANCE + FIRST_POSITION;
+}
 
 /** First byte of a change of the members. Records begin with their version, which is 1 or more. */
 const CHANGE_MARK = 0;

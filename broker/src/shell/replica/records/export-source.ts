@@ -10,7 +10,7 @@ import { type LogBatch, lastEntryOf } from '../../log/batch.ts';
 import { turn } from '../../platform/event-loop.ts';
 import type { Snapshot } from '../../store/snapshot.ts';
 import { CompleteBatches } from '../raft/complete-batches.ts';
-import { FIRST_POSITION } from '../raft/raft-entries.ts';
+import { beginsLog } from '../raft/raft-entries.ts';
 import { type PackedRecords, packBatches } from './packed-records.ts';
 import { type CommittedLog, committedFrom, readCommitted } from './record-reader.ts';
 
@@ -87,7 +87,7 @@ export class LogExportSource implements ExportSource {
   }
 
   get isWhole(): boolean {
-    return this.firstPosition <= FIRST_POSITION;
+    return beginsLog(this.firstPosition);
   }
 
   get committedPosition(): number {

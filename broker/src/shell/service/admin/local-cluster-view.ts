@@ -14,6 +14,8 @@ import { countBrokers, wantedReplicas } from './wanted-replicas.ts';
 
 /** Longest wait of a probe or a scrape for other brokers, in milliseconds. Probes give up after a second by default. */
 const PROBE_WAIT_MS_MAX = 250;
+/** The leader of partition 1 asks all others, and the history. Milliseconds. */
+const REMOVAL_ANSWER_MS_MAX = 15_000;
 
 /** The options that this member was started with. The names are those of `Config`. */
 export interface ViewSettings {
@@ -112,6 +114,12 @@ export class LocalClusterView implements ClusterView {
   messageMove: ClusterView['messageMove'] = () => this.#member.additions.messageMove();
 
   addPartitions: ClusterView['addPartitions'] = (count, isDryRun) => this.#member.additions.add(count, isDryRun);
+
+  partitionRemoval: NonNullable<ClusterView['partitionRemoval']> = async (order) => {
+    const leader = this.#member.leaderOf(1);
+    if (leader === undefined) return { problem: 'partition 1 has no leader at present' };
+    return await this.#member.requests.ask(leader, 'partitionRemoval', { order }, REMOVAL_ANSWER_MS_MAX);
+  };
 
   restAddress = (): string => this.#member.addresses.rest;
 

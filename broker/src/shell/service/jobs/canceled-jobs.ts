@@ -134,7 +134,7 @@ export function partitionCancelFeed(partitions: PartitionList): CancelFeed {
         );
       });
     const stops = partitions.all.map(listen);
-    stops.push(partitions.onAdded((partition) => void stops.push(listen(partition))));
+    stops.push(partitions.onNew((partition) => void stops.push(listen(partition))));
     return () => {
       for (const stop of stops) stop?.();
     };

@@ -29,7 +29,7 @@ export function partitionSources(partitions: PartitionList, context: () => Gatew
       orders ??= new JobOrders({ sources: all, clock: context().clock, timers: context().timers });
       return orders.of(selection);
     },
-    onAdded: (listener) => partitions.onAdded((partition) => listener(sourceOf(partition))),
+    onAdded: (listener) => partitions.onNew((partition) => listener(sourceOf(partition))),
   };
 }
 

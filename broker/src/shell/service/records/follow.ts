@@ -8,6 +8,7 @@ import { status } from '../../../core/protocol/status.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
 import { createSharedAbort } from '../../platform/shared-abort.ts';
 import type { Partition } from '../../replica/partition.ts';
+import { beginsLog, FIRST_POSITION } from '../../replica/raft/raft-entries.ts';
 import { ignoreSilence, SilentLeader } from '../../replica/silent-leader.ts';
 import { committedRecords } from '../committed-records.ts';
 import type { GatewayContext } from '../gateway-context.ts';
@@ -84,7 +85,20 @@ async function followAdded(call: FollowCall, partition: Partition, context: Gate
   await followPartition(call, partition, context, stopped);
 }
 
+/** Ends without an error when the partition is removed. */
 async function followPartition(call: FollowCall, partition: Partition, context: GatewayContext, stopped: AbortSignal): Promise<void> {
+  const removed = new AbortController();
+  const stopListening = context.router.partitions.onRemoved((one) => one === partition && removed.abort());
+  try {
+    await sendRecords(call, partition, context, AbortSignal.any([stopped, removed.signal]));
+  } catch (error) {
+    if (!removed.signal.aborted) throw error;
+  } finally {
+    stopListening();
+  }
+}
+
+async function sendRecords(call: FollowCall, partition: Partition, context: GatewayContext, stopped: AbortSignal): Promise<void> {
   const { request } = call;
   const from = positionAfter(request, partition);
   const batchMax = Math.min(request.batchMax === 0 ? BATCH_DEFAULT : request.batchMax, BATCH_MAX);
@@ -119,7 +133,10 @@ function followed({ partitionIds }: FollowRequest, { router }: GatewayContext): 
  */
 function positionAfter(request: FollowRequest, partition: Partition): number {
   const token = request.after.find(({ partitionId }) => partitionId === partition.number);
-  return token === undefined ? partition.status().firstPosition : Number(token.position) + 1;
+  const { firstPosition } = partition.status();
+  if (token === undefined) return firstPosition;
+  // The token may be of a deleted partition with this id.
+  return Math.max(Number(token.position) + 1, firstPosition > FIRST_POSITION && beginsLog(firstPosition) ? firstPosition : 0);
 }
 
 function requestRefusal(request: FollowRequest, context: GatewayContext): Refusal | undefined {

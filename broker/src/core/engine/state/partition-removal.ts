@@ -1,0 +1,73 @@
+/** The removal of partitions that is under way, and what is remembered of deleted ones. */
+import type { Value } from '../../protocol/value-types.ts';
+import { Table } from './table.ts';
+import type { UndoLog } from './undo-log.ts';
+
+/** Key of the only row. */
+const REMOVAL = 0;
+
+type Removal = Value<'PARTITION_REMOVAL'>;
+
+/** See the value type PARTITION_REMOVAL. */
+export interface OpenRemoval extends Pick<Removal, 'partitionCount' | 'previousCount' | 'dropsHistory' | 'allowsSignals'> {
+  readonly isClosed: boolean;
+}
+
+/** `partitionCount` partitions have stayed. No deleted one has ever used a higher key, position or term than these. */
+export interface Deletion extends Pick<Removal, 'partitionCount' | 'lastKey' | 'lastPosition' | 'lastTerm'> {
+  /** Milliseconds since 1970. */
+  readonly timeMs: number;
+}
+
+interface RemovalRow {
+  readonly revision: number;
+  readonly open?: OpenRemoval;
+  readonly deletion?: Deletion;
+}
+
+const NO_ROW: RemovalRow = { revision: 0 };
+
+export class PartitionRemoval {
+  readonly #table: Table<number, RemovalRow>;
+  #row = NO_ROW;
+
+  constructor(undoLog: UndoLog) {
+    this.#table = new Table('partition-removals', undoLog);
+    this.#table.watch((_key, _before, after) => {
+      this.#row = after ?? NO_ROW;
+    });
+  }
+
+  /** Grows whenever a number of partitions may have fallen. Only that of the deployment partition counts. */
+  get revision(): number {
+    return this.#row.revision;
+  }
+
+  get open(): OpenRemoval | undefined {
+    return this.#row.open;
+  }
+
+  /** The last one. */
+  get deletion(): Deletion | undefined {
+    return this.#row.deletion;
+  }
+
+  /** To keep all partitions calls the removal off. */
+  put({ partitionCount, previousCount, dropsHistory, allowsSignals }: Removal, isClosed: boolean): void {
+    const { deletion } = this;
+    const open = { partitionCount, previousCount, dropsHistory, allowsSignals, isClosed };
+    this.#change({ ...(partitionCount < previousCount && { open }), ...(deletion && { deletion }) });
+  }
+
+  deleted({ partitionCount, lastKey, lastPosition, lastTerm }: Removal, timeMs: number): void {
+    this.#change({ deletion: { partitionCount, lastKey, lastPosition, lastTerm, timeMs } });
+  }
+
+  routingSettled(): void {
+    if (this.revision > 0) this.#change(this.#row);
+  }
+
+  #change(row: Omit<RemovalRow, 'revision'>): void {
+    this.#table.put(REMOVAL, { ...row, revision: this.revision + 1 });
+  }
+}

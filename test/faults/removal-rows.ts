@@ -1,0 +1,110 @@
+/** A cluster is scaled in, and out again. */
+import assert from 'node:assert/strict';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Client, PartitionRemoval } from '@millrace/client';
+import { partitionFolder } from '../../broker/src/app/data-folder.ts';
+import { pause } from './cluster.ts';
+import { gotTheSame, TWO_EXPORTERS } from './exporter-rows.ts';
+import { partitionOf } from './load.ts';
+import { type Row, type Running, THREE } from './row.ts';
+
+const REMOVED = THREE.partitions;
+/** Instances that wait for messages when they move, and the time to create them, in milliseconds. */
+const WAITING_INSTANCES = 3_000;
+const WAITING_MS = 6_000;
+/** Differences of the moment in which the first leader dies, in milliseconds. */
+const MOMENT_MS = 150;
+const MOMENTS = 4;
+/** Longer than a change of the routing takes to settle, in milliseconds. */
+const JUMP_MS = 62 * 60_000;
+const STEP_MS_MAX = 90_000;
+const LOOK_MS = 50;
+
+export const removalRows: readonly Row[] = [
+  {
+    number: 83,
+    fault: 'leaders are killed while a partition is removed; a broker misses its deletion, and it is added again',
+    cluster: { ...THREE, faulty: 'machines', flags: TWO_EXPORTERS },
+    isOnce: true,
+    load: { waiting: WAITING_INSTANCES, clients: 16, messageShare: 0.8, removedPartition: REMOVED },
+    async run(running) {
+      const { cluster } = running;
+      const client = cluster.connect();
+      try {
+        await pause(WAITING_MS);
+        const oldKey = await keyOfRemoved(client);
+        await drain(running, client);
+        await deleteWithoutOne(running, client);
+        await cluster.addPartitions(1);
+        assert((await keyOfRemoved(client)) > oldKey, 'Expected a partition that is added again to begin above its old keys');
+        // This also checks that the new positions are above the old ones.
+        await gotTheSame(cluster, REMOVED);
+      } finally {
+        await client.close();
+      }
+    },
+  },
+];
+
+/** The leader of partition 1 dies while messages move, and that of the removed one while instances do. */
+async function drain(running: Running, client: Client): Promise<void> {
+  const { cluster, round } = running;
+  await cluster.removePartition();
+  await pause((round % MOMENTS) * MOMENT_MS);
+  const first = await killLeader(running, 1);
+  await cluster.startBroker(first);
+  await cluster.ready(first);
+  await cluster.startBroker(await killLeader(running, REMOVED));
+  await until(client, 'all work has moved', (removal) => removal?.drained === true);
+  assert.match(await cluster.command('admin', 'remove-partitions', String(REMOVED - 1)), /all work has moved/);
+  await Promise.all(cluster.nodes.map((node) => cluster.ready(node)));
+}
+
+/** The deletion waits for an exporter, and then happens while a broker is down. */
+async function deleteWithoutOne(running: Running, client: Client): Promise<void> {
+  const { cluster } = running;
+  const switches = cluster.nodes.map((node) => join(cluster.dataDir(node), 'exporters', 'unsteady', 'down'));
+  for (const path of switches) writeFileSync(path, '');
+  for (const node of cluster.nodes) cluster.setMachineFaults(node, { clockOffsetMs: JUMP_MS });
+  await until(
+    client,
+    'only the exporter is late',
+    (removal) => removal?.waits.join() === `exporter unsteady lacks records of partition ${REMOVED}`,
+  );
+  const absent = await killLeader(running, 1);
+  for (const path of switches) rmSync(path);
+  await until(client, 'the partition is deleted', (removal) => removal === undefined);
+  await gotTheSame(cluster, REMOVED);
+  await cluster.startBroker(absent);
+  cluster.setMachineFaults(absent, { clockOffsetMs: JUMP_MS });
+  await until(client, 'its folders are gone', () =>
+    cluster.nodes.every((node) => !existsSync(partitionFolder(cluster.dataDir(node), REMOVED))),
+  );
+  await cluster.whole();
+  await cluster.ready(absent);
+}
+
+async function killLeader({ cluster, works }: Running, partition: number): Promise<number> {
+  const leader = (await cluster.leaderOf(partition)) ?? 0;
+  await cluster.kill(leader);
+  await works();
+  return leader;
+}
+
+async function until(client: Client, what: string, isReached: (removal: PartitionRemoval | undefined) => boolean): Promise<void> {
+  for (const endMs = performance.now() + STEP_MS_MAX; ; await pause(LOOK_MS)) {
+    const removal = await client.partitionRemoval().catch(String);
+    if (typeof removal !== 'string' && isReached(removal)) return;
+    assert(performance.now() < endMs, `Expected that ${what}, but the removal is: ${JSON.stringify(removal)}`);
+  }
+}
+
+/** Signals go to the partitions in turn, and leave nothing behind. */
+async function keyOfRemoved(client: Client): Promise<bigint> {
+  for (const endMs = performance.now() + STEP_MS_MAX; ; await pause(LOOK_MS)) {
+    const { signalKey: key } = await client.broadcastSignal({ signalName: 'probe' });
+    if (partitionOf(key) === REMOVED) return BigInt(key);
+    assert(performance.now() < endMs, `Expected that partition ${REMOVED} gets work`);
+  }
+}
