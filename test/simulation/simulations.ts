@@ -101,7 +101,7 @@ const simulations: Readonly<Record<string, Simulation>> = {
   },
   fleet: {
     run: (seed) => runFleet(seed),
-    counts: ['calls', 'instances', 'faults', 'changes'],
+    counts: ['calls', 'instances', 'faults', 'changes', 'clusterMoves', 'partitionMoves', 'thawedMoves', 'movedLeases'],
     bugs: fleetBugs.map((bug) => ({ name: bug.name, plant: () => (seed) => runPlantedFleet(bug, seed) })),
   },
   membership: {

@@ -98,8 +98,8 @@ export class Clients {
   }
 
   /** Deploys the processes that have one version. */
-  async deployModel(): Promise<boolean> {
-    return !isProblem(await this.#deploy(MODEL));
+  async deployModel(model = MODEL): Promise<boolean> {
+    return !isProblem(await this.#deploy(model));
   }
 
   async deployPlain(): Promise<boolean> {

@@ -23,6 +23,7 @@ export class Faults {
     const fleet = this.#fleet;
     const { cutRate, resetRate, proxyRate, brokerRate, siteRate } = this.#knobs;
     const happens = (rate: number): boolean => this.#random.fraction() < (rate * stepMs) / 1000;
+    fleet.strays.share = this.#knobs.strayShare;
     if (happens(cutRate)) this.#cutAny();
     if (happens(resetRate)) this.#reset();
     if (happens(proxyRate)) this.#stop([fleet.anyOf(fleet.proxies)]);
@@ -36,6 +37,7 @@ export class Faults {
   }
 
   end(): void {
+    this.#fleet.strays.share = 0;
     for (const repair of [...this.#repairs]) repair();
   }
 

@@ -8,9 +8,9 @@ const PLANTED_SEEDS_MAX = 40;
 const timeout = 600_000;
 
 test('a fleet with faults and changes keeps its promises, the same way twice', { timeout }, async () => {
-  const { failure, story, hash, faults, changes, instances } = await runSeed(5);
+  const { failure, story, hash, faults, changes, instances, clusterMoves } = await runSeed(5);
   expect(failure, story.slice(-20).join('\n')).toBe('');
-  expect(Math.min(faults, changes, instances)).toBeGreaterThan(0);
+  expect(Math.min(faults, changes, instances, clusterMoves)).toBeGreaterThan(0);
   expect((await runSeed(5)).hash).toBe(hash);
 });
 

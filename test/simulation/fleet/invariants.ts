@@ -2,16 +2,17 @@
  * The promises of a fleet. Each check compares the logs with what clients were told, and returns the first violation as
  * "name of the invariant: what was seen".
  */
+
 import { inspect } from 'node:util';
 import { partitionOfKey } from '../../../broker/src/core/protocol/key.ts';
 import type { LocalReplica } from '../../../broker/src/shell/cluster/local-replicas.ts';
 import type { Ask, Clients } from './clients.ts';
-import type { Instance, Logs } from './logs.ts';
+import type { Instance } from './logs.ts';
 import { TICKS } from './models.ts';
+import { type MoveEvidence, moveViolation, unfinishedMove } from './move-invariants.ts';
 import type { Workers } from './workers.ts';
 
-export interface Evidence {
-  readonly logs: Logs;
+export interface Evidence extends MoveEvidence {
   readonly clients: Clients;
   readonly workers: Workers;
   /** An operator has declared a cluster lost. Texts may be held twice, and what was under way to it may be missing. */
@@ -140,6 +141,7 @@ function firstOf(...checks: readonly Check[]): Check {
 
 /** What must never happen. */
 export const safetyViolation = firstOf(
+  moveViolation,
   callsCountOnce,
   locksHold,
   signalsComeOnce,
@@ -149,18 +151,18 @@ export const safetyViolation = firstOf(
 );
 
 /** What must have happened some time after the last fault. */
-export const unfinishedWork = firstOf(jobsEnd, callsTakeEffect, timersStart);
+export const unfinishedWork = firstOf(unfinishedMove, jobsEnd, callsTakeEffect, timersStart);
 
-/** The same after each waiting instance has got a message or a signal. */
+/** The same after each waiting instance has got a message or a signal. Those of `roam` stay until the end. */
 export const runningInstance: Check = ({ logs }) => {
-  const open = [...logs.instances.values()].find(({ endedMs }) => endedMs === undefined);
+  const open = [...logs.instances.values()].find(({ endedMs, processId }) => endedMs === undefined && processId !== 'roam');
   return open && `never ends: ${describe(open)}`;
 };
 
 /** Some time after all instances, messages and ids have ended, no partition has a row of them. */
 export function leftOver(leaders: readonly LocalReplica[]): string | undefined {
   for (const leader of leaders) {
-    const { messages, messageSubscriptions, processMessageSubscriptions, fleetDeliveries, signals, timers } = leader.state();
+    const { messages, messageSubscriptions, processMessageSubscriptions, fleetDeliveries, signals, timers, moves } = leader.state();
     const tables = {
       messages,
       messageSubscriptions,
@@ -168,6 +170,8 @@ export function leftOver(leaders: readonly LocalReplica[]): string | undefined {
       fleetDeliveries,
       timers,
       signals: { table: signals.deliveries },
+      departures: { table: moves.departures },
+      formerKeys: { table: moves.formerKeys },
     };
     for (const [name, { table }] of Object.entries(tables))
       for (const row of table.entries())

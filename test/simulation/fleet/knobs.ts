@@ -32,6 +32,10 @@ export interface Knobs {
   /** Whether the operator also forces homes, and declares clusters lost. Both give promises up. */
   readonly forces: boolean;
   readonly loses: boolean;
+  /** Moves of instances. With 0, there are no instances of `roam` either. */
+  readonly moveRate: number;
+  /** How many commands of moves and subscriptions between partitions are lost, late or doubled, 0 to 1. */
+  readonly strayShare: number;
 }
 
 export function drawKnobs(random: Random): Knobs {
@@ -43,7 +47,7 @@ export function drawKnobs(random: Random): Knobs {
     founders: Math.max(1, clusters - oneOf(0, 0, 1, 2)),
     proxies: oneOf(1, 2, 2, 3),
     isReplicated: clusters < 4 && random.integer(20) === 0,
-    twoPartitionShare: oneOf(0, 0, 0.5),
+    twoPartitionShare: oneOf(0, 0.5),
     hasSites: random.integer(2) === 0,
     delayMsMax: oneOf(1, 10, 10, 80),
     syncMsMax: oneOf(1, 1, 5, 40),
@@ -58,5 +62,7 @@ export function drawKnobs(random: Random): Knobs {
     changeRate: oneOf(0, 0.5, 1.5),
     forces: random.integer(5) === 0,
     loses: random.integer(8) === 0,
+    moveRate: oneOf(2, 4, 8),
+    strayShare: oneOf(0, 0.1, 0.3),
   };
 }

@@ -1,8 +1,10 @@
 /** What has really happened in a fleet, read from the logs of all its partitions. */
+
 import { wireKey } from '../../../broker/src/core/protocol/key.ts';
-import type { AnyRecord } from '../../../broker/src/core/protocol/record.ts';
+import type { AnyRecord, RecordOf } from '../../../broker/src/core/protocol/record.ts';
 import type { Partition } from '../../../broker/src/shell/replica/partition.ts';
 import { FIRST_POSITION } from '../../../broker/src/shell/replica/raft/raft-entries.ts';
+import { MoveLog } from './move-log.ts';
 
 const READ_RECORDS_MAX = 10_000;
 
@@ -26,12 +28,16 @@ export interface Version {
 }
 
 export class Logs {
+  readonly moves = new MoveLog();
+  /** By the key with which each has begun. */
   readonly instances = new Map<bigint, Instance>();
   readonly versions: Version[] = [];
   /** For each signal that a partition has handled: its variables. */
   readonly signals: { readonly partition: number; readonly variables: string }[] = [];
   /** By partition number. */
   readonly #nextPositions = new Map<number, number>();
+  /** Events that wait for those of another partition. */
+  readonly #unread = new Map<number, AnyRecord[]>();
   /** Variables may come before their instance. */
   readonly #variables = new Map<bigint, Instance['variables']>();
 
@@ -42,11 +48,34 @@ export class Logs {
       if (partition.status().committedPosition < position) continue;
       const reader = partition.readRecords(position);
       if (reader.firstPosition > position) throw new TypeError(`Expected the whole log of partition ${partition.number}`);
+      const unread = this.#unread.get(partition.number) ?? [];
+      this.#unread.set(partition.number, unread);
       for (let records = await reader.next(READ_RECORDS_MAX); records.length > 0; records = await reader.next(READ_RECORDS_MAX))
-        for (const record of records) if (record.recordType === 'EVENT') this.#note(partition.number, record);
+        for (const record of records) if (record.recordType === 'EVENT') unread.push(record);
       this.#nextPositions.set(partition.number, reader.nextPosition);
       reader.close();
     }
+    while ([...this.#unread].some(([partition, records]) => this.#noteInOrder(partition, records)));
+  }
+
+  /** An instance arrives only after it has left. Returns whether any record was taken. */
+  #noteInOrder(partition: number, records: AnyRecord[]): boolean {
+    const early = records.findIndex((record) => this.moves.isEarly(record));
+    const ready = records.splice(0, early < 0 ? records.length : early);
+    for (const record of ready) {
+      this.moves.note(partition, record);
+      if (record.valueType === 'INSTANCE_MOVE' && record.intent === 'ARRIVED') this.#arrived(partition, record);
+      else this.#note(partition, record);
+    }
+    return ready.length > 0;
+  }
+
+  /** A job with a lease keeps the key that its worker knows. */
+  #arrived(partition: number, { value: { rows } }: RecordOf<'INSTANCE_MOVE'>): void {
+    for (const { key, value } of rows.jobs.filter(({ state }) => state !== 'ACTIVATED'))
+      Object.assign(this.instances.get(this.moves.firstKey(partition, value.processInstanceKey)) ?? {}, {
+        job: { key: wireKey(partition, key) },
+      });
   }
 
   of(processId: string): readonly Instance[] {
@@ -55,15 +84,17 @@ export class Logs {
 
   #note(partition: number, record: AnyRecord): void {
     if (record.valueType === 'PROCESS_INSTANCE' && record.key === record.value.processInstanceKey) {
-      const key = wireKey(partition, record.key);
+      const key = this.moves.firstKey(partition, record.key);
       const begun = { key, processId: record.value.bpmnProcessId, startedMs: record.timestampMs, endedMs: undefined, job: undefined };
       if (record.intent === 'ELEMENT_ACTIVATING') this.instances.set(key, { ...begun, variables: this.#variablesOf(key) });
       if (record.intent === 'ELEMENT_COMPLETED') Object.assign(this.instances.get(key) ?? {}, { endedMs: record.timestampMs });
     } else if (record.valueType === 'VARIABLE' && record.value.scopeKey === record.value.processInstanceKey) {
-      Object.assign(this.#variablesOf(wireKey(partition, record.value.scopeKey)), { [record.value.name]: JSON.parse(record.value.value) });
+      Object.assign(this.#variablesOf(this.moves.firstKey(partition, record.value.scopeKey)), {
+        [record.value.name]: JSON.parse(record.value.value),
+      });
     } else if (record.valueType === 'JOB') {
       const job = { key: wireKey(partition, record.key) };
-      Object.assign(this.instances.get(wireKey(partition, record.value.processInstanceKey)) ?? {}, { job });
+      Object.assign(this.instances.get(this.moves.firstKey(partition, record.value.processInstanceKey)) ?? {}, { job });
     } else if (record.valueType === 'JOB_BATCH') {
       const keys = record.value.jobKeys.map((key) => wireKey(partition, key));
       for (const instance of this.instances.values())

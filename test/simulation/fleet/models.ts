@@ -45,3 +45,24 @@ export const MODEL = definitions(
 export function plainModel(number: number): string {
   return `${definitions(process('plain', ['startEvent'], task(JOB_TYPE)))}<!-- ${number} -->`;
 }
+
+/** A handler that runs once for each message, beside the process. */
+function handler(name: string): string {
+  const start = tag('bpmn:startEvent', { id: `${name}Start`, isInterrupting: 'false' }, referring('message', name));
+  return tag('bpmn:subProcess', { id: `${name}Handler`, triggeredByEvent: 'true' }, start);
+}
+
+const roam = process(
+  'roam',
+  ['startEvent'],
+  ['intermediateCatchEvent', timer('timeDuration', 'PT1S')],
+  ['callActivity', extended(tag('zeebe:calledElement', { processId: 'errand', propagateAllChildVariables: 'false' }))],
+  ['intermediateCatchEvent', referring('message', 'leave')],
+);
+
+/** An instance of `roam` has a timer, then a called instance with a job, and takes the messages `note` and `ping` until it gets `leave`. */
+export const ROAM_MODEL = definitions(
+  ...['note', 'ping', 'leave'].map((name) => message(name, name, '=key')),
+  roam.replace('</bpmn:process>', `${handler('note')}${handler('ping')}$&`),
+  process('errand', ['startEvent'], task(JOB_TYPE)),
+);

@@ -1,10 +1,12 @@
 /** Faults of a fleet that the simulation must find, each with the invariant that it must break. */
+
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import { status } from '../../../broker/src/core/protocol/status.ts';
 import { ClusterRoute } from '../../../broker/src/shell/proxy/cluster-route.ts';
 import type { Refusal } from '../../../broker/src/shell/service/refusal.ts';
 import { type PlantedMember, withMember } from '../planted-member.ts';
 import type { Knobs } from './knobs.ts';
+import { moveShortcuts } from './move-shortcuts.ts';
 import { refutedDesigns } from './refuted-designs.ts';
 import { type FleetOutcome, runSeed } from './world.ts';
 
@@ -22,11 +24,29 @@ export interface PlantedFleetBug {
 /** Two small clusters, many calls, and no fault. */
 const CALM: Partial<Knobs> = {
   ...{ clusters: 2, founders: 2, proxies: 2, isReplicated: false, twoPartitionShare: 0, hasSites: false, callRate: 10 },
-  ...{ cutRate: 0, resetRate: 0, proxyRate: 0, brokerRate: 0, siteRate: 0, changeRate: 0, forces: false, loses: false },
+  ...{
+    cutRate: 0,
+    resetRate: 0,
+    proxyRate: 0,
+    brokerRate: 0,
+    siteRate: 0,
+    changeRate: 0,
+    forces: false,
+    loses: false,
+    moveRate: 0,
+    strayShare: 0,
+  },
 };
 
 function refuted(name: keyof typeof refutedDesigns, seed: number, breaks: RegExp, knobs: Partial<Knobs>): PlantedFleetBug {
   return { name, seed, breaks, knobs: { ...CALM, ...knobs }, member: refutedDesigns[name] };
+}
+
+/** Only instances of `roam`, which move often and slowly. */
+const MOVING: Partial<Knobs> = { ...CALM, proxies: 1, callRate: 0, moveRate: 15, strayShare: 0.3, delayMsMax: 80 };
+
+function shortcut(name: keyof typeof moveShortcuts, seed: number, breaks: RegExp): PlantedFleetBug {
+  return { name, seed, breaks, knobs: MOVING, member: moveShortcuts[name] };
 }
 
 const { forward } = ClusterRoute.prototype;
@@ -56,6 +76,12 @@ export const plantedBugs: readonly PlantedFleetBug[] = [
     knobs: { ...CALM, cutRate: 1, faultMsMax: 4_000 },
     member: [ClusterRoute.prototype, 'forward', { value: takeLostForUnwritten, configurable: true }],
   },
+  shortcut('a frozen instance thaws after a time-out', 1, /^two copies run/),
+  shortcut('the target of a move forgets its verdict', 1, /^imported twice/),
+  shortcut('a move closes the subscriptions first', 1, /^message lost/),
+  shortcut('the source forgets an instance before its subscriptions are readdressed', 1, /^message lost/),
+  shortcut('the number of the last offer does not move', 1, /^message twice/),
+  shortcut('a frozen instance accepts the outcome of a job', 1, /^job not completed/),
 ];
 
 export async function runPlanted({ member, knobs, breaks }: PlantedFleetBug, seed: number): Promise<FleetOutcome> {

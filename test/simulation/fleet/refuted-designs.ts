@@ -15,7 +15,7 @@ import type { Refusal } from '../../../broker/src/shell/service/refusal.ts';
 import type { PlantedMember } from '../planted-member.ts';
 
 /** Replaces a processor by one that may call the sound one. */
-function around<T extends ValueTypeName, I extends string>(
+export function around<T extends ValueTypeName, I extends string>(
   processors: Readonly<Record<NoInfer<I>, Processor<T>>>,
   intent: I,
   planted: (p: Processing, command: RecordOf<T>, sound: Processor<T>) => Rejection | undefined,
@@ -26,7 +26,7 @@ function around<T extends ValueTypeName, I extends string>(
 }
 
 /** Runs something while a method of an object is another one. */
-function withMethod<O extends object, K extends keyof O, R>(object: O, name: K, value: O[K], run: () => R): R {
+export function withMethod<O extends object, K extends keyof O, R>(object: O, name: K, value: O[K], run: () => R): R {
   Object.defineProperty(object, name, { value, configurable: true });
   try {
     return run();

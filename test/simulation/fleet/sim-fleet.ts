@@ -10,6 +10,7 @@ import type { Knobs } from './knobs.ts';
 import { SimGrpc } from './sim-grpc.ts';
 import { type Endpoint, Lines } from './sim-lines.ts';
 import { SimProcess, type Surroundings } from './sim-process.ts';
+import { StrayCommands } from './stray-commands.ts';
 
 export const SITES = ['east', 'west'] as const;
 export const CLIENT_HOST = 'client';
@@ -26,6 +27,7 @@ export interface SimCluster {
 export class SimFleet {
   readonly scheduler: SimScheduler;
   readonly grpc: SimGrpc;
+  readonly strays: StrayCommands;
   /** By id. Clusters and proxies take the sites in turn. */
   readonly clusters: readonly SimCluster[];
   readonly proxies: readonly SimProcess[];
@@ -44,7 +46,9 @@ export class SimFleet {
     const isFar = (from: string, to: string): boolean =>
       from !== CLIENT_HOST && to !== CLIENT_HOST && this.siteOf(from) !== this.siteOf(to);
     this.grpc = new SimGrpc(new Lines(scheduler, (from, to) => (isFar(from, to) ? (knobs.delayMsMax * (1 + random.fraction())) / 2 : 0.5)));
+    this.strays = new StrayCommands(random);
     const around: Surroundings = {
+      strays: this.strays,
       grpc: this.grpc,
       network: createSimNetwork(scheduler, random),
       random,

@@ -1,4 +1,5 @@
 /** A broker or a proxy on a simulated machine. It is built from the real parts, but for the ports and the history. */
+
 import { Assembly, type Part } from '../../../broker/src/app/assembly.ts';
 import { type Config, type ConfigSources, resolveConfig } from '../../../broker/src/app/config/config.ts';
 import { dataFolder, replicas, singleUpgrade, storage } from '../../../broker/src/app/parts/data.ts';
@@ -17,8 +18,10 @@ import { createSimPlatform, type SimPlatform } from '../../../broker/src/shell/p
 import { openPartition } from '../../../broker/src/shell/replica/open-partition.ts';
 import { SimStores } from '../../../broker/src/shell/replica/testing/sim-stores.ts';
 import { createGatewayContext } from '../../../broker/src/shell/service/create-context.ts';
+import type { GatewayContext } from '../../../broker/src/shell/service/gateway-context.ts';
 import { type SimGrpc, SimServer } from './sim-grpc.ts';
 import type { Endpoint } from './sim-lines.ts';
+import type { StrayCommands } from './stray-commands.ts';
 
 /** The checks read whole logs, so no segment may become full. */
 const SEGMENT_BYTES = 1024 * 1024;
@@ -29,6 +32,7 @@ export interface Surroundings {
   /** Between the brokers of one cluster. */
   readonly network: SimNetwork;
   readonly random: Random;
+  readonly strays: StrayCommands;
   /** Duration of a sync of any disk, in milliseconds. */
   readonly syncMs: () => number;
   tell(who: string, text: string): void;
@@ -46,6 +50,8 @@ export class SimProcess {
   readonly address: string;
   /** By its clock. 0: it was never killed. */
   killedAtMs = 0;
+  /** The service layer of a broker that is ready. */
+  gateway: GatewayContext | undefined;
   readonly #kind: 'broker' | 'proxy';
   readonly #flags: () => ConfigSources['flags'];
   readonly #around: Surroundings;
@@ -92,14 +98,18 @@ export class SimProcess {
       platform: { ...platform, clock },
       log: { info: log, warn: log, error: log },
       controlledClock: clock,
-      openPartition: (options) => openPartition({ ...options, segmentBytes: SEGMENT_BYTES }, (folder) => stores.open(folder)),
+      openPartition: (options) =>
+        openPartition({ ...this.#around.strays.of(options), segmentBytes: SEGMENT_BYTES }, (folder) => stores.open(folder)),
       openChannel: (addresses) => grpc.channel(endpoint, addresses),
     });
     this.#run = { endpoint, platform, clock, assembly };
     const server = new SimServer(endpoint);
+    const serves = (gateway: GatewayContext): void => {
+      if (endpoint.state !== 'dead') this.gateway = gateway;
+    };
     const listen = (): void => void (endpoint.state === 'dead' || grpc.servers.set(this.address, server));
     assembly
-      .start([...(this.#kind === 'broker' ? brokerParts(server, this.address) : proxyParts(server)), listen])
+      .start([...(this.#kind === 'broker' ? brokerParts(server, this.address, serves) : proxyParts(server)), listen])
       .catch((error: unknown) => log({}, `FAULT: it cannot start: ${error instanceof Error ? error.stack : String(error)}`));
   }
 
@@ -143,13 +153,15 @@ export class SimProcess {
   }
 }
 
-function brokerParts(server: SimServer, address: string): readonly Part[] {
+function brokerParts(server: SimServer, address: string, serves: (gateway: GatewayContext) => void): readonly Part[] {
   const serve: Part = (assembly) => {
     const { config, platform, log } = assembly.environment;
     const member = assembly.get('member');
     const cluster = { cluster: assembly.get('clusterView'), partitions: member.usable, firstPartitionCount: config.partitions };
     const options = { ...cluster, clock: platform.clock, timers: platform.timers, log, ...fleetServices(assembly) };
-    addServices(server, createGatewayContext(options, createSharedAbort().signal));
+    const gateway = createGatewayContext(options, createSharedAbort().signal);
+    addServices(server, gateway);
+    serves(gateway);
     member.addresses.gateway = address;
   };
   return [dataFolder, brokerMember, clusterView, storage, fleetLink, replicas, singleUpgrade, serve];

@@ -2,6 +2,7 @@
  * Runs a fleet with clients, workers, an operator and faults under virtual time. After the faults all work must end, no
  * cluster may starve, a drain must end, and nothing may be left.
  */
+
 import { createHash } from 'node:crypto';
 import { type ActivatedJob, GatewayService } from '@millrace/proto/gateway';
 import { type ClusterEntry, ClusterState, FleetService, type ListClustersResponse } from '@millrace/proto/v1/fleet';
@@ -15,8 +16,11 @@ import { Faults } from './faults.ts';
 import { differentDefinitions, type Evidence, leftOver, runningInstance, safetyViolation, unfinishedWork } from './invariants.ts';
 import { drawKnobs, type Knobs } from './knobs.ts';
 import { Logs } from './logs.ts';
-import { QUEUED_TYPE } from './models.ts';
+import { QUEUED_TYPE, ROAM_MODEL } from './models.ts';
+import type { MoveLog } from './move-log.ts';
+import { Mover } from './mover.ts';
 import { Operator } from './operator.ts';
+import { Roamers } from './roamers.ts';
 import { type SimCluster, SimFleet } from './sim-fleet.ts';
 import { WORKER_KINDS, Workers } from './workers.ts';
 
@@ -33,7 +37,7 @@ const EXPIRY_MS = 2 * 3_600_000;
 /** Jobs that a worker may take, for each cluster, before each must have had its turn. */
 const TURNS_MAX = 3;
 
-export interface FleetOutcome {
+export interface FleetOutcome extends Readonly<MoveLog['counts']> {
   /** The broken invariant, as "name: what was seen"; empty if there is none. */
   readonly failure: string;
   readonly virtualMs: number;
@@ -60,6 +64,8 @@ class World {
   readonly #clients: Clients;
   readonly #workers: Workers;
   readonly #operator: Operator;
+  readonly #mover: Mover;
+  readonly #roamers: Roamers;
   readonly #faults: Faults;
   readonly #logs = new Logs();
 
@@ -71,6 +77,8 @@ class World {
     this.#clients = new Clients(this.#fleet, random);
     this.#workers = new Workers(this.#fleet, random);
     this.#operator = new Operator(this.#fleet, this.#knobs);
+    this.#mover = new Mover(this.#fleet, random, this.#knobs);
+    this.#roamers = new Roamers(this.#fleet);
     this.#faults = new Faults(this.#fleet, random, this.#knobs);
   }
 
@@ -94,6 +102,7 @@ class World {
       instances: this.#logs.instances.size,
       faults: this.#faults.count,
       changes: this.#operator.changes,
+      ...this.#logs.moves.counts,
       hash: createHash('sha1').update(story.join()).digest('hex'),
       story: [JSON.stringify(this.#knobs), ...story],
     };
@@ -108,17 +117,20 @@ class World {
     await this.#until(() => this.#unready(true));
     await this.#until(async () => ((await this.#clients.deployModel()) ? undefined : 'no deployment: the first one fails'));
     await this.#until(async () => ((await this.#clients.deployPlain()) ? undefined : 'no deployment: the second one fails'));
+    if (this.#knobs.moveRate > 0)
+      await this.#until(async () => ((await this.#clients.deployModel(ROAM_MODEL)) ? undefined : 'no deployment: the third one fails'));
     const left = fleet.anyOf([undefined, ...WORKER_KINDS]);
     for (const kind of WORKER_KINDS) if (kind !== left) void this.#workers.start(kind);
   }
 
   async #work(): Promise<void> {
     const { scheduler } = this.#fleet;
-    const { callRate, changeRate, isMeetingsOnly } = this.#knobs;
+    const { callRate, changeRate, moveRate, isMeetingsOnly } = this.#knobs;
     for (const endMs = scheduler.elapsedMs() + FAULTS_MS; scheduler.elapsedMs() < endMs; ) {
       const stepMs = Math.ceil(STEP_MS_MAX ** this.#random.fraction());
       this.#faults.draw(stepMs);
       if (this.#random.fraction() < (changeRate * stepMs) / 1000) void this.#change();
+      for (const actor of [this.#mover, this.#roamers]) if (this.#random.fraction() < (moveRate * stepMs) / 1000) void actor.act();
       // Calls come in bursts, so that they meet each other and the faults.
       if (this.#random.fraction() < (callRate * stepMs) / 2000)
         for (let count = this.#random.integer(3); count >= 0; count--) this.#clients.act(isMeetingsOnly);
@@ -137,7 +149,9 @@ class World {
     // A faster worker would take many jobs of a near cluster before a far one can answer.
     this.#workers.jobMs = this.#knobs.delayMsMax + this.#knobs.syncMsMax;
     await this.#until(() => this.#unready(true));
-    await this.#until(() => (this.#clients.open + this.#operator.open > 0 ? 'no answer: a call is still open' : undefined));
+    await this.#until(() =>
+      this.#clients.open + this.#operator.open + this.#roamers.open > 0 ? 'no answer: a call is still open' : undefined,
+    );
     let entries: readonly ClusterEntry[] = [];
     await this.#until(async () => {
       const answer = await this.#listClusters();
@@ -224,11 +238,32 @@ class World {
         return problem && `drain does not end: ${problem}`;
       });
     await step('drain');
+    await this.#holds(async (evidence) => {
+      const problem = leaving && (await this.#mover.empty(leaving));
+      return problem === undefined ? unfinishedWork(evidence) : `drain does not end: ${problem}`;
+    });
+    await this.#until(() =>
+      fleet.leaders.some((leader) => leader.state().moves.openCount > 0) ? 'stays frozen: a move is not settled' : undefined,
+    );
     for (const process of fleet.processes) process.advanceClock(EXPIRY_MS);
     await step('remove');
+    await this.#endRoamers();
     const staying = members.map(({ id }) => this.#cluster(id)).filter((cluster) => cluster !== leaving);
     const leaders = staying.flatMap(({ brokers }) => brokers.flatMap((broker) => broker.leaders));
     await this.#holds((evidence) => leftOver(fleet.leaders) ?? differentDefinitions(leaders, evidence) ?? runningInstance(evidence));
+  }
+
+  /** No source forwards their first keys any more, and one may have left the fleet. */
+  async #endRoamers(): Promise<void> {
+    await this.#until(async () => {
+      const problem = await this.#roamers.markAll();
+      return problem && `old key lost: ${problem}`;
+    });
+    await this.#holds(async (evidence) => {
+      const open = this.#logs.of('roam').filter(({ endedMs }) => endedMs === undefined);
+      await Promise.all(open.map(({ variables }) => this.#roamers.publish('leave', variables.key ?? '')));
+      return open.length === 0 ? unfinishedWork(evidence) : `never ends: roam ${open[0]?.key}`;
+    });
   }
 
   #cluster(id: number): SimCluster {
@@ -254,6 +289,7 @@ class World {
       logs: this.#logs,
       clients: this.#clients,
       workers: this.#workers,
+      roamers: this.#roamers,
       wasLost: made.has('lost'),
       wasForced: made.has('force'),
     };

@@ -1,0 +1,82 @@
+/** What the logs of a fleet say about moves, and about the messages of `roam`. */
+import { clusterOfKey, wireKey } from '../../../broker/src/core/protocol/key.ts';
+import type { AnyRecord, RecordOf } from '../../../broker/src/core/protocol/record.ts';
+
+/** A move that has frozen its instance. */
+export interface SealedMove {
+  readonly instanceKey: bigint;
+  /** The keys of the copies that its target has made. */
+  readonly arrivals: bigint[];
+  atSource: 'frozen' | 'thawed' | 'left';
+}
+
+export class MoveLog {
+  /** By the key of the move. */
+  readonly sealed = new Map<bigint, SealedMove>();
+  readonly counts = { clusterMoves: 0, partitionMoves: 0, thawedMoves: 0, movedLeases: 0 };
+  /** The variables of each note and ping that an instance has taken. */
+  readonly taken: string[] = [];
+  /** Those of the pings that were published where their subscription had been opened. */
+  readonly awaitedPings: string[] = [];
+  /** The jobs, timers and instances that have ended, each as the violation that a second end would be. */
+  readonly steps: string[] = [];
+  readonly #firstKeys = new Map<bigint, bigint>();
+  readonly #subscribed = new Set<string>();
+
+  /** The key with which an instance has begun. */
+  firstKey(partition: number, counter: number): bigint {
+    const key = wireKey(partition, counter);
+    return this.#firstKeys.get(key) ?? key;
+  }
+
+  /** Whether the log of the source must be read further before this record. */
+  isEarly({ valueType, intent, value }: AnyRecord): boolean {
+    return valueType === 'INSTANCE_MOVE' && intent === 'ARRIVED' && !this.sealed.has(value.moveKey);
+  }
+
+  note(partition: number, record: AnyRecord): void {
+    if (record.valueType === 'INSTANCE_MOVE') this.#noteMove(partition, record);
+    this.#noteMessage(partition, record);
+    const step = stepOf(record);
+    if (step !== undefined) this.steps.push(`${step.name} of instance ${this.firstKey(partition, step.processInstanceKey)}`);
+  }
+
+  #noteMessage(partition: number, { valueType, intent, value }: AnyRecord): void {
+    if (valueType === 'MESSAGE_SUBSCRIPTION' && intent === 'CREATED' && value.messageName === 'ping')
+      this.#subscribed.add(`${partition} ${value.correlationKey}`);
+    if (
+      valueType === 'MESSAGE' &&
+      intent === 'PUBLISHED' &&
+      value.name === 'ping' &&
+      this.#subscribed.has(`${partition} ${value.correlationKey}`)
+    )
+      this.awaitedPings.push(value.variables);
+    if (valueType === 'PROCESS_MESSAGE_SUBSCRIPTION' && intent === 'CORRELATED' && !value.interrupting) this.taken.push(value.variables);
+  }
+
+  #noteMove(partition: number, { intent, value }: RecordOf<'INSTANCE_MOVE'>): void {
+    const instanceKey = wireKey(partition, value.processInstanceKey);
+    if (intent === 'SEALED') this.sealed.set(value.moveKey, { instanceKey, arrivals: [], atSource: 'frozen' });
+    const move = this.sealed.get(value.moveKey);
+    if (move === undefined) return;
+    if (intent === 'MOVED') move.atSource = 'left';
+    if (intent === 'REFUSED') {
+      move.atSource = 'thawed';
+      this.counts.thawedMoves++;
+    }
+    if (intent !== 'ARRIVED') return;
+    move.arrivals.push(instanceKey);
+    this.counts[clusterOfKey(instanceKey) === clusterOfKey(move.instanceKey) ? 'partitionMoves' : 'clusterMoves']++;
+    this.counts.movedLeases += value.rows.jobs.filter(({ state }) => state === 'ACTIVATED').length;
+    for (const { key, otherKey } of value.keys) this.#firstKeys.set(wireKey(partition, key), this.#firstKeys.get(otherKey) ?? otherKey);
+  }
+}
+
+/** No process has a loop, and none has two jobs or two timers. */
+function stepOf({ valueType, intent, key, value }: AnyRecord): { readonly name: string; readonly processInstanceKey: number } | undefined {
+  if (valueType === 'JOB' && intent === 'COMPLETED') return { name: 'job twice: the job', processInstanceKey: value.processInstanceKey };
+  if (valueType === 'TIMER' && intent === 'TRIGGERED' && value.elementInstanceKey >= 0)
+    return { name: 'timer twice: the timer', processInstanceKey: value.processInstanceKey };
+  const isEnd = valueType === 'PROCESS_INSTANCE' && intent === 'ELEMENT_COMPLETED' && key === value.processInstanceKey;
+  return isEnd ? { name: 'ends twice: the end', processInstanceKey: key } : undefined;
+}
