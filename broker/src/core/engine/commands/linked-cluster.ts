@@ -9,7 +9,8 @@ import { handOverNext } from '../lifecycle/messages.ts';
 import { isOfPairing } from '../lifecycle/pairing.ts';
 import { decides, partitionOf } from '../lifecycle/routing.ts';
 import { type Processing, type Processors, partitionIdOf } from '../processing.ts';
-import { bufferMessage } from './message.ts';
+import { bufferMoved, moveBuffer } from './buffer-move.ts';
+import { bufferMessage, expireMessage } from './message.ts';
 
 type Delivery = Value<'FLEET_DELIVERY'>;
 
@@ -23,9 +24,12 @@ export const linkedClusterCommands: Processors<'LINKED_CLUSTER'> = {
 
 export const fleetDeliveryCommands: Processors<'FLEET_DELIVERY'> = {
   RECEIVE: receive,
+  MOVE_BUFFER: moveBuffer,
   ACKNOWLEDGE(p, { key }) {
-    const partitionId = p.state.fleetDeliveries.table.get(key)?.value.partitionId;
-    if (partitionId === undefined) return notPending(key);
+    const delivery = p.state.fleetDeliveries.table.get(key)?.value;
+    if (delivery === undefined) return notPending(key);
+    const { partitionId, messageKey } = delivery;
+    if (messageKey >= 0) expireMessage(p, messageKey);
     p.emit('FLEET_DELIVERY', 'ACKNOWLEDGED', key, { partitionId });
     sendNextDelivery(p, partitionId);
     return undefined;
@@ -69,16 +73,16 @@ function isEarly(p: Processing, { kind, era, routedCount, revision, correlationK
 
 /** A message stays where its start lock is, ends where its id is known, and otherwise goes on until it has reached the owner. */
 function arrive(p: Processing, delivery: Delivery): void {
-  const { name, correlationKey, messageId, timeToLive, variables, tenantId, onlyProcessId } = delivery;
+  const { name, correlationKey, messageId, timeToLive, variables, tenantId, onlyProcessId, processIds, isMoved } = delivery;
   // For a start, the former owners have been asked about the lock on the way. For a whole message, only about its id.
   const claim = onlyProcessId === '' ? 'THROWN' : 'AS_OWNER';
-  const draft = { name, correlationKey, messageId, timeToLive, variables, tenantId, onlyProcessId, claim } as const;
+  const draft = { name, correlationKey, messageId, timeToLive, variables, tenantId, onlyProcessId, processIds, claim } as const;
   const message = valueTypes.MESSAGE.codec.complete(draft);
-  if (p.state.messages.hasId(message)) return;
+  if (!isMoved && p.state.messages.hasId(message)) return;
   const ownId = clusterIdOf(p.config);
   const era = p.state.fleet.list?.era ?? 0;
   const asked = { ...delivery, era, asked: [...(era === delivery.era ? delivery.asked : []), ownId] };
   if (p.state.messageStarts.isLocked(tenantId, onlyProcessId, correlationKey) || nextClusterOf(p, asked) === ownId)
-    bufferMessage(p, message);
+    (isMoved ? bufferMoved : bufferMessage)(p, message);
   else dispatchMessage(p, asked);
 }

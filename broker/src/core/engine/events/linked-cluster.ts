@@ -13,7 +13,11 @@ export const linkedClusterEvents: Appliers<'LINKED_CLUSTER'> = {
 };
 
 export const fleetDeliveryEvents: Appliers<'FLEET_DELIVERY'> = {
-  QUEUED: (state, { key, value }) => state.fleetDeliveries.table.put(key, { value, sent: undefined }),
+  QUEUED(state, { key, value }) {
+    state.fleetDeliveries.table.put(key, { value, sent: undefined });
+    if (value.messageKey >= 0) state.messages.markLeaving(value.messageKey);
+  },
+  BUFFER_MOVING: () => undefined,
   SENDING(state, { key, timestampMs }) {
     const row = state.fleetDeliveries.table.get(key);
     if (row !== undefined) state.fleetDeliveries.table.put(key, { value: row.value, sent: countAttempt(timestampMs, row.sent) });

@@ -77,7 +77,8 @@ export function sendDelivery(p: Processing, key: number): void {
   const { partitionId } = value;
   p.emit('FLEET_DELIVERY', 'SENDING', key, { partitionId });
   const firstUnacknowledged = fleetDeliveries.firstFor(partitionId) ?? key;
-  p.send(partitionId, 'FLEET_DELIVERY', 'RECEIVE', -1, { ...value, sourceKey: wireKey(p.config.partition, key), firstUnacknowledged });
+  const sourceKey = wireKey(p.config.partition, key);
+  p.send(partitionId, 'FLEET_DELIVERY', 'RECEIVE', -1, { ...value, messageKey: -1, sourceKey, firstUnacknowledged });
 }
 
 /** Ends a delivery to a cluster that is lost or removed. A message goes to those that are left. */

@@ -18,6 +18,9 @@ export function isSpentFor({ value, processIds }: MessageRow, bpmnProcessId: str
   return processIds.includes(bpmnProcessId) || (value.onlyProcessId !== '' && value.onlyProcessId !== bpmnProcessId);
 }
 
+/** As `onlyProcessId`: the message is on its way to another cluster, and stays only for its id. No process can have this id. */
+export const LEAVING = '<leaving>';
+
 /** Messages looked at for a process before the place is remembered: few groups are longer. */
 const SCANNED_MAX = 16;
 
@@ -80,6 +83,17 @@ export class Messages {
   /** Whether a message with the same id, name and correlation key is buffered. */
   hasId(value: Value<'MESSAGE'>): boolean {
     return value.messageId !== '' && this.#byId.get(idName(value)) !== undefined;
+  }
+
+  /** The keys of the messages with the same name and correlation key, the oldest first. */
+  alike({ tenantId, name, correlationKey }: Value<'MESSAGE'>): readonly number[] {
+    return this.#byName.of(groupName(tenantId, name, correlationKey));
+  }
+
+  /** See {@link LEAVING}. */
+  markLeaving(key: number): void {
+    const row = this.table.get(key);
+    if (row !== undefined) this.table.put(key, { ...row, value: { ...row.value, onlyProcessId: LEAVING } });
   }
 
   /** The message was given to a process. */

@@ -36,11 +36,26 @@ export const linkedCluster = valueType({
  * A message goes to the former owners of its text, and then to the owner. `asked`: the clusters that did not hold the text in
  * `era`. `onlyProcessId`: a cluster has the message already, but may not start this process (HAND_OVER, HANDED_OVER).
  * The receiver waits until it has the `era`, the `routedCount` of partitions, and the `revision` of the definitions.
+ *
+ * MOVE_BUFFER: a draining cluster sends some of its buffered messages away. Each of them `isMoved`, and `processIds` have had it.
+ * The first sender keeps its row `messageKey` until the acknowledgement.
  */
 export const fleetDelivery = valueType({
   number: 227,
   level: 2,
-  intents: { QUEUED: 0, SENDING: 1, RETRY: 2, RECEIVE: 3, RECEIVED: 4, ACKNOWLEDGE: 5, ACKNOWLEDGED: 6, HAND_OVER: 7, HANDED_OVER: 8 },
+  intents: {
+    QUEUED: 0,
+    SENDING: 1,
+    RETRY: 2,
+    RECEIVE: 3,
+    RECEIVED: 4,
+    ACKNOWLEDGE: 5,
+    ACKNOWLEDGED: 6,
+    HAND_OVER: 7,
+    HANDED_OVER: 8,
+    MOVE_BUFFER: 9,
+    BUFFER_MOVING: 10,
+  },
   fields: {
     partitionId: int(),
     pairing: int(),
@@ -59,5 +74,8 @@ export const fleetDelivery = valueType({
     asked: list(int()),
     routedCount: int(),
     revision: int(),
+    isMoved: flag(),
+    processIds: list(text()),
+    messageKey: key(),
   },
 });

@@ -1,0 +1,80 @@
+/**
+ * Moves the buffered messages of a draining cluster to the owners of their correlation keys. A message stays in the buffer, for
+ * no process, until the owner has it. So one of the two clusters always refuses its id.
+ */
+import { type Rejection, rejection } from '../../protocol/record.ts';
+import type { Value } from '../../protocol/value-types.ts';
+import { isDraining, processesStartedBy } from '../lifecycle/claims.ts';
+import { dispatchMessage } from '../lifecycle/fleet-deliveries.ts';
+import { offerToSubscriptions, sendOffer } from '../lifecycle/messages.ts';
+import { decides } from '../lifecycle/routing.ts';
+import type { Processing } from '../processing.ts';
+import { LEAVING, type MessageRow } from '../state/messages.ts';
+import { PIECES } from '../state/paged-map.ts';
+import { expireMessage } from './message.ts';
+
+/** Most messages that one command looks at. */
+const SEEN_MAX = 10_000;
+/** No message leaves while so many deliveries are not acknowledged. */
+const DELIVERIES_MAX = 1_000;
+
+/** Sends some messages. The caller repeats it until it is rejected with NOT_FOUND. */
+export function moveBuffer(p: Processing): Rejection | undefined {
+  if (!isDraining(p)) return rejection('INVALID_STATE', 'Expected to move the messages of a draining cluster, but it is not draining');
+  const { messages, messageSubscriptions, fleetDeliveries } = p.state;
+  // An element may still refuse an offer, and then another one gets the message.
+  const offered = new Set(messageSubscriptions.offers.keys().map((key) => messageSubscriptions.get(key)?.value.messageKey));
+  let isBusy = false;
+  for (const group of movableGroups(p)) {
+    isBusy = true;
+    for (const key of group) {
+      const row = messages.get(key);
+      if (row === undefined || offered.has(key) || fleetDeliveries.table.size >= DELIVERIES_MAX || !p.hasRoom) break;
+      if (row.value.onlyProcessId !== LEAVING) send(p, key, row);
+      // It has come from another partition, which gets the acknowledgement.
+      else if (fleetDeliveries.table.size === 0) expireMessage(p, key);
+    }
+  }
+  if (!isBusy) return rejection('NOT_FOUND', 'Expected buffered messages that can move, but there are none');
+  p.answer(p.emit('FLEET_DELIVERY', 'BUFFER_MOVING', -1, {}));
+  return undefined;
+}
+
+/** Yields the keys of messages with one name and correlation key in their order. Those that wait for a start lock stay with it. */
+function* movableGroups(p: Processing): Iterable<readonly number[]> {
+  const { messages, messageStarts } = p.state;
+  const seen = new Set<number>();
+  for (let piece = 0; piece < PIECES; piece++)
+    for (const key of messages.table.countersOf(piece)) {
+      if (seen.size >= SEEN_MAX) return;
+      const value = messages.get(key)?.value;
+      if (value === undefined || seen.has(key)) continue;
+      const group = messages.alike(value).slice(0, SEEN_MAX);
+      for (const member of group) seen.add(member);
+      const isLocked = processesStartedBy(p, value).some((id) => messageStarts.isLocked(value.tenantId, id, value.correlationKey));
+      if (!isLocked && decides(p, value.correlationKey)) yield group;
+    }
+}
+
+function send(p: Processing, messageKey: number, { value, processIds }: MessageRow): void {
+  const { name, correlationKey, messageId, variables, tenantId, onlyProcessId, deadline } = value;
+  if (deadline <= p.nowMs) return expireMessage(p, messageKey);
+  const { era = 0, clusters = [] } = p.state.fleet.list ?? {};
+  const message = { name, correlationKey, messageId, variables, tenantId, onlyProcessId, processIds, timeToLive: deadline - p.nowMs };
+  // This cluster holds the id, so no former owner needs to be asked.
+  dispatchMessage(p, { ...message, isMoved: true, messageKey, era, asked: clusters.map(({ id }) => id) });
+}
+
+/** Buffers a message that has moved here. Start events have had their turn when it was published. */
+export function bufferMoved(p: Processing, message: Value<'MESSAGE'>): void {
+  const { messages } = p.state;
+  // A message comes back if the drain ends while it is under way.
+  if (messages.hasId(message))
+    for (const key of messages.alike(message).filter((one) => messages.get(one)?.value.messageId === message.messageId)) {
+      if (messages.get(key)?.value.onlyProcessId !== LEAVING) return;
+      expireMessage(p, key);
+    }
+  const key = p.nextKey();
+  p.emit('MESSAGE', 'PUBLISHED', key, { ...message, deadline: Math.min(Number.MAX_SAFE_INTEGER, p.nowMs + message.timeToLive) });
+  for (const subscription of offerToSubscriptions(p, key)) sendOffer(p, subscription);
+}
