@@ -382,8 +382,10 @@ type ClusterReport struct {
 	SettledEra int32 `protobuf:"varint,14,opt,name=settled_era,json=settledEra,proto3" json:"settled_era,omitempty"`
 	// The clusters that still lack open message subscriptions of this one.
 	UninformedClusters []int32 `protobuf:"varint,15,rep,packed,name=uninformed_clusters,json=uninformedClusters,proto3" json:"uninformed_clusters,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// How much of its resources it uses.
+	Utilization   *ClusterUtilization `protobuf:"bytes,16,opt,name=utilization,proto3" json:"utilization,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ClusterReport) Reset() {
@@ -521,6 +523,77 @@ func (x *ClusterReport) GetUninformedClusters() []int32 {
 	return nil
 }
 
+func (x *ClusterReport) GetUtilization() *ClusterUtilization {
+	if x != nil {
+		return x.Utilization
+	}
+	return nil
+}
+
+// Each figure is from 0 to 1, and is the highest among the brokers that lead a partition.
+type ClusterUtilization struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The part of the last second or more in which the main thread was busy.
+	Cpu float64 `protobuf:"fixed64,1,opt,name=cpu,proto3" json:"cpu,omitempty"`
+	// The used part of the heap's limit.
+	Memory float64 `protobuf:"fixed64,2,opt,name=memory,proto3" json:"memory,omitempty"`
+	// The used part of the disk with the data folder.
+	Disk          float64 `protobuf:"fixed64,3,opt,name=disk,proto3" json:"disk,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClusterUtilization) Reset() {
+	*x = ClusterUtilization{}
+	mi := &file_millrace_v1_fleet_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClusterUtilization) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClusterUtilization) ProtoMessage() {}
+
+func (x *ClusterUtilization) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_fleet_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClusterUtilization.ProtoReflect.Descriptor instead.
+func (*ClusterUtilization) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *ClusterUtilization) GetCpu() float64 {
+	if x != nil {
+		return x.Cpu
+	}
+	return 0
+}
+
+func (x *ClusterUtilization) GetMemory() float64 {
+	if x != nil {
+		return x.Memory
+	}
+	return 0
+}
+
+func (x *ClusterUtilization) GetDisk() float64 {
+	if x != nil {
+		return x.Disk
+	}
+	return 0
+}
+
 // What is left in a cluster.
 type ClusterRemainder struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -542,7 +615,7 @@ type ClusterRemainder struct {
 
 func (x *ClusterRemainder) Reset() {
 	*x = ClusterRemainder{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[3]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -554,7 +627,7 @@ func (x *ClusterRemainder) String() string {
 func (*ClusterRemainder) ProtoMessage() {}
 
 func (x *ClusterRemainder) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[3]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -567,7 +640,7 @@ func (x *ClusterRemainder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterRemainder.ProtoReflect.Descriptor instead.
 func (*ClusterRemainder) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{3}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ClusterRemainder) GetInstances() int64 {
@@ -625,7 +698,7 @@ type ClusterProblem struct {
 
 func (x *ClusterProblem) Reset() {
 	*x = ClusterProblem{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[4]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -637,7 +710,7 @@ func (x *ClusterProblem) String() string {
 func (*ClusterProblem) ProtoMessage() {}
 
 func (x *ClusterProblem) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[4]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -650,7 +723,7 @@ func (x *ClusterProblem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterProblem.ProtoReflect.Descriptor instead.
 func (*ClusterProblem) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{4}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ClusterProblem) GetClusterId() int32 {
@@ -684,7 +757,7 @@ type ClusterHealth struct {
 
 func (x *ClusterHealth) Reset() {
 	*x = ClusterHealth{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[5]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -696,7 +769,7 @@ func (x *ClusterHealth) String() string {
 func (*ClusterHealth) ProtoMessage() {}
 
 func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[5]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -709,7 +782,7 @@ func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterHealth.ProtoReflect.Descriptor instead.
 func (*ClusterHealth) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{5}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ClusterHealth) GetClusterId() int32 {
@@ -759,7 +832,7 @@ type ClusterSpec struct {
 
 func (x *ClusterSpec) Reset() {
 	*x = ClusterSpec{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[6]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -771,7 +844,7 @@ func (x *ClusterSpec) String() string {
 func (*ClusterSpec) ProtoMessage() {}
 
 func (x *ClusterSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[6]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -784,7 +857,7 @@ func (x *ClusterSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterSpec.ProtoReflect.Descriptor instead.
 func (*ClusterSpec) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{6}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ClusterSpec) GetAddresses() []string {
@@ -833,7 +906,7 @@ type ListClustersRequest struct {
 
 func (x *ListClustersRequest) Reset() {
 	*x = ListClustersRequest{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[7]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -845,7 +918,7 @@ func (x *ListClustersRequest) String() string {
 func (*ListClustersRequest) ProtoMessage() {}
 
 func (x *ListClustersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[7]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -858,7 +931,7 @@ func (x *ListClustersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListClustersRequest.ProtoReflect.Descriptor instead.
 func (*ListClustersRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{7}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ListClustersRequest) GetLocalOnly() bool {
@@ -885,7 +958,7 @@ type ListClustersResponse struct {
 
 func (x *ListClustersResponse) Reset() {
 	*x = ListClustersResponse{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[8]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -897,7 +970,7 @@ func (x *ListClustersResponse) String() string {
 func (*ListClustersResponse) ProtoMessage() {}
 
 func (x *ListClustersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[8]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -910,7 +983,7 @@ func (x *ListClustersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListClustersResponse.ProtoReflect.Descriptor instead.
 func (*ListClustersResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{8}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ListClustersResponse) GetList() *ClusterList {
@@ -952,7 +1025,7 @@ type FoundFleetRequest struct {
 
 func (x *FoundFleetRequest) Reset() {
 	*x = FoundFleetRequest{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[9]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -964,7 +1037,7 @@ func (x *FoundFleetRequest) String() string {
 func (*FoundFleetRequest) ProtoMessage() {}
 
 func (x *FoundFleetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[9]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -977,7 +1050,7 @@ func (x *FoundFleetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundFleetRequest.ProtoReflect.Descriptor instead.
 func (*FoundFleetRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{9}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *FoundFleetRequest) GetClusters() []*ClusterSpec {
@@ -998,7 +1071,7 @@ type FoundFleetResponse struct {
 
 func (x *FoundFleetResponse) Reset() {
 	*x = FoundFleetResponse{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[10]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1010,7 +1083,7 @@ func (x *FoundFleetResponse) String() string {
 func (*FoundFleetResponse) ProtoMessage() {}
 
 func (x *FoundFleetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[10]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1023,7 +1096,7 @@ func (x *FoundFleetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundFleetResponse.ProtoReflect.Descriptor instead.
 func (*FoundFleetResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{10}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *FoundFleetResponse) GetList() *ClusterList {
@@ -1044,7 +1117,7 @@ type AddClusterRequest struct {
 
 func (x *AddClusterRequest) Reset() {
 	*x = AddClusterRequest{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[11]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1056,7 +1129,7 @@ func (x *AddClusterRequest) String() string {
 func (*AddClusterRequest) ProtoMessage() {}
 
 func (x *AddClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[11]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1069,7 +1142,7 @@ func (x *AddClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddClusterRequest.ProtoReflect.Descriptor instead.
 func (*AddClusterRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{11}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *AddClusterRequest) GetCluster() *ClusterSpec {
@@ -1092,7 +1165,7 @@ type AddClusterResponse struct {
 
 func (x *AddClusterResponse) Reset() {
 	*x = AddClusterResponse{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[12]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1104,7 +1177,7 @@ func (x *AddClusterResponse) String() string {
 func (*AddClusterResponse) ProtoMessage() {}
 
 func (x *AddClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[12]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1117,7 +1190,7 @@ func (x *AddClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddClusterResponse.ProtoReflect.Descriptor instead.
 func (*AddClusterResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{12}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *AddClusterResponse) GetList() *ClusterList {
@@ -1147,7 +1220,7 @@ type SetClusterWeightRequest struct {
 
 func (x *SetClusterWeightRequest) Reset() {
 	*x = SetClusterWeightRequest{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[13]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1159,7 +1232,7 @@ func (x *SetClusterWeightRequest) String() string {
 func (*SetClusterWeightRequest) ProtoMessage() {}
 
 func (x *SetClusterWeightRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[13]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1172,7 +1245,7 @@ func (x *SetClusterWeightRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetClusterWeightRequest.ProtoReflect.Descriptor instead.
 func (*SetClusterWeightRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{13}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SetClusterWeightRequest) GetClusterId() int32 {
@@ -1200,7 +1273,7 @@ type SetClusterWeightResponse struct {
 
 func (x *SetClusterWeightResponse) Reset() {
 	*x = SetClusterWeightResponse{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[14]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1212,7 +1285,7 @@ func (x *SetClusterWeightResponse) String() string {
 func (*SetClusterWeightResponse) ProtoMessage() {}
 
 func (x *SetClusterWeightResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[14]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1225,7 +1298,7 @@ func (x *SetClusterWeightResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetClusterWeightResponse.ProtoReflect.Descriptor instead.
 func (*SetClusterWeightResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{14}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SetClusterWeightResponse) GetList() *ClusterList {
@@ -1246,7 +1319,7 @@ type DrainClusterRequest struct {
 
 func (x *DrainClusterRequest) Reset() {
 	*x = DrainClusterRequest{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[15]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1258,7 +1331,7 @@ func (x *DrainClusterRequest) String() string {
 func (*DrainClusterRequest) ProtoMessage() {}
 
 func (x *DrainClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[15]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1271,7 +1344,7 @@ func (x *DrainClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainClusterRequest.ProtoReflect.Descriptor instead.
 func (*DrainClusterRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{15}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *DrainClusterRequest) GetClusterId() int32 {
@@ -1292,7 +1365,7 @@ type DrainClusterResponse struct {
 
 func (x *DrainClusterResponse) Reset() {
 	*x = DrainClusterResponse{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[16]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1304,7 +1377,7 @@ func (x *DrainClusterResponse) String() string {
 func (*DrainClusterResponse) ProtoMessage() {}
 
 func (x *DrainClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[16]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1317,7 +1390,7 @@ func (x *DrainClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainClusterResponse.ProtoReflect.Descriptor instead.
 func (*DrainClusterResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{16}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *DrainClusterResponse) GetList() *ClusterList {
@@ -1338,7 +1411,7 @@ type ActivateClusterRequest struct {
 
 func (x *ActivateClusterRequest) Reset() {
 	*x = ActivateClusterRequest{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[17]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1350,7 +1423,7 @@ func (x *ActivateClusterRequest) String() string {
 func (*ActivateClusterRequest) ProtoMessage() {}
 
 func (x *ActivateClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[17]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1363,7 +1436,7 @@ func (x *ActivateClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateClusterRequest.ProtoReflect.Descriptor instead.
 func (*ActivateClusterRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{17}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ActivateClusterRequest) GetClusterId() int32 {
@@ -1384,7 +1457,7 @@ type ActivateClusterResponse struct {
 
 func (x *ActivateClusterResponse) Reset() {
 	*x = ActivateClusterResponse{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[18]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1396,7 +1469,7 @@ func (x *ActivateClusterResponse) String() string {
 func (*ActivateClusterResponse) ProtoMessage() {}
 
 func (x *ActivateClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[18]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1409,7 +1482,7 @@ func (x *ActivateClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateClusterResponse.ProtoReflect.Descriptor instead.
 func (*ActivateClusterResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{18}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ActivateClusterResponse) GetList() *ClusterList {
@@ -1432,7 +1505,7 @@ type RemoveClusterRequest struct {
 
 func (x *RemoveClusterRequest) Reset() {
 	*x = RemoveClusterRequest{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[19]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1444,7 +1517,7 @@ func (x *RemoveClusterRequest) String() string {
 func (*RemoveClusterRequest) ProtoMessage() {}
 
 func (x *RemoveClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[19]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1457,7 +1530,7 @@ func (x *RemoveClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveClusterRequest.ProtoReflect.Descriptor instead.
 func (*RemoveClusterRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{19}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RemoveClusterRequest) GetClusterId() int32 {
@@ -1485,7 +1558,7 @@ type RemoveClusterResponse struct {
 
 func (x *RemoveClusterResponse) Reset() {
 	*x = RemoveClusterResponse{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[20]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1497,7 +1570,7 @@ func (x *RemoveClusterResponse) String() string {
 func (*RemoveClusterResponse) ProtoMessage() {}
 
 func (x *RemoveClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[20]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1510,7 +1583,7 @@ func (x *RemoveClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveClusterResponse.ProtoReflect.Descriptor instead.
 func (*RemoveClusterResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{20}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RemoveClusterResponse) GetList() *ClusterList {
@@ -1531,7 +1604,7 @@ type DeclareClusterLostRequest struct {
 
 func (x *DeclareClusterLostRequest) Reset() {
 	*x = DeclareClusterLostRequest{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[21]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1543,7 +1616,7 @@ func (x *DeclareClusterLostRequest) String() string {
 func (*DeclareClusterLostRequest) ProtoMessage() {}
 
 func (x *DeclareClusterLostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[21]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1556,7 +1629,7 @@ func (x *DeclareClusterLostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclareClusterLostRequest.ProtoReflect.Descriptor instead.
 func (*DeclareClusterLostRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{21}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DeclareClusterLostRequest) GetClusterId() int32 {
@@ -1577,7 +1650,7 @@ type DeclareClusterLostResponse struct {
 
 func (x *DeclareClusterLostResponse) Reset() {
 	*x = DeclareClusterLostResponse{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[22]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1589,7 +1662,7 @@ func (x *DeclareClusterLostResponse) String() string {
 func (*DeclareClusterLostResponse) ProtoMessage() {}
 
 func (x *DeclareClusterLostResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[22]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1602,7 +1675,7 @@ func (x *DeclareClusterLostResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclareClusterLostResponse.ProtoReflect.Descriptor instead.
 func (*DeclareClusterLostResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{22}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DeclareClusterLostResponse) GetList() *ClusterList {
@@ -1626,7 +1699,7 @@ type ForceHomeRequest struct {
 
 func (x *ForceHomeRequest) Reset() {
 	*x = ForceHomeRequest{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[23]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1638,7 +1711,7 @@ func (x *ForceHomeRequest) String() string {
 func (*ForceHomeRequest) ProtoMessage() {}
 
 func (x *ForceHomeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[23]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1651,7 +1724,7 @@ func (x *ForceHomeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForceHomeRequest.ProtoReflect.Descriptor instead.
 func (*ForceHomeRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{23}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ForceHomeRequest) GetClusterId() int32 {
@@ -1679,7 +1752,7 @@ type ForceHomeResponse struct {
 
 func (x *ForceHomeResponse) Reset() {
 	*x = ForceHomeResponse{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[24]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1691,7 +1764,7 @@ func (x *ForceHomeResponse) String() string {
 func (*ForceHomeResponse) ProtoMessage() {}
 
 func (x *ForceHomeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[24]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1704,7 +1777,7 @@ func (x *ForceHomeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForceHomeResponse.ProtoReflect.Descriptor instead.
 func (*ForceHomeResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{24}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ForceHomeResponse) GetList() *ClusterList {
@@ -1744,7 +1817,7 @@ const file_millrace_v1_fleet_proto_rawDesc = "" +
 	"\vformer_sets\x18\f \x03(\x05R\n" +
 	"formerSets\x12\x1f\n" +
 	"\vheld_hashes\x18\r \x03(\x0fR\n" +
-	"heldHashes\"\xd1\x04\n" +
+	"heldHashes\"\x94\x05\n" +
 	"\rClusterReport\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\x05R\tclusterId\x12\x1a\n" +
@@ -1763,7 +1836,12 @@ const file_millrace_v1_fleet_proto_rawDesc = "" +
 	"\bproblems\x18\r \x03(\v2\x1b.millrace.v1.ClusterProblemR\bproblems\x12\x1f\n" +
 	"\vsettled_era\x18\x0e \x01(\x05R\n" +
 	"settledEra\x12/\n" +
-	"\x13uninformed_clusters\x18\x0f \x03(\x05R\x12uninformedClusters\"\xcc\x01\n" +
+	"\x13uninformed_clusters\x18\x0f \x03(\x05R\x12uninformedClusters\x12A\n" +
+	"\vutilization\x18\x10 \x01(\v2\x1f.millrace.v1.ClusterUtilizationR\vutilization\"R\n" +
+	"\x12ClusterUtilization\x12\x10\n" +
+	"\x03cpu\x18\x01 \x01(\x01R\x03cpu\x12\x16\n" +
+	"\x06memory\x18\x02 \x01(\x01R\x06memory\x12\x12\n" +
+	"\x04disk\x18\x03 \x01(\x01R\x04disk\"\xcc\x01\n" +
 	"\x10ClusterRemainder\x12\x1c\n" +
 	"\tinstances\x18\x01 \x01(\x03R\tinstances\x12\x1a\n" +
 	"\bmessages\x18\x02 \x01(\x03R\bmessages\x12\x10\n" +
@@ -1880,76 +1958,78 @@ func file_millrace_v1_fleet_proto_rawDescGZIP() []byte {
 }
 
 var file_millrace_v1_fleet_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_millrace_v1_fleet_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
+var file_millrace_v1_fleet_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_millrace_v1_fleet_proto_goTypes = []any{
 	(ClusterState)(0),                  // 0: millrace.v1.ClusterState
 	(*ClusterList)(nil),                // 1: millrace.v1.ClusterList
 	(*ClusterEntry)(nil),               // 2: millrace.v1.ClusterEntry
 	(*ClusterReport)(nil),              // 3: millrace.v1.ClusterReport
-	(*ClusterRemainder)(nil),           // 4: millrace.v1.ClusterRemainder
-	(*ClusterProblem)(nil),             // 5: millrace.v1.ClusterProblem
-	(*ClusterHealth)(nil),              // 6: millrace.v1.ClusterHealth
-	(*ClusterSpec)(nil),                // 7: millrace.v1.ClusterSpec
-	(*ListClustersRequest)(nil),        // 8: millrace.v1.ListClustersRequest
-	(*ListClustersResponse)(nil),       // 9: millrace.v1.ListClustersResponse
-	(*FoundFleetRequest)(nil),          // 10: millrace.v1.FoundFleetRequest
-	(*FoundFleetResponse)(nil),         // 11: millrace.v1.FoundFleetResponse
-	(*AddClusterRequest)(nil),          // 12: millrace.v1.AddClusterRequest
-	(*AddClusterResponse)(nil),         // 13: millrace.v1.AddClusterResponse
-	(*SetClusterWeightRequest)(nil),    // 14: millrace.v1.SetClusterWeightRequest
-	(*SetClusterWeightResponse)(nil),   // 15: millrace.v1.SetClusterWeightResponse
-	(*DrainClusterRequest)(nil),        // 16: millrace.v1.DrainClusterRequest
-	(*DrainClusterResponse)(nil),       // 17: millrace.v1.DrainClusterResponse
-	(*ActivateClusterRequest)(nil),     // 18: millrace.v1.ActivateClusterRequest
-	(*ActivateClusterResponse)(nil),    // 19: millrace.v1.ActivateClusterResponse
-	(*RemoveClusterRequest)(nil),       // 20: millrace.v1.RemoveClusterRequest
-	(*RemoveClusterResponse)(nil),      // 21: millrace.v1.RemoveClusterResponse
-	(*DeclareClusterLostRequest)(nil),  // 22: millrace.v1.DeclareClusterLostRequest
-	(*DeclareClusterLostResponse)(nil), // 23: millrace.v1.DeclareClusterLostResponse
-	(*ForceHomeRequest)(nil),           // 24: millrace.v1.ForceHomeRequest
-	(*ForceHomeResponse)(nil),          // 25: millrace.v1.ForceHomeResponse
+	(*ClusterUtilization)(nil),         // 4: millrace.v1.ClusterUtilization
+	(*ClusterRemainder)(nil),           // 5: millrace.v1.ClusterRemainder
+	(*ClusterProblem)(nil),             // 6: millrace.v1.ClusterProblem
+	(*ClusterHealth)(nil),              // 7: millrace.v1.ClusterHealth
+	(*ClusterSpec)(nil),                // 8: millrace.v1.ClusterSpec
+	(*ListClustersRequest)(nil),        // 9: millrace.v1.ListClustersRequest
+	(*ListClustersResponse)(nil),       // 10: millrace.v1.ListClustersResponse
+	(*FoundFleetRequest)(nil),          // 11: millrace.v1.FoundFleetRequest
+	(*FoundFleetResponse)(nil),         // 12: millrace.v1.FoundFleetResponse
+	(*AddClusterRequest)(nil),          // 13: millrace.v1.AddClusterRequest
+	(*AddClusterResponse)(nil),         // 14: millrace.v1.AddClusterResponse
+	(*SetClusterWeightRequest)(nil),    // 15: millrace.v1.SetClusterWeightRequest
+	(*SetClusterWeightResponse)(nil),   // 16: millrace.v1.SetClusterWeightResponse
+	(*DrainClusterRequest)(nil),        // 17: millrace.v1.DrainClusterRequest
+	(*DrainClusterResponse)(nil),       // 18: millrace.v1.DrainClusterResponse
+	(*ActivateClusterRequest)(nil),     // 19: millrace.v1.ActivateClusterRequest
+	(*ActivateClusterResponse)(nil),    // 20: millrace.v1.ActivateClusterResponse
+	(*RemoveClusterRequest)(nil),       // 21: millrace.v1.RemoveClusterRequest
+	(*RemoveClusterResponse)(nil),      // 22: millrace.v1.RemoveClusterResponse
+	(*DeclareClusterLostRequest)(nil),  // 23: millrace.v1.DeclareClusterLostRequest
+	(*DeclareClusterLostResponse)(nil), // 24: millrace.v1.DeclareClusterLostResponse
+	(*ForceHomeRequest)(nil),           // 25: millrace.v1.ForceHomeRequest
+	(*ForceHomeResponse)(nil),          // 26: millrace.v1.ForceHomeResponse
 }
 var file_millrace_v1_fleet_proto_depIdxs = []int32{
 	2,  // 0: millrace.v1.ClusterList.clusters:type_name -> millrace.v1.ClusterEntry
 	0,  // 1: millrace.v1.ClusterEntry.state:type_name -> millrace.v1.ClusterState
-	4,  // 2: millrace.v1.ClusterReport.left:type_name -> millrace.v1.ClusterRemainder
-	5,  // 3: millrace.v1.ClusterReport.problems:type_name -> millrace.v1.ClusterProblem
-	1,  // 4: millrace.v1.ListClustersResponse.list:type_name -> millrace.v1.ClusterList
-	3,  // 5: millrace.v1.ListClustersResponse.reports:type_name -> millrace.v1.ClusterReport
-	6,  // 6: millrace.v1.ListClustersResponse.health:type_name -> millrace.v1.ClusterHealth
-	7,  // 7: millrace.v1.FoundFleetRequest.clusters:type_name -> millrace.v1.ClusterSpec
-	1,  // 8: millrace.v1.FoundFleetResponse.list:type_name -> millrace.v1.ClusterList
-	7,  // 9: millrace.v1.AddClusterRequest.cluster:type_name -> millrace.v1.ClusterSpec
-	1,  // 10: millrace.v1.AddClusterResponse.list:type_name -> millrace.v1.ClusterList
-	1,  // 11: millrace.v1.SetClusterWeightResponse.list:type_name -> millrace.v1.ClusterList
-	1,  // 12: millrace.v1.DrainClusterResponse.list:type_name -> millrace.v1.ClusterList
-	1,  // 13: millrace.v1.ActivateClusterResponse.list:type_name -> millrace.v1.ClusterList
-	1,  // 14: millrace.v1.RemoveClusterResponse.list:type_name -> millrace.v1.ClusterList
-	1,  // 15: millrace.v1.DeclareClusterLostResponse.list:type_name -> millrace.v1.ClusterList
-	1,  // 16: millrace.v1.ForceHomeResponse.list:type_name -> millrace.v1.ClusterList
-	8,  // 17: millrace.v1.Fleet.ListClusters:input_type -> millrace.v1.ListClustersRequest
-	10, // 18: millrace.v1.Fleet.FoundFleet:input_type -> millrace.v1.FoundFleetRequest
-	12, // 19: millrace.v1.Fleet.AddCluster:input_type -> millrace.v1.AddClusterRequest
-	14, // 20: millrace.v1.Fleet.SetClusterWeight:input_type -> millrace.v1.SetClusterWeightRequest
-	16, // 21: millrace.v1.Fleet.DrainCluster:input_type -> millrace.v1.DrainClusterRequest
-	18, // 22: millrace.v1.Fleet.ActivateCluster:input_type -> millrace.v1.ActivateClusterRequest
-	20, // 23: millrace.v1.Fleet.RemoveCluster:input_type -> millrace.v1.RemoveClusterRequest
-	22, // 24: millrace.v1.Fleet.DeclareClusterLost:input_type -> millrace.v1.DeclareClusterLostRequest
-	24, // 25: millrace.v1.Fleet.ForceHome:input_type -> millrace.v1.ForceHomeRequest
-	9,  // 26: millrace.v1.Fleet.ListClusters:output_type -> millrace.v1.ListClustersResponse
-	11, // 27: millrace.v1.Fleet.FoundFleet:output_type -> millrace.v1.FoundFleetResponse
-	13, // 28: millrace.v1.Fleet.AddCluster:output_type -> millrace.v1.AddClusterResponse
-	15, // 29: millrace.v1.Fleet.SetClusterWeight:output_type -> millrace.v1.SetClusterWeightResponse
-	17, // 30: millrace.v1.Fleet.DrainCluster:output_type -> millrace.v1.DrainClusterResponse
-	19, // 31: millrace.v1.Fleet.ActivateCluster:output_type -> millrace.v1.ActivateClusterResponse
-	21, // 32: millrace.v1.Fleet.RemoveCluster:output_type -> millrace.v1.RemoveClusterResponse
-	23, // 33: millrace.v1.Fleet.DeclareClusterLost:output_type -> millrace.v1.DeclareClusterLostResponse
-	25, // 34: millrace.v1.Fleet.ForceHome:output_type -> millrace.v1.ForceHomeResponse
-	26, // [26:35] is the sub-list for method output_type
-	17, // [17:26] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	5,  // 2: millrace.v1.ClusterReport.left:type_name -> millrace.v1.ClusterRemainder
+	6,  // 3: millrace.v1.ClusterReport.problems:type_name -> millrace.v1.ClusterProblem
+	4,  // 4: millrace.v1.ClusterReport.utilization:type_name -> millrace.v1.ClusterUtilization
+	1,  // 5: millrace.v1.ListClustersResponse.list:type_name -> millrace.v1.ClusterList
+	3,  // 6: millrace.v1.ListClustersResponse.reports:type_name -> millrace.v1.ClusterReport
+	7,  // 7: millrace.v1.ListClustersResponse.health:type_name -> millrace.v1.ClusterHealth
+	8,  // 8: millrace.v1.FoundFleetRequest.clusters:type_name -> millrace.v1.ClusterSpec
+	1,  // 9: millrace.v1.FoundFleetResponse.list:type_name -> millrace.v1.ClusterList
+	8,  // 10: millrace.v1.AddClusterRequest.cluster:type_name -> millrace.v1.ClusterSpec
+	1,  // 11: millrace.v1.AddClusterResponse.list:type_name -> millrace.v1.ClusterList
+	1,  // 12: millrace.v1.SetClusterWeightResponse.list:type_name -> millrace.v1.ClusterList
+	1,  // 13: millrace.v1.DrainClusterResponse.list:type_name -> millrace.v1.ClusterList
+	1,  // 14: millrace.v1.ActivateClusterResponse.list:type_name -> millrace.v1.ClusterList
+	1,  // 15: millrace.v1.RemoveClusterResponse.list:type_name -> millrace.v1.ClusterList
+	1,  // 16: millrace.v1.DeclareClusterLostResponse.list:type_name -> millrace.v1.ClusterList
+	1,  // 17: millrace.v1.ForceHomeResponse.list:type_name -> millrace.v1.ClusterList
+	9,  // 18: millrace.v1.Fleet.ListClusters:input_type -> millrace.v1.ListClustersRequest
+	11, // 19: millrace.v1.Fleet.FoundFleet:input_type -> millrace.v1.FoundFleetRequest
+	13, // 20: millrace.v1.Fleet.AddCluster:input_type -> millrace.v1.AddClusterRequest
+	15, // 21: millrace.v1.Fleet.SetClusterWeight:input_type -> millrace.v1.SetClusterWeightRequest
+	17, // 22: millrace.v1.Fleet.DrainCluster:input_type -> millrace.v1.DrainClusterRequest
+	19, // 23: millrace.v1.Fleet.ActivateCluster:input_type -> millrace.v1.ActivateClusterRequest
+	21, // 24: millrace.v1.Fleet.RemoveCluster:input_type -> millrace.v1.RemoveClusterRequest
+	23, // 25: millrace.v1.Fleet.DeclareClusterLost:input_type -> millrace.v1.DeclareClusterLostRequest
+	25, // 26: millrace.v1.Fleet.ForceHome:input_type -> millrace.v1.ForceHomeRequest
+	10, // 27: millrace.v1.Fleet.ListClusters:output_type -> millrace.v1.ListClustersResponse
+	12, // 28: millrace.v1.Fleet.FoundFleet:output_type -> millrace.v1.FoundFleetResponse
+	14, // 29: millrace.v1.Fleet.AddCluster:output_type -> millrace.v1.AddClusterResponse
+	16, // 30: millrace.v1.Fleet.SetClusterWeight:output_type -> millrace.v1.SetClusterWeightResponse
+	18, // 31: millrace.v1.Fleet.DrainCluster:output_type -> millrace.v1.DrainClusterResponse
+	20, // 32: millrace.v1.Fleet.ActivateCluster:output_type -> millrace.v1.ActivateClusterResponse
+	22, // 33: millrace.v1.Fleet.RemoveCluster:output_type -> millrace.v1.RemoveClusterResponse
+	24, // 34: millrace.v1.Fleet.DeclareClusterLost:output_type -> millrace.v1.DeclareClusterLostResponse
+	26, // 35: millrace.v1.Fleet.ForceHome:output_type -> millrace.v1.ForceHomeResponse
+	27, // [27:36] is the sub-list for method output_type
+	18, // [18:27] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_millrace_v1_fleet_proto_init() }
@@ -1957,9 +2037,9 @@ func file_millrace_v1_fleet_proto_init() {
 	if File_millrace_v1_fleet_proto != nil {
 		return
 	}
-	file_millrace_v1_fleet_proto_msgTypes[5].OneofWrappers = []any{}
 	file_millrace_v1_fleet_proto_msgTypes[6].OneofWrappers = []any{}
-	file_millrace_v1_fleet_proto_msgTypes[23].OneofWrappers = []any{}
+	file_millrace_v1_fleet_proto_msgTypes[7].OneofWrappers = []any{}
+	file_millrace_v1_fleet_proto_msgTypes[24].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: registry.Types,
@@ -1968,7 +2048,7 @@ func file_millrace_v1_fleet_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_millrace_v1_fleet_proto_rawDesc), len(file_millrace_v1_fleet_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   25,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -55,6 +55,8 @@ export interface FleetClusterReport {
   readonly instancesPerSecond: number;
   /** Commands that wait to be processed. */
   readonly backlog: number;
+  /** The used part of the main thread, the heap and the disk, from 0 to 1. Each is the highest among the brokers that lead a partition. */
+  readonly utilization: { readonly cpu: number; readonly memory: number; readonly disk: number };
   /** What must end before it can be removed. */
   readonly left: {
     readonly instances: number;
@@ -256,6 +258,7 @@ function reportFromWire(report: ClusterReport, all: readonly ClusterReport[]): F
     behind: all.some(({ revision }) => revision > report.revision),
     instancesPerSecond,
     backlog: Number(backlog),
+    utilization: report.utilization ?? { cpu: 0, memory: 0, disk: 0 },
     left: {
       instances: Number(left?.instances ?? 0),
       messages: Number(left?.messages ?? 0),

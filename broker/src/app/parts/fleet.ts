@@ -6,9 +6,9 @@ import type { Assembly } from '../assembly.ts';
 /** It observes the replicas, so it comes before them. */
 export function fleetLink(assembly: Assembly): void {
   const { config, platform, log, openChannel } = assembly.environment;
-  const { clusterId, advertiseHost } = config;
+  const { clusterId, dataDir, advertiseHost } = config;
   const barrier = assembly.find('archiver') && (() => assembly.get('archive').barrier());
-  const link = new FleetLink({ clusterId, advertiseHost, barrier, member: assembly.get('member'), platform, log, openChannel });
+  const link = new FleetLink({ clusterId, dataDir, advertiseHost, barrier, member: assembly.get('member'), platform, log, openChannel });
   assembly.provide('fleetLink', link);
   assembly.onStop(() => link.close());
 }

@@ -18,12 +18,14 @@ import { type Fleet, type LinkStatus, newestOf } from './member-cluster.ts';
 import { MovedCommands } from './moved-commands.ts';
 import { OutputCommit } from './output-commit.ts';
 import { OwnCluster } from './own-cluster.ts';
+import { utilizationMeter } from './utilization.ts';
 
 export interface FleetLinkParts {
   readonly clusterId: number;
   /** Its replicas must not be open yet. */
   readonly member: Member;
-  readonly platform: Pick<Platform, 'clock' | 'timers' | 'random'>;
+  readonly platform: Pick<Platform, 'clock' | 'timers' | 'random' | 'disk' | 'usage'>;
+  readonly dataDir: string;
   readonly log: Logger;
   readonly openChannel: OpenChannel;
   /** The name under which others reach this member. */
@@ -46,7 +48,7 @@ export class FleetLink {
   /** Who was linked with whom at the last change. */
   #links = '';
 
-  constructor({ clusterId, member, platform, log, openChannel, advertiseHost, barrier }: FleetLinkParts) {
+  constructor({ clusterId, member, platform, dataDir, log, openChannel, advertiseHost, barrier }: FleetLinkParts) {
     const { replicas, requests } = member;
     this.#member = member;
     this.own = new OwnCluster(clusterId, member, platform.timers);
@@ -69,7 +71,7 @@ export class FleetLink {
       carry: (entry, address, commands) => clusters.remote(entry).carry(address, commands),
       returned: () => replicas.repeatRequests(),
     });
-    answerAsLeader(member, platform.clock, () => this.#keeper.problems());
+    answerAsLeader(member, platform.clock, () => this.#keeper.problems(), utilizationMeter(platform, dataDir));
     requests.answer('linkReturned', async () => {
       replicas.repeatRequests();
       return {};

@@ -15,7 +15,12 @@ const UNPROCESSED_RECORDS_MAX = 100_000;
 const LOAD_MS = 1_000;
 
 /** Registers the answers. `problems`: those that this broker has found as the leader of partition 1. */
-export function answerAsLeader({ requests, replicas }: Member, clock: Clock, problems: () => LeaderReport['problems']): void {
+export function answerAsLeader(
+  { requests, replicas }: Member,
+  clock: Clock,
+  problems: () => LeaderReport['problems'],
+  measure: () => LeaderReport['utilization'],
+): void {
   const loads = new Map<number, { readonly atMs: number; readonly creates: number; readonly perSecond: number }>();
   const loadOf = (partitionId: number): number => {
     const [atMs, creates = 0, last] = [clock.monotonicMs(), replicas.metrics(partitionId)['creates'], loads.get(partitionId)];
@@ -31,7 +36,8 @@ export function answerAsLeader({ requests, replicas }: Member, clock: Clock, pro
       if (replica === undefined || report === undefined) return [];
       const { term, inbox } = replica.partition.status();
       const found = partitionId === 1 ? problems() : [];
-      return { ...report, partitionId, term, backlog: inbox.commands, instancesPerSecond: loadOf(partitionId), problems: found };
+      const load = { backlog: inbox.commands, instancesPerSecond: loadOf(partitionId), utilization: measure() };
+      return { ...report, ...load, partitionId, term, problems: found };
     }),
   );
   requests.answer('linkCommands', async (_, { address, commands }) => {

@@ -1,5 +1,5 @@
 /** A cluster as the work on a fleet uses it, whether it is the own one or another. */
-import type { ClusterReport } from '@millrace/proto/v1/fleet';
+import type { ClusterReport, ClusterUtilization } from '@millrace/proto/v1/fleet';
 import type { PartitionReport, ReportDetails } from '../../core/engine/fleet/report.ts';
 import type { CommandIntent } from '../../core/protocol/command-intents.ts';
 import { type FleetEntry, type FleetList, isNewerList } from '../../core/protocol/fleet-list.ts';
@@ -42,6 +42,8 @@ export interface LeaderReport extends PartitionReport {
   readonly term: number;
   readonly backlog: number;
   readonly instancesPerSecond: number;
+  /** That of its broker. */
+  readonly utilization: ClusterUtilization;
   /** Of the deployment partition: see `ClusterReport` in `fleet.proto`. */
   readonly problems: readonly { readonly clusterId: number; readonly text: string }[];
 }

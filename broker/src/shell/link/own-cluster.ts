@@ -13,6 +13,7 @@ import { type Located, locateInCluster } from '../service/moved-keys.ts';
 import { type Refusal, recordOrRefusal, refuse } from '../service/refusal.ts';
 import { type Fleet, type Inspection, type LeaderReport, type LinkAddress, type MemberCluster, newestOf } from './member-cluster.ts';
 import { NO_LEADERS } from './remote-cluster.ts';
+import { highestOf } from './utilization.ts';
 
 /** A leader that is slower is left out of a report, so that the cluster does not seem silent. Milliseconds. */
 const REPORT_MS = 400;
@@ -153,6 +154,7 @@ export class OwnCluster implements MemberCluster {
       revision: BigInt(lowest((report) => report.fleet?.revision)),
       instancesPerSecond: sum(({ instancesPerSecond }) => instancesPerSecond),
       backlog: BigInt(sum(({ backlog }) => backlog)),
+      utilization: highestOf(reports.map(({ utilization }) => utilization)),
       left: {
         instances: BigInt(sum(({ instances }) => instances)),
         messages: BigInt(sum(({ bufferedMessages }) => bufferedMessages)),

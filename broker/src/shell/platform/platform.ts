@@ -8,6 +8,7 @@ import type { Disk } from './disk.ts';
 import type { Network } from './network.ts';
 import { nodeDisk } from './node-disk.ts';
 import { nodeNetwork } from './node-network.ts';
+import { type ProcessUsage, processUsage } from './process-usage.ts';
 import { type Random, systemRandom } from './random.ts';
 import { systemTimers, type Timers } from './timers.ts';
 
@@ -18,6 +19,8 @@ export interface Platform {
   readonly timers: Timers;
   readonly disk: Disk;
   readonly network: Network;
+  /** Undefined in a simulation. */
+  readonly usage?: (() => ProcessUsage) | undefined;
   /** Lets a test run a broker as another build. Default: this one. */
   readonly build?: Build | undefined;
 }
@@ -29,4 +32,5 @@ export const systemPlatform: Platform = {
   timers: systemTimers,
   disk: nodeDisk,
   network: nodeNetwork,
+  usage: processUsage,
 };

@@ -24,5 +24,6 @@ export interface ReportJson {
   readonly behind: boolean;
   readonly instancesPerSecond: number;
   readonly backlog: number;
+  readonly utilization: Readonly<Record<'cpu' | 'memory' | 'disk', number>>;
   readonly left: Readonly<Record<'instances' | 'messages' | 'ids' | 'deliveries' | 'batchOperations' | 'startTimers', number>>;
 }

@@ -35,6 +35,7 @@ const fleet: Shape<FleetJson> = object({
           behind: flag,
           instancesPerSecond: decimal,
           backlog: integer,
+          utilization: object({ cpu: decimal, memory: decimal, disk: decimal }),
           left: object({
             instances: integer,
             messages: integer,
@@ -83,6 +84,7 @@ function reportJson(report: ClusterReport, all: readonly ClusterReport[]): Repor
     behind: all.some(({ revision }) => revision > report.revision),
     instancesPerSecond,
     backlog: Number(backlog),
+    utilization: report.utilization ?? { cpu: 0, memory: 0, disk: 0 },
     left: {
       instances: Number(left?.instances ?? 0),
       messages: Number(left?.messages ?? 0),

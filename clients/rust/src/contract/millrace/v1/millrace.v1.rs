@@ -1125,6 +1125,22 @@ pub struct ClusterReport {
     /// The clusters that still lack open message subscriptions of this one.
     #[prost(int32, repeated, tag="15")]
     pub uninformed_clusters: ::prost::alloc::vec::Vec<i32>,
+    /// How much of its resources it uses.
+    #[prost(message, optional, tag="16")]
+    pub utilization: ::core::option::Option<ClusterUtilization>,
+}
+/// Each figure is from 0 to 1, and is the highest among the brokers that lead a partition.
+#[derive(Clone, Copy, PartialEq, ::prost::Message)]
+pub struct ClusterUtilization {
+    /// The part of the last second or more in which the main thread was busy.
+    #[prost(double, tag="1")]
+    pub cpu: f64,
+    /// The used part of the heap's limit.
+    #[prost(double, tag="2")]
+    pub memory: f64,
+    /// The used part of the disk with the data folder.
+    #[prost(double, tag="3")]
+    pub disk: f64,
 }
 /// What is left in a cluster.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

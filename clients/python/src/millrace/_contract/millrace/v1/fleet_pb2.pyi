@@ -70,7 +70,7 @@ class ClusterEntry(_message.Message):
     def __init__(self, id: _Optional[int] = ..., identity: _Optional[str] = ..., timeline: _Optional[int] = ..., addresses: _Optional[_Iterable[str]] = ..., site: _Optional[str] = ..., weight: _Optional[int] = ..., state: _Optional[_Union[ClusterState, str]] = ..., foreign: bool = ..., partition_count: _Optional[int] = ..., routed_partition_count: _Optional[int] = ..., joined_at: _Optional[int] = ..., former_sets: _Optional[_Iterable[int]] = ..., held_hashes: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class ClusterReport(_message.Message):
-    __slots__ = ("cluster_id", "identity", "timeline", "level", "partition_count", "routed_partition_count", "silent_partitions", "list_version", "revision", "instances_per_second", "backlog", "left", "problems", "settled_era", "uninformed_clusters")
+    __slots__ = ("cluster_id", "identity", "timeline", "level", "partition_count", "routed_partition_count", "silent_partitions", "list_version", "revision", "instances_per_second", "backlog", "left", "problems", "settled_era", "uninformed_clusters", "utilization")
     CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
     IDENTITY_FIELD_NUMBER: _ClassVar[int]
     TIMELINE_FIELD_NUMBER: _ClassVar[int]
@@ -86,6 +86,7 @@ class ClusterReport(_message.Message):
     PROBLEMS_FIELD_NUMBER: _ClassVar[int]
     SETTLED_ERA_FIELD_NUMBER: _ClassVar[int]
     UNINFORMED_CLUSTERS_FIELD_NUMBER: _ClassVar[int]
+    UTILIZATION_FIELD_NUMBER: _ClassVar[int]
     cluster_id: int
     identity: str
     timeline: int
@@ -101,7 +102,18 @@ class ClusterReport(_message.Message):
     problems: _containers.RepeatedCompositeFieldContainer[ClusterProblem]
     settled_era: int
     uninformed_clusters: _containers.RepeatedScalarFieldContainer[int]
-    def __init__(self, cluster_id: _Optional[int] = ..., identity: _Optional[str] = ..., timeline: _Optional[int] = ..., level: _Optional[int] = ..., partition_count: _Optional[int] = ..., routed_partition_count: _Optional[int] = ..., silent_partitions: _Optional[_Iterable[int]] = ..., list_version: _Optional[int] = ..., revision: _Optional[int] = ..., instances_per_second: _Optional[float] = ..., backlog: _Optional[int] = ..., left: _Optional[_Union[ClusterRemainder, _Mapping]] = ..., problems: _Optional[_Iterable[_Union[ClusterProblem, _Mapping]]] = ..., settled_era: _Optional[int] = ..., uninformed_clusters: _Optional[_Iterable[int]] = ...) -> None: ...
+    utilization: ClusterUtilization
+    def __init__(self, cluster_id: _Optional[int] = ..., identity: _Optional[str] = ..., timeline: _Optional[int] = ..., level: _Optional[int] = ..., partition_count: _Optional[int] = ..., routed_partition_count: _Optional[int] = ..., silent_partitions: _Optional[_Iterable[int]] = ..., list_version: _Optional[int] = ..., revision: _Optional[int] = ..., instances_per_second: _Optional[float] = ..., backlog: _Optional[int] = ..., left: _Optional[_Union[ClusterRemainder, _Mapping]] = ..., problems: _Optional[_Iterable[_Union[ClusterProblem, _Mapping]]] = ..., settled_era: _Optional[int] = ..., uninformed_clusters: _Optional[_Iterable[int]] = ..., utilization: _Optional[_Union[ClusterUtilization, _Mapping]] = ...) -> None: ...
+
+class ClusterUtilization(_message.Message):
+    __slots__ = ("cpu", "memory", "disk")
+    CPU_FIELD_NUMBER: _ClassVar[int]
+    MEMORY_FIELD_NUMBER: _ClassVar[int]
+    DISK_FIELD_NUMBER: _ClassVar[int]
+    cpu: float
+    memory: float
+    disk: float
+    def __init__(self, cpu: _Optional[float] = ..., memory: _Optional[float] = ..., disk: _Optional[float] = ...) -> None: ...
 
 class ClusterRemainder(_message.Message):
     __slots__ = ("instances", "messages", "ids", "deliveries", "start_timers", "batch_operations")
