@@ -77,6 +77,10 @@ export const collections = {
      * `endDate` is null, and `state` is COMPLETED.
      */
     isEndUnknown: flag,
+    /** Ours. The instance runs on with this key in another cluster or partition, and is TERMINATED here. */
+    movedToKey: nullable(key),
+    /** Ours: the key that it had before it moved here. Its earlier history has that key. */
+    movedFromKey: nullable(key),
     /** The following select instances by one of their open incidents. */
     errorMessage: filterOnly(text),
     incidentErrorHashCode: filterOnly(integer),

@@ -9,6 +9,8 @@ export const COMPLETE_SINCE = 'complete-since';
 export const HAS_SUSPENSIONS = 'has-suspensions';
 /** There once a stack trace or a gateway's conditions were noted. Below feature level 2 their columns do not exist. */
 export const HAS_CAUSES = 'has-causes';
+/** There once an instance has left or arrived. Below feature level 2 the columns for its other key do not exist. */
+export const HAS_MOVES = 'has-moves';
 
 /** Returns everything that is remembered, by name. `locking`: see `Dialect`. */
 export function* remembered(locking = ''): Statements<ReadonlyMap<string, string>> {

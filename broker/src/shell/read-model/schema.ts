@@ -157,6 +157,12 @@ ALTER TABLE job ADD COLUMN traced_failure INTEGER;
 ALTER TABLE incident ADD COLUMN conditions TEXT;
 `;
 
+const MOVES_SCRIPT = `
+ALTER TABLE instance ADD COLUMN moved_to TEXT;
+ALTER TABLE instance ADD COLUMN moved_from TEXT;
+CREATE INDEX instance_moved_from ON instance (moved_from) WHERE moved_from IS NOT NULL;
+`;
+
 /** What a version of the tables has changed. */
 export interface SchemaUpgrade {
   /**
@@ -172,6 +178,7 @@ export const UPGRADES: readonly SchemaUpgrade[] = [
   ...FIRST_SCRIPTS.map((script) => ({ level: FIRST_LEVEL, script })),
   { level: 2, script: SUSPENSIONS_SCRIPT },
   { level: 2, script: CAUSES_SCRIPT },
+  { level: 2, script: MOVES_SCRIPT },
 ];
 
 /** The version from which these columns have the forms of `json-value.ts` beside them. */

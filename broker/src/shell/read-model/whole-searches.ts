@@ -16,7 +16,7 @@ export function both<C extends CollectionName>(given: Filter<C> | undefined, fix
 export async function allItems<C extends CollectionName>(
   readModel: ReadModel,
   collection: C,
-  search: Pick<Search<C>, 'filter' | 'fullValues'>,
+  search: Pick<Search<C>, 'filter' | 'sort' | 'fullValues'>,
   max: number,
   options: QuestionOptions,
 ): Promise<readonly Item<C>[] | QuestionProblem> {

@@ -23,6 +23,10 @@ export interface ProcessInstance {
   readonly state: 'ACTIVE' | 'COMPLETED' | 'TERMINATED';
   /** Since when the instance, its process or a caller is suspended. Older gateways do not send it. */
   readonly suspendedDate?: string | null;
+  /** Only after a move: it runs on with this key, and is TERMINATED under the present one. `get` follows it there. */
+  readonly movedToKey?: ProcessInstanceKey;
+  /** Only after a move: its key before, which its earlier history has. */
+  readonly movedFromKey?: ProcessInstanceKey;
   /** Whether the instance, or one that it called, has an open incident. */
   readonly hasIncident: boolean;
   readonly tags: readonly string[];

@@ -12,7 +12,14 @@ import type { Refusal } from '../../service/refusal.ts';
 import type { Clusters, ProxiedCluster } from '../clusters.ts';
 
 /** Keys that may be of another cluster than the item that has them. */
-const SHARED_KEYS: ReadonlySet<string> = new Set([...DEFINITION_KEYS, 'batchOperationKey', 'batchOperationId', 'messageKey']);
+const SHARED_KEYS: ReadonlySet<string> = new Set([
+  ...DEFINITION_KEYS,
+  'batchOperationKey',
+  'batchOperationId',
+  'messageKey',
+  'movedToKey',
+  'movedFromKey',
+]);
 
 export function clusterOfPartition(number: number): number {
   return Math.floor(number / PARTITIONS_PER_CLUSTER);

@@ -11,6 +11,7 @@ import { decisionRequirements, decisions, evaluations, forms, processes, resourc
 import { began, historyDeletions, incidents, processInstanceCreations, processInstances, variables } from './instances.ts';
 import { jobBatches, jobFailed, jobs, timers, userTaskBegan, userTasks } from './jobs.ts';
 import { messages, startSubscriptions, subscriptionBegan, subscriptions } from './messages.ts';
+import { instanceMoves } from './moves.ts';
 import type { Project, Projection } from './projection.ts';
 import { heldCommands, suspensions } from './suspensions.ts';
 import type { Tables } from './tables.ts';
@@ -37,6 +38,9 @@ const projections: { readonly [T in ValueTypeName]?: Projection<T> } = {
   RESOURCE: resources,
   DECISION_EVALUATION: evaluations,
   BATCH_OPERATION: batchOperations,
+  INSTANCE_MOVE: instanceMoves((tables, record) =>
+    ofSnapshot.get(eventNumber(record.valueType, record.intent as never))?.(tables, record as never),
+  ),
   HISTORY_DELETION: historyDeletions,
   PARTITION: {
     CONFIGURED(tables, { value }) {

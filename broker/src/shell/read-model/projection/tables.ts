@@ -3,6 +3,7 @@ import type { Dialect } from '../dialect.ts';
 import type { SqlValue, Statement, Statements } from '../statements.ts';
 import { ElementCounts, type ElementPlace } from './element-counts.ts';
 import { Lookups } from './lookups.ts';
+import { MovedRows } from './moved-rows.ts';
 import { RowBuffer } from './row-buffer.ts';
 
 export interface InstanceRow {
@@ -150,6 +151,7 @@ export class Tables {
     (member) => member instanceof RowBuffer,
   );
   readonly counts = new ElementCounts();
+  readonly moves = new MovedRows();
   readonly #lookups = new Lookups();
   /**
    * The latest creations. The events of their instances follow at once, but perhaps in the next transaction,
@@ -186,6 +188,7 @@ export class Tables {
     this.#keepStarts();
     yield* this.#addedFirst.splice(0);
     for (const buffer of this.#buffers) yield* buffer.write(dialect);
+    yield* this.moves.write(dialect, this.counts);
     yield* this.counts.write();
     yield* this.#added;
     this.#added = [];
@@ -195,6 +198,7 @@ export class Tables {
   clear(): void {
     for (const buffer of this.#buffers) buffer.clear();
     this.counts.clear();
+    this.moves.clear();
     this.#lookups.clear();
     this.#addedFirst = [];
     this.#added = [];

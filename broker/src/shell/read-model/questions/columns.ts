@@ -30,6 +30,8 @@ export const DEFINITION_KEYS: ReadonlySet<string> = new Set([
 /** Fields whose keys may come from any partition. They are stored as decimal digits. */
 export const REMOTE_KEYS: ReadonlySet<string> = new Set([
   'correlatedMessageSubscriptions.messageKey',
+  'processInstances.movedToKey',
+  'processInstances.movedFromKey',
   'batchOperationItems.itemKey',
   'batchOperationItems.processInstanceKey',
 ]);
@@ -124,6 +126,8 @@ export const sources: { readonly [C in CollectionName]: Source<C> } = {
       businessId: 'x.business',
       tenantId: 'd.tenant',
       isEndUnknown: 'x.end_unknown = 1',
+      movedToKey: ':movedTo',
+      movedFromKey: ':movedFrom',
     },
   },
   elementInstances: {

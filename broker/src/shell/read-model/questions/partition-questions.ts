@@ -3,14 +3,14 @@
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { type CollectionName, collections } from '../collections.ts';
 import type { Dialect } from '../dialect.ts';
-import { COMPLETE_SINCE, HAS_CAUSES, HAS_SUSPENSIONS, readNumber, remembered } from '../meta.ts';
+import { COMPLETE_SINCE, HAS_SUSPENSIONS, readNumber, remembered } from '../meta.ts';
 import type { QuestionOptions, QuestionProblem, Search } from '../questions.ts';
 import { query, type Sql, type SqlValue, type Statement, type Statements } from '../statements.ts';
-import { withCauses } from './cause-sql.ts';
 import { sources, VALUE_CHARACTERS_MAX } from './columns.ts';
 import { among, type FilterSql, joined, type LooseFilter } from './conditions.ts';
 import { filterSql } from './filter-sql.ts';
 import type { Condition } from './grouped-counts.ts';
+import { withLaterColumns } from './later-columns.ts';
 import { beyondSql, type Order, orderOf, orderSql, type Place, readCursor } from './order.ts';
 import { statistics } from './statistics.ts';
 import { withSuspensions } from './suspension-sql.ts';
@@ -73,7 +73,7 @@ export class PartitionQuestions {
     visible: QuestionOptions['visible'],
   ): Statements<{ readonly answer: Answers[keyof Answers] | QuestionProblem; readonly completeSinceMs: number | undefined }> {
     const known = yield* remembered();
-    const statements = withCauses(this.#answer(question, visible), known.has(HAS_CAUSES));
+    const statements = withLaterColumns(this.#answer(question, visible), known);
     const answer = yield* withSuspensions(statements, known.has(HAS_SUSPENSIONS), this.#numbers);
     return { answer, completeSinceMs: yield* readNumber(COMPLETE_SINCE) };
   }

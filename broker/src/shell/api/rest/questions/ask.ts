@@ -132,7 +132,13 @@ export function search<C extends CollectionName>(described: SearchOperation<C>):
       const filter = fixed === undefined ? given.filter : both(given.filter, fixed);
       const page = await asking.search(collection, { ...given, filter, fullValues: request.query.get('truncateValues') === 'false' });
       const items = (await withNewerMembers(collection, page.items, asking)).map((item) => projected(item, names));
-      return asksCsv ? csvPage(page, items, names) : { body: writePage(page, items) };
+      return asksCsv
+        ? csvPage(
+            page,
+            items,
+            names.filter((name) => !OPTIONAL.has(name)),
+          )
+        : { body: writePage(page, items) };
     },
   };
 }
@@ -144,10 +150,13 @@ function writePage<C extends CollectionName>(
   return writeJson({ items, page: { totalItems, hasMoreTotalItems, startCursor, endCursor } });
 }
 
+/** Members of ours in Camunda's answers. They are left out while they are null. */
+const OPTIONAL: ReadonlySet<string> = new Set(['movedToKey', 'movedFromKey']);
+
 /** Leaves only the named members. */
 export function projected(item: object, names: readonly string[]): Members {
   const members = item as Members;
-  return Object.fromEntries(names.map((name) => [name, members[name] ?? null]));
+  return Object.fromEntries(names.filter((name) => !OPTIONAL.has(name) || members[name]).map((name) => [name, members[name] ?? null]));
 }
 
 /** Returns the names of the fields that items have, without some of them. */
@@ -239,7 +248,7 @@ export function itemSchema(collection: CollectionName, names: readonly string[])
   const fields: Readonly<Record<string, ItemField<unknown>>> = collections[collection];
   const known = Object.entries(fields).flatMap(([name, field]) => (names.includes(name) ? [[name, fieldSchema(field)]] : []));
   const properties = { ...Object.fromEntries(known), ...newerMembers[collection] };
-  return { type: 'object', properties, required: names };
+  return { type: 'object', properties, required: names.filter((name) => !OPTIONAL.has(name)) };
 }
 
 function pageSchema(collection: CollectionName, names: readonly string[]): Schema {

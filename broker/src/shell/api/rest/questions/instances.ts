@@ -4,6 +4,7 @@ import { type Operation, writeJson } from '../operation.ts';
 import { integer, key, list, object, text } from '../shape.ts';
 import { type Asker, ask, search } from './ask.ts';
 import { get } from './get.ts';
+import { presentInstance } from './moved-instances.ts';
 
 /** Fields that only Millrace has. */
 const OURS = {
@@ -103,7 +104,8 @@ export const instanceQuestions: readonly Operation[] = [
   get({
     id: 'getProcessInstance',
     path: '/process-instances/{processInstanceKey}',
-    summary: 'Returns a process instance.',
+    summary: 'Returns a process instance. After a move, it has another key than the one that was asked for.',
+    find: presentInstance,
     collection: 'processInstances',
     without: OURS.processInstances,
   }),

@@ -35,7 +35,8 @@ export async function withNewerMembers(collection: CollectionName, items: readon
   const members = newerMembers[collection];
   if (members === undefined || items.length === 0) return items as readonly Members[];
   // Whatever goes wrong belongs to an item.
-  if (collection === 'batchOperations') return items.map((item) => ({ ...item, errors: [] }));
+  if (collection === 'batchOperations') return items.map((item) => ({ ...withKnownType(item, 'batchOperationType'), errors: [] }));
+  if (collection === 'batchOperationItems') return items.map((item) => withKnownType(item, 'operationType'));
   const businessIds = 'businessId' in members ? await businessIdsOf(items, ask) : new Map<unknown, string | null>();
   const withIds = (items as readonly Members[]).map((item) => ({
     ...item,
@@ -43,6 +44,12 @@ export async function withNewerMembers(collection: CollectionName, items: readon
   }));
   if (collection === 'decisionInstances') return withIds.map(withoutNullKeys);
   return collection === 'messageSubscriptions' ? await describeSubscriptions(withIds, ask) : withIds;
+}
+
+/** Camunda's clients fail on a type that they do not know, and a migration is the nearest to a move. */
+function withKnownType(item: object, name: string): Members {
+  const members = item as Members;
+  return members[name] === 'MOVE_PROCESS_INSTANCE' ? { ...members, [name]: 'MIGRATE_PROCESS_INSTANCE' } : members;
 }
 
 /** Camunda's Java client fails on null here. -1 says that no process instance evaluated the decision. */

@@ -1,0 +1,50 @@
+/** Follows an instance through its moves, so that a program which polls an old key does not take a move for a cancellation. */
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import type { Item } from '../../../read-model/collections.ts';
+import { operations } from '../../../service/operations.ts';
+import { changeableInstance, scopeOf } from '../../../service/queries.ts';
+import { accepted, RequestError } from '../../http/problem-document.ts';
+import { type RestContext, type RestRequest, requesterOf } from '../operation.ts';
+import { asker } from './ask.ts';
+
+type Instance = Item<'processInstances'>;
+
+/** Most moves that are followed. The answer then names the next key. */
+const MOVES_MAX = 32;
+
+/** Returns the instance that has or had this key, as far as the histories lead. Throws NOT_FOUND if they know none. */
+export async function presentInstance(key: string, request: RestRequest, context: RestContext): Promise<Instance> {
+  let instance = await asker(request, context)
+    .get('processInstances', key)
+    .catch(async (error: unknown) => {
+      const successor = error instanceof RequestError && error.httpStatus === 404 ? await successorOf(key, request, context) : undefined;
+      if (successor === undefined) throw error;
+      return successor;
+    });
+  for (let moves = 0; instance.movedToKey !== null && moves < MOVES_MAX; moves++) {
+    // It waits until the history of the target has the arrival.
+    const found = await changeableInstance(
+      BigInt(instance.movedToKey),
+      operations.getProcessInstance,
+      context.gateway,
+      requesterOf(request),
+    );
+    const isGone = isProblem(found) && (found.code === status.NOT_FOUND || found.code === status.INVALID_ARGUMENT);
+    const next = isGone ? await successorOf(instance.movedToKey, request, context) : accepted(found);
+    if (next === undefined) break;
+    instance = next;
+  }
+  return instance;
+}
+
+/** The source may have been removed, or have deleted the instance from its history. */
+async function successorOf(
+  movedFromKey: string,
+  { caller, signal }: RestRequest,
+  { readModel }: RestContext,
+): Promise<Instance | undefined> {
+  const options = { ...scopeOf(operations.getProcessInstance, caller), signal, isPartial: true };
+  const found = await readModel?.search('processInstances', { filter: { movedFromKey }, page: { limit: 1 } }, options);
+  return found === undefined || isProblem(found) ? undefined : found.items[0];
+}

@@ -1,0 +1,24 @@
+/** Columns that a database below feature level 2 lacks. Questions name placeholders for them. */
+import { HAS_CAUSES, HAS_MOVES } from '../meta.ts';
+import type { Statements } from '../statements.ts';
+
+const NO_TEXT = 'CAST(NULL AS TEXT)';
+
+/** Each placeholder with the mark that the first value leaves, and its SQL before and after that. */
+const PLACEHOLDERS = [
+  [':stackTrace', HAS_CAUSES, NO_TEXT, 'x.stack_trace'],
+  [':hasStackTrace', HAS_CAUSES, 'FALSE', 'traced_failure = failures'],
+  [':conditions', HAS_CAUSES, NO_TEXT, 'x.conditions'],
+  [':hasConditions', HAS_CAUSES, 'FALSE', 'conditions IS NOT NULL'],
+  [':movedTo', HAS_MOVES, NO_TEXT, 'x.moved_to'],
+  [':movedFrom', HAS_MOVES, NO_TEXT, 'x.moved_from'],
+] as const;
+
+/** Runs the statements of a question with the placeholders filled in. `marks`: the table `meta`. */
+export function* withLaterColumns<T>(statements: Statements<T>, marks: ReadonlyMap<string, string>): Statements<T> {
+  const fill = (sql: string): string =>
+    PLACEHOLDERS.reduce((text, [name, mark, without, column]) => text.replaceAll(name, marks.has(mark) ? column : without), sql);
+  let next = statements.next([]);
+  while (next.done !== true) next = statements.next(yield { ...next.value, text: fill(next.value.text) });
+  return next.value;
+}
