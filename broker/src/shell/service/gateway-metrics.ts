@@ -39,6 +39,8 @@ export class GatewayMetrics {
   readonly open = { polls: 0, pushStreams: 0, jobStreams: 0, followers: 0 };
   /** Number of jobs sent to workers, and of jobs given back because they could not be delivered. */
   readonly jobs = { polled: 0, pushed: 0, streamed: 0, givenBack: 0 };
+  /** Instances that batch operations have tried to move to another cluster, with the time for which each was frozen. */
+  readonly moves = { moved: new MethodMetrics('moved'), refused: new MethodMetrics('refused') };
 
   /** Returns the counts of a method. Creates them when it is called for the first time. */
   method(name: string): MethodMetrics {

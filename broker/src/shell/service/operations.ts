@@ -122,6 +122,8 @@ const rows = {
   cancelBatchOperation: { permission: ['operate'], routing: 'home' },
   suspendBatchOperation: { permission: ['operate'], routing: 'home' },
   resumeBatchOperation: { permission: ['operate'], routing: 'home' },
+  // The last step of a batch operation that empties a cluster.
+  moveMessages: { permission: ['administer'], routing: 'all', endsWork: true },
 
   // Administration
   addReplica: { permission: ['administer'], routing: 'cluster' },

@@ -13,6 +13,7 @@ export interface BatchRequest {
     | 'RESOLVE_INCIDENT'
     | 'MIGRATE_PROCESS_INSTANCE'
     | 'MODIFY_PROCESS_INSTANCE'
+    | 'MOVE_PROCESS_INSTANCE'
     | 'ADD_VARIABLE'
     | 'DELETE_PROCESS_INSTANCE';
   /**
@@ -37,6 +38,16 @@ export interface BatchRequest {
     readonly moveInstructions?: readonly { readonly sourceElementId: string; readonly targetElementId: string }[];
     /** ADD_VARIABLE */
     readonly variables?: object;
+    /** MOVE_PROCESS_INSTANCE, which needs the permission `administer`: the cluster whose root instances move. */
+    readonly sourceClusterId?: number;
+    /** Default: for each instance the owner of its business id, or else any other active cluster. */
+    readonly targetClusterId?: number;
+    /** Also moves instances that wait for a signal. They can miss one that is broadcast meanwhile, or get it twice. */
+    readonly allowsSignals?: boolean;
+    /** Moves nothing. The items that fail are those that the source would refuse. */
+    readonly isDryRun?: boolean;
+    /** Then moves the buffered messages of the source, which must be draining. */
+    readonly withMessages?: boolean;
   };
   /** The person who asks, where the broker does not know. It is noted with every command. */
   readonly actor?: string;
@@ -45,7 +56,8 @@ export interface BatchRequest {
 /** How far an action with many items is. */
 export interface BatchOperation {
   readonly batchOperationKey: Key;
-  readonly batchOperationType: BatchRequest['type'];
+  /** A move shows as MIGRATE_PROCESS_INSTANCE. */
+  readonly batchOperationType: Exclude<BatchRequest['type'], 'MOVE_PROCESS_INSTANCE'>;
   /** CREATED: its items are still being listed. */
   readonly state: 'CREATED' | 'ACTIVE' | 'SUSPENDED' | 'CANCELED' | 'COMPLETED';
   readonly startDate: string;
@@ -82,6 +94,8 @@ export interface BatchOperations {
    * });
    */
   start(request: BatchRequest): Promise<{ readonly batchOperationKey: Key; readonly total: number }>;
+  /** Returns how many items `start` would have now, or rejects as it would. It changes nothing. */
+  count(request: BatchRequest): Promise<number>;
   /** Returns how far an operation is. */
   get(key: KeyInput): Promise<BatchOperation>;
   /** Stops an operation for good. What is done stays done. */
@@ -107,6 +121,10 @@ export function createBatchOperations(settings: RestSettings, items: BatchOperat
       const headers = actor === undefined ? {} : { 'millrace-actor': encodeURIComponent(actor) };
       const answer = await ask({ method: 'POST', path: '/millrace/v1/batch-operations', body, headers });
       return answer as { readonly batchOperationKey: Key; readonly total: number };
+    },
+    async count({ actor: _actor, ...body }) {
+      const answer = await ask({ method: 'POST', path: '/millrace/v1/batch-operations', body: { ...body, isPreview: true } });
+      return (answer as { readonly total: number }).total;
     },
     get: async (key) => (await ask({ method: 'GET', path: pathOf(key) })) as BatchOperation,
     async cancel(key) {

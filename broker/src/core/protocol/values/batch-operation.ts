@@ -12,12 +12,17 @@ export const BATCH_OPERATION_TYPES = [
   'DELETE_PROCESS_INSTANCE',
   'SUSPEND_PROCESS_INSTANCE',
   'RESUME_PROCESS_INSTANCE',
+  // Ours: to another cluster.
+  'MOVE_PROCESS_INSTANCE',
 ] as const;
 export type BatchOperationType = (typeof BATCH_OPERATION_TYPES)[number];
 
 /** CREATED: its items are still being added, and nothing is done with them yet. */
 export const BATCH_OPERATION_STATES = ['CREATED', 'ACTIVE', 'SUSPENDED', 'CANCELED', 'COMPLETED'] as const;
 export type BatchOperationState = (typeof BATCH_OPERATION_STATES)[number];
+
+/** The error of an item of a move that needs none any more. */
+export const ENDED_BEFORE_MOVE = 'it has ended or left before its turn';
 
 /** Most items of one operation. */
 export const BATCH_ITEMS_MAX = 100_000;
@@ -40,6 +45,7 @@ export const batchOperation = valueType({
       DELETE_PROCESS_INSTANCE: 1,
       SUSPEND_PROCESS_INSTANCE: 2,
       RESUME_PROCESS_INSTANCE: 2,
+      MOVE_PROCESS_INSTANCE: 2,
     }),
     state: word(BATCH_OPERATION_STATES, 'CREATED'),
     plan: text('{}'),

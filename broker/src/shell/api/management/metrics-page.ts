@@ -38,7 +38,9 @@ export async function answerMetrics({ response, view, showsProcesses }: PageRequ
   const { registry } = metrics;
   const text = await registry.metrics();
   response.writeHead(200, { 'content-type': registry.contentType, 'cache-control': 'no-store' });
-  response.end((showsProcesses ? text : withoutProcessSamples(text)) + gatewayLatencyText(view) + jobWaitText(view, showsProcesses));
+  response.end(
+    (showsProcesses ? text : withoutProcessSamples(text)) + gatewayLatencyText(view) + moveText(view) + jobWaitText(view, showsProcesses),
+  );
 }
 
 function createRegistry(view: ManagementView): Registry {
@@ -195,6 +197,11 @@ function snakeCase(name: string): string {
 export function gatewayLatencyText(view: ProcessView): string {
   const help = "Time from a call's arrival to its end";
   return latencyText('millrace_gateway_call_seconds', help, 'method', view.gateway()?.metrics?.methods() ?? []);
+}
+
+function moveText(view: ManagementView): string {
+  const help = 'Time for which an instance was frozen by a move to another cluster; the counts are those of moved and refused instances';
+  return latencyText('millrace_move_freeze_seconds', help, 'outcome', Object.values(view.gateway()?.metrics?.moves ?? {}));
 }
 
 /** Writes a histogram of the latency of calls. */

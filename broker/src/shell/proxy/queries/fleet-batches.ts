@@ -29,7 +29,7 @@ export async function startParts(
   { head, plan, items }: { readonly head: BatchHead; readonly plan: BatchPlan; readonly items: readonly BatchItem[] },
   requester: Requester,
 ): Promise<WrittenBatch | Refusal> {
-  const shares = sharesOf(clusters, items);
+  const shares = sharesOf(clusters, items, plan.sourceClusterId);
   if (isProblem(shares)) return shares;
   const ids = [...shares.keys()].map(({ id }) => id);
   const created: Placed[] = [];
@@ -88,8 +88,12 @@ export async function changeParts(
   return refuse(status.UNAVAILABLE, `batch operation ${key} ${done}: ${failure}. Repeat the call when it is back`);
 }
 
-/** Returns the items of each cluster that has some. An operation without items is still written somewhere. */
-function sharesOf(clusters: Clusters, items: readonly BatchItem[]): ReadonlyMap<ProxiedCluster, readonly BatchItem[]> | Refusal {
+/** Returns the items of each cluster that has some. An operation without items is still written: a move in its source. */
+function sharesOf(
+  clusters: Clusters,
+  items: readonly BatchItem[],
+  sourceId: number | undefined,
+): ReadonlyMap<ProxiedCluster, readonly BatchItem[]> | Refusal {
   const shares = new Map<ProxiedCluster, BatchItem[]>();
   for (const item of items) {
     const cluster = clusters.ofId(clusterOfKey(item.itemKey) ?? -1);
@@ -99,7 +103,9 @@ function sharesOf(clusters: Clusters, items: readonly BatchItem[]): ReadonlyMap<
     own.push(item);
   }
   if (shares.size > 0) return shares;
-  const any = clusters.all.find(({ health, entry }) => health === 'up' && !entry.isForeign && entry.state === 'active') ?? clusters.home();
+  const source = sourceId === undefined ? undefined : clusters.ofId(sourceId);
+  const any =
+    source ?? clusters.all.find(({ health, entry }) => health === 'up' && !entry.isForeign && entry.state === 'active') ?? clusters.home();
   return isProblem(any) ? any : shares.set(any, []);
 }
 

@@ -149,6 +149,14 @@ test('each cluster applies its own rules to the caller', async () => {
   expect(await call('/millrace/v1/batch-operations', preview)).toMatchObject({ total: 8 });
 });
 
+test('a move needs the permission to administer', async () => {
+  const move = { type: 'MOVE_PROCESS_INSTANCE', instances: { state: 'ACTIVE' }, plan: { sourceClusterId: 0 } };
+  for (const address of [fleet.proxy.restAddress, fleet.brokers[0]?.restAddress]) {
+    expect(await call('/millrace/v1/batch-operations', move, basic('bob'), address)).toMatchObject({ status: 403 });
+    expect(await call('/millrace/v1/batch-operations', { ...move, isPreview: true }, {}, address)).toMatchObject({ status: 200 });
+  }
+});
+
 test('incidents of all clusters have their stack traces, are one group, and one batch operation retries them', async () => {
   const stream = await client.openJobStream();
   for (let failed = 0; failed < instances.length; )

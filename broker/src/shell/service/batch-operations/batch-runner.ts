@@ -11,14 +11,26 @@ import type { Cancel } from '../../platform/timers.ts';
 import type { GatewayContext } from '../gateway-context.ts';
 import { changeBatchState, writeBatch } from './batch-records.ts';
 import { type BatchPlan, itemCommands } from './item-commands.ts';
+import { moveMessages } from './move-commands.ts';
 import { errorOfRepeat } from './repeated-items.ts';
 
-/** Items that are worked on each second, for all operations together. */
-const ITEMS_PER_S = 50;
-/** Time between two steps, and between two looks for new operations, in milliseconds. */
-const STEP_MS = 500;
+/** How fast a kind of operations is worked on: so many items for all of them together, at most once in `stepMs`. */
+interface Pace {
+  readonly isForMoves: boolean;
+  readonly itemsPerStep: number;
+  readonly stepMs: number;
+}
+
+/**
+ * Repairs cause work for workers, so they are slow. Moves do not, but can wait long for another cluster, which must not hold
+ * up a repair. The instances of one step are frozen together.
+ */
+const PACES: readonly Pace[] = [
+  { isForMoves: false, itemsPerStep: 25, stepMs: 500 },
+  { isForMoves: true, itemsPerStep: 200, stepMs: 100 },
+];
+/** Time between two looks for new operations, in milliseconds. */
 const LOOK_MS = 1_000;
-const ITEMS_PER_STEP = (ITEMS_PER_S * STEP_MS) / 1_000;
 /** Operations that are worked on at the same time. Others wait for one of them to end. */
 const OPERATIONS_MAX = 10;
 /** An operation that has not got all its items after this time is stopped, in milliseconds: its gateway has ended. */
@@ -34,6 +46,20 @@ type Operation = BatchOperationRow['value'];
 type BatchItem = BatchItems[number];
 
 export class BatchRunner {
+  readonly #lanes: readonly Lane[];
+
+  constructor(parts: BatchRunnerParts) {
+    this.#lanes = PACES.map((pace) => new Lane(parts, pace));
+  }
+
+  stop(): void {
+    for (const lane of this.#lanes) lane.stop();
+  }
+}
+
+/** Works on the operations of one pace. */
+class Lane {
+  readonly #pace: Pace;
   readonly #parts: BatchRunnerParts;
   /**
    * For each operation, the places of items whose command may have taken effect without being noted. Undefined
@@ -45,7 +71,8 @@ export class BatchRunner {
   #isStopped = false;
   #cancel: Cancel;
 
-  constructor(parts: BatchRunnerParts) {
+  constructor(parts: BatchRunnerParts, pace: Pace) {
+    this.#pace = pace;
     this.#parts = parts;
     this.#notLeadingMs = parts.gateway.clock.nowMs();
     this.#cancel = parts.gateway.timers.schedule(LOOK_MS, () => void this.#look());
@@ -70,21 +97,23 @@ export class BatchRunner {
         log?.error({ error: String(error) }, 'an action with many items failed by a fault of the broker; it is tried again');
       }
     if (this.#isStopped) return;
-    const delayMs = isWorking ? STEP_MS - (clock.monotonicMs() - startedMs) : LOOK_MS;
+    const delayMs = isWorking ? this.#pace.stepMs - (clock.monotonicMs() - startedMs) : LOOK_MS;
     this.#cancel = timers.schedule(delayMs, () => void this.#look());
   }
 
   /** Works on some items of each operation. Returns whether there may be more to do. */
   async #step(): Promise<boolean> {
     const { gateway, operations } = this.#parts;
-    const all = [...(operations()?.table.entries() ?? [])];
+    const all = [...(operations()?.table.entries() ?? [])].filter(
+      ([, { value }]) => (value.operationType === 'MOVE_PROCESS_INSTANCE') === this.#pace.isForMoves,
+    );
     const uncertain = (this.#uncertain ??= this.#takenOver(all));
     for (const key of uncertain.keys()) if (operations()?.table.get(key) === undefined) uncertain.delete(key);
     const oldestMs = gateway.clock.nowMs() - ADDING_MS_MAX;
     for (const [key, { value, createdMs }] of all)
       if (value.state === 'CREATED' && createdMs < oldestMs) await changeBatchState(gateway, this.#wireKey(key), 'CANCELED');
     const active = all.filter(([, { value }]) => value.state === 'ACTIVE').slice(0, OPERATIONS_MAX);
-    const count = Math.max(1, Math.floor(ITEMS_PER_STEP / Math.max(1, active.length)));
+    const count = Math.max(1, Math.floor(this.#pace.itemsPerStep / Math.max(1, active.length)));
     for (const [key, { value }] of active) {
       const places = uncertain.get(key) ?? new Set();
       uncertain.set(key, places);
@@ -95,7 +124,8 @@ export class BatchRunner {
 
   /** The former leader may have given the commands of one step without noting them. */
   #takenOver(all: readonly (readonly [number, BatchOperationRow])[]): Map<number, Set<number>> {
-    const placesOf = (key: number): number[] => (this.#parts.operations()?.openItems(key, ITEMS_PER_STEP) ?? []).map(({ place }) => place);
+    const placesOf = (key: number): number[] =>
+      (this.#parts.operations()?.openItems(key, this.#pace.itemsPerStep) ?? []).map(({ place }) => place);
     return new Map(all.filter(([, { createdMs }]) => createdMs <= this.#notLeadingMs).map(([key]) => [key, new Set(placesOf(key))]));
   }
 
@@ -105,7 +135,11 @@ export class BatchRunner {
     const open = operations()?.openItems(operationKey, count);
     if (open === undefined) return;
     const key = this.#wireKey(operationKey);
-    if (open.length === 0) return void (await changeBatchState(gateway, key, 'COMPLETED'));
+    if (open.length === 0) {
+      const isDone = !this.#pace.isForMoves || (await moveMessages(gateway, JSON.parse(operation.plan) as BatchPlan));
+      if (isDone) await changeBatchState(gateway, key, 'COMPLETED');
+      return;
+    }
     const outcomes = await Promise.all(open.map((item) => this.#act(operationKey, operation, item, uncertain)));
     const items = outcomes.filter((outcome) => outcome !== undefined);
     if (items.length === 0 || isProblem(await writeBatch(gateway, 'ADVANCE', { items }, { key }))) return;

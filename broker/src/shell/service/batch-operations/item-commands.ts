@@ -14,9 +14,11 @@ import { updateJobRetries } from '../commands/update-job-retries.ts';
 import type { GatewayContext } from '../gateway-context.ts';
 import type { Refusal } from '../refusal.ts';
 import { submitCommand } from '../submit.ts';
+import { moveItem } from './move-commands.ts';
+import type { MovePlan } from './move-plan.ts';
 
 /** What is done with each item. Each type uses some of the members. */
-export interface BatchPlan {
+export interface BatchPlan extends MovePlan {
   /** What people call the items, such as the name of an element. */
   readonly label?: string;
   /** RESOLVE_INCIDENT: tries that a job without any gets. */
@@ -91,6 +93,7 @@ export const itemCommands: Readonly<Record<BatchOperationType, Give>> = {
     give(suspendProcessInstance, { processInstanceKey, reason: call.plan.label ?? '' }, call),
   RESUME_PROCESS_INSTANCE: (processInstanceKey, call) => give(resumeProcessInstance, { processInstanceKey }, call),
   RESOLVE_INCIDENT: resolve,
+  MOVE_PROCESS_INSTANCE: moveItem,
   MIGRATE_PROCESS_INSTANCE: migrate,
   MODIFY_PROCESS_INSTANCE: move,
   ADD_VARIABLE: (elementInstanceKey, call) =>

@@ -2,7 +2,7 @@
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { BATCH_ITEMS_MAX, type BatchOperationType } from '../../../core/protocol/values/batch-operation.ts';
 import type { Item } from '../../read-model/collections.ts';
-import type { Filter, QuestionOptions, QuestionProblem, ReadModel } from '../../read-model/questions.ts';
+import type { Filter, QuestionOptions, QuestionProblem, ReadModel, Search } from '../../read-model/questions.ts';
 import { allItems, both } from '../../read-model/whole-searches.ts';
 
 /** Incidents are looked up by so many keys with one question. */
@@ -26,6 +26,8 @@ export interface Choice {
   readonly incidents?: Filter<'incidents'> | undefined;
   /** The same: exactly these. */
   readonly incidentKeys?: readonly string[] | undefined;
+  /** Only so many items are wanted, so it does not matter if too many instances match. */
+  readonly limit?: number | undefined;
 }
 
 type Items = readonly BatchItem[] | QuestionProblem;
@@ -37,6 +39,7 @@ const ELIGIBLE: { readonly [T in BatchOperationType]?: Filter<'processInstances'
   DELETE_PROCESS_INSTANCE: { state: { $notIn: ['ACTIVE', 'SUSPENDED'] } },
   RESOLVE_INCIDENT: { ...RUNNING, hasIncident: true },
   SUSPEND_PROCESS_INSTANCE: { state: 'ACTIVE' },
+  MOVE_PROCESS_INSTANCE: { ...RUNNING, parentProcessInstanceKey: { $exists: false } },
   RESUME_PROCESS_INSTANCE: { isSuspendedItself: true },
 };
 
@@ -44,7 +47,7 @@ const ELIGIBLE: { readonly [T in BatchOperationType]?: Filter<'processInstances'
 export async function chosenItems(
   readModel: ReadModel,
   type: BatchOperationType,
-  { instances = {}, incidents, incidentKeys }: Choice,
+  { instances = {}, incidents, incidentKeys, limit }: Choice,
   options: QuestionOptions,
 ): Promise<Items> {
   if (type === 'RESOLVE_INCIDENT' && incidents !== undefined) return await openIncidents(readModel, [incidents], options);
@@ -53,7 +56,10 @@ export async function chosenItems(
     return await openIncidents(readModel, filters, options);
   }
   const fixed = ELIGIBLE[type] ?? RUNNING;
-  const found = await all(readModel, 'processInstances', both(instances, fixed), options);
+  // In the order of keys, a move with a limit would take all its instances from one partition.
+  const sort = type === 'MOVE_PROCESS_INSTANCE' ? ([{ field: 'startDate' }] as const) : [];
+  const search = { filter: both(instances, fixed), sort };
+  const found = await all(readModel, 'processInstances', search, options, type === 'RESOLVE_INCIDENT' ? undefined : limit);
   if (isProblem<QuestionProblem>(found)) return found;
   if (type !== 'RESOLVE_INCIDENT')
     return found.map(({ processInstanceKey, processDefinitionId, tenantId }) => ({
@@ -77,7 +83,7 @@ async function openIncidents(readModel: ReadModel, filters: readonly Filter<'inc
   // Two filters can find the same incident: one by a caller, and one by the instance that it called.
   const items = new Map<string, BatchItem>();
   for (const filter of filters) {
-    const found = await all(readModel, 'incidents', both(filter, { state: 'ACTIVE' }), options);
+    const found = await all(readModel, 'incidents', { filter: both(filter, { state: 'ACTIVE' }) }, options);
     if (isProblem<QuestionProblem>(found)) return found;
     for (const { incidentKey, processInstanceKey, processDefinitionId, tenantId, errorType, jobKey } of found)
       items.set(incidentKey, {
@@ -100,9 +106,10 @@ const tooMany: QuestionProblem = {
 async function all<C extends 'processInstances' | 'incidents'>(
   readModel: ReadModel,
   collection: C,
-  filter: Filter<C>,
+  search: Pick<Search<C>, 'filter' | 'sort'>,
   options: QuestionOptions,
+  limit = Number.POSITIVE_INFINITY,
 ): Promise<readonly Item<C>[] | QuestionProblem> {
-  const found = await allItems(readModel, collection, { filter }, BATCH_ITEMS_MAX + 1, options);
+  const found = await allItems(readModel, collection, search, Math.min(limit, BATCH_ITEMS_MAX + 1), options);
   return !isProblem<QuestionProblem>(found) && found.length > BATCH_ITEMS_MAX ? tooMany : found;
 }

@@ -17,6 +17,8 @@ export async function errorOfRepeat(
   if (type === 'RESOLVE_INCIDENT') return isGone ? '' : problem;
   // The engine refuses what is as it shall be already.
   if (type === 'SUSPEND_PROCESS_INSTANCE' || type === 'RESUME_PROCESS_INSTANCE') return code === status.FAILED_PRECONDITION ? '' : problem;
+  // The engine answers a repeated move as it did the first one, but only for some minutes.
+  if (type === 'MOVE_PROCESS_INSTANCE') return problem;
   const unknown = `it may have been done by an earlier attempt, whose answer was lost: ${problem}`;
   const readModel = gateway.readModel?.();
   if (readModel === undefined || (type !== 'CANCEL_PROCESS_INSTANCE' && type !== 'MIGRATE_PROCESS_INSTANCE')) return unknown;

@@ -32,7 +32,7 @@ export function batchScope(
   // The same as for one instance: the other definition may belong to another process.
   if (type === 'MIGRATE_PROCESS_INSTANCE' && scope.visible !== undefined)
     return refuse(status.PERMISSION_DENIED, 'a migration is not about one process, and the rules of --access allow only some');
-  return scope;
+  return (type === 'MOVE_PROCESS_INSTANCE' ? caller?.grant(operations.moveInstance).refusal : undefined) ?? scope;
 }
 
 /** An operation that was started or changed, and where that was written: in one place for each cluster. */

@@ -4,6 +4,7 @@ import { BATCH_OPERATION_TYPES, type BatchOperationType } from '../../../../core
 import type { BatchControl } from '../../../service/batch-operations/batch-records.ts';
 import type { BatchPlan } from '../../../service/batch-operations/item-commands.ts';
 import { type BatchItem, type Choice, chosenItems } from '../../../service/batch-operations/items.ts';
+import { sourcePartitions } from '../../../service/batch-operations/move-plan.ts';
 import { type BatchAction, batchScope, startBatch, type WrittenBatch } from '../../../service/batch-operations/start-batch.ts';
 import { type OperationName, operations } from '../../../service/operations.ts';
 import { changeableInstance, scopeOf } from '../../../service/queries.ts';
@@ -32,9 +33,21 @@ interface Wanted extends BatchAction {
 }
 
 /** Returns the items that the caller may change. They are fixed from now on. */
-function itemsOf({ type, choice }: Wanted, name: OperationName, request: RestRequest, context: RestContext): Promise<readonly BatchItem[]> {
+async function itemsOf(
+  { type, plan, choice }: Wanted,
+  name: OperationName,
+  request: RestRequest,
+  context: RestContext,
+): Promise<readonly BatchItem[]> {
   const scope = accepted(batchScope(type, operations[name], request.caller));
-  return read(request, context, (readModel, options) => chosenItems(readModel, type, choice, { ...options, ...scope }));
+  const source = type === 'MOVE_PROCESS_INSTANCE' ? await sourceOf(plan, request, context) : {};
+  return await read(request, context, (readModel, options) => chosenItems(readModel, type, choice, { ...options, ...scope, ...source }));
+}
+
+/** Returns the options of a question that asks only the source of a move. Throws if the move cannot begin. */
+async function sourceOf(plan: BatchPlan, request: RestRequest, { gateway: { fleet, cluster } }: RestContext) {
+  const clusters = fleet && accepted(await fleet.listClusters({ localOnly: false }, requesterOf(request)));
+  return { partitions: accepted(sourcePartitions(plan, clusters, cluster.clusterId)), isPartial: false };
 }
 
 function headersOf({ positions }: WrittenBatch): Readonly<Record<string, string>> {
@@ -219,6 +232,8 @@ export const batchOperations: readonly Operation[] = [
   }),
 ];
 
+const MOVE_MEMBERS = ['sourceClusterId', 'targetClusterId', 'allowsSignals', 'isDryRun', 'withMessages'] as const;
+
 const ownBody = object({
   type: word(BATCH_OPERATION_TYPES),
   instances: optional(document),
@@ -235,6 +250,11 @@ const ownBody = object({
       mappingInstructions: optional(mappingInstructions),
       moveInstructions: optional(mappingInstructions),
       variables: optional(anything),
+      sourceClusterId: optional(integer),
+      targetClusterId: optional(integer),
+      allowsSignals: optional(flag),
+      isDryRun: optional(flag),
+      withMessages: optional(flag),
     }),
   ),
   isPreview: optional(flag),
@@ -255,11 +275,15 @@ export const ownBatchOperations: readonly Operation[] = [
         throw invalidRequest("use one of 'instances', 'incidents' and 'incidentKeys'");
       if (instances === undefined && type !== 'RESOLVE_INCIDENT')
         throw invalidRequest(`'incidents' and 'incidentKeys' are only for RESOLVE_INCIDENT, not for ${type}`);
+      // A cancellation that ignored `isDryRun` or `sourceClusterId` would do harm.
+      const stray = type === 'MOVE_PROCESS_INSTANCE' ? undefined : MOVE_MEMBERS.find((name) => (plan as BatchPlan)[name] !== undefined);
+      if (stray !== undefined) throw invalidRequest(`'plan.${stray}' is only for MOVE_PROCESS_INSTANCE, not for ${type}`);
       if (limit !== undefined && limit < 0) throw invalidRequest(`'limit' is ${limit}: use a number from 0 on`);
       const choice = {
         instances: instances === undefined ? undefined : batchFilter<'processInstances'>(instances, request),
         incidents: incidents === undefined ? undefined : batchFilter<'incidents'>(incidents, request),
         incidentKeys: incidentKeys?.map(String),
+        limit,
       };
       const wanted = { type, choice, plan: JSON.parse(writeJson(plan)) as BatchPlan };
       const items = (await itemsOf(wanted, 'createBatchOperation', request, context)).slice(0, limit);
