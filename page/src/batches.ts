@@ -67,9 +67,16 @@ export async function shownBatches(): Promise<readonly Batch[]> {
   return (await search('batchOperations', about)).items;
 }
 
-/** Returns the reason why the broker has refused an item of an operation. */
-export async function refusalIn({ batchOperationKey, operationsFailedCount }: Batch): Promise<string | undefined> {
-  if (operationsFailedCount === 0) return undefined;
-  const { items } = await search('batchOperationItems', { filter: { batchOperationKey, state: 'FAILED' }, page: { limit: 1 } });
-  return items[0]?.errorMessage ?? undefined;
+/** Refused instances of a move that are named. They have different reasons, which those of other operations seldom have. */
+const REFUSED_MOVES_MAX = 5;
+
+/** Returns the first items of an operation that the broker has refused. */
+export async function refusalsIn({
+  batchOperationKey,
+  batchOperationType,
+  operationsFailedCount,
+}: Batch): Promise<readonly Item<'batchOperationItems'>[]> {
+  if (operationsFailedCount === 0) return [];
+  const limit = batchOperationType === 'MOVE_PROCESS_INSTANCE' ? REFUSED_MOVES_MAX : 1;
+  return (await search('batchOperationItems', { filter: { batchOperationKey, state: 'FAILED' }, page: { limit } })).items;
 }

@@ -3,11 +3,13 @@
  * forgotten.
  */
 import { chineseCauses } from './chinese-causes.ts';
+import { chineseMoves } from './chinese-moves.ts';
 import { chineseWorkers } from './chinese-workers.ts';
 
 export const chinese = {
   ...chineseWorkers,
   ...chineseCauses,
+  ...chineseMoves,
   'Retry {n} incidents: {where}': '重试 {n} 个异常：{where}',
   continued: '已继续',
   'Cancel {n} instances': '取消 {n} 个实例',

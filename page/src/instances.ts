@@ -13,7 +13,8 @@ const OF_STATE: Readonly<Record<State, InstanceFilter>> = {
   incident: { state: 'ACTIVE', hasIncident: true },
   suspended: { state: 'SUSPENDED' },
   completed: { state: 'COMPLETED' },
-  cancelled: { state: 'TERMINATED' },
+  cancelled: { state: 'TERMINATED', movedToKey: { $exists: false } },
+  moved: { state: 'TERMINATED', movedToKey: { $exists: true } },
 };
 
 const KEY = /^\d{10,19}$/;

@@ -47,7 +47,7 @@ export function attempt(action: Promise<unknown>): void {
 }
 
 export function Dialog(): JSX.Element | null {
-  return question.value === undefined ? null : <OpenDialog about={question.value} />;
+  return question.value === undefined ? null : <OpenDialog key={question.value.title} about={question.value} />;
 }
 
 function Input({ field: { name, value = '', isJson = false, isRequired = false, options } }: { readonly field: Field }): JSX.Element {

@@ -22,6 +22,7 @@ const WORDS = {
   'SUSPENSION SUSPEND': 'suspended',
   'SUSPENSION RESUME': 'resumed',
   'PROCESS_INSTANCE_MODIFICATION MODIFY': 'moved',
+  'INSTANCE_MOVE MOVE': 'asked for a move',
   'PROCESS_INSTANCE_MIGRATION MIGRATE': 'migrated',
   'PROCESS_INSTANCE_CREATION CREATE': 'started',
   'VARIABLE_DOCUMENT UPDATE': 'changed variables',

@@ -1,7 +1,8 @@
 /** Shows how far actions with many instances are. */
 import type { JSX } from 'preact';
-import { command, statistics } from '../api.ts';
-import { type Batch, forget, ITEMS_PER_S, refusalIn, shownBatches, shownKey } from '../batches.ts';
+import { link } from '../address.ts';
+import { command, type Item, statistics } from '../api.ts';
+import { type Batch, forget, ITEMS_PER_S, refusalsIn, shownBatches, shownKey } from '../batches.ts';
 import { useAnswer } from '../use-answer.ts';
 import { count, t } from '../words.ts';
 import { ActionButton } from './action-button.tsx';
@@ -11,6 +12,8 @@ import { attempt } from './dialog.tsx';
 interface Plan {
   readonly label?: string;
   readonly variables?: string;
+  readonly sourceClusterId?: number;
+  readonly isDryRun?: boolean;
 }
 
 /** An operation with what is known of its items. */
@@ -19,11 +22,11 @@ interface Run {
   readonly title: string;
   /** What became of the items, the good ones first. Bad ones are marked. */
   readonly figures: readonly (readonly [word: string, figure: number, kind: '' | 'bad'])[];
-  readonly refusal: string | undefined;
+  readonly refusals: readonly Item<'batchOperationItems'>[];
 }
 
 function titleOf({ batchOperationType, operationsTotalCount: n, plan }: Batch): string {
-  const { label, variables = '{}' } = JSON.parse(plan) as Plan;
+  const { label, variables = '{}', sourceClusterId: id = 0, isDryRun } = JSON.parse(plan) as Plan;
   switch (batchOperationType) {
     case 'RESOLVE_INCIDENT':
       return t('Retry {n} incidents: {where}', { n, where: label ?? t('selected instances') });
@@ -39,6 +42,8 @@ function titleOf({ batchOperationType, operationsTotalCount: n, plan }: Batch): 
       return t('Migrate {n} instances', { n });
     case 'MODIFY_PROCESS_INSTANCE':
       return t('Move {n} instances', { n });
+    case 'MOVE_PROCESS_INSTANCE':
+      return t(isDryRun ? 'Check {n} instances of cluster {id} for a move' : 'Move {n} instances out of cluster {id}', { n, id });
     case 'ADD_VARIABLE':
       return t('Set {name} in {n} instances', { name: Object.keys(JSON.parse(variables) as object).join(), n });
   }
@@ -51,11 +56,18 @@ const DONE = {
   DELETE_PROCESS_INSTANCE: 'deleted',
   MIGRATE_PROCESS_INSTANCE: 'migrated',
   MODIFY_PROCESS_INSTANCE: 'moved',
+  MOVE_PROCESS_INSTANCE: 'moved',
   ADD_VARIABLE: 'set',
 } as const;
 
 /** An instance is repaired when it has left the step, not when the broker has accepted the retry. */
-async function doneFigures({ batchOperationType: type, batchOperationKey, operationsCompletedCount }: Batch): Promise<Run['figures']> {
+async function doneFigures({
+  batchOperationType: type,
+  batchOperationKey,
+  operationsCompletedCount,
+  plan,
+}: Batch): Promise<Run['figures']> {
+  if ((JSON.parse(plan) as Plan).isDryRun) return [[t('can move'), operationsCompletedCount, '']];
   if (type !== 'RESOLVE_INCIDENT') return [[t(DONE[type]), operationsCompletedCount, '']];
   const [retries = { wentOn: 0, failedAgain: 0, waiting: 0 }] = await statistics('retries', { batchOperationKey });
   return [
@@ -67,13 +79,13 @@ async function doneFigures({ batchOperationType: type, batchOperationKey, operat
 
 async function runOf(batch: Batch): Promise<Run> {
   const { operationsTotalCount: total, operationsCompletedCount: completed, operationsFailedCount: failed, state } = batch;
-  const [done, refusal] = await Promise.all([doneFigures(batch), refusalIn(batch)]);
+  const [done, refusals] = await Promise.all([doneFigures(batch), refusalsIn(batch)]);
   const left = t(state === 'CANCELED' ? 'skipped' : 'pending');
   return {
     batch,
     title: titleOf(batch),
     figures: [...done, [t('refused'), failed, 'bad'], [left, total - completed - failed, '']],
-    refusal,
+    refusals,
   };
 }
 
@@ -98,7 +110,7 @@ function ProgressBar({ run: { batch, title, figures } }: { readonly run: Run }):
 }
 
 function RunLine({ run }: { readonly run: Run }): JSX.Element {
-  const { batch, title, figures, refusal } = run;
+  const { batch, title, figures, refusals } = run;
   const change = (what: string) => (): void => attempt(command('POST', `/batch-operations/${batch.batchOperationKey}/${what}`, {}));
   return (
     <section class="run">
@@ -128,7 +140,11 @@ function RunLine({ run }: { readonly run: Run }): JSX.Element {
           {t('Close')}
         </button>
       )}
-      {refusal !== undefined && <span class="bad reason">{refusal}</span>}
+      {refusals.map(({ itemKey, processInstanceKey, errorMessage }) => (
+        <span key={itemKey} class="reason">
+          <a href={link(`/instances/${processInstanceKey}`)}>{processInstanceKey}</a> <span class="bad">{errorMessage}</span>
+        </span>
+      ))}
     </section>
   );
 }
@@ -136,7 +152,7 @@ function RunLine({ run }: { readonly run: Run }): JSX.Element {
 export function Runs(): JSX.Element | null {
   const { value: runs = [] } = useAnswer(shownKey(), async () => Promise.all((await shownBatches()).map(runOf)));
   if (runs.length === 0) return null;
-  const isRunning = runs.some(({ batch }) => batch.endDate === null);
+  const isRunning = runs.some(({ batch }) => batch.endDate === null && batch.batchOperationType !== 'MOVE_PROCESS_INSTANCE');
   return (
     <div class="runs" role="region" aria-label={t('Batch operations')}>
       {runs.map((run) => (

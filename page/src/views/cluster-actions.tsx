@@ -5,6 +5,7 @@ import { changes } from '../connection.ts';
 import { ActionButton } from '../parts/action-button.tsx';
 import { ask } from '../parts/dialog.tsx';
 import { t } from '../words.ts';
+import { askToMove, targetsOf } from './cluster-move.tsx';
 
 /** The list is not part of the history, so no notice of a change comes from a broker. */
 async function change(path: string, body: object = {}): Promise<void> {
@@ -113,6 +114,7 @@ export function ClusterActions({ cluster, fleet }: { readonly cluster: FleetClus
   const actions = [
     ['Weight…', askForWeight, state === 'active' || state === 'joining'],
     ['Drain…', askToDrain, state === 'active' || state === 'joining'],
+    ['Move instances…', () => askToMove(cluster, fleet), targetsOf(cluster, fleet).length > 0],
     ['Activate…', askToActivate, state === 'draining' || state === 'lost' || (isRestored && !isHome)],
     ['Remove…', askToRemove, state === 'draining' || state === 'lost'],
     ['Lost…', askIfLost, state !== 'lost' && reachable === false && !isHome],

@@ -49,6 +49,7 @@ function ClusterRow({ cluster, fleet }: { readonly cluster: FleetCluster; readon
       <td class="number">{share === null ? '–' : `${Math.round(share * 100)}%`}</td>
       <td class="number">{report?.instancesPerSecond.toFixed(1) ?? '–'}</td>
       <td class="number">{report === null ? '–' : count(report.backlog)}</td>
+      <td class="number">{report === null ? '–' : `${Math.round((1 - Math.max(...Object.values(report.utilization))) * 100)}%`}</td>
       <td>{leftText(cluster)}</td>
       <td>
         <ClusterActions cluster={cluster} fleet={fleet} />
@@ -115,6 +116,7 @@ export function Clusters(): JSX.Element {
             <th class="number">{t('Share')}</th>
             <th class="number">{t('Starts/s')}</th>
             <th class="number">{t('Queued commands')}</th>
+            <th class="number">{t('Headroom')}</th>
             <th>{t('Left')}</th>
             <th>{t('Change')}</th>
           </tr>

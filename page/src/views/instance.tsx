@@ -8,6 +8,7 @@ import { titleOf } from '../instances.ts';
 import { SameCommand } from '../parts/command.tsx';
 import { Diagram, type ElementFigures } from '../parts/diagram.tsx';
 import { LatestActions } from '../parts/latest-actions.tsx';
+import { MoveLinks, Successor } from '../parts/move-links.tsx';
 import { Pending } from '../parts/pending.tsx';
 import { StateWord, stateOf } from '../parts/state.tsx';
 import { terminalCommand } from '../terminal.ts';
@@ -160,6 +161,7 @@ export function Instance({ processInstanceKey }: { readonly processInstanceKey: 
       <>
         <h1>{t('There is no instance {key}.', { key: processInstanceKey })}</h1>
         <p>{t('It may have been deleted: finished instances are kept for a limited time.')}</p>
+        <Successor movedFromKey={processInstanceKey} />
       </>
     );
   const { instance } = details;
@@ -168,6 +170,7 @@ export function Instance({ processInstanceKey }: { readonly processInstanceKey: 
   return (
     <>
       <Heading details={details} />
+      <MoveLinks instance={instance} />
       <div class="beside">
         <WhyItWaits details={details} />
         {mayBeDecision && <Decisions processInstanceKey={processInstanceKey} opensLatest />}
@@ -186,7 +189,7 @@ export function Instance({ processInstanceKey }: { readonly processInstanceKey: 
         <DataTabs details={details} />
       </div>
       <LatestActions filter={{ processInstanceKey }} />
-      <SameCommand text={terminalCommand(['show', titleOf(instance)])} />
+      <SameCommand text={terminalCommand(['show', instance.movedToKey ? processInstanceKey : titleOf(instance)])} />
     </>
   );
 }

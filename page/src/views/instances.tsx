@@ -40,11 +40,18 @@ function StateTabs({ query }: { readonly query: Query }): JSX.Element {
   );
   return (
     <nav class="tabs" aria-label={t('State')}>
-      {[undefined, ...STATES].map((state, index) => (
-        <a key={state ?? ''} href={link('/instances', { ...others, state })} aria-current={query['state'] === state ? 'true' : undefined}>
-          {state === undefined ? t('all') : <StateWord state={state} />} <span class="dim">{value?.[index] ?? '…'}</span>
-        </a>
-      ))}
+      {[undefined, ...STATES].map(
+        (state, index) =>
+          (state !== 'moved' || query['state'] === state || (value?.[index] ?? '0') !== '0') && (
+            <a
+              key={state ?? ''}
+              href={link('/instances', { ...others, state })}
+              aria-current={query['state'] === state ? 'true' : undefined}
+            >
+              {state === undefined ? t('all') : <StateWord state={state} />} <span class="dim">{value?.[index] ?? '…'}</span>
+            </a>
+          ),
+      )}
     </nav>
   );
 }
