@@ -3,6 +3,8 @@ import type { FleetCluster, FleetState } from '@millrace/client';
 import { print, printError, printTable } from '../output.ts';
 import { count } from '../questions/text.ts';
 
+export const NO_FLEET = "this cluster is in no fleet: 'millrace proxy --clusters ADDRESS,ADDRESS' founds one";
+
 /** `3 instances, 1 message`, `nothing`. Undefined: the cluster has not said it, or not for all its partitions. */
 export function describeLeft({ report }: FleetCluster): string | undefined {
   if (report === undefined) return undefined;
@@ -19,7 +21,7 @@ export function describeLeft({ report }: FleetCluster): string | undefined {
   return parts.length === 0 ? undefined : `at least ${parts.join(', ')}`;
 }
 
-function healthOf({ reachable, report, problems }: FleetCluster): string {
+export function healthOf({ reachable, report, problems }: FleetCluster): string {
   if (reachable === false) return 'unreachable';
   if (problems.length > 0 || (report?.silentPartitions.length ?? 0) > 0) return 'unhealthy';
   return report?.behind === true ? 'catching up' : 'healthy';

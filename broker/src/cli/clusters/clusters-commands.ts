@@ -5,11 +5,12 @@ import type { ClientCommand, CommandCall } from '../client-command.ts';
 import { isConfirmed } from '../confirmation.ts';
 import { UsageError } from '../exit.ts';
 import { print, printError, printResult } from '../output.ts';
-import { printClusters, printFaults } from './cluster-table.ts';
+import { NO_FLEET, printClusters, printFaults } from './cluster-table.ts';
 import { drain } from './drain.ts';
+import { ALLOW_SIGNALS } from './move-run.ts';
+import { planCommand } from './plan-command.ts';
 import { isProxy } from './proxy-status.ts';
 
-const NO_FLEET = "this cluster is in no fleet: 'millrace proxy --clusters ADDRESS,ADDRESS' founds one";
 const YES = ['--yes', 'do not ask'] as const;
 
 const commands: readonly ClientCommand[] = [
@@ -24,6 +25,7 @@ const commands: readonly ClientCommand[] = [
       return printFaults(fleet);
     },
   },
+  planCommand,
   {
     name: 'add',
     description:
@@ -66,6 +68,8 @@ const commands: readonly ClientCommand[] = [
     description: 'stop new instances in a cluster, and let it finish those that it has',
     arguments: '<id>',
     options: [
+      ['--move', 'move its instances and buffered messages to the other clusters, and wait until it is empty'],
+      ALLOW_SIGNALS,
       ['--wait', 'count down what is left, and end when it is nothing; the drain goes on if you stop the command'],
       ['--timeout <duration>', 'wait at most so long, such as 10m, then exit with 1; default 24h'],
     ],

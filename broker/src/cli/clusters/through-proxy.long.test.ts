@@ -1,9 +1,9 @@
 /** Each command that calls a gateway works through a proxy, or says where to go. The tests build on each other. */
 import { fileURLToPath } from 'node:url';
 import { type Client, createClient } from '@millrace/client';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { LocalFleet } from '../../app/local-fleet.suite.ts';
-import { run } from '../program.ts';
+import { millraceAt } from './printed.suite.ts';
 
 const PATIENT = { timeout: 60_000, interval: 100 };
 const ABSENT = String((65n << 51n) + 999_999n);
@@ -14,19 +14,6 @@ let client: Client;
 const used = new Set<string>();
 /** By cluster. */
 const instances: string[] = [];
-
-/** Resolves with the exit code, a blank, and what was printed. */
-async function millraceAt(address: string | undefined, ...argv: string[]): Promise<string> {
-  const printed: string[] = [];
-  const writes = [process.stdout, process.stderr].map((stream) =>
-    vi.spyOn(stream, 'write').mockImplementation((text) => printed.push(String(text)) > 0),
-  );
-  try {
-    return `${await run(address === undefined ? argv : [...argv, '--address', address])} ${printed.join('')}`;
-  } finally {
-    for (const write of writes) write.mockRestore();
-  }
-}
 
 function millrace(...argv: string[]): Promise<string> {
   used.add(argv[0] ?? '').add(argv.slice(0, 2).join(' '));
@@ -60,6 +47,11 @@ test('clusters and status show both clusters, at the proxy and at a broker', asy
   expect(await millrace('status')).toMatch(/^0 proxy for 2 clusters.*\n1 +active.*millrace status --address 127/s);
   expect(await millrace('status', '--hash')).toMatch(/^2 this is a proxy/);
   expect(await millraceAt(fleet.brokers[1]?.gatewayAddress, 'status')).toContain('cluster 1 in a fleet of 2: active;');
+});
+
+test('a plan and a move show what they would do', async () => {
+  expect(await millrace('clusters', 'plan', '--measure', '1s')).toMatch(/^0 ID .* HEADROOM\n0 +active +100 .* \d+% \(\w+\)\n1 /);
+  await expect.poll(() => millrace('move', '--from', '1', '--to', '0'), PATIENT).toMatch(/^1 1 root instance to move/);
 });
 
 test('queries and retry cover both clusters, without a warning', async () => {

@@ -3,6 +3,7 @@
 import { type InstanceFilter, MillraceError, type ProcessInstance } from '@millrace/client';
 import { keyOf, positiveNumber } from '../arguments.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
+import { localFleet } from '../clusters/proxy-status.ts';
 import { UsageError } from '../exit.ts';
 import { print, printResult } from '../output.ts';
 import { printable, shellWord } from '../terminal.ts';
@@ -28,6 +29,7 @@ const STATES: Readonly<Record<string, InstanceFilter & { readonly hasRetriesLeft
   suspended: { state: 'SUSPENDED' },
   completed: { state: 'COMPLETED' },
   cancelled: { state: 'TERMINATED' },
+  moved: { state: 'TERMINATED', movedToKey: { $exists: true } },
 };
 
 async function filterOf({ client, options }: Pick<CommandCall, 'client' | 'options'>): Promise<InstanceFilter> {
@@ -45,6 +47,8 @@ async function filterOf({ client, options }: Pick<CommandCall, 'client' | 'optio
   return {
     ...ofOwnTenant(client),
     ...byState,
+    // Other gateways, and older builds, refuse this filter.
+    ...(state === 'cancelled' && (await localFleet(client)) !== undefined && { movedToKey: { $exists: false } }),
     ...(processDefinitionId === undefined ? {} : { processDefinitionId }),
     ...(element === undefined ? {} : { ...element, elementInstanceState: 'ACTIVE' }),
     ...(error === undefined ? {} : { errorMessage: messagesWith(error) }),
@@ -87,7 +91,8 @@ async function printInstances({ client, options, json }: CommandCall): Promise<b
   const rows = page.items.map((instance) => {
     const found = waiting.get(instance.processInstanceKey);
     const since = found?.element?.startDate ?? instance.endDate ?? instance.startDate;
-    return [stateWord(instance, found), nameOf(instance), found?.element?.elementId ?? '', clockTime(since), found?.why ?? ''];
+    const why = instance.movedToKey ? `runs on as ${instance.movedToKey}` : (found?.why ?? '');
+    return [stateWord(instance, found), nameOf(instance), found?.element?.elementId ?? '', clockTime(since), why];
   });
   printQuestionTable(['STATE', 'INSTANCE', 'AT', 'SINCE', 'WHY'], rows);
   if (page.items.length < page.totalItems) {

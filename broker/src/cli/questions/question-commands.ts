@@ -1,6 +1,7 @@
 /** All commands that answer questions of people. */
 
 import type { ClientCommand } from '../client-command.ts';
+import { moveCommand } from '../clusters/move-command.ts';
 import { limitCommands } from '../limit-commands.ts';
 import { suspensionCommands } from '../suspension-commands.ts';
 import { incidentsCommand } from './incidents.ts';
@@ -18,6 +19,7 @@ export const questionCommands: readonly ClientCommand[] = [
   workersCommand,
   ...workCommands,
   retryCommand,
+  moveCommand,
   ...suspensionCommands,
   ...limitCommands,
 ].map(withWarning);

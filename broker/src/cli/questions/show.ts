@@ -1,5 +1,8 @@
 /** `millrace show`: where one instance stands, why it waits, what happened, and its variables. */
+
 import type { Client, ElementInstance, Incident, JobFailures, JobState, ProcessInstance, Variable } from '@millrace/client';
+import { clusterOfKey, PARTITIONS_PER_CLUSTER, partitionOfKey } from '../../core/protocol/key.ts';
+import { keyOf } from '../arguments.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
 import { print, printResult } from '../output.ts';
 import { firstPage, ownItems } from './first-page.ts';
@@ -14,7 +17,7 @@ const VARIABLES_SHOWN = 5;
 const ITEMS_MAX = 10_000;
 
 async function printInstance({ client, positional, options, json }: CommandCall): Promise<boolean> {
-  const instance = await findInstance(client, positional[0]);
+  const instance = await namedInstance(client, positional[0]);
   const { processInstanceKey } = instance;
   const ofInstance = { filter: { processInstanceKey }, pageSize: ITEMS_MAX };
   const [waiting, page, { items: jobs }, { items: incidents }, { items: variables }, failures, paths] = await Promise.all([
@@ -35,12 +38,26 @@ async function printInstance({ client, positional, options, json }: CommandCall)
   const title = `${nameOf(instance)}  ${stateWord(instance, waiting)}  ${processDefinitionId} v${version}  key ${processInstanceKey}`;
   print(`${title}${freshness(page)}`);
   for (const sentence of await explain(client, instance, waiting, failures)) print(sentence);
+  if (instance.movedFromKey)
+    print(`It has moved here from ${placeOf(instance.movedFromKey)}. Before that: millrace show ${instance.movedFromKey}`);
   print('');
-  printHistory(elements, { jobs, failures, paths });
+  printHistory(elements, { jobs, failures, paths, movedAt: instance.movedToKey ? instance.endDate : undefined });
   print('');
   printRepaired(incidents, elements);
   printVariables(variables, options.isSet('variables'));
   return true;
+}
+
+/** A former key shows the history before the move, as long as the source has it. */
+async function namedInstance(client: Client, name: string | undefined): Promise<ProcessInstance> {
+  const present = await findInstance(client, name);
+  if (!present.movedFromKey || name === undefined || name === present.processInstanceKey || name === present.businessId) return present;
+  const [former] = await ownItems(firstPage(client.instances.search({ filter: { processInstanceKey: keyOf<'processInstance'>(name) } })));
+  return former ?? present;
+}
+
+function placeOf(key: string): string {
+  return `cluster ${clusterOfKey(BigInt(key))}, partition ${partitionOfKey(BigInt(key)) % PARTITIONS_PER_CLUSTER}`;
 }
 
 /** Says why the instance waits, and what can be done. */
@@ -50,6 +67,8 @@ async function explain(
   waiting: Waiting | undefined,
   failures: readonly JobFailures[],
 ): Promise<readonly string[]> {
+  if (instance.movedToKey)
+    return [`Moved to ${placeOf(instance.movedToKey)} at ${clockTime(instance.endDate)}. Since then: millrace show ${instance.movedToKey}`];
   if (instance.suspendedDate) {
     const at = waiting?.element === undefined ? '' : ` at ${waiting.element.elementName}`;
     return [`It is suspended${at} since ${clockTime(instance.suspendedDate)}. By whom and why: millrace suspended`];
@@ -105,6 +124,8 @@ function lasted(startDate: string, endDate: string | null): string {
 interface Details {
   readonly jobs: readonly JobState[];
   readonly failures: readonly JobFailures[];
+  /** When the instance has moved away. */
+  readonly movedAt: string | null | undefined;
   /** See {@link takenPaths}. */
   readonly paths: ReadonlyMap<string, readonly string[]>;
 }
@@ -112,13 +133,15 @@ interface Details {
 const ENDS: Readonly<Record<ElementInstance['state'], string>> = { ACTIVE: 'still here', COMPLETED: '', TERMINATED: 'cancelled' };
 
 /** What the time of an element does not say: whether it is over, its workers, and the way behind it. */
-function remark({ state, elementId, elementInstanceKey }: ElementInstance, { jobs, failures, paths }: Details): string {
+function remark({ state, elementId, elementInstanceKey, endDate }: ElementInstance, { jobs, failures, paths, movedAt }: Details): string {
   const isHere = (item: { readonly elementInstanceKey: string }): boolean => item.elementInstanceKey === elementInstanceKey;
   const worker = jobs.find(isHere)?.worker ?? '';
   const failed = failures.find(isHere)?.failedWorkers.map((name) => name || NAMELESS_WORKER) ?? [];
   const isLastFailed = state !== 'COMPLETED' && failed.includes(worker);
   const workers = [failed.length === 0 ? '' : `${failed.join(', ')} failed`, isLastFailed ? '' : worker];
-  return [ENDS[state], ...workers, ...(paths.get(elementId) ?? [])].filter((part) => part !== '').join('; ');
+  return [state === 'TERMINATED' && endDate === movedAt ? 'moved' : ENDS[state], ...workers, ...(paths.get(elementId) ?? [])]
+    .filter((part) => part !== '')
+    .join('; ');
 }
 
 function printHistory(elements: readonly ElementInstance[], details: Details): void {

@@ -48,7 +48,8 @@ export interface Waiting {
 }
 
 /** The state of an instance in one word. */
-export function stateWord({ state, suspendedDate, hasIncident }: ProcessInstance, waiting?: Waiting): string {
+export function stateWord({ state, suspendedDate, hasIncident, movedToKey }: ProcessInstance, waiting?: Waiting): string {
+  if (movedToKey) return 'moved';
   if (suspendedDate) return 'suspended';
   if (state !== 'ACTIVE') return state === 'COMPLETED' ? 'completed' : 'cancelled';
   if (hasIncident) return 'incident';

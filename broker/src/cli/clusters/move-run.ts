@@ -1,0 +1,125 @@
+/** Starts a move as a batch operation, shows its progress, and lists what was refused. */
+import { userInfo } from 'node:os';
+import { setTimeout as wait } from 'node:timers/promises';
+import type { BatchOperation, BatchRequest, Client, Key } from '@millrace/client';
+import { BATCH_ITEMS_MAX, ENDED_BEFORE_MOVE } from '../../core/protocol/values/batch-operation.ts';
+import { errorPattern } from '../../shell/read-model/error-pattern.ts';
+import type { CommandCall } from '../client-command.ts';
+import { print } from '../output.ts';
+import { count } from '../questions/text.ts';
+import { unlessPassing } from './passing-errors.ts';
+
+/** Time between two looks at the operation, and least time between two lines of progress, ms. */
+const LOOK_MS = 250;
+const PROGRESS_MS = 2_000;
+/** After so long without progress the command says so, and after the second time it stops watching, ms. */
+const STALLED_MS = 10_000;
+const STALLED_MS_MAX = 600_000;
+/** Refused instances that are printed for each kind of reason. */
+const NAMED_MAX = 20;
+const PAGE_SIZE = 5_000;
+
+export const ALLOW_SIGNALS = [
+  '--allow-signals',
+  'also move instances that wait for a signal; they can miss one that is broadcast meanwhile, or get it twice',
+] as const;
+
+export interface RefusedInstance {
+  readonly processInstanceKey: string;
+  readonly reason: string;
+}
+
+export interface MoveOutcome {
+  /** Null if there was nothing to start. */
+  readonly batchOperationKey: Key | null;
+  /** ACTIVE or SUSPENDED: the command has stopped watching. */
+  readonly state: BatchOperation['state'];
+  /** In a dry run: those that can move. */
+  readonly moved: number;
+  /** They have ended before their turn. */
+  readonly ended: number;
+  /** They have not had their turn. */
+  readonly pending: number;
+  readonly refused: readonly RefusedInstance[];
+}
+
+/** Returns the request for the oldest running root instances that match. */
+export function moveRequest(
+  plan: NonNullable<BatchRequest['plan']>,
+  filter: BatchRequest['instances'] = {},
+  limit = BATCH_ITEMS_MAX,
+): BatchRequest {
+  const instances = { parentProcessInstanceKey: { $exists: false }, ...filter };
+  return { type: 'MOVE_PROCESS_INSTANCE', instances, plan, limit: Math.min(limit, BATCH_ITEMS_MAX), actor: userInfo().username };
+}
+
+/** Resolves when the operation has ended, has stalled for long, or `deadlineMs` (since 1970) has come. */
+export async function runMove(
+  { client, json }: CommandCall,
+  request: BatchRequest,
+  deadlineMs = Number.POSITIVE_INFINITY,
+): Promise<MoveOutcome> {
+  const say = json ? (): void => undefined : print;
+  const { batchOperationKey, total } = await client.batchOperations.start(request);
+  if (total > 0 && request.plan?.isDryRun !== true)
+    say(`Moving ${count(total, 'instance')}. It goes on without this command; to stop it: millrace move --stop ${batchOperationKey}`);
+  let outcome: MoveOutcome = { batchOperationKey, state: 'ACTIVE', moved: 0, ended: 0, pending: total, refused: [] };
+  let [advancedAtMs, shownAtMs, shown] = [Date.now(), Date.now(), ''];
+  while (Date.now() < Math.min(deadlineMs, advancedAtMs + STALLED_MS_MAX)) {
+    await wait(LOOK_MS);
+    const seen = await outcomeOf(client, batchOperationKey).catch(unlessPassing);
+    if (seen?.state === 'COMPLETED' || seen?.state === 'CANCELED') return seen;
+    if (seen !== null && seen.pending < outcome.pending) advancedAtMs = Date.now();
+    outcome = seen ?? outcome;
+    const line = progressLine(outcome, total, Date.now() - advancedAtMs >= STALLED_MS);
+    if (line === shown || Date.now() - shownAtMs < PROGRESS_MS) continue;
+    say(line);
+    [shownAtMs, shown] = [Date.now(), line];
+  }
+  return outcome;
+}
+
+function progressLine({ state, pending }: MoveOutcome, total: number, isStalled: boolean): string {
+  const done = `${(total - pending).toLocaleString('en-US')} of ${total.toLocaleString('en-US')}`;
+  if (state === 'SUSPENDED') return `${done}; somebody has paused it`;
+  return isStalled && pending > 0 ? `${done}; it waits for a cluster or for the proxy: see 'millrace clusters'` : done;
+}
+
+/** The refusals are read only at the end. */
+async function outcomeOf(client: Client, batchOperationKey: Key): Promise<MoveOutcome> {
+  const operation = await client.batchOperations.get(batchOperationKey);
+  const { state, endDate, operationsTotalCount: total, operationsCompletedCount: moved, operationsFailedCount: failedCount } = operation;
+  const failed: RefusedInstance[] = [];
+  if (endDate !== null && failedCount > 0)
+    for await (const item of client.batchOperations.items({ filter: { batchOperationKey, state: 'FAILED' }, pageSize: PAGE_SIZE }))
+      failed.push({ processInstanceKey: item.processInstanceKey, reason: item.errorMessage ?? '' });
+  const refused = failed.filter(({ reason }) => reason !== ENDED_BEFORE_MOVE);
+  return { batchOperationKey, state, moved, ended: failed.length - refused.length, pending: total - moved - failedCount, refused };
+}
+
+export function isComplete({ state, refused }: MoveOutcome): boolean {
+  return state === 'COMPLETED' && refused.length === 0;
+}
+
+export function printOutcome({ batchOperationKey, state, moved, ended, pending, refused }: MoveOutcome, isDryRun = false): void {
+  const others = Object.entries({
+    'ended meanwhile': ended,
+    refused: refused.length,
+    [state === 'CANCELED' ? 'skipped' : 'pending']: pending,
+  });
+  const figures = others.flatMap(([word, number]) => (number === 0 ? [] : `${number.toLocaleString('en-US')} ${word}`));
+  print([`${count(moved, 'instance')} ${isDryRun ? 'can move' : 'moved'}`, ...figures].join(', '));
+  const named = new Map<string, number>();
+  let unnamed = 0;
+  for (const { processInstanceKey, reason } of refused) {
+    const kind = errorPattern(reason);
+    const number = (named.get(kind) ?? 0) + 1;
+    named.set(kind, number);
+    if (number <= NAMED_MAX && named.size <= NAMED_MAX) print(`${processInstanceKey}  ${reason}`);
+    else unnamed++;
+  }
+  if (unnamed > 0) print(`${unnamed.toLocaleString('en-US')} more: 'millrace move --dry-run --json' lists all`);
+  if (state === 'CANCELED') print('The move was stopped.');
+  else if (state !== 'COMPLETED')
+    print(`The move has not ended, and goes on when it can. To stop it: millrace move --stop ${batchOperationKey}`);
+}
