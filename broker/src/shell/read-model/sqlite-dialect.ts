@@ -1,7 +1,7 @@
 /** The SQL of SQLite. */
 import type { Columns, Dialect } from './dialect.ts';
-import { piecesOf, SqliteInsertion } from './sqlite-insertion.ts';
-import { change, type SqlValue } from './statements.ts';
+import { SqliteInsertion } from './sqlite-insertion.ts';
+import { change, piecesOf, type SqlValue } from './statements.ts';
 
 const insertions = new WeakMap<Columns, SqliteInsertion>();
 /** Updates by their table and columns, and then by their number of rows. */

@@ -13,7 +13,7 @@ test('all rows are stored as they are, whichever values are null or equal', asyn
   const few = fc.constantFrom(null, 0, 1);
   const item = fc.record({ parent: few, started: few, ended: few, process: fc.constantFrom('order', 'refund'), state: few });
   fc.assert(
-    fc.property(fc.array(item, { maxLength: 20 }), (items) => {
+    fc.property(fc.array(item, { maxLength: 40, size: 'max' }), (items) => {
       const rows = items.map((one, key) => ({ key, ...one }));
       database.exec('DELETE FROM item');
       for (const { text, parameters } of insertion.statements(rows)) database.run(text, parameters);
@@ -24,10 +24,12 @@ test('all rows are stored as they are, whichever values are null or equal', asyn
 });
 
 test('a statement gets no value that is null in all rows, or that they have twice', () => {
-  const rows = [
-    { key: 1, parent: null, started: 70, ended: 70, process: 'order', state: 1 },
-    { key: 2, parent: null, started: 80, ended: 80, process: 'order', state: 1 },
-  ];
+  const rows = [1, 2, 3, 4].map((key) => ({ key, parent: null, started: 10 * key, ended: 10 * key, process: 'order', state: 1 }));
   const statements = [...new SqliteInsertion('item', columns).statements(rows)];
-  expect(statements.map(({ parameters }) => parameters)).toEqual([['order', 1, 1, 70, 2, 80]]);
+  expect(statements.map(({ parameters }) => parameters)).toEqual([['order', 1, 1, 10, 2, 20, 3, 30, 4, 40]]);
+});
+
+test('rows of many processes share a statement', () => {
+  const rows = Array.from({ length: 128 }, (_, key) => ({ key, parent: null, started: 1, ended: 2, process: `process-${key}`, state: 1 }));
+  expect([...new SqliteInsertion('item', columns).statements(rows)]).toHaveLength(1);
 });

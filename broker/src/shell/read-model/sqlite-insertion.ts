@@ -4,12 +4,12 @@
  */
 import type { Columns } from './dialect.ts';
 import { compileRowAccess, type RowAccess } from './row-access.ts';
-import { change, type SqlRow, type SqlValue, type Statement } from './statements.ts';
+import { change, piecesOf, type SqlRow, type SqlValue, type Statement } from './statements.ts';
 
-/** Numbers of rows in one statement. Each call of the driver costs as much as some rows. */
-const ROWS_PER_STATEMENT = [128, 64, 32, 16, 8, 4, 2, 1];
 /** A new row is compared with so many groups of rows, the latest ones first. */
 const GROUPS_COMPARED = 64;
+/** A smaller group saves fewer values than its own statement costs. With hundreds of processes, most groups have one row. */
+const GROUP_ROWS_MIN = 4;
 
 /** Rows that are equal in the common columns. The numbers have a bit for each own column. */
 interface Group {
@@ -36,8 +36,29 @@ export class SqliteInsertion {
   }
 
   *statements(rows: readonly SqlRow[]): Iterable<Statement> {
-    for (const group of this.#groupsOf(rows))
-      for (const piece of piecesOf(group.rows)) yield change(this.#textOf(group, piece.length), this.#parametersOf(group, piece));
+    const mixed: SqlRow[] = [];
+    for (const group of this.#groupsOf(rows)) {
+      if (group.rows.length < GROUP_ROWS_MIN) mixed.push(...group.rows);
+      else for (const piece of piecesOf(group.rows)) yield change(this.#textOf(group, piece.length), this.#parametersOf(group, piece));
+    }
+    for (const piece of piecesOf(mixed)) yield this.#mixedStatement(piece);
+  }
+
+  /** Hands over all values of rows that have nothing in common. */
+  #mixedStatement(rows: readonly SqlRow[]): Statement {
+    const { common, own } = this.#columns;
+    const name = `${rows.length} mixed`;
+    let text = this.#texts.get(name);
+    if (text === undefined) {
+      const columns = { ...this.#columns, own: [...common, ...own], common: [] };
+      this.#texts.set(name, (text = insertionOf(this.#table, columns, { nulls: 0, repeats: 0 }, rows.length)));
+    }
+    const parameters: SqlValue[] = [];
+    for (const row of rows) {
+      for (const column of common) parameters.push(row[column] as SqlValue);
+      this.#access.addOwn(parameters, row, 0);
+    }
+    return change(text, parameters);
   }
 
   #groupsOf(rows: readonly SqlRow[]): readonly Group[] {
@@ -77,15 +98,12 @@ export class SqliteInsertion {
   }
 }
 
-/** Returns the rows in pieces, the largest first, so that there are few different statements. */
-export function piecesOf<T>(rows: readonly T[]): readonly (readonly T[])[] {
-  const pieces: (readonly T[])[] = [];
-  let at = 0;
-  for (const count of ROWS_PER_STATEMENT) for (; rows.length - at >= count; at += count) pieces.push(rows.slice(at, at + count));
-  return pieces;
-}
-
-function insertionOf(table: string, { own, common, kept = [] }: Columns, { nulls, repeats }: Group, count: number): string {
+function insertionOf(
+  table: string,
+  { own, common, kept = [] }: Columns,
+  { nulls, repeats }: Pick<Group, 'nulls' | 'repeats'>,
+  count: number,
+): string {
   const columns = [...common, ...own];
   const shared = common.map((_column, index) => `?${index + 1}`);
   let parameter = common.length;

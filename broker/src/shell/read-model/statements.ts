@@ -54,6 +54,17 @@ export function change(text: string, parameters: readonly SqlValue[] = []): Stat
   return { text, parameters, hasRows: false };
 }
 
+/** Numbers of rows in one statement. Each call of the driver costs as much as some rows. */
+const ROWS_PER_STATEMENT = [128, 64, 32, 16, 8, 4, 2, 1];
+
+/** Returns the rows in pieces, the largest first, so that there are few different statements. */
+export function piecesOf<T>(rows: readonly T[]): readonly (readonly T[])[] {
+  const pieces: (readonly T[])[] = [];
+  let at = 0;
+  for (const count of ROWS_PER_STATEMENT) for (; rows.length - at >= count; at += count) pieces.push(rows.slice(at, at + count));
+  return pieces;
+}
+
 /** Returns the statement that writes a row, or replaces the one with the same values in the columns `keys`. */
 export function put(table: string, keys: readonly string[], row: Readonly<SqlRow>): Statement {
   const columns = Object.keys(row);

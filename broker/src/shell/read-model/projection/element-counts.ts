@@ -2,7 +2,7 @@
  * Counts how many instances passed each element, and how long they took there. The counts of a
  * definition stay when its instances are deleted.
  */
-import { change, type Statements } from '../statements.ts';
+import { change, piecesOf, type SqlValue, type Statements } from '../statements.ts';
 
 /** An element of a definition. */
 export interface ElementPlace {
@@ -19,11 +19,15 @@ export interface Count extends ElementPlace {
   lastCompleted: number | null;
 }
 
-const ADD = `INSERT INTO element_count (definition, element, activated, completed, canceled, completed_ms, last_completed)
-  VALUES (?, ?, ?, ?, ?, ?, ?) ON CONFLICT (definition, element) DO UPDATE SET
+const ROW = '(?,?,?,?,?,?,?)';
+
+function additionOf(rows: number): string {
+  return `INSERT INTO element_count (definition, element, activated, completed, canceled, completed_ms, last_completed)
+  VALUES ${ROW}${`,${ROW}`.repeat(rows - 1)} ON CONFLICT (definition, element) DO UPDATE SET
   activated = element_count.activated + excluded.activated, completed = element_count.completed + excluded.completed,
   canceled = element_count.canceled + excluded.canceled, completed_ms = element_count.completed_ms + excluded.completed_ms,
   last_completed = coalesce(excluded.last_completed, element_count.last_completed)`;
+}
 
 /** What is to be added to the counts at the end of the transaction. */
 export class ElementCounts {
@@ -48,9 +52,12 @@ export class ElementCounts {
   }
 
   *write(): Statements<void> {
-    for (const elements of this.#counts.values())
-      for (const { definition, element, activated, completed, canceled, completedMs, lastCompleted } of elements.values())
-        yield change(ADD, [definition, element, activated, completed, canceled, completedMs, lastCompleted]);
+    for (const piece of piecesOf([...this.#counts.values()].flatMap((elements) => [...elements.values()]))) {
+      const parameters: SqlValue[] = [];
+      for (const { definition, element, activated, completed, canceled, completedMs, lastCompleted } of piece)
+        parameters.push(definition, element, activated, completed, canceled, completedMs, lastCompleted);
+      yield change(additionOf(piece.length), parameters);
+    }
     this.clear();
   }
 
