@@ -5,7 +5,7 @@ import { Table } from '../../../core/engine/state/table.ts';
 import { UndoLog } from '../../../core/engine/state/undo-log.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
-import { JobForecast, MISSES_MAX } from './job-forecast.ts';
+import { JOBS_PER_SLICE, JobForecast, MISSES_MAX } from './job-forecast.ts';
 
 const made = [{ kind: 'jobsAvailable', type: 'pack', tenantId: '<default>' }] as const;
 
@@ -16,12 +16,14 @@ function create(bpmnProcessId: string): AnyCommand {
 
 function openForecast() {
   const jobs = new Table<number, JobRow>('jobs', new UndoLog());
-  const forecast = new JobForecast(jobs);
+  const told: [type: string, jobs: number][] = [];
+  const forecast = new JobForecast(jobs, (type, count) => told.push([type, count]));
   const expectedOf = (...commands: AnyCommand[]) => {
     for (const command of commands) forecast.waiting(command);
-    return Object.fromEntries(forecast.take());
+    forecast.endBatch();
+    return Object.fromEntries(told.splice(0));
   };
-  return { jobs, forecast, expectedOf };
+  return { jobs, forecast, told, expectedOf };
 }
 
 test('a process is expected to create the job that it created last, and is expected once', () => {
@@ -30,6 +32,15 @@ test('a process is expected to create the job that it created last, and is expec
   forecast.processed(forecast.originOf(create('order')), made);
   expect(expectedOf(create('order'), create('order'), create('other'))).toEqual({ pack: 2 });
   expect(expectedOf()).toEqual({});
+});
+
+test('a long batch tells of its jobs slice by slice, before it ends', () => {
+  const { forecast, told } = openForecast();
+  forecast.processed(forecast.originOf(create('order')), made);
+  for (let count = 0; count <= 2 * JOBS_PER_SLICE; count++) forecast.waiting(create('order'));
+  expect(told.map(([, jobs]) => jobs)).toEqual([JOBS_PER_SLICE, 2 * JOBS_PER_SLICE]);
+  forecast.endBatch();
+  expect(told.at(-1)).toEqual(['pack', 2 * JOBS_PER_SLICE + 1]);
 });
 
 test('several jobs and types are expected, also of a command that creates them only now and then', () => {

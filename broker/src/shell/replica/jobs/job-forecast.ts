@@ -12,6 +12,11 @@ import type { AnyCommand } from '../../../core/protocol/record.ts';
 const ENTRIES_MAX = 10_000;
 /** Jobs are expected until so many commands in a row have created none. At a join, only one of the branches does. */
 export const MISSES_MAX = 8;
+/**
+ * A long batch has an activation behind so many expected jobs of a type. Workers then begin while the rest is processed;
+ * with one activation at the end, broker and worker would wait for each other in turn.
+ */
+export const JOBS_PER_SLICE = 64;
 
 /** What the jobs of a command depend on: a new instance of a process, or an element whose job is done or whose message has come. */
 export interface JobOrigin {
@@ -32,6 +37,7 @@ interface Made {
 /** The forecast of one partition. It expects of a command what the last ones of its kind have done. */
 export class JobForecast {
   readonly #jobs: Table<number, JobRow>;
+  readonly #expect: (type: string, jobs: number) => void;
   /** By process and element. */
   readonly #made = new Map<JobOrigin['process'], Map<string, Made[]>>();
   /** Entries that were added to {@link #made} since it was empty. */
@@ -39,23 +45,30 @@ export class JobForecast {
   /** Number of jobs that the waiting commands will probably create, by type. */
   #expected = new Map<string, number>();
 
-  /** Of jobs that are not in memory, nothing is expected. */
-  constructor(jobs: Table<number, JobRow>) {
+  /** Of jobs that are not in memory, nothing is expected. `expect` gets all jobs of a type that are expected so far. */
+  constructor(jobs: Table<number, JobRow>, expect: (type: string, jobs: number) => void) {
     this.#jobs = jobs;
+    this.#expect = expect;
   }
 
   /** Must be called with each command that waits for the next batch. */
   waiting(command: AnyCommand): void {
     const origin = this.originOf(command);
     const made = origin && this.#made.get(origin.process)?.get(origin.elementId);
-    if (made !== undefined) for (const { type, jobs } of made) this.#expected.set(type, (this.#expected.get(type) ?? 0) + jobs);
+    if (made === undefined) return;
+    for (const { type, jobs } of made) {
+      const before = this.#expected.get(type) ?? 0;
+      this.#expected.set(type, before + jobs);
+      if ((before % JOBS_PER_SLICE) + jobs >= JOBS_PER_SLICE) this.#expect(type, before + jobs);
+    }
   }
 
-  /** Returns the expected jobs by type, once. */
-  take(): ReadonlyMap<string, number> {
+  /** Must be called before the waiting commands are appended. Tells of all expected jobs, and forgets them. */
+  endBatch(): void {
     const expected = this.#expected;
-    if (expected.size > 0) this.#expected = new Map();
-    return expected;
+    if (expected.size === 0) return;
+    this.#expected = new Map();
+    for (const [type, jobs] of expected) this.#expect(type, jobs);
   }
 
   /** To be read before the command is processed. Undefined: the command creates no job. */

@@ -56,7 +56,7 @@ export class CommittedCommands {
     this.#parts = parts;
     this.#processedPosition = processedPosition;
     this.#recordedPosition = processedPosition;
-    this.forecast = new JobForecast(parts.engine.state.jobs.table);
+    this.forecast = new JobForecast(parts.engine.state.jobs.table, (type, jobs) => parts.effects.expectJobs(type, jobs));
   }
 
   /** The last command that was processed. */

@@ -199,9 +199,9 @@ export class PartitionLoop {
 
   /** Appends what waits as one batch, and commits it. False: the loop must stop or pause. */
   async #appendAndCommit(): Promise<boolean> {
-    const { effects, clock, replication } = this.#parts;
+    const { clock, replication } = this.#parts;
     this.#pacer.appending();
-    for (const [type, jobs] of this.#committed.forecast.take()) effects.expectJobs(type, jobs);
+    this.#committed.forecast.endBatch();
     const nowMs = clock.nowMs();
     const refused = this.#next.append(this.#committed.isEmpty ? this.#admission.take(nowMs) : [], nowMs);
     if (refused?.kind === 'disk-full') {
