@@ -7,12 +7,13 @@ import type { RunningWorker } from '../running-worker.ts';
 import { createTestBroker, type TestBroker } from '../testing/broker/test-broker.ts';
 import { worker } from '../worker.ts';
 
+const content = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:z="http://camunda.org/schema/zeebe/1.0" id="d" targetNamespace="t">
+    <process id="one" isExecutable="true"><startEvent id="start" /><sequenceFlow id="flow" sourceRef="start" targetRef="task" />
+    <serviceTask id="task"><extensionElements><z:taskDefinition type="=type" /></extensionElements></serviceTask></process></definitions>`;
+
 let testBroker: TestBroker;
 beforeAll(async () => {
   testBroker = await createTestBroker({ partitions: 2 });
-  const content = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:z="http://camunda.org/schema/zeebe/1.0" id="d" targetNamespace="t">
-    <process id="one" isExecutable="true"><startEvent id="start" /><sequenceFlow id="flow" sourceRef="start" targetRef="task" />
-    <serviceTask id="task"><extensionElements><z:taskDefinition type="=type" /></extensionElements></serviceTask></process></definitions>`;
   await testBroker.client.deploy({ name: 'one.bpmn', content });
 }, 120_000);
 afterAll(() => testBroker.close());
@@ -64,6 +65,18 @@ test('the max of a type and weights hold in the pool', async () => {
   expect(most.narrow).toBe(1);
   expect(most.credits).toBeLessThanOrEqual(4);
   expect(running.metrics().types).toMatchObject({ narrow: { surplus: 0 }, heavy: { surplus: 0 } });
+});
+
+test('a worker with one type gets its next job activated in the commit of its outcome', async () => {
+  const single = await createTestBroker();
+  onTestFinished(() => single.close());
+  await single.client.deploy({ name: 'one.bpmn', content });
+  for (let count = 0; count < 10; count++) await single.client.createInstance({ processId: 'one', variables: { type: 'lone' } });
+  const running = drainedAfterwards(worker({ address: single.address, log: silentLogger, max: 1 }).task('lone', nothing).run());
+  await expect.poll(() => running.metrics().types['lone']?.settled.completed, { timeout: 30_000 }).toBe(10);
+  // Events follow in the next batch, so two commands without one between them were committed together.
+  const intents = (await single.records()).map(({ intent }) => intent);
+  expect(intents.join(' ')).toContain(' COMPLETE ACTIVATE ');
 });
 
 test('a pool refuses a share that is no share, and returns unused credits', async () => {

@@ -54,7 +54,9 @@ export function poolMemberships(tasks: readonly Task[], clusters: number, max: n
   const members = tasks.filter((task) => task.weight <= POOL_CREDITS_MAX && !(isLimited(task) && hasSeveralSources(task)));
   const isOnePool = clusters === 1 && members.length === tasks.length && tasks.length <= SUBSCRIPTIONS_MAX;
   const areAlike = tasks.every(({ weight, priority }) => weight < 2 && priority === tasks[0]?.priority);
-  if (members.length < 2 || !(isOnePool || areAlike)) return new Map();
+  // A lone type has nothing to share, but a pool activates its next jobs in the commit of its outcomes.
+  const isUseful = members.length > 1 || (isOnePool && !members.some(isLimited));
+  if (!isUseful || !(isOnePool || areAlike)) return new Map();
   return new Map(
     members.map((task) => [
       task,
