@@ -27,7 +27,7 @@ interface Pace {
  */
 const PACES: readonly Pace[] = [
   { isForMoves: false, itemsPerStep: 25, stepMs: 500 },
-  { isForMoves: true, itemsPerStep: 200, stepMs: 100 },
+  { isForMoves: true, itemsPerStep: 100, stepMs: 50 },
 ];
 /** Time between two looks for new operations, in milliseconds. */
 const LOOK_MS = 1_000;
