@@ -70,8 +70,12 @@ function misfitOf(instance: ProcessInstance, from: number, processId = instance.
   return instance.processDefinitionId === processId ? undefined : `its process is '${instance.processDefinitionId}', not '${processId}'`;
 }
 
-async function stop({ client, json }: CommandCall, text: string): Promise<true> {
+async function stop({ client, options, json }: CommandCall, text: string): Promise<true> {
+  if (options.isSet('dryRun')) throw new UsageError('--stop has no dry run: use only one of the two flags');
   const batchOperationKey = keyOf(text);
+  const { batchOperationType: type } = await client.batchOperations.get(batchOperationKey);
+  if (type !== 'MIGRATE_PROCESS_INSTANCE')
+    throw new UsageError(`${text} is a batch operation ${type}: use the key that the move has printed`);
   await client.batchOperations.cancel(batchOperationKey);
   if (json) printResult({ batchOperationKey, state: 'CANCELED' }, true);
   else print('The move is stopped. Instances that are under way still arrive, and the others stay where they are.');

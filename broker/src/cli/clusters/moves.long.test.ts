@@ -85,6 +85,14 @@ test("Camunda's client accepts the answers about a move", async () => {
   expect((await camunda.searchBatchOperationItems({}, now)).items).toHaveLength(3);
 });
 
+test('the incidents of an instance are resolved by its old key', async () => {
+  for await (const { key } of client.activateJobs({ type: 'work', lease: '5m', max: 1 })) await client.failJob({ jobKey: key, retries: 0 });
+  await expect.poll(() => client.instances.get(caller), PATIENT).toMatchObject({ hasIncident: true });
+  const { batchOperationKey } = (await post(`/v2/process-instances/${caller}/incident-resolution`, {})) as { batchOperationKey: string };
+  await expect.poll(() => client.batchOperations.get(batchOperationKey), PATIENT).toMatchObject({ operationsCompletedCount: 1 });
+  expect(await millrace('move', '--stop', batchOperationKey)).toMatch(/^2 .* RESOLVE_INCIDENT/);
+});
+
 test('a plan evens out the instances', async () => {
   await source.createInstances(Array.from({ length: 300 }, () => ({ processId: 'child' })));
   const { moves, applied } = JSON.parse((await millrace('clusters', 'plan', '--measure', '1s', '--apply', '--json')).slice(2));

@@ -23,6 +23,7 @@ import {
 } from '../operation.ts';
 import { ask, read, search } from '../questions/ask.ts';
 import { get } from '../questions/get.ts';
+import { presentInstance } from '../questions/moved-instances.ts';
 import { anything, document, flag, integer, key, list, object, optional, type Shape, text, word } from '../shape.ts';
 import { batchFilter } from './batch-filter.ts';
 import { operationReference } from './common-members.ts';
@@ -149,9 +150,8 @@ export const batchOperations: readonly Operation[] = [
     answer: created.schema,
     run: async (request, _body, context) => {
       const named = BigInt(request.path['processInstanceKey'] ?? 0);
-      const { processInstanceKey } = accepted(
-        await changeableInstance(named, operations[RESOLVE_ALL], context.gateway, requesterOf(request)),
-      );
+      const found = accepted(await changeableInstance(named, operations[RESOLVE_ALL], context.gateway, requesterOf(request)));
+      const { processInstanceKey } = found.movedToKey ? await presentInstance(found.processInstanceKey, request, context) : found;
       return await begin(
         { type: 'RESOLVE_INCIDENT', plan: {}, choice: { instances: { processInstanceKey } } },
         RESOLVE_ALL,

@@ -22,7 +22,7 @@ export async function presentInstance(key: string, request: RestRequest, context
       if (successor === undefined) throw error;
       return successor;
     });
-  for (let moves = 0; instance.movedToKey !== null && moves < MOVES_MAX; moves++) {
+  for (let moves = 0; instance.movedToKey && moves < MOVES_MAX; moves++) {
     // It waits until the history of the target has the arrival.
     const found = await changeableInstance(
       BigInt(instance.movedToKey),
