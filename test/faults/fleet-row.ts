@@ -110,7 +110,7 @@ async function instancesOf(rest: string | undefined): Promise<readonly Instance[
   }
 }
 
-function longestPauseMs({ creates }: FleetLoad): number {
+export function longestPauseMs({ creates }: FleetLoad): number {
   const timesMs = creates.flatMap(({ confirmed }) => confirmed?.atMs ?? []).sort((a, b) => a - b);
   const inLoad = timesMs.filter((atMs) => atMs <= (creates.at(-1)?.sentMs ?? 0));
   return Math.round(inLoad.reduce((longest, atMs, index) => Math.max(longest, atMs - (inLoad[index - 1] ?? atMs)), 0));

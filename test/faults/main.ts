@@ -9,6 +9,7 @@ import { fleetRows } from './fleet-rows.ts';
 import { foreignRow } from './foreign-row.ts';
 import { hasGo } from './history.ts';
 import { limitRows } from './limit-rows.ts';
+import { moveRows } from './move-rows.ts';
 import { type AnyRow, type Row, runRow } from './row.ts';
 import { allRows } from './rows.ts';
 import { standbyRows } from './standby-rows.ts';
@@ -21,7 +22,7 @@ const SHOWN_MAX = 10;
 const { values: flags } = parseArgs({
   options: { row: { type: 'string', multiple: true }, rounds: { type: 'string', default: ROUNDS_DEFAULT }, from: { type: 'string' } },
 });
-const known = [...allRows, ...upgradeRows, ...archiveRows, ...fleetRows, ...limitRows, ...standbyRows, foreignRow(flags.from)];
+const known = [...allRows, ...upgradeRows, ...archiveRows, ...fleetRows, ...limitRows, ...moveRows, ...standbyRows, foreignRow(flags.from)];
 const rows = flags.row === undefined ? known : known.filter(({ number }) => flags.row?.includes(String(number)));
 const rounds = Number(flags.rounds);
 if (rows.length === 0 || !(rounds > 0)) {

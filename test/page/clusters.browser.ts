@@ -16,6 +16,28 @@ beforeAll(async () => {
 });
 afterAll(() => operator.close());
 
+test('an instance moves there and back, and its pages lead to each other', async () => {
+  const page = await operator.open('/clusters');
+  await page
+    .getByRole('row', { name: /^Cluster 0/ })
+    .getByRole('button', { name: 'Move instances…' })
+    .click();
+  await page.getByRole('dialog').getByLabel('Target').selectOption('Cluster 1');
+  await page.getByRole('button', { name: 'Count them' }).click();
+  await page.getByRole('dialog', { name: 'Move 1 instance out of cluster 0' }).getByRole('button', { name: 'Move them' }).click();
+  await page.getByRole('region', { name: 'Batch operations' }).getByText('1 moved').waitFor();
+  await page.getByRole('link', { name: 'Instances', exact: true }).click();
+  await page.getByRole('row', { name: /moved/ }).getByRole('link').first().click();
+  for (const hasText of ['continues as', 'Its earlier history']) await page.locator('p', { hasText }).getByRole('link').click();
+  await page.getByText('continues as').waitFor();
+  expect(await findBarriers(page)).toEqual([]);
+
+  const back = { type: 'MOVE_PROCESS_INSTANCE', instances: { movedFromKey: { $exists: true } }, plan: { sourceClusterId: 1 } };
+  await fetch(`http://${fleet.proxy.restAddress}/millrace/v1/batch-operations`, { method: 'POST', body: JSON.stringify(back) });
+  await page.getByRole('link', { name: 'Instances', exact: true }).click();
+  await page.getByRole('link', { name: 'moved 2' }).waitFor();
+});
+
 test('a cluster is drained, then goes down, and is declared lost', async () => {
   const page = await operator.open('/');
   await page.getByRole('link', { name: 'Clusters' }).click();
