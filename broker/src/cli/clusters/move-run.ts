@@ -119,6 +119,7 @@ export function printOutcome({ batchOperationKey, state, moved, ended, pending, 
     else unnamed++;
   }
   if (unnamed > 0) print(`${unnamed.toLocaleString('en-US')} more: 'millrace move --dry-run --json' lists all`);
+  if (refused.some(({ reason }) => reason.includes('allow signals'))) print('To allow signals, add --allow-signals.');
   if (state === 'CANCELED') print('The move was stopped.');
   else if (state !== 'COMPLETED')
     print(`The move has not ended, and goes on when it can. To stop it: millrace move --stop ${batchOperationKey}`);
