@@ -5,9 +5,11 @@
  *
  * Flags: `--instances 10000 --instances 100000`, each in a new fleet.
  */
+
 import { parseArgs } from 'node:util';
 import { TestFleet } from '../faults/fleet.ts';
 import { createWaiting } from '../faults/waiting-instances.ts';
+import { cpuMicros } from '../process-usage.ts';
 
 const YEAR_S = 365 * 86_400;
 
@@ -17,7 +19,8 @@ async function measure(fleet: TestFleet, instances: number): Promise<object> {
   await fleet.startProxy(0);
   const client = fleet.connect();
   await createWaiting(fleet, client, instances, () => YEAR_S).finally(() => client.close());
-  const startedMs = performance.now();
+  const brokerMicros = (): number => fleet.sites.reduce((sum, site) => sum + cpuMicros(fleet.cluster(site).broker(0).child), 0);
+  const [startedMs, startedMicros] = [performance.now(), brokerMicros()];
   const { moved } = JSON.parse(await fleet.command('move', '--from', '0', '--to', '1', '--yes', '--json')) as { moved: number };
   const tookMs = performance.now() - startedMs;
   if (moved !== instances) throw new Error(`Expected ${instances} instances to move, but ${moved} did`);
@@ -29,6 +32,7 @@ async function measure(fleet: TestFleet, instances: number): Promise<object> {
     instances,
     seconds: Math.round(tookMs / 100) / 10,
     instancesPerSecond: Math.round((1000 * instances) / tookMs),
+    brokerCpuMicros: Math.round((brokerMicros() - startedMicros) / instances),
     freezeMeanMs: Math.round((1000 * frozenS) / moved),
     freezeP99BelowMs: boundMs(0.99),
     freezeMaxBelowMs: boundMs(1),
