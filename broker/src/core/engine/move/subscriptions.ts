@@ -75,11 +75,11 @@ export function readdress(p: Processing, request: Value<'MESSAGE_SUBSCRIPTION'>)
   // After a change of the routing, a row without an offer may be on its way to another partition.
   if (row === undefined || (row.state !== 'CORRELATING' && !decides(p, request.correlationKey))) return false;
   const { messageKey, variables, offer, revision, bpmnProcessId } = row.value;
-  const value = { ...request, messageKey, offer, revision, bpmnProcessId };
+  const value = { ...request, messageKey, variables, offer, revision, bpmnProcessId };
   const newKey = p.nextKey();
   p.emitWhole('MESSAGE_SUBSCRIPTION', 'DELETED', key, { ...row.value, variables: '{}' });
   p.emitWhole('MESSAGE_SUBSCRIPTION', 'CREATED', newKey, value);
-  if (row.state === 'CORRELATING') p.emitWhole('MESSAGE_SUBSCRIPTION', 'CORRELATING', newKey, { ...value, variables });
+  if (row.state === 'CORRELATING') p.emitWhole('MESSAGE_SUBSCRIPTION', 'CORRELATING', newKey, value);
   return true;
 }
 
