@@ -6,7 +6,7 @@ import { drive } from '../conformance/runner/drive.ts';
 import type { Scenario } from '../conformance/runner/scenario.ts';
 import type { Trace } from '../conformance/runner/trace.ts';
 import { actOnOurUserTask } from '../conformance/runner/user-task.ts';
-import { type LocalBrokerOptions, openLocalBroker } from './driver/local-broker.ts';
+import { type LocalBroker, type LocalBrokerOptions, openLocalBroker } from './driver/local-broker.ts';
 import { ownCommands } from './own-commands.ts';
 
 const modelsUrls = [new URL('./models/', import.meta.url), new URL('../models/', import.meta.url)];
@@ -25,7 +25,11 @@ export interface Played {
 
 /** Runs all steps, then waits until the broker should be empty. */
 export async function play(scenario: Scenario, options: LocalBrokerOptions = {}): Promise<Played> {
-  const broker = openLocalBroker(options);
+  return await playOn(openLocalBroker(options), scenario);
+}
+
+/** Does the same as {@link play} on a broker that is open already. */
+export async function playOn(broker: LocalBroker, scenario: Scenario): Promise<Played> {
   const { client, own } = broker;
   const trace = await drive(scenario, {
     client,

@@ -130,13 +130,15 @@ async function clean(target: Target, names: Names, seen: readonly LogRecord[]): 
     const { intent, value, valueType, key } = record;
     const isRoot = value['bpmnElementType'] === 'PROCESS' && Number(value['parentProcessInstanceKey']) <= 0;
     if (valueType !== 'PROCESS_INSTANCE' || intent !== 'ELEMENT_ACTIVATING' || !isRoot) continue;
-    await ask((...rest) => client.cancelProcessInstance(CancelProcessInstanceRequest.fromPartial({ processInstanceKey: key }), ...rest));
+    await target.answered(
+      ask((...rest) => client.cancelProcessInstance(CancelProcessInstanceRequest.fromPartial({ processInstanceKey: key }), ...rest)),
+    );
   }
   await target.settle();
   for (const name of names.resources()) {
     if (name.startsWith('decision:')) continue;
     const resourceKey = names.keyOf(name) ?? '0';
-    await ask((...rest) => client.deleteResource(DeleteResourceRequest.fromPartial({ resourceKey }), ...rest));
+    await target.answered(ask((...rest) => client.deleteResource(DeleteResourceRequest.fromPartial({ resourceKey }), ...rest)));
   }
   await target.settle();
 }

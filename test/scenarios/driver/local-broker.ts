@@ -8,6 +8,7 @@ import type { CommandsClient } from '@millrace/proto/v1/commands';
 import type { State } from '../../../broker/src/core/engine/state/state.ts';
 import type { AnyCommand } from '../../../broker/src/core/protocol/record.ts';
 import { recordJson } from '../../../broker/src/core/protocol/record-json.ts';
+import { valueTypes } from '../../../broker/src/core/protocol/value-types.ts';
 import { createSeededRandom } from '../../../broker/src/shell/platform/random.ts';
 import { createSimClock } from '../../../broker/src/shell/platform/simulated/sim-clock.ts';
 import { createSimScheduler } from '../../../broker/src/shell/platform/simulated/sim-scheduler.ts';
@@ -41,8 +42,12 @@ export interface LocalBrokerOptions {
    * its own, processed as late as possible.
    */
   readonly followUpsMax?: number;
+  /** The feature level. Default: the first one. */
+  readonly level?: number;
   /** How long a command takes to another partition. Default 0. Milliseconds. */
   readonly linkMs?: number;
+  /** Commands between partitions arrive in the order in which they were sent. Default: the seed decides. */
+  readonly isOrdered?: boolean;
   /**
    * Restarts the engine between any two steps: what no record holds is forgotten. Default false.
    */
@@ -94,11 +99,23 @@ export function openLocalBroker(options: LocalBrokerOptions = {}): LocalBroker {
     moving = moving.then(() => scheduler.runFor(ms));
     return moving;
   };
+  const underWay: (() => void)[] = [];
   const send = (partitionId: number, command: AnyCommand): void => {
-    timers.schedule(linkMs, () => partitions[partitionId - 1]?.receive(command));
+    const deliver = (): void => partitions[partitionId - 1]?.receive(command);
+    if (options.isOrdered === true) underWay.push(deliver);
+    timers.schedule(linkMs, () => (underWay.shift() ?? deliver)());
   };
   const partitions: readonly MemoryPartition[] = engines.map(({ engine }) => openMemoryPartition({ engine, clock, timers, random, send }));
-  const parts = { cluster: cluster(count), partitions: new PartitionList(partitions), firstPartitionCount: count, clock, timers };
+  const value = valueTypes.PARTITION.codec.complete({ level: options.level ?? 0 });
+  if (value.level > 0)
+    for (const partition of partitions) partition.receive({ valueType: 'PARTITION', intent: 'CONFIGURE', key: -1, value });
+  const parts = {
+    cluster: cluster(count, options.level ?? 0),
+    partitions: new PartitionList(partitions),
+    firstPartitionCount: count,
+    clock,
+    timers,
+  };
   const context = createGatewayContext({ ...parts, shutdownGraceMs: 0 }, new AbortController().signal);
   return {
     client: localGateway(context),
@@ -145,7 +162,7 @@ function readable(partition: MemoryPartition, record: Parameters<typeof recordJs
   return JSON.parse(recordJson(record, origin)) as LogRecord;
 }
 
-function cluster(partitionCount: number): ClusterView {
+function cluster(partitionCount: number, level: number): ClusterView {
   const addPartitions: ClusterView['addPartitions'] = async () => ({ problem: 'the partitions of a scenario are fixed', isGoingOn: false });
   const facts = { clusterId: 0, nodeId: 0, clusterSize: 1, partitionCount, replicationFactor: 1, version: '0.1.0' };
   return {
@@ -155,5 +172,6 @@ function cluster(partitionCount: number): ClusterView {
     messageMove: async () => undefined,
     restAddress: () => '',
     addPartitions,
+    upgrade: { level, builds: () => [], learn: () => {} },
   };
 }
