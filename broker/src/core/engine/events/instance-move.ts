@@ -28,10 +28,11 @@ export const instanceMoveEvents: Appliers<'INSTANCE_MOVE'> = {
     state.moves.departures.delete(record.key);
   },
   MOVED(state, record) {
-    removeRows(state, departure(state, record).value.rows, ID_LISTS);
-    enter(state, record, 'MOVED');
+    const { rows } = departure(state, record).value;
+    removeRows(state, rows, ID_LISTS);
+    enter(state, record, 'MOVED', { ...record.value, rows: instanceRows.complete({ subscriptions: rows.subscriptions }) });
   },
-  SETTLED: (state, record) => enter(state, { ...record, value: departure(state, record).value }, 'SETTLED'),
+  SETTLED: (state, record) => enter(state, record, 'SETTLED', { ...departure(state, record).value, rows: instanceRows.initial }),
   FORGOTTEN(state, record) {
     state.moves.formerKeys.delete(departure(state, record).value.processInstanceKey);
     state.moves.departures.delete(record.key);
@@ -43,7 +44,8 @@ export const instanceMoveEvents: Appliers<'INSTANCE_MOVE'> = {
   DECLINED: (state, { value }) => state.moves.addVerdict(value),
 };
 
-function enter(state: State, { key, value, timestampMs }: Record, phase: DepartureRow['phase']): void {
+function enter(state: State, record: Record, phase: DepartureRow['phase'], value = record.value): void {
+  const { key, timestampMs } = record;
   state.moves.departures.put(key, { phase, value, sinceMs: timestampMs, sent: countAttempt(timestampMs, undefined) });
 }
 

@@ -28,7 +28,7 @@ export function chooseTarget(p: Processing, root: ElementInstanceRow, asked: Tar
     return obstacle('NO_TARGET', `${problem} an active Millrace cluster in a fleet with this one: see 'millrace clusters list'`);
   }
   // A partition looks for the texts of other clusters once in an era, and again only after a change of the routing.
-  const isRerouting = p.routing.previousCount !== p.routing.partitionCount || p.config.partitionId > p.routing.partitionCount;
+  const isRerouting = p.routing.previousCount !== p.routing.partitionCount;
   if (list !== undefined && text !== '' && (clusterId !== ownId || (!isRerouting && ownerOf(list, text) !== ownId))) {
     clusterId = ownerOf(list, text);
     if (!others.includes(clusterId)) return holds(`cluster ${clusterId}`);

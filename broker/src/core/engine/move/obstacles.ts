@@ -92,7 +92,7 @@ export function needsOf(p: Processing, clusterId: number, { elements, jobs }: In
 }
 
 /** Two partitions with the same text agree on the owners of texts, and on the clusters in which elements subscribe. */
-function membersOf(p: Processing): string {
+export function membersOf(p: Processing): string {
   const { list } = p.state.fleet;
   return list === undefined ? '' : [list.era, ...list.clusters.filter(isLinked).map(({ id, joinedAt }) => `${id}@${joinedAt}`)].join(' ');
 }

@@ -123,6 +123,22 @@ test.each(['returns', 'is removed', 'is given up'])('an instance stays frozen wh
   expect(fleet.keysIn('process-message-subscriptions')).toHaveLength(end === 'returns' ? 3 : 2);
 });
 
+test.each(['active', 'removed'] as const)('no old address stays when the target is lost before it readdresses, and then %s', (state) => {
+  const fleet = new MovingFleet([1, 1, 1], [NEWS]);
+  const key = fleet.create(NEWS);
+  fleet.lose('CREATE');
+  fleet.move(key, { clusterId: 1 });
+  publish(fleet, 2, 86_400_000);
+  fleet.change({ 1: 'lost' });
+  fleet.pass(1);
+  fleet.lose();
+  fleet.change({ 1: state });
+  fleet.pass(60);
+  expect(fleet.keysIn('message-subscriptions').map(clusterOfKey)).toEqual(state === 'active' ? [0, 1, 2] : [1]);
+  expect(taken(fleet)).toHaveLength(state === 'active' ? 1 : 0);
+  fleet.checkReplay();
+});
+
 test('an offer to a frozen instance does not hold up the messages that go to new partitions', () => {
   const orderId = [...'abcdefgh'].find((text) => partitionOfMessage(text, 2) === 2) ?? '';
   const fleet = new MovingFleet([1, 1], [NEWS]);

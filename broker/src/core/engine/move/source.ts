@@ -25,7 +25,7 @@ import {
   TOO_LARGE,
 } from './obstacles.ts';
 import { offerJobs } from './offer-jobs.ts';
-import { reopenSubscriptions } from './subscriptions.ts';
+import { closeFormerAddresses, reopenSubscriptions } from './subscriptions.ts';
 
 type Command = RecordOf<'INSTANCE_MOVE'>;
 
@@ -78,7 +78,7 @@ export function continueMove(p: Processing, { key, value: due }: Command): undef
   } else if (targetState(p, value) !== 'removed') {
     p.emit('INSTANCE_MOVE', 'REPEATED', key, {});
     askTarget(p, value, phase === 'SEALED' && value.obstacle === 'NONE');
-  } else if (phase === 'MOVED') p.emit('INSTANCE_MOVE', 'SETTLED', key, {});
+  } else if (phase === 'MOVED') settle(p, value, false);
   else refuse(p, row, obstacle('NO_TARGET', `cluster ${value.clusterId} was removed from the fleet: choose another one`));
 }
 
@@ -88,7 +88,13 @@ export function concludeMove(p: Processing, { key, value: verdict }: Command): u
   if (row === undefined || row.phase === 'WAITING' || row.phase === 'SETTLED') return;
   if (row.phase === 'SEALED' && verdict.obstacle !== 'NONE') return refuse(p, row, obstacle(verdict.obstacle, verdict.reason));
   if (row.phase === 'SEALED') leave(p, row, verdict);
-  if (verdict.isSettled) p.emit('INSTANCE_MOVE', 'SETTLED', key, {});
+  if (verdict.isSettled) settle(p, row.value, verdict.needs.members === row.value.needs.members);
+}
+
+/** After a change of the fleet, the target may have dropped a subscription before it had readdressed it. */
+function settle(p: Processing, move: Move, isReaddressed: boolean): void {
+  p.emit('INSTANCE_MOVE', 'SETTLED', keyOf(move), {});
+  if (!isReaddressed) closeFormerAddresses(p, move.rows);
 }
 
 /** Returns the move with its target, or with an obstacle. Undefined: there is no such instance. */

@@ -56,9 +56,22 @@ export function isReaddressing(p: Processing, key: number): boolean {
 /** At the source, after a refusal: follows what has changed in the fleet, and asks for the offers that it has ignored. */
 export function reopenSubscriptions(p: Processing, rows: InstanceRows): void {
   for (const { key, value } of rows.subscriptions)
-    if (value.pairing === 0 || p.state.linkedClusters.accepts(value.clusterId, value.pairing)) sendSubscription(p, 'CREATE', value);
+    if (isReachable(p, value)) sendSubscription(p, 'CREATE', value);
     else p.emitWhole('PROCESS_MESSAGE_SUBSCRIPTION', 'DELETED', key, value);
   openMissingCopies(p, rows);
+}
+
+/** At the source: closes the subscriptions that still have its address. They would take messages from the instance. */
+export function closeFormerAddresses(p: Processing, rows: InstanceRows): void {
+  for (const { key, value } of rows.subscriptions) {
+    if (!isReachable(p, value)) continue;
+    p.emitWhole('PROCESS_MESSAGE_SUBSCRIPTION', 'DELETING', key, value);
+    sendSubscription(p, 'DELETE', value);
+  }
+}
+
+function isReachable(p: Processing, { clusterId, pairing }: Entry['value']): boolean {
+  return pairing === 0 || p.state.linkedClusters.accepts(clusterId, pairing);
 }
 
 function openMissingCopies(p: Processing, { subscriptions }: InstanceRows): void {

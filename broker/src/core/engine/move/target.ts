@@ -6,7 +6,7 @@ import type { InstanceRows, KeyPair } from '../../protocol/values/instance-rows.
 import { type Processing, partitionIdOf } from '../processing.ts';
 import type { Move } from '../state/moves.ts';
 import { clientKeysOf, instanceKeysOf } from './collect-rows.ts';
-import { CANCELED, obstacle, targetObstacle } from './obstacles.ts';
+import { CANCELED, membersOf, obstacle, targetObstacle } from './obstacles.ts';
 import { offerJobs } from './offer-jobs.ts';
 import { renumber } from './renumber.ts';
 import { adoptSubscriptions, isReaddressing, requestReaddressing } from './subscriptions.ts';
@@ -20,6 +20,7 @@ export function importInstance(p: Processing, { value: request }: RecordOf<'INST
     obstacle: verdict.obstacle,
     reason: verdict.reason,
     keys: verdict.keys.map(({ key, otherKey }) => ({ key: counterOfKey(otherKey), otherKey: wireKey(p.config.partition, key) })),
+    needs: { ...instanceMove.codec.initial.needs, members: membersOf(p) },
     isSettled: !verdict.keys.some(({ key }) => isReaddressing(p, key)),
   });
 }

@@ -25,7 +25,7 @@ const LAST_MOVED_KEY = 'lastMovedKey';
  *
  * - WAITING: the instance still runs.
  * - SEALED: its rows are in `value` instead of their tables, so it is frozen.
- * - MOVED: it runs at the target, and offers of messages may still come here.
+ * - MOVED: it runs at the target, and offers of messages may still come here. `value` keeps its subscriptions.
  * - SETTLED: only its keys are forwarded.
  */
 export interface DepartureRow {
