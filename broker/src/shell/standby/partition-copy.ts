@@ -6,7 +6,7 @@ import { type LogChunk, listChunks } from '../archive/format/log-chunks.ts';
 import type { PartitionPlace } from '../archive/format/timelines.ts';
 import { databasePath, emptyDatabase } from '../read-model/copy/database-files.ts';
 import type { ReadModelWriter } from '../read-model/read-model-writer.ts';
-import { FIRST_POSITION } from '../replica/raft/raft-entries.ts';
+import { beginsLog, FIRST_POSITION } from '../replica/raft/raft-entries.ts';
 import { folderOf } from '../replica/raft/raft-file.ts';
 import { sourceOf } from '../restore/archive-source.ts';
 import type { PartitionCut } from '../restore/cut.ts';
@@ -46,7 +46,7 @@ export async function seedPartition(parts: StandbyParts, record: CopyRecord, par
   const open = () => parts.openStore(folderOf(directory, 'state', 0));
   await (await RestoredState.from(source.bases[0] ?? EMPTY_BASE, configOf(record, partitionId), open, noProgress)).close();
   const { firstLogPosition = FIRST_POSITION, lastLogPosition } = run?.bases[0] ?? {};
-  const hasHistory = history !== undefined && (source.histories.length > 1 || firstLogPosition <= FIRST_POSITION);
+  const hasHistory = history !== undefined && (source.histories.length > 1 || beginsLog(firstLogPosition));
   if (hasHistory) await source.histories.at(-1)?.write(databasePath(history.folder, partitionId), noProgress);
   return { firstPosition: Math.min(firstLogPosition, lastLogPosition ?? firstLogPosition), lastPosition: lastLogPosition ?? 0, hasHistory };
 }
@@ -147,7 +147,7 @@ export class PartitionCopy {
     const { history } = this.#parts;
     if (history === undefined) return;
     this.#history = hasHistory ? await openWriter(databasePath(history.folder, this.id), number) : undefined;
-    if (this.#history === undefined || Math.max(this.#history.position + 1, FIRST_POSITION) < this.source.firstPosition)
+    if (this.#history === undefined || (this.#history.position + 1 < this.source.firstPosition && !beginsLog(this.source.firstPosition)))
       await this.#dropHistory();
   }
 
