@@ -1896,6 +1896,79 @@ pub struct JobKeyUse {
     #[prost(int32, tag="3")]
     pub waiting: i32,
 }
+/// Which partitions to remove.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RemovePartitionsRequest {
+    /// How many stay. The present number calls a removal off.
+    #[prost(int32, tag="1")]
+    pub partition_count: i32,
+    /// Changes nothing, and returns what would have to move.
+    #[prost(bool, tag="2")]
+    pub dry_run: bool,
+    /// Deletes the partitions without waiting until their history has expired.
+    #[prost(bool, tag="3")]
+    pub drop_history: bool,
+    /// Also moves instances that wait for a signal. One that is broadcast during the move may be missed
+    /// or arrive twice.
+    #[prost(bool, tag="4")]
+    pub allow_signals: bool,
+}
+/// The removal after the change.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct RemovePartitionsResponse {
+    /// Absent if all partitions stay.
+    #[prost(message, optional, tag="1")]
+    pub removal: ::core::option::Option<PartitionRemoval>,
+}
+/// Has no fields.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetPartitionRemovalRequest {
+}
+/// The removal that is under way.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct GetPartitionRemovalResponse {
+    /// Absent if there is none.
+    #[prost(message, optional, tag="1")]
+    pub removal: ::core::option::Option<PartitionRemoval>,
+}
+/// The progress of a removal.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct PartitionRemoval {
+    /// Number of partitions afterwards.
+    #[prost(int32, tag="1")]
+    pub partition_count: i32,
+    /// Number of partitions before.
+    #[prost(int32, tag="2")]
+    pub previous_count: i32,
+    /// Running process instances that are left in the removed partitions, called ones included.
+    #[prost(int32, tag="3")]
+    pub instances: i32,
+    /// Buffered messages that are left there.
+    #[prost(int32, tag="4")]
+    pub messages: i32,
+    /// Whether all instances and messages have moved.
+    #[prost(bool, tag="5")]
+    pub drained: bool,
+    /// Whether only instances are left that cannot move.
+    #[prost(bool, tag="6")]
+    pub blocked: bool,
+    /// What the next step waits for, as sentences.
+    #[prost(string, repeated, tag="7")]
+    pub waits: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Up to 20 of each partition.
+    #[prost(message, repeated, tag="8")]
+    pub unmovable: ::prost::alloc::vec::Vec<UnmovableInstance>,
+}
+/// A process instance that holds a removal up.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct UnmovableInstance {
+    /// Key of the root instance.
+    #[prost(int64, tag="1")]
+    pub process_instance_key: i64,
+    /// The cause and the cure.
+    #[prost(string, tag="2")]
+    pub reason: ::prost::alloc::string::String,
+}
 /// Which records to send.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct FollowRequest {
