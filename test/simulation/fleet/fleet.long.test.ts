@@ -1,6 +1,6 @@
 /** Runs simulated fleets. All invariants hold, a seed always goes the same way, and planted bugs are found. */
 import { expect, test } from 'vitest';
-import { plantedBugs, runPlanted } from './planted-bugs.ts';
+import { MOVING, plantedBugs, runPlanted } from './planted-bugs.ts';
 import { runSeed } from './world.ts';
 
 /** One of so many seeds must show a planted bug. Any change of brokers or proxies moves the draws of a seed. */
@@ -12,6 +12,10 @@ test('a fleet with faults and changes keeps its promises, the same way twice', {
   expect(failure, story.slice(-20).join('\n')).toBe('');
   expect(Math.min(faults, changes, instances, clusterMoves)).toBeGreaterThan(0);
   expect((await runSeed(5)).hash).toBe(hash);
+});
+
+test('without a shortcut, the seeds that find them pass', { timeout }, async () => {
+  for (const seed of [1, 2]) expect((await runSeed(seed, MOVING)).failure).toBe('');
 });
 
 test.each(plantedBugs)('the planted bug is found: $name', { timeout }, async (bug) => {

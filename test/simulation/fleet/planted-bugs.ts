@@ -43,7 +43,7 @@ function refuted(name: keyof typeof refutedDesigns, seed: number, breaks: RegExp
 }
 
 /** Only instances of `roam`, which move often and slowly. */
-const MOVING: Partial<Knobs> = { ...CALM, proxies: 1, callRate: 0, moveRate: 15, strayShare: 0.3, delayMsMax: 80 };
+export const MOVING: Partial<Knobs> = { ...CALM, proxies: 1, callRate: 0, moveRate: 15, strayShare: 0.3, delayMsMax: 80 };
 
 function shortcut(name: keyof typeof moveShortcuts, seed: number, breaks: RegExp): PlantedFleetBug {
   return { name, seed, breaks, knobs: MOVING, member: moveShortcuts[name] };
@@ -61,27 +61,27 @@ const takeLostForUnwritten: typeof forward = function (this: ClusterRoute, rpc, 
 export const plantedBugs: readonly PlantedFleetBug[] = [
   refuted('a message is copied to every cluster', 1, /^message twice/, {}),
   refuted('each cluster is asked, and one keeps the message', 1, /^message lost/, {}),
-  refuted('a subscription has one row for all clusters', 6, /^message lost/, {
+  refuted('a subscription has one row for all clusters', 3, /^message lost/, {
     isMeetingsOnly: true,
     callRate: 20,
     cutRate: 1,
     faultMsMax: 4_000,
   }),
-  refuted('the log has no era', 4, /^text held twice/, { changeRate: 4, callRate: 3 }),
+  refuted('the log has no era', 1, /^text held twice/, { changeRate: 4, callRate: 3 }),
   refuted('a call steps aside to another cluster', 1, /^text held twice/, { brokerRate: 0.3, faultMsMax: 4_000 }),
   {
     name: 'a create that may have been written is repeated at a second cluster',
-    seed: 1,
+    seed: 2,
     breaks: /^created twice/,
     knobs: { ...CALM, cutRate: 1, faultMsMax: 4_000 },
     member: [ClusterRoute.prototype, 'forward', { value: takeLostForUnwritten, configurable: true }],
   },
   shortcut('a frozen instance thaws after a time-out', 1, /^two copies run/),
   shortcut('the target of a move forgets its verdict', 1, /^imported twice/),
-  shortcut('a move closes the subscriptions first', 1, /^message lost/),
+  shortcut('a move closes the subscriptions first', 2, /^message lost/),
   shortcut('the source forgets an instance before its subscriptions are readdressed', 1, /^message lost/),
   shortcut('the number of the last offer does not move', 1, /^message twice/),
-  shortcut('a frozen instance accepts the outcome of a job', 1, /^job not completed/),
+  shortcut('a frozen instance accepts the outcome of a job', 2, /^job not completed/),
 ];
 
 export async function runPlanted({ member, knobs, breaks }: PlantedFleetBug, seed: number): Promise<FleetOutcome> {
