@@ -12,14 +12,13 @@ import { type Row, type Running, THREE } from './row.ts';
 const REMOVED = THREE.partitions;
 /** Instances that wait for messages when they move, and the time to create them, in milliseconds. */
 const WAITING_INSTANCES = 3_000;
-const WAITING_MS = 6_000;
-/** Differences of the moment in which the first leader dies, in milliseconds. */
-const MOMENT_MS = 150;
-const MOMENTS = 4;
+const WAITING_MS = 12_000;
+/** The share of the instances that have not moved when their leader dies. */
+const LEFT_AT_KILL = 0.8;
 /** Longer than a change of the routing takes to settle, in milliseconds. */
 const JUMP_MS = 62 * 60_000;
 const STEP_MS_MAX = 90_000;
-const LOOK_MS = 50;
+const LOOK_MS = 20;
 
 export const removalRows: readonly Row[] = [
   {
@@ -47,15 +46,20 @@ export const removalRows: readonly Row[] = [
   },
 ];
 
-/** The leader of partition 1 dies while messages move, and that of the removed one while instances do. */
-async function drain(running: Running, client: Client): Promise<void> {
-  const { cluster, round } = running;
+/** In turn, the leader of the removed partition dies while instances move, and that of partition 1 while messages do. */
+async function drain({ cluster, round, works }: Running, client: Client): Promise<void> {
+  const hitsInstances = round % 2 === 0;
+  const leader = (await cluster.leaderOf(hitsInstances ? REMOVED : 1)) ?? 0;
+  const before = (await client.removePartitions({ partitionCount: REMOVED - 1, dryRun: true }))?.instances ?? 0;
   await cluster.removePartition();
-  await pause((round % MOMENTS) * MOMENT_MS);
-  const first = await killLeader(running, 1);
-  await cluster.startBroker(first);
-  await cluster.ready(first);
-  await cluster.startBroker(await killLeader(running, REMOVED));
+  if (hitsInstances)
+    await until(client, 'instances move', (removal) => {
+      assert(removal?.drained === false, 'Expected to kill a leader while instances move, but they were too fast');
+      return removal.instances < LEFT_AT_KILL * before;
+    });
+  await cluster.kill(leader);
+  await works();
+  await cluster.startBroker(leader);
   await until(client, 'all work has moved', (removal) => removal?.drained === true);
   assert.match(await cluster.command('admin', 'remove-partitions', String(REMOVED - 1)), /all work has moved/);
   await Promise.all(cluster.nodes.map((node) => cluster.ready(node)));
@@ -72,7 +76,9 @@ async function deleteWithoutOne(running: Running, client: Client): Promise<void>
     'only the exporter is late',
     (removal) => removal?.waits.join() === `exporter unsteady lacks records of partition ${REMOVED}`,
   );
-  const absent = await killLeader(running, 1);
+  const absent = (await cluster.leaderOf(1)) ?? 0;
+  await cluster.kill(absent);
+  await running.works();
   for (const path of switches) rmSync(path);
   await until(client, 'the partition is deleted', (removal) => removal === undefined);
   await gotTheSame(cluster, REMOVED);
@@ -83,13 +89,6 @@ async function deleteWithoutOne(running: Running, client: Client): Promise<void>
   );
   await cluster.whole();
   await cluster.ready(absent);
-}
-
-async function killLeader({ cluster, works }: Running, partition: number): Promise<number> {
-  const leader = (await cluster.leaderOf(partition)) ?? 0;
-  await cluster.kill(leader);
-  await works();
-  return leader;
 }
 
 async function until(client: Client, what: string, isReached: (removal: PartitionRemoval | undefined) => boolean): Promise<void> {

@@ -29,7 +29,7 @@ async function restoredCount(location: string, name: string, to?: number): Promi
   return (await restore({ locations: [location], mode: 'restore', dataDir: place(name), to })).cuts.length;
 }
 
-test('partitions are drained, keep their history, are deleted, and come again with new keys', { timeout }, async () => {
+test.concurrent('partitions are drained, keep their history, are deleted, and come again with new keys', { timeout }, async () => {
   const flags = { dataDir: place('data'), partitions: '3', clock: 'controlled', archive: place('archive') };
   const { oldKeys, beforeMs } = await withBroker(flags, async (client) => {
     await client.deploy([SERVICE_TASK, model('message-catch')]);
@@ -76,11 +76,14 @@ test('partitions are drained, keep their history, are deleted, and come again wi
   );
 });
 
-test('an instance that cannot move is named, and a removal can be called off', { timeout }, async () => {
-  await withBroker({ dataDir: place('blocked'), readModel: 'off', clock: 'controlled' }, async (client) => {
+test.concurrent('an instance that cannot move is named, a removal can be called off, and it ends when the history has expired', {
+  timeout,
+}, async () => {
+  await withBroker({ dataDir: place('blocked'), keep: '0h', clock: 'controlled' }, async (client) => {
     await client.deploy(model('signal-catch'));
     const start = async (): Promise<string> => (await client.createInstance({ processId: 'signal-catch' })).processInstanceKey;
     const key = [await start(), await start()].find((one) => partitionOf(one) === 2);
+    for (const correlationKey of IDS) await client.publishMessage({ name: 'paid', correlationKey, timeToLive: '30d' });
     for (const total of [0, 3]) await expect(remove(client, total)).rejects.toThrow('from 1 to 2');
     expect(await remove(client, 1)).toMatch(new RegExp(`instance ${key} cannot move: .*signal.*fails`, 's'));
     await expect(client.addPartitions({ partitionCount: 3 })).rejects.toThrow("'millrace admin remove-partitions 2' calls that off");
@@ -91,5 +94,13 @@ test('an instance that cannot move is named, and a removal can be called off', {
     await soon(async () => expect(await client.partitionRemoval()).toBeUndefined());
     expect(await client.topology()).toMatchObject({ partitionsCount: 1 });
     await client.cancelInstance({ processInstanceKey: key as never });
+  });
+});
+
+test.concurrent('a cluster in a fleet is refused', { timeout }, async () => {
+  await withBroker({ dataDir: place('fleet'), readModel: 'off' }, async (client, { gatewayAddress }) => {
+    await soon(() => client.foundFleet({ clusters: [{ addresses: [gatewayAddress] }] }));
+    await expect(remove(client, 1)).rejects.toThrow('millrace clusters drain ID --move');
+    expect(await client.partitionRemoval()).toBeUndefined();
   });
 });

@@ -19,7 +19,7 @@ export const routingCommands: Processors<'ROUTING'> = { CHANGE: change, SETTLE: 
 export function changeRouting(p: Processing): void {
   const { routing } = p;
   const partitionCount = p.state.removal.open?.partitionCount ?? p.partitionCount;
-  // Other clusters take the highest number that they have heard of.
+  // Other clusters take the highest number that they have received.
   if (partitionCount < routing.partitionCount && isInFleet(p.state)) return;
   const isSettled = routing.previousCount === routing.partitionCount;
   if (p.state.partition.addition?.isComplete !== true || !isSettled || partitionCount === routing.partitionCount) return;

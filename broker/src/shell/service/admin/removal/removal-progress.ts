@@ -15,6 +15,7 @@ export interface LeaderRemovalReport extends RemovalReport, DrainStatus {
   readonly partitionId: number;
   readonly term: number;
   readonly lastPosition: number;
+  readonly processedPosition: number;
   /** Who lacks records of its log, as "exporter NAME" or "the archive". */
   readonly lateReaders: readonly string[];
 }
@@ -53,7 +54,7 @@ export function progressOf(open: OpenRemoval, first: State, reports: ReadonlyMap
     ...(first.timeline.isPaused ? ["the cluster is paused after a restore: run 'millrace admin resume'"] : []),
     ...(routing === undefined ? [] : [routing]),
   ];
-  // A partition that has not heard of the last change reports on the one before.
+  // A partition that has not received the last change reports on the one before.
   const isCurrent = occupied.every(({ partitionId }) => first.distributions.oldestFor(partitionId) === undefined);
   return {
     partitionCount,
@@ -62,7 +63,7 @@ export function progressOf(open: OpenRemoval, first: State, reports: ReadonlyMap
     messages: removed.reduce((sum, { messages }) => sum + messages, 0),
     drained: untilDrained.length + occupied.length === 0,
     blocked: untilDrained.length === 0 && occupied.length > 0 && isCurrent && occupied.every(({ isBlocked }) => isBlocked),
-    unmovable: occupied.flatMap(({ unmovable }) => unmovable),
+    unmovable: all.flatMap(({ instances, unmovable }) => (instances > 0 ? unmovable : [])),
     waits: [
       ...untilDrained,
       ...occupied.map(({ partitionId }) => `partition ${partitionId} has running instances`),

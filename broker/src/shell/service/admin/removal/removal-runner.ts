@@ -65,8 +65,8 @@ export class RemovalRunner {
   }
 
   #report(replica: LocalReplica): LeaderRemovalReport {
-    const { id: partitionId, term, lastPosition } = replica.partition.status();
-    const ofLog = { partitionId, term, lastPosition, lateReaders: this.#parts.lateReaders(partitionId) };
+    const { id: partitionId, term, lastPosition, processedPosition } = replica.partition.status();
+    const ofLog = { partitionId, term, lastPosition, processedPosition, lateReaders: this.#parts.lateReaders(partitionId) };
     return { ...ofLog, ...removalReport(replica.state(), replica.partition.number), ...this.#drainOf(replica).status };
   }
 
@@ -118,14 +118,17 @@ export class RemovalRunner {
     const history = readModel?.();
     if (history === undefined || !keepsHistory(open)) return undefined;
     const ids = idsBetween(open.partitionCount + 1, open.previousCount);
-    const partitions = ids.map((id) => partitionNumber(cluster.clusterId, id));
+    const after = ids.map((id) => ({
+      partitionId: partitionNumber(cluster.clusterId, id),
+      position: BigInt(reports.get(id)?.processedPosition ?? 0),
+    }));
+    const options = { partitions: after.map(({ partitionId }) => partitionId), after, timeoutMs: REPORT_MS_MAX };
     for (const collection of HISTORY_COLLECTIONS) {
-      const found = await history.search(collection, { page: { limit: 1 } }, { partitions });
+      const found = await history.search(collection, { page: { limit: 1 } }, options);
       if (isProblem(found)) return `the history cannot be read: ${found.problem}`;
       if (found.totalItems > 0) return 'the partitions serve their history until it expires by --keep; --drop-history gives it up';
     }
-    const late = ids.flatMap((id) => reports.get(id)?.lateReaders.map((reader) => `${reader} lacks records of partition ${id}`) ?? []);
-    return late[0];
+    return undefined;
   }
 
   async #answer(order: RemovalOrder | undefined): Promise<RemovalAnswer | Problem> {
@@ -145,7 +148,9 @@ export class RemovalRunner {
     const answer = await submit(first, 'DRAIN', order, order.actor);
     if (answer.kind !== 'record') return { problem: answer.kind === 'unavailable' ? answer.reason : 'partition 1 has too much to do' };
     if (answer.record.recordType === 'COMMAND_REJECTION') return { refusal: answer.record.rejectionReason };
-    return await this.#progress(first, first.state().removal.open);
+    const { progress } = await this.#progress(first, first.state().removal.open);
+    // Instances that could not move are tried again now.
+    return progress === undefined ? {} : { progress: { ...progress, blocked: false, unmovable: [] } };
   }
 
   async #progress(first: LocalReplica, open: OpenRemoval | undefined): Promise<RemovalAnswer> {
