@@ -18,7 +18,8 @@ const { values: flags } = parseArgs({ options: { instances: { type: 'string', mu
 async function measure(fleet: TestFleet, instances: number): Promise<object> {
   await fleet.startProxy(0);
   const client = fleet.connect();
-  await createWaiting(fleet, client, instances, () => YEAR_S).finally(() => client.close());
+  await createWaiting(fleet, client, instances, () => YEAR_S);
+  await client.close();
   const brokerMicros = (): number => fleet.sites.reduce((sum, site) => sum + cpuMicros(fleet.cluster(site).broker(0).child), 0);
   const [startedMs, startedMicros] = [performance.now(), brokerMicros()];
   const { moved } = JSON.parse(await fleet.command('move', '--from', '0', '--to', '1', '--yes', '--json')) as { moved: number };

@@ -25,7 +25,11 @@ function inFleet(run: (fleet: TestFleet, client: Client) => Promise<RowResult>):
   const use = async (fleet: TestFleet): Promise<RowResult> => {
     await fleet.startProxy(0);
     const client = fleet.connect();
-    return await run(fleet, client).finally(() => client.close());
+    try {
+      return await run(fleet, client);
+    } finally {
+      await client.close();
+    }
   };
   return TestFleet.use(
     { clusters: [{ partitions: 2 }, { partitions: 2 }] },
