@@ -7,8 +7,8 @@ import { counterOfKey, partitionOfKey, wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { answerCorrelation, refuseCorrelation } from '../lifecycle/answers.ts';
-import { handOverRefused, offerBuffered, sendOffer } from '../lifecycle/messages.ts';
+import { answerCorrelation } from '../lifecycle/answers.ts';
+import { offerBuffered, rejectOffer, sendOffer } from '../lifecycle/messages.ts';
 import { isOfPairing } from '../lifecycle/pairing.ts';
 import { askedBefore, decides, forward, partitionOf } from '../lifecycle/routing.ts';
 import { firstCreating, migrateSubscription } from '../lifecycle/subscription-kinds.ts';
@@ -83,15 +83,6 @@ function reject(p: Processing, command: Command): Rejection | undefined {
   if (isProblem(found)) return found;
   rejectOffer(p, found.row);
   return undefined;
-}
-
-function rejectOffer(p: Processing, row: MessageSubscriptionRow): void {
-  p.emit('MESSAGE_SUBSCRIPTION', 'REJECTED', -1, { ...row.value, variables: '{}' });
-  const { tenantId, messageName, correlationKey, bpmnProcessId } = row.value;
-  refuseCorrelation(p, row.value);
-  const next = p.state.messageSubscriptions.firstFree(tenantId, messageName, correlationKey, bpmnProcessId);
-  if (next !== undefined) offerBuffered(p, next);
-  handOverRefused(p, row.value.messageKey, bpmnProcessId);
 }
 
 /**

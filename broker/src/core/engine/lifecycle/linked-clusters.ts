@@ -1,4 +1,5 @@
 /** Follows the list of the fleet in slices: a cluster gets the subscriptions that it lacks, and one that has left leaves no rows. */
+
 import { CLUSTERS_MAX } from '../../protocol/fleet-list.ts';
 import { clusterOfKey, clustersAway } from '../../protocol/key.ts';
 import type { Value } from '../../protocol/value-types.ts';
@@ -7,6 +8,7 @@ import type { Processing } from '../processing.ts';
 import { UNANSWERED_COPYING_MAX } from '../state/linked-clusters.ts';
 import { PIECES } from '../state/paged-map.ts';
 import { abandonDelivery } from './fleet-deliveries.ts';
+import { rejectOffer } from './messages.ts';
 import { pairingWith } from './pairing.ts';
 import { openMissingCopy } from './subscription-copies.ts';
 
@@ -23,10 +25,19 @@ export function followFleet(p: Processing): void {
   for (let clusterId = 0; clusterId < CLUSTERS_MAX; clusterId++) {
     const pairing = pairingWith(p, clusterId);
     const known = p.state.linkedClusters.get(clusterId);
-    if (known === undefined && pairing > 0) p.emit('LINKED_CLUSTER', 'CHANGED', -1, { clusterId, pairing, phase: 'COPYING' });
-    if (known !== undefined && known.phase !== 'LEAVING' && known.pairing !== pairing)
-      p.emit('LINKED_CLUSTER', 'CHANGED', -1, { clusterId, pairing: known.pairing, phase: 'LEAVING' });
+    const timelines = timelinesWith(p, clusterId);
+    if (known === undefined && pairing > 0) p.emit('LINKED_CLUSTER', 'CHANGED', -1, { clusterId, pairing, timelines, phase: 'COPYING' });
+    if (known === undefined || known.phase === 'LEAVING') continue;
+    const hasNewTimeline = pairing > 0 && timelines !== known.timelines;
+    if (known.pairing !== pairing)
+      p.emit('LINKED_CLUSTER', 'CHANGED', -1, { clusterId, pairing: known.pairing, phase: 'LEAVING', isRolledBack: hasNewTimeline });
+    else if (hasNewTimeline) p.emit('LINKED_CLUSTER', 'CHANGED', -1, { ...known, timelines });
   }
+}
+
+function timelinesWith(p: Processing, clusterId: number): number {
+  const both = p.state.fleet.list?.clusters.filter(({ id }) => id === clusterId || id === clusterIdOf(p.config)) ?? [];
+  return both.reduce((sum, { timeline }) => sum + timeline, 0);
 }
 
 /** Works on the next slice. */
@@ -81,11 +92,15 @@ function deleteCopy(p: Processing, key: number, { clusterId }: LinkedCluster): v
   if (value?.clusterId === clusterId) p.emitWhole('PROCESS_MESSAGE_SUBSCRIPTION', 'DELETED', key, value);
 }
 
-/** A message that was offered to the cluster counts as taken, because it may have been. */
-function deleteSubscription(p: Processing, key: number, { clusterId, pairing }: LinkedCluster): void {
-  const value = p.state.messageSubscriptions.get(key)?.value;
-  if (value?.pairing === pairing && clusterOfKey(value.subscriptionKey) === clusterId)
-    p.emit('MESSAGE_SUBSCRIPTION', 'DELETED', key, { ...value, variables: '{}', firstUnacknowledged: -1 });
+/**
+ * A message that was offered to a lost cluster counts as taken, because it may have been. After a rollback it is offered again:
+ * otherwise all that were published during the outage would miss their instances.
+ */
+function deleteSubscription(p: Processing, key: number, { clusterId, pairing, isRolledBack }: LinkedCluster): void {
+  const row = p.state.messageSubscriptions.get(key);
+  if (row?.value.pairing !== pairing || clusterOfKey(row.value.subscriptionKey) !== clusterId) return;
+  p.emit('MESSAGE_SUBSCRIPTION', 'DELETED', key, { ...row.value, variables: '{}', firstUnacknowledged: -1 });
+  if (isRolledBack && row.state === 'CORRELATING') rejectOffer(p, row);
 }
 
 function deleteDelivery(p: Processing, key: number, { clusterId, pairing }: LinkedCluster): void {

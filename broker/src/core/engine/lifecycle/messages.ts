@@ -7,7 +7,9 @@ import { counterOfKey, wireKey } from '../../protocol/key.ts';
 import { partitionOfMessage } from '../../protocol/partition-of-message.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { type Processing, partitionIdOf } from '../processing.ts';
+import type { MessageSubscriptionRow } from '../state/message-subscriptions.ts';
 import { isSpentFor, type MessageRow } from '../state/messages.ts';
+import { refuseCorrelation } from './answers.ts';
 import { keepsLock, mayBeLockedElsewhere, processesStartedBy, sharedList, startsHere } from './claims.ts';
 import type { ElementContext } from './element-context.ts';
 import { dispatchMessage } from './fleet-deliveries.ts';
@@ -67,7 +69,7 @@ function handOver(p: Processing, messageKey: number, message: Value<'MESSAGE'>, 
  * An element has refused a message, because its instance ends. That instance may have had the start lock in another
  * cluster, which cannot see the message.
  */
-export function handOverRefused(p: Processing, messageKey: number, bpmnProcessId: string): void {
+function handOverRefused(p: Processing, messageKey: number, bpmnProcessId: string): void {
   const message = p.state.messages.get(messageKey);
   if (message === undefined || isSpentFor(message, bpmnProcessId)) return;
   const { value } = message;
@@ -215,4 +217,14 @@ export function sendMessage(p: Processing, key: number, message: Partial<Value<'
   const { value } = p.emit('MESSAGE', 'SENDING', key, { ...message, askedPartitionId });
   const { firstUnacknowledged } = p.state;
   p.send(askedPartitionId, 'MESSAGE', 'PUBLISH', -1, { ...value, sourceKey: wireKey(p.config.partition, key), firstUnacknowledged });
+}
+
+/** Takes an offer back. Another element of the same process may get the message. */
+export function rejectOffer(p: Processing, row: MessageSubscriptionRow): void {
+  p.emit('MESSAGE_SUBSCRIPTION', 'REJECTED', -1, { ...row.value, variables: '{}' });
+  const { tenantId, messageName, correlationKey, bpmnProcessId } = row.value;
+  refuseCorrelation(p, row.value);
+  const next = p.state.messageSubscriptions.firstFree(tenantId, messageName, correlationKey, bpmnProcessId);
+  if (next !== undefined) offerBuffered(p, next);
+  handOverRefused(p, row.value.messageKey, bpmnProcessId);
 }

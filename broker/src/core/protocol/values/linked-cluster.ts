@@ -26,6 +26,10 @@ export const linkedCluster = valueType({
     fromKey: key(),
     skippedKey: key(),
     lateKey: key(),
+    /** The sum of the timelines of both clusters. It changes when one of them is restored or promoted. */
+    timelines: int(),
+    /** Of LEAVING: the pairing ends because one of them has lost its last work. */
+    isRolledBack: flag(),
   },
 });
 
