@@ -30,7 +30,7 @@ export const LOCK = 'lock';
 /** Folder in which `millrace restore` writes until it is complete. */
 export const UNFINISHED_RESTORE = 'restore.part';
 /** Folder with what only a standby has. */
-export const STANDBY = 'standby';
+export const STANDBY = 'standby.part';
 /** Folder that a removed partition has until it is deleted. */
 const REMOVED = 'removed-partition';
 /** Folders of the replicas that were set aside, by the cause. Only an operator deletes them. */

@@ -1,8 +1,10 @@
 /** Writes the folder of a restored partition: its state at the cut, a new log far ahead, and a group with one member. */
+
 import type { State } from '../../core/engine/state/state.ts';
 import { partitionNumber } from '../../core/protocol/key.ts';
-import type { AnyRecord } from '../../core/protocol/record.ts';
+import type { AnyCommand, AnyRecord } from '../../core/protocol/record.ts';
 import type { Value } from '../../core/protocol/value-types.ts';
+import { job } from '../../core/protocol/values/job.ts';
 import { PROMOTION_LEVEL, timeline } from '../../core/protocol/values/timeline.ts';
 import { EMPTY_CONFIGURATION } from '../../core/raft/configuration.ts';
 import { openLog } from '../log/open-log.ts';
@@ -98,12 +100,19 @@ export async function beginTimeline(
   await restored.store(origin.index);
   // A timer that was due is triggered again after the pause.
   const records = [event, ...commands.filter(({ valueType }) => valueType !== 'TIMER')];
-  const resume = { recordType: 'COMMAND', intent: 'RESUME', sourcePosition: -1, key: -1, value: timeline.codec.initial };
-  if (!start.staysPaused) records.push({ ...event, ...resume, timestampMs: records.at(-1)?.timestampMs } as AnyRecord);
+  const header = { ...event, recordType: 'COMMAND', sourcePosition: -1, timestampMs: records.at(-1)?.timestampMs };
+  for (const command of firstCommands(restored.state, start)) records.push({ ...header, ...command } as AnyRecord);
   await writeLog(target, origin, records);
   await writeRaftFile(target, origin);
   const [number, partitionCount] = [partitionNumber(start.clusterId, partitionId), partitionCountOf(restored.state, start)];
   return { cut, number, endPosition, origin, partitionCount, level: partition.level, isAdding: partition.addition?.isComplete === false };
+}
+
+function* firstCommands({ jobs }: State, { promotion, staysPaused }: TimelineStart): Iterable<AnyCommand> {
+  // Most of these jobs have ended in the lost time, or their workers with the site. They must not wait for the end of their leases.
+  for (const [key, deadline] of promotion === 'FORCED' ? jobs.leases.dueDates() : [])
+    yield { valueType: 'JOB', intent: 'YIELD', key, value: job.codec.complete({ deadline }) };
+  if (!staysPaused) yield { valueType: 'TIMELINE', intent: 'RESUME', key: -1, value: timeline.codec.initial };
 }
 
 /** The stored state has its effect. It is in the log for exporters, whose targets have records of the lost time. */

@@ -1,6 +1,8 @@
 /** All partitions of a standby. It fetches their logs, and moves them together from one consistent cut to the next. */
+
 import type { State } from '../../core/engine/state/state.ts';
 import type { LogRun } from '../archive/catalogue.ts';
+import { getMark } from '../archive/format/marks.ts';
 import { getDocument, putDocument } from '../archive/format/objects.ts';
 import type { Promotion } from '../archive/format/promotions.ts';
 import { listPartitions, type PartitionPlace, partitionFolder, readOwner, restoredIdentity } from '../archive/format/timelines.ts';
@@ -181,6 +183,8 @@ export class ClusterCopy {
     const deleted = Object.entries(this.#record.seeds).filter(
       ([id, { lastPosition }]) => lastPosition > 0 && lastPosition < deletedUpTo(this.#deletion, Number(id)),
     );
+    // After a crash, partition 1 must not go back to where it needs them.
+    if (deleted.length > 0) await this.#partitions.get(1)?.checkpoint(this.#partitions.size);
     for (const [id] of deleted) await this.#forget(Number(id));
     return deleted.length > 0;
   }
@@ -207,8 +211,11 @@ export class ClusterCopy {
     const { timeline } = this.#record;
     const places = await listPartitions(archive, timeline);
     for (const place of places) {
-      const run = this.#partitions.has(place.partitionId) ? undefined : await newestBase(place);
-      if (run !== undefined && run.lastPosition > deletedUpTo(this.#deletion, place.partitionId)) await this.#seed(place.partitionId, run);
+      if (this.#partitions.has(place.partitionId)) continue;
+      // The log of a deleted partition stays for weeks, and must not be listed in each round.
+      const deleted = deletedUpTo(this.#deletion, place.partitionId);
+      const run = deleted > 0 && ((await getMark(place))?.position ?? 0) <= deleted ? undefined : await newestBase(place);
+      if (run !== undefined && run.lastPosition > deleted) await this.#seed(place.partitionId, run);
     }
     // A folder that is not mounted must not look like an archive without news.
     const missing = places.length === 0 ? 1 : this.#missingId;

@@ -17,6 +17,9 @@ const QUIESCE_MS_MAX = 20_000;
 /** A promotion fails if the standby has not reached the end of the archive by then, in milliseconds. */
 const CATCH_UP_MS_MAX = 120_000;
 
+const NO_COPY =
+  "the standby has no consistent copy yet: wait until it follows. If the cluster is lost, use 'millrace restore' without --follow, which can begin at older bases";
+
 /** `planned` waits for the cluster's last records, `forced` takes what the archive has, and `as-is` what the standby has. */
 export const PROMOTION_MODES = ['planned', 'forced', 'as-is'] as const;
 export type PromotionMode = (typeof PROMOTION_MODES)[number];
@@ -122,7 +125,9 @@ export class Standby {
 
   /** Without a promotion, it resolves with whether the archive has more. */
   async #step(mode: PromotionMode | undefined): Promise<Promoted | boolean> {
-    const copy = (this.#copy ??= await ClusterCopy.load(this.#parts));
+    const copy = (this.#copy ??= await ClusterCopy.load(this.#parts).catch((error: unknown) => {
+      throw mode === 'as-is' ? new RestoreError(NO_COPY) : error;
+    }));
     const { timeline, successor, plan } = copy.record;
     if (plan !== undefined) return copy.promote(plan);
     await copy.apply();
@@ -227,8 +232,5 @@ export class Standby {
 }
 
 function checkConsistent({ untilMs }: ClusterCopy): void {
-  if (untilMs === undefined)
-    throw new RestoreError(
-      "the standby has no consistent copy yet: wait until it follows. If the cluster is lost, use 'millrace restore' without --follow, which can begin at older bases",
-    );
+  if (untilMs === undefined) throw new RestoreError(NO_COPY);
 }

@@ -12,13 +12,14 @@ export const compressAtOnce: Compress = async (content) => brotliCompressSync(co
 
 export class SimArchiveStore implements ArchiveStore {
   readonly location = 'simulated';
-  readonly objects = new Map<string, Uint8Array>();
+  readonly objects: Map<string, Uint8Array>;
   /** Decides about each call. */
   fault: (call: 'put' | 'get' | 'list' | 'delete', key: string) => StoreFault = () => undefined;
   readonly #timers: Timers | undefined;
 
-  /** `timers` are needed for delays. */
-  constructor(timers?: Timers) {
+  /** `timers` are needed for delays. Several machines can share the `objects`. */
+  constructor(timers?: Timers, objects = new Map<string, Uint8Array>()) {
+    this.objects = objects;
     this.#timers = timers;
   }
 
