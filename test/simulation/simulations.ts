@@ -14,6 +14,8 @@ import { plantedBugs as operationBugs, runPlanted } from './operations/planted-b
 import { runSeed as runOperations } from './operations/world.ts';
 import { loadPlantedCore } from './planted-core.ts';
 import { withMember } from './planted-member.ts';
+import { plantedBugs as promotionBugs, runPlanted as runPlantedPromotion } from './promotions/planted-bugs.ts';
+import { runSeed as runPromotions } from './promotions/world.ts';
 import { plantedBugs as raftBugs } from './raft/planted-bugs.ts';
 import { runSeed as runRaft } from './raft/world.ts';
 import { plantedBugs as replicaBugs } from './replicas/planted-bugs.ts';
@@ -103,6 +105,11 @@ const simulations: Readonly<Record<string, Simulation>> = {
     run: (seed) => runFleet(seed),
     counts: ['calls', 'instances', 'faults', 'changes', 'clusterMoves', 'partitionMoves', 'thawedMoves', 'movedLeases'],
     bugs: fleetBugs.map((bug) => ({ name: bug.name, plant: () => (seed) => runPlantedFleet(bug, seed) })),
+  },
+  promotions: {
+    run: (seed) => runPromotions(seed),
+    counts: ['calls', 'faults', 'planned', 'forced', 'clusterMoves'],
+    bugs: promotionBugs.map((bug) => ({ name: bug.name, plant: () => (seed) => runPlantedPromotion(bug, seed) })),
   },
   membership: {
     run: (seed, isTold) => runMembers(seed, Membership, isTold),

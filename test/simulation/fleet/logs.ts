@@ -41,6 +41,19 @@ export class Logs {
   /** Variables may come before their instance. */
   readonly #variables = new Map<bigint, Instance['variables']>();
 
+  /** The keys of the moves whose arrival was read, and whose departure was not. */
+  get waitingArrivals(): readonly bigint[] {
+    const unread = [...this.#unread.values()].flat().filter((record) => record.valueType === 'INSTANCE_MOVE');
+    const isSealed = (moveKey: bigint): boolean => unread.some(({ intent, value }) => intent === 'SEALED' && value.moveKey === moveKey);
+    return unread.flatMap((record) => (this.moves.isEarly(record) && !isSealed(record.value.moveKey) ? record.value.moveKey : []));
+  }
+
+  /** The log of a promoted partition begins at `position`, and these events came before. */
+  beginAt(partition: number, position: number, events: AnyRecord[]): void {
+    this.#nextPositions.set(partition, position);
+    this.#unread.set(partition, events);
+  }
+
   /** Reads what is new. No process may have crashed since the last call. */
   async catchUp(leaders: readonly Partition[]): Promise<void> {
     for (const partition of leaders) {

@@ -46,6 +46,12 @@ export class Roamers {
     }
   }
 
+  /** A forced promotion has lost these instances, and any of the variables. */
+  forget(isLost: (firstKey: bigint) => boolean): void {
+    this.#known.splice(0, this.#known.length, ...this.#known.filter(({ firstKey }) => !isLost(firstKey)));
+    this.marks.length = 0;
+  }
+
   /** Uses the first key of each instance. Resolves with a problem, if there is one. */
   async markAll(): Promise<string | undefined> {
     return (await Promise.all(this.#known.map((roamer) => this.#mark(roamer)))).find((problem) => problem !== undefined);

@@ -36,6 +36,7 @@ export class SimFleet {
   /** The clusters that proxies are started with. An operator takes a removed one out. */
   readonly seeds: Set<SimCluster>;
   readonly #random: Random;
+  readonly #around: Surroundings;
   readonly #sites = new Map<string, string>();
   readonly #channels: readonly Channel[];
 
@@ -55,6 +56,7 @@ export class SimFleet {
       syncMs: () => random.integer(knobs.syncMsMax),
       tell: (who, text) => this.tell(who, text),
     };
+    this.#around = around;
     this.clusters = Array.from({ length: knobs.clusters }, (_, id) => this.#newCluster(id, knobs, around));
     this.seeds = new Set(this.clusters.slice(0, knobs.founders));
     this.proxies = Array.from({ length: knobs.proxies }, (_, number) => this.#newProxy(number, knobs, around));
@@ -73,6 +75,12 @@ export class SimFleet {
   /** Of all partitions that have one. */
   get leaders(): readonly LocalReplica[] {
     return this.brokers.flatMap(({ leaders }) => leaders);
+  }
+
+  /** A single broker with the flags of a cluster, at the other site. It is not one of {@link brokers}. */
+  newBroker({ id, partitionCount }: SimCluster, host: string): SimProcess {
+    this.#sites.set(host, SITES[(id + 1) % SITES.length] ?? '');
+    return new SimProcess('broker', host, () => ({ clusterId: String(id), partitions: String(partitionCount) }), this.#around);
   }
 
   siteOf(host: string): string | undefined {

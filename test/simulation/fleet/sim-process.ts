@@ -16,6 +16,7 @@ import { createSimDisk, type SimDisk } from '../../../broker/src/shell/platform/
 import type { SimNetwork } from '../../../broker/src/shell/platform/simulated/sim-network.ts';
 import { createSimPlatform, type SimPlatform } from '../../../broker/src/shell/platform/simulated/sim-platform.ts';
 import { openPartition } from '../../../broker/src/shell/replica/open-partition.ts';
+import type { OpenStore } from '../../../broker/src/shell/replica/state/log-and-state.ts';
 import { SimStores } from '../../../broker/src/shell/replica/testing/sim-stores.ts';
 import { createGatewayContext } from '../../../broker/src/shell/service/create-context.ts';
 import type { GatewayContext } from '../../../broker/src/shell/service/gateway-context.ts';
@@ -52,6 +53,8 @@ export class SimProcess {
   killedAtMs = 0;
   /** The service layer of a broker that is ready. */
   gateway: GatewayContext | undefined;
+  /** Is asked at each start. */
+  changeParts: (usual: readonly Part[], openStore: OpenStore) => readonly Part[] = (usual) => usual;
   readonly #kind: 'broker' | 'proxy';
   readonly #flags: () => ConfigSources['flags'];
   readonly #around: Surroundings;
@@ -71,6 +74,10 @@ export class SimProcess {
 
   get state(): Endpoint['state'] {
     return this.#run?.endpoint.state ?? 'dead';
+  }
+
+  get assembly(): Assembly | undefined {
+    return this.#run?.assembly;
   }
 
   get isReady(): boolean {
@@ -108,8 +115,9 @@ export class SimProcess {
       if (endpoint.state !== 'dead') this.gateway = gateway;
     };
     const listen = (): void => void (endpoint.state === 'dead' || grpc.servers.set(this.address, server));
+    const usual = this.#kind === 'broker' ? brokerParts(server, this.address, serves) : proxyParts(server);
     assembly
-      .start([...(this.#kind === 'broker' ? brokerParts(server, this.address, serves) : proxyParts(server)), listen])
+      .start([...this.changeParts(usual, (folder) => stores.open(folder)), listen])
       .catch((error: unknown) => log({}, `FAULT: it cannot start: ${error instanceof Error ? error.stack : String(error)}`));
   }
 

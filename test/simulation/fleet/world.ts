@@ -50,9 +50,31 @@ export interface FleetOutcome extends Readonly<MoveLog['counts']> {
   readonly story: readonly string[];
 }
 
+export interface Actors {
+  readonly fleet: SimFleet;
+  readonly random: Random;
+  readonly clients: Clients;
+  readonly workers: Workers;
+  readonly operator: Operator;
+  readonly roamers: Roamers;
+  readonly logs: Logs;
+}
+
+/** Adds a story of its own to a seed. It is created before any process starts. */
+export interface Extension {
+  /** Begins with the faults. */
+  work(): Promise<void>;
+  /** Is asked after the faults, until it returns no problem. */
+  unfinished(): Problem;
+  /** The fleet has healed, and no log was read yet. */
+  beforeChecks(): Promise<void>;
+  /** Returns the evidence for the usual checks, and what else must still happen. Throws at what must never happen. */
+  judge(evidence: Evidence): { readonly evidence: Evidence; readonly unfinished?: Problem };
+}
+
 /** Equal seeds go the same way. `fixed`: what the seed does not draw. */
-export function runSeed(seed: number, fixed: Partial<Knobs> = {}): Promise<FleetOutcome> {
-  return new World(seed, fixed).run();
+export function runSeed(seed: number, fixed: Partial<Knobs> = {}, extend?: (actors: Actors) => Extension): Promise<FleetOutcome> {
+  return new World(seed, fixed, extend).run();
 }
 
 type Problem = string | undefined;
@@ -68,8 +90,9 @@ class World {
   readonly #roamers: Roamers;
   readonly #faults: Faults;
   readonly #logs = new Logs();
+  readonly #extension: Extension | undefined;
 
-  constructor(seed: number, fixed: Partial<Knobs>) {
+  constructor(seed: number, fixed: Partial<Knobs>, extend: ((actors: Actors) => Extension) | undefined) {
     const random = createSeededRandom(seed);
     this.#random = random;
     this.#knobs = { ...drawKnobs(random), ...fixed };
@@ -79,6 +102,8 @@ class World {
     this.#operator = new Operator(this.#fleet, this.#knobs);
     this.#mover = new Mover(this.#fleet, random, this.#knobs);
     this.#roamers = new Roamers(this.#fleet);
+    const users = { clients: this.#clients, workers: this.#workers, operator: this.#operator, roamers: this.#roamers };
+    this.#extension = extend?.({ fleet: this.#fleet, random, logs: this.#logs, ...users });
     this.#faults = new Faults(this.#fleet, random, this.#knobs);
   }
 
@@ -87,8 +112,10 @@ class World {
     let failure = '';
     try {
       await this.#found();
+      void this.#extension?.work();
       await this.#work();
       const members = await this.#heal();
+      await this.#extension?.beforeChecks();
       await this.#finishWork();
       await this.#checkTurns(members);
       await this.#drainOne(members);
@@ -148,7 +175,7 @@ class World {
     this.#faults.end();
     // A faster worker would take many jobs of a near cluster before a far one can answer.
     this.#workers.jobMs = this.#knobs.delayMsMax + this.#knobs.syncMsMax;
-    await this.#until(() => this.#unready(true));
+    await this.#until(() => this.#extension?.unfinished() ?? this.#unready(true));
     await this.#until(() =>
       this.#clients.open + this.#operator.open + this.#roamers.open > 0 ? 'no answer: a call is still open' : undefined,
     );
@@ -285,7 +312,7 @@ class World {
   /** Waits until the logs have no such problem. What must never happen ends the seed at once. */
   #holds(problem: (evidence: Evidence) => Promise<Problem> | Problem): Promise<void> {
     const { made } = this.#operator;
-    const evidence = {
+    const all = {
       logs: this.#logs,
       clients: this.#clients,
       workers: this.#workers,
@@ -295,9 +322,10 @@ class World {
     };
     return this.#until(async () => {
       await this.#logs.catchUp(this.#fleet.leaders.map(({ partition }) => partition));
+      const { evidence, unfinished } = this.#extension?.judge(all) ?? { evidence: all };
       const violation = safetyViolation(evidence);
       if (violation !== undefined) throw new Error(violation);
-      return await problem(evidence);
+      return unfinished ?? (await problem(evidence));
     });
   }
 

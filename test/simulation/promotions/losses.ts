@@ -1,0 +1,68 @@
+/**
+ * What a forced promotion may lose: calls from the time that it has printed until the former site is dead or refused by all. Any
+ * other create must have its instance, and any later message must arrive.
+ */
+import { createSimClock } from '../../../broker/src/shell/platform/simulated/sim-clock.ts';
+import type { Ask } from '../fleet/clients.ts';
+import type { Evidence } from '../fleet/invariants.ts';
+import type { Actors } from '../fleet/world.ts';
+
+/** A leader answers before it writes the events, which the archive needs. Milliseconds. */
+const EVENTS_MS_MAX = 300;
+/** These travel between clusters, and one that was under way may count twice. */
+const DELIVERED: readonly string[] = ['paid', 'ordered', 'audit'];
+
+export class Losses {
+  readonly #actors: Actors;
+  /** By the clocks of the brokers, and a moment late. */
+  readonly #acknowledgedMs = new Map<Ask, number>();
+  #cutMs = Number.POSITIVE_INFINITY;
+  /** Calls from this label on cannot have reached a former site. */
+  #firstSafe = 0;
+  #wasExposed = true;
+
+  constructor(actors: Actors) {
+    this.#actors = actors;
+  }
+
+  /** `isExposed`: a call that is made now may reach a site that is, or will be, replaced. */
+  observe(isExposed: boolean): void {
+    const { clients, fleet } = this.#actors;
+    const nowMs = createSimClock(fleet.scheduler).nowMs();
+    for (const ask of clients.asks)
+      if (ask.outcome === 'acknowledged' && !this.#acknowledgedMs.has(ask)) this.#acknowledgedMs.set(ask, nowMs);
+    if (isExposed || this.#wasExposed) this.#firstSafe = clients.asks.length;
+    this.#wasExposed = isExposed;
+  }
+
+  cutAt(untilMs: number): void {
+    this.#cutMs = Math.min(this.#cutMs, untilMs - EVENTS_MS_MAX);
+  }
+
+  /** Takes out of the evidence what is not promised. */
+  judge(evidence: Evidence): { readonly evidence: Evidence; readonly unfinished: string | undefined } {
+    const { clients, workers, logs, roamers } = this.#actors;
+    const isSafe = (ask: Ask): boolean => ask.label >= this.#firstSafe || (this.#acknowledgedMs.get(ask) ?? Infinity) < this.#cutMs;
+    const asks = clients.asks
+      .filter(({ effect }) => !DELIVERED.includes(effect))
+      .map((ask): Ask => (isSafe(ask) || ask.outcome === 'refused' ? ask : { ...ask, outcome: 'unknown' }));
+    // The jobs of the lost time run again, and the partitions that have lost a signal's receipt may get it again.
+    workers.completedTwice.length = 0;
+    logs.signals.length = 0;
+    roamers.forget((firstKey) => !logs.instances.has(firstKey));
+    const waits = logs.of('wait').map(({ variables }) => variables);
+    const missed = clients.asks
+      .slice(this.#firstSafe)
+      .find(
+        ({ effect, outcome, label, key }) =>
+          effect === 'paid' &&
+          outcome === 'acknowledged' &&
+          !waits.some(({ paid }) => paid === label) &&
+          waits.some((one) => one.key === key && one.paid === undefined),
+      );
+    return {
+      evidence: { ...evidence, clients: Object.create(clients, { asks: { value: asks } }), wasLost: true, wasForced: true },
+      unfinished: missed && `message lost: message ${missed.label} was published after the loss, and does not reach its instance`,
+    };
+  }
+}

@@ -1,0 +1,69 @@
+/** Faults of promotions that the simulation must find, each with the invariant that it must break. */
+import { FleetState } from '../../../broker/src/core/engine/state/fleet.ts';
+import { LinkedClusters } from '../../../broker/src/core/engine/state/linked-clusters.ts';
+import { Timeline } from '../../../broker/src/core/engine/state/timeline.ts';
+import { OutputCommit } from '../../../broker/src/shell/link/output-commit.ts';
+import type { PlantedFleetBug } from '../fleet/planted-bugs.ts';
+import { withMember } from '../planted-member.ts';
+import { type Occasion, type PromotionOutcome, runSeed } from './world.ts';
+
+type PlantedPromotionBug = PlantedFleetBug & { readonly occasion: Occasion };
+
+const CALM = {
+  isReplicated: false,
+  twoPartitionShare: 0,
+  proxies: 1,
+  cutRate: 0,
+  resetRate: 0,
+  proxyRate: 0,
+  brokerRate: 0,
+  siteRate: 0,
+  strayShare: 0,
+};
+
+const { get } = LinkedClusters.prototype;
+
+function withoutRollback(this: LinkedClusters, clusterId: number): ReturnType<typeof get> {
+  const cluster = get.call(this, clusterId);
+  return cluster && { ...cluster, isRolledBack: false };
+}
+
+export const plantedBugs: readonly PlantedPromotionBug[] = [
+  {
+    name: 'a move does not wait for the archive',
+    seed: 1,
+    breaks: /^(two copies run|instance lost)/,
+    occasion: 'isolated',
+    knobs: { ...CALM, moveRate: 8 },
+    member: [OutputCommit.prototype, 'release', { value: (_: unknown, send: () => void) => send() }],
+  },
+  {
+    name: 'a cluster takes commands during a planned promotion',
+    seed: 1,
+    breaks: /^(planned loss|create lost|start lost|message lost|wrong answer)/,
+    occasion: 'planned',
+    knobs: { ...CALM, moveRate: 0, callRate: 20 },
+    member: [Timeline.prototype, 'isQuiescent', { get: () => false }],
+  },
+  {
+    name: 'a message that was offered to a destroyed site counts as taken',
+    seed: 1,
+    breaks: /^message lost/,
+    occasion: 'destroyed',
+    knobs: { ...CALM, moveRate: 0, callRate: 20, isMeetingsOnly: true },
+    member: [LinkedClusters.prototype, 'get', { value: withoutRollback }],
+  },
+  {
+    name: 'a broker ignores a later timeline in the list',
+    seed: 1,
+    breaks: /^not fenced/,
+    occasion: 'isolated',
+    knobs: { ...CALM, moveRate: 0, callRate: 1 },
+    member: [FleetState.prototype, 'isSuperseded', { get: () => false }],
+  },
+];
+
+export async function runPlanted({ member, knobs, occasion, breaks }: PlantedPromotionBug, seed: number): Promise<PromotionOutcome> {
+  const outcome = await withMember(member, () => runSeed(seed, knobs, occasion));
+  return breaks.test(outcome.failure) ? outcome : { ...outcome, failure: '' };
+}

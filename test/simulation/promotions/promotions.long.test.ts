@@ -1,0 +1,16 @@
+/** Promotes standbys in simulated fleets. All invariants hold, and planted bugs are found. */
+import { expect, test } from 'vitest';
+import { plantedBugs, runPlanted } from './planted-bugs.ts';
+import { runSeed } from './world.ts';
+
+/** One of so many seeds must show a planted bug. Any change of brokers or proxies moves the draws of a seed. */
+const PLANTED_SEEDS_MAX = 40;
+const timeout = 600_000;
+
+test.each(plantedBugs)('the planted bug is found, and its seed passes without it: $name', { timeout }, async (bug) => {
+  let [seed, failure] = [bug.seed - 1, ''];
+  while (failure === '' && ++seed < bug.seed + PLANTED_SEEDS_MAX) ({ failure } = await runPlanted(bug, seed));
+  expect(failure).toMatch(bug.breaks);
+  const sound = await runSeed(seed, bug.knobs, bug.occasion);
+  expect([sound.failure, sound.planned + sound.forced]).toEqual(['', 1]);
+});

@@ -1,0 +1,62 @@
+/** The past of a promoted cluster, from its archive: what its former timelines have done before their cuts. */
+import { BatchReader } from '../../../broker/src/core/protocol/batch-codec.ts';
+import { counterOfKey, partitionOfKey } from '../../../broker/src/core/protocol/key.ts';
+import type { AnyRecord } from '../../../broker/src/core/protocol/record.ts';
+import { SimArchiveStore } from '../../../broker/src/shell/archive/testing/sim-store.ts';
+import type { LocalReplica } from '../../../broker/src/shell/cluster/local-replicas.ts';
+import { archiveSource } from '../../../broker/src/shell/restore/archive-source.ts';
+import { appendedBatches } from '../../../broker/src/shell/restore/source-log.ts';
+import type { Promoted } from '../../../broker/src/shell/standby/standby-parts.ts';
+import type { Logs } from '../fleet/logs.ts';
+
+export class Timelines {
+  readonly #store: SimArchiveStore;
+  /** By partition number: the highest key of any former timeline, also of its lost time. */
+  readonly #formerKeys = new Map<number, number>();
+
+  constructor(archive: Map<string, Uint8Array>) {
+    this.#store = new SimArchiveStore(undefined, archive);
+  }
+
+  noteKeys(formerLeaders: readonly LocalReplica[]): void {
+    for (const leader of formerLeaders) {
+      const { number } = leader.partition;
+      this.#formerKeys.set(number, Math.max(this.#formerKeys.get(number) ?? 0, leader.state().partition.lastKey));
+    }
+  }
+
+  /** Puts the events that have survived in front of the logs of the present leaders. */
+  async readInto(logs: Logs, promotions: readonly Promoted[], leaders: readonly LocalReplica[]): Promise<void> {
+    for (const { partition } of leaders) {
+      const events: AnyRecord[] = [];
+      for (const promoted of promotions) events.push(...(await this.#eventsOf(promoted, partition.id)));
+      const { firstPosition } = partition.status();
+      logs.beginAt(partition.number, firstPosition, events);
+      const reader = partition.readRecords(firstPosition);
+      const [restored] = await reader.next(1).finally(() => reader.close());
+      const former = this.#formerKeys.get(partition.number) ?? 0;
+      if ((restored?.key ?? 0) < former)
+        throw new Error(`key in two timelines: partition ${partition.number} goes on at ${restored?.key}, and had used ${former}`);
+      this.#formerKeys.set(partition.number, restored?.key ?? 0);
+    }
+  }
+
+  /** An arrival waits in the checks until its departure is read. That of a former timeline would have been. */
+  checkArrivals({ waitingArrivals }: Logs): void {
+    const orphan = waitingArrivals.find((moveKey) => counterOfKey(moveKey) <= (this.#formerKeys.get(partitionOfKey(moveKey)) ?? 0));
+    if (orphan !== undefined) throw new Error(`two copies run: move ${orphan} has arrived, and its promoted source does not know it`);
+  }
+
+  async #eventsOf({ formerTimeline: timeline, promotion }: Promoted, partitionId: number): Promise<readonly AnyRecord[]> {
+    const source = (await archiveSource(this.#store, { timeline, to: 'latest' })).partitions[partitionId - 1];
+    const records: AnyRecord[] = [];
+    for await (const batches of source === undefined ? [] : appendedBatches(source, { position: 0, endPosition: 0 }, () => undefined))
+      for (const { body } of batches) records.push(...new BatchReader(body).rest());
+    const cut = promotion.cutPositions?.[partitionId - 1] ?? 0;
+    const events = records.filter(({ recordType }) => recordType === 'EVENT');
+    const lost = promotion.isPlanned ? events.find(({ sourcePosition }) => sourcePosition > cut) : undefined;
+    if (lost !== undefined)
+      throw new Error(`planned loss: ${lost.valueType} ${lost.intent} at position ${lost.position} of partition ${partitionId}`);
+    return events.filter(({ sourcePosition }) => sourcePosition <= cut);
+  }
+}

@@ -1,0 +1,168 @@
+/** Promotes standbys in a simulated fleet, between its other faults and its moves. */
+import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
+import type { Random } from '../../../broker/src/shell/platform/random.ts';
+import type { Evidence } from '../fleet/invariants.ts';
+import type { Knobs } from '../fleet/knobs.ts';
+import type { SimCluster, SimFleet } from '../fleet/sim-fleet.ts';
+import { type Actors, type Extension, type FleetOutcome, runSeed as runFleet } from '../fleet/world.ts';
+import { Losses } from './losses.ts';
+import { SimSite } from './sim-site.ts';
+import { Timelines } from './timelines.ts';
+
+/** What is wrong with the cluster. `isolated`: it does not reach its archive, and goes on serving the fleet. */
+const OCCASIONS = ['planned', 'planned', 'destroyed', 'destroyed', 'isolated', 'healthy'] as const;
+export type Occasion = (typeof OCCASIONS)[number];
+
+/** Longest times before a fault, until the command, and until the standby is killed; and the time between two looks. In milliseconds. */
+const FAULT_MS_MAX = 4_000;
+const COMMAND_MS_MAX = 2_500;
+const KILL_MS_MAX = 2_000;
+const LOOK_MS = 50;
+/** A command that has failed, or whose standby was killed, is repeated after so many milliseconds. */
+const REPEAT_MS = 500;
+
+export interface PromotionOutcome extends FleetOutcome {
+  readonly planned: number;
+  readonly forced: number;
+}
+
+/** `occasion`: of the only promotion; by default the seed draws one or two. */
+export async function runSeed(seed: number, fixed: Partial<Knobs> = {}, occasion?: Occasion): Promise<PromotionOutcome> {
+  const counts = { planned: 0, forced: 0 };
+  const clusters = seed % 4 === 0 ? 3 : 2;
+  // The operator of the fleet would enter former addresses, or remove the only cluster that a proxy still finds.
+  const knobs = { clusters, founders: clusters, changeRate: 0, forces: false, loses: false, ...fixed };
+  return { ...(await runFleet(seed, knobs, (actors) => new Promotions(actors, counts, occasion))), ...counts };
+}
+
+class Promotions implements Extension {
+  readonly #actors: Actors;
+  readonly #fleet: SimFleet;
+  readonly #random: Random;
+  readonly #counts: { planned: number; forced: number };
+  readonly #cluster: SimCluster;
+  readonly #occasions: readonly Occasion[];
+  readonly #archive = new Map<string, Uint8Array>();
+  readonly #timelines: Timelines;
+  readonly #losses: Losses;
+  /** One for each promotion. All follow from the beginning. */
+  readonly #standbys: readonly SimSite[];
+  readonly #replaced: SimSite[] = [];
+  #present: readonly SimSite[];
+  #waitsFor: string | undefined = 'its turn';
+
+  constructor(actors: Actors, counts: { planned: number; forced: number }, occasion: Occasion | undefined) {
+    const { fleet, random } = actors;
+    [this.#actors, this.#fleet, this.#random, this.#counts] = [actors, fleet, random, counts];
+    const cluster = fleet.anyOf(fleet.clusters);
+    this.#cluster = cluster;
+    this.#occasions = Array.from(
+      { length: occasion === undefined ? fleet.anyOf([1, 1, 1, 2]) : 1 },
+      () => occasion ?? fleet.anyOf(OCCASIONS),
+    );
+    this.#present = cluster.brokers.map((broker) => new SimSite(broker, this.#archive, 'broker'));
+    this.#standbys = this.#occasions.map((_, index) => new SimSite(fleet.newBroker(cluster, `s${index}`), this.#archive, 'standby'));
+    this.#timelines = new Timelines(this.#archive);
+    this.#losses = new Losses(actors);
+  }
+
+  async work(): Promise<void> {
+    for (const { process } of this.#standbys) process.start();
+    if (this.#random.integer(3) === 0) void this.#drainAny();
+    void this.#observe();
+    for (const [index, site] of this.#standbys.entries()) await this.#promote(site, this.#occasions[index] as Occasion);
+    this.#waitsFor = undefined;
+  }
+
+  /** The former sites return. A single broker that runs must learn of its end from the fleet alone. */
+  unfinished(): string | undefined {
+    if (this.#waitsFor !== undefined) return `promotion does not end: it waits for ${this.#waitsFor}`;
+    const running = this.#replaced.filter(({ isFenced, process }) => !isFenced || process.state !== 'dead');
+    for (const site of running) {
+      site.reachesArchive ||= this.#replaced.length > 1;
+      if (site.process.state === 'dead') site.process.start();
+    }
+    if (running[0] !== undefined) return `not fenced: ${running[0].process.host} still runs`;
+    return this.#isKnownToAll() ? undefined : 'not accepted: a proxy or a cluster lacks the new timeline';
+  }
+
+  async beforeChecks(): Promise<void> {
+    await this.#timelines.readInto(
+      this.#actors.logs,
+      this.#standbys.flatMap(({ promoted }) => promoted ?? []),
+      this.#cluster.brokers.flatMap(({ leaders }) => leaders),
+    );
+  }
+
+  judge(evidence: Evidence): { readonly evidence: Evidence; readonly unfinished?: string | undefined } {
+    this.#timelines.checkArrivals(evidence.logs);
+    return this.#counts.forced === 0 ? { evidence } : this.#losses.judge(evidence);
+  }
+
+  async #promote(site: SimSite, occasion: Occasion): Promise<void> {
+    const fleet = this.#fleet;
+    const timeline = this.#present[0]?.promoted?.promotion.successor;
+    this.#waitsFor = 'a standby that follows';
+    const follows = (status = site.standby?.status()): boolean =>
+      status?.state === 'following' && status.timeline === (timeline ?? status.timeline);
+    while (!follows()) await fleet.pause(LOOK_MS);
+    await fleet.pause(this.#random.integer(FAULT_MS_MAX));
+    fleet.tell('promotion', `cluster ${this.#cluster.id}: ${occasion}`);
+    for (const former of this.#present) {
+      former.reachesArchive = occasion !== 'isolated';
+      if (occasion === 'destroyed') former.process.kill();
+    }
+    this.#replaced.push(...this.#present);
+    if (occasion !== 'planned') await fleet.pause(this.#random.integer(COMMAND_MS_MAX));
+    const killed = this.#random.integer(3) === 0 ? this.#restart(site) : undefined;
+    await this.#command(site, occasion === 'planned' ? 'planned' : 'forced');
+    await killed;
+    // The leases that a killed broker has orphaned go to its standby.
+    site.process.killedAtMs = Math.max(...[site, ...this.#present].map(({ process }) => process.killedAtMs));
+    this.#present = [site];
+    Object.assign(this.#cluster, { brokers: [site.process] });
+  }
+
+  async #command(site: SimSite, mode: 'planned' | 'forced'): Promise<void> {
+    for (; site.promoted === undefined; await this.#fleet.pause(REPEAT_MS))
+      void site.standby?.promote(mode).then((result) => {
+        if (isProblem(result) && site.promoted === undefined) this.#waitsFor = `the standby: ${result.problem}`;
+      });
+    this.#fleet.tell('promotion', JSON.stringify(site.promoted));
+    this.#counts[mode]++;
+    if (mode === 'forced') this.#losses.cutAt(site.promoted.untilMs);
+  }
+
+  async #restart({ process }: SimSite): Promise<void> {
+    await this.#fleet.pause(KILL_MS_MAX ** this.#random.fraction());
+    this.#fleet.tell('promotion', `KILL ${process.host}`);
+    process.kill();
+    process.start();
+  }
+
+  /** A draining home hands over, also to a cluster that is being promoted. */
+  async #drainAny(): Promise<void> {
+    await this.#fleet.pause(this.#random.integer(FAULT_MS_MAX + COMMAND_MS_MAX));
+    await this.#actors.operator.change('drain', this.#fleet.anyOf(this.#fleet.clusters));
+  }
+
+  async #observe(): Promise<void> {
+    const isRunning = ({ process }: SimSite): boolean => process.state !== 'dead';
+    for (; this.#waitsFor !== undefined || !this.#replaced.every(({ isFenced }) => isFenced); await this.#fleet.pause(LOOK_MS)) {
+      const isAhead = this.#standbys.at(-1) !== this.#present[0];
+      this.#losses.observe(
+        isAhead ? [...this.#present, ...this.#replaced].some(isRunning) : this.#replaced.some(isRunning) && !this.#isKnownToAll(),
+      );
+      for (const { process } of this.#replaced) this.#timelines.noteKeys(process.leaders);
+    }
+  }
+
+  #isKnownToAll(): boolean {
+    const { id, brokers } = this.#cluster;
+    const lists = [
+      ...this.#fleet.proxies.map(({ assembly }) => assembly?.find('proxy')?.context.clusters.list),
+      ...this.#fleet.leaders.map((leader) => leader.state().fleet.list),
+    ];
+    return lists.every((list) => list?.clusters.find((entry) => entry.id === id)?.addresses[0] === brokers[0]?.address);
+  }
+}
