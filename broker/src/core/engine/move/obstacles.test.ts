@@ -28,7 +28,7 @@ function activate(fleet: MovingFleet, clusterId: number, members: Partial<Value<
 }
 
 function textOf(fleet: MovingFleet, clusterId: number): string {
-  return [...'abcdefghijkl'].find((text) => ownerOf(fleet.list, text) === clusterId) ?? '';
+  return 'abcdefghijkl'.split('').find((text) => ownerOf(fleet.list, text) === clusterId) ?? '';
 }
 
 test('each list of a move belongs to a table', () => {

@@ -7,7 +7,10 @@ import type { Processing, Processors } from '../processing.ts';
 import type { State } from '../state/state.ts';
 
 export const keyLookupCommands: Processors<'KEY_LOOKUP'> = {
-  LOCATE: (p, { value }) => void p.answer(p.compose('KEY_LOOKUP', 'LOCATED', -1, locate(p, value.keys))),
+  LOCATE(p, { value }) {
+    p.answer(p.compose('KEY_LOOKUP', 'LOCATED', -1, locate(p, value.keys)));
+    return undefined;
+  },
 };
 
 function locate({ state, config: { partition } }: Processing, asked: readonly bigint[]): Value<'KEY_LOOKUP'> {

@@ -4,11 +4,11 @@ import { type Client, createClient } from '@millrace/client';
 import { FleetClient } from '@millrace/proto/v1/fleet';
 import { silentLogger, worker } from '@millrace/worker';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { between, extended, file, path, serviceTask, tag } from '../core/model/testing/bpmn-xml.ts';
-import { clusterOfKey, counterOfKey, partitionOfKey } from '../core/protocol/key.ts';
-import { instanceMove } from '../core/protocol/values/instance-move.ts';
-import type { Broker } from './broker.ts';
-import { LocalFleet } from './local-fleet.suite.ts';
+import { between, extended, file, path, serviceTask, tag } from '../../../broker/src/core/model/testing/bpmn-xml.ts';
+import { clusterOfKey, counterOfKey, partitionOfKey } from '../../../broker/src/core/protocol/key.ts';
+import { instanceMove } from '../../../broker/src/core/protocol/values/instance-move.ts';
+import type { Broker } from '../../../broker/src/app/broker.ts';
+import { LocalFleet } from '../../../broker/src/app/local-fleet.suite.ts';
 
 type Member = Pick<Broker, 'gatewayAddress' | 'restAddress'>;
 type Item = Readonly<Record<string, string>>;
@@ -29,6 +29,10 @@ beforeAll(async () => {
   await client.close();
 }, timeout);
 afterAll(() => fleet.stop());
+
+function brokerOf(clusterId: number): Broker {
+  return fleet.brokers[clusterId] ?? expect.fail('no such cluster');
+}
 
 function clientOf({ gatewayAddress }: Member): Client {
   const client = createClient({ address: gatewayAddress, env: {} });
@@ -53,7 +57,7 @@ function find(collection: string, processInstanceKey: string): Promise<Item> {
 /** Creates an instance in cluster 1, without a request id, which would keep the cluster in the fleet for ten minutes. */
 async function create(variables = {}): Promise<string> {
   const request = { processDefinitionId: 'process', variables };
-  const created = (await vi.waitFor(() => rest(fleet.brokers[1] as Broker, 'process-instances', request), WAIT)) as Item;
+  const created = (await vi.waitFor(() => rest(brokerOf(1), 'process-instances', request), WAIT)) as Item;
   return created['processInstanceKey'] ?? '';
 }
 
@@ -75,7 +79,7 @@ async function move(first: string, ...clusterIds: readonly number[]): Promise<vo
 function holdJob({ gatewayAddress: address }: Member): Promise<{ readonly signal: AbortSignal; finish(): Promise<unknown> }> {
   return new Promise((held) => {
     const hold = (signal: AbortSignal): Promise<undefined> =>
-      new Promise((complete) => held({ signal, finish: () => Promise.all([complete(undefined), running.drain()]) }));
+      new Promise((complete) => held({ signal, finish: () => Promise.resolve(undefined).then(complete).then(() => running.drain()) }));
     const running = worker({ address, max: 1, lease: '1h', source: 'job-stream', log: silentLogger })
       .task('work', (_job, { signal }) => hold(signal))
       .run();
@@ -83,7 +87,7 @@ function holdJob({ gatewayAddress: address }: Member): Promise<{ readonly signal
 }
 
 describe.each(['broker', 'proxy'])('at a %s', { timeout }, (place) => {
-  const member = (): Member => (place === 'proxy' ? fleet.proxy : (fleet.brokers[1] as Broker));
+  const member = (): Member => (place === 'proxy' ? fleet.proxy : (brokerOf(1)));
 
   test('the keys of instance, element, job, incident and user task work after three moves', async () => {
     const [client, processInstanceKey] = [clientOf(member()), await create()];
@@ -139,7 +143,7 @@ test('keys outlast their cluster', { timeout }, async () => {
   await expect.poll(() => change('removeCluster'), WAIT).toBeNull();
   await fleet.brokers[1]?.stop();
   await clientOf(fleet.proxy).setVariables({ elementInstanceKey: processInstanceKey, variables: { moved: true } });
-  await rest(fleet.brokers[0] as Broker, `user-tasks/${userTaskKey}/completion`);
+  await rest(brokerOf(0), `user-tasks/${userTaskKey}/completion`);
   await job.finish();
   await expect(rest(fleet.proxy, `process-instances/${processInstanceKey}/cancellation`)).rejects.toThrow(/^404/);
 });
