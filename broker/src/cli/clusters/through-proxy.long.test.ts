@@ -116,6 +116,7 @@ test.each<readonly [string, RegExp]>([
     'admin add-replica 1 0',
     'admin remove-replica 1 0',
     'admin add-partitions 3',
+    'admin remove-partitions 1',
   ].map((line) => [line, OWN_ADDRESS] as const),
 ])('%s', async (line, expected) => {
   const argv = line.split(' ').map((word) => (word === 'KEY' ? ABSENT : word === 'MODEL' ? model('child') : word));

@@ -29,6 +29,8 @@ const PART_OF: Readonly<Record<string, string>> = {
   extendLease: 'work',
   feed: 'work',
   watchCanceledJobs: 'work',
+  moveInstance: 'createBatchOperation',
+  moveMessages: 'createBatchOperation',
   moveReplicas: 'balanceReplicas',
   processMetrics: 'metrics',
   updateJobPriority: 'updateJob',
