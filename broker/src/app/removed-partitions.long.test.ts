@@ -49,7 +49,7 @@ test.concurrent('partitions are drained, keep their history, are deleted, and co
     expect(Object.keys(await history(client))).toEqual(expect.arrayContaining(oldKeys));
     await remove(client, 2, 'dropHistory');
     await soon(() => expect(existsSync(partitionFolder(flags.dataDir, 3))).toBe(false));
-    await expect(client.cancelInstance({ processInstanceKey: oldKeys[0] as never })).rejects.toMatchObject({ code: 'NOT_FOUND' });
+    await expect(client.cancelInstance({ processInstanceKey: oldKeys[0] ?? '' })).rejects.toMatchObject({ code: 'NOT_FOUND' });
     expect(Object.keys(await history(client)).map(partitionOf)).not.toContain(3);
     for (const businessId of IDS)
       await expect(client.createInstance({ processId: 'message-catch', businessId })).rejects.toMatchObject({ code: 'ALREADY_EXISTS' });
@@ -93,7 +93,7 @@ test.concurrent('an instance that cannot move is named, a removal can be called 
     await client.advanceClock({ by: '2h' });
     await soon(async () => expect(await client.partitionRemoval()).toBeUndefined());
     expect(await client.topology()).toMatchObject({ partitionsCount: 1 });
-    await client.cancelInstance({ processInstanceKey: key as never });
+    await client.cancelInstance({ processInstanceKey: key ?? '' });
   });
 });
 

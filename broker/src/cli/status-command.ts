@@ -34,7 +34,7 @@ export async function printStatus(
   const state = answer && withShownIds(answer);
   if (comparesReplicas && state === undefined) throw new UsageError('--hash needs a gateway of Millrace');
   const comparisons = comparesReplicas && answer !== undefined ? await compareCluster(answer) : undefined;
-  const removal = answer && (await client.partitionRemoval({}, { deadline: '3s', retry: false }).catch(() => undefined));
+  const removal = await client.partitionRemoval({}, { deadline: '3s', retry: false }).catch(() => undefined);
   if (json) process.stdout.write(`${JSON.stringify({ ...(answer ?? topology), comparisons, removal })}\n`);
   else {
     process.stdout.write(

@@ -50,7 +50,9 @@ const noOfferNumber = around<'INSTANCE_MOVE', 'IMPORT'>(instanceMoveCommands, 'I
 /** The rows have been sent, so the job is still open at the target. */
 const frozenTakesJobs = around<'JOB', 'COMPLETE'>(jobCommands, 'COMPLETE', (p, command, sound) => {
   const job = p.state.moves.departureOf(command.key)?.value.rows.jobs.find(({ key }) => key === command.key);
-  return job === undefined ? sound(p, command) : void p.answer(p.compose('JOB', 'COMPLETED', job.key, job.value));
+  if (job === undefined) return sound(p, command);
+  p.answer(p.compose('JOB', 'COMPLETED', job.key, job.value));
+  return undefined;
 });
 
 export const moveShortcuts = {

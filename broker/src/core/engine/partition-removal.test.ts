@@ -10,11 +10,13 @@ import type { State } from './state/state.ts';
 import { EngineCluster } from './testing/engine-cluster.suite.ts';
 
 /** Belongs to partition 3 of 3, and to partition 1 of 2. */
-const KEY = [...'abcdef'].find((key) => partitionOfMessage(key, 3) === 3 && partitionOfMessage(key, 2) === 1);
+const KEY = ['a', 'b', 'c', 'd', 'e', 'f'].find((key) => partitionOfMessage(key, 3) === 3 && partitionOfMessage(key, 2) === 1);
 
 class Shrinking extends EngineCluster {
   state(id: number): State {
-    return this.engines[id - 1]?.state as State;
+    const engine = this.engines[id - 1];
+    if (engine === undefined) throw new Error(`Expected partition ${id} to exist`);
+    return engine.state;
   }
 
   give(id: number, valueType: ValueTypeName, intent: string, members: object = {}, key = -1): AnyRecord {
