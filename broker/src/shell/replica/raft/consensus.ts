@@ -176,8 +176,9 @@ export class Consensus implements Replication {
    * thesis 6.4). Only then it may process commands.
    */
   get mayProcess(): boolean {
-    const { role, term, log } = this.#raft.node;
-    return role === 'leader' && log.applied === log.lastIndex && log.termAt(log.applied) === term;
+    const { role, term, log, transferTarget } = this.#raft.node;
+    // During a transfer Raft refuses entries. That would end the loop for good, also if the transfer fails.
+    return role === 'leader' && transferTarget === 0 && log.applied === log.lastIndex && log.termAt(log.applied) === term;
   }
 
   get batchBytes(): number {

@@ -1,4 +1,5 @@
 /** The replicas of one partition on simulated machines, with a network that a test can interrupt. */
+
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import type { Packet } from '../../../core/raft/types.ts';
@@ -6,7 +7,7 @@ import { createSeededRandom } from '../../platform/random.ts';
 import { createSimDisk, type SimDisk } from '../../platform/simulated/sim-disk.ts';
 import { createSimPlatform, type SimPlatform } from '../../platform/simulated/sim-platform.ts';
 import { createSimScheduler, type SimScheduler } from '../../platform/simulated/sim-scheduler.ts';
-import type { OpenedPartition } from '../open-options.ts';
+import type { ClusterTime, OpenedPartition } from '../open-options.ts';
 import { openPartition } from '../open-partition.ts';
 import type { Partition } from '../partition.ts';
 import { nodeIdOf, replicaIdOf } from '../raft/replica-id.ts';
@@ -44,6 +45,8 @@ export class ReplicaGroup {
   partitionCount = 1;
   /** The build of each machine from its next start on. Empty: the replicas know of no builds. */
   readonly builds = new Map<number, string>();
+  /** How each machine sees the clocks, from its next start on. */
+  timeOf: ((id: number, clock: ClusterTime['clock']) => ClusterTime) | undefined;
   /** What the replicas have sent to other partitions. */
   readonly sent: AnyCommand[] = [];
   /** The build with which each machine was last started. */
@@ -108,6 +111,7 @@ export class ReplicaGroup {
           hasFailed: (other) => this.#machine(nodeIdOf(other) + 1).running?.partition.status().health === 'dead',
           keptLogBytes: this.keptLogBytes,
           ...(own !== undefined && { builds: { own, of: (nodeId) => this.#announced.get(nodeId + 1) } }),
+          ...(this.timeOf && { time: this.timeOf(id, platform.clock) }),
           askForSnapshot: (from, request) => this.#ask(id, nodeIdOf(from) + 1, request),
         },
         roleChanged: () => this.roles.push(`${id}: ${machine.running?.partition.status().role}`),
