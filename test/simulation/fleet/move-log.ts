@@ -20,6 +20,8 @@ export class MoveLog {
   readonly awaitedPings: string[] = [];
   /** The jobs, timers and instances that have ended, each as the violation that a second end would be. */
   readonly steps: string[] = [];
+  /** The keys of the jobs that a move has frozen. */
+  readonly frozenJobs = new Set<bigint>();
   readonly #firstKeys = new Map<bigint, bigint>();
   readonly #subscribed = new Set<string>();
 
@@ -27,6 +29,11 @@ export class MoveLog {
   firstKey(partition: number, counter: number): bigint {
     const key = wireKey(partition, counter);
     return this.#firstKeys.get(key) ?? key;
+  }
+
+  /** The key of an instance after all its moves. */
+  lastKey(firstKey: bigint): bigint {
+    return [...this.#firstKeys].findLast(([, first]) => first === firstKey)?.[0] ?? firstKey;
   }
 
   /** Whether the log of the source must be read further before this record. */
@@ -57,6 +64,7 @@ export class MoveLog {
   #noteMove(partition: number, { intent, value }: RecordOf<'INSTANCE_MOVE'>): void {
     const instanceKey = wireKey(partition, value.processInstanceKey);
     if (intent === 'SEALED') this.sealed.set(value.moveKey, { instanceKey, arrivals: [], atSource: 'frozen' });
+    if (intent === 'SEALED') for (const { key } of value.rows.jobs) this.frozenJobs.add(wireKey(partition, key));
     const move = this.sealed.get(value.moveKey);
     if (move === undefined) return;
     if (intent === 'MOVED') move.atSource = 'left';

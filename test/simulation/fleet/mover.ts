@@ -40,9 +40,10 @@ export class Mover {
     await this.#submit({ ...request, mode: 'CANCEL' });
   }
 
-  /** Tries once to move all instances out of a cluster. Resolves with why one has stayed. */
-  async empty(cluster: SimCluster): Promise<string | undefined> {
-    const problems = await Promise.all(rootsOf(cluster).map((processInstanceKey) => this.#submit({ processInstanceKey, clusterId: -1 })));
+  /** Tries once to move all instances out of a cluster. `known` also has those that are paged out. Resolves with why one has stayed. */
+  async empty(cluster: SimCluster, known: readonly bigint[]): Promise<string | undefined> {
+    const roots = new Set([...rootsOf(cluster), ...known.filter((key) => clusterOfKey(key) === cluster.id)]);
+    const problems = await Promise.all([...roots].map((processInstanceKey) => this.#submit({ processInstanceKey, clusterId: -1 })));
     return problems.find((problem) => problem !== undefined);
   }
 

@@ -37,7 +37,7 @@ export class Workers {
   readonly seenVersions: SeenVersion[] = [];
   /** Keys of the jobs whose completion was acknowledged a second time. */
   readonly completedTwice: bigint[] = [];
-  readonly #completed = new Set<bigint>();
+  readonly completed = new Set<bigint>();
   readonly #fleet: SimFleet;
   readonly #random: Random;
 
@@ -111,7 +111,7 @@ export class Workers {
       if (result.code === status.NOT_FOUND) return;
       await this.#fleet.pause(REPEAT_MS);
     }
-    if (this.#completed.has(job.key)) this.completedTwice.push(job.key);
-    this.#completed.add(job.key);
+    if (this.completed.has(job.key)) this.completedTwice.push(job.key);
+    this.completed.add(job.key);
   }
 }

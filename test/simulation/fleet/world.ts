@@ -266,7 +266,8 @@ class World {
       });
     await step('drain');
     await this.#holds(async (evidence) => {
-      const problem = leaving && (await this.#mover.empty(leaving));
+      const roamers = this.#logs.of('roam').map(({ key }) => this.#logs.moves.lastKey(key));
+      const problem = leaving && (await this.#mover.empty(leaving, roamers));
       return problem === undefined ? unfinishedWork(evidence) : `drain does not end: ${problem}`;
     });
     await this.#until(() =>

@@ -2,6 +2,7 @@
  * What a forced promotion may lose: calls from the time that it has printed until the former site is dead or refused by all. Any
  * other create must have its instance, and any later message must arrive.
  */
+import { GatewayService } from '@millrace/proto/gateway';
 import { createSimClock } from '../../../broker/src/shell/platform/simulated/sim-clock.ts';
 import type { Ask } from '../fleet/clients.ts';
 import type { Evidence } from '../fleet/invariants.ts';
@@ -39,6 +40,14 @@ export class Losses {
     this.#cutMs = Math.min(this.#cutMs, untilMs - EVENTS_MS_MAX);
   }
 
+  /** A job that was under way with its lease at the cut, and was completed at the lost site, waits for its timeout. */
+  #endMovedLeases(): void {
+    const { fleet, logs, workers } = this.#actors;
+    for (const { job, endedMs } of logs.instances.values())
+      if (job !== undefined && endedMs === undefined && workers.completed.has(job.key) && logs.moves.frozenJobs.has(job.key))
+        void fleet.call(GatewayService.updateJobTimeout, { jobKey: job.key, timeout: 1n });
+  }
+
   /** Takes out of the evidence what is not promised. */
   judge(evidence: Evidence): { readonly evidence: Evidence; readonly unfinished: string | undefined } {
     const { clients, workers, logs, roamers } = this.#actors;
@@ -49,6 +58,7 @@ export class Losses {
     // The jobs of the lost time run again, and the partitions that have lost a signal's receipt may get it again.
     workers.completedTwice.length = 0;
     logs.signals.length = 0;
+    this.#endMovedLeases();
     roamers.forget((firstKey) => !logs.instances.has(firstKey));
     const waits = logs.of('wait').map(({ variables }) => variables);
     const missed = clients.asks
