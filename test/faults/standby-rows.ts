@@ -173,7 +173,7 @@ function switchOver(places: Places, rounds: number): Promise<RowResult> {
   return runInFleet({ clusters, leaseMs: 4_000, timeToLive: '1h' }, rounds, async ({ fleet, load, startLoad }) => {
     await fleet.startProxy(1);
     const deploying = fleet.connect();
-    await load.deploy(deploying).finally(() => deploying.close());
+    await load.deploy(deploying).finally(() => void deploying.close());
     const client = startLoad();
     const second = await startStandby(places, join(places.folder, 'standby'));
     const failoversMs: number[] = [];

@@ -450,7 +450,12 @@ describe('streams', () => {
   });
 
   test('a revoked job aborts its handler, and its cancellation is no warning', async () => {
-    const log = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
+    const log = {
+      debug: vi.fn<(message: string, fields?: object) => void>(),
+      info: vi.fn<(message: string, fields?: object) => void>(),
+      warn: vi.fn<(message: string, fields?: object) => void>(),
+      error: vi.fn<(message: string, fields?: object) => void>(),
+    };
     const { timing, gateway, declare } = setUpWorker({ jobStream: true }, { leakDetection: false, log });
     const reasons: unknown[] = [];
     const running = declare()

@@ -49,7 +49,11 @@ export async function runFollow(options: RestoreOptions & { readonly config?: st
 async function follow({ config, log, stopAsked }: Run, timeline: string | undefined): Promise<void> {
   const { standby, managementAddress: management, stop } = await startStandby(config, log, timeline);
   log.child({}, { level: 'info' }).info({ management, data: config.dataDir, pid: process.pid }, 'millrace standby ready');
-  await Promise.race([standby.ended, stopAsked]).finally(stop);
+  try {
+    await Promise.race([standby.ended, stopAsked]);
+  } finally {
+    await stop();
+  }
   const promotion = (await standby.ended)?.promotion;
   if (promotion !== undefined) log.info({ timeline: promotion.successor, isPlanned: promotion.isPlanned }, 'the standby is promoted');
 }
