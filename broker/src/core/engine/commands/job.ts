@@ -15,6 +15,7 @@ import { canTrigger, storeTrigger, triggerEvent } from '../lifecycle/trigger.ts'
 import { PRIORITY_MAX } from '../lifecycle/user-task-plan.ts';
 import { continueUserTask, correctUserTask, denyTransition, isDeniable } from '../lifecycle/user-tasks.ts';
 import { setLocal } from '../lifecycle/variables.ts';
+import { noteReturn } from '../move/returned-jobs.ts';
 import type { Processing, Processors } from '../processing.ts';
 import type { JobRow, JobState } from '../state/jobs.ts';
 import { holdOutcome } from '../suspension/holding.ts';
@@ -138,6 +139,7 @@ function timeOutJob(p: Processing, command: Command): Rejection | undefined {
 
 /** With a deadline, the command means only the activation that has it: another worker may have the job by now. */
 function yieldJob(p: Processing, command: Command): Rejection | undefined {
+  if (noteReturn(p, command)) return undefined;
   const row = openJob(p, command, 'yield', ['ACTIVATED']);
   if (isProblem(row)) return row;
   const { deadline } = command.value;

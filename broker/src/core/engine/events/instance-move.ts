@@ -23,6 +23,12 @@ export const instanceMoveEvents: Appliers<'INSTANCE_MOVE'> = {
     const row = departure(state, record);
     state.moves.departures.put(record.key, { ...row, value: { ...row.value, obstacle: 'CANCELED' } });
   },
+  JOB_RETURNED(state, record) {
+    const row = departure(state, record);
+    const value = { ...row.value, returnedJobs: [...row.value.returnedJobs, ...record.value.returnedJobs] };
+    if (row.phase === 'SETTLED') enter(state, record, 'MOVED', value);
+    else state.moves.departures.put(record.key, { ...row, value });
+  },
   REFUSED(state, record) {
     putRows(state, departure(state, record).value.rows, RUNNING_LISTS);
     state.moves.departures.delete(record.key);

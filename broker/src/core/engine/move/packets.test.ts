@@ -164,3 +164,22 @@ test('the first keys find an instance after several moves, when no source rememb
   const present = [...fleet.roots(), ...fleet.keysIn('jobs')];
   expect(fleet.submit(1, 'KEY_LOOKUP', 'LOCATE', { keys })?.value).toEqual({ place: 'HERE', keys: present });
 });
+
+test.each(['is frozen', 'is thawed', 'has moved twice'])('a job that has reached no worker is given back when its instance %s', (when) => {
+  const fleet = new MovingFleet([1, 1, 1], [NEWS]);
+  const [key, job = -1n] = [fleet.create(NEWS), ...fleet.keysIn('jobs')];
+  const [timeout, activatedMs] = [3_600_000, fleet.nowMs];
+  fleet.submit(0, 'JOB_BATCH', 'ACTIVATE', { type: 'work', timeout, maxJobsToActivate: 1 });
+  if (when !== 'has moved twice') fleet.lose('IMPORT');
+  const moved = fleet.move(key, { clusterId: 1 }, 3);
+  if (moved !== undefined) fleet.move(moved.otherKey, { clusterId: 2 }, 3);
+  fleet.lose('IMPORT');
+  fleet.to(job, 'JOB', 'YIELD', { deadline: activatedMs + timeout });
+  if (when === 'is thawed') fleet.to(key, 'INSTANCE_MOVE', 'CANCEL');
+  fleet.pass(3);
+  fleet.lose();
+  fleet.pass(30);
+  expect(fleet.events('JOB', 'YIELDED').map(({ clusterId }) => clusterId)).toEqual(fleet.roots().map(clusterOfKey));
+  expect([...fleet.engines.values()].map(({ state }) => state.moves.openCount)).toEqual([0, 0, 0]);
+  fleet.checkReplay();
+});

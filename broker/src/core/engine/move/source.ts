@@ -25,6 +25,7 @@ import {
   TOO_LARGE,
 } from './obstacles.ts';
 import { offerJobs } from './offer-jobs.ts';
+import { returnJobs, returnsForTarget } from './returned-jobs.ts';
 import { closeFormerAddresses, reopenSubscriptions } from './subscriptions.ts';
 
 type Command = RecordOf<'INSTANCE_MOVE'>;
@@ -88,7 +89,8 @@ export function concludeMove(p: Processing, { key, value: verdict }: Command): u
   if (row === undefined || row.phase === 'WAITING' || row.phase === 'SETTLED') return;
   if (row.phase === 'SEALED' && verdict.obstacle !== 'NONE') return refuse(p, row, obstacle(verdict.obstacle, verdict.reason));
   if (row.phase === 'SEALED') leave(p, row, verdict);
-  if (verdict.isSettled) settle(p, row.value, verdict.needs.members === row.value.needs.members);
+  if (verdict.isSettled && verdict.returnedJobs.length === row.value.returnedJobs.length)
+    settle(p, row.value, verdict.needs.members === row.value.needs.members);
 }
 
 /** After a change of the fleet, the target may have dropped a subscription before it had readdressed it. */
@@ -146,7 +148,12 @@ function seal(p: Processing, row: DepartureRow, due: Move): undefined {
 function askTarget(p: Processing, move: Move, withRows: boolean): undefined {
   const { clusterId, partitionId, moveKey, keys } = move;
   const firstUnsettled = p.state.moves.firstOpenTo(targetOf(move)) ?? 0;
-  const request = { ...(withRows ? move : { moveKey, keys }), processInstanceKey: -1, firstUnsettled };
+  const request = {
+    ...(withRows ? move : { moveKey, keys }),
+    processInstanceKey: -1,
+    firstUnsettled,
+    returnedJobs: returnsForTarget(move),
+  };
   p.send(partitionIn(clusterId - clusterIdOf(p.config), partitionId), 'INSTANCE_MOVE', 'IMPORT', -1, request);
 }
 
@@ -154,6 +161,7 @@ function refuse(p: Processing, { phase, value, sinceMs }: DepartureRow, refusal:
   const frozenMs = phase === 'SEALED' ? p.nowMs - sinceMs : 0;
   answerAwaited(p, p.emitWhole('INSTANCE_MOVE', 'REFUSED', keyOf(value), { ...value, ...refusal, rows: NO_ROWS, keys: [], frozenMs }));
   offerJobs(p, value.rows);
+  returnJobs(p, value);
   reopenSubscriptions(p, value.rows);
 }
 

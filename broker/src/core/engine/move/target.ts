@@ -9,18 +9,21 @@ import { clientKeysOf, instanceKeysOf } from './collect-rows.ts';
 import { CANCELED, membersOf, obstacle, targetObstacle } from './obstacles.ts';
 import { offerJobs } from './offer-jobs.ts';
 import { renumber } from './renumber.ts';
+import { returnJobs } from './returned-jobs.ts';
 import { adoptSubscriptions, isReaddressing, requestReaddressing } from './subscriptions.ts';
 
 /** Processes a request of the source. It may come twice or late. */
 export function importInstance(p: Processing, { value: request }: RecordOf<'INSTANCE_MOVE'>): undefined {
   const { moveKey } = request;
   const verdict = p.state.moves.verdictOn(moveKey) ?? (p.state.moves.isSettled(moveKey) ? recall(p, request) : decide(p, request));
+  returnJobs(p, request);
   p.send(partitionIdOf(p.config, moveKey), 'INSTANCE_MOVE', 'CONCLUDE', counterOfKey(moveKey), {
     moveKey,
     obstacle: verdict.obstacle,
     reason: verdict.reason,
     keys: verdict.keys.map(({ key, otherKey }) => ({ key: counterOfKey(otherKey), otherKey: wireKey(p.config.partition, key) })),
     needs: { ...instanceMove.codec.initial.needs, members: membersOf(p) },
+    returnedJobs: request.returnedJobs,
     isSettled: !verdict.keys.some(({ key }) => isReaddressing(p, key)),
   });
 }

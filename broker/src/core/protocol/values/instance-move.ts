@@ -65,6 +65,7 @@ export const instanceMove = valueType({
     REMIND: 16,
     SETTLED: 17,
     FORGOTTEN: 18,
+    JOB_RETURNED: 19,
   },
   fields: {
     processInstanceKey: key(),
@@ -106,6 +107,8 @@ export const instanceMove = valueType({
       definitions: list(shape({ key: definitionKey(), checksum: text() })),
       suspensions: list(text()),
     }),
+    /** Leases that were given back at the source after SEALED. CONCLUDE repeats those that the target has got. */
+    returnedJobs: list(shape({ key: key(), deadline: int() })),
   },
 });
 
