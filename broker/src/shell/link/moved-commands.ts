@@ -6,7 +6,7 @@ import { type Status, status } from '../../core/protocol/status.ts';
 import { ForwardedCommand } from '../../gen/proto/millrace/fleet/v1/forward.ts';
 import { forwardMethod } from '../fleet/forward-method.ts';
 import { forwardedRpc } from '../fleet/forwarded-commands.ts';
-import { locateAt } from '../fleet/locate-keys.ts';
+import { locateAt, locateAtLost } from '../fleet/locate-keys.ts';
 import { onBehalfOfText } from '../service/authorization/on-behalf-of.ts';
 import type { CommandRpc } from '../service/command-rpc.ts';
 import type { OfJob } from '../service/jobs/job-command.ts';
@@ -27,8 +27,13 @@ export class MovedCommands {
 
   /** The other clusters that an instance can be in, by id. */
   async others(): Promise<readonly (readonly [number, Locate])[]> {
-    const entries = (await this.#list())?.clusters.filter((entry) => isLinked(entry) && entry.id !== this.#clusters.own.id) ?? [];
-    return entries.map((entry) => [entry.id, locateAt(entry.id, this.#clusters.remote(entry).channel)]);
+    const entries =
+      (await this.#list())?.clusters.filter((entry) => (isLinked(entry) || entry.state === 'lost') && entry.id !== this.#clusters.own.id) ??
+      [];
+    return entries.map((entry) => [
+      entry.id,
+      entry.state === 'lost' ? locateAtLost(entry.id) : locateAt(entry.id, this.#clusters.remote(entry).channel),
+    ]);
   }
 
   /** Runs one command in another cluster as a proxy does, so the rules of both clusters apply to its caller. */

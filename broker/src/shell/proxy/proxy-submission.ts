@@ -5,7 +5,7 @@ import { isNotHome } from '../../core/protocol/fleet-refusals.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
 import { status } from '../../core/protocol/status.ts';
 import { forwardedRpc } from '../fleet/forwarded-commands.ts';
-import { locateAt } from '../fleet/locate-keys.ts';
+import { locateAt, locateAtLost } from '../fleet/locate-keys.ts';
 import type { Cancel } from '../platform/timers.ts';
 import type { Caller } from '../service/authorization/caller.ts';
 import type { CommandRpc } from '../service/command-rpc.ts';
@@ -104,6 +104,7 @@ export class ProxySubmission<Request, Response> implements ForwardOptions {
     const askers = clusters.all
       .filter(({ entry }) => isLinked(entry))
       .map(({ id, channel, unavailable }): [number, Locate] => [id, unavailable ? async () => unavailable : locateAt(id, channel)]);
+    for (const { id, entry } of clusters.all) if (entry.state === 'lost') askers.push([id, locateAtLost(id)]);
     const locate: Locate = (keys) => locateInFleet(new Map(askers), keys);
     const found = await followKeys(this.#request, keyOf(this.#request), { locate, timers, isOver: () => this.isOver });
     if (this.isOver) return;
