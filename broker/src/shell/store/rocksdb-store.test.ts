@@ -2,12 +2,17 @@
  * The RocksDB store keeps the promises of all stores, a second owner is kept out, and a killed
  * process leaves a whole commit.
  */
+
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import type { BatchItems } from '../../core/engine/state/batch-operations.ts';
+import { State } from '../../core/engine/state/state.ts';
+import type { RowChange } from '../../core/engine/state/table.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
+import { batchOperation } from '../../core/protocol/values/batch-operation.ts';
 import { openRocksStore } from './rocksdb-store.ts';
 import { encodeRowKey, META_TABLE } from './row-key.ts';
 import { stateStoreSuite } from './state-store.suite.ts';
@@ -197,5 +202,26 @@ describe('a store that others read slowly', () => {
     const store = await filledStore('unread');
     await store.scan(1).close();
     expect(await store.close()).toBeUndefined();
+  });
+});
+
+describe('keys of rows', () => {
+  const open = async (name: string) => ((await openRocksStore(join(root, name))) as { store: StateStore }).store;
+
+  it('a store that has refused one still closes', async () => {
+    const store = await open('refused-key');
+    expect((await store.commit({ position: 1, changes: [{ table: 1, key: 2 ** 60, row: {} }] }))?.problem).toContain('as key');
+    expect(await store.close()).toBeUndefined();
+  });
+
+  it('those of a batch operation fit after a restore', async () => {
+    const [store, { batchOperations, tables }, key] = [await open('jumped-key'), new State(true), 2 ** 50];
+    const items = Array.from({ length: 250 }, (_, place) => ({ place })) as unknown as BatchItems;
+    batchOperations.create(key, batchOperation.codec.initial, 0);
+    batchOperations.addItems(key, items);
+    const changes: RowChange[] = [];
+    for (const table of tables.values()) table.takeDirty(changes);
+    expect([await store.commit({ position: 1, changes }), batchOperations.openItems(key, 999)]).toEqual([undefined, items]);
+    await store.close();
   });
 });

@@ -163,7 +163,11 @@ class RocksStore implements StateStore {
       const problem = refuseBatch(batch, this.#committedPosition);
       if (problem !== undefined) return problem;
       const write = this.#database.write({ capacity: capacityFor(batch.changes.length), autoDestroy: true });
-      await this.#addChanges(write, batch.changes);
+      await this.#addChanges(write, batch.changes).catch((error: unknown) => {
+        // The database would not close while the batch is open.
+        write.destroy();
+        throw error;
+      });
       const { forms } = this.#codec;
       if (forms !== this.#storedForms) write.tryPut(encodeRowKey(META_TABLE, FORMS_NAME), encodeRow({ forms }));
       write.tryPut(encodeRowKey(META_TABLE, POSITION_NAME), uint64(batch.position));

@@ -5,6 +5,7 @@ import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
 type Batch = Value<'BATCH_OPERATION'>;
+type RowKey = number | string;
 export type BatchItems = Batch['items'];
 
 /** Items that share a row. So an item that is done changes a small row, and an end deletes few. */
@@ -30,7 +31,7 @@ interface BatchItemsRow {
 /** The running batch operations of the deployment partition. */
 export class BatchOperations {
   readonly table: Table<number, BatchOperationRow>;
-  readonly #items: Table<number, BatchItemsRow>;
+  readonly #items: Table<RowKey, BatchItemsRow>;
 
   constructor(undoLog: UndoLog) {
     this.table = new Table('batch-operations', undoLog);
@@ -85,16 +86,19 @@ export class BatchOperations {
   }
 }
 
-function* rowKeys(operationKey: number, total: number): Iterable<number> {
+function* rowKeys(operationKey: number, total: number): Iterable<RowKey> {
   for (let place = 0; place < total; place += ITEMS_PER_ROW) yield rowKeyOf(operationKey, place);
 }
 
-function rowKeyOf(operationKey: number, place: number): number {
-  return operationKey * ROWS_MAX + Math.floor(place / ITEMS_PER_ROW);
+/** Keys jump after a restore, and are then too large for the product. */
+function rowKeyOf(operationKey: number, place: number): RowKey {
+  const row = Math.floor(place / ITEMS_PER_ROW);
+  const product = operationKey * ROWS_MAX + row;
+  return Number.isSafeInteger(product) ? product : `${operationKey} ${row}`;
 }
 
-function byRow(operationKey: number, items: BatchItems): ReadonlyMap<number, BatchItems> {
-  const rows = new Map<number, BatchItems[number][]>();
+function byRow(operationKey: number, items: BatchItems): ReadonlyMap<RowKey, BatchItems> {
+  const rows = new Map<RowKey, BatchItems[number][]>();
   for (const item of items) {
     const rowKey = rowKeyOf(operationKey, item.place);
     const row = rows.get(rowKey);
