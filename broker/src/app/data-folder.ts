@@ -381,7 +381,7 @@ function restoreProblemOf(disk: Disk, path: string, found: StoredIdentity | null
 
 export function supersededProblem(path: string): Problem {
   return {
-    problem: `a promoted standby or a restored copy has replaced this cluster, so no broker may run with the data folder ${path} again: list what was lost with 'millrace log lost', and make this site the standby with 'millrace restore --follow'`,
+    problem: `a promoted standby or a restored copy has replaced this cluster, so no broker may run with the data folder ${path} again: make this site the standby with 'millrace restore --follow'. After a forced promotion, 'millrace log lost' lists what was lost`,
   };
 }
 

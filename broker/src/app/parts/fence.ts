@@ -8,24 +8,29 @@ import { StartError } from '../start-error.ts';
 /** Longest wait of the start for the archive, in milliseconds. */
 const ARCHIVE_MS_MAX = 2_000;
 
+const HANDED_OVER =
+  "the cluster has handed over to its standby, and this broker stops for good: make this site the standby with 'millrace restore --follow'";
+
 /** It comes before the replicas, so that a site that returns gives out no job. */
 export async function fence(assembly: Assembly): Promise<void> {
   const { platform, log, onSuperseded } = assembly.environment;
   const [folder, archiver, { replicas }] = [assembly.get('folder'), assembly.find('archiver'), assembly.get('member')];
   const { problem } = supersededProblem(folder.path);
   let marked: Promise<void> | undefined;
-  const stop = async (): Promise<void> => {
+  const stop = async (isPlanned: boolean): Promise<void> => {
     await marked;
     await until(platform.timers, () => assembly.phase !== 'starting', Number.POSITIVE_INFINITY);
     if (assembly.phase === 'stopping') return;
-    log.error({}, problem);
+    // The fleet's list may tell of a planned promotion before the archive does.
+    if (isPlanned || [...replicas.byId.values()].some((replica) => replica.state().timeline.isQuiescent)) log.info({}, HANDED_OVER);
+    else log.error({}, problem);
     await assembly.stop().finally(onSuperseded);
   };
-  const superseded = (): void => {
+  const superseded = (isPlanned = false): void => {
     if (marked !== undefined) return;
     const report = (error: unknown): void => log.error({}, `the broker cannot stop cleanly: ${String(error)}`);
     marked = folder.setSuperseded().catch(report);
-    stop().catch(report);
+    stop(isPlanned).catch(report);
   };
   assembly.get('fleetLink').onSuperseded = superseded;
   if (archiver === undefined) return;

@@ -74,7 +74,10 @@ async function setAside({ path, identity = 'unknown', isSuperseded }: FolderFact
     disk.rename(join(path, name), join(aside, name));
     for (const folder of [aside, join(path, FORMER_TIMELINES), path]) await disk.syncDirectory(folder);
   }
-  log.warn({ aside }, "the data of the replaced timeline was set aside: list what was lost with 'millrace log lost', then delete it");
+  log.warn(
+    { aside },
+    "the data of the replaced timeline was set aside: delete it when you do not need it. After a forced promotion, 'millrace log lost' reads it",
+  );
 }
 
 async function isReplaced(archive: string, timeline: string): Promise<boolean> {

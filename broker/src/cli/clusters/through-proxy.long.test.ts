@@ -123,6 +123,11 @@ test.each<readonly [string, RegExp]>([
   expect(await millrace(...argv)).toMatch(expected);
 });
 
+test('admin promote says that a proxy is no standby', async () => {
+  used.add('admin promote');
+  expect(await millraceAt(undefined, 'admin', 'promote', '--standby', fleet.proxy.managementAddress)).toMatch('is not a standby');
+});
+
 test('admin exporter names the clusters', async () => {
   used.add('admin exporter');
   expect(await millraceAt(undefined, 'admin', 'exporter', '--management', fleet.proxy.managementAddress)).toMatch(OWN_ADDRESS);

@@ -31,8 +31,8 @@ export async function printLost(dataDir: string, options: LostOptions): Promise<
   const results: boolean[] = [];
   try {
     for (const facts of paths.map((path) => orThrow(readFolderFacts(systemPlatform.disk, path)))) {
-      const cuts = (await getPromotion(store, facts.identity ?? ''))?.cutPositions;
-      if (cuts !== undefined) results.push(await printTimeline(facts, cuts, options));
+      const promotion = await getPromotion(store, facts.identity ?? '');
+      if (promotion?.state === 'promoted') results.push(await printTimeline(facts, promotion.cutPositions, options));
     }
   } finally {
     store.close();
@@ -43,7 +43,11 @@ export async function printLost(dataDir: string, options: LostOptions): Promise<
   );
 }
 
-async function printTimeline({ path, identity }: FolderFacts, cuts: readonly number[], options: LostOptions): Promise<boolean> {
+async function printTimeline({ path, identity }: FolderFacts, cuts: readonly number[] | undefined, options: LostOptions): Promise<boolean> {
+  if (cuts === undefined) {
+    printError(`timeline ${identity}: its cut is not in the archive yet: repeat the command when the promoted broker runs`);
+    return false;
+  }
   const logs = [path, ...processFolders(path)].flatMap((folder) => logsOf(folder, undefined));
   const problems = cuts.flatMap((_, index) =>
     logs.some(({ origin }) => origin.partitionId === index + 1)
@@ -81,6 +85,7 @@ async function visitLost(log: PartitionLog, cut: number, visit: (record: AnyReco
 }
 
 function isOfInterest(record: AnyRecord): boolean {
+  if (record.valueType === 'PROCESS_MESSAGE_SUBSCRIPTION') return record.intent === 'CORRELATED';
   if (record.valueType === 'JOB_BATCH') return record.value.jobKeys.length > 0;
   if (record.valueType !== 'PROCESS_INSTANCE' || record.recordType === 'COMMAND') return !DETAILS.test(record.valueType);
   return record.key === record.value.processInstanceKey && record.intent.endsWith('ED');

@@ -74,7 +74,7 @@ export async function runPromote({
 function printPromoted({ promotion, untilMs, isPaused }: Promoted): void {
   print(`done: the standby is the cluster now, on timeline ${promotion.successor}`);
   if (promotion.isPlanned) print('Nothing was lost.');
-  else print(`It has all work up to ${timeText(untilMs)}. When the former site returns, 'millrace log lost' lists the rest.`);
+  else print(`It has all work up to about ${timeText(untilMs)}. When the former site returns, 'millrace log lost' lists the rest.`);
   if (isPaused) print("It is paused, as the former cluster was: run 'millrace admin resume'.");
   print("It has one replica. With further brokers, run 'millrace admin balance'. In a fleet, 'millrace clusters' shows when it is active.");
 }

@@ -177,8 +177,10 @@ test('the page, its changes and reflection are served, and no row is left out', 
   const raw = { requestSerialize: () => Buffer.alloc(0), responseDeserialize: () => ({}), requestStream: true };
   const reflection = { ...raw, path: '/grpc.reflection.v1.ServerReflection/ServerReflectionInfo' } as unknown as Method;
   expect(await callGrpc(fleet.proxy.gatewayAddress, reflection)).toMatchObject({ code: status.OK });
+  // Only a standby has this page.
+  expect((await fetch(`http://${fleet.proxy.managementAddress}/promote`, { method: 'POST' })).status).toBe(404);
   const tried = new Set([
-    ...['webPage', 'changes', 'serverReflectionInfo'],
+    ...['webPage', 'promoteStandby', 'changes', 'serverReflectionInfo'],
     ...methods.map(({ path }) => operationOf(path).name),
     ...routes.map((route) => servedBy(route).name),
     ...pages.map(({ name }) => name),

@@ -24,7 +24,7 @@ export interface WatchParts {
   readonly promotedFrom: PromotedFrom | undefined;
   /** Undefined until the broker has learned the identity of its cluster. */
   timeline(): string | undefined;
-  superseded(): void;
+  superseded(isPlanned: boolean): void;
 }
 
 export class PromotionWatch {
@@ -53,7 +53,7 @@ export class PromotionWatch {
     // The archiver reports a store that does not work.
     const promotion = await this.#read().catch(() => undefined);
     if (this.#isClosed) return;
-    if (promotion?.state === 'promoted') return superseded();
+    if (promotion?.state === 'promoted') return superseded(promotion.isPlanned);
     for (const id of replicas.byId.keys()) {
       const replica = replicas.leading(id);
       const next = promotion && replica && nextPhase(replica, promotion);
