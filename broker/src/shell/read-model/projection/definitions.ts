@@ -5,6 +5,7 @@ import { readXml } from '../../../core/model/xml/xml-reader.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { collections } from '../collections.ts';
 import { comparedForms } from '../json-value.ts';
+import { PARTS_MAX, partKey } from '../part-keys.ts';
 import { change, put } from '../statements.ts';
 import { placeOf } from './jobs.ts';
 import type { Project, Projection } from './projection.ts';
@@ -110,17 +111,15 @@ export const resources: Projection<'RESOURCE'> = {
 };
 
 const { decisionDefinitionType, state: evaluationState } = collections.decisionInstances;
-/** Most decisions of one evaluation that are told apart. */
-const DECISIONS_MAX = 4096;
 
 export const evaluations: Projection<'DECISION_EVALUATION'> = { EVALUATED: evaluated, FAILED: evaluated };
 
 function evaluated(
   ...[tables, { key, value, intent, position, timestampMs }]: Parameters<Exclude<Projection<'DECISION_EVALUATION'>['EVALUATED'], undefined>>
 ): void {
-  for (const [index, decision] of value.evaluatedDecisions.slice(0, DECISIONS_MAX).entries()) {
+  for (const [index, decision] of value.evaluatedDecisions.slice(0, PARTS_MAX).entries()) {
     const hasFailed = intent === 'FAILED' && decision.decisionId === value.failedDecisionId;
-    const rowKey = position * DECISIONS_MAX + index;
+    const rowKey = partKey(position, index);
     tables.evaluations.create(rowKey, {
       key: rowKey,
       ...placeOf(value),

@@ -2,6 +2,7 @@
 
 import { BATCH_ITEMS_MAX, BATCH_OPERATION_STATES } from '../../../core/protocol/values/batch-operation.ts';
 import { BATCH_ITEM_STATES, type CollectionName, type Fields } from '../collections.ts';
+import { partKeySql } from '../part-keys.ts';
 import { causeSources } from './cause-sql.ts';
 import { suspensionSource } from './suspension-sql.ts';
 
@@ -299,7 +300,7 @@ export const sources: { readonly [C in CollectionName]: Source<C> } = {
   sequenceFlows: {
     // The first line is empty.
     from: `instance x JOIN :flows ON f.value != '' LEFT JOIN definition d ON d.key = x.definition`,
-    key: 'x.key * 4096 + f.key',
+    key: partKeySql('x.key', 'f.key'),
     tenant: 'd.tenant',
     columns: {
       sequenceFlowId: 'f.value',
