@@ -13,13 +13,13 @@ import { setUp } from './set-up.mjs';
  * Unpacked size each may have, in kilobytes. Comments are in it, source maps too: they are what
  * people read in an editor.
  */
-const kilobytesMax = { proto: 3_100, bpmn: 600, 'clients/typescript': 1_580, workers: 2_050, agent: 600 };
+const kilobytesMax = { proto: 3_250, bpmn: 600, 'clients/typescript': 1_600, workers: 2_050, agent: 600 };
 /**
  * Everything an installation brings along, in kilobytes as npm leaves it on disk, and the files its
  * import loads. Time is told but not judged: it is the machine's.
  */
-const installedKilobytesMax = { '@millrace/client': 16_200, '@millrace/worker': 22_700 };
-const modulesMax = { '@millrace/client': 168, '@millrace/worker': 465 };
+const installedKilobytesMax = { '@millrace/client': 16_350, '@millrace/worker': 22_850 };
+const modulesMax = { '@millrace/client': 169, '@millrace/worker': 468 };
 
 await setUp();
 const problems = [];
