@@ -4,11 +4,11 @@ import { type Client, createClient } from '@millrace/client';
 import { FleetClient } from '@millrace/proto/v1/fleet';
 import { silentLogger, worker } from '@millrace/worker';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import type { Broker } from '../../../broker/src/app/broker.ts';
+import { LocalFleet } from '../../../broker/src/app/local-fleet.suite.ts';
 import { between, extended, file, path, serviceTask, tag } from '../../../broker/src/core/model/testing/bpmn-xml.ts';
 import { clusterOfKey, counterOfKey, partitionOfKey } from '../../../broker/src/core/protocol/key.ts';
 import { instanceMove } from '../../../broker/src/core/protocol/values/instance-move.ts';
-import type { Broker } from '../../../broker/src/app/broker.ts';
-import { LocalFleet } from '../../../broker/src/app/local-fleet.suite.ts';
 
 type Member = Pick<Broker, 'gatewayAddress' | 'restAddress'>;
 type Item = Readonly<Record<string, string>>;
@@ -79,7 +79,15 @@ async function move(first: string, ...clusterIds: readonly number[]): Promise<vo
 function holdJob({ gatewayAddress: address }: Member): Promise<{ readonly signal: AbortSignal; finish(): Promise<unknown> }> {
   return new Promise((held) => {
     const hold = (signal: AbortSignal): Promise<undefined> =>
-      new Promise((complete) => held({ signal, finish: () => Promise.resolve(undefined).then(complete).then(() => running.drain()) }));
+      new Promise((complete) =>
+        held({
+          signal,
+          finish: () =>
+            Promise.resolve(undefined)
+              .then(complete)
+              .then(() => running.drain()),
+        }),
+      );
     const running = worker({ address, max: 1, lease: '1h', source: 'job-stream', log: silentLogger })
       .task('work', (_job, { signal }) => hold(signal))
       .run();
@@ -87,7 +95,7 @@ function holdJob({ gatewayAddress: address }: Member): Promise<{ readonly signal
 }
 
 describe.each(['broker', 'proxy'])('at a %s', { timeout }, (place) => {
-  const member = (): Member => (place === 'proxy' ? fleet.proxy : (brokerOf(1)));
+  const member = (): Member => (place === 'proxy' ? fleet.proxy : brokerOf(1));
 
   test('the keys of instance, element, job, incident and user task work after three moves', async () => {
     const [client, processInstanceKey] = [clientOf(member()), await create()];

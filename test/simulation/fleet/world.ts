@@ -24,6 +24,8 @@ import { Roamers } from './roamers.ts';
 import { type SimCluster, SimFleet } from './sim-fleet.ts';
 import { WORKER_KINDS, Workers } from './workers.ts';
 
+/** Longest way of a job from its activation through a gateway to a proxy, in milliseconds. */
+const PASSING_MS_MAX = 100;
 /** Virtual time with faults, and longest time between two draws, in milliseconds. */
 const FAULTS_MS = 8_000;
 const STEP_MS_MAX = 200;
@@ -216,12 +218,16 @@ class World {
     });
   }
 
-  /** A single broker that dies cannot know afterwards which jobs had left it. With or without a proxy, they wait for their lease. */
+  /**
+   * Nobody knows which jobs had left a broker that dies: any of a single broker, and in a cluster those that its gateway was
+   * passing on. With or without a proxy, they wait for their lease.
+   */
   async #endOrphanedLeases(): Promise<void> {
     for (const { job, endedMs } of this.#logs.instances.values()) {
       if (job?.leasedMs === undefined || endedMs !== undefined || this.#workers.received.has(job.key)) continue;
-      const [broker, other] = this.#cluster(clusterOfKey(job.key)).brokers;
-      if (other === undefined && job.leasedMs <= (broker?.killedAtMs ?? 0))
+      const { brokers } = this.#cluster(clusterOfKey(job.key));
+      const { leasedMs } = job;
+      if (brokers.some(({ killedAtMs }) => leasedMs <= killedAtMs && (brokers.length === 1 || killedAtMs - leasedMs <= PASSING_MS_MAX)))
         await this.#fleet.call(GatewayService.updateJobTimeout, { jobKey: job.key, timeout: 1n });
     }
   }
