@@ -6,6 +6,7 @@ import type { Finding, SourceFile } from './source-file.ts';
 
 const programs = 'broker/src/cli/';
 const managementServer = 'broker/src/shell/api/management/management.ts';
+const standbyPages = 'broker/src/shell/api/management/standby-pages.ts';
 const managementPage = 'docs/reference/management.md';
 
 /** Flags of other people's commands that our pages show. */
@@ -102,7 +103,7 @@ function variables(files: readonly SourceFile[]): ReadonlySet<string> {
 }
 
 function managementPages(files: readonly SourceFile[]): ReadonlySet<string> {
-  return new Set(firstGroups(textOf(files, managementServer), /'((?:GET|POST) \/[a-z/]+)':/g));
+  return new Set(firstGroups(textOf(files, managementServer) + textOf(files, standbyPages), /'((?:GET|POST) \/[a-z/]+)':/g));
 }
 
 /** Whether a file belongs to a program that people start. */

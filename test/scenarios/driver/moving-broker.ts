@@ -19,7 +19,7 @@ const LASTING = new Set([
   'move-verdicts',
   'settled-moves',
 ]);
-const MOVE = instanceMove.codec.complete({ clusterId: 0, allowsSignals: true, patienceMs: 0 });
+const MOVE = instanceMove.codec.complete({ clusterId: 0, allowsSignals: true, timeoutMs: 0 });
 
 /** `outcomes` gets MOVED or the obstacle of each attempt. */
 export function openMovingBroker(outcomes: string[], options: LocalBrokerOptions = {}): LocalBroker {

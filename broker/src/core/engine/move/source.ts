@@ -101,11 +101,11 @@ function settle(p: Processing, move: Move, isReaddressed: boolean): void {
 
 /** Returns the move with its target, or with an obstacle. Undefined: there is no such instance. */
 function plan(p: Processing, { key, value }: Command): Move | undefined {
-  const { clusterId, partitionId, allowsSignals, patienceMs } = value;
+  const { clusterId, partitionId, allowsSignals, timeoutMs } = value;
   const row = p.state.elements.get(key);
   if (row === undefined || row.flowScopeKey >= 0) return undefined;
   const { bpmnProcessId, tenantId } = row;
-  const asked = { processInstanceKey: key, bpmnProcessId, tenantId, clusterId, partitionId, allowsSignals, patienceMs };
+  const asked = { processInstanceKey: key, bpmnProcessId, tenantId, clusterId, partitionId, allowsSignals, timeoutMs };
   const target =
     row.parentProcessInstanceKey < 0
       ? chooseTarget(p, row, asked)
@@ -124,7 +124,7 @@ function pack(p: Processing, planned: Move): Move {
 }
 
 function seal(p: Processing, row: DepartureRow, due: Move): undefined {
-  const isPatient = p.nowMs < row.sinceMs + row.value.patienceMs;
+  const isPatient = p.nowMs < row.sinceMs + row.value.timeoutMs;
   const root = p.state.elements.get(row.value.processInstanceKey);
   if (root === undefined) return refuse(p, row, obstacle('ENDED', 'it has ended before it could move'));
   if (due.obstacle !== 'NONE') return refuse(p, row, obstacle(due.obstacle, due.reason));

@@ -194,5 +194,5 @@ function dueAtMs({ phase, value, sinceMs, sent: { sentAtMs, retries } }: Departu
   const { first, longest } = phase === 'WAITING' ? LOOK_MS : REPEAT_MS;
   const nextMs = sentAtMs + Math.min(longest, first * 2 ** Math.min(retries, 10));
   if (phase !== 'WAITING') return nextMs;
-  return retries === 0 ? sinceMs : Math.min(nextMs, sinceMs + value.patienceMs);
+  return retries === 0 ? sinceMs : Math.min(nextMs, sinceMs + value.timeoutMs);
 }

@@ -78,7 +78,7 @@ export const instanceMove = valueType({
     /** The instance moves although it may miss a signal that is broadcast meanwhile, or get it twice. */
     allowsSignals: flag(),
     /** How long the move waits for an instance that is busy, in milliseconds. The instance runs meanwhile. */
-    patienceMs: int(5_000),
+    timeoutMs: int(5_000),
     obstacle: word(OBSTACLES, 'NONE'),
     reason: text(),
     /** The key of the root on the other partition. Of REMIND: the message that was offered. */
