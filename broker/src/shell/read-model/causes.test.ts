@@ -38,7 +38,8 @@ test('a history from before the columns answers without causes, and then with th
 
   cluster.create();
   fail('');
-  await write(UPGRADES.filter(({ script }) => !script.includes('stack_trace')));
+  const causes = UPGRADES.findIndex(({ script }) => script.includes('stack_trace'));
+  await write(UPGRADES.slice(0, causes));
   expect([await found('stackTraces'), await found('gatewayConditions')]).toEqual([[], []]);
 
   fail('at first');
