@@ -1,8 +1,10 @@
 /** A standby as an operator meets it: real processes, commands and messages. */
-import { readFileSync, renameSync } from 'node:fs';
+import { cpSync, readFileSync, renameSync, symlinkSync } from 'node:fs';
 import { type Client, createClient } from '@millrace/client';
 import { afterAll, expect, test } from 'vitest';
 import { create, history, SERVICE_TASK, takeJobs, temporaryPlaces } from '../../broker/src/app/restore/restore.suite.ts';
+import { putPromotion } from '../../broker/src/shell/archive/format/promotions.ts';
+import { openArchiveStore } from '../../broker/src/shell/archive/stores/open-store.ts';
 import { startBrokerProcess } from '../broker-process.ts';
 import { StandbySite } from '../faults/standby-site.ts';
 import { millrace, succeeds } from './program.ts';
@@ -70,4 +72,37 @@ test('a fail-over lists what it has lost and fences the former site, and the fai
   await expect.poll(() => history(third), WAIT).toEqual({ [finished]: 'COMPLETED', [running]: 'COMPLETED', [last]: 'ACTIVE' });
   expect(last).not.toBe(lost);
   await expect.poll(async () => (await west.status())?.state, WAIT).toBe('following');
+});
+
+test('a request without a standby is canceled, and the second of two promoted sites gives way', { timeout: 300_000 }, async () => {
+  const [shared, copied] = [place('shared'), place('copied')];
+  const [north, south] = [await StandbySite.at(place('north'), shared), await StandbySite.at(place('south'), copied)];
+  const [broker] = await Promise.all([startBrokerProcess(place('first'), ['--archive', shared, ...PORTS]), north.start()]);
+  ends.push(...[broker, north, south].map((one) => () => one.kill()));
+  const first = connect(broker.gateway);
+  await first.deploy(SERVICE_TASK);
+  await north.caughtUp();
+
+  const store = await openArchiveStore(shared);
+  const request = { state: 'requested', attempt: 1, isPlanned: true, successor: 'gone' } as const;
+  await putPromotion(store, (await north.status())?.timeline ?? '', request).finally(() => store.close());
+  const answer = () => first.createInstance({ processId: 'missing' }, { deadline: '500ms' }).catch((error) => error.code);
+  await expect.poll(answer, WAIT).not.toBe('NOT_FOUND');
+  await expect(north.promote()).rejects.toThrow('--cancel ARCHIVE');
+  expect(await succeeds('admin', 'promote', '--cancel', shared)).toContain('takes commands again');
+  await expect.poll(answer, WAIT).toBe('NOT_FOUND');
+
+  // With a copy of the archive, neither standby sees the other's fence.
+  await broker.kill();
+  cpSync(shared, copied, { recursive: true });
+  await south.start();
+  await Promise.all([north, south].map((site) => site.promote('--force', '--yes')));
+  await create(connect(south.gateway), 'lost');
+  await south.kill();
+  renameSync(copied, place('unused'));
+  symlinkSync(shared, copied);
+  expect(await refusal('broker', '--data-dir', south.dataDir, '--archive', copied, ...PORTS)).toMatch(/^1: .*has replaced this cluster/);
+  await south.start();
+  await south.caughtUp();
+  expect(await succeeds('log', 'lost', south.dataDir, '--archive', shared, '--json')).toContain('"label":"lost"');
 });

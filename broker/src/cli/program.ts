@@ -371,6 +371,7 @@ function addPromote(admin: Command): void {
     .option('--standby <address>', "management port of 'millrace restore --follow'", '127.0.0.1:9600')
     .option('--force', 'do not wait for the cluster, and lose what it has not archived')
     .option('--as-is', 'with --force, if the archive is lost too: take what the standby has')
+    .option('--ignore-moves', 'with --as-is, in a fleet: accept that instances that have just moved run twice or not at all')
     .option('--yes', 'do not ask before a forced promotion')
     .addOption(new Option('--cancel <archive>', 'call off a planned promotion whose standby is gone').conflicts(['force', 'asIs', 'json']))
     .option('--json', 'print one line of JSON')

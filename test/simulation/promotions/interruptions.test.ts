@@ -1,17 +1,20 @@
-/** Planned promotions that are interrupted at chosen moments, under virtual time. */
+/** Promotions that are interrupted, refused or raced at chosen moments, under virtual time. */
 import { expect, test } from 'vitest';
 import { partition } from '../../../broker/src/core/protocol/values/partition.ts';
+import { SimArchiveStore } from '../../../broker/src/shell/archive/testing/sim-store.ts';
 import { createSeededRandom } from '../../../broker/src/shell/platform/random.ts';
-import { drawKnobs } from '../fleet/knobs.ts';
+import { presentTimeline } from '../../../broker/src/shell/standby/present-timeline.ts';
+import { PROMOTION_MODES } from '../../../broker/src/shell/standby/standby.ts';
+import { drawKnobs, type Knobs } from '../fleet/knobs.ts';
 import { type SimCluster, SimFleet } from '../fleet/sim-fleet.ts';
 import type { SimProcess } from '../fleet/sim-process.ts';
 import { SimSite } from './sim-site.ts';
 
 const WAIT_MS_MAX = 60_000;
 
-async function followedCluster() {
-  const random = createSeededRandom(1);
-  const fleet = new SimFleet(random, { ...drawKnobs(random), clusters: 1, proxies: 0, twoPartitionShare: 1, syncMsMax: 10 });
+async function followedCluster(knobs: Partial<Knobs> = {}, seed = 1) {
+  const random = createSeededRandom(seed);
+  const fleet = new SimFleet(random, { ...drawKnobs(random), clusters: 1, proxies: 0, twoPartitionShare: 1, syncMsMax: 10, ...knobs });
   const [cluster, archive] = [fleet.clusters[0] as SimCluster, new Map<string, Uint8Array>()];
   const first = new SimSite(cluster.brokers[0] as SimProcess, archive, 'broker');
   const second = new SimSite(fleet.newBroker(cluster, 'standby'), archive, 'standby');
@@ -22,7 +25,7 @@ async function followedCluster() {
   for (const { process } of [first, second]) process.start();
   await until(() => second.standby?.status().state === 'following');
   const quiescent = (): number => first.process.leaders.filter((leader) => leader.state().timeline.isQuiescent).length;
-  return { scheduler: fleet.scheduler, archive, first, second, until, quiescent };
+  return { fleet, cluster, scheduler: fleet.scheduler, archive, first, second, until, quiescent };
 }
 
 function restart({ process }: SimSite): void {
@@ -70,4 +73,35 @@ test('a standby that is killed again and again after the fence ends its promotio
   }
   await until(() => first.isFenced && second.process.leaders.filter((leader) => !leader.state().timeline.isPaused).length === 2);
   expect(second.promoted?.promotion.isPlanned).toBe(true);
+});
+
+test('in a fleet, a promotion without the archive is refused unless moves are ignored', async () => {
+  const { fleet, scheduler, first, second, until } = await followedCluster({ clusters: 2, founders: 2, proxies: 1 });
+  for (const process of fleet.processes) if (process.state === 'dead') process.start();
+  await until(() => first.process.leaders[0]?.state().fleet.list !== undefined);
+  await scheduler.runFor(5_000);
+  let refusal: unknown;
+  void second.standby?.promote('as-is').then((answer) => (refusal = answer));
+  await scheduler.runFor(5_000);
+  expect(refusal).toEqual({ problem: expect.stringContaining('add --ignore-moves') });
+  expect(second.standby?.status()).toMatchObject({ state: 'following', problem: '' });
+  void second.standby?.promote('as-is', { ignoresMoves: true });
+  await until(() => second.process.isReady && first.isFenced);
+});
+
+test.each(PROMOTION_MODES)('of two standbys that are promoted at once, one remains: %s', async (mode) => {
+  for (let seed = 1; seed <= 5; seed++) {
+    const { fleet, cluster, scheduler, archive, first, second, until } = await followedCluster({}, seed);
+    const third = new SimSite(fleet.newBroker(cluster, 'rival'), archive, 'standby');
+    third.process.start();
+    await until(() => third.standby?.status().state === 'following');
+    for (const { standby } of [second, third]) void standby?.promote(mode);
+    await scheduler.runFor(15_000);
+    const running = [first, second, third].filter(({ process }) => process.isReady);
+    expect(running.map(({ process }) => process.host).join(), `seed ${seed}`).toMatch(/^(standby|rival)$/);
+    for (const { promotion } of [second, third].flatMap(({ promoted }) => promoted ?? []))
+      expect(await presentTimeline(new SimArchiveStore(undefined, archive), promotion.successor)).toBe(
+        running[0]?.promoted?.promotion.successor,
+      );
+  }
 });

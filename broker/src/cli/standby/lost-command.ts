@@ -70,14 +70,17 @@ async function printTimeline({ path, identity }: FolderFacts, cuts: readonly num
 /** Visits the events behind the cut, and then the commands without events: a leader answers before it writes those. */
 async function visitLost(log: PartitionLog, cut: number, visit: (record: AnyRecord) => void): Promise<string | undefined> {
   const open: AnyRecord[] = [];
+  let beginsAtCut = false;
   const { refusal, segments } = await readRecords(log, cut + 1, (record) => {
+    // A standby that has lost to a rival loses its whole timeline, whose positions begin far behind the cut.
+    beginsAtCut ||= record.valueType === 'TIMELINE' && record.intent === 'RESTORED' && record.value.cutPosition === cut;
     if (record.recordType === 'COMMAND') return void (record.position > cut && open.push(record));
     while (open[0] !== undefined && open[0].position <= record.sourcePosition) open.shift();
     if (record.recordType === 'EVENT' && record.sourcePosition > cut) visit(record);
   });
   for (const command of open) visit(command);
   const first = segments[0]?.firstPosition ?? 0;
-  const isCut = first > Math.max(cut + 1, FIRST_POSITION);
+  const isCut = !beginsAtCut && first > Math.max(cut + 1, FIRST_POSITION);
   return (
     refusal?.problem ??
     (isCut ? `positions ${cut + 1} to ${first - 1} were lost, too, and this log does not have them any more` : undefined)

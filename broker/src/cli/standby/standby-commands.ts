@@ -25,6 +25,7 @@ export interface PromoteOptions {
   readonly standby: string;
   readonly force?: boolean;
   readonly asIs?: boolean;
+  readonly ignoreMoves?: boolean;
   readonly yes?: boolean;
   /** The archive. */
   readonly cancel?: string;
@@ -53,19 +54,26 @@ export async function runPromote({
   standby: address,
   force = false,
   asIs = false,
+  ignoreMoves = false,
   yes,
   cancel,
   json = false,
 }: PromoteOptions): Promise<void> {
   if (cancel !== undefined) return cancelPromotion(cancel);
   if (asIs && !force) throw new UsageError('--as-is can lose work: add --force');
+  if (ignoreMoves && !asIs) throw new UsageError('--ignore-moves needs --as-is: every other promotion is safe for moves');
   const { lagMs, problem } = await statusOf(address);
   const risk = `A forced promotion stops the cluster for good, and loses what the ${asIs ? 'standby' : 'archive'} lacks. The standby is ${secondsOf(lagMs)} behind.`;
   if (force && yes !== true && !(await isConfirmed(`${risk} Promote it?`, json)))
     throw new UsageError(`${risk} Nothing was changed: confirm with --yes`);
   if (force && !asIs && problem !== '') printError(`Warning: ${problem}. If the archive is lost, add --as-is`);
   const forced = asIs ? 'as-is' : 'forced';
-  const promoted = await ask<Promoted>('POST', `/promote?mode=${force ? forced : 'planned'}`, address, 'promoted');
+  const promoted = await ask<Promoted>(
+    'POST',
+    `/promote?mode=${force ? forced : 'planned'}&ignoreMoves=${ignoreMoves}`,
+    address,
+    'promoted',
+  );
   await brokerStarted(address);
   if (json) print(JSON.stringify(promoted));
   else printPromoted(promoted);

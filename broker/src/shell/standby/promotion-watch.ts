@@ -11,6 +11,8 @@ import type { Promoted } from './standby-parts.ts';
 /** Pause between two looks at the archive, and the same during a planned promotion. In milliseconds. */
 const LOOK_MS = 1_000;
 const QUICK_LOOK_MS = 100;
+/** Looks after each start in which a promoted broker checks its claim. The store has no conditional write, so a rival can overwrite it. */
+const CLAIMS_MAX = 600;
 
 /** Where a promoted broker comes from. */
 export type PromotedFrom = Pick<Promoted, 'formerTimeline' | 'promotion'>;
@@ -33,13 +35,12 @@ export class PromotionWatch {
   readonly #parts: WatchParts;
   /** Ids of the partitions whose command is under way. */
   readonly #busy = new Set<number>();
-  #unwritten: PromotedFrom | undefined;
+  #claims = 0;
   #cancel: Cancel | undefined;
   #isClosed = false;
 
   constructor(parts: WatchParts) {
     this.#parts = parts;
-    this.#unwritten = parts.promotedFrom;
     this.looked = this.#look();
   }
 
@@ -66,14 +67,24 @@ export class PromotionWatch {
     const { store } = this.#parts.archiver;
     const timeline = this.#parts.timeline();
     const own = timeline === undefined ? undefined : await getPromotion(store, timeline);
-    if (this.#unwritten === undefined || own?.state === 'promoted') return own;
-    const { formerTimeline, promotion } = this.#unwritten;
+    const { promotedFrom } = this.#parts;
+    if (promotedFrom === undefined || this.#claims === CLAIMS_MAX || own?.state === 'promoted') return own;
+    return (await this.#claim(promotedFrom)) ?? own;
+  }
+
+  /** Two standbys may have been promoted. The one whose cut the archive keeps is the cluster, and the other gets its own fence. */
+  async #claim({ formerTimeline, promotion }: PromotedFrom): Promise<Promotion | undefined> {
+    const { store } = this.#parts.archiver;
     const found = await getPromotion(store, formerTimeline);
-    // Two standbys were promoted. The archive decides which of them is the cluster.
-    if (found?.state === 'promoted' && found.successor !== promotion.successor && found.cutPositions !== undefined) return found;
     if (found?.cutPositions === undefined) await putPromotion(store, formerTimeline, promotion);
-    this.#unwritten = undefined;
-    return own;
+    else if (found.successor !== promotion.successor) {
+      const fence = { ...promotion, isPlanned: false, successor: found.successor };
+      // It tells the other brokers and the standbys of this timeline. This broker must stop without it, too.
+      await putPromotion(store, promotion.successor, fence).catch(() => undefined);
+      return fence;
+    }
+    this.#claims++;
+    return undefined;
   }
 
   async #enter({ partition }: LocalReplica, phase: Quiescence): Promise<void> {

@@ -3,7 +3,7 @@ import type { Problem } from '../../core/protocol/problem.ts';
 import { PROMOTION_LEVEL } from '../../core/protocol/values/timeline.ts';
 import { getMark } from '../archive/format/marks.ts';
 import { getPromotion, type Promotion, putPromotion } from '../archive/format/promotions.ts';
-import { RestoreError } from '../restore/source.ts';
+import { RestoreError, timeText } from '../restore/source.ts';
 import { ClusterCopy } from './cluster-copy.ts';
 import { InterruptibleStore } from './interruptible-store.ts';
 import type { Promoted, StandbyParts } from './standby-parts.ts';
@@ -39,6 +39,7 @@ export interface StandbyStatus {
 
 interface Order {
   readonly mode: PromotionMode;
+  readonly ignoresMoves: boolean;
   answer(result: Promoted | Problem): void;
 }
 
@@ -76,13 +77,16 @@ export class Standby {
     };
   }
 
-  /** Resolves when the data folder is that of a broker, or with the reason why it is not. `as-is` ends another promotion that hangs. */
-  promote(mode: PromotionMode): Promise<Promoted | Problem> {
+  /**
+   * Resolves when the data folder is that of a broker, or with the reason why it is not. `as-is` ends another promotion that
+   * hangs, and is refused in a fleet without `ignoresMoves`.
+   */
+  promote(mode: PromotionMode, { ignoresMoves = false }: { readonly ignoresMoves?: boolean } = {}): Promise<Promoted | Problem> {
     const busy = { problem: 'another promotion is under way, or the standby has ended: see its log' };
     if (this.#isClosed || (mode !== 'as-is' && (this.#next ?? this.#running) !== undefined)) return Promise.resolve(busy);
     return new Promise((answer) => {
       this.#next?.answer(busy);
-      this.#next = { mode, answer };
+      this.#next = { mode, ignoresMoves, answer };
       if (mode === 'as-is') this.#archive.interrupt();
       this.#endPause();
     });
@@ -103,7 +107,7 @@ export class Standby {
       if (this.#running?.mode !== 'as-is') this.#archive.resume();
       let pauseMs = 0;
       try {
-        const result = await this.#step(this.#running?.mode);
+        const result = await this.#step(this.#running ?? {});
         if (typeof result === 'object') promoted = result;
         else pauseMs = result ? 0 : LOOK_MS;
         this.#note('');
@@ -124,13 +128,14 @@ export class Standby {
   }
 
   /** Without a promotion, it resolves with whether the archive has more. */
-  async #step(mode: PromotionMode | undefined): Promise<Promoted | boolean> {
+  async #step({ mode, ignoresMoves }: Partial<Order>): Promise<Promoted | boolean> {
     const copy = (this.#copy ??= await ClusterCopy.load(this.#parts).catch((error: unknown) => {
       throw mode === 'as-is' ? new RestoreError(NO_COPY) : error;
     }));
     const { timeline, successor, plan } = copy.record;
     if (plan !== undefined) return copy.promote(plan);
     await copy.apply();
+    if (mode === 'as-is' && !ignoresMoves) checkAlone(copy);
     if (mode === 'as-is') return this.#finish(copy, { state: 'promoted', attempt: 1, isPlanned: false, successor });
     const last = await getPromotion(this.#archive, timeline);
     if (last?.state === 'promoted') return last.successor === successor ? this.#takeOver(copy, last) : this.#giveWay(copy, last, mode);
@@ -233,4 +238,13 @@ export class Standby {
 
 function checkConsistent({ untilMs }: ClusterCopy): void {
   if (untilMs === undefined) throw new RestoreError(NO_COPY);
+}
+
+/** A move waits for the archive, not for the standby. So the copy may lack a step on which another cluster has acted. */
+function checkAlone({ partitions, record, untilMs }: ClusterCopy): void {
+  const others = partitions[0]?.state.fleet.list?.clusters.filter(({ id, isForeign }) => id !== record.clusterId && !isForeign) ?? [];
+  if (others.length > 0 && untilMs !== undefined)
+    throw new RestoreError(
+      `the cluster is in a fleet, so an instance that has moved from or to it since ${timeText(untilMs)} would run twice or not at all: make the archive available and leave out --as-is. If no move has run since then, or you accept that risk, add --ignore-moves`,
+    );
 }
