@@ -77,6 +77,8 @@ describe('the properties of a member', () => {
     expect(decodeProperties(bytes)).toEqual(PROPERTIES);
     expect(decodeProperties(Uint8Array.of(...bytes, 1, 2, 3))).toEqual(PROPERTIES);
     expect(decodeProperties(bytes.subarray(1))).toHaveProperty('problem');
+    const removing = { ...PROPERTIES, removal: { revision: 2, stayingCount: 1, lastKey: 2 ** 40 } };
+    expect(decodeProperties(Uint8Array.of(...encodeProperties(removing), 1, 2, 3))).toEqual(removing);
   });
 
   it('name the leader with the highest term', () => {

@@ -102,7 +102,7 @@ export function encodeProperties(properties: MemberProperties): Uint8Array {
   const { build, levelMin, levelMax, level } = properties.build ?? NO_BUILD;
   const textBytes = version.length + gatewayAddress.length + zone.length + build.length;
   const { removal } = properties;
-  const removalBytes = removal === undefined ? 0 : REMOVAL_BYTES;
+  const removalBytes = 1 + (removal === undefined ? 0 : REMOVAL_BYTES);
   const writer = new FieldWriter(
     FIXED_BYTES + LOCATION_BYTES + BUILD_BYTES + removalBytes + textBytes + partitions.length * PARTITION_BYTES,
   );
@@ -126,6 +126,8 @@ export function encodeProperties(properties: MemberProperties): Uint8Array {
   writer.u8(LEADER_RANKS.indexOf(leaderRank));
   writer.text(build);
   for (const number of [levelMin, levelMax, level]) writer.u16(number);
+  // Without this flag, the fields of a later version would be read as a removal.
+  writer.u8(removal === undefined ? 0 : 1);
   if (removal !== undefined) {
     writer.number(removal.revision);
     writer.u16(removal.stayingCount);
@@ -166,7 +168,8 @@ function readProperties(reader: FieldReader): MemberProperties {
     routedCount: reader.u16(),
     location: { zone: reader.text(), leaderRank: reader.oneOf(LEADER_RANKS) },
     ...readBuild(reader),
-    ...(!reader.isDone && { removal: { revision: reader.number(), stayingCount: reader.u16(), lastKey: reader.number() } }),
+    ...(!reader.isDone &&
+      reader.u8() === 1 && { removal: { revision: reader.number(), stayingCount: reader.u16(), lastKey: reader.number() } }),
   };
 }
 
