@@ -37,6 +37,8 @@ export class Workers {
   readonly seenVersions: SeenVersion[] = [];
   /** Keys of the jobs whose completion was acknowledged a second time. */
   readonly completedTwice: bigint[] = [];
+  /** The key of each call that completes a job, in the order of sending. */
+  readonly completions: bigint[] = [];
   readonly completed = new Set<bigint>();
   readonly #fleet: SimFleet;
   readonly #random: Random;
@@ -106,6 +108,7 @@ export class Workers {
     this.seenVersions.push({ ...job, version: job.processDefinitionVersion });
     await this.#fleet.pause(this.jobMs ?? this.#random.integer(JOB_MS_MAX));
     for (;;) {
+      this.completions.push(job.key);
       const result = await this.#fleet.call(GatewayService.completeJob, CompleteJobRequest.fromPartial({ jobKey: job.key }));
       if (!isProblem<CallFailure>(result)) break;
       if (result.code === status.NOT_FOUND) return;

@@ -21,6 +21,8 @@ export class Losses {
   /** Calls from this label on cannot have reached a former site. */
   #firstSafe = 0;
   #wasExposed = true;
+  /** So many of the first completions may have been sent to a former site. */
+  #exposedCompletions = 0;
 
   constructor(actors: Actors) {
     this.#actors = actors;
@@ -28,11 +30,11 @@ export class Losses {
 
   /** `isExposed`: a call that is made now may reach a site that is, or will be, replaced. */
   observe(isExposed: boolean): void {
-    const { clients, fleet } = this.#actors;
+    const { clients, workers, fleet } = this.#actors;
     const nowMs = createSimClock(fleet.scheduler).nowMs();
     for (const ask of clients.asks)
       if (ask.outcome === 'acknowledged' && !this.#acknowledgedMs.has(ask)) this.#acknowledgedMs.set(ask, nowMs);
-    if (isExposed || this.#wasExposed) this.#firstSafe = clients.asks.length;
+    if (isExposed || this.#wasExposed) [this.#firstSafe, this.#exposedCompletions] = [clients.asks.length, workers.completions.length];
     this.#wasExposed = isExposed;
   }
 
@@ -40,12 +42,20 @@ export class Losses {
     this.#cutMs = Math.min(this.#cutMs, untilMs - EVENTS_MS_MAX);
   }
 
-  /** A job that was under way with its lease at the cut, and was completed at the lost site, waits for its timeout. */
-  #endMovedLeases(): void {
+  /**
+   * A promotion ends the leases that it finds. Two kinds of jobs wait for their timeout: one that was moving with its lease, and
+   * one that the standby has given out, and whose completion a former site has answered.
+   */
+  #endOrphanedLeases(): void {
     const { fleet, logs, workers } = this.#actors;
-    for (const { job, endedMs } of logs.instances.values())
-      if (job !== undefined && endedMs === undefined && workers.completed.has(job.key) && logs.moves.frozenJobs.has(job.key))
-        void fleet.call(GatewayService.updateJobTimeout, { jobKey: job.key, timeout: 1n });
+    for (const { job, endedMs } of logs.instances.values()) {
+      if (job === undefined || endedMs !== undefined) continue;
+      const place = workers.completions.lastIndexOf(job.key);
+      const isLeasedBefore = (job.leasedMs ?? Infinity) <= this.#cutMs + EVENTS_MS_MAX;
+      const wasMoving = logs.moves.frozenJobs.has(job.key) && (isLeasedBefore || workers.completed.has(job.key));
+      const wentAstray = !isLeasedBefore && place >= 0 && place < this.#exposedCompletions;
+      if (wasMoving || wentAstray) void fleet.call(GatewayService.updateJobTimeout, { jobKey: job.key, timeout: 1n });
+    }
   }
 
   /** Takes out of the evidence what is not promised. */
@@ -58,7 +68,7 @@ export class Losses {
     // The jobs of the lost time run again, and the partitions that have lost a signal's receipt may get it again.
     workers.completedTwice.length = 0;
     logs.signals.length = 0;
-    this.#endMovedLeases();
+    this.#endOrphanedLeases();
     roamers.forget((firstKey) => !logs.instances.has(firstKey));
     const waits = logs.of('wait').map(({ variables }) => variables);
     const missed = clients.asks

@@ -96,7 +96,11 @@ class Promotions implements Extension {
 
   judge(evidence: Evidence): { readonly evidence: Evidence; readonly unfinished?: string | undefined } {
     this.#timelines.checkArrivals(evidence.logs);
-    return this.#counts.forced === 0 ? { evidence } : this.#losses.judge(evidence);
+    if (this.#counts.forced === 0) return { evidence };
+    const judged = this.#losses.judge(evidence);
+    // No check waits for a message that may be lost. One that arrived after the jump of the clock would not expire.
+    const isDelivering = this.#fleet.leaders.some((leader) => leader.state().fleetDeliveries.table.size > 0);
+    return isDelivering ? { ...judged, unfinished: 'not delivered: a message or a signal is still under way' } : judged;
   }
 
   async #promote(site: SimSite, occasion: Occasion): Promise<void> {
@@ -155,6 +159,7 @@ class Promotions implements Extension {
       );
       for (const { process } of this.#replaced) this.#timelines.noteKeys(process.leaders);
     }
+    this.#losses.observe(false);
   }
 
   #isKnownToAll(): boolean {
