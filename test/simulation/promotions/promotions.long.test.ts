@@ -14,3 +14,8 @@ test.each(plantedBugs)('the planted bug is found, and its seed passes without it
   const sound = await runSeed(seed, bug.knobs, bug.occasion);
   expect([sound.failure, sound.planned + sound.forced]).toEqual(['', 1]);
 });
+
+// In these seeds, the former home has passed on a deployment that its standby lacks, so another cluster is forced.
+test.each([793, 908])('a former home that still runs does not get the keys of its standby: seed %i', { timeout }, async (seed) => {
+  expect(await runSeed(seed)).toMatchObject({ failure: '', forced: 1 });
+});

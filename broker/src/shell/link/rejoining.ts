@@ -37,7 +37,7 @@ export async function rejoin(clusters: Clusters, state: State, addresses: readon
       .flatMap((one) => (isLinked(one.entry) && one.seen.fleet ? { ...one.seen.fleet, entry: one.entry } : []));
     const [newer] = members.filter(({ revision }) => revision > known.revision).sort((left, right) => right.revision - left.revision);
     const revision = jumpFrom(Math.max(...[known, ...members].map(({ knownRevision }) => knownRevision)), { nowMs, newestMs: nowMs });
-    const command = fleetCommand('FORCE', { ...(newer === undefined ? place : { list }), succession, revision });
+    const command = fleetCommand('FORCE', { ...place, succession, revision });
     return adopt(await clusters.of(newer?.entry ?? entry).submit(command));
   }
   const seen = home === entry ? undefined : survey.member(home);

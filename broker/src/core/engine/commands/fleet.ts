@@ -116,7 +116,8 @@ function adopt(p: Processing, known: Fleet, { list, succession }: Fleet): undefi
 
 /**
  * `asked.list` is the newest one that the caller has found, and `asked.revision` a key above those of all clusters. A promoted
- * standby names itself as `asked.cluster`.
+ * standby names itself as `asked.cluster`, also to another cluster: a former site that stayed in the list would get the new
+ * revision, and go on with the same keys as the standby.
  */
 function force(p: Processing, known: Fleet, asked: Fleet): Rejection | undefined {
   const clusterId = clusterIdOf(p.config);
@@ -130,12 +131,13 @@ function force(p: Processing, known: Fleet, asked: Fleet): Rejection | undefined
   if (isHome(p) && succession.hasTimers) giveUpHome(p);
   const taken = isHome(p) && !succession.hasTimers ? succession : takeHome(p, succession);
   const skipped = { ...list, version: list.version + FORCED_SKIP, era: list.era + FORCED_SKIP };
-  const standby = asked.cluster.identity === '' ? undefined : relocated(entry, asked.cluster, skipped, asked.timeline);
+  const former = asked.cluster.identity === '' ? undefined : entryOf(list, asked.cluster.id);
+  const standby = former && relocated(former, asked.cluster, skipped, asked.timeline);
   if (isProblem<Rejection>(standby)) return standby;
   const own =
     entry.state === 'lost' || entry.timeline !== timeline ? (activated(entry, { ...entry, timeline }, skipped) as FleetEntry) : entry;
   const forced = {
-    ...withEntry(skipped, standby ?? own),
+    ...withEntry(withEntry(skipped, own), standby ?? own),
     version: skipped.version + 1,
     epoch: list.epoch + 1,
     forcedBy: clusterId,
