@@ -16,8 +16,8 @@ const PASS_INSTANCES_MAX = 500_000;
 /** Pause before instances that could not move are tried again, in milliseconds. */
 const BLOCKED_PAUSE_MS = 30_000;
 const NAMED_MAX = 20;
-/** Obstacles that end without an operator. */
-const TRANSIENT: ReadonlySet<string> = new Set(['BUSY', 'ENDED', 'CANCELED']);
+/** Obstacles that say nothing about the next attempt. */
+const UNDECIDED: ReadonlySet<string> = new Set(['ENDED', 'CANCELED']);
 
 const UNBLOCKED: DrainStatus = { isBlocked: false, unmovable: [] };
 
@@ -99,8 +99,9 @@ export class InstanceDrain {
           { processInstanceKey, clusterId: cluster.clusterId, allowsSignals },
           this.#gateway,
         );
-        if (isProblem(result) || TRANSIENT.has(result.obstacle)) continue;
-        decided++;
+        if (isProblem(result) || UNDECIDED.has(result.obstacle)) continue;
+        // A busy instance is named, but does not block: it is tried again at once.
+        if (result.obstacle !== 'BUSY') decided++;
         if (result.outcome === 'REFUSED' && unmovable.length < NAMED_MAX)
           unmovable.push({ key: String(processInstanceKey), reason: result.reason });
       }
