@@ -1,16 +1,14 @@
 /** The way of a command through a proxy: routing, time-out and counting. The cluster checks the request and the caller's limits. */
 
-import { isLinked } from '../../core/protocol/fleet-list.ts';
 import { isNotHome } from '../../core/protocol/fleet-refusals.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
 import { status } from '../../core/protocol/status.ts';
 import { forwardedRpc } from '../fleet/forwarded-commands.ts';
-import { locateAt, locateAtLost } from '../fleet/locate-keys.ts';
 import type { Cancel } from '../platform/timers.ts';
 import type { Caller } from '../service/authorization/caller.ts';
 import type { CommandRpc } from '../service/command-rpc.ts';
 import type { ServiceContext } from '../service/gateway-context.ts';
-import { followKeys, followsMoves, type Locate, locateInFleet } from '../service/moved-keys.ts';
+import { followKeys, followsMoves } from '../service/moved-keys.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
 import { durationMs } from '../service/request-fields.ts';
 import type { CommandCaller, WrittenCommand } from '../service/submit.ts';
@@ -99,14 +97,9 @@ export class ProxySubmission<Request, Response> implements ForwardOptions {
 
   /** Looks for the instance of a key in the other clusters. `refusal` is the answer if none has it. */
   async #follow(refusal: Refusal): Promise<void> {
-    const [{ keyOf, operation }, { clusters, timers }] = [this.#rpc, this.#context];
+    const [{ keyOf, operation }, { clusters, repairs, timers }] = [this.#rpc, this.#context];
     if (keyOf === undefined || !followsMoves(operation)) return this.#end(refusal, undefined);
-    const askers = clusters.all
-      .filter(({ entry }) => isLinked(entry))
-      .map(({ id, channel, unavailable }): [number, Locate] => [id, unavailable ? async () => unavailable : locateAt(id, channel)]);
-    for (const { id, entry } of clusters.all) if (entry.state === 'lost') askers.push([id, locateAtLost(id)]);
-    const locate: Locate = (keys) => locateInFleet(new Map(askers), keys);
-    const found = await followKeys(this.#request, keyOf(this.#request), { locate, timers, isOver: () => this.isOver });
+    const found = await followKeys(this.#request, keyOf(this.#request), { locate: repairs.locate, timers, isOver: () => this.isOver });
     if (this.isOver) return;
     if (isProblem<Refusal>(found)) return this.#end(refusal.code === status.NOT_FOUND ? found : refusal, undefined);
     if (found === undefined || found.request === this.#request) return this.#end(refusal, undefined);

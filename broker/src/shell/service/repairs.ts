@@ -16,6 +16,7 @@ import { type BatchHead, itemRecords, type WrittenBatch } from './batch-operatio
 import { type DeleteHistoryRequest, deleteHistory } from './commands/delete-history.ts';
 import type { GatewayContext } from './gateway-context.ts';
 import { latestPosition } from './latest-position.ts';
+import { type Locate, locateInCluster, locateInFleet } from './moved-keys.ts';
 import { type FollowCall, follow } from './records/follow.ts';
 import { type InstanceRecords, recordsOfInstance } from './records/instance-records.ts';
 import type { Refusal } from './refusal.ts';
@@ -33,6 +34,8 @@ export interface BatchChange {
 export interface Repairs {
   /** Returns the last command that the partition of a key has processed. */
   processedPosition(key: bigint): Promise<PositionToken | Refusal>;
+  /** Asks all clusters what has become of keys. */
+  readonly locate: Locate;
   startBatch(head: BatchHead, plan: BatchPlan, items: readonly BatchItem[], requester: Requester): Promise<WrittenBatch | Refusal>;
   changeBatch(change: BatchChange, requester: Requester): Promise<WrittenBatch | Refusal>;
   deleteHistory(request: DeleteHistoryRequest, requester: Requester): Promise<WrittenCommand | Refusal>;
@@ -52,6 +55,11 @@ export function clusterRepairs(context: () => GatewayContext): Repairs {
     async processedPosition(key) {
       const partition = context().router.ofKey(key);
       return isProblem(partition) ? partition : await latestPosition(partition);
+    },
+    async locate(keys) {
+      const { router, timers, link, cluster } = context();
+      const own: Locate = () => locateInCluster(router.all, timers, keys);
+      return await locateInFleet(new Map([[cluster.clusterId, own], ...((await link?.moved.others()) ?? [])]), keys);
     },
     async startBatch(head, plan, items, requester) {
       const actor = actorName(requester);

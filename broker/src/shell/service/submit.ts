@@ -17,7 +17,7 @@ import { limitedToTenants, refusalOfTarget } from './authorization/command-limit
 import type { CommandRpc } from './command-rpc.ts';
 import type { GatewayContext } from './gateway-context.ts';
 import { hasCaughtUp } from './late-definitions.ts';
-import { followKeys, followsMoves, keysOf, type Locate, locateInCluster, locateInFleet } from './moved-keys.ts';
+import { followKeys, followsMoves, keysOf } from './moved-keys.ts';
 import type { Operation } from './operations.ts';
 import { followRedirections, isRedirection } from './redirects.ts';
 import { type Refusal, recordOrRefusal, refuse } from './refusal.ts';
@@ -220,14 +220,11 @@ export class Submission<Request, Response> {
 
   /** Repeats the command where its instance runs now. `missed` is the answer if it has not moved. */
   async #follow(missed: Response | Refusal, written: WrittenCommand | undefined): Promise<void> {
-    const { router, timers, link, cluster } = this.#context;
+    const { repairs, timers, link, cluster } = this.#context;
     const { keyOf } = this.#rpc;
     if (keyOf === undefined) return this.#end(missed, written);
     this.#startTimeout();
-    const own: Locate = (keys) => locateInCluster(router.all, timers, keys);
-    const clusters = new Map([[cluster.clusterId, own], ...((await link?.moved.others()) ?? [])]);
-    const locate: Locate = (keys) => locateInFleet(clusters, keys);
-    const found = await followKeys(this.#request, keyOf(this.#request), { locate, timers, isOver: () => this.#isOver });
+    const found = await followKeys(this.#request, keyOf(this.#request), { locate: repairs.locate, timers, isOver: () => this.#isOver });
     if (this.#isOver) return;
     if (isProblem<Refusal>(found)) return this.#end(found, undefined);
     // With the same keys, only a command that has met a frozen instance can get another answer.

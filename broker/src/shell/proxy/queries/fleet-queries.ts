@@ -1,10 +1,13 @@
 /** Queries and repairs of a proxy, which cover all its clusters. README.md in this folder says what they promise. */
 
+import { isLinked } from '../../../core/protocol/fleet-list.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import { type ReadInstanceRecordsRequest, RepairsService } from '../../../gen/proto/millrace/fleet/v1/queries.ts';
+import { locateAt, locateAtLost } from '../../fleet/locate-keys.ts';
 import { MergedReadModel } from '../../read-model/merged-read-model.ts';
 import type { PositionToken, ReadModel } from '../../read-model/questions.ts';
+import { type Locate, locateInFleet } from '../../service/moved-keys.ts';
 import type { InstanceRecords } from '../../service/records/instance-records.ts';
 import { type Refusal, refuse } from '../../service/refusal.ts';
 import type { Repairs } from '../../service/repairs.ts';
@@ -26,6 +29,13 @@ export function fleetQueries(clusters: Clusters, context: FollowContext): { read
   const repairs: Repairs = {
     processedPosition: async (key) =>
       positionOf(await callCluster(await ofKey(key), RepairsService.getProcessedPosition, { key }, undefined)),
+    locate(keys) {
+      const askers = clusters.all
+        .filter(({ entry }) => isLinked(entry))
+        .map(({ id, channel, unavailable }): [number, Locate] => [id, unavailable ? async () => unavailable : locateAt(id, channel)]);
+      for (const { id, entry } of clusters.all) if (entry.state === 'lost') askers.push([id, locateAtLost(id)]);
+      return locateInFleet(new Map(askers), keys);
+    },
     startBatch: (head, plan, items, requester) => startParts(clusters, { head, plan, items }, requester),
     changeBatch: (change, requester) => changeParts(clusters, answers.parts, change, requester),
     async deleteHistory(request, { caller, actor = '' }) {

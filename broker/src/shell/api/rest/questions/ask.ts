@@ -11,6 +11,7 @@ import { positionsFrom } from '../connection-writes.ts';
 import { type Described, type Operation, type RestContext, type RestRequest, writeJson } from '../operation.ts';
 import type { Schema } from '../shape.ts';
 import { csvPage } from './csv.ts';
+import { movedItem } from './moved-items.ts';
 import { newerMembers, withNewerMembers } from './newer-members.ts';
 
 /** Header of a question: it waits until the answer has everything up to these positions. */
@@ -40,6 +41,8 @@ export interface Asker {
   all<S extends CollectionName>(collection: S, search: Pick<Search<S>, 'filter' | 'fullValues'>, max: number): Promise<readonly Item<S>[]>;
   /** Throws NOT_FOUND when there is no item with this key. */
   get<S extends CollectionName>(collection: S, key: string): Promise<Item<S>>;
+  /** The same for a user task. An open one is also found by the key that it had before a move. */
+  userTask(key: string): Promise<Item<'userTasks'>>;
 }
 
 /**
@@ -97,10 +100,18 @@ export function asker(request: RestRequest, context: RestContext): Asker {
     all: (collection, search, max) => read(request, context, (readModel, options) => allItems(readModel, collection, search, max, options)),
     get: async (collection, key) => {
       const { item } = await ask(request, context, (readModel, options) => readModel.get(collection, key, options));
-      if (item === undefined) throw new RequestError(404, 'NOT_FOUND', `there is no ${singular(collection)} with key ${key}`);
-      return item;
+      return item ?? notFound(collection, key);
+    },
+    userTask: async (key) => {
+      const { item } = await ask(request, context, (readModel, options) => readModel.get('userTasks', key, options));
+      const moved = item === undefined || item.state === 'CANCELED' ? await movedItem('userTasks', key, request, context) : undefined;
+      return moved ?? item ?? notFound('userTasks', key);
     },
   };
+}
+
+function notFound(collection: CollectionName, key: string): never {
+  throw new RequestError(404, 'NOT_FOUND', `there is no ${singular(collection)} with key ${key}`);
 }
 
 /** "process instance" for `processInstances`. */

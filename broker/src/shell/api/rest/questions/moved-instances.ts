@@ -7,6 +7,7 @@ import { changeableInstance, scopeOf } from '../../../service/queries.ts';
 import { accepted, RequestError } from '../../http/problem-document.ts';
 import { type RestContext, type RestRequest, requesterOf } from '../operation.ts';
 import { asker } from './ask.ts';
+import { movedItem } from './moved-items.ts';
 
 type Instance = Item<'processInstances'>;
 
@@ -39,12 +40,11 @@ export async function presentInstance(key: string, request: RestRequest, context
 }
 
 /** The source may have been removed, or have deleted the instance from its history. */
-async function successorOf(
-  movedFromKey: string,
-  { caller, signal }: RestRequest,
-  { readModel }: RestContext,
-): Promise<Instance | undefined> {
+async function successorOf(movedFromKey: string, request: RestRequest, context: RestContext): Promise<Instance | undefined> {
+  const [{ caller, signal }, { readModel }] = [request, context];
   const options = { ...scopeOf(operations.getProcessInstance, caller), signal, isPartial: true };
   const found = await readModel?.search('processInstances', { filter: { movedFromKey }, page: { limit: 1 } }, options);
-  return found === undefined || isProblem(found) ? undefined : found.items[0];
+  return found === undefined || isProblem(found)
+    ? undefined
+    : (found.items[0] ?? (await movedItem('processInstances', movedFromKey, request, context)));
 }

@@ -37,13 +37,13 @@ export async function visibleValues(scopeKey: string, ask: Asker): Promise<Reado
 
 /** Selects the variables that a task can see. */
 async function visibleVariables(userTaskKey: string, ask: Asker): Promise<Filter<'variables'>> {
-  const { elementInstanceKey, processInstanceKey } = await ask.get('userTasks', userTaskKey);
+  const { elementInstanceKey, processInstanceKey } = await ask.userTask(userTaskKey);
   return { scopeKey: { $in: await scopesOf(elementInstanceKey, processInstanceKey, ask) } };
 }
 
 /** Selects the variables that a task can see, without those that an inner scope hides. */
 async function effectiveVariables(userTaskKey: string, ask: Asker): Promise<Filter<'variables'>> {
-  const { elementInstanceKey, processInstanceKey } = await ask.get('userTasks', userTaskKey);
+  const { elementInstanceKey, processInstanceKey } = await ask.userTask(userTaskKey);
   const scopes = await scopesOf(elementInstanceKey, processInstanceKey, ask);
   const keys = new Map<string, string>();
   for (const scopeKey of scopes) {
@@ -80,7 +80,13 @@ export const userTaskQuestions: readonly Operation[] = [
     summary: 'Searches user tasks, also by variables.',
     collection: 'userTasks',
   }),
-  get({ id: 'getUserTask', path: '/user-tasks/{userTaskKey}', summary: 'Returns a user task.', collection: 'userTasks' }),
+  get({
+    id: 'getUserTask',
+    path: '/user-tasks/{userTaskKey}',
+    summary: 'Returns a user task.',
+    collection: 'userTasks',
+    find: (taskKey, request, context) => asker(request, context).userTask(taskKey),
+  }),
   search({
     id: 'searchUserTaskVariables',
     path: '/user-tasks/{userTaskKey}/variables/search',
@@ -103,7 +109,7 @@ export const userTaskQuestions: readonly Operation[] = [
     answer: formAnswer.schema,
     run: async (request, _body, context) => {
       const ask = asker(request, context);
-      const { formKey } = await ask.get('userTasks', request.path['userTaskKey'] ?? '');
+      const { formKey } = await ask.userTask(request.path['userTaskKey'] ?? '');
       const isDeleted = formKey !== null && (await ask.search('deletedForms', { filter: { formKey } })).items.length > 0;
       return formReply(formKey, request, context, isDeleted ? 'deletedForms' : 'forms');
     },
