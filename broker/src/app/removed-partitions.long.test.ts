@@ -1,8 +1,9 @@
 /** A single broker removes partitions, goes on after restarts with its first flags, is restored, and adds them again. */
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import type { Client } from '@millrace/client';
 import { expect, test, vi } from 'vitest';
 import { collectOutput } from '../cli/output.ts';
+import { traceJob } from '../cli/questions/job-trace.ts';
 import { removePartitionsCommand } from '../cli/remove-partitions.ts';
 import { partitionOfKey } from '../core/protocol/key.ts';
 import { partitionFolder } from './data-folder.ts';
@@ -102,5 +103,66 @@ test.concurrent('a cluster in a fleet is refused', { timeout }, async () => {
     await soon(() => client.foundFleet({ clusters: [{ addresses: [gatewayAddress] }] }));
     await expect(remove(client, 1)).rejects.toThrow('millrace clusters drain ID --move');
     expect(await client.partitionRemoval()).toBeUndefined();
+  });
+});
+
+test.concurrent('old keys can be read and traced, also after two moves and without their histories', { timeout }, async () => {
+  await withBroker({ dataDir: place('keys'), partitions: '3', clock: 'controlled' }, async (client, { restAddress }) => {
+    const read = async (path: string) => (await fetch(`http://${restAddress}/v2/${path}`)).json() as Promise<Record<string, string>>;
+    const trace = async (key: string): Promise<string> => {
+      const lines: string[] = [];
+      await collectOutput(lines, () => traceJob({ client, options: undefined as never, positional: [key], json: false }));
+      return lines.join('\n');
+    };
+    const content = readFileSync(model('user-task-native-plain'), 'utf8').replace(/>PT\w+</, '>P1Y<');
+    await client.deploy([SERVICE_TASK, { name: 'task.bpmn', content }]);
+    for (let count = 0; count < 24; count++) await client.createInstance({ processId: 'user-task-native-plain' });
+    for (const id of IDS) await create(client, id);
+    const job = (await takeJobs(client, IDS.length)).find(({ key }) => partitionOf(key) === 3)?.key ?? '';
+    const tasks = await soon(async () => {
+      const all = [];
+      for await (const task of client.userTasks.search({})) all.push(task);
+      expect(all).toHaveLength(24);
+      return all;
+    });
+    const allAreOpen = async (): Promise<void> => {
+      for (const { userTaskKey, processInstanceKey } of tasks) {
+        const [task, instance] = [await read(`user-tasks/${userTaskKey}`), await read(`process-instances/${processInstanceKey}`)];
+        expect([task['state'], instance['state'], task['processInstanceKey']]).toEqual([
+          'CREATED',
+          'ACTIVE',
+          instance['processInstanceKey'],
+        ]);
+      }
+    };
+
+    await remove(client, 2, 'dropHistory');
+    await client.completeJob({ jobKey: job });
+    await soon(async () => expect(await trace(job)).toMatch(/From here on.*reported success.*no longer here/s));
+    await soon(async () => expect(await trace(/trace-job (\d+)/.exec(await trace(job))?.[1] ?? '')).toContain('done'));
+    await soon(allAreOpen);
+    for (const total of [2, 1]) {
+      await remove(client, total, 'dropHistory');
+      await client.advanceClock({ by: '2h' });
+      await soon(async () => expect(await client.partitionRemoval()).toBeUndefined());
+    }
+    await soon(allAreOpen);
+    await expect(trace(job)).rejects.toThrow('its partition or cluster was removed');
+    expect(await read(`user-tasks/${tasks[0]?.processInstanceKey}`)).toMatchObject({ status: 404 });
+  });
+});
+
+test.concurrent('a removal that waits for a worker says so', { timeout }, async () => {
+  await withBroker({ dataDir: place('busy'), readModel: 'off' }, async (client) => {
+    await client.deploy(SERVICE_TASK);
+    await client.setJobLimit({ type: 'work', concurrency: 2 });
+    for (const id of ['a', 'b']) await create(client, id);
+    const jobs = await takeJobs(client, 2);
+    const lines: string[] = [];
+    const options = { isSet: () => false } as never;
+    const ended = collectOutput(lines, () => removePartitionsCommand.run({ client, options, positional: ['1'], json: false }));
+    await soon(() => expect(lines.join()).toContain('whose concurrency is limited'));
+    for (const { key } of jobs) await client.completeJob({ jobKey: key });
+    expect(await ended).toBe(true);
   });
 });

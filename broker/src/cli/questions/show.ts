@@ -38,8 +38,7 @@ async function printInstance({ client, positional, options, json }: CommandCall)
   const title = `${nameOf(instance)}  ${stateWord(instance, waiting)}  ${processDefinitionId} v${version}  key ${processInstanceKey}`;
   print(`${title}${freshness(page)}`);
   for (const sentence of await explain(client, instance, waiting, failures)) print(sentence);
-  if (instance.movedFromKey)
-    print(`It has moved here from ${placeOf(instance.movedFromKey)}. Before that: millrace show ${instance.movedFromKey}`);
+  if (instance.movedFromKey) print(await originOf(client, instance.movedFromKey));
   print('');
   printHistory(elements, { jobs, failures, paths, movedAt: instance.movedToKey ? instance.endDate : undefined });
   print('');
@@ -52,8 +51,18 @@ async function printInstance({ client, positional, options, json }: CommandCall)
 async function namedInstance(client: Client, name: string | undefined): Promise<ProcessInstance> {
   const present = await findInstance(client, name);
   if (!present.movedFromKey || name === undefined || name === present.processInstanceKey || name === present.businessId) return present;
-  const [former] = await ownItems(firstPage(client.instances.search({ filter: { processInstanceKey: keyOf<'processInstance'>(name) } })));
-  return former ?? present;
+  return (await formerInstance(client, name)) ?? present;
+}
+
+async function formerInstance(client: Client, key: string): Promise<ProcessInstance | undefined> {
+  const [former] = await ownItems(firstPage(client.instances.search({ filter: { processInstanceKey: keyOf<'processInstance'>(key) } })));
+  return former;
+}
+
+async function originOf(client: Client, key: string): Promise<string> {
+  // The instance can be shown while its source is down.
+  const isKnown = (await formerInstance(client, key).catch(() => undefined)) !== undefined;
+  return `It has moved here from ${placeOf(key)}. ${isKnown ? `Before that: millrace show ${key}` : `Its history as ${key} is not available.`}`;
 }
 
 function placeOf(key: string): string {

@@ -1,19 +1,17 @@
-/** `millrace tasks`, `millrace jobs` and `millrace trace-job`: who has what to do. */
+/** `millrace tasks` and `millrace jobs`: who has what to do. */
 
-import { type Client, type JobState, type LogRecord, MillraceError } from '@millrace/client';
-import { keyOf, positiveNumber } from '../arguments.ts';
+import type { Client, JobState } from '@millrace/client';
+import { positiveNumber } from '../arguments.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
 import { print, printResult } from '../output.ts';
-import { deliveriesOf, type TraceStep, withDeliveries } from './deliveries.ts';
 import { firstPage } from './first-page.ts';
+import { traceJob } from './job-trace.ts';
 import { clockTime, count, freshness, printQuestionTable, span } from './text.ts';
 import { NAMELESS_WORKER } from './waiting.ts';
 
 const LIMIT_DEFAULT = 20;
 /** Jobs of a type that are looked at for the names of its workers. */
 const JOBS_FOR_WORKERS = 100;
-/** The upper bits of a key are the number of its partition. */
-const COUNTER_BITS = 51n;
 
 async function printTasks({ client, options, json }: CommandCall): Promise<boolean> {
   const assignee = options.text('assignee');
@@ -93,91 +91,6 @@ async function printJobs({ client, positional, json }: CommandCall): Promise<boo
   ]);
   const numbers = ['OPEN', 'OLDEST', 'RETRYING', 'STOPPED', ...(suspended === 0 ? [] : ['SUSPENDED'])];
   printQuestionTable(['TYPE', ...numbers, 'PROCESS', 'LAST WORKERS'], rows, numbers);
-  return true;
-}
-
-/** What the records of a job mean to a person. Commands are what somebody asked for. */
-const STEPS: Readonly<Record<string, string>> = {
-  'EVENT CREATED': 'created: a worker can get it',
-  'EVENT ACTIVATED': 'activated for',
-  'COMMAND COMPLETE': 'the worker reported success',
-  'EVENT COMPLETED': 'done',
-  'COMMAND FAIL': 'the worker reported a failure',
-  'EVENT FAILED': 'failed',
-  'EVENT TIMED_OUT': 'the lease ended: another worker can get it',
-  'EVENT YIELDED': 'given back: no worker is known to have it, so another one can get it',
-  'EVENT RECURRED_AFTER_BACKOFF': 'the wait before the next try is over',
-  'EVENT RETRIES_UPDATED': 'got new retries',
-  'EVENT PRIORITY_UPDATED': 'got the priority',
-  'EVENT HELD': 'the outcome is held until the instance is resumed',
-  'EVENT RELEASED': 'the instance was resumed',
-  'EVENT ERROR_THROWN': 'ended with a BPMN error',
-  'EVENT CANCELED': 'cancelled with its element',
-  'COMMAND_REJECTION COMPLETE': 'the report of success came too late and was refused',
-  'COMMAND_REJECTION FAIL': 'the report of a failure came too late and was refused',
-};
-
-/** Whether a record is about the job. A batch of activated jobs lists their keys. */
-function isAbout({ valueType, intent, recordType, key, json }: LogRecord, job: string): boolean {
-  if (valueType === 'JOB') return key === job;
-  if (valueType === 'HELD_COMMAND') return json.includes('"kind":"OUTCOME"') && new RegExp(`"targetKey":${job}\\b`).test(json);
-  return recordType === 'EVENT' && intent === 'ACTIVATED' && new RegExp(`"jobKeys":\\[[^\\]]*\\b${job}\\b`).test(json);
-}
-
-/** The records of the job's partition that may be about it. A broker of an older build refuses to filter by held commands. */
-async function* recordsAround(client: Client, job: string): AsyncIterable<LogRecord> {
-  const partitionIds = [Number(BigInt(job) >> COUNTER_BITS)];
-  try {
-    yield* client.followRecords({ partitionIds, valueTypes: ['JOB', 'JOB_BATCH', 'HELD_COMMAND'] });
-  } catch (error) {
-    if (!MillraceError.is(error) || error.code !== 'INVALID_ARGUMENT') throw error;
-    yield* client.followRecords({ partitionIds, valueTypes: ['JOB', 'JOB_BATCH'] });
-  }
-}
-
-/** The members of a record's value that a trace shows. */
-interface TracedValue {
-  readonly worker?: string;
-  readonly errorMessage?: string;
-  readonly priority?: number;
-}
-
-function detailOf(intent: string, { worker, errorMessage, priority }: TracedValue): string {
-  if (intent === 'ACTIVATED') return ` worker ${worker || 'without a name'}`;
-  if (intent === 'PRIORITY_UPDATED') return ` ${priority}`;
-  return (intent === 'FAILED' || intent === 'ERROR_THROWN') && errorMessage ? `: ${errorMessage}` : '';
-}
-
-async function traceJob({ client, positional, options, json }: CommandCall): Promise<boolean> {
-  const job = keyOf<'job'>(positional[0] ?? '');
-  const steps: TraceStep[] = [];
-  for await (const record of recordsAround(client, job)) {
-    if (!isAbout(record, job)) continue;
-    if (json) {
-      print(record.json);
-      continue;
-    }
-    const what = STEPS[`${record.recordType} ${record.intent}`];
-    if (what === undefined) continue;
-    const { value } = JSON.parse(record.json) as { readonly value: TracedValue };
-    const activatedFor = record.intent === 'ACTIVATED' ? (value.worker ?? '') : undefined;
-    steps.push({ atMs: record.timestampMs, what: what + detailOf(record.intent, value), activatedFor });
-  }
-  if (json && options.isSet('deliveries')) printResult(await deliveriesOf(client, job), true);
-  if (json) return true;
-  if (steps.length === 0) throw new Error(`the log has no records of job ${job}: it never existed, or its records were deleted`);
-  const { deliveries, gaps } = await deliveriesOf(client, job);
-  const all = withDeliveries(steps, deliveries);
-  const rows = all.map(({ atMs, what }, index) => {
-    const before = all[index - 1]?.atMs;
-    return [clockTime(new Date(atMs).toISOString()), before === undefined ? '' : `+${span(Math.max(0, atMs - before))}`, what];
-  });
-  printQuestionTable(['TIME', 'AFTER', 'WHAT'], rows, ['AFTER']);
-  if (deliveries.length >= steps.filter(({ activatedFor }) => activatedFor !== undefined).length) return true;
-  print(
-    'An activation has no known delivery: the job was given back unsent, a proxy that was not asked sent it, or its gateway has forgotten.',
-  );
-  for (const gap of gaps) print(`Incomplete: ${gap}`);
   return true;
 }
 
