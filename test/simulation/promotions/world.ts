@@ -121,8 +121,9 @@ class Promotions implements Extension {
     const killed = this.#random.integer(3) === 0 ? this.#restart(site) : undefined;
     await this.#command(site, occasion === 'planned' ? 'planned' : 'forced');
     await killed;
-    // The leases that a killed broker has orphaned go to its standby.
-    site.process.killedAtMs = Math.max(...[site, ...this.#present].map(({ process }) => process.killedAtMs));
+    // The leases that a broker has orphaned go to its standby. One that has handed over gives no job back, even if it still runs.
+    const handedOverAtMs = occasion === 'planned' ? (site.promoted?.untilMs ?? 0) : 0;
+    site.process.killedAtMs = Math.max(handedOverAtMs, ...[site, ...this.#present].map(({ process }) => process.killedAtMs));
     this.#present = [site];
     Object.assign(this.#cluster, { brokers: [site.process] });
   }
