@@ -51,7 +51,7 @@ type subscription struct {
 type jobStream struct {
 	session       *session
 	subscriptions []*subscription
-	// pooled stands for the pool of the stream, with a task for all job types; nil with one job type.
+	// pooled stands for the pool of the stream, with a task for all job types; nil when it uses none.
 	pooled *subscription
 	// accounts are the subscriptions and pooled.
 	accounts []*subscription
@@ -69,7 +69,8 @@ func newJobStream(s *session, tasks []*task) *jobStream {
 		j.subscriptions = append(j.subscriptions, one)
 	}
 	j.accounts = slices.Clone(j.subscriptions)
-	if len(tasks) > 1 {
+	// A lone type has nothing to share, but a pool activates jobs in the commit of its outcomes.
+	if len(tasks) > 1 || tasks[0].max >= s.pool.max {
 		j.pooled = &subscription{number: poolNumber, task: &task{max: s.pool.max}}
 		j.accounts = append(j.accounts, j.pooled)
 	}

@@ -260,6 +260,10 @@ func (w *Worker) Metrics() Metrics {
 	for _, t := range w.tasks {
 		figures := t.metrics.snapshot()
 		figures.Held, figures.Requested = t.held, t.requested
+		if len(w.tasks) == 1 {
+			// The credits of the pool are all for this type.
+			figures.Requested = metrics.Requested
+		}
 		metrics.Types[t.jobType] = figures
 	}
 	return metrics
