@@ -290,6 +290,10 @@ impl Session {
         let types = self.tasks.iter().enumerate().map(|(index, task)| {
             let mut figures = state.counts[index].clone();
             (figures.held, figures.requested) = (state.credits.held(index), state.credits.requested(index));
+            if self.tasks.len() == 1 {
+                // The credits of the pool are all for this type.
+                figures.requested = state.credits.all_requested();
+            }
             (task.job_type.clone(), figures)
         });
         let types: HashMap<_, _> = types.collect();

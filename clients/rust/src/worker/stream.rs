@@ -381,6 +381,7 @@ impl Open<'_> {
 
     fn subscription(&self, task: usize, credits: &Credits) -> Subscribe {
         let session = self.session;
+        let limited = credits.is_limited(task);
         Subscribe {
             subscription: (task - self.tasks.start) as u32 + 1,
             r#type: session.tasks[task].job_type.clone(),
@@ -388,7 +389,8 @@ impl Open<'_> {
             tenant_ids: session.tenant_ids(),
             fetch_variables: session.tasks[task].variables.clone(),
             lease_ms: session.lease(task).as_millis() as i64,
-            pool: (self.tasks.len() > 1).then(|| PoolMembership { limited: credits.is_limited(task), ..Default::default() }),
+            // A lone type has nothing to share, but a pool activates jobs in the commit of its outcomes.
+            pool: (self.tasks.len() > 1 || !limited).then(|| PoolMembership { limited, ..Default::default() }),
             ..Default::default()
         }
     }
@@ -473,31 +475,4 @@ impl Open<'_> {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::contract::millrace::v1::latest::CompleteOutcome;
-
-    fn is_waiting(outbox: &Outbox) -> Vec<bool> {
-        outbox.waiting.values().flatten().map(|one| matches!(one.recipient, Recipient::Job(..))).collect()
-    }
-
-    #[test]
-    fn an_outcome_without_a_result_is_taken_back_once() {
-        let (mut outbox, now) = (Outbox::default(), Instant::now());
-        for key in 1..=2 {
-            let until = now + Duration::from_secs(key);
-            let report = Report { task: 0, key: key as i64, retries: 3, deadline: until };
-            outbox.push(key as i64, Kind::Complete(CompleteOutcome::default()), Recipient::Job(report, until));
-        }
-        outbox.next_batch();
-        let overdue = |outbox: &mut Outbox, seconds| -> Vec<i64> {
-            let at = now + Duration::from_secs(seconds);
-            outbox.take_overdue(at).iter().map(|one| one.key).collect()
-        };
-        assert!(overdue(&mut outbox, 0).is_empty());
-        assert_eq!(overdue(&mut outbox, 1), vec![1]);
-        // The place stays, because the results come in the order of the outcomes.
-        assert_eq!(is_waiting(&outbox), vec![false, true]);
-        assert_eq!(overdue(&mut outbox, 2), vec![2]);
-    }
-}
+mod tests;
