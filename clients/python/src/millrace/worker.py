@@ -298,6 +298,9 @@ class _RunningWorker:
             for one in self._job_types
         }
         pool = self._pool
+        if len(types) == 1:
+            # The credits of the pool are all for this type.
+            types = {name: replace(one, requested=pool.requested) for name, one in types.items()}
         return WorkerMetrics(pool.max, pool.held, pool.requested, pool.waits, types)
 
     async def _drain(self, limit: float) -> tuple[LeftJob, ...]:

@@ -92,7 +92,10 @@ async def _run_stream(
     context: SourceContext, stream: JobStream, job_types: Sequence[JobType]
 ) -> MillraceError | None:
     """Fetch jobs until the stream ends. After the stop, it still carries outcomes."""
-    pool = StreamPool(stream, job_types[0].credits.pool) if len(job_types) > 1 else None
+    first = job_types[0].credits
+    # A lone type has nothing to share, but a pool activates jobs in the commit of its outcomes.
+    is_pooled = len(job_types) > 1 or first.max >= first.pool.max
+    pool = StreamPool(stream, first.pool) if is_pooled else None
     subscriptions = [_Subscription(context, stream, job_type, pool) for job_type in job_types]
 
     def close() -> None:

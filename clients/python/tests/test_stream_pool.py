@@ -1,0 +1,57 @@
+"""Where the credits of a worker with one job type go."""
+
+from __future__ import annotations
+
+import asyncio
+from typing import TYPE_CHECKING
+
+import grpc
+import pytest
+
+from millrace import Client, Worker
+from millrace._contract.millrace.v1 import job_stream_pb2 as pb
+
+if TYPE_CHECKING:
+    from collections.abc import AsyncIterator
+
+
+@pytest.mark.asyncio
+@pytest.mark.parametrize(
+    ("has_pools", "max_jobs", "subscription"),
+    [(True, 8, 0), (False, 8, 1), (True, 2, 1)],
+    ids=["pool", "broker-without-pools", "own-max"],
+)
+async def test_credits_of_a_lone_type(has_pools: bool, max_jobs: int, subscription: int) -> None:
+    sent: asyncio.Queue[pb.Credit] = asyncio.Queue()
+
+    async def work(
+        requests: AsyncIterator[pb.WorkRequest], _: object
+    ) -> AsyncIterator[pb.WorkResponse]:
+        async for request in requests:
+            if request.HasField("subscribe"):
+                answer = pb.Subscribed(subscription=1, active=True, credits_max=1_000)
+                if has_pools:
+                    answer.pooled = request.subscribe.HasField("pool")
+                yield pb.WorkResponse(subscribed=answer)
+            elif request.HasField("credit"):
+                sent.put_nowait(request.credit)
+            else:
+                return
+
+    method = grpc.stream_stream_rpc_method_handler(
+        work, pb.WorkRequest.FromString, pb.WorkResponse.SerializeToString
+    )
+    service = grpc.method_handlers_generic_handler("millrace.v1.JobStream", {"Work": method})
+    server = grpc.aio.server(handlers=[service])
+    port = server.add_insecure_port("127.0.0.1:0")
+    await server.start()
+    try:
+        async with Client(f"127.0.0.1:{port}") as client:
+            worker = Worker(client, max_jobs=8)
+            worker.task("lone", max_jobs=max_jobs)(lambda _: None)
+            async with worker:
+                credit = await asyncio.wait_for(sent.get(), 30)
+                assert (credit.subscription, credit.count) == (subscription, max_jobs)
+                assert worker.metrics().types["lone"].requested == max_jobs
+    finally:
+        await server.stop(None)
