@@ -154,8 +154,10 @@ final class OpenStream implements ClientResponseObserver<WorkRequest, WorkRespon
             .addAllTenantIds(session.options.tenants)
             .addAllFetchVariables(task.options().variables)
             .setLeaseMs(task.lease().toMillis());
-    if (shares.size() > 1) {
-      subscribe.getPoolBuilder().setLimited(session.credits.isLimited(share.task));
+    var isLimited = session.credits.isLimited(share.task);
+    // A lone type has nothing to share, but a pool activates jobs in the commit of its outcomes.
+    if (shares.size() > 1 || !isLimited) {
+      subscribe.getPoolBuilder().setLimited(isLimited);
     }
     return WorkRequest.newBuilder().setSubscribe(subscribe).build();
   }

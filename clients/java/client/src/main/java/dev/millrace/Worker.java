@@ -212,8 +212,10 @@ public final class Worker implements AutoCloseable {
       for (var index = 0; index < session.tasks.size(); index++) {
         var task = session.tasks.get(index);
         held += credits.held(index);
-        types.put(
-            task.type(), task.counts().snapshot(credits.held(index), credits.requested(index)));
+        // The credits of the pool are all for a lone type.
+        var requested =
+            session.tasks.size() == 1 ? credits.allRequested() : credits.requested(index);
+        types.put(task.type(), task.counts().snapshot(credits.held(index), requested));
       }
       return new Metrics(session.options.max, held, credits.allRequested(), credits.waits, types);
     } finally {
