@@ -23,8 +23,8 @@ func (s *session) drain(endDemand, endCommands func(), sources <-chan struct{}) 
 	deadline := beganAt.Add(s.worker.options.DrainTimeout)
 	s.pool.close()
 	endDemand()
-	s.await(earliest(deadline, beganAt.Add(arrivals)), func() bool { return s.arriving == 0 })
-	isSettled := func() bool { return len(s.held)+s.givingBack == 0 }
+	s.await(earliest(deadline, beganAt.Add(arrivals)), func() bool { return s.arriving+len(s.calls) == 0 })
+	isSettled := func() bool { return len(s.held)+s.givingBack+len(s.calls) == 0 }
 	s.await(deadline, isSettled)
 	s.mu.Lock()
 	for _, held := range s.held {

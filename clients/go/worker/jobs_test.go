@@ -42,6 +42,7 @@ func TestJobsDoNotHarmEachOther(t *testing.T) {
 	t.Run("a handler fails only its job", client.oddHandlers)
 	t.Run("idle job types tie up no credit", client.idleTypes)
 	t.Run("a job type keeps to its own max", client.limitedType)
+	t.Run("a worker that stops strands no job", client.bufferedJobs)
 	t.Run("the next attempt finds the checkpoint", client.checkpoints)
 	t.Run("one trace has the command and the job", client.traces)
 }

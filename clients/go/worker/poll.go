@@ -20,9 +20,6 @@ const (
 	// lateAnswer: a poll is cancelled so long after the broker should have answered. Jobs that come
 	// late, but before that, are handled.
 	lateAnswer = 10 * time.Second
-	// pollGrace: a poll is cancelled so long after the worker was stopped. Jobs that are on their way
-	// can then be given back.
-	pollGrace = 100 * time.Millisecond
 	// unwaitedAnswer: an empty answer that comes sooner did not wait for jobs.
 	unwaitedAnswer = 500 * time.Millisecond
 	// noWait is the request timeout of a poll that does not wait.
@@ -81,13 +78,11 @@ func (s *session) pollOnce(ctx context.Context, source *credits, jobs int, wait 
 		// Only the answer shows the others that the cluster is back.
 		wait = noWait
 	}
-	s.count(&s.arriving, 1)
-	defer s.count(&s.arriving, -1)
+	call, end := s.beginCall(ctx)
+	defer end()
 	t := source.task
-	call, cancel := context.WithTimeout(s.commands, max(wait, 0)+lateAnswer)
+	call, cancel := context.WithTimeout(call, max(wait, 0)+lateAnswer)
 	defer cancel()
-	stop := context.AfterFunc(ctx, func() { time.AfterFunc(pollGrace, cancel) })
-	defer stop()
 	received, err = s.activate(call, source, jobs, wait)
 	t.metrics.polls.Add(1)
 	if err == nil {
@@ -193,8 +188,8 @@ func (s *session) push(demand context.Context, t *task) error {
 // it has one. Then HTTP/2 holds the broker back.
 func (s *session) readPush(ctx context.Context, source *credits, granted, opened chan struct{}) error {
 	t := source.task
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
+	ctx, end := s.beginCall(ctx)
+	defer end()
 	jobs, err := s.gateway.StreamActivatedJobs(ctx, &gatewaypb.StreamActivatedJobsRequest{
 		Type:          t.jobType,
 		Worker:        s.worker.options.Name,
@@ -211,11 +206,12 @@ func (s *session) readPush(ctx context.Context, source *credits, granted, opened
 	defer source.cancelAll()
 	var clock leaseClock
 	for {
-		for !source.hasRequested() {
+		// A cancelled stream still yields the jobs in its buffer, and then its error. They are read
+		// without a credit, and so given back.
+		for !source.hasRequested() && ctx.Err() == nil {
 			select {
 			case <-granted:
 			case <-ctx.Done():
-				return ctx.Err()
 			}
 		}
 		askedAt := time.Now()

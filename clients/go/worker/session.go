@@ -53,8 +53,10 @@ type session struct {
 	isWaking    bool
 	// streams are those that can carry outcomes.
 	streams []*openStream
-	// arriving are polls and subscriptions that may still bring jobs.
+	// arriving are subscriptions that may still bring jobs.
 	arriving int
+	// calls are polls and push streams that may still bring jobs.
+	calls map[*openCall]bool
 	// givingBack are jobs on their way back that nobody requested.
 	givingBack int
 	// unconfirmed are jobs whose outcome the broker has not confirmed since the drain began.
@@ -292,6 +294,9 @@ func (s *session) send(held *heldJob, end *outcome, deadline time.Time) error {
 }
 
 func (s *session) sendWithin(ctx context.Context, end *outcome, retries int32) error {
+	if end.GetGiveBack() != nil || end.GetFail() != nil {
+		s.awaitStoppingCalls(ctx)
+	}
 	stream := s.streamFor(end)
 	if stream == nil {
 		err := call(ctx, s.gateway, end, retries)

@@ -204,6 +204,7 @@ func (w *Worker) Run(ctx context.Context) error {
 		values:    values,
 		commands:  commands,
 		held:      map[int64]*heldJob{},
+		calls:     map[*openCall]bool{},
 	}
 	s.hasJob = sync.NewCond(&s.mu)
 	s.health = newHealth(func(err *millrace.Error) {
