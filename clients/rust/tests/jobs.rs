@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use millrace::testing::Broker;
-use millrace::{Client, Job, JobError, Monitor, NewInstance, Next, Task, Worker};
+use millrace::{Client, Job, JobError, Monitor, NewInstance, Next, Source, Task, Worker};
 use opentelemetry::{KeyValue, global};
 use opentelemetry_sdk::error::OTelSdkResult;
 use opentelemetry_sdk::propagation::TraceContextPropagator;
@@ -12,6 +12,7 @@ use opentelemetry_sdk::trace::{SdkTracerProvider, SpanData, SpanExporter};
 use serde_json::{Value, json};
 use tokio::sync::Semaphore;
 use tokio::time::{sleep, timeout};
+use tokio_util::sync::CancellationToken;
 
 const WAIT_MAX: Duration = Duration::from_secs(30);
 
@@ -99,6 +100,37 @@ async fn a_job_type_keeps_to_its_own_max() {
     assert_eq!(monitor.metrics().types["limited"].held, 2);
     MAY_END.add_permits(6);
     until(|| monitor.metrics().types["limited"].settled.completed == 6).await;
+}
+
+/// The worker is full, so a push stream has the further jobs in its buffers.
+#[tokio::test]
+async fn a_worker_that_stops_strands_no_job() {
+    const JOBS: u64 = 6;
+    let (_broker, client) = start_broker().await;
+    for source in [Source::JobStream, Source::Poll, Source::Push] {
+        let (name, stop) = (format!("buffered-{source:?}"), CancellationToken::new());
+        println!("{name}");
+        let stopped = stop.clone();
+        let worker = Worker::new(client.clone()).max(1).source(source).lease(Duration::from_secs(3_600)).drain_timeout(WAIT_MAX);
+        let worker = worker.backlog_poll(Duration::from_secs(1)).handle(&name, move |job: Job<()>| {
+            let stopped = stopped.clone();
+            async move {
+                stopped.cancelled().await;
+                nothing(job).await
+            }
+        });
+        let first = worker.monitor();
+        let running = tokio::spawn(worker.run_until(stop.clone().cancelled_owned()));
+        for _ in 0..JOBS {
+            client.create_instance(instance(&name)).await.expect("the process starts");
+            until(|| first.metrics().held == 1).await;
+        }
+        stop.cancel();
+        running.await.expect("the worker does not panic").expect("no job is left");
+        let second = start(Worker::new(client.clone()).handle(&name, nothing));
+        let completed = |monitor: &Monitor| monitor.metrics().types.get(&name).map_or(0, |one| one.settled.completed);
+        until(|| completed(&first) + completed(&second) == JOBS).await;
+    }
 }
 
 #[tokio::test]

@@ -6,6 +6,7 @@ mod health;
 mod held;
 mod job;
 mod metrics;
+mod open_calls;
 mod poll;
 mod progress;
 mod push;
@@ -214,7 +215,7 @@ impl Session {
         self.demand.cancel();
         self.unsubscribe();
         self.settle(ARRIVALS.min(timeout), |state| state.credits.all_requested() == 0).await;
-        let is_settled = |state: &session::State| state.held.is_empty() && state.giving_back == 0;
+        let is_settled = |state: &session::State| state.held.is_empty() && state.giving_back == 0 && self.calls.is_empty();
         self.settle(timeout.saturating_sub(began_at.elapsed()), is_settled).await;
         self.abort(None, Lost::Closing);
         self.settle(ABORTED_HANDLERS, is_settled).await;

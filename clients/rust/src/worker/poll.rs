@@ -22,8 +22,6 @@ const SCARCE_POLL: Duration = Duration::from_secs(1);
 /// A poll is cancelled so long after the broker should have answered. Jobs that come late, but before
 /// that, are handled.
 const LATE_ANSWER: Duration = Duration::from_secs(10);
-/// A poll is cancelled so long after the worker was stopped, so that jobs on their way can be given back.
-const POLL_GRACE: Duration = Duration::from_millis(100);
 /// An empty answer that comes sooner did not wait for jobs.
 const UNWAITED_ANSWER: Duration = Duration::from_millis(500);
 
@@ -109,9 +107,14 @@ impl Session {
                     // Only the answer shows the others that the cluster is back.
                     wait = None;
                 }
+                let call = self.calls.begin(stop);
                 tokio::select! {
+                    biased;
                     result = self.activate(slot, jobs, wait, &mut received) => Some(result),
-                    () = async { stop.cancelled().await; sleep(POLL_GRACE).await } => None,
+                    () = call.grace_over() => {
+                        call.end_cancelled().await;
+                        None
+                    }
                 }
             }
             () = is_stopped => None,

@@ -1,12 +1,14 @@
 //! Zeebe's job streams, one for each job type, and polls for the jobs that they leave out.
 
+use std::pin::pin;
 use std::sync::Arc;
+use std::task::{Context, Poll, Waker};
 use std::time::{Duration, SystemTime};
 
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
-use tonic::Code;
+use tonic::{Code, Streaming};
 use tracing::info;
 
 use super::credits::{Route, Slot};
@@ -19,6 +21,8 @@ use crate::contract::gateway_protocol::{ActivatedJob, StreamActivatedJobsRequest
 
 /// A job that we had to wait for longer than this was in no buffer.
 const UNBUFFERED: Duration = Duration::from_millis(1);
+/// Jobs that are taken from the buffer of a stream that stops, at most. It is more than the window of HTTP/2 holds.
+const BUFFERED_JOBS_MAX: usize = 100_000;
 
 /// What a stream and the polls beside it tell each other.
 #[derive(Default)]
@@ -47,10 +51,7 @@ impl Session {
         let mut failures = 0;
         while !stop.is_cancelled() {
             let opened_at = Instant::now();
-            let result = tokio::select! {
-                result = self.read_push(slot, backlog) => result,
-                () = stop.cancelled() => break,
-            };
+            let Some(result) = self.push_once(slot, stop, backlog).await else { break };
             {
                 let mut state = self.lock();
                 state.credits.reset(slot);
@@ -84,9 +85,25 @@ impl Session {
         Ok(())
     }
 
+    /// Returns how one stream ended, or `None` when it was stopped. The jobs in its buffer are given back then.
+    async fn push_once(self: &Arc<Self>, slot: Slot, stop: &CancellationToken, backlog: &Backlog) -> Option<Result<(), Error>> {
+        let (call, mut stream) = (self.calls.begin(stop), None);
+        tokio::select! {
+            biased;
+            result = self.read_push(slot, backlog, &mut stream) => return (!stop.is_cancelled()).then_some(result),
+            () = call.grace_over() => {}
+        }
+        let buffered = stream.map(cancel).unwrap_or_default();
+        // Without a credit none of them begins.
+        self.lock().credits.reset(slot);
+        self.receive(slot, buffered, Instant::now());
+        call.end_cancelled().await;
+        None
+    }
+
     /// Reads one stream to its end. It is read only while there is a credit, so HTTP/2 holds the broker
     /// back.
-    async fn read_push(self: &Arc<Self>, slot: Slot, backlog: &Backlog) -> Result<(), Error> {
+    async fn read_push(self: &Arc<Self>, slot: Slot, backlog: &Backlog, stream: &mut Option<Streaming<ActivatedJob>>) -> Result<(), Error> {
         let task = &self.tasks[slot.task()];
         let lease = self.lease(slot.task());
         let request = StreamActivatedJobsRequest {
@@ -108,7 +125,7 @@ impl Session {
             state.credits.share(slot).limit = 1;
             self.distribute(&mut state);
         }
-        let mut jobs = opening.await.map_err(failed)?.into_inner();
+        let jobs = stream.insert(opening.await.map_err(failed)?.into_inner());
         let mut clock = LeaseClock::default();
         loop {
             while self.lock().credits.share(slot).requested == 0 {
@@ -152,6 +169,15 @@ impl Session {
             }
         }
     }
+}
+
+/// Cancels a stream, and returns the jobs in its buffer. It does not wait, because the gateway refills what is read.
+fn cancel(mut stream: Streaming<ActivatedJob>) -> Vec<ActivatedJob> {
+    let next = || match pin!(stream.message()).poll(&mut Context::from_waker(Waker::noop())) {
+        Poll::Ready(Ok(job)) => job,
+        Poll::Ready(Err(_)) | Poll::Pending => None,
+    };
+    std::iter::from_fn(next).take(BUFFERED_JOBS_MAX).collect()
 }
 
 /// Finds out how long a job has waited in the buffers of its stream, where its lease was running already.

@@ -188,6 +188,9 @@ impl Session {
 
     /// Makes one attempt to send an outcome: over an open job stream, else as a call of its own.
     pub(super) async fn send(&self, job_key: i64, retries: i32, kind: &Kind, limit: Duration) -> Result<(), Error> {
+        if matches!(kind, Kind::GiveBack(_) | Kind::Fail(_)) {
+            self.calls.none_stopping().await;
+        }
         let result = self.lock().outboxes.iter_mut().find(|outbox| outbox.takes(kind)).map(|outbox| {
             let (attempt, result) = oneshot::channel();
             outbox.push(job_key, kind.clone(), Recipient::Attempt(attempt));

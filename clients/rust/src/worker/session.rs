@@ -16,6 +16,7 @@ use super::health::Health;
 use super::held::{Held, Phase};
 use super::job::{Job, JobError, Lost, Signal};
 use super::metrics::{Metrics, TypeMetrics};
+use super::open_calls::OpenCalls;
 use super::progress::Checkpoints;
 use super::stream::{Outbox, SUBSCRIPTIONS_MAX};
 use super::task::default_backoff;
@@ -78,6 +79,7 @@ pub(super) struct Session {
     pub(super) settings: Settings,
     pub(super) tasks: Vec<Task>,
     pub(super) health: Health,
+    pub(super) calls: OpenCalls,
     pub(super) failures: FailureLog,
     /// Ends when the worker stops and asks for no more jobs.
     pub(super) demand: CancellationToken,
@@ -104,6 +106,7 @@ impl Session {
         };
         Arc::new(Self {
             health: Health::default(),
+            calls: OpenCalls::default(),
             failures: FailureLog::default(),
             checkpoints: Checkpoints::to(client.clone()),
             client,

@@ -5,7 +5,7 @@ use std::net::TcpListener;
 use tokio_stream::StreamExt;
 
 use super::*;
-use crate::contract::millrace::v1::latest::CompleteOutcome;
+use crate::contract::millrace::v1::latest::{CompleteOutcome, GiveBackOutcome};
 use crate::{Client, Job, Task, Worker};
 
 /// A client that makes no call, and the port that it has as its address.
@@ -53,4 +53,24 @@ async fn a_lone_job_type_uses_the_pool_if_there_is_one_and_it_has_no_max() {
         assert_eq!(sent, Some(Request::Credit(Credit { subscription, count: max as i32 })));
         assert_eq!(session.metrics().types["lone"].requested, max);
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn no_job_returns_while_a_poll_or_push_stream_stops() {
+    let (_listener, client) = unused_client();
+    let worker = Worker::new(client).handle("lone", |_: Job<()>| async { Ok(()) });
+    let session = Session::new(worker.client, worker.settings, worker.tasks);
+    session.lock().outboxes[0].is_open = true;
+    let give_back = async || session.send(7, 3, &Kind::GiveBack(GiveBackOutcome {}), LAST_RESULTS).await.expect_err("nobody answers");
+    let sent = || session.lock().outboxes[0].queue.len();
+    let call = session.calls.begin(&session.demand);
+    give_back().await;
+    assert_eq!(sent(), 1);
+    session.demand.cancel();
+    tokio::join!(give_back(), async {
+        call.grace_over().await;
+        assert_eq!(sent(), 1);
+        call.end_cancelled().await;
+    });
+    assert_eq!(sent(), 2);
 }
