@@ -177,3 +177,14 @@ async def test_a_job_that_was_most_likely_completed_is_no_warning(
     assert (await setup.settled()).gone == 1
     assert not setup.health.is_down, "the gateway has answered"
     assert [line.levelname for line in caplog.records if line.name == "millrace"] == [level]
+
+
+async def test_no_job_returns_to_a_call_that_stops() -> None:
+    setup, stop = Setup(nothing), Stop()
+    with setup.runner.calls.reading(stop, lambda: setup.calls.append("cancel")):
+        setup.runner.give_back(setup.job_type, [ActivatedJob(key=1)])
+        await setup.runner.settled(60)
+        stop.set()
+        setup.runner.give_back(setup.job_type, [ActivatedJob(key=2)])
+        await setup.runner.settled(60)
+    assert setup.calls == ["FailJob", "cancel", "FailJob"]

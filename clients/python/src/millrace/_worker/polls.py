@@ -26,8 +26,6 @@ JOBS_MAX = 1_000
 """Jobs in one poll at most."""
 _LATE_MAX = 10.0
 """A poll is cancelled so long after the broker should have answered, in seconds."""
-_CANCEL_GRACE = 0.1
-"""A poll is cancelled so long after the stop, in seconds: jobs on their way still arrive."""
 _SCARCE_POLL = 1.0
 """Longest poll while there are more job types than credits, in seconds."""
 _WAIT_MIN = 0.5
@@ -95,9 +93,10 @@ async def poll_once(
     try:
         deadline = max(0.0, wait) + _LATE_MAX
         call = await context.connection.open(_ACTIVATE, request, deadline=deadline)
-        with context.stop.calling(lambda: loop.call_later(_CANCEL_GRACE, call.cancel)):
+        with context.runner.calls.reading(context.stop, call.cancel) as reading:
             # The jobs of a message begin at once: their leases run while the gateway looks on.
             while (answer := await call.read()) is not grpc.aio.EOF:
+                reading.received()
                 received += len(answer.jobs)
                 context.deliver(job_type, demand, answer.jobs)
     except grpc.aio.AioRpcError as failure:

@@ -85,14 +85,20 @@ async def _run_stream(context: SourceContext, job_type: JobType) -> MillraceErro
     demand.take_back = demand.cancel
     try:
         call = await context.connection.open(_STREAM, request)
-        with context.stop.calling(demand.close), context.stop.calling(call.cancel):
-            while demand.requested > 0 or await demand.take(job_type.credits.max):
+        with (
+            context.stop.calling(demand.close),
+            context.runner.calls.reading(context.stop, call.cancel) as reading,
+        ):
+            while True:
+                if demand.requested == 0:
+                    # After the stop this does not wait: the buffered jobs are read and given back.
+                    await demand.take(job_type.credits.max)
                 job = await call.read()
                 if job is grpc.aio.EOF:
                     return None
+                reading.received()
                 context.health.succeeded()
                 context.deliver(job_type, demand, [job])
-            call.cancel()
     except grpc.aio.AioRpcError as failure:
         error = from_rpc(failure)
         context.connection.refused(error)

@@ -15,6 +15,7 @@ from millrace._worker import checkpoints
 from millrace._worker.health import UNREACHED_WAIT_MAX
 from millrace._worker.held import HeldJob, Phase
 from millrace._worker.log import event
+from millrace._worker.open_calls import OpenCalls
 from millrace._worker.outcome import (
     Extended,
     Failed,
@@ -47,6 +48,8 @@ _REPORT_MIN = 2.0
 """Least time to report an outcome, in seconds: a lease that has just ended may still be ours."""
 _ATTEMPTS_REMEMBERED_MAX = 10_000
 """Failed jobs that are remembered for `Job.attempt`."""
+_RETURNS_MAX = 32
+"""Surplus jobs that are given back at a time. A push stream can have buffered thousands."""
 _LEAK_MIN = 5.0
 """A handler that runs so long after the end of its lease is logged, in seconds."""
 _CHECKS_PER_LEASE = 20
@@ -79,6 +82,7 @@ class Runner:
         self.held: dict[int, HeldJob] = {}
         self.streams: list[JobStream] = []
         """The job streams of the worker. Outcomes go over the first one that is open."""
+        self.calls = OpenCalls(self.spawn)
         self.is_draining = False
         self.unconfirmed: list[HeldJob] = []
         """Jobs whose outcome the broker has not confirmed since the drain began."""
@@ -87,6 +91,7 @@ class Runner:
         self._connection = connection
         self._health = health
         self._turns = Turns()
+        self._returns = asyncio.Semaphore(_RETURNS_MAX)
         self._attempts: dict[int, int] = {}
         self._tasks: set[asyncio.Task[None]] = set()
 
@@ -125,11 +130,12 @@ class Runner:
             if held.phase is Phase.WORKING and held.task is not None:
                 held.task.cancel()
 
-    def spawn(self, work: Coroutine[Any, Any, None]) -> None:
+    def spawn(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
         """Run something beside the jobs. It ends with the worker."""
         task = asyncio.create_task(work)
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
+        return task
 
     async def settled(self, limit: float) -> None:
         """Wait until no job is held, at most `limit` seconds."""
@@ -313,6 +319,8 @@ class Runner:
 
     async def _send(self, wire: ActivatedJob, outcome: Outcome, limit: float) -> None:
         """Send an outcome once, over the job stream if there is one. Raise MillraceError."""
+        if isinstance(outcome, GivenBack | Failed):
+            await self.calls.none_stopping()
         try:
             if (stream := self._stream_for(outcome)) is None:
                 await send(self._connection, outcome, wire, limit)
@@ -338,7 +346,8 @@ class Runner:
 
     async def _return_surplus(self, wire: ActivatedJob) -> None:
         try:
-            await self._send(wire, GivenBack(), _REPORT_MIN)
+            async with self._returns:
+                await self._send(wire, GivenBack(), _REPORT_MIN)
         except MillraceError as error:
             event(
                 logging.WARNING,
