@@ -29,9 +29,6 @@ final class PollSource {
    */
   private static final long LATE_ANSWER_MS = 10_000;
 
-  /** A poll is cancelled so long after it was stopped, so that jobs on their way still arrive. */
-  private static final long GRACE_MS = 100;
-
   /** An empty answer that comes sooner did not wait for jobs. */
   private static final long UNWAITED_ANSWER_MS = 500;
 
@@ -175,23 +172,16 @@ final class PollSource {
               .addAllTenantIds(session.options.tenants)
               .build();
       try {
-        GatewayGrpc.newStub(session.client.streams.open())
-            .withDeadlineAfter(Math.max(waitMs, 0) + LATE_ANSWER_MS, TimeUnit.MILLISECONDS)
-            .activateJobs(request, this);
+        var gateway = GatewayGrpc.newStub(session.client.streams.open());
+        try (var open = session.calls.begin(stop)) {
+          gateway
+              .withDeadlineAfter(Math.max(waitMs, 0) + LATE_ANSWER_MS, TimeUnit.MILLISECONDS)
+              .activateJobs(request, this);
+          return open.await(
+              end, () -> received, () -> call.cancel("the worker asks for no more jobs", null));
+        }
       } catch (MillraceException e) {
         return e;
-      }
-      Runnable cancel =
-          () ->
-              session.timer.schedule(
-                  () -> call.cancel("the worker asks for no more jobs", null),
-                  GRACE_MS,
-                  TimeUnit.MILLISECONDS);
-      stop.onStop(cancel);
-      try {
-        return end.join();
-      } finally {
-        stop.forget(cancel);
       }
     }
 

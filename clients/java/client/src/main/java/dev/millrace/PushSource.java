@@ -8,6 +8,7 @@ import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Zeebe's job streams for one job type, and polls for the jobs that they leave out. */
 final class PushSource {
@@ -121,6 +122,7 @@ final class PushSource {
       implements ClientResponseObserver<StreamActivatedJobsRequest, ActivatedJob> {
     private final CompletableFuture<MillraceException> end = new CompletableFuture<>();
     private final LeaseClock clock = new LeaseClock();
+    private final AtomicInteger received = new AtomicInteger();
     private ClientCallStreamObserver<StreamActivatedJobsRequest> call;
 
     /** A job was asked for and has not come. */
@@ -140,10 +142,21 @@ final class PushSource {
               .addAllTenantIds(session.options.tenants)
               .build();
       try {
-        GatewayGrpc.newStub(session.client.streams.open()).streamActivatedJobs(request, this);
+        var gateway = GatewayGrpc.newStub(session.client.streams.open());
+        try (var open = session.calls.begin(stop)) {
+          if (stop.isDone()) {
+            // The drain may be over, and nobody would give the jobs back.
+            return null;
+          }
+          gateway.streamActivatedJobs(request, this);
+          return read(open);
+        }
       } catch (MillraceException e) {
         return e;
       }
+    }
+
+    private MillraceException read(OpenCalls.Call open) {
       session.locked(
           () -> {
             share.onChange = this::ask;
@@ -151,12 +164,14 @@ final class PushSource {
             session.distribute();
           });
       askForPoll();
-      Runnable cancel = () -> call.cancel("the worker asks for no more jobs", null);
-      stop.onStop(cancel);
+      // The jobs in the buffers are read without a credit, and so given back.
+      Runnable readAll = () -> call.request(Integer.MAX_VALUE);
+      stop.onStop(readAll);
       try {
-        return end.join();
+        return open.await(
+            end, received::get, () -> call.cancel("the worker asks for no more jobs", null));
       } finally {
-        stop.forget(cancel);
+        stop.forget(readAll);
         session.locked(
             () -> {
               share.onChange = () -> {};
@@ -185,6 +200,7 @@ final class PushSource {
     @Override
     public void onNext(ActivatedJob job) {
       var now = System.nanoTime();
+      received.incrementAndGet();
       session.health.succeeded();
       session.locked(() -> isAsking = false);
       var lease = session.tasks.get(task).lease();

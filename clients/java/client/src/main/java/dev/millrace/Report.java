@@ -48,7 +48,7 @@ final class Report {
   void begin(Held job, Outcome outcome, long endsAt) {
     var deadline = latest(endsAt, System.nanoTime() + LAST_REPORT.toNanos());
     var stream = streamFor(outcome);
-    if (stream == null) {
+    if (stream == null || mustWait(outcome)) {
       settle(job, outcome, deadline, attempt(outcome, job.wire.getRetries(), left(deadline)));
       return;
     }
@@ -63,6 +63,11 @@ final class Report {
             session.threads.execute(() -> settle(job, outcome, deadline, problem));
           }
         });
+  }
+
+  /** After this outcome the job could be sent to a call that is about to be cancelled. */
+  private boolean mustWait(Outcome outcome) {
+    return (outcome.hasGiveBack() || outcome.hasFail()) && session.calls.isAnyStopping();
   }
 
   private static long latest(long a, long b) {
@@ -155,6 +160,9 @@ final class Report {
    * Returns why it failed, or null.
    */
   MillraceException attempt(Outcome outcome, int retries, Duration limit) {
+    if (mustWait(outcome)) {
+      session.calls.awaitStopping();
+    }
     var stream = streamFor(outcome);
     try {
       if (stream == null) {
@@ -234,7 +242,6 @@ final class Report {
   /** Returns a job that nobody had asked for. */
   void giveBack(ActivatedJob job) {
     var problem = attempt(Session.givenBack(job), job.getRetries(), LAST_REPORT);
-    session.locked(() -> session.givingBack--);
     if (problem != null) {
       session
           .warn("worker-surplus")

@@ -30,6 +30,9 @@ final class Session {
   /** Characters of an error message that a broker keeps. */
   private static final int MESSAGE_MAX = 10_000;
 
+  /** Surplus jobs that are given back at a time. A push stream can have buffered thousands. */
+  private static final int RETURNS_MAX = 32;
+
   final MillraceClient client;
   final WorkerOptions options;
   final List<Task> tasks;
@@ -39,6 +42,8 @@ final class Session {
 
   /** Ends when the worker stops: it then asks for no more jobs. */
   final Stop demand = new Stop();
+
+  final OpenCalls calls = new OpenCalls(demand);
 
   final ExecutorService threads = Threads.perTask();
 
@@ -56,6 +61,9 @@ final class Session {
 
   /** Jobs on their way back that nobody had asked for. */
   int givingBack;
+
+  /** Those of them that wait for a thread. */
+  private final Queue<ActivatedJob> surplus = new ArrayDeque<>();
 
   /** Jobs whose outcome the broker has not confirmed since the drain began. */
   final List<JobRef> unconfirmed = new ArrayList<>();
@@ -145,11 +153,29 @@ final class Session {
       }
       for (var job : jobs.subList(taken, jobs.size())) {
         givingBack++;
-        threads.execute(() -> report.giveBack(job));
+        if (givingBack <= RETURNS_MAX) {
+          threads.execute(() -> returnSurplus(job));
+        } else {
+          surplus.add(job);
+        }
       }
       distribute();
     } finally {
       lock.unlock();
+    }
+  }
+
+  private void returnSurplus(ActivatedJob first) {
+    var job = first;
+    while (job != null && !threads.isShutdown()) {
+      report.giveBack(job);
+      lock.lock();
+      try {
+        givingBack--;
+        job = surplus.poll();
+      } finally {
+        lock.unlock();
+      }
     }
   }
 

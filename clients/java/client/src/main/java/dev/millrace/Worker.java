@@ -285,7 +285,7 @@ public final class Worker implements AutoCloseable {
   }
 
   private boolean isSettled() {
-    return session.held.isEmpty() && session.givingBack == 0;
+    return session.held.isEmpty() && session.givingBack == 0 && session.calls.isEmpty();
   }
 
   private List<OpenStream> streams() {
