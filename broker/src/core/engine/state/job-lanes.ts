@@ -28,6 +28,11 @@ export function laneName({ tenantId, priority }: Pick<LaneRow, 'tenantId' | 'pri
   return `\n${tenantId}\n${priority}\n${bucket}`;
 }
 
+/** Whether the name of a queue is that of a lane. */
+export function isLane(name: string): boolean {
+  return name.startsWith('\n');
+}
+
 /** The name of the lane in which a job waits; undefined if it does not. */
 export function laneOf(job: Job | undefined): string | undefined {
   return job?.bucket !== undefined && job.state === 'ACTIVATABLE' ? laneName(job.value, job.bucket) : undefined;
@@ -80,6 +85,11 @@ export class JobLanes {
 
   bucket(name: string): Bucket {
     return this.#buckets.get(name) ?? { name, limit: this.#limits.ofBucket(name), running: 0, waiting: 0, holding: NO_HOLDING };
+  }
+
+  /** All lanes by their names, in any order. */
+  rows(): Iterable<readonly [string, LaneRow]> {
+    return this.#lanes.entries();
   }
 
   /** All that have jobs or permits, in any order. */

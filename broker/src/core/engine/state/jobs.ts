@@ -139,6 +139,14 @@ export class JobQueue {
     return paged.length === this.paged.count(name) ? jobs : jobs.filter((job) => last !== undefined && compareJobs(job, last) <= 0);
   }
 
+  /** The tables were loaded from the store. The jobs that a lane counts and that they lack are paged out. */
+  beginLanes(lanes: Iterable<readonly [string, { readonly waiting: number }]>): void {
+    for (const [name, { waiting }] of lanes) {
+      const count = waiting - (this.#lanes.get(name)?.size ?? 0);
+      if (count > 0) this.paged.begin(name, count);
+    }
+  }
+
   /** The oldest `max` keys of each lane. */
   firstOfLanes(lanes: readonly { readonly name: string; readonly priority: number; readonly max: number }[]): number[][] {
     this.paged.require(lanes);

@@ -67,8 +67,9 @@ export class PagedJobs {
   }
 
   pagedOut(name: string, job: WaitingJob): void {
-    const queue = this.#queues.get(name) ?? { count: 0, first: [], until: undefined };
-    this.#queues.set(name, queue);
+    const queue = this.#queues.get(name);
+    // Many lanes have one job, and an array that grows allocates room for 17.
+    if (queue === undefined) return void this.#queues.set(name, { count: 1, first: [job], until: job });
     const isKnown = queue.first.length === queue.count || (queue.until !== undefined && compareJobs(job, queue.until) <= 0);
     queue.count++;
     if (!isKnown) return;

@@ -74,6 +74,8 @@ class Pair {
     const machine = await StateMachine.load(config, this.#store, this.#waitingInMemoryMax);
     if (isProblem(machine)) throw new Error(machine.problem);
     this.#machine = machine;
+    // The first step after a start announces all lanes to the workers.
+    machine.engine.state.jobs.lanes.opened.clear();
   }
 
   get paging(): StateMachine {
@@ -245,4 +247,22 @@ test('other work gets a turn between the collecting of a batch and its encoding,
   if (isProblem(machine)) throw new Error(machine.problem);
   const other = turn().then(() => 'other work');
   expect(await Promise.race([machine.pages.changesOf([]), other])).toBe('other work');
+});
+
+test.each([0, 10])('the lanes of a limit keep their order over a restart, with %i instances in memory', async (inMemory) => {
+  const pair = await start(inMemory);
+  await pair.run({ valueType: 'PARTITION', intent: 'CONFIGURE', key: -1, value: valueTypes.PARTITION.codec.complete({ level: 2 }) });
+  const value = valueTypes.JOB_LIMIT.codec.complete({ type: 'work', concurrency: 100, by: '=priority' });
+  await pair.run({ valueType: 'JOB_LIMIT', intent: 'SET', key: -1, value });
+  for (let index = 0; index < 30; index++) await pair.run(create(index % 7));
+  await pair.write();
+  for (let index = 0; index < 6; index++) await pair.run(create(index));
+  await pair.restart();
+  expect([...pair.paging.engine.state.jobs.queue.paged.counts()]).toHaveLength(7);
+  for (let round = 0; round < 9; round++) {
+    expect(jobsOf(await pair.run(activate(4)))).toHaveLength(4);
+    await pair.restart();
+  }
+  expect([...pair.paging.engine.state.jobs.queue.paged.counts()]).toEqual([]);
+  await pair.compare();
 });

@@ -3,6 +3,7 @@
  * removes them from memory, and brings them back when the engine needs them.
  */
 import type { InstancePage, PageChange, PageIndex, PageRow } from '../../../core/engine/state/instance-pages.ts';
+import { isLane } from '../../../core/engine/state/job-lanes.ts';
 import type { WaitingJob } from '../../../core/engine/state/paged-jobs.ts';
 import type { MissingRows } from '../../../core/engine/state/residency.ts';
 import type { State } from '../../../core/engine/state/state.ts';
@@ -75,7 +76,7 @@ export class PageStore {
     this.#pagedOutDigest = digest;
   }
 
-  /** Reads what the store has. All its pages are paged out. */
+  /** Reads what the store has, after the tables of the state. All its pages are paged out. */
   static async open(state: State, store: StateStore, waitingInMemoryMax = WAITING_IN_MEMORY_MAX): Promise<PageStore | Problem> {
     const totals = new Map<string, number>();
     let digest = NO_ROWS;
@@ -90,8 +91,9 @@ export class PageStore {
     if (problem !== undefined) return problem;
     for (const [name, count] of totals) {
       if (name.startsWith(INSTANCES)) state.elements.countPagedOut(Number(name.slice(INSTANCES.length)), count);
-      else state.jobs.queue.paged.begin(name.slice(JOBS.length), count);
+      else if (!isLane(name.slice(JOBS.length))) state.jobs.queue.paged.begin(name.slice(JOBS.length), count);
     }
+    state.jobs.queue.beginLanes(state.jobs.lanes.rows());
     if (totals.size > 0) state.residency.pagedOut(state.partition.lastKey);
     return new PageStore(state, store, waitingInMemoryMax, totals, digest);
   }
@@ -200,7 +202,10 @@ export class PageStore {
   }
 
   #count({ processDefinitionKey, jobs }: PageIndex, by: number, counted: Set<string>): void {
-    for (const name of [`${INSTANCES}${processDefinitionKey}`, ...jobs.map(({ queue }) => `${JOBS}${queue}`)]) {
+    const names = [`${INSTANCES}${processDefinitionKey}`];
+    // A lane counts its jobs itself. A total would be one more row for each key of a limit.
+    for (const { queue } of jobs) if (!isLane(queue)) names.push(`${JOBS}${queue}`);
+    for (const name of names) {
       this.#totals.set(name, (this.#totals.get(name) ?? 0) + by);
       counted.add(name);
     }
