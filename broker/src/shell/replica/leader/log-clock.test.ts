@@ -48,3 +48,11 @@ test('after a restart it goes on from the newest record', () => {
   pass(1234);
   expect(time.nowMs()).toBe(5_001_234);
 });
+
+test('a pinned clock stays pinned after a later time was taken, also for the next leader', () => {
+  let monotonicMs = 0;
+  const pinned = { nowMs: () => 5_000, monotonicMs: () => monotonicMs };
+  const first = new LogClock(pinned, 0, () => undefined);
+  const next = new LogClock(pinned, first.laterMs(), () => undefined);
+  for (; monotonicMs < 3_000; monotonicMs += 500) expect([first.nowMs(), next.nowMs()]).toEqual([5_001, 5_001]);
+});

@@ -28,6 +28,7 @@ export class LogClock {
   #followedMs: number;
   #followedMonotonicMs: number;
   #isFollowing = true;
+  #lastSystemMs: number | undefined;
 
   /**
    * `newestRecordMs`: time stamp of the newest record, 0 for none. `onSetBack` is called once each
@@ -46,6 +47,8 @@ export class LogClock {
   nowMs(): number {
     const systemMs = this.#clock.nowMs();
     const monotonicMs = this.#clock.monotonicMs();
+    const standsStill = systemMs === this.#lastSystemMs;
+    this.#lastSystemMs = systemMs;
     if (systemMs >= this.#newestMs) {
       const jumpMs = systemMs - this.#followedMs - (monotonicMs - this.#followedMonotonicMs);
       if (this.#hasFollowed && jumpMs >= JUMP_WARNING_MS_MIN) this.#onJump?.(Math.round(jumpMs));
@@ -56,6 +59,8 @@ export class LogClock {
       this.#followedMonotonicMs = monotonicMs;
       return systemMs;
     }
+    // `laterMs`, also that of an earlier leader, gets a little ahead of a pinned clock. That must not set the time running.
+    if (standsStill && this.#newestMs - systemMs < WARNING_MS_MIN) return this.#newestMs;
     if (this.#isFollowing && this.#newestMs - systemMs >= WARNING_MS_MIN) {
       this.#isFollowing = false;
       this.#onSetBack(this.#newestMs - systemMs);
