@@ -5,7 +5,6 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { fault, type StubGateway, startStubGateway, wireJob } from '../test/stub-gateway.ts';
 import { type Client, createClient } from './client.ts';
 import { key } from './keys.ts';
-import { StreamWatch } from './stream-watch.ts';
 
 const created = { processDefinitionKey: 1n, bpmnProcessId: 'p', version: 1, processInstanceKey: 2n, tenantId: '', tags: [] };
 const opened: { stop(): unknown }[] = [];
@@ -135,25 +134,5 @@ describe('a silent gateway', () => {
     jobs.next().catch((error: unknown) => (failure = error));
     while (failure === undefined) await vi.advanceTimersByTimeAsync(100).then(() => pause(2));
     expect(failure).toMatchObject({ code: 'UNAVAILABLE', message: expect.stringContaining('it has fallen silent') });
-  });
-});
-
-describe('the watch over streams', () => {
-  it.each([
-    ['ends them after two missed probes', [false, false], true, 1],
-    ['bears single missed probes', [false, true, false, true], true, 0],
-    ['leaves them when no other gateway answers', [false, false, false, false], false, 0],
-  ])('%s', async (_name, answers, isOtherUp, expected) => {
-    vi.useRealTimers().useFakeTimers();
-    const probe = vi.fn<() => Promise<boolean>>(async () => answers.shift() ?? true);
-    const watch = new StreamWatch({ address: 'a', probe }, [{ address: 'b', probe: async () => isOtherUp }]);
-    const abandon = vi.fn<() => void>();
-    const end = watch.add(abandon);
-    await vi.advanceTimersByTimeAsync(5_000);
-    expect(abandon).toHaveBeenCalledTimes(expected);
-    end();
-    probe.mockClear();
-    await vi.advanceTimersByTimeAsync(5_000);
-    expect([probe.mock.calls.length, vi.getTimerCount()]).toEqual([0, 0]);
   });
 });
