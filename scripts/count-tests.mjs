@@ -23,6 +23,9 @@ export default class CountTests {
       if (testModule.state() === 'failed' && counts.failed === before) counts.failed++;
     }
     counts.failed += unhandledErrors.length;
+    // In the form of a failed test, which `.ci/run` repeats at its end.
+    for (const { VITEST_TEST_PATH = '', VITEST_TEST_NAME = '', stack, message, cause } of unhandledErrors)
+      console.log(` FAIL  unhandled error ${VITEST_TEST_PATH} > ${VITEST_TEST_NAME} ${cause?.message ?? ''}\n${stack ?? message}`);
     mkdirSync('.cache', { recursive: true });
     writeFileSync('.cache/test-counts.json', JSON.stringify(counts));
   }
