@@ -48,6 +48,7 @@ test.concurrent('partitions are drained, keep their history, are deleted, and co
     await client.advanceClock({ by: '2h' });
     await soon(async () => expect((await client.partitionRemoval())?.waits).toEqual([expect.stringContaining('--drop-history')]));
     expect(Object.keys(await history(client))).toEqual(expect.arrayContaining(oldKeys));
+    await client.takeBackup();
     await remove(client, 2, 'dropHistory');
     await soon(() => expect(existsSync(partitionFolder(flags.dataDir, 3))).toBe(false));
     await expect(client.cancelInstance({ processInstanceKey: oldKeys[0] ?? '' })).rejects.toMatchObject({ code: 'NOT_FOUND' });

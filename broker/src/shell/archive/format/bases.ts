@@ -101,7 +101,9 @@ export async function listBases(place: PartitionPlace, onDamage: (message: strin
       onDamage(error.message);
     }
   }
-  return bases.sort((left, right) => left.position - right.position || left.timeMs - right.timeMs);
+  // The empty state of a partition that was added again comes behind the bases of the deleted one.
+  const positionOf = ({ position, firstLogPosition }: Base): number => Math.max(position, firstLogPosition - 1);
+  return bases.sort((left, right) => positionOf(left) - positionOf(right) || left.timeMs - right.timeMs);
 }
 
 /** Like {@link listBases}, without those that lack a part. */
