@@ -18,6 +18,10 @@ const PIECE_BITS = 14;
 export class PagedMap<K extends number | string, V> {
   readonly #counters: (CounterMap<V> | undefined)[] = [];
   readonly #texts: (Map<string, V> | undefined)[] = [];
+  /** The piece that became empty last. The others are dropped: with a map for each of 1,000 job types, they would take a gigabyte. */
+  #spare: CounterMap<V> | undefined;
+  /** The first counter beyond the newest piece. */
+  #end = 0;
   #size = 0;
 
   get size(): number {
@@ -41,7 +45,7 @@ export class PagedMap<K extends number | string, V> {
   /** Returns the value that the key had; undefined if there was none. */
   delete(key: K): V | undefined {
     if (this.#size === 0) return undefined;
-    const before = typeof key === 'number' ? this.#counters[pieceOfCounter(key)]?.delete(key) : this.#deleteText(key);
+    const before = typeof key === 'number' ? this.#deleteCounter(key) : this.#deleteText(key);
     if (before !== undefined) this.#size--;
     return before;
   }
@@ -64,17 +68,30 @@ export class PagedMap<K extends number | string, V> {
   }
 
   #setCounter(key: number, value: V): V | undefined {
-    const index = pieceOfCounter(key);
-    const piece = this.#counters[index] ?? this.#begin(index);
-    return piece.set(key, value);
+    return (this.#counters[pieceOfCounter(key)] ?? this.#begin(key)).set(key, value);
   }
 
-  /** Begins a piece. The others have lost most of their entries by then, and keep only the memory that they need. */
-  #begin(index: number): CounterMap<V> {
-    for (const piece of this.#counters) piece?.fit();
-    const piece = new CounterMap<V>();
-    this.#counters[index] = piece;
+  #begin(key: number): CounterMap<V> {
+    if (key >= this.#end && this.#size > 0) {
+      this.#end = key - (key % 2 ** PIECE_BITS) + 2 ** PIECE_BITS;
+      // The older pieces have lost most of their entries by now.
+      for (const piece of this.#counters) piece?.fit();
+    }
+    const piece = this.#spare ?? new CounterMap<V>();
+    this.#spare = undefined;
+    this.#counters[pieceOfCounter(key)] = piece;
     return piece;
+  }
+
+  #deleteCounter(key: number): V | undefined {
+    const index = pieceOfCounter(key);
+    const piece = this.#counters[index];
+    const before = piece?.delete(key);
+    if (piece?.size === 0) {
+      this.#spare = piece;
+      this.#counters[index] = undefined;
+    }
+    return before;
   }
 
   #setText(key: string, value: V): V | undefined {
