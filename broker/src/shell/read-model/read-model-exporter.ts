@@ -8,6 +8,7 @@ import { emptyDatabase, setDatabaseAside } from './copy/database-files.ts';
 import { openHistoryFile, setAsideIfDamaged } from './copy/history-file.ts';
 import { ReadModelWriter } from './read-model-writer.ts';
 import type { Retention } from './retention.ts';
+import { RetentionSchedule } from './retention-schedule.ts';
 
 /**
  * Instances that end within this time, in milliseconds, are written once and not several times. A
@@ -17,9 +18,6 @@ const DELAY_MS = 200;
 const BATCH_BYTES = 4 * 1024 * 1024;
 /** Time between two checkpoints, in milliseconds. The log is kept since the last one. */
 const CHECKPOINT_MS = 5_000;
-/** Time between two looks for old instances, and between two slices of them, in milliseconds. */
-const RETENTION_MS = 10_000;
-const SLICE_MS = 50;
 
 export function createExporter(context: ExporterContext): Exporter {
   const { folder, options, log } = context;
@@ -28,7 +26,7 @@ export function createExporter(context: ExporterContext): Exporter {
   const address = url === undefined ? undefined : readPostgresAddress(url);
   if (isProblem(address)) throw new Error(`--read-model cannot be used: ${address.problem}`);
   const writers = new Map<number, ReadModelWriter>();
-  const stop = keepDeleting(writers, retention, context);
+  const deleting = keepDeleting(writers, retention, context);
   let checkpointMs = 0;
   return {
     batch: { bytes: BATCH_BYTES, delayMs: DELAY_MS },
@@ -44,6 +42,7 @@ export function createExporter(context: ExporterContext): Exporter {
     async export(batch) {
       const writer = writers.get(batch.partition.partitionId);
       if (writer === undefined) throw new Error(`Expected partition ${batch.partition.partitionId} to be open`);
+      const startMs = systemPlatform.clock.monotonicMs();
       try {
         await writer.write(batch);
       } catch (error) {
@@ -53,6 +52,7 @@ export function createExporter(context: ExporterContext): Exporter {
         throw new TargetChanged(`the history is damaged: ${String(error)}`);
       }
       const nowMs = systemPlatform.clock.monotonicMs();
+      deleting.noteWrite(nowMs - startMs);
       if (nowMs - checkpointMs > CHECKPOINT_MS) {
         checkpointMs = nowMs;
         for (const one of writers.values()) await one.checkpoint();
@@ -68,7 +68,7 @@ export function createExporter(context: ExporterContext): Exporter {
       );
     },
     async close() {
-      stop();
+      deleting.stop();
       for (const writer of writers.values()) await writer.close();
     },
   };
@@ -99,26 +99,20 @@ async function openSchema(url: string, partition: number): Promise<ReadModelWrit
 }
 
 /** Deletes old instances from time to time, in slices. Nothing is deleted by a clock that the other brokers do not confirm. */
-function keepDeleting(writers: ReadonlyMap<number, ReadModelWriter>, retention: Retention, context: ExporterContext): () => void {
+function keepDeleting(writers: ReadonlyMap<number, ReadModelWriter>, retention: Retention, context: ExporterContext): RetentionSchedule {
   const { log } = context;
-  let isStopped = false;
-  let cancel = (): void => undefined;
-  const run = async (): Promise<void> => {
+  const schedule: RetentionSchedule = new RetentionSchedule(systemPlatform, async () => {
     let hasMore = false;
     try {
       for (const writer of writers.values()) {
         const nowMs = context.trustedNowMs?.();
-        hasMore = (!isStopped && nowMs !== undefined && (await writer.deleteOld(retention, nowMs, writers.size))) || hasMore;
+        hasMore = (!schedule.isStopped && nowMs !== undefined && (await writer.deleteOld(retention, nowMs, writers.size))) || hasMore;
       }
     } catch (error) {
-      if (!isStopped)
+      if (!schedule.isStopped)
         log.warn(`old instances cannot be deleted, and are tried again: ${error instanceof Error ? error.message : String(error)}`);
     }
-    if (!isStopped) cancel = systemPlatform.timers.schedule(hasMore ? SLICE_MS : RETENTION_MS, () => void run());
-  };
-  cancel = systemPlatform.timers.schedule(RETENTION_MS, () => void run());
-  return () => {
-    isStopped = true;
-    cancel();
-  };
+    return hasMore;
+  });
+  return schedule;
 }

@@ -83,19 +83,18 @@ function* deleteBatchItems(dialect: Dialect, until: number): Statements<boolean>
 
 /** Deletes the oldest instances that ended before a time. */
 function* deleteInstances(dialect: Dialect, until: number): Statements<boolean> {
-  const roots = yield query('SELECT key, ended FROM instance WHERE root IS NULL AND ended < ? ORDER BY ended LIMIT ?', [
-    until,
-    INSTANCES_PER_SLICE,
-  ]);
+  const roots = yield query(
+    `SELECT key, ended, (SELECT 1 FROM instance c WHERE c.root = i.key LIMIT 1) AS calls
+      FROM instance i WHERE root IS NULL AND ended < ? ORDER BY ended LIMIT ?`,
+    [until, INSTANCES_PER_SLICE],
+  );
   const deleted: number[] = [];
   let lastEndedMs = 0;
-  for (const { key = null, ended } of roots) {
+  for (const { key = null, ended, calls } of roots) {
     // Called instances go first. A large tree needs several slices, and its root the last one.
-    const called = yield query('SELECT key FROM instance WHERE root = ? ORDER BY key DESC LIMIT ?', [
-      key,
-      INSTANCES_PER_SLICE - deleted.length,
-    ]);
-    deleted.push(...keysOf(called));
+    const room = INSTANCES_PER_SLICE - deleted.length;
+    if (calls !== null)
+      deleted.push(...keysOf(yield query('SELECT key FROM instance WHERE root = ? ORDER BY key DESC LIMIT ?', [key, room])));
     if (deleted.length >= INSTANCES_PER_SLICE) break;
     deleted.push(Number(key));
     lastEndedMs = Number(ended);

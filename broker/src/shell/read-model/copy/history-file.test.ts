@@ -123,6 +123,7 @@ test('old instances are deleted only by a time that the other brokers confirm', 
   });
   await exporter.open?.(partition);
   looks.shift()?.();
+  await expect.poll(() => looks).toHaveLength(1);
   looks.shift()?.();
   schedule.mockRestore();
   expect(deleteOld.mock.calls.map(([, nowMs]) => nowMs)).toEqual([7_000]);
