@@ -44,7 +44,8 @@ export class Losses {
 
   /**
    * A promotion ends the leases that it finds. Two kinds of jobs wait for their timeout: one that was moving with its lease, and
-   * one that the standby has given out, and whose completion a former site has answered.
+   * one that the standby has given out, and whose completion a former site has answered. A worker cannot tell who has answered, so
+   * this covers every completion that was sent while a former site could be reached.
    */
   #endOrphanedLeases(): void {
     const { fleet, logs, workers } = this.#actors;
