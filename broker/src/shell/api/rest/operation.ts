@@ -1,7 +1,7 @@
 /** What an operation of the REST API is: a method, a path, the shapes of its bodies, and its code. */
 
 import { isProblem } from '../../../core/protocol/problem.ts';
-import type { Freshness, PositionToken, ReadModel } from '../../read-model/questions.ts';
+import type { Freshness, PositionToken, QuestionOptions, ReadModel } from '../../read-model/questions.ts';
 import type { Caller } from '../../service/authorization/caller.ts';
 import type { CommandRpc } from '../../service/command-rpc.ts';
 import type { ServiceContext } from '../../service/gateway-context.ts';
@@ -204,4 +204,9 @@ export function writeJson(value: unknown): string {
     part === undefined ? [] : [`${JSON.stringify(name)}:${writeJson(part)}`],
   );
   return `{${members.join(',')}}`;
+}
+
+/** The options of every query for a request: it ends with the request, and sees only what the caller may. */
+export function queryOptionsOf({ signal, caller }: RestRequest): QuestionOptions {
+  return { signal, visible: caller?.visible, asker: { caller, operation: 'search' } };
 }

@@ -8,7 +8,7 @@ import { allItems, both } from '../../../read-model/whole-searches.ts';
 import { NO_HISTORY, refusalOfQuery } from '../../../service/queries.ts';
 import { invalidRequest, RequestError, refusedRequest } from '../../http/problem-document.ts';
 import { positionsFrom } from '../connection-writes.ts';
-import { type Described, type Operation, type RestContext, type RestRequest, writeJson } from '../operation.ts';
+import { type Described, type Operation, queryOptionsOf, type RestContext, type RestRequest, writeJson } from '../operation.ts';
 import type { Schema } from '../shape.ts';
 import { csvPage } from './csv.ts';
 import { movedItem } from './moved-items.ts';
@@ -72,18 +72,17 @@ export async function read<T extends object>(
   question: (readModel: ReadModel, options: QuestionOptions) => Promise<T | QuestionProblem>,
 ): Promise<T> {
   if (readModel === undefined) throw refusedRequest(NO_HISTORY);
-  const { signal, written, caller } = request;
   const isPartial = request.header(PARTIAL_HEADER) === 'true';
   const onMissing: QuestionOptions['onMissing'] = (missingClusters) =>
     request.answeredWith({ behindMs: 0, completeSince: null, missingClusters });
-  const common = { signal, isPartial, onMissing, visible: caller?.visible, asker: { caller, operation: 'search' } };
+  const common = { ...queryOptionsOf(request), isPartial, onMissing };
   const header = request.header(AFTER_HEADER);
   if (header !== undefined) {
     const after = positionsFrom(header);
     if (after === undefined) throw invalidRequest(`the header ${AFTER_HEADER} is '${header}': use partition=position`);
     return answered(await question(readModel, { ...common, after }));
   }
-  const answer = await question(readModel, { ...common, after: written, timeoutMs: OWN_WRITES_WAIT_MS });
+  const answer = await question(readModel, { ...common, after: request.written, timeoutMs: OWN_WRITES_WAIT_MS });
   const isLate = isProblem<QuestionProblem>(answer) && answer.kind === 'timeout';
   return answered(isLate ? await question(readModel, common) : answer);
 }

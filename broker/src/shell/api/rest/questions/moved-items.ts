@@ -2,7 +2,7 @@
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Item } from '../../../read-model/collections.ts';
 import { followKeys } from '../../../service/moved-keys.ts';
-import type { RestContext, RestRequest } from '../operation.ts';
+import { queryOptionsOf, type RestContext, type RestRequest } from '../operation.ts';
 
 /** Longest wait until the history of the target has the arrival, in milliseconds. */
 const ARRIVAL_MS_MAX = 5_000;
@@ -11,16 +11,16 @@ const ARRIVAL_MS_MAX = 5_000;
 export async function movedItem<C extends 'processInstances' | 'userTasks'>(
   collection: C,
   key: string,
-  { caller, signal }: RestRequest,
+  request: RestRequest,
   { readModel, gateway: { repairs, timers } }: RestContext,
 ): Promise<Item<C> | undefined> {
-  const options = { signal, isPartial: true, visible: caller?.visible, asker: { caller, operation: 'search' } };
+  const options = { ...queryOptionsOf(request), isPartial: true };
   // A lookup writes a command to each partition, which most unknown keys are not worth.
   const filter = { movedFromKey: { $exists: true }, state: 'ACTIVE' } as const;
   const arrived = await readModel?.search('processInstances', { filter, page: { limit: 1 } }, options);
   if (arrived === undefined || isProblem(arrived) || arrived.items.length === 0) return undefined;
   const asked = { processInstanceKey: BigInt(key) };
-  const found = await followKeys(asked, asked.processInstanceKey, { locate: repairs.locate, timers, isOver: () => signal.aborted });
+  const found = await followKeys(asked, asked.processInstanceKey, { locate: repairs.locate, timers, isOver: () => request.signal.aborted });
   if (found === undefined || isProblem(found) || found.request === asked) return undefined;
   const presentKey = found.request.processInstanceKey;
   const processed = await repairs.processedPosition(presentKey);
