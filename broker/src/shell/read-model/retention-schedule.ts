@@ -6,7 +6,7 @@ import type { Cancel } from '../platform/timers.ts';
 const LOOK_MS = 10_000;
 const PAUSE_MS = 50;
 /** A round may take so many times as long as the writes before it. Deleting an instance costs about as much as writing it. */
-const TIME_PER_WRITE_TIME = 2;
+export const TIME_PER_WRITE_TIME = 2;
 /** No slice begins later than this in a round, in milliseconds. */
 const ROUND_MS_MAX = 1_000;
 

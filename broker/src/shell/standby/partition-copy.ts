@@ -6,6 +6,7 @@ import { type LogChunk, listChunks } from '../archive/format/log-chunks.ts';
 import type { PartitionPlace } from '../archive/format/timelines.ts';
 import { databasePath, emptyDatabase } from '../read-model/copy/database-files.ts';
 import type { ReadModelWriter } from '../read-model/read-model-writer.ts';
+import { TIME_PER_WRITE_TIME } from '../read-model/retention-schedule.ts';
 import { beginsLog, FIRST_POSITION } from '../replica/raft/raft-entries.ts';
 import { folderOf } from '../replica/raft/raft-file.ts';
 import { sourceOf } from '../restore/archive-source.ts';
@@ -17,8 +18,9 @@ import { EMPTY_BASE, emptyPartition, type PartitionSource } from '../restore/sou
 import { LogMirror } from './log-mirror.ts';
 import type { CopyRecord, CutPoint, PromotionPlan, Seed, StandbyParts } from './standby-parts.ts';
 
-/** Time that one checkpoint spends on the retention of the history, in milliseconds. */
-const RETENTION_MS_MAX = 500;
+/** Time that one checkpoint may spend on the retention of the history, in milliseconds. It grows with the writes since the last one. */
+const RETENTION_MS_MIN = 500;
+const RETENTION_MS_MAX = 5_000;
 
 const noProgress = (): void => undefined;
 
@@ -61,6 +63,7 @@ export class PartitionCopy {
   #cut: CutPoint;
   /** All events up to here are applied. */
   #endPosition = 0;
+  #writingMs = 0;
 
   private constructor(parts: StandbyParts, id: number, mirror: LogMirror, restored: RestoredState) {
     this.id = id;
@@ -112,7 +115,11 @@ export class PartitionCopy {
     const { endPosition } = await this.#restored.replay(cut, noProgress);
     [this.#cut, this.#endPosition] = [{ position, timeMs, term }, endPosition];
     const history = this.#history;
-    if (history !== undefined && history.position < endPosition) await addLog(history, cut.source, { endPosition, term }, noProgress);
+    if (history === undefined || history.position >= endPosition) return;
+    const { clock } = this.#parts.platform;
+    const startMs = clock.monotonicMs();
+    await addLog(history, cut.source, { endPosition, term }, noProgress);
+    this.#writingMs += clock.monotonicMs() - startMs;
   }
 
   /** Makes state and history durable, and deletes the log and the history that are not needed any more. */
@@ -122,7 +129,9 @@ export class PartitionCopy {
     if (position > this.#restored.storedPosition) await this.#restored.store(position);
     await this.mirror.deleteBefore(Math.min(this.#restored.durablePosition, (await this.#history?.checkpoint()) ?? position));
     if (history === undefined) return;
-    const endMs = platform.clock.monotonicMs() + RETENTION_MS_MAX;
+    const endMs =
+      platform.clock.monotonicMs() + Math.min(RETENTION_MS_MAX, Math.max(RETENTION_MS_MIN, TIME_PER_WRITE_TIME * this.#writingMs));
+    this.#writingMs = 0;
     while ((await this.#history?.deleteOld(history.keep, this.untilMs, partitionCount)) && platform.clock.monotonicMs() < endMs);
   }
 
