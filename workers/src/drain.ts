@@ -70,14 +70,14 @@ export async function drain(context: DrainContext, deadlineMs: number): Promise<
   // Jobs that still arrive from the sources are given back like all jobs in hand.
   await within(timing, Math.min(leftMs(), SOURCES_MS_MAX), sources);
   await settled(leftMs());
-  const late = [...held.values()];
+  const late = held.values();
   for (const { lease } of late) lease.abort('closing', 'The worker stops: its drain deadline has passed');
   // A handler that listens to its signal ends now. Its job is free for others as soon as the broker
   // has the command.
   await settled(ABORTED_HANDLERS_MS_MAX);
   context.abortCommands();
   await settled(ABORTED_COMMANDS_MS_MAX);
-  const running = [...held.values()].map(({ raw, task, cluster }) => ({ type: task.type, key: raw.key, cluster: cluster.id }));
+  const running = held.values().map(({ raw, task, cluster }) => ({ type: task.type, key: raw.key, cluster: cluster.id }));
   const left = [...running, ...context.unconfirmed];
   await within(timing, CLOSE_MS_MAX, Promise.all([sources, context.close()]));
   return { clean: late.length === 0 && left.length === 0, left, tookMs: timing.now() - beganAtMs };

@@ -9,7 +9,7 @@ import type { FailCommand } from './report.ts';
 import type { Timing } from './timing.ts';
 
 export interface FailedJob {
-  readonly raw: RawJob;
+  readonly raw: Pick<RawJob, 'key' | 'type' | 'processInstanceKey' | 'processId' | 'elementId'>;
   readonly cluster: Pick<Cluster, 'id'>;
 }
 

@@ -1,5 +1,6 @@
 /** Limits the wait for a result on the job stream by time and by a signal. */
 import { asGatewayError, type CallLimits, GatewayError } from './gateway.ts';
+import { InFlight } from './in-flight.ts';
 import type { Timing } from './timing.ts';
 
 type Reject = (error: GatewayError) => void;
@@ -8,15 +9,16 @@ type Reject = (error: GatewayError) => void;
  * Those who wait, by the signal that ends their wait. A busy worker starts thousands of waits a
  * second with the same signal, so each signal gets one listener for all of them.
  */
-const waitingBySignal = new WeakMap<AbortSignal, Set<Reject>>();
+const waitingBySignal = new WeakMap<AbortSignal, InFlight<number, Reject>>();
+let lastWait = 0;
 
-function waitingFor(signal: AbortSignal): Set<Reject> {
+function waitingFor(signal: AbortSignal): InFlight<number, Reject> {
   const known = waitingBySignal.get(signal);
   if (known) return known;
-  const waiting = new Set<Reject>();
+  const waiting = new InFlight<number, Reject>();
   waitingBySignal.set(signal, waiting);
   const abort = () => {
-    for (const reject of [...waiting]) reject(new GatewayError('CANCELLED', 'The worker has stopped waiting for the result'));
+    for (const reject of waiting.values()) reject(new GatewayError('CANCELLED', 'The worker has stopped waiting for the result'));
   };
   signal.addEventListener('abort', abort, { once: true });
   return waiting;
@@ -29,9 +31,10 @@ function waitingFor(signal: AbortSignal): Set<Reject> {
 export function waitForResult(result: Promise<void>, { deadlineMs, signal }: CallLimits, timing: Timing): Promise<void> {
   return new Promise((resolve, reject) => {
     const waiting = signal && waitingFor(signal);
+    const wait = ++lastWait;
     const forget = () => {
       cancelTimer();
-      waiting?.delete(fail);
+      waiting?.delete(wait);
     };
     const fail = (error: GatewayError) => {
       forget();
@@ -40,7 +43,7 @@ export function waitForResult(result: Promise<void>, { deadlineMs, signal }: Cal
     const cancelTimer = timing.after(deadlineMs, () =>
       fail(new GatewayError('DEADLINE_EXCEEDED', `No result came within ${deadlineMs} ms`)),
     );
-    waiting?.add(fail);
+    waiting?.set(wait, fail);
     result.then(
       () => {
         forget();

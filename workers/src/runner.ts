@@ -3,16 +3,17 @@
  * handler, report the outcome, and release the credit whatever happens.
  */
 import type { Cluster } from './cluster.ts';
-import type { JobContext } from './context.ts';
 import type { SourceCredits } from './credit-pool.ts';
 import { durationMs } from './duration.ts';
 import { messageOf } from './errors.ts';
 import type { FailureLog } from './failure-log.ts';
 import type { RawJob } from './gateway.ts';
+import { contextOf } from './handler-context.ts';
 import type { HandlerScheduler } from './handler-scheduler.ts';
+import { InFlight } from './in-flight.ts';
 import { isProblem, type Job, readJob } from './job.ts';
 import { Lease } from './lease.ts';
-import { type Logger, withFields } from './log.ts';
+import type { Logger } from './log.ts';
 import type { TypeMetrics } from './metrics.ts';
 import { type Outcome, outcome } from './outcome.ts';
 import { ProgressWriter } from './progress-writer.ts';
@@ -31,7 +32,8 @@ export interface SettledJob extends Settled {
 
 /** A job that this worker holds. */
 export interface HeldJob {
-  readonly raw: RawJob;
+  /** Without its variables, which would stay in memory until the broker has confirmed the outcome. */
+  readonly raw: Pick<RawJob, 'key' | 'type' | 'processInstanceKey' | 'processId' | 'elementId' | 'retries'>;
   readonly task: Task;
   readonly cluster: Cluster;
   /** When it arrived, in milliseconds since 1970. */
@@ -98,7 +100,7 @@ const gone = (problem: string): Settled => ({ kind: 'gone', attempts: 0, ambiguo
 /** Runs the jobs of a worker. No method throws. */
 export class Runner {
   readonly #context: RunnerContext;
-  readonly #held = new Map<string, HeldJob>();
+  readonly #held = new InFlight<string, HeldJob>();
   readonly #givingBack = new Set<RawJob>();
   /** Attempts by job, of jobs that failed here. */
   readonly #attempts = new Map<string, number>();
@@ -107,8 +109,8 @@ export class Runner {
     this.#context = context;
   }
 
-  /** Jobs in hand, by cluster and key. */
-  get held(): ReadonlyMap<string, HeldJob> {
+  /** Jobs in hand. */
+  get held(): Pick<InFlight<string, HeldJob>, 'size' | 'values'> {
     return this.#held;
   }
 
@@ -168,17 +170,21 @@ export class Runner {
     const attempt = Math.max(this.#attempts.get(id) ?? 0, earlierAttempt) + 1;
     const sinceMs = this.#context.scheduler.arrivedAtMs();
     const lease = this.#openLease(raw, task, cluster, sinceMs);
-    const job: HeldJob = { raw, task, cluster, sinceMs, attempt, lease, phase: 'waiting', leaked: false, redelivery: undefined };
+    const { key, type, processInstanceKey, processId, elementId, retries } = raw;
+    const kept = { key, type, processInstanceKey, processId, elementId, retries };
+    const job: HeldJob = { raw: kept, task, cluster, sinceMs, attempt, lease, phase: 'waiting', leaked: false, redelivery: undefined };
     this.#held.set(id, job);
-    this.#context.scheduler.run(() => {
-      this.#run(job).then(
-        (settled) => this.#finish(id, job, credits, settled),
-        (error: unknown) => {
-          lease.stop();
-          this.#finish(id, job, credits, { kind: 'unknown', attempts: 0, ambiguous: false, problem: messageOf(error) });
-        },
-      );
-    });
+    this.#context.scheduler.run(() => this.#finishAfter(this.#run(job, raw), id, job, credits));
+  }
+
+  #finishAfter(run: Promise<Settled>, id: string, held: HeldJob, credits: SourceCredits): void {
+    run.then(
+      (settled) => this.#finish(id, held, credits, settled),
+      (error: unknown) => {
+        held.lease.stop();
+        this.#finish(id, held, credits, { kind: 'unknown', attempts: 0, ambiguous: false, problem: messageOf(error) });
+      },
+    );
   }
 
   #openLease(raw: RawJob, task: Task, cluster: Cluster, sinceMs: number): Lease {
@@ -195,9 +201,9 @@ export class Runner {
   }
 
   /** Calls the handler and reports its outcome. */
-  async #run(held: HeldJob): Promise<Settled> {
+  async #run(held: HeldJob, raw: RawJob): Promise<Settled> {
     const { timing, draining, isPaused, metricsOf, onStart, log, stop } = this.#context;
-    const { raw, task, cluster, lease } = held;
+    const { task, cluster, lease } = held;
     // The broker took the job back when its lease ended, and may have given it to another worker:
     // begun here, it would run twice.
     if (timing.now() >= lease.deadline()) lease.abort('ended', lateMessage(held, timing.now()));
@@ -289,23 +295,4 @@ function lateMessage({ raw, task, sinceMs }: HeldJob, nowMs: number): string {
     `Job ${raw.key} was not begun: it waited ${waitedMs} ms for other handlers, and its lease of ${task.leaseMs} ms has ended. ` +
     'Handlers that compute for long need a smaller max or a longer lease'
   );
-}
-
-/** What the handler gets beside the job. */
-function contextOf({ raw, cluster, task, lease, attempt }: HeldJob, log: Logger, progress: JobContext['progress']): JobContext {
-  let jobLog: Logger | undefined;
-  return {
-    // Most handlers never read it, and Node takes several microseconds to make one.
-    get signal() {
-      return lease.signal;
-    },
-    lease: { deadline: () => lease.deadline(), extend: async (time) => lease.extend(durationMs(time)) },
-    get log() {
-      jobLog ??= withFields(log, { type: task.type, jobKey: raw.key, processInstanceKey: raw.processInstanceKey, cluster: cluster.id });
-      return jobLog;
-    },
-    attempt,
-    cluster: cluster.id,
-    progress,
-  };
 }

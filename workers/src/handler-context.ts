@@ -1,0 +1,56 @@
+/** Makes the context that a handler gets beside its job. */
+import type { JobContext } from './context.ts';
+import { durationMs } from './duration.ts';
+import type { RawJob } from './gateway.ts';
+import type { Lease } from './lease.ts';
+import { type Logger, withFields } from './log.ts';
+
+/** What a context tells of its job. */
+interface Subject {
+  readonly raw: Pick<RawJob, 'key' | 'processInstanceKey'>;
+  readonly task: { readonly type: string };
+  readonly cluster: { readonly id: string };
+  readonly lease: Lease;
+  readonly attempt: number;
+}
+
+const SOURCE = Symbol('context');
+
+interface LazyContext {
+  readonly [SOURCE]: { readonly job: Subject; readonly workerLog: Logger; jobLog: Logger | undefined };
+}
+
+// Most handlers read neither signal nor log. All contexts share these getters: V8 keeps a getter in the old generation, so one
+// that is a closure would keep its whole job alive until the next full collection.
+const lazySignal: PropertyDescriptor = {
+  enumerable: true,
+  configurable: true,
+  get(this: LazyContext): AbortSignal {
+    return this[SOURCE].job.lease.signal;
+  },
+};
+
+const lazyLog: PropertyDescriptor = {
+  enumerable: true,
+  configurable: true,
+  get(this: LazyContext): Logger {
+    const source = this[SOURCE];
+    const { raw, task, cluster } = source.job;
+    const { key: jobKey, processInstanceKey } = raw;
+    return (source.jobLog ??= withFields(source.workerLog, { type: task.type, jobKey, processInstanceKey, cluster: cluster.id }));
+  },
+};
+
+/** Returns a plain object whose members are all its own, so that interceptors can copy it. */
+export function contextOf(job: Subject, workerLog: Logger, progress: JobContext['progress']): JobContext {
+  const { lease } = job;
+  const context: Omit<JobContext, 'signal' | 'log'> = {
+    lease: { deadline: () => lease.deadline(), extend: async (time) => lease.extend(durationMs(time)) },
+    attempt: job.attempt,
+    cluster: job.cluster.id,
+    progress,
+  };
+  Object.defineProperty(context, SOURCE, { value: { job, workerLog, jobLog: undefined } });
+  Object.defineProperty(context, 'signal', lazySignal);
+  return Object.defineProperty(context, 'log', lazyLog) as JobContext;
+}
