@@ -12,6 +12,8 @@ import { startUnaryCall, type UnaryCall, type UnaryDone } from './unary-call.ts'
 
 /** A stream is opened after so many commands with the same metadata, each within a tick of the one before. */
 const STREAK_MIN = 16;
+/** The same if the last stream has worked. Commands then wait for the new one, or all of a burst would be calls. */
+const PROVEN_STREAK_MIN = 3;
 /** A stream notices a deadline up to a tick late, so it carries no command with less time than this, ms. */
 const DEADLINE_MS_MIN = 1_000;
 /** No stream is opened for so long after one that the gateway has not answered, ms. */
@@ -29,7 +31,7 @@ const METHODS: ReadonlyMap<string, StreamedMethod> = new Map<string, StreamedMet
 export class CommandSender {
   /** Also those that wait for their last answers. */
   readonly #streams = new Set<CommandStream>();
-  #current: { readonly stream: CommandStream; readonly identity: string } | undefined;
+  #current: { readonly stream: CommandStream; readonly identity: string; readonly followsProven: boolean } | undefined;
   /** Other gateways are never asked for a stream. */
   #isMillrace = false;
   #streak = 0;
@@ -46,20 +48,25 @@ export class CommandSender {
     this.#streak = identity === this.#lastIdentity && nowMs - this.#lastMs <= TICK_MS ? this.#streak + 1 : 1;
     this.#lastIdentity = identity;
     this.#lastMs = nowMs;
+    if (this.#wantsStream(nowMs)) this.#open(client, call, identity);
     const current = this.#current;
-    if (current?.identity === identity && current.stream.takesCommands) return current.stream.send(method, call, done);
-    const cancel = startUnaryCall(client, call, (failure, answer, trailer) => {
+    if (current?.identity === identity && current.stream.takesCommands && (current.followsProven || current.stream.isProven))
+      return current.stream.send(method, call, done);
+    return startUnaryCall(client, call, (failure, answer, trailer) => {
       this.#isMillrace ||= failure === undefined && (call.path.startsWith('/millrace.') || trailer.get(POSITION_FIELD).length > 0);
       done(failure, answer, trailer);
     });
-    const isWanted = this.#isMillrace && this.#streak >= STREAK_MIN && nowMs >= this.#retryAtMs;
-    if (isWanted && (current === undefined || current.stream.isSpent)) this.#open(client, call, identity);
-    return cancel;
   }
 
   /** Must be called before the channel is closed. Open commands go on to their end. */
   close(): void {
     for (const stream of this.#streams) stream.close();
+  }
+
+  #wantsStream(nowMs: number): boolean {
+    const last = this.#current?.stream;
+    if (!this.#isMillrace || nowMs < this.#retryAtMs || last?.isSpent === false) return false;
+    return this.#streak >= (last?.isProven === true ? PROVEN_STREAK_MIN : STREAK_MIN);
   }
 
   #open(client: Client, { metadata }: UnaryCall, identity: string): void {
@@ -68,6 +75,6 @@ export class CommandSender {
       if (!hasWorked) this.#retryAtMs = Date.now() + RETRY_MS;
     });
     this.#streams.add(stream);
-    this.#current = { stream, identity };
+    this.#current = { stream, identity, followsProven: this.#current?.stream.isProven === true };
   }
 }

@@ -18,18 +18,20 @@ afterEach(async () => {
 });
 
 /** The key of a message tells how it has come. `special` is called for a streamed message with the name 'special'. */
-async function start(special: (call: Call, id: number) => void = () => {}, { isMillrace = true, hasStreams = true } = {}) {
+async function start(special: (call: Call, id: number) => void = () => {}, { isMillrace = true, streamsMax = Infinity } = {}) {
   const streams: Call[] = [];
   const ended: Call[] = [];
+  const bytes = new Map<Call, number>();
   const response = Buffer.from(PublishMessageResponse.encode({ key: BigInt(BY_STREAM), tenantId: '' }).finish());
   const streamCommands = (call: Call): void => {
     streams.push(call);
     call.on('error', () => {});
-    if (!hasStreams) return void call.emit('error', fault('UNIMPLEMENTED'));
+    if (streams.length > streamsMax) return void call.emit('error', fault('UNIMPLEMENTED'));
     call.write({ answers: [], closing: false });
     call.on('end', () => ended.push(call));
     call.on('data', ({ commands }: StreamCommandsRequest) => {
       for (const { id, request } of commands) {
+        bytes.set(call, (bytes.get(call) ?? 0) + request.length);
         const answer = StreamedAnswer.create({ id, response, trailerName: 'millrace-position', trailerValue: '1=8' });
         if (PublishMessageRequest.decode(request).name === 'special') special(call, id);
         else call.write({ answers: [answer], closing: false });
@@ -54,7 +56,7 @@ async function start(special: (call: Call, id: number) => void = () => {}, { isM
       expect(result).not.toMatchObject({ messageKey: BY_CALL });
       return result;
     }, POLLING);
-  return { publish, burst, streamed, streams, ended };
+  return { publish, burst, streamed, streams, ended, bytes };
 }
 
 test('frequent commands go on a stream with their metadata, which ends by itself', async () => {
@@ -62,6 +64,21 @@ test('frequent commands go on a stream with their metadata, which ends by itself
   expect(await streamed('usual')).toMatchObject({ messageKey: BY_STREAM, positions: [{ partitionId: 1, position: '8' }] });
   expect(streams[0]?.metadata.get('team')).toEqual(['a']);
   await vi.waitFor(() => expect(ended).not.toEqual([]), POLLING);
+});
+
+test('a burst after a pause waits for the next stream', async () => {
+  const { streamed, burst, streams, ended } = await start();
+  await streamed('usual');
+  await vi.waitFor(() => expect(ended).toHaveLength(streams.length), POLLING);
+  expect((await burst()).filter(({ messageKey }) => messageKey === BY_STREAM).length).toBeGreaterThan(10);
+});
+
+test('commands that wait for a stream become calls if the gateway refuses it', async () => {
+  const { burst, streams } = await start(undefined, { streamsMax: 1 });
+  await vi.waitFor(() => burst().then(() => expect(streams).not.toEqual([])), POLLING);
+  // The first stream ends by its age. A lost command would reject its burst.
+  while (streams.length < 2) expect(await burst()).toHaveLength(20);
+  expect(new Set((await burst()).map(({ messageKey }) => messageKey))).toEqual(new Set([BY_CALL]));
 });
 
 test('a command with other metadata or a short deadline has a call of its own', async () => {
@@ -72,15 +89,16 @@ test('a command with other metadata or a short deadline has a call of its own', 
 });
 
 test('a stream carries less than the 1 MiB that nginx allows a call', async () => {
-  const { streamed, publish } = await start();
+  const { streamed, publish, bytes } = await start();
   await streamed('usual');
-  const results = await Promise.all(Array.from({ length: 6 }, () => publish('x'.repeat(200_000))));
-  expect(results.filter(({ messageKey }) => messageKey === BY_STREAM).length).toBeLessThan(6);
+  await Promise.all(Array.from({ length: 12 }, () => publish('x'.repeat(200_000))));
+  expect(Math.max(...bytes.values())).toBeGreaterThan(200_000);
+  expect(Math.max(...bytes.values())).toBeLessThan(1024 * 1024);
 });
 
 test.each([
   ['of another product is never asked for a stream', { isMillrace: false }, 0],
-  ['without streams is asked once', { hasStreams: false }, 1],
+  ['without streams is asked once', { streamsMax: 0 }, 1],
 ])('a gateway %s, and loses no command', async (_name, kind, asked) => {
   const { burst, streams } = await start(undefined, kind);
   for (let round = 0; round < 4 || streams.length < asked; round++)

@@ -54,6 +54,7 @@ export class CommandStream {
   #ageTicks = 0;
   #endTicks = 0;
   #hasWorked = false;
+  #isGatewayClosing = false;
   /** Whether a message is scheduled or on its way. The channel takes one at a time. */
   #isSending = false;
   #isHalfClosed = false;
@@ -71,8 +72,13 @@ export class CommandStream {
     this.#wire.startRead();
   }
 
+  /** Whether the gateway has answered, and has not said that it stops. */
+  get isProven(): boolean {
+    return this.#hasWorked && !this.#isGatewayClosing;
+  }
+
   get takesCommands(): boolean {
-    return this.#state === 'open' && this.#open.size < OPEN_MAX;
+    return !this.isSpent && this.#open.size < OPEN_MAX;
   }
 
   /** Whether it will never take commands again. */
@@ -110,6 +116,9 @@ export class CommandStream {
 
   readonly #flush = (): void => {
     if (this.#state === 'ended') return;
+    this.#isSending = false;
+    // Until the gateway has accepted the stream, its commands can still become calls of their own.
+    if (!this.#hasWorked && this.#unsent.length > 0) return;
     const commands = this.#unsent.splice(0);
     this.#isSending = commands.length > 0;
     if (this.#isSending) this.#wire.sendMessageWithContext({ callback: this.#flush }, encodeMessage(StreamCommandsRequest, { commands }));
@@ -128,7 +137,9 @@ export class CommandStream {
     }
     this.#hasWorked = true;
     if (this.#state === 'opening') this.#state = 'open';
+    this.#isGatewayClosing ||= response.closing;
     if (response.closing) this.finish();
+    if (!this.#isSending && this.#unsent.length > 0) this.#flush();
     for (const answer of response.answers) this.#settle(answer);
     this.#wire.startRead();
   }
