@@ -3,7 +3,8 @@
 /** A value that JSON can hold, with bigint for integers that do not fit into a number. */
 export type JsonValue = null | boolean | number | bigint | string | readonly JsonValue[] | { readonly [name: string]: JsonValue };
 
-const MANY_DIGITS = /\d{16}/;
+/** Written out, V8 skips ahead in the text. With a count in braces, the search took nine times as long. */
+const MANY_DIGITS = new RegExp('\\d'.repeat(16));
 const BIG_INTEGER = /^-?\d{16,}$/;
 /**
  * Finds the strings and numbers of a valid JSON text. A string with a colon behind it is a name.
