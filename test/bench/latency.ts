@@ -7,7 +7,6 @@
  */
 import { parseArgs } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
-import { turnOffPretenuring } from '../../broker/src/shell/platform/garbage-collector.ts';
 import { BenchBroker, printFigures } from './load/bench-broker.ts';
 import { Source } from './load/source.ts';
 import { WorkerThread } from './load/worker-thread.ts';
@@ -21,7 +20,7 @@ const IN_FLIGHT = 512;
 const PEAK_MS = 8_000;
 
 // A full collection of garbage in the source or the worker would count as time of the broker.
-turnOffPretenuring();
+setFlagsFromString('--no-allocation-site-pretenuring');
 setFlagsFromString('--no-memory-reducer');
 const broker = await BenchBroker.start();
 await broker.deployModel('service-task.bpmn');

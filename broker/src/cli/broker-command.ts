@@ -6,9 +6,9 @@ import { type Config, ConfigError, type ConfigSources, resolveConfig } from '../
 import { makeDataFolder } from '../app/data-folder.ts';
 import { leftOutProblem } from '../app/processes/process-folders.ts';
 import { type Starter, supervisor } from '../app/processes/process-link.ts';
-import { turnOffPretenuring } from '../shell/platform/garbage-collector.ts';
 import type { Logger } from '../shell/platform/logger.ts';
 import { systemPlatform } from '../shell/platform/platform.ts';
+import { applyServerSettings } from '../shell/platform/v8-settings.ts';
 import { EXIT } from './exit.ts';
 import { nextSignal } from './next-signal.ts';
 
@@ -68,7 +68,7 @@ export async function runServer(kind: ServerKind, flags: ConfigSources['flags'],
     management: broker.managementAddress,
     ...(kind === 'broker' ? { data: config.dataDir } : {}),
   });
-  turnOffPretenuring();
+  applyServerSettings();
   const signal = await starter.stopAsked();
   log.info({ signal }, 'stopping');
   await broker.stop();

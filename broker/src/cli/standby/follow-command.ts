@@ -4,7 +4,7 @@ import { type Config, ConfigError, type ConfigSources, resolveConfig } from '../
 import { promotedFolder } from '../../app/restore/standby-folder.ts';
 import { startStandby } from '../../app/standby.ts';
 import { SettingError } from '../../app/start-error.ts';
-import { turnOffPretenuring } from '../../shell/platform/garbage-collector.ts';
+import { applyServerSettings } from '../../shell/platform/v8-settings.ts';
 import { exitSoon, terminal } from '../broker-command.ts';
 import { EXIT, UsageError } from '../exit.ts';
 import { createLogger } from '../logger.ts';
@@ -70,7 +70,7 @@ async function serve({ config, log, stopAsked }: Run): Promise<void> {
   if (broker === undefined) return;
   const { gatewayAddress: gateway, restAddress: rest, managementAddress: management } = broker;
   terminal('broker', log).ready({ gateway, rest, management, data: config.dataDir });
-  turnOffPretenuring();
+  applyServerSettings();
   await Promise.race([superseded, stopAsked]);
   await broker.stop();
 }

@@ -1,7 +1,7 @@
 /** Tests where V8 creates objects after many of their kind have lived long. */
 import { getHeapSpaceStatistics } from 'node:v8';
 import { expect, test } from 'vitest';
-import { turnOffPretenuring } from './garbage-collector.ts';
+import { applyServerSettings } from './v8-settings.ts';
 
 /** Enough to fill the largest young generation several times. */
 const WAITING = 3_000_000;
@@ -9,7 +9,7 @@ const WAITING = 3_000_000;
 const PASSING = 100_000;
 
 test('requests that come after a burst do not reach the old generation', () => {
-  turnOffPretenuring();
+  applyServerSettings();
   const oldBytes = (): number => getHeapSpaceStatistics().find(({ space_name: name }) => name === 'old_space')?.space_used_size ?? 0;
   const receive = (inbox: object[], count: number): void => {
     for (let key = 0; key < count; key++) inbox[key % inbox.length] = { key, version: key, tenant: key };

@@ -1,0 +1,32 @@
+/** Settings of V8's garbage collector and optimizing compiler for a server. docs/decisions.md has their measured effects. */
+import { availableParallelism } from 'node:os';
+import { setFlagsFromString } from 'node:v8';
+
+const COLLECTOR_FLAGS = [
+  // If most objects from one place in the code have lived long, V8 creates all later ones in the old generation. One burst is
+  // enough for that, because its requests wait in the inbox. From then on, only full collections free requests.
+  '--no-allocation-site-pretenuring',
+  // By default, the heap grows to four times its live size on a machine with much memory.
+  '--heap-growing-percent=100',
+];
+
+/** With so few processors, the helpers of a young collection only take them from other threads. */
+const FEW_PROCESSORS_MAX = 2;
+
+/**
+ * A broker's time is spread over a thousand functions, and Node 20 has no mid-tier compiler. So they are optimized sooner, and in
+ * smaller units. Later versions lack the first flag, and would print an error.
+ */
+const NODE_20_FLAGS = ['--interrupt-budget=10000', '--max-inlined-bytecode-size=120', '--max-inlined-bytecode-size-cumulative=250'];
+
+/**
+ * Applies the settings to every thread of this process.
+ *
+ * Call it after the start: with a changed flag, Node compiles its own modules anew, and they load half as fast.
+ */
+export function applyServerSettings(): void {
+  const flags = [...COLLECTOR_FLAGS];
+  if (availableParallelism() <= FEW_PROCESSORS_MAX) flags.push('--no-parallel-scavenge');
+  if (process.versions.node.startsWith('20.')) flags.push(...NODE_20_FLAGS);
+  for (const flag of flags) setFlagsFromString(flag);
+}
