@@ -8,13 +8,8 @@
 const SLOTS_MIN = 16;
 /** A map with more slots becomes smaller as soon as most are empty. The others wait for {@link CounterMap.fit}. */
 const SLOTS_KEPT = 1024;
-/**
- * Sixteen neighbouring counters have neighbouring slots, because the rows of an instance are needed
- * together.
- */
-const NEIGHBOUR_BITS = 4;
-/** Odd number near 2^32 / golden ratio: groups of neighbours land far from each other. */
-const SPREAD = 0x9e3779b1;
+/** Odd number near 2^32 / golden ratio. Its multiples spread counters with a steady distance evenly (Fibonacci hashing). */
+const SPREAD = 0x9e3779b1 | 0;
 
 /** Not a number stands for an empty slot. */
 const EMPTY = Number.NaN;
@@ -79,16 +74,18 @@ export class CounterMap<V> {
     if (this.#mask >= SLOTS_MIN * 8 && this.#size * 16 < this.#mask) this.#resize((this.#mask + 1) / 4);
   }
 
+  /** Not in the order of the slots: another map that is filled in that order would put all keys into one run. */
   *entries(): Generator<[number, V]> {
-    for (let slot = 0; slot <= this.#mask; slot++) {
+    const stride = this.#home(1) | 1;
+    for (let index = 0; index <= this.#mask; index++) {
+      const slot = Math.imul(index, stride) & this.#mask;
       const key = this.#keys[slot] as number;
       if (key === key) yield [key, this.#values[slot] as V];
     }
   }
 
   #home(key: number): number {
-    const hash = Math.imul(key >>> NEIGHBOUR_BITS, SPREAD);
-    return (((hash ^ (hash >>> 15)) << NEIGHBOUR_BITS) | (key & ((1 << NEIGHBOUR_BITS) - 1))) & this.#mask;
+    return Math.imul(key, SPREAD) >>> Math.clz32(this.#mask);
   }
 
   #find(key: number): number {
