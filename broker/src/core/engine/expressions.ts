@@ -4,30 +4,16 @@
  */
 
 import type { Evaluation, Expression, FeelClock, Scope } from '../feel/expression.ts';
-import { fromJson, toJson } from '../feel/json.ts';
+import { toJson } from '../feel/json.ts';
 import { asInteger, asNumberText, type FeelValue, feelTypeName, isList } from '../feel/value.ts';
 import type { ModelText } from '../model/executable.ts';
 import { isProblem } from '../protocol/problem.ts';
 import { wellFormed } from '../protocol/text-encoding.ts';
 import { type Failure, failure } from './lifecycle/element-context.ts';
 import { variableRow } from './lifecycle/variables.ts';
+import { parsedValueOf } from './parsed-variables.ts';
 import type { Processing } from './processing.ts';
 import type { VariableRow } from './state/variables.ts';
-
-/** Parsed values of variables. They live as long as the rows. */
-const parsed = new WeakMap<VariableRow, FeelValue>();
-/** To read a shorter JSON text again costs less than an entry of a weak map costs the garbage collector. UTF-16 units. */
-const PARSED_LENGTH_MIN = 128;
-
-function valueOf(row: VariableRow): FeelValue {
-  if (row.value.length < PARSED_LENGTH_MIN) return fromJson(row.value);
-  let value = parsed.get(row);
-  if (value === undefined) {
-    value = fromJson(row.value);
-    parsed.set(row, value);
-  }
-  return value;
-}
 
 /**
  * The variables that an expression sees: those of `extra` first, then those of the scope and of the
@@ -39,7 +25,7 @@ export function scopeOf(p: Processing, scopeKey: number, extra?: ReadonlyMap<str
       const first = extra?.get(name);
       if (first !== undefined) return first;
       const row = visibleRow(p, scopeKey, name);
-      return row === undefined ? undefined : valueOf(row);
+      return row === undefined ? undefined : parsedValueOf(row, p.command);
     },
   };
 }
