@@ -2,6 +2,7 @@
 import { isProblem, type Problem } from '../../core/protocol/problem.ts';
 import type { Connection } from '../platform/network.ts';
 import type { Timers } from '../platform/timers.ts';
+import { TransientMap } from '../platform/transient-map.ts';
 import { decodeFrame, type Frame, type FrameKind, plainFrame } from './frame.ts';
 import type { Hello } from './hello.ts';
 import { Outbox, Receipt } from './outbox.ts';
@@ -65,7 +66,7 @@ export class Link {
   /** Frames of a payload that has not arrived completely, by topic. */
   readonly #parts = new Map<number, Uint8Array[]>();
   /** Requests of this member that wait for an answer. */
-  readonly #open = new Map<number, OpenRequest>();
+  readonly #open = new TransientMap<number, OpenRequest>();
   /** Requests of the other member that are being handled. */
   readonly #handled = new Map<number, Caller>();
   readonly #silentTicksMin: number;
@@ -152,7 +153,7 @@ export class Link {
    */
   tick(): string | undefined {
     if (++this.#silentTicks > this.#silentTicksMax) return `nothing arrived for ${(this.#silentTicksMax * TICK_MS) / 1000} s`;
-    if (!this.isLive) for (const { memberIsSilent } of [...this.#open.values()]) memberIsSilent();
+    if (!this.isLive) for (const [, { memberIsSilent }] of this.#open.entries()) memberIsSilent();
     this.#report();
     this.#outbox.flush();
     return undefined;
@@ -161,7 +162,7 @@ export class Link {
   /** The connection has ended, or ends now. */
   close(reason: string): void {
     this.#connection.close();
-    for (const [id, { topic, end }] of [...this.#open])
+    for (const [id, { topic, end }] of this.#open.entries())
       end({ kind: this.#outbox.withdraw(topic, id) ? 'notSent' : 'unknown', problem: `the connection to ${this.#name} ended: ${reason}` });
     for (const caller of this.#handled.values()) caller.giveUp();
     this.#handled.clear();

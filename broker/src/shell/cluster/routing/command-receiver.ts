@@ -2,6 +2,7 @@
 import type { AnyCommand, AnyRecord, CommandOf } from '../../../core/protocol/record.ts';
 import type { WaitingCaller } from '../../peers/peers.ts';
 import type { Timers } from '../../platform/timers.ts';
+import { TransientMap } from '../../platform/transient-map.ts';
 import type { Answer, Partition } from '../../replica/partition.ts';
 import { awaitsResult, EarlierCommands } from './earlier-commands.ts';
 import type { Leaders } from './leaders.ts';
@@ -12,7 +13,7 @@ export class CommandReceiver {
   readonly #leaders: Leaders;
   readonly #earlier: EarlierCommands;
   /** Commands of other members without an answer, by request number. */
-  readonly #open = new Map<number, Promise<Outcome>>();
+  readonly #open = new TransientMap<number, Promise<Outcome>>();
   /** The committed position when this broker began to lead. */
   #leadsSince = 0;
 

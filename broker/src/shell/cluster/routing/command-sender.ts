@@ -7,6 +7,7 @@ import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';
 import type { PeerRequests } from '../../peers/peer-requests.ts';
 import type { Peers, RequestProblem } from '../../peers/peers.ts';
 import type { Platform } from '../../platform/platform.ts';
+import { TransientMap } from '../../platform/transient-map.ts';
 import type { Answer, SubmitOptions } from '../../replica/partition.ts';
 import type { CommandReceiver } from './command-receiver.ts';
 import type { Leaders } from './leaders.ts';
@@ -65,7 +66,7 @@ export class CommandSender {
   /** Undefined when this member has no replica of the partition. */
   #local: CommandReceiver | undefined;
   /** Requests to other members, by their number. */
-  readonly #open = new Map<number, OpenRequest>();
+  readonly #open = new TransientMap<number, OpenRequest>();
   /** The leader that another member has named since the last change. */
   #namedLeader: string | undefined;
   /** The highest position that is known to be in the log. Position 1 stands for the empty state. */
@@ -212,7 +213,7 @@ export class CommandSender {
   /** A leader that was stopped or cut off keeps its connections open, and does not answer. */
   #giveUpFormerLeaders(): void {
     const current = this.#leader;
-    for (const [requestId, { leader, resolve }] of this.#open) {
+    for (const [requestId, { leader, resolve }] of this.#open.entries()) {
       if (leader === current) continue;
       this.#open.delete(requestId);
       resolve(unavailable(`member ${leader} no longer leads partition ${this.#partitionId}`, 'unknown'));

@@ -340,8 +340,8 @@ export class Consensus implements Replication {
 
   /** Whether the group has no other replica. */
   get isAlone(): boolean {
-    const members = membersOf(this.#raft.node.configuration);
-    return members.length === 1 && members[0] === this.#id;
+    const { members } = this.#raft.node;
+    return members.length === 1 && members[0]?.id === this.#id;
   }
 
   /**
