@@ -4,8 +4,8 @@ import type { BatchSize } from './exporter.ts';
 
 /** Longest delay of a history that nobody reads, in milliseconds. */
 export const UNREAD_DELAY_MS_MAX = 2_000;
-/** So long after its last reader, a history counts as read, in milliseconds. */
-const READ_FOR_MS = 5_000;
+/** So long after its last reader, a history counts as read, in milliseconds. Each scrape of the metrics is a reader, too. */
+const READ_FOR_MS = 1_000;
 /** Longest wait of readers for the records that a long delay has held back, in milliseconds. */
 const CATCH_UP_MS_MAX = 1_000;
 /** The part of a batch that a delay aims at. What exceeds a batch needs a transaction of its own. */

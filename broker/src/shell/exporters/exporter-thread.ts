@@ -14,6 +14,8 @@ import { type FeedStatus, PartitionFeed, type Recalled } from './partition-feed.
 import { StoredPositions } from './stored-positions.ts';
 import type { FromExport, FromThread, ThreadSettings, ToThread } from './thread-messages.ts';
 
+/** Half of V8's default. The rows of a batch outlive a young collection anyway. */
+const RESOURCE_LIMITS = { maxYoungGenerationSizeMb: 24 };
 /** Pause before a thread that has ended is started again, or a feed that was interrupted, in milliseconds. */
 const RESTART_MS = 1_000;
 /** An exporter that has records and is silent for longer is failing, in milliseconds. */
@@ -96,7 +98,11 @@ export class ExporterThread {
   /** Starts the thread. Resolves when the exporter was created, or with the reason why it cannot be. */
   start(): Promise<Problem | undefined> {
     return new Promise((resolve) => {
-      const worker = new Worker(threadFile(import.meta.url, 'exporter-worker'), { workerData: this.settings, name: this.name });
+      const worker = new Worker(threadFile(import.meta.url, 'exporter-worker'), {
+        workerData: this.settings,
+        name: this.name,
+        resourceLimits: RESOURCE_LIMITS,
+      });
       this.#worker = worker;
       worker.unref();
       let failure = 'its thread has ended';

@@ -3,8 +3,9 @@ import Libsql from 'libsql';
 import { sqliteDialect } from './sqlite-dialect.ts';
 import { type Database, readable, type SqlRow, type SqlValue, type Statements } from './statements.ts';
 
-/** Memory for pages of the database, in KiB, for each connection. */
+/** Memory for pages that the connections of a thread share, and the least that each gets, in KiB. */
 const CACHE_KIB = 16_384;
+const CACHE_KIB_MIN = 4_096;
 /**
  * Pages of the write-ahead log after which a commit moves them into the database. The writer does that
  * every few seconds: a page that changed often is then moved once.
@@ -44,13 +45,14 @@ export class SqlDatabase implements Database {
   readonly dialect = sqliteDialect;
   readonly #connection: Libsql.Database;
   readonly #statements = new Map<string, Libsql.Statement>();
+  #cacheKib = 0;
 
   /** Opens a file, or creates it. */
   constructor(path: string) {
     this.#connection = new Libsql(path, { timeout: BUSY_MS });
     try {
       open.set(this.#connection, this.#connection.prepare('SELECT 1'));
-      this.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA cache_size = -${CACHE_KIB}; PRAGMA temp_store = MEMORY;
+      this.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA temp_store = MEMORY;
         PRAGMA wal_autocheckpoint = ${CHECKPOINT_PAGES}`);
     } catch (error) {
       release(this.#connection);
@@ -103,7 +105,15 @@ export class SqlDatabase implements Database {
     release(this.#connection);
   }
 
+  /** Partitions come and go, and each has a connection. */
+  #fitCache(): void {
+    const cacheKib = Math.max(CACHE_KIB_MIN, Math.floor(CACHE_KIB / Math.max(1, open.size)));
+    if (cacheKib !== this.#cacheKib) this.exec(`PRAGMA cache_size = -${cacheKib}`);
+    this.#cacheKib = cacheKib;
+  }
+
   #complete<T>(statements: Statements<T>): T {
+    this.#fitCache();
     let next = statements.next();
     while (next.done !== true) {
       const { text, parameters, hasRows } = next.value;

@@ -7,10 +7,13 @@ import { LocalAnswers } from './local-answers.ts';
 
 /** Asks a history that lacks position 7. The refusal shows when the question goes on, and spares the test a thread. */
 async function ask() {
-  const seen = { position: 0, isAnswered: false, timeOut: (): void => undefined };
+  const seen = { position: 0, isAnswered: false, read: [] as number[], timeOut: (): void => undefined };
   const exporter = {
     settings: { folder: '', spec: { options: {} } },
-    read: () => ({ position: 7, waitMs: 1_000 }),
+    read(partitionId: number) {
+      seen.read.push(partitionId);
+      return { position: 7, waitMs: 1_000 };
+    },
     position: () => seen.position,
     refusal: () => 'none',
   } as unknown as ExporterThread;
@@ -19,7 +22,7 @@ async function ask() {
     return () => undefined;
   };
   const answers = new LocalAnswers({ exporter, timers: { schedule } });
-  answers.attach({} as never, {} as ExportSource, { partitionId: 1, number: 1, deploymentPartition: 1 });
+  for (const number of [1, 2]) answers.attach({} as never, {} as ExportSource, { partitionId: number, number, deploymentPartition: 1 });
   const answered = answers.ask([1], { kind: 'get', collection: 'processInstances', key: '1' }, {}).then(() => {
     seen.isAnswered = true;
   });
@@ -41,4 +44,8 @@ test('a question goes on without the records when they are late', async () => {
   const { seen, answered } = await ask();
   seen.timeOut();
   await answered;
+});
+
+test('a question leaves the other partitions to collect', async () => {
+  expect((await ask()).seen.read).toEqual([1]);
 });

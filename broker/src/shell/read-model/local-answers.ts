@@ -47,7 +47,10 @@ export class LocalAnswers {
   readonly #partitions = new Map<number, Attached>();
   /** Partitions whose history is not there yet. */
   readonly #waiting = new Set<number>();
+  /** They count as readers of all partitions. */
   readonly #listeners = new Set<() => void>();
+  /** Questions that wait for a position. */
+  readonly #waits = new Set<() => void>();
 
   constructor(parts: LocalAnswersParts) {
     this.#parts = parts;
@@ -99,7 +102,7 @@ export class LocalAnswers {
   /** Records were exported into the read model. */
   changed(): void {
     if (this.#listeners.size > 0) this.#read();
-    for (const listener of [...this.#listeners]) listener();
+    for (const listener of [...this.#listeners, ...this.#waits]) listener();
   }
 
   onChange(listener: () => void): () => void {
@@ -119,7 +122,7 @@ export class LocalAnswers {
 
   /** Asks these partitions, by their numbers, all of which {@link has} knows. */
   async ask(numbers: readonly number[], question: Question, options: QuestionOptions): Promise<PartialAnswer | QuestionProblem> {
-    await this.#caughtUp();
+    await this.#caughtUp(numbers);
     const late = await this.#reached(options);
     if (late !== undefined) return late;
     const partitions = numbers.flatMap((number) => this.#partitions.get(number)?.numbers ?? []);
@@ -129,16 +132,17 @@ export class LocalAnswers {
     return isProblem<QuestionProblem>(answers) ? answers : { answers, completeSinceMs, behindMs: this.behindMs };
   }
 
-  /** Tells the feeds that the history has a reader. Returns what they have held back while it had none. */
-  #read(): readonly (CatchUp & { readonly partitionId: number })[] {
-    return [...this.#partitions.values()].flatMap(({ numbers: { partitionId } }) => {
+  /** Tells the feeds of some partitions that they have a reader. Returns what they have held back while they had none. */
+  #read(numbers: readonly number[] = [...this.#partitions.keys()]): readonly (CatchUp & { readonly partitionId: number })[] {
+    const asked = numbers.flatMap((number) => this.#partitions.get(number)?.numbers ?? []);
+    return asked.flatMap(({ partitionId }) => {
       const catchUp = this.#parts.exporter.read(partitionId);
       return catchUp === undefined ? [] : [{ ...catchUp, partitionId }];
     });
   }
 
-  async #caughtUp(): Promise<void> {
-    const owed = this.#read();
+  async #caughtUp(numbers: readonly number[]): Promise<void> {
+    const owed = this.#read(numbers);
     if (owed.length === 0) return;
     const late = new AbortController();
     const cancel = this.#parts.timers.schedule(Math.max(...owed.map(({ waitMs }) => waitMs)), () => late.abort());
@@ -179,11 +183,11 @@ export class LocalAnswers {
     return new Promise((resolve) => {
       const look = (): void => {
         if (!ended.aborted && this.#parts.exporter.position(partitionId) < position) return;
-        stop();
+        this.#waits.delete(look);
         ended.removeEventListener('abort', look);
         resolve();
       };
-      const stop = this.onChange(look);
+      this.#waits.add(look);
       ended.addEventListener('abort', look);
       look();
     });

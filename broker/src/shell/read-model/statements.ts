@@ -54,8 +54,8 @@ export function change(text: string, parameters: readonly SqlValue[] = []): Stat
   return { text, parameters, hasRows: false };
 }
 
-/** Numbers of rows in one statement. Each call of the driver costs as much as some rows. */
-const ROWS_PER_STATEMENT = [128, 64, 32, 16, 8, 4, 2, 1];
+/** Numbers of rows in one statement. Each call of the driver costs as much as some rows, but a longer statement takes time to compile, and memory. */
+const ROWS_PER_STATEMENT = [64, 32, 16, 8, 4, 2, 1];
 
 /** Returns the rows in pieces, the largest first, so that there are few different statements. */
 export function piecesOf<T>(rows: readonly T[]): readonly (readonly T[])[] {

@@ -5,7 +5,6 @@ import { ERROR_TYPES } from '../../../core/protocol/values/incident.ts';
 import { ELEMENT_TYPES } from '../../../core/protocol/values/process-instance.ts';
 import { JOB_STATES } from '../collections.ts';
 import { errorPattern } from '../error-pattern.ts';
-import { comparedForms } from '../json-value.ts';
 import { TABLES_OF_INSTANCE } from '../schema.ts';
 import { change } from '../statements.ts';
 import { textHash } from '../text-hash.ts';
@@ -118,7 +117,7 @@ export const historyDeletions: Projection<'HISTORY_DELETION'> = {
 
 export const variables: Projection<'VARIABLE'> = {
   CREATED(tables, { key, value }) {
-    const { plain, digest } = comparedForms(value.value);
+    const { plain, digest } = tables.forms.of(value.value);
     tables.variables.create(key, {
       key,
       instance: value.processInstanceKey,
@@ -129,7 +128,7 @@ export const variables: Projection<'VARIABLE'> = {
       digest,
     });
   },
-  UPDATED: (tables, { key, value }) => tables.variables.change(key, { value: value.value, ...comparedForms(value.value) }),
+  UPDATED: (tables, { key, value }) => tables.variables.change(key, { value: value.value, ...tables.forms.of(value.value) }),
 };
 
 /** Gives an incident the element of its element instance. */

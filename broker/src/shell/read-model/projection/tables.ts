@@ -2,6 +2,7 @@
 import type { Dialect } from '../dialect.ts';
 import type { SqlValue, Statement, Statements } from '../statements.ts';
 import { ElementCounts, type ElementPlace } from './element-counts.ts';
+import { KnownForms } from './known-forms.ts';
 import { Lookups } from './lookups.ts';
 import { MovedRows } from './moved-rows.ts';
 import { RowBuffer } from './row-buffer.ts';
@@ -152,6 +153,7 @@ export class Tables {
   );
   readonly counts = new ElementCounts();
   readonly moves = new MovedRows();
+  readonly forms = new KnownForms();
   readonly #lookups = new Lookups();
   /**
    * The latest creations. The events of their instances follow at once, but perhaps in the next transaction,
@@ -186,6 +188,7 @@ export class Tables {
   *write(dialect: Dialect): Statements<void> {
     yield* this.#lookups.resolve(this, dialect);
     this.#keepStarts();
+    this.forms.clear();
     yield* this.#addedFirst.splice(0);
     for (const buffer of this.#buffers) yield* buffer.write(dialect);
     yield* this.moves.write(dialect, this.counts);
@@ -199,6 +202,7 @@ export class Tables {
     for (const buffer of this.#buffers) buffer.clear();
     this.counts.clear();
     this.moves.clear();
+    this.forms.clear();
     this.#lookups.clear();
     this.#addedFirst = [];
     this.#added = [];

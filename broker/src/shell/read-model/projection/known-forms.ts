@@ -1,0 +1,23 @@
+/** Calls and mappings copy variables. The copies within one transaction share their compared forms, so a value is read once. */
+import { type ComparedForms, comparedForms } from '../json-value.ts';
+
+/** V8 hashes a longer text by its length alone, so a map of many would compare each with all others. In UTF-16 units. */
+const LENGTH_MAX = 16_383;
+
+export class KnownForms {
+  /** Limited by the size of a transaction. */
+  #forms = new Map<string, ComparedForms>();
+
+  /** See {@link comparedForms}. */
+  of(json: string): ComparedForms {
+    // A scalar has no digest, and costs less than the lookup.
+    if (json.length > LENGTH_MAX || (json[0] !== '{' && json[0] !== '[')) return comparedForms(json);
+    let forms = this.#forms.get(json);
+    if (forms === undefined) this.#forms.set(json, (forms = comparedForms(json)));
+    return forms;
+  }
+
+  clear(): void {
+    this.#forms = new Map();
+  }
+}
