@@ -21,7 +21,7 @@ test('jobs of a called process carry the tags of the caller; its business id is 
   create(cluster, 'call-activity', 'order-1');
   const jobs = cluster.records.flatMap(({ record }) => (record.valueType === 'JOB' && record.intent === 'CREATED' ? [record.value] : []));
   expect(jobs).toMatchObject([{ bpmnProcessId: 'child', tags: ['red', 'urgent'] }]);
-  const creations = [...(cluster.engines[0]?.state.creations.table.entries() ?? [])].map(([, row]) => row);
+  const creations = [...(cluster.engines[0]?.state.creations.table.entries() ?? [])].sort(([a], [b]) => a - b).map(([, row]) => row);
   expect(creations.map(({ value, isCalled }) => [value.bpmnProcessId, value.businessId, isCalled === true])).toEqual([
     ['call-activity', 'order-1', false],
     ['child', 'order-1', true],

@@ -62,7 +62,9 @@ describe('distribution', () => {
     cluster.run(1, { valueType: 'DEPLOYMENT', intent: 'CREATE', key: -1, value });
     cluster.deliver();
     const bytesAt = (index: number): unknown =>
-      [...(cluster.engines.at(index)?.state.resources.table.entries() ?? [])].map(([, row]) => row.value.resource);
+      [...(cluster.engines.at(index)?.state.resources.table.entries() ?? [])]
+        .sort(([a], [b]) => a - b)
+        .map(([, row]) => row.value.resource);
     expect(bytesAt(0)).toEqual(files);
     expect(bytesAt(1)).toEqual(files);
   });
