@@ -192,6 +192,7 @@ if (server !== undefined) {
   await import('./database.test.ts');
   await import('./schema.test.ts');
   await import('./schema-level.test.ts');
+  await import('./snapshot.test.ts');
   await import('./open-jobs.test.ts');
   await import('./read-model-writer.test.ts');
   await import('./retention.test.ts');

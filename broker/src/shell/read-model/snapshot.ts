@@ -15,6 +15,12 @@ const BODY = ELEMENT_TYPES.indexOf('MULTI_INSTANCE_BODY');
 const ITEM_DONE = BATCH_ITEM_STATES.indexOf('COMPLETED');
 const OPERATION_DONE = BATCH_OPERATION_STATES.indexOf('COMPLETED');
 
+/** A called instance takes its root from its caller, but in a snapshot the caller may come later. */
+const SET_ROOTS = `WITH RECURSIVE tree (key, root) AS (
+    SELECT c.key, r.key FROM instance c JOIN instance r ON r.key = c.parent WHERE c.state = 0 AND r.parent IS NULL
+    UNION ALL SELECT c.key, tree.root FROM tree JOIN instance c ON c.parent = tree.key)
+  UPDATE instance SET root = tree.root FROM tree WHERE instance.key = tree.key AND instance.root != tree.root`;
+
 /** Forgets what only records can keep true. The snapshot tells it again. */
 export function* beginSnapshot({ definition, temporary }: Dialect, nowMs: number): Statements<void> {
   yield change(definition(`CREATE ${temporary}TABLE IF NOT EXISTS present (key INTEGER PRIMARY KEY)`));
@@ -41,6 +47,7 @@ export function* endSnapshot(nowMs: number): Statements<void> {
   yield change(`UPDATE instance SET state = 1, ended = ?, end_unknown = 1, incidents = 0 WHERE state = 0 AND ${isGone('instance')}`, [
     nowMs,
   ]);
+  yield change(SET_ROOTS);
   yield change(`UPDATE element SET state = 1, ended = ?, incidents = 0, incident = NULL WHERE state = 0 AND ${isGone('element')}`, [nowMs]);
   yield change(`UPDATE incident SET state = 1, resolved = ? WHERE state = 0 AND ${isGone('incident')}`, [nowMs]);
   yield change(`UPDATE job SET state = 1, ended = ? WHERE ended IS NULL AND ${isGone('job')}`, [nowMs]);
