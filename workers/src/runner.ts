@@ -4,7 +4,6 @@
  */
 import type { Cluster } from './cluster.ts';
 import type { SourceCredits } from './credit-pool.ts';
-import { durationMs } from './duration.ts';
 import { messageOf } from './errors.ts';
 import type { FailureLog } from './failure-log.ts';
 import type { RawJob } from './gateway.ts';

@@ -11,7 +11,7 @@ async function excessAfter(rounds: number, excess: number, write: { instances: n
     clock: { nowMs: () => nowMs, monotonicMs: () => nowMs },
     timers: { schedule: (_delayMs: number, run: () => void) => (due.push(run), () => undefined) },
   };
-  const schedule = new RetentionSchedule(platform as never, async () => {
+  const schedule = new RetentionSchedule(platform, async () => {
     nowMs += 20;
     excess = Math.max(0, excess - 200);
     return excess > 0;
