@@ -114,15 +114,17 @@ type Addresses = Pick<BrokerProcess, 'gateway' | 'management' | 'rest'>;
 
 function ready(child: ChildProcess): Promise<Addresses> {
   return new Promise((resolve, reject) => {
+    // Two pipes are read in any order, so their texts are kept apart.
     let output = '';
-    const fail = (why: string): void => reject(new Error(`Expected a broker that becomes ready, but ${why}: ${output}`));
+    let errors = '';
+    const fail = (why: string): void => reject(new Error(`Expected a broker that becomes ready, but ${why}: ${output}${errors}`));
     const timer = setTimeout(() => fail(`it did not within ${READY_MS_MAX} ms`), READY_MS_MAX);
     child.on('close', (code) => {
       clearTimeout(timer);
       fail(`it ended with ${code}`);
     });
     child.stderr?.setEncoding('utf8').on('data', (text: string) => {
-      output += text;
+      errors += text;
     });
     child.stdout?.setEncoding('utf8').on('data', function read(this: unknown, text: string) {
       output += text;

@@ -57,7 +57,7 @@ export class Supervisor {
     this.#isWatching = false;
     await Promise.all(
       [...this.#workers.values()].map((worker) => {
-        const ended = new Promise((resolve) => worker.once('exit', resolve));
+        const ended = endOf(worker);
         if (this.#ready.has(worker)) askToStop(worker);
         else worker.process.kill('SIGKILL');
         return ended;
@@ -75,10 +75,9 @@ export class Supervisor {
         this.#ready.add(worker);
         resolve(report.facts);
       });
-      worker.once('exit', (code, signal) => {
+      void endOf(worker).then((reason) => {
         this.#workers.delete(number);
         this.#ready.delete(worker);
-        const reason = signal ?? `exit code ${code}`;
         reject(new Error(`process ${number} has ended with ${reason} before it was ready`));
         if (this.#isWatching) this.#restart(number, reason);
       });
@@ -101,4 +100,13 @@ export class Supervisor {
       );
     }, RESTART_PAUSE_MS);
   }
+}
+
+/** Resolves with the reason when a process has ended, or could not be spawned. */
+function endOf(worker: Worker): Promise<string> {
+  return new Promise((resolve) => {
+    worker.once('exit', (code, signal) => resolve(signal ?? `exit code ${code}`));
+    // A message to a process that has just died fails too, and its exit follows.
+    worker.on('error', (error) => worker.process.pid === undefined && resolve(error.message));
+  });
 }
