@@ -103,10 +103,12 @@ test('a job comes with translated keys, and keeps the lease that its worker aske
 });
 
 test('the job stream extends and completes jobs of the foreign cluster', async () => {
+  // A type of its own: the proxy may still hold the job of a cancelled instance, since a foreign cluster does not revoke it.
+  await direct.deploy(model('streamed'));
   const stream = await client.openJobStream();
   const got: Job[] = [];
-  await stream.subscribe({ type: 'old', lease: '1h', credits: 1, onJobs: (jobs) => void got.push(...jobs) });
-  const result = client.createInstance({ processId: 'old-process', awaitResult: true });
+  await stream.subscribe({ type: 'streamed', lease: '1h', credits: 1, onJobs: (jobs) => void got.push(...jobs) });
+  const result = client.createInstance({ processId: 'streamed-process', awaitResult: true });
   await vi.waitFor(() => expect(got).toHaveLength(1), WAIT);
   const [job] = got as [Job];
   await stream.report({ kind: 'extend', jobKey: job.key, lease: '2h' });
