@@ -1,17 +1,25 @@
-/** The connections of a thread share the memory for pages. */
-import { expect, test } from 'vitest';
+/** A connection keeps no pages between its transactions, so memory does not grow with the number of partitions. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
 import { SqlDatabase } from './database.ts';
-import { query } from './statements.ts';
-import { inOrder } from './test-database.suite.ts';
+import { query, type Statements } from './statements.ts';
 
-test('the cache of a connection follows the number of partitions', async () => {
-  const first = new SqlDatabase(':memory:');
-  const others = Array.from({ length: 7 }, () => new SqlDatabase(':memory:'));
-  const cacheMib = async () => Number((await first.read(inOrder(query('PRAGMA cache_size'))))[0]?.['cache_size']) / -1024;
-  expect(await cacheMib()).toBe(4);
-  for (const other of others.splice(1)) await other.close();
-  expect(await cacheMib()).toBe(8);
-  await others[0]?.close();
-  expect(await cacheMib()).toBe(16);
-  await first.close();
+function* storedText(): Statements<unknown> {
+  const [row] = yield query('SELECT text FROM note');
+  return row?.['text'];
+}
+
+test.for(['transaction', 'read'] as const)('pages come from the file again after a %s', async (method) => {
+  const folder = mkdtempSync(join(tmpdir(), 'millrace-cache-'));
+  const path = join(folder, 'history.sqlite');
+  const database = new SqlDatabase(path);
+  onTestFinished(() => database.close().then(() => rmSync(folder, { recursive: true })));
+  database.exec(`CREATE TABLE note (text TEXT); INSERT INTO note VALUES ('in memory')`);
+  await database.sync();
+  expect(await database[method](storedText())).toBe('in memory');
+  // SQLite does not notice this change, so only a connection without the page sees it.
+  writeFileSync(path, readFileSync(path, 'latin1').replace('in memory', 'from file'), 'latin1');
+  expect(await database.read(storedText())).toBe('from file');
 });

@@ -3,9 +3,8 @@ import Libsql from 'libsql';
 import { sqliteDialect } from './sqlite-dialect.ts';
 import { type Database, readable, type SqlRow, type SqlValue, type Statements } from './statements.ts';
 
-/** Memory for pages that the connections of a thread share, and the least that each gets, in KiB. */
+/** Most memory for the pages of one transaction or query, in KiB. */
 const CACHE_KIB = 16_384;
-const CACHE_KIB_MIN = 4_096;
 /**
  * Pages of the write-ahead log after which a commit moves them into the database. The writer does that
  * every few seconds: a page that changed often is then moved once.
@@ -45,7 +44,6 @@ export class SqlDatabase implements Database {
   readonly dialect = sqliteDialect;
   readonly #connection: Libsql.Database;
   readonly #statements = new Map<string, Libsql.Statement>();
-  #cacheKib = 0;
 
   /** Opens a file, or creates it. */
   constructor(path: string) {
@@ -53,7 +51,7 @@ export class SqlDatabase implements Database {
     try {
       open.set(this.#connection, this.#connection.prepare('SELECT 1'));
       this.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA temp_store = MEMORY;
-        PRAGMA wal_autocheckpoint = ${CHECKPOINT_PAGES}`);
+        PRAGMA cache_size = -${CACHE_KIB}; PRAGMA wal_autocheckpoint = ${CHECKPOINT_PAGES}`);
     } catch (error) {
       release(this.#connection);
       throw error;
@@ -87,11 +85,17 @@ export class SqlDatabase implements Database {
       // After some errors, such as a full disk, SQLite has rolled back itself. A second ROLLBACK would hide the cause.
       if (this.#connection.inTransaction) this.exec('ROLLBACK');
       throw error;
+    } finally {
+      this.#releasePages();
     }
   }
 
   async read<T>(statements: Statements<T>): Promise<T> {
-    return this.#complete(statements);
+    try {
+      return this.#complete(statements);
+    } finally {
+      this.#releasePages();
+    }
   }
 
   /** Moves the write-ahead log into the database. */
@@ -105,15 +109,12 @@ export class SqlDatabase implements Database {
     release(this.#connection);
   }
 
-  /** Partitions come and go, and each has a connection. */
-  #fitCache(): void {
-    const cacheKib = Math.max(CACHE_KIB_MIN, Math.floor(CACHE_KIB / Math.max(1, open.size)));
-    if (cacheKib !== this.#cacheKib) this.exec(`PRAGMA cache_size = -${cacheKib}`);
-    this.#cacheKib = cacheKib;
+  /** Each partition has a connection, and they take turns. Few pages are needed again, and the system still has those. */
+  #releasePages(): void {
+    this.exec('PRAGMA shrink_memory');
   }
 
   #complete<T>(statements: Statements<T>): T {
-    this.#fitCache();
     let next = statements.next();
     while (next.done !== true) {
       const { text, parameters, hasRows } = next.value;
