@@ -1,4 +1,5 @@
 /** Replicas are compared at equal positions, also while they move on. */
+import { MillraceError } from '@millrace/client';
 import { expect, test } from 'vitest';
 import { compareReplicas, describeComparison, type ReplicaComparison } from './replica-hashes.ts';
 
@@ -44,4 +45,18 @@ test('replicas that are never at the same position are not compared', async () =
 test('a replica that stands still is named, and only moving ones are blamed on the load', async () => {
   expect(describeComparison(await compare({ 0: ['7:a'], 1: ['9:b'], 2: ['9:b'] }))).toContain('broker 0 stands still');
   expect(describeComparison(await compare({ 0: ['5:a', '7:b'], 1: ['6:c', '9:d'], 2: ['8:e', '9:d'] }))).toContain('fewer commands');
+});
+
+test('a replica that is removed meanwhile fails only its partition, and a refused caller fails the command', async () => {
+  const withError = (code: 'NOT_FOUND' | 'PERMISSION_DENIED') =>
+    compareReplicas(
+      partition,
+      async (nodeId) => {
+        if (nodeId === 0) throw new MillraceError(code, 'its reason');
+        return { hash: 'a', position: { partitionId: 2, position: '9' } };
+      },
+      async () => undefined,
+    );
+  expect(describeComparison(await withError('NOT_FOUND'))).toMatch(/^partition 2: not compared, because broker 0 .*its reason/);
+  await expect(withError('PERMISSION_DENIED')).rejects.toThrow('its reason');
 });

@@ -1,5 +1,5 @@
 /** Compares the replicas of partitions. At equal positions they must have equal states. */
-import type { Client, ClusterState, Duration } from '@millrace/client';
+import { type Client, type ClusterState, type Duration, MillraceError } from '@millrace/client';
 import type { PlacedPartition } from '../shell/service/admin/replica-plan.ts';
 import { withClient } from './with-client.ts';
 
@@ -21,6 +21,8 @@ export interface ReplicaComparison {
   readonly differing: readonly number[];
   /** If they were not compared: the brokers whose replica stayed at one position, behind another one. */
   readonly standing?: readonly number[];
+  /** If they were not compared: a broker that has not sent its hash, for example because its replica was just removed. */
+  readonly unanswered?: { readonly nodeId: number; readonly problem: string };
   /** Brokers that were left out, because their build is not the leader's. Builds may keep the same state in other forms. */
   readonly otherBuilds?: readonly number[];
 }
@@ -41,8 +43,10 @@ export async function compareReplicas(
   const positions = new Map(nodeIds.map((nodeId) => [nodeId, new Set<number>()]));
   for (let look = 0; look < LOOKS_MAX; look++) {
     if (look > 0) await pause(LOOK_MS);
-    const states = await Promise.all(nodeIds.map(async (nodeId) => ({ nodeId, ...(await ask(nodeId)) })));
-    for (const { nodeId, position: token, hash } of states) {
+    const states = await Promise.all(nodeIds.map(async (nodeId) => ({ nodeId, ...(await ask(nodeId).catch(problemOf)) })));
+    for (const state of states) {
+      if ('problem' in state) return { partitionId, position: undefined, differing: [], unanswered: state };
+      const { nodeId, position: token, hash } = state;
       const position = token?.position ?? '0';
       positions.get(nodeId)?.add(Number(position));
       const hashes = seen.get(position) ?? new Map<number, string>();
@@ -53,6 +57,12 @@ export async function compareReplicas(
   const highest = Math.max(...[...positions.values()].flatMap((own) => [...own]));
   const standing = [...positions].flatMap(([nodeId, own]) => (own.size === 1 && !own.has(highest) ? nodeId : []));
   return { partitionId, position: undefined, differing: [], ...(standing.length > 0 && { standing }) };
+}
+
+/** A refused caller would be refused for every partition, so that ends the command. */
+function problemOf(error: unknown): { readonly problem: string } {
+  if (!MillraceError.is(error) || error.code === 'UNAUTHENTICATED' || error.code === 'PERMISSION_DENIED') throw error;
+  return { problem: error.message };
 }
 
 function differingIn(nodeIds: readonly number[], hashes: ReadonlyMap<number, string>): readonly number[] {
@@ -87,7 +97,9 @@ export function compareCluster({ brokers, builds = [] }: ClusterState): Promise<
 }
 
 /** Says what was found, and what to do. */
-export function describeComparison({ partitionId, position, differing, standing, otherBuilds }: ReplicaComparison): string {
+export function describeComparison({ partitionId, position, differing, standing, unanswered, otherBuilds }: ReplicaComparison): string {
+  if (unanswered !== undefined)
+    return `partition ${partitionId}: not compared, because broker ${unanswered.nodeId} has sent no hash (${unanswered.problem}). Try again when it is reachable, and no replica is being removed`;
   if (standing !== undefined)
     return `partition ${partitionId}: not compared, because the replica of broker ${standing.join(', ')} stands still behind the others. Look at its log; if it does not recover, give it a new copy: ${newCopies(partitionId, standing)}`;
   if (position === undefined)
