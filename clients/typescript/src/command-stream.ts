@@ -40,8 +40,8 @@ interface OpenCommand extends StreamedCommand {
 }
 
 export class CommandStream {
-  /** `ending`: it takes no more commands, and waits for its answers. */
-  #state: 'opening' | 'open' | 'ending' | 'ended' = 'opening';
+  /** `ending`: it takes no more commands, and sends those that it has. `half-closed`: it only waits for answers. */
+  #state: 'open' | 'ending' | 'half-closed' | 'ended' = 'open';
   readonly #client: Client;
   readonly #wire: ReturnType<ReturnType<Client['getChannel']>['createCall']>;
   readonly #onEnd: (hasWorked: boolean) => void;
@@ -57,7 +57,6 @@ export class CommandStream {
   #isGatewayClosing = false;
   /** Whether a message is scheduled or on its way. The channel takes one at a time. */
   #isSending = false;
-  #isHalfClosed = false;
 
   /** `onEnd` is told whether the gateway has ever answered. */
   constructor(client: Client, metadata: Metadata, onEnd: (hasWorked: boolean) => void) {
@@ -83,7 +82,7 @@ export class CommandStream {
 
   /** Whether it will never take commands again. */
   get isSpent(): boolean {
-    return this.#state === 'ending' || this.#state === 'ended';
+    return this.#state !== 'open';
   }
 
   /** Does what `startUnaryCall` does. A deadline is noticed with the next tick. */
@@ -122,8 +121,8 @@ export class CommandStream {
     const commands = this.#unsent.splice(0);
     this.#isSending = commands.length > 0;
     if (this.#isSending) this.#wire.sendMessageWithContext({ callback: this.#flush }, encodeMessage(StreamCommandsRequest, { commands }));
-    else if (this.#state === 'ending' && !this.#isHalfClosed) {
-      this.#isHalfClosed = true;
+    else if (this.#state === 'ending') {
+      this.#state = 'half-closed';
       this.#wire.halfClose();
     }
   };
@@ -136,7 +135,6 @@ export class CommandStream {
       return this.#cancel(`its message cannot be read: ${String(error)}`);
     }
     this.#hasWorked = true;
-    if (this.#state === 'opening') this.#state = 'open';
     this.#isGatewayClosing ||= response.closing;
     if (response.closing) this.finish();
     if (!this.#isSending && this.#unsent.length > 0) this.#flush();
@@ -161,8 +159,8 @@ export class CommandStream {
     const nowMs = Date.now();
     for (const command of this.#open.values())
       if (command.call.deadlineMs <= nowMs) this.#giveUp(command, status.DEADLINE_EXCEEDED, 'Deadline exceeded');
-    const isIdle = this.#state === 'open' && this.#lastId === this.#lastIdOfTick && this.#open.size === 0;
-    if (this.#state === 'open') this.#lastIdOfTick = this.#lastId;
+    const isIdle = this.#lastId === this.#lastIdOfTick && this.#open.size === 0;
+    if (this.#hasWorked) this.#lastIdOfTick = this.#lastId;
     if (isIdle || ++this.#ageTicks >= AGE_TICKS_MAX) this.finish();
     if (this.isSpent && this.#open.size === 0 && ++this.#endTicks > END_TICKS_MAX) this.#cancel('the gateway has not ended it');
   }
