@@ -36,6 +36,6 @@ test('readers wait for what was held back, for a limited time, and keep the dela
   time.ms = 1_000;
   expect(delay.read(9)).toBeUndefined();
   expect(rounds(2)).toEqual([200, 200]);
-  time.ms = 6_000;
+  time.ms = 2_000;
   expect(rounds(2)).toEqual([400, 800]);
 });
