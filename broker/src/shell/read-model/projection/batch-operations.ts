@@ -1,7 +1,8 @@
 /** Projects actions with many items, and what became of the items. */
 import type { RecordOf } from '../../../core/protocol/record.ts';
-import { BATCH_ITEMS_MAX, BATCH_OPERATION_STATES, BATCH_OPERATION_TYPES } from '../../../core/protocol/values/batch-operation.ts';
+import { BATCH_OPERATION_STATES, BATCH_OPERATION_TYPES } from '../../../core/protocol/values/batch-operation.ts';
 import { BATCH_ITEM_STATES } from '../collections.ts';
+import { batchItemKey } from '../part-keys.ts';
 import { change } from '../statements.ts';
 import type { Projection } from './projection.ts';
 import { type Tables, textOrNull } from './tables.ts';
@@ -9,11 +10,6 @@ import { type Tables, textOrNull } from './tables.ts';
 const ENDED: readonly number[] = [BATCH_OPERATION_STATES.indexOf('CANCELED'), BATCH_OPERATION_STATES.indexOf('COMPLETED')];
 /** An operation that has ended stays so, even if it was stopped at the same moment. */
 const CHANGE_STATE = `UPDATE batch_operation SET state = ?, ended = ? WHERE key = ? AND state NOT IN (${ENDED.join(', ')})`;
-
-/** The rows of an operation follow each other in the order of its items. */
-function keyOfItem(operation: number, place: number): number {
-  return operation * BATCH_ITEMS_MAX + place;
-}
 
 export const batchOperations: Projection<'BATCH_OPERATION'> = {
   CREATED(tables, { key, value, timestampMs }) {
@@ -37,7 +33,7 @@ export const batchOperations: Projection<'BATCH_OPERATION'> = {
   ADVANCED(tables, { key: operation, value, timestampMs }) {
     for (const { place, error } of value.items) {
       const state = BATCH_ITEM_STATES.indexOf(error === '' ? 'COMPLETED' : 'FAILED');
-      tables.batchItems.change(keyOfItem(operation, place), { state, ended: timestampMs, error: textOrNull(error) });
+      tables.batchItems.change(batchItemKey(operation, place), { state, ended: timestampMs, error: textOrNull(error) });
     }
     const failed = value.items.filter(({ error }) => error !== '').length;
     tables.batchOperations.increase(operation, 'completed', value.items.length - failed);
@@ -51,7 +47,7 @@ export const batchOperations: Projection<'BATCH_OPERATION'> = {
 
 function itemsAdded(tables: Tables, { key: operation, value }: Pick<RecordOf<'BATCH_OPERATION'>, 'key' | 'value'>): void {
   for (const { place, itemKey, processInstanceKey } of value.items) {
-    const key = keyOfItem(operation, place);
+    const key = batchItemKey(operation, place);
     const state = BATCH_ITEM_STATES.indexOf('ACTIVE');
     const row = { key, operation, item: String(itemKey), instance: String(processInstanceKey), state, ended: null, error: null };
     tables.batchItems.create(key, row);
