@@ -71,3 +71,12 @@ test('a process is suspended in all clusters, also in one that returns or joins;
   await expectSuspended(added, ['process', 'work']);
   await vi.waitFor(() => client.resume({ processId: 'process' }).then(() => expectSuspended(added, ['work'])), WAIT);
 });
+
+test('a suspension that misses the home says that it can be undone', { timeout }, async () => {
+  await fleet.brokers[0]?.stop();
+  const client = clientOf(fleet.proxy);
+  await vi.waitFor(
+    () => expect(client.suspend({ jobType: 'late' }, { retry: false })).rejects.toThrow(/succeeded in .*can undo.*force-home/),
+    WAIT,
+  );
+});

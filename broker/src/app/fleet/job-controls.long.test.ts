@@ -92,3 +92,15 @@ test('a copy does not undo a limit that has reached a cluster before the home', 
   await caughtUp(clusters, 'b');
   expect(clusters.state('b').jobLimits.get('work')).toMatchObject({ concurrency: 1 });
 });
+
+test('a forced home keeps what the former one has missed, and passes it on', async () => {
+  const clusters = await LinkedClusters.founded('a', 'b');
+  clusters.kill('a');
+  await clusters.submit('b', 1, 'JOB_LIMIT', 'SET', { type: 'work', concurrency: 1 });
+  await clusters.submit('b', 1, 'SUSPENSION', 'SUSPEND', { kind: 'JOB_TYPE', name: 'mail' });
+  await clusters.ok(clusters.fleet('b').forceHome({ clusterId: 1 }, {}));
+  await clusters.start('a');
+  await clusters.until(() => clusters.state('a', 2).jobLimits.all().length > 0);
+  const expected = { limits: [{ ...NONE, type: 'work', concurrency: 1 }], suspended: ['mail'] };
+  expect([...controlsOf(clusters, 'a'), ...controlsOf(clusters, 'b')]).toEqual(Array(4).fill(expected));
+});

@@ -5,10 +5,14 @@ import type { Caller } from '../service/authorization/caller.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
 import type { Clusters, ProxiedCluster } from './clusters.ts';
 
-/** Resolves with the responses, ordered by cluster, or with the first refusal. Lost clusters are left out. */
+/**
+ * Resolves with the responses, ordered by cluster, or with the first refusal. Lost clusters are left out. `withoutHome`: a sentence
+ * for a refusal after which other clusters have a change that the home may lack.
+ */
 export async function inEveryCluster<Response>(
   clusters: Clusters,
   ask: (cluster: ProxiedCluster) => Promise<Response | Refusal>,
+  withoutHome?: string,
 ): Promise<readonly Response[] | Refusal> {
   const asked = clusters.all.filter(({ entry }) => !entry.isForeign && entry.state !== 'lost');
   if (asked.length === 0) return clusters.noneAvailable();
@@ -18,9 +22,10 @@ export async function inEveryCluster<Response>(
   if (!isProblem<Refusal>(refusal)) return results as Response[];
   const done = asked.filter((_cluster, index) => !isProblem(results[index])).map(({ id }) => id);
   if (done.length === 0) return refuse(refusal.code, refusal.problem);
+  const remark = withoutHome === undefined || done.some((id) => id === clusters.list?.homeId) ? '' : `. ${withoutHome}`;
   return refuse(
     refusal.code,
-    `it has failed in cluster ${asked[failed]?.id}, and succeeded in cluster ${done.join(' and ')}: ${refusal.problem}`,
+    `it has failed in cluster ${asked[failed]?.id}, and succeeded in cluster ${done.join(' and ')}: ${refusal.problem}${remark}`,
   );
 }
 

@@ -119,6 +119,7 @@ export class ProxySubmission<Request, Response> implements ForwardOptions {
     const responses = await inEveryCluster<Response>(
       this.#context.clusters,
       (cluster) => new Promise((resolve) => cluster.forward(this.#rpc, this.#request, this, resolve)),
+      "The home can undo the change when it returns or its standby is promoted: repeat the call then, or keep the change with 'millrace clusters force-home ID' now",
     );
     this.#end(isProblem<Refusal>(responses) ? responses : merge(responses), undefined);
   }
