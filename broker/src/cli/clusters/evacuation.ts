@@ -17,7 +17,7 @@ export async function evacuate(call: CommandCall, clusterId: number, deadlineMs 
   let sum: MoveOutcome | undefined;
   for (let [idle, failures] = [0, 0]; ; ) {
     await wait(PAUSE_MS);
-    if (sum !== undefined && (await isEmpty(call, clusterId))) return { ...sum, refused: [] };
+    if (sum !== undefined && (await isEmpty(call, clusterId))) return { ...sum, ended: sum.ended + sum.refused.length, refused: [] };
     const round = await runMove(call, request, deadlineMs).catch((error: unknown) => {
       if (++failures === FAILED_ROUNDS_MAX || Date.now() >= deadlineMs) throw error;
       return unlessPassing(error);

@@ -82,7 +82,9 @@ export async function runMove(
 function progressLine({ state, pending }: MoveOutcome, total: number, isStalled: boolean): string {
   const done = `${(total - pending).toLocaleString('en-US')} of ${total.toLocaleString('en-US')}`;
   if (state === 'SUSPENDED') return `${done}; somebody has paused it`;
-  return isStalled && pending > 0 ? `${done}; it waits for a cluster or for the proxy: see 'millrace clusters'` : done;
+  return isStalled && pending > 0
+    ? `${done}; it waits for busy instances, such as those whose limited job is running, or for a cluster that 'millrace clusters' shows as down`
+    : done;
 }
 
 /** The refusals are read only at the end. */

@@ -13,7 +13,7 @@ const REMAINDERS: Readonly<Record<Exclude<keyof ClusterRemainder, 'startTimers'>
   instances: 'running process instances',
   messages: 'buffered messages',
   ids: 'remembered request ids',
-  deliveries: 'messages and signals under way',
+  deliveries: 'messages, signals and moves under way',
   batchOperations: 'batch operations',
 };
 
