@@ -219,15 +219,16 @@ class World {
   }
 
   /**
-   * Nobody knows which jobs had left a broker that dies: any of a single broker, and in a cluster those that its gateway was
-   * passing on. With or without a proxy, they wait for their lease.
+   * Nobody knows which jobs had left a broker that dies: those that its gateway was passing on, and any if no broker of the
+   * cluster survives. With or without a proxy, they wait for their lease.
    */
   async #endOrphanedLeases(): Promise<void> {
     for (const { job, endedMs } of this.#logs.instances.values()) {
       if (job?.leasedMs === undefined || endedMs !== undefined || this.#workers.received.has(job.key)) continue;
       const { brokers } = this.#cluster(clusterOfKey(job.key));
       const { leasedMs } = job;
-      if (brokers.some(({ killedAtMs }) => leasedMs <= killedAtMs && (brokers.length === 1 || killedAtMs - leasedMs <= PASSING_MS_MAX)))
+      const killed = brokers.filter(({ killedAtMs }) => leasedMs <= killedAtMs);
+      if (killed.length === brokers.length || killed.some(({ killedAtMs }) => killedAtMs - leasedMs <= PASSING_MS_MAX))
         await this.#fleet.call(GatewayService.updateJobTimeout, { jobKey: job.key, timeout: 1n });
     }
   }
