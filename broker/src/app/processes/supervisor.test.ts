@@ -11,7 +11,7 @@ const STALL_MS = 500;
 const folder = mkdtempSync(join(tmpdir(), 'millrace-supervisor-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-const log = { info: vi.fn(), warn: vi.fn(), error: vi.fn() };
+const log = { info: vi.fn<() => void>(), warn: vi.fn<() => void>(), error: vi.fn<() => void>() };
 const stall = (): unknown => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, STALL_MS);
 
 test('outlives an answer to a process that has just died', async () => {
@@ -23,7 +23,7 @@ test('outlives an answer to a process that has just died', async () => {
   );
   cluster.setupPrimary({ exec, execArgv: [], cwd: folder });
   cluster.once('online', stall);
-  const uncaught = vi.fn();
+  const uncaught = vi.fn<() => void>();
   process.on('uncaughtExceptionMonitor', uncaught);
   await expect(new Supervisor([[]], log).start()).rejects.toThrow(/no port|SIGKILL/);
   expect(uncaught).not.toHaveBeenCalled();
