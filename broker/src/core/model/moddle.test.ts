@@ -98,7 +98,8 @@ function localName(name: string): string {
 }
 
 async function theirs(xml: string): Promise<readonly string[]> {
-  const { rootElement, warnings } = await new BpmnModdle({ zeebe }).fromXML(xml);
+  // A copy, because moddle renames the properties in the description, which other tests of this process read.
+  const { rootElement, warnings } = await new BpmnModdle({ zeebe: structuredClone(zeebe) }).fromXML(xml);
   expect(warnings).toEqual([]);
   if (!isModdle(rootElement)) throw new Error('no root');
   return linesOfTheirs(rootElement);
