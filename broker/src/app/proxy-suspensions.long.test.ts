@@ -72,6 +72,29 @@ test('a process is suspended in all clusters, also in one that returns or joins;
   await vi.waitFor(() => client.resume({ processId: 'process' }).then(() => expectSuspended(added, ['work'])), WAIT);
 });
 
+test('a cluster that has missed a suspension hands out none of its jobs when it returns', { timeout }, async () => {
+  const client = clientOf(fleet.proxy);
+  const away = clientOf(fleet.brokers[1] ?? fleet.proxy);
+  for (const type of ['held', 'free']) {
+    await client.deploy([{ name: 'process.bpmn', content: file(between(type, serviceTask(type))) }]);
+    const version = type === 'held' ? 2 : 3;
+    await vi.waitFor(() => away.createInstance({ processId: 'process', version }), WAIT);
+  }
+  await fleet.brokers[1]?.stop();
+  await clientOf(fleet.brokers[0] ?? fleet.proxy).suspend({ jobType: 'held' });
+  const received: string[] = [];
+  const [held, free] = ['held', 'free'].map(async (type) => {
+    const answer = await rest('/v2/jobs/activation', { type, timeout: 60_000, maxJobsToActivate: 1, requestTimeout: WAIT.timeout });
+    received.push(...((await answer.json()) as { readonly jobs: readonly { readonly type: string }[] }).jobs.map((job) => job.type));
+  });
+  await expectSuspended(await fleet.startCluster(1), ['held', 'work']);
+  await free;
+  expect(received).toEqual(['free']);
+  await vi.waitFor(() => client.resume({ jobType: 'held' }), WAIT);
+  await held;
+  expect(received).toEqual(['free', 'held']);
+});
+
 test('a suspension that misses the home says that it can be undone', { timeout }, async () => {
   await fleet.brokers[0]?.stop();
   const client = clientOf(fleet.proxy);

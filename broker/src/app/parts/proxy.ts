@@ -55,6 +55,8 @@ export async function knownClusters(assembly: Assembly): Promise<void> {
   if (clusters.seedProblem?.isLasting === true) throw new SettingError(clusters.seedProblem.problem);
   await until(timers, () => clusters.all.every(({ isJudged }) => isJudged), SILENCE_MS);
   await Promise.all([clusters.refresh(), topology.refresh()]);
+  // A first poll that does not wait would otherwise miss jobs.
+  await until(timers, () => clusters.all.every(({ hasLeaders, sendsJobs }) => sendsJobs || !hasLeaders), SILENCE_MS);
   const { site } = assembly.environment.config;
   if (site !== undefined && clusters.list?.clusters.every((entry) => entry.site !== site) === true)
     assembly.environment.log.warn(

@@ -44,6 +44,8 @@ export class ClusterRoute implements ProxiedCluster {
   entry: FleetEntry;
   channel: Channel;
   report: ClusterReport | undefined;
+  /** Whether it may have missed suspensions and limits. An outage sets it. */
+  mustCatchUp = false;
   readonly #parts: ProxyParts;
   readonly #changed: () => void;
   readonly #judge: HealthJudge;
@@ -96,6 +98,14 @@ export class ClusterRoute implements ProxiedCluster {
     const paused = this.report?.problems.find(isPausedProblem);
     if (paused !== undefined) return paused.text;
     return this.#watch.isStalled ? `it answers heartbeats, but commands have waited for over ${this.#parts.silenceMs} ms` : '';
+  }
+
+  get hasLeaders(): boolean {
+    return this.health === 'up' && !this.#judge.isLeaderless;
+  }
+
+  get sendsJobs(): boolean {
+    return this.health === 'up' && !this.mustCatchUp;
   }
 
   get isHung(): boolean {
@@ -230,6 +240,7 @@ export class ClusterRoute implements ProxiedCluster {
       log.info({ cluster }, 'a cluster answers again; its share of new work grows');
     } else if (health !== 'up' && (before === 'up' || before === undefined)) {
       this.counts.outages++;
+      this.mustCatchUp = !this.entry.isForeign;
       log.warn({ cluster, reason: this.reason }, 'a cluster is unavailable, and gets only probes');
     }
   }

@@ -35,6 +35,8 @@ export interface ProxiedCluster {
   readonly report: ClusterReport | undefined;
   /** Only a cluster that is `up` gets calls; the others get probes. */
   readonly health: ClusterHealth;
+  /** Whether it is up, and has had the time to take over the suspensions and limits that it has missed. */
+  readonly sendsJobs: boolean;
   /** Whether it is up, and has finished no create or message for the silence time-out although some wait. */
   readonly isHung?: boolean;
   /** Its calls end with UNAVAILABLE when the cluster falls silent. */
@@ -82,6 +84,6 @@ export interface Clusters {
   noneAvailable(): Refusal;
   /** Asks the clusters that are up for their list, and resolves when they have answered or failed. Calls share rounds. */
   refresh(): Promise<void>;
-  /** Calls `changed` after the list, or the health of a cluster, has changed. */
+  /** Calls `changed` after the list, the health of a cluster or its `sendsJobs` has changed. */
   onChange(changed: () => void): Cancel;
 }

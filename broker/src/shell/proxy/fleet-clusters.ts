@@ -9,6 +9,7 @@ import { listOfMessage } from '../fleet/fleet-list.ts';
 import { atEndOfRound } from '../platform/event-loop.ts';
 import type { Cancel } from '../platform/timers.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
+import { catchUp } from './catch-up.ts';
 import { PROBE_MS } from './cluster-health.ts';
 import { ClusterRoute, type ProxyParts } from './cluster-route.ts';
 import type { Clusters, ProxiedCluster } from './clusters.ts';
@@ -39,6 +40,7 @@ export class FleetClusters implements Clusters {
   readonly #asking = new Map<ClusterRoute, { readonly now: Promise<boolean>; next?: Promise<boolean> }>();
   /** Clusters that have left the list, and may still have open commands. */
   readonly #removed = new Set<ClusterRoute>();
+  readonly #catchingUp = new Set<ClusterRoute>();
   readonly #otherFleets = new Set<string>();
   /** Choices of a cluster since the last tick, and the cycle of the rotations that follows from the tick before. */
   #picks = 0;
@@ -133,6 +135,8 @@ export class FleetClusters implements Clusters {
     this.all = list.clusters.map((entry) => {
       const known = before.find(({ id, entry: { isForeign } }) => id === entry.id && isForeign === entry.isForeign);
       const cluster: ClusterRoute = known ?? new ClusterRoute(entry, list, this.#parts, () => this.#healthChanged(cluster));
+      // One that joins later gets suspensions and limits before it gets instances.
+      if (before.length === 0) cluster.mustCatchUp = !entry.isForeign;
       if (known === undefined) cluster.tick();
       else known.update(entry, list);
       return cluster;
@@ -249,7 +253,19 @@ export class FleetClusters implements Clusters {
 
   #healthChanged(cluster: ClusterRoute): void {
     void this.#ask(cluster);
+    void this.#catchUp(cluster);
     this.#changed();
+  }
+
+  async #catchUp(cluster: ClusterRoute): Promise<void> {
+    if (this.#catchingUp.has(cluster)) return;
+    this.#catchingUp.add(cluster);
+    while (cluster.mustCatchUp && cluster.hasLeaders) {
+      if (!(await catchUp(cluster, this, this.#parts))) continue;
+      cluster.mustCatchUp = false;
+      this.#changed();
+    }
+    this.#catchingUp.delete(cluster);
   }
 
   #changed(): void {

@@ -29,6 +29,7 @@ export class ScriptedCluster {
   readonly id: number;
   state: 'running' | 'frozen' | 'dead' = 'running';
   revision = 1n;
+  silentPartitions: number[] = [];
   hasLeader = true;
   isPaused = false;
   /** What it answers to each command, if not success. */
@@ -187,6 +188,7 @@ export class ScriptedFleet {
             {
               clusterId: cluster.id,
               revision: cluster.revision,
+              silentPartitions: cluster.silentPartitions,
               problems: cluster.isPaused ? [{ text: pausedProblem(String(cluster.id)) }] : [],
             },
           ],

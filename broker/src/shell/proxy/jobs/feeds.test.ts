@@ -15,7 +15,7 @@ const endOfRound = (): Promise<void> => new Promise(atEndOfRound);
 function openFeeds(): { sent: FeedRequest[]; offerOf(name: string): Offer } {
   const sent: FeedRequest[] = [];
   const channel = { stream: () => ({ write: (request: FeedRequest) => sent.push(request) }) } as unknown as Channel;
-  const feeds = new Feeds({ id: 0, health: 'up', channel, definitionKeys: definitionKeysOf(0, 0) }, { schedule: () => ignore });
+  const feeds = new Feeds({ id: 0, sendsJobs: true, channel, definitionKeys: definitionKeysOf(0, 0) }, { schedule: () => ignore });
   const selection = { type: 'work', worker: 'w', timeoutMs: 1000, fetchVariables: [], tenantIds: [] };
   const listener = { jobs: ignore, answered: ignore, ended: ignore };
   return { sent, offerOf: (name) => feeds.open({ ...selection, caller: { name } } as unknown as JobSelection, listener) };

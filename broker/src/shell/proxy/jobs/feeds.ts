@@ -23,7 +23,7 @@ const CLOSE_MS_MAX = 1_000;
 /** A stream that a cluster ends with one of these is not worth repeating at once. */
 const REFUSALS: readonly Status[] = [status.PERMISSION_DENIED, status.UNAUTHENTICATED, status.UNIMPLEMENTED];
 
-type FedCluster = Pick<ProxiedCluster, 'id' | 'health' | 'channel' | 'definitionKeys'>;
+type FedCluster = Pick<ProxiedCluster, 'id' | 'sendsJobs' | 'channel' | 'definitionKeys'>;
 
 export class Feeds implements ClusterJobs {
   readonly #cluster: FedCluster;
@@ -38,7 +38,7 @@ export class Feeds implements ClusterJobs {
   }
 
   get isUp(): boolean {
-    return this.#cluster.health === 'up';
+    return this.#cluster.sendsJobs;
   }
 
   open(selection: JobSelection, listener: OfferListener): Offer {

@@ -63,6 +63,10 @@ export class JobCluster {
     addJobFeed(host as unknown as ServiceHost, createGatewayContext(options, this.stopping.signal));
   }
 
+  get sendsJobs(): boolean {
+    return this.health === 'up';
+  }
+
   /** The key of the definition of all its jobs. */
   get definitionKey(): bigint {
     return wireKey(partitionNumber(this.id, 1), 7);
