@@ -186,7 +186,9 @@ export interface LogRecord {
 }
 
 /** Returns the records of an instance that are still in the log. */
-export function recordsOf(processInstanceKey: string): Promise<{ readonly isComplete: boolean; readonly records: readonly LogRecord[] }> {
+export function recordsOf(
+  processInstanceKey: string,
+): Promise<{ readonly lacksBeginning: boolean; readonly hasMore: boolean; readonly records: readonly LogRecord[] }> {
   return read(`/millrace/v1/process-instances/${processInstanceKey}/records`, parseWithAllDigits);
 }
 

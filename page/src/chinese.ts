@@ -228,7 +228,8 @@ export const chinese = {
   completed: '已完成',
   failed: '失败',
   'BPMN error': 'BPMN 错误',
-  'The broker has deleted them from its log.': 'Broker 已从日志中删除这些记录。',
+  'The first records are missing: the log was compacted since, or began anew with a restore or promotion.':
+    '缺少最早的记录：日志此后已被压缩，或在恢复、提升备用集群后重新开始。',
   'There are more; `millrace log print` shows all.': '还有更多；`millrace log print` 显示全部。',
   command: '命令',
   rejection: '拒绝',

@@ -16,7 +16,9 @@ export function Records({ details: { instance } }: Props): JSX.Element {
   if (value === undefined) return <Pending problem={problem} />;
   return (
     <>
-      {value.records.length === 0 && <p class="dim">{t('The broker has deleted them from its log.')}</p>}
+      {value.lacksBeginning && (
+        <p class="dim">{t('The first records are missing: the log was compacted since, or began anew with a restore or promotion.')}</p>
+      )}
       {value.records.map((record) => (
         <details key={record.position} class="record">
           <summary>
@@ -26,7 +28,7 @@ export function Records({ details: { instance } }: Props): JSX.Element {
           <pre>{JSON.stringify(record, null, 2)}</pre>
         </details>
       ))}
-      {!value.isComplete && <p class="dim">{t('There are more; `millrace log print` shows all.')}</p>}
+      {value.hasMore && <p class="dim">{t('There are more; `millrace log print` shows all.')}</p>}
     </>
   );
 }

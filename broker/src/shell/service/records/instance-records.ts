@@ -9,6 +9,7 @@ import type { AnyRecord } from '../../../core/protocol/record.ts';
 import { recordJson, recordOrigin } from '../../../core/protocol/record-json.ts';
 import type { Item } from '../../read-model/collections.ts';
 import type { Partition } from '../../replica/partition.ts';
+import { beginsLog } from '../../replica/raft/raft-entries.ts';
 import { committedRecords } from '../committed-records.ts';
 import type { GatewayContext } from '../gateway-context.ts';
 import type { Refusal } from '../refusal.ts';
@@ -40,9 +41,20 @@ function isAbout({ value }: AnyRecord, instance: number): boolean {
   return 'processInstanceKey' in value && value.processInstanceKey === instance;
 }
 
+/** Whether a record shows that the log has the beginning of an instance. Times cannot: a rebuilt history lacks the true start. */
+function showsBeginning(record: AnyRecord, instance: number, firstPosition: number): boolean {
+  if (record.valueType === 'INSTANCE_MOVE') return record.intent === 'ARRIVED' && record.value.instanceKeys.includes(instance);
+  // The first variables are written with the command that activates the process.
+  return record.intent === 'ELEMENT_ACTIVATING' && record.key === instance && record.sourcePosition >= firstPosition;
+}
+
+/** A cluster of an earlier release sends its proxy neither of the two causes. */
 export interface InstanceRecords {
-  /** False if a limit was reached. */
   readonly isComplete: boolean;
+  /** The log no longer has the first records. */
+  readonly lacksBeginning?: boolean;
+  /** A limit was reached. */
+  readonly hasMore?: boolean;
   /** JSON texts, the oldest first. */
   readonly records: readonly string[];
 }
@@ -66,13 +78,19 @@ export async function recordsOfInstance(
   };
   const found: string[] = [];
   let scanned = 0;
-  let isComplete = true;
+  const instance = counterOfKey(BigInt(key));
+  const { firstPosition } = partition.status();
+  let lacksBeginning = !beginsLog(firstPosition);
+  let hasMore = false;
   for await (const records of committedRecords(partition, range, signal)) {
-    for (const record of records) if (isAbout(record, counterOfKey(BigInt(key)))) found.push(recordJson(record, origin));
+    for (const record of records) if (isAbout(record, instance)) found.push(recordJson(record, origin));
     scanned += records.length;
-    if ((records.at(-1)?.timestampMs ?? 0) > endMs) break;
-    isComplete = found.length < RECORDS_MAX && scanned < SCANNED_MAX;
-    if (!isComplete) break;
+    lacksBeginning &&= !records.some((record) => showsBeginning(record, instance, firstPosition));
+    const lastMs = records.at(-1)?.timestampMs ?? 0;
+    hasMore = found.length > RECORDS_MAX || (scanned >= SCANNED_MAX && lastMs <= endMs);
+    // In a busy log, the limit can come before the start.
+    if (hasMore && found.length === 0 && lastMs <= Date.parse(startDate)) lacksBeginning = false;
+    if (hasMore || lastMs > endMs) break;
   }
-  return { isComplete, records: found.slice(0, RECORDS_MAX) };
+  return { isComplete: !lacksBeginning && !hasMore, lacksBeginning, hasMore, records: found.slice(0, RECORDS_MAX) };
 }

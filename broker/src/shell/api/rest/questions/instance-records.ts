@@ -11,7 +11,10 @@ export const instanceRecords: Operation = {
   answer: { type: 'object' },
   run: async (request, _body, context) => {
     const instance = await asker(request, context).get('processInstances', request.path['processInstanceKey'] ?? '');
-    const { isComplete, records } = accepted(await context.gateway.repairs.recordsOf(instance, requesterOf(request), request.signal));
-    return { body: `{"isComplete":${isComplete},"records":[${records.join(',')}]}` };
+    const found = accepted(await context.gateway.repairs.recordsOf(instance, requesterOf(request), request.signal));
+    const { isComplete, lacksBeginning = false, hasMore = !isComplete, records } = found;
+    return {
+      body: `{"isComplete":${isComplete},"lacksBeginning":${lacksBeginning},"hasMore":${hasMore},"records":[${records.join(',')}]}`,
+    };
   },
 };

@@ -161,6 +161,21 @@ test('the records of an instance are those of its log, with all digits of its ke
   expect(text.match(/"processInstanceKey":(\d+)/g)).toEqual(records.map(() => `"processInstanceKey":${created[1]}`));
 });
 
+test('the records of an instance are complete as long as the log has its start', async () => {
+  const answerFrom = async (firstPosition: number): Promise<unknown> => {
+    const spies = broker.partitions.map((partition) => {
+      const status = { ...partition.status(), firstPosition };
+      return vi.spyOn(partition, 'status').mockReturnValue(status);
+    });
+    const answer = await fetch(`http://${broker.restAddress}/millrace/v1/process-instances/${created[1]}/records`);
+    for (const spy of spies) spy.mockRestore();
+    return await answer.json();
+  };
+  const whole = (await answerFrom(3)) as { readonly records: readonly { readonly position: number }[] };
+  expect(whole).toMatchObject({ isComplete: true, lacksBeginning: false, hasMore: false });
+  expect(await answerFrom(whole.records.at(-1)?.position ?? 0)).toMatchObject({ isComplete: false, lacksBeginning: true, hasMore: false });
+});
+
 test('the state of the cluster has the positions of all replicas', async () => {
   const cluster = (await (await fetch(`http://${broker.restAddress}/millrace/v1/cluster`)).json()) as object;
   expect(cluster).toMatchObject({ brokers: [{ partitions: [{ role: 'leader', processedPosition: expect.any(Number) }, { id: 2 }] }] });
