@@ -70,13 +70,21 @@ function misfitOf(instance: ProcessInstance, from: number, processId = instance.
   return instance.processDefinitionId === processId ? undefined : `its process is '${instance.processDefinitionId}', not '${processId}'`;
 }
 
+function explainNotFound(message: string): (error: unknown) => never {
+  return (error) => {
+    throw MillraceError.is(error) && error.code === 'NOT_FOUND' ? new Error(message, { cause: error }) : error;
+  };
+}
+
 async function stop({ client, options, json }: CommandCall, text: string): Promise<true> {
   if (options.isSet('dryRun')) throw new UsageError('--stop has no dry run: use only one of the two flags');
   const batchOperationKey = keyOf(text);
-  const { batchOperationType: type } = await client.batchOperations.get(batchOperationKey);
+  const unknown = `there is no move ${text}: use the key that the move has printed, and the same --address`;
+  const { batchOperationType: type } = await client.batchOperations.get(batchOperationKey).catch(explainNotFound(unknown));
   if (type !== 'MIGRATE_PROCESS_INSTANCE')
     throw new UsageError(`${text} is a batch operation ${type}: use the key that the move has printed`);
-  await client.batchOperations.cancel(batchOperationKey);
+  const ended = `move ${text} has already ended or was stopped: to bring instances back, move them with --from and --to swapped`;
+  await client.batchOperations.cancel(batchOperationKey).catch(explainNotFound(ended));
   if (json) printResult({ batchOperationKey, state: 'CANCELED' }, true);
   else print('The move is stopped. Instances that are under way still arrive, and the others stay where they are.');
   return true;

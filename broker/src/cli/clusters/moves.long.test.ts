@@ -75,6 +75,12 @@ test('an instance moves with the one that it has called, and the history leads t
   });
 });
 
+test('a move that has ended cannot be stopped', async () => {
+  const { items } = (await post('/v2/batch-operations/search', {})) as { items: { batchOperationKey: string }[] };
+  expect(await millrace('move', '--stop', items[0]?.batchOperationKey ?? '')).toMatch(/^1 .*has already ended.*--from and --to swapped/);
+  expect(await millrace('move', '--stop', caller)).toMatch(/^1 there is no move .*the key that the move has printed/);
+});
+
 test("Camunda's client accepts the answers about a move", async () => {
   const CAMUNDA_REST_ADDRESS = `http://${fleet.proxy.restAddress}`;
   const camunda = createCamundaClientLoose({
