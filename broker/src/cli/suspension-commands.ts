@@ -59,6 +59,8 @@ async function list({ client, options, json }: CommandCall): Promise<boolean> {
     const rows = suspensions.map((suspension) => rowOf(suspension, includeEnded));
     printQuestionTable(['KIND', 'WHAT', 'SINCE', 'BY', ...(includeEnded ? ['UNTIL', 'RESUMED BY'] : []), 'REASON'], rows);
     if (hasMore) print(`These are the newest ${rows.length}. More: --limit N`);
+    for (const { kind, name, differsBetweenClusters } of suspensions)
+      if (differsBetweenClusters) print(`The ${KIND_WORDS[kind]} ${name} is suspended in only some clusters: suspend or resume it again.`);
   }
   for (const gap of gaps) printError(`Incomplete: ${gap}`);
   return true;

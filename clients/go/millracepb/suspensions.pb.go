@@ -911,9 +911,11 @@ type Suspension struct {
 	// When it was resumed, or its instance ended, ms since the epoch; 0 while it lasts.
 	EndMs int64 `protobuf:"varint,8,opt,name=end_ms,json=endMs,proto3" json:"end_ms,omitempty"`
 	// Who resumed it; empty if nobody did, or the broker does not know.
-	ResumedBy     string `protobuf:"bytes,9,opt,name=resumed_by,json=resumedBy,proto3" json:"resumed_by,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	ResumedBy string `protobuf:"bytes,9,opt,name=resumed_by,json=resumedBy,proto3" json:"resumed_by,omitempty"`
+	// Behind a proxy: it is in force in only some of the clusters that have answered.
+	DiffersBetweenClusters bool `protobuf:"varint,10,opt,name=differs_between_clusters,json=differsBetweenClusters,proto3" json:"differs_between_clusters,omitempty"`
+	unknownFields          protoimpl.UnknownFields
+	sizeCache              protoimpl.SizeCache
 }
 
 func (x *Suspension) Reset() {
@@ -1009,6 +1011,13 @@ func (x *Suspension) GetResumedBy() string {
 	return ""
 }
 
+func (x *Suspension) GetDiffersBetweenClusters() bool {
+	if x != nil {
+		return x.DiffersBetweenClusters
+	}
+	return false
+}
+
 var File_millrace_v1_suspensions_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_suspensions_proto_rawDesc = "" +
@@ -1063,7 +1072,7 @@ const file_millrace_v1_suspensions_proto_rawDesc = "" +
 	"\x17ListSuspensionsResponse\x129\n" +
 	"\vsuspensions\x18\x01 \x03(\v2\x17.millrace.v1.SuspensionR\vsuspensions\x12\x19\n" +
 	"\bhas_more\x18\x02 \x01(\bR\ahasMore\x12\x12\n" +
-	"\x04gaps\x18\x03 \x03(\tR\x04gaps\"\xac\x02\n" +
+	"\x04gaps\x18\x03 \x03(\tR\x04gaps\"\xe6\x02\n" +
 	"\n" +
 	"Suspension\x12/\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1b.millrace.v1.SuspensionKindR\x04kind\x12\x12\n" +
@@ -1075,7 +1084,9 @@ const file_millrace_v1_suspensions_proto_rawDesc = "" +
 	"\fsuspended_by\x18\a \x01(\tR\vsuspendedBy\x12\x15\n" +
 	"\x06end_ms\x18\b \x01(\x03R\x05endMs\x12\x1d\n" +
 	"\n" +
-	"resumed_by\x18\t \x01(\tR\tresumedBy*\x92\x01\n" +
+	"resumed_by\x18\t \x01(\tR\tresumedBy\x128\n" +
+	"\x18differs_between_clusters\x18\n" +
+	" \x01(\bR\x16differsBetweenClusters*\x92\x01\n" +
 	"\x0eSuspensionKind\x12\x1f\n" +
 	"\x1bSUSPENSION_KIND_UNSPECIFIED\x10\x00\x12$\n" +
 	" SUSPENSION_KIND_PROCESS_INSTANCE\x10\x01\x12\x1b\n" +

@@ -58,6 +58,8 @@ export interface Suspension {
   /** When it was resumed, or its instance ended, in ms since the epoch; undefined while it lasts. */
   readonly endMs: number | undefined;
   readonly resumedBy: string;
+  /** Behind a proxy: the process or job type is suspended in only some of the clusters that have answered. */
+  readonly differsBetweenClusters: boolean;
 }
 
 /** `suspend` and `resume` need the permission `operate`, and a cluster at feature level 2. */

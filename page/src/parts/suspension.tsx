@@ -86,7 +86,7 @@ export function SuspendButton({
   const target = withTenant(props.target);
   const found = useSuspensions(target);
   if (found === undefined) return null;
-  const [own] = found;
+  const [own] = distinctSuspensions(found);
   return (
     <span class="suspension">
       {own !== undefined && <span class="dim">{noteOf(own)} </span>}

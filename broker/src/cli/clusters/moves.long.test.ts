@@ -81,6 +81,14 @@ test('a move that has ended cannot be stopped', async () => {
   expect(await millrace('move', '--stop', caller)).toMatch(/^1 there is no move .*the key that the move has printed/);
 });
 
+test('a job type that only one cluster has suspended is pointed out', async () => {
+  await source.suspend({ jobType: 'mail' });
+  await expect.poll(() => millrace('suspended'), PATIENT).toContain('The job type mail is suspended in only some clusters');
+  await client.suspend({ jobType: 'mail' });
+  await expect.poll(() => millrace('suspended'), PATIENT).toMatch(/^0 KIND.*\njob type +mail .*\n$/);
+  await client.resume({ jobType: 'mail' });
+});
+
 test("Camunda's client accepts the answers about a move", async () => {
   const CAMUNDA_REST_ADDRESS = `http://${fleet.proxy.restAddress}`;
   const camunda = createCamundaClientLoose({

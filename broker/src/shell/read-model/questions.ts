@@ -63,6 +63,8 @@ export interface QuestionOptions {
   readonly isPartial?: boolean | undefined;
   /** At a proxy: is told of the clusters that are not in an answer. One call may need several answers. */
   readonly onMissing?: ((missing: readonly MissingCluster[]) => void) | undefined;
+  /** At a proxy: is told of the clusters that are in an answer, also without items. Not for definitions and deployed files. */
+  readonly onAnswered?: ((clusterIds: readonly number[]) => void) | undefined;
   /** At a proxy: for whom and for which operation it asks, so that each cluster applies its own rules. */
   readonly asker?: { readonly caller: object | undefined; readonly operation: string } | undefined;
 }

@@ -2,9 +2,9 @@
 
 import { type ListSuspensionsRequest, type ListSuspensionsResponse, type Suspension, SuspensionKind } from '@millrace/proto/v1/suspensions';
 import { isProblem } from '../../core/protocol/problem.ts';
-import type { Item } from '../read-model/collections.ts';
-import { distinctSuspensions } from '../read-model/distinct-suspensions.ts';
-import type { QuestionProblem } from '../read-model/questions.ts';
+import { type DistinctSuspension, distinctSuspensions } from '../read-model/distinct-suspensions.ts';
+import { ITEMS_MAX } from '../read-model/questions/partition-questions.ts';
+import type { Page, QuestionOptions, QuestionProblem, Search } from '../read-model/questions.ts';
 import type { ServiceContext } from './gateway-context.ts';
 import { NO_HISTORY, refusalOfQuery } from './queries.ts';
 import type { Refusal } from './refusal.ts';
@@ -27,24 +27,41 @@ export async function listSuspensions(
   const readModel = context.readModel?.();
   if (readModel === undefined) return NO_HISTORY;
   const filter = { ...(tenantId !== '' && { tenantId }), ...(!includeEnded && { endDate: { $exists: false } }) };
-  const search = { filter, sort: [{ field: 'startDate', order: 'DESC' }], page: { limit: limit || LIMIT_DEFAULT } } as const;
-  const gaps: string[] = [];
-  const page = await readModel.search('suspensions', search, {
-    after,
-    visible: caller?.visible,
-    isPartial: true,
+  const max = limit || LIMIT_DEFAULT;
+  const gaps = new Map<number, string>();
+  const onMissing: QuestionOptions['onMissing'] = (missing) => {
     // Foreign clusters have no suspensions.
-    onMissing: (missing) => gaps.push(...missing.flatMap(({ cause, reason }) => (cause === 'foreign' ? [] : reason))),
+    for (const { clusterId, cause, reason } of missing) if (cause !== 'foreign') gaps.set(clusterId, reason);
+  };
+  const options = { after, visible: caller?.visible, isPartial: true, onMissing };
+  const searchOf = ($exists: boolean, size: number): Search<'suspensions'> => ({
+    filter: { ...filter, processInstanceKey: { $exists } },
+    sort: [{ field: 'startDate', order: 'DESC' }],
+    page: { limit: size },
+    mayShorten: true,
   });
-  if (isProblem<QuestionProblem>(page)) return refusalOfQuery(page);
+  const answered: number[] = [];
+  const [ofInstances, copies] = await Promise.all([
+    readModel.search('suspensions', searchOf(true, max), options),
+    // The caller's limit would separate the copies that the clusters have of one suspension.
+    readModel.search('suspensions', searchOf(false, ITEMS_MAX), { ...options, onAnswered: (ids) => answered.push(...ids) }),
+  ]);
+  if (isProblem<QuestionProblem>(ofInstances)) return refusalOfQuery(ofInstances);
+  if (isProblem<QuestionProblem>(copies)) return refusalOfQuery(copies);
+  const found = distinctSuspensions([...ofInstances.items, ...copies.items]);
   return {
-    suspensions: distinctSuspensions(page.items).map(toWire),
-    hasMore: page.hasMoreTotalItems || page.totalItems > page.items.length,
-    gaps,
+    suspensions: found.slice(0, max).map((item) => toWire(item, isCut(copies) ? [] : answered)),
+    hasMore: found.length > max || isCut(ofInstances) || isCut(copies),
+    gaps: [...gaps.values()],
   };
 }
 
-function toWire(item: Item<'suspensions'>): Suspension {
+function isCut({ hasMoreTotalItems, totalItems, items }: Page<'suspensions'>): boolean {
+  return hasMoreTotalItems || totalItems > items.length;
+}
+
+/** `comparedIds`: the clusters of which all copies are known. */
+function toWire(item: DistinctSuspension, comparedIds: readonly number[]): Suspension {
   return {
     kind: KINDS[item.kind],
     name: item.name,
@@ -55,5 +72,7 @@ function toWire(item: Item<'suspensions'>): Suspension {
     suspendedBy: item.suspendedBy ?? '',
     endMs: item.endDate === null ? 0n : BigInt(Date.parse(item.endDate)),
     resumedBy: item.resumedBy ?? '',
+    differsBetweenClusters:
+      item.kind !== 'PROCESS_INSTANCE' && item.endDate === null && comparedIds.some((id) => !item.clusterIds.includes(id)),
   };
 }

@@ -68,6 +68,16 @@ test.each(['down', 'without history', 'cut off'] as const)('a cluster that is %s
   });
 });
 
+test('the caller is told which clusters have answered', async () => {
+  const answered: number[] = [];
+  await fleetOf('up', 'foreign', 'cut off', 'up', 'lost').search(
+    'jobs',
+    {},
+    { isPartial: true, onAnswered: (ids) => answered.push(...ids) },
+  );
+  expect(answered).toEqual([0, 3]);
+});
+
 test('a partial answer hides no refusal, and is never of no cluster at all', async () => {
   expect(await fleetOf('up', 'strict').search('jobs', {}, { isPartial: true })).toEqual({
     kind: 'denied',

@@ -62,6 +62,7 @@ export class ClusterAnswers implements AnswerSource {
     const absent = missing.find(({ cause }) => cause === 'unavailable');
     if (gathered.length === 0 && absent !== undefined) return { kind: 'unavailable', problem: absent.reason };
     if (missing.length > 0) options.onMissing?.(missing);
+    options.onAnswered?.(needed.flatMap(({ id }) => (missing.some(({ clusterId }) => clusterId === id) ? [] : id)));
     const freshnesses = gathered.map(({ freshness }) => freshness);
     return { answers: gathered.flatMap(({ answers }) => answers), freshness: oldestOf(freshnesses, missing) };
   }

@@ -2279,6 +2279,9 @@ pub struct Suspension {
     /// Who resumed it; empty if nobody did, or the broker does not know.
     #[prost(string, tag="9")]
     pub resumed_by: ::prost::alloc::string::String,
+    /// Behind a proxy: it is in force in only some of the clusters that have answered.
+    #[prost(bool, tag="10")]
+    pub differs_between_clusters: bool,
 }
 /// What a suspension is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]

@@ -139,7 +139,7 @@ class ListSuspensionsResponse(_message.Message):
     def __init__(self, suspensions: _Optional[_Iterable[_Union[Suspension, _Mapping]]] = ..., has_more: bool = ..., gaps: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class Suspension(_message.Message):
-    __slots__ = ("kind", "name", "process_instance_key", "tenant_id", "reason", "start_ms", "suspended_by", "end_ms", "resumed_by")
+    __slots__ = ("kind", "name", "process_instance_key", "tenant_id", "reason", "start_ms", "suspended_by", "end_ms", "resumed_by", "differs_between_clusters")
     KIND_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     PROCESS_INSTANCE_KEY_FIELD_NUMBER: _ClassVar[int]
@@ -149,6 +149,7 @@ class Suspension(_message.Message):
     SUSPENDED_BY_FIELD_NUMBER: _ClassVar[int]
     END_MS_FIELD_NUMBER: _ClassVar[int]
     RESUMED_BY_FIELD_NUMBER: _ClassVar[int]
+    DIFFERS_BETWEEN_CLUSTERS_FIELD_NUMBER: _ClassVar[int]
     kind: SuspensionKind
     name: str
     process_instance_key: int
@@ -158,4 +159,5 @@ class Suspension(_message.Message):
     suspended_by: str
     end_ms: int
     resumed_by: str
-    def __init__(self, kind: _Optional[_Union[SuspensionKind, str]] = ..., name: _Optional[str] = ..., process_instance_key: _Optional[int] = ..., tenant_id: _Optional[str] = ..., reason: _Optional[str] = ..., start_ms: _Optional[int] = ..., suspended_by: _Optional[str] = ..., end_ms: _Optional[int] = ..., resumed_by: _Optional[str] = ...) -> None: ...
+    differs_between_clusters: bool
+    def __init__(self, kind: _Optional[_Union[SuspensionKind, str]] = ..., name: _Optional[str] = ..., process_instance_key: _Optional[int] = ..., tenant_id: _Optional[str] = ..., reason: _Optional[str] = ..., start_ms: _Optional[int] = ..., suspended_by: _Optional[str] = ..., end_ms: _Optional[int] = ..., resumed_by: _Optional[str] = ..., differs_between_clusters: bool = ...) -> None: ...
