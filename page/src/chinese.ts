@@ -459,6 +459,7 @@ export const chinese = {
   draining: '正在排空',
   lost: '已丢失',
   unreachable: '无法连接',
+  'not accepted': '未被接受',
   'catching up': '正在追赶',
   unknown: '未知',
   'messages: {n}': '消息：{n}',

@@ -10,7 +10,7 @@ import { count, t } from '../words.ts';
 import { askToAdd, ClusterActions } from './cluster-actions.tsx';
 
 function Health({ reachable, report, problems, state }: FleetCluster): JSX.Element {
-  if (reachable === false) return <b class={state === 'lost' ? 'dim' : 'bad'}>{t('unreachable')}</b>;
+  if (reachable === false) return <b class={state === 'lost' ? 'dim' : 'bad'}>{t(report === null ? 'unreachable' : 'not accepted')}</b>;
   if (problems.length > 0 || (report?.silentPartitions.length ?? 0) > 0) return <b class="bad">{t('unhealthy')}</b>;
   return report?.behind === true ? <b class="warning">{t('catching up')}</b> : <span>{t('healthy')}</span>;
 }

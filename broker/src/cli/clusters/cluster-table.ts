@@ -22,7 +22,8 @@ export function describeLeft({ report }: FleetCluster): string | undefined {
 }
 
 export function healthOf({ reachable, report, problems }: FleetCluster): string {
-  if (reachable === false) return 'unreachable';
+  // With a report, it answers with other data than the list names.
+  if (reachable === false) return report === undefined ? 'unreachable' : 'not accepted';
   if (problems.length > 0 || (report?.silentPartitions.length ?? 0) > 0) return 'unhealthy';
   return report?.behind === true ? 'catching up' : 'healthy';
 }
@@ -63,7 +64,14 @@ export function printClusters(fleet: FleetState): boolean {
   printTable(['ID', 'STATE', 'HEALTH', 'SITE', 'WEIGHT', 'SHARE', 'STARTS/S', 'BACKLOG', 'LEFT', 'ADDRESSES'], rows);
   for (const cluster of fleet.clusters)
     if (cluster.state === 'draining' && describeLeft(cluster) === 'nothing') print(drainedText(cluster.clusterId));
+  for (const cluster of fleet.clusters) if (cluster.state === 'lost') printIfBack(cluster);
   return printFaults(fleet);
+}
+
+function printIfBack({ clusterId, reachable, report, problems }: FleetCluster): void {
+  if (reachable !== true && report === undefined) return;
+  const cure = reachable === false ? problems.join('; ') : `'millrace clusters activate ${clusterId}' takes it back`;
+  print(`cluster ${clusterId} is declared lost, but answers: ${cure}`);
 }
 
 /** Prints what is wrong on standard error. Returns whether all is well. */
