@@ -48,13 +48,11 @@ export function orderOf<C extends CollectionName>(collection: C, sort: readonly 
   const columns: OrderColumn[] = [];
   for (const { field, order } of sort) {
     const named = typeof field === 'string' ? namedField(collection, field) : undefined;
-    if (named === undefined)
-      return invalid(`${collection} cannot be sorted by ${typeof field === 'string' ? `'${field}'` : 'this'}: name a field`);
-    const sql = columnOf(collection, field) ?? FILTER_COLUMNS[collection]?.[field];
+    const sql = named && sortColumnOf(collection, field);
+    if (named === undefined || sql === undefined) return unsortable(collection, field);
     const direction = order?.toUpperCase() ?? 'ASC';
     const isDescending = direction === 'DESC';
     if (!isDescending && direction !== 'ASC') return invalid(`the order of '${field}' is '${order}': use ASC or DESC`);
-    if (sql === undefined) return invalid(`${collection} cannot be sorted by '${field}'`);
     if (field === keyField && sql === sources[collection].key) return { columns, isDescending };
     const { kind, isNullable } = named.field;
     const isLocalKey = kind === 'key' && !DEFINITION_KEYS.has(field) && !REMOTE_KEYS.has(named.name);
@@ -68,6 +66,15 @@ export function orderOf<C extends CollectionName>(collection: C, sort: readonly 
     });
   }
   return { columns, isDescending: columns[0]?.isDescending ?? false };
+}
+
+function sortColumnOf(collection: CollectionName, field: string): string | undefined {
+  return columnOf(collection, field) ?? FILTER_COLUMNS[collection]?.[field];
+}
+
+function unsortable(collection: CollectionName, field: unknown): QuestionProblem {
+  const fields = Object.keys(collections[collection]).filter((name) => sortColumnOf(collection, name) !== undefined);
+  return invalid(`${collection} cannot be sorted by ${typeof field === 'string' ? `'${field}'` : 'this'}: use one of ${fields.join(', ')}`);
 }
 
 function sortedSql({ name, field }: NamedField, sql: string): string {
