@@ -12,7 +12,10 @@ interface Explanation {
 const GATEWAY_UNREACHABLE = 'it cannot reach the gateway, or got no answer in time';
 /** The code and the reason for each status. */
 const EXPLANATIONS: Readonly<Record<number, readonly [ErrorCode, string]>> = {
-  401: ['UNAUTHENTICATED', 'it asks for credentials, or for other ones; set the option auth'],
+  401: [
+    'UNAUTHENTICATED',
+    'it asks for credentials, or for other ones; set the option auth, or MILLRACE_AUTH to use those of the environment',
+  ],
   403: ['PERMISSION_DENIED', 'it does not allow this call'],
   404: ['UNIMPLEMENTED', 'it does not know the path; is the address that of a gRPC gateway?'],
   // The transport says UNKNOWN here. It is the refusal that a gateway answers with

@@ -88,7 +88,10 @@ const basic = (name: string): Record<string, string> => ({ authorization: `Basic
 
 test('strangers are refused everywhere, and health is open', async () => {
   const stranger = connect({ kind: 'none' });
-  await expect(stranger.topology()).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
+  await expect(stranger.topology()).rejects.toMatchObject({
+    code: 'UNAUTHENTICATED',
+    message: expect.stringContaining('MILLRACE_AUTH=basic'),
+  });
   const asking = createClient({ address: broker.gatewayAddress, retry: false, env: {} });
   await expect(asking.instances.search()[Symbol.asyncIterator]().next()).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
   await asking.close();

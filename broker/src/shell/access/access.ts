@@ -84,7 +84,10 @@ export class Access {
   identify({ authorization, certificateName }: Credentials): Caller | Refusal | Promise<Caller | Refusal> {
     if (authorization === undefined || authorization === '') {
       if (certificateName !== undefined) return this.#ofCertificate(certificateName);
-      return refuse(status.UNAUTHENTICATED, 'authentication is required: send a password or a token, or use a certificate');
+      return refuse(
+        status.UNAUTHENTICATED,
+        'authentication is required: send a password or a token, or use a certificate. Millrace clients send the password or token of their environment only with MILLRACE_AUTH=basic or MILLRACE_AUTH=bearer',
+      );
     }
     const id = createHash('sha256').update(authorization).digest('base64');
     const known = this.#remembered.get(id);
