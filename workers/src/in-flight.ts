@@ -2,7 +2,8 @@
  * A map for what lives as long as one job.
  *
  * A long-lived `Map` of V8 leaves its former tables in the old generation, where they keep deleted values alive until the next
- * full collection. Here they keep only an empty slot.
+ * full collection. Here they keep only an empty slot. The broker's `TransientMap` renews its table only after 1,000 deletions,
+ * which keeps too much when the values are as large as jobs.
  */
 export class InFlight<K extends string | number, V> {
   readonly #slots = new Map<K, { value: V | undefined }>();
