@@ -20,7 +20,7 @@ const long = [
 
 /**
  * Short tests that share a process, because loading the engine takes longer than most of them. A file that calls `vi.mock`
- * needs a process of its own.
+ * needs a process of its own. Files run in any order, so each must leave modules and imported JSON as it found them.
  */
 const units = [
   '{bpmn,broker/src/core}/**/*.test.ts',
