@@ -11,6 +11,8 @@ export const HAS_SUSPENSIONS = 'has-suspensions';
 export const HAS_CAUSES = 'has-causes';
 /** There once an instance has left or arrived. Below feature level 2 the columns for its other key do not exist. */
 export const HAS_MOVES = 'has-moves';
+/** There from the upgrade that adds the table `long_value`. */
+export const HAS_LONG_VALUES = 'has-long-values';
 
 /** Returns everything that is remembered, by name. `locking`: see `Dialect`. */
 export function* remembered(locking = ''): Statements<ReadonlyMap<string, string>> {

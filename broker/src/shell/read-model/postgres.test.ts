@@ -199,6 +199,7 @@ if (server !== undefined) {
   await import('./read-model.test.ts');
   await import('./suspensions.test.ts');
   await import('./causes.test.ts');
+  await import('./long-values.test.ts');
   await import('./moves.test.ts');
   await import('./cluster-read-model.test.ts');
 }

@@ -4,7 +4,7 @@ import type { KnownRecord } from '../exporters/exporter.ts';
 import { TargetChanged } from '../exporters/target-changed.ts';
 import { systemPlatform } from '../platform/platform.ts';
 import { firstOf, type PackedRecords } from '../replica/records/packed-records.ts';
-import { COMPLETE_SINCE, POSITION, remember, remembered } from './meta.ts';
+import { COMPLETE_SINCE, HAS_LONG_VALUES, POSITION, remember, remembered } from './meta.ts';
 import { project } from './projection/all-projections.ts';
 import { Tables } from './projection/tables.ts';
 import { deleteSlice, type Retention } from './retention.ts';
@@ -151,6 +151,7 @@ export class ReadModelWriter {
     if (known.get(WRITER) !== this.#mark(this.#batches)) throw new TargetChanged('another broker writes the history of this partition');
     yield remember(WRITER, this.#mark(this.#batches + 1));
     this.#completeSinceMs = Number(known.get(COMPLETE_SINCE) ?? 0);
+    this.#tables.variables.sharesValues = known.has(HAS_LONG_VALUES);
     const isSnapshot = snapshot !== 'no';
     // A snapshot is a state, and has no term.
     if (!isSnapshot) yield* checkTerm(term, Number(known.get(TERM) ?? 0));
@@ -177,7 +178,7 @@ export class ReadModelWriter {
     // In the transaction of the record that raises the level, so a crash cannot skip it.
     if (level > FIRST_LEVEL) yield* prepareSchema(this.database.dialect, level, this.#upgrades);
     if (isSnapshot) yield* keepPresent(this.database.dialect, this.#tables.keys());
-    yield* this.#tables.write(this.database.dialect);
+    yield* this.#tables.write(this.database.dialect, isSnapshot);
   }
 
   *#deleteOld(retention: Retention, nowMs: number, partitions: number): Statements<boolean> {

@@ -25,7 +25,7 @@ export function compileRowAccess({ own, common }: Columns): RowAccess {
   const setOf = (condition: (column: string, index: number) => string): string =>
     own.map((column, index) => `(${condition(column, index)} ? ${1 << index} : 0)`).join(' | ');
   const source = `return {
-    areAlike: (left, right) => ${common.map((column) => `left.${column} === right.${column}`).join(' && ')},
+    areAlike: (left, right) => ${common.map((column) => `left.${column} === right.${column}`).join(' && ') || 'true'},
     nullsOf: (row) => ${setOf((column) => `row.${column} === null`)},
     repeatsOf: (row) => ${setOf((column, index) => (index === 0 ? 'false' : `row.${column} === row.${own[index - 1]}`))},
     addOwn(values, row, without) {

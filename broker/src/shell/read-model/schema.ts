@@ -8,6 +8,7 @@
 import { FIRST_LEVEL } from '../../core/protocol/levels.ts';
 import type { Dialect, RowChange } from './dialect.ts';
 import { comparedForms } from './json-value.ts';
+import { HAS_LONG_VALUES } from './meta.ts';
 import { change, query, type Statements } from './statements.ts';
 
 /**
@@ -163,6 +164,13 @@ ALTER TABLE instance ADD COLUMN moved_from TEXT;
 CREATE INDEX instance_moved_from ON instance (moved_from) WHERE moved_from IS NOT NULL;
 `;
 
+const LONG_VALUES_SCRIPT = `
+CREATE TABLE long_value (key INTEGER PRIMARY KEY, value TEXT);
+ALTER TABLE variable ADD COLUMN long_value INTEGER;
+CREATE INDEX variable_long_value ON variable (long_value) WHERE long_value IS NOT NULL;
+INSERT INTO meta VALUES ('${HAS_LONG_VALUES}', '1');
+`;
+
 /** What a version of the tables has changed. */
 export interface SchemaUpgrade {
   /**
@@ -179,6 +187,7 @@ export const UPGRADES: readonly SchemaUpgrade[] = [
   { level: 2, script: SUSPENSIONS_SCRIPT },
   { level: 2, script: CAUSES_SCRIPT },
   { level: 2, script: MOVES_SCRIPT },
+  { level: 2, script: LONG_VALUES_SCRIPT },
 ];
 
 /** The version from which these columns have the forms of `json-value.ts` beside them. */

@@ -5,6 +5,7 @@ import { ERROR_TYPES } from '../../../core/protocol/values/incident.ts';
 import { ELEMENT_TYPES } from '../../../core/protocol/values/process-instance.ts';
 import { JOB_STATES } from '../collections.ts';
 import { errorPattern } from '../error-pattern.ts';
+import { releaseLongValues } from '../long-values.ts';
 import { TABLES_OF_INSTANCE } from '../schema.ts';
 import { change } from '../statements.ts';
 import { textHash } from '../text-hash.ts';
@@ -109,6 +110,8 @@ const FINISHED_TREE = `WITH RECURSIVE tree (key) AS (SELECT key FROM instance WH
 
 export const historyDeletions: Projection<'HISTORY_DELETION'> = {
   DELETED(tables, { value: { processInstanceKey } }) {
+    if (tables.variables.sharesValues)
+      tables.add(releaseLongValues({ text: `instance IN (${FINISHED_TREE})`, parameters: [processInstanceKey] }));
     for (const table of TABLES_OF_INSTANCE)
       tables.add(change(`DELETE FROM ${table} WHERE instance IN (${FINISHED_TREE})`, [processInstanceKey]));
     tables.add(change(`DELETE FROM instance WHERE key IN (${FINISHED_TREE})`, [processInstanceKey]));
@@ -116,19 +119,8 @@ export const historyDeletions: Projection<'HISTORY_DELETION'> = {
 };
 
 export const variables: Projection<'VARIABLE'> = {
-  CREATED(tables, { key, value }) {
-    const { plain, digest } = tables.forms.of(value.value);
-    tables.variables.create(key, {
-      key,
-      instance: value.processInstanceKey,
-      scope: value.scopeKey,
-      name: value.name,
-      value: value.value,
-      plain,
-      digest,
-    });
-  },
-  UPDATED: (tables, { key, value }) => tables.variables.change(key, { value: value.value, ...tables.forms.of(value.value) }),
+  CREATED: (tables, { key, value }) => tables.variables.create(key, value.processInstanceKey, value.scopeKey, value.name, value.value),
+  UPDATED: (tables, { key, value }) => tables.variables.change(key, value.value),
 };
 
 /** Gives an incident the element of its element instance. */

@@ -6,7 +6,7 @@ const LENGTH_MAX = 16_383;
 
 export class KnownForms {
   /** Limited by the size of a transaction. */
-  #forms = new Map<string, ComparedForms>();
+  readonly #forms = new Map<string, ComparedForms>();
 
   /** See {@link comparedForms}. */
   of(json: string): ComparedForms {
@@ -15,9 +15,5 @@ export class KnownForms {
     let forms = this.#forms.get(json);
     if (forms === undefined) this.#forms.set(json, (forms = comparedForms(json)));
     return forms;
-  }
-
-  clear(): void {
-    this.#forms = new Map();
   }
 }

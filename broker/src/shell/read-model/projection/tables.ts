@@ -2,10 +2,10 @@
 import type { Dialect } from '../dialect.ts';
 import type { SqlValue, Statement, Statements } from '../statements.ts';
 import { ElementCounts, type ElementPlace } from './element-counts.ts';
-import { KnownForms } from './known-forms.ts';
 import { Lookups } from './lookups.ts';
 import { MovedRows } from './moved-rows.ts';
 import { RowBuffer } from './row-buffer.ts';
+import { VariableRows } from './variable-rows.ts';
 
 export interface InstanceRow {
   readonly key: number;
@@ -89,7 +89,7 @@ export class Tables {
     common: ['element', 'state', 'definition', 'type', 'incidents', 'incident'],
     kept: ['started'],
   });
-  readonly variables = new RowBuffer<Row>('variable', { own: ['key', 'instance', 'scope', 'value', 'plain', 'digest'], common: ['name'] });
+  readonly variables = new VariableRows();
   readonly incidents = placed('incident', ['type', 'message', 'hash', 'state', 'operation'], ['job', 'created', 'resolved'], ['created']);
   readonly jobs = placed(
     'job',
@@ -148,12 +148,11 @@ export class Tables {
     own: ['key', 'target', 'instance', 'at', 'refusal'],
     common: ['actor', 'value_type', 'intent'],
   });
-  readonly #buffers: readonly Pick<RowBuffer<Row>, 'size' | 'createdKeys' | 'write' | 'clear'>[] = Object.values(this).filter(
-    (member) => member instanceof RowBuffer,
+  readonly #buffers: readonly Pick<VariableRows, 'size' | 'createdKeys' | 'write' | 'clear'>[] = Object.values(this).filter(
+    (member) => member instanceof RowBuffer || member === this.variables,
   );
   readonly counts = new ElementCounts();
   readonly moves = new MovedRows();
-  readonly forms = new KnownForms();
   readonly #lookups = new Lookups();
   /**
    * The latest creations. The events of their instances follow at once, but perhaps in the next transaction,
@@ -185,12 +184,11 @@ export class Tables {
   }
 
   /** Writes all changes into the current transaction of the database. */
-  *write(dialect: Dialect): Statements<void> {
+  *write(dialect: Dialect, isSnapshot = false): Statements<void> {
     yield* this.#lookups.resolve(this, dialect);
     this.#keepStarts();
-    this.forms.clear();
     yield* this.#addedFirst.splice(0);
-    for (const buffer of this.#buffers) yield* buffer.write(dialect);
+    for (const buffer of this.#buffers) yield* buffer.write(dialect, isSnapshot);
     yield* this.moves.write(dialect, this.counts);
     yield* this.counts.write();
     yield* this.#added;
@@ -202,7 +200,6 @@ export class Tables {
     for (const buffer of this.#buffers) buffer.clear();
     this.counts.clear();
     this.moves.clear();
-    this.forms.clear();
     this.#lookups.clear();
     this.#addedFirst = [];
     this.#added = [];

@@ -157,8 +157,8 @@ export const sources: { readonly [C in CollectionName]: Source<C> } = {
     columns: {
       variableKey: 'x.key',
       name: 'x.name',
-      value: 'x.value',
-      isTruncated: `length(substr(x.value, 1, ${VALUE_CHARACTERS_MAX + 1})) > ${VALUE_CHARACTERS_MAX}`,
+      value: 'x.:value',
+      isTruncated: `length(substr(x.:value, 1, ${VALUE_CHARACTERS_MAX + 1})) > ${VALUE_CHARACTERS_MAX}`,
       scopeKey: 'x.scope',
       processInstanceKey: 'x.instance',
       rootProcessInstanceKey: 'coalesce(i.root, x.instance)',

@@ -1,10 +1,11 @@
 /** Columns that a database below feature level 2 lacks. Questions name placeholders for them. */
-import { HAS_CAUSES, HAS_MOVES } from '../meta.ts';
+import { wholeValueSql } from '../long-values.ts';
+import { HAS_CAUSES, HAS_LONG_VALUES, HAS_MOVES } from '../meta.ts';
 import type { Statements } from '../statements.ts';
 
 const NO_TEXT = 'CAST(NULL AS TEXT)';
 
-/** Each placeholder with the mark that the first value leaves, and its SQL before and after that. */
+/** Each placeholder with its mark in the table `meta`, and its SQL before and after that. */
 const PLACEHOLDERS = [
   [':stackTrace', HAS_CAUSES, NO_TEXT, 'x.stack_trace'],
   [':hasStackTrace', HAS_CAUSES, 'FALSE', 'traced_failure = failures'],
@@ -12,6 +13,10 @@ const PLACEHOLDERS = [
   [':hasConditions', HAS_CAUSES, 'FALSE', 'conditions IS NOT NULL'],
   [':movedTo', HAS_MOVES, NO_TEXT, 'x.moved_to'],
   [':movedFrom', HAS_MOVES, NO_TEXT, 'x.moved_from'],
+  // Only on a bare column does this function leave the text unread.
+  ['octet_length(x.:value)', HAS_LONG_VALUES, 'octet_length(x.value)', wholeValueSql('x', (column) => `octet_length(${column})`)],
+  ['x.:value', HAS_LONG_VALUES, 'x.value', wholeValueSql('x')],
+  ['v.:value', HAS_LONG_VALUES, 'v.value', wholeValueSql('v')],
 ] as const;
 
 /** Runs the statements of a question with the placeholders filled in. `marks`: the table `meta`. */

@@ -199,7 +199,7 @@ export class PartitionQuestions {
 
 /** Returns the SQL of all fields of an item, and of its size as `bytes`. */
 function selectedColumns(collection: CollectionName, { isCut = false, itemBytesMax }: Selection): readonly string[] {
-  const ofVariables = isCut ? { value: `substr(x.value, 1, ${VALUE_CHARACTERS_MAX})` } : { isTruncated: 'FALSE' };
+  const ofVariables = isCut ? { value: `substr(x.:value, 1, ${VALUE_CHARACTERS_MAX})` } : { isTruncated: 'FALSE' };
   const columns: Readonly<Record<string, string>> = { ...sources[collection].columns, ...(collection === 'variables' && ofVariables) };
   const sizes: string[] = [];
   const selected = Object.entries(columns).map(([name, sql]) => {

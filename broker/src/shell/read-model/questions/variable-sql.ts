@@ -1,5 +1,6 @@
 /** Conditions of instances and user tasks on their variables. */
 import { isProblem } from '../../../core/protocol/problem.ts';
+import { INDEXED_CHARACTERS, indexedPart } from '../long-values.ts';
 import type { QuestionProblem, VariableFilter } from '../questions.ts';
 import { query, type Sql, type Statements } from '../statements.ts';
 import { type FilterContext, isObject, joined, type LooseFilter, not, type Result, type Test, testsOf, within } from './conditions.ts';
@@ -10,8 +11,6 @@ import { invalid } from './values.ts';
 const FREQUENT_MATCHES = 100_000;
 /** Fields of filters that have conditions on variables. */
 export const VARIABLE_FIELDS: readonly string[] = ['variables', 'processInstanceVariables', 'localVariables'];
-/** Length of the part of a variable's value that is in the index, in characters as SQL counts them. */
-const INDEXED_CHARACTERS = 64;
 const NAME = 'variables.value';
 
 /** `owner`: the key whose variables are meant. `column`: which column of the variables has it. */
@@ -31,7 +30,7 @@ export function variablesSql(context: FilterContext, owner: string, column: 'ins
     }
     const isNamed = { text: `v.${column} = ${owner} AND v.name = ?`, parameters: [name] };
     const has = (conditions: readonly Result[]): Result => within('SELECT 1 FROM variable v', joined('AND', [isNamed, ...conditions]));
-    const onValue = tests.flatMap((test) => (test.operator === '$exists' ? [] : [jsonSql(context.dialect, NAME, 'v.value', test)]));
+    const onValue = tests.flatMap((test) => (test.operator === '$exists' ? [] : [jsonSql(context.dialect, NAME, 'v.:value', test)]));
     if (!tests.some((test) => test.operator === '$exists' && !test.exists)) return has(onValue);
     return joined('AND', [not(has([])), ...(onValue.length === 0 ? [] : [has(onValue)])]);
   });
@@ -50,13 +49,16 @@ function equalScalar([test, ...others]: readonly Test[]): string | undefined {
 
 /** Selects a column of the variables with a value: those that are spelled plainly, and the others. Each has an index. */
 function withValue(column: string, name: string, plain: string): Sql {
-  const start = Array.from(plain.slice(0, 2 * INDEXED_CHARACTERS)).slice(0, INDEXED_CHARACTERS);
+  const start = indexedPart(plain);
   // The index has short values whole, so the rows are not read.
   const isWhole = start.length < INDEXED_CHARACTERS;
-  const select = (form: string): string =>
-    `SELECT v.${column} FROM variable v WHERE v.name = ? AND substr(v.${form}, 1, ${INDEXED_CHARACTERS}) = ?${isWhole ? '' : ` AND v.${form} = ?`}`;
+  const select = (form: string, whole = form): string =>
+    `SELECT v.${column} FROM variable v WHERE v.name = ? AND substr(v.${form}, 1, ${INDEXED_CHARACTERS}) = ?${isWhole ? '' : ` AND v.${whole} = ?`}`;
   const parameters = [name, start.join(''), ...(isWhole ? [] : [plain])];
-  return { text: `${select('value')} UNION ALL ${select('plain')} AND v.plain IS NOT NULL`, parameters: [...parameters, ...parameters] };
+  return {
+    text: `${select('value', ':value')} UNION ALL ${select('plain')} AND v.plain IS NOT NULL`,
+    parameters: [...parameters, ...parameters],
+  };
 }
 
 /** Returns the variables of a filter, each with its value, that very many instances have. */

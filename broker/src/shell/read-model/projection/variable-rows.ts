@@ -1,0 +1,99 @@
+/** The variables of one transaction. Only the last value of each is read, and a copy of a recent long value not at all. */
+import { hash } from 'node:crypto';
+import { type Columns, type Dialect, isAmong } from '../dialect.ts';
+import { comparedForms } from '../json-value.ts';
+import { indexedPart, LONG_VALUE_MIN, releaseLongValues } from '../long-values.ts';
+import { query, type SqlRow, type Statements } from '../statements.ts';
+import { KnownForms } from './known-forms.ts';
+
+/** Most long values whose rows are remembered. A copy of an older one gets a row of its own, which the next copies share. */
+export const RECENT_VALUES_MAX = 2_000;
+
+const COLUMNS: Columns = { own: ['key', 'instance', 'scope', 'value', 'plain', 'digest'], common: ['name'] };
+const SHARING_COLUMNS: Columns = { ...COLUMNS, own: [...COLUMNS.own, 'long_value'] };
+const VALUE_COLUMNS: Columns = { own: ['key', 'value'], common: [] };
+
+type Row = SqlRow & { value: string };
+
+interface RecentValue {
+  readonly key: number;
+  readonly start: string;
+  readonly digest: string | null;
+  /** Another plain form is as long as the value, so it is not kept. */
+  readonly isPlain: boolean;
+}
+
+export class VariableRows {
+  /** Whether the database has the table of `long-values.ts`. */
+  sharesValues = false;
+  #created = new Map<number, Row>();
+  #changed = new Map<number, Row>();
+  /** By SHA-256, the oldest first. An index of hashes in the database would write a further page for each value. */
+  readonly #recent = new Map<string, RecentValue>();
+  /** It only grows, so that a remembered key never means another value, even if its row was deleted or rolled back. */
+  #lastKey: number | undefined;
+
+  get size(): number {
+    return this.#created.size + this.#changed.size;
+  }
+
+  createdKeys(): Iterable<number> {
+    return this.#created.keys();
+  }
+
+  create(key: number, instance: number, scope: number, name: string, value: string): void {
+    this.#created.set(key, { key, instance, scope, name, value, plain: null, digest: null, long_value: null });
+  }
+
+  change(key: number, value: string): void {
+    const created = this.#created.get(key);
+    if (created !== undefined) created.value = value;
+    else this.#changed.set(key, { value, plain: null, digest: null, ...(this.sharesValues && { long_value: null }) });
+  }
+
+  /** `isSnapshot`: the created rows may replace others. */
+  *write(dialect: Dialect, isSnapshot: boolean): Statements<void> {
+    const replaced = [...this.#changed.keys(), ...(isSnapshot ? this.#created.keys() : [])];
+    if (this.sharesValues && replaced.length > 0)
+      yield releaseLongValues({ text: isAmong(dialect, 'key'), parameters: [JSON.stringify(replaced)] });
+    const created = [...this.#created.values()];
+    const forms = new KnownForms();
+    const long: Row[] = [];
+    for (const row of [...created, ...this.#changed.values()]) {
+      if (this.sharesValues && row.value.length >= LONG_VALUE_MIN) long.push(row);
+      else ({ plain: row['plain'], digest: row['digest'] } = forms.of(row.value));
+    }
+    if (long.length > 0) yield* this.#share(dialect, long);
+    yield* dialect.insert('variable', this.sharesValues ? SHARING_COLUMNS : COLUMNS, created);
+    if (this.#changed.size > 0) yield* dialect.update('variable', [...this.#changed]);
+    this.clear();
+  }
+
+  clear(): void {
+    this.#created = new Map();
+    this.#changed = new Map();
+  }
+
+  /** Stores the values that the database lacks, and makes the rows refer to theirs. */
+  *#share(dialect: Dialect, rows: readonly Row[]): Statements<void> {
+    this.#lastKey ??= Number((yield query('SELECT max(key) AS key FROM long_value'))[0]?.['key'] ?? 0);
+    const values = new Map<number, SqlRow>();
+    for (const row of rows) {
+      const { value } = row;
+      const id = hash('sha256', value, 'base64');
+      let known = this.#recent.get(id);
+      const { plain, digest } = known?.isPlain === true ? { plain: null, digest: known.digest } : comparedForms(value);
+      known ??= { key: ++this.#lastKey, start: indexedPart(value).join(''), digest, isPlain: plain === null };
+      this.#recent.set(id, known);
+      values.set(known.key, { key: known.key, value });
+      Object.assign(row, { value: known.start, plain, digest, long_value: known.key });
+    }
+    for (const oldest of this.#recent.keys()) {
+      if (this.#recent.size <= RECENT_VALUES_MAX) break;
+      this.#recent.delete(oldest);
+    }
+    const stored = yield query(`SELECT key FROM long_value WHERE ${isAmong(dialect, 'key')}`, [JSON.stringify([...values.keys()])]);
+    for (const { key } of stored) values.delete(Number(key));
+    yield* dialect.insert('long_value', VALUE_COLUMNS, [...values.values()]);
+  }
+}
