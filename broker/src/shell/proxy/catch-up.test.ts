@@ -42,11 +42,12 @@ test('a proxy that starts together with the cluster waits too, even for a slow h
   expect(await servedAfter(fleet, 3000)).toEqual([0]);
 });
 
-test('the wait ends when the home fails', async () => {
+test('the wait ends with a warning when the home fails', async () => {
   const fleet = await returned(2n);
   expect(await servedAfter(fleet, 1000)).toEqual([0]);
   fleet.cluster(0).kill();
   expect(await servedAfter(fleet, 300)).toEqual([1]);
+  expect(fleet.warnings.at(-1)).toContain('may send suspended jobs');
 });
 
 test('the wait has a limit, which does not count the time without leaders', async () => {

@@ -26,8 +26,9 @@ export async function catchUp(cluster: ClusterRoute, fleet: Fleet, { clock, time
   for (let wasBehind = false; ; wasBehind = true) {
     await fleet.refresh();
     if (!cluster.hasLeaders || cluster.counts.outages !== outages) return false;
-    if (!isBehind(cluster, fleet.home(), wasBehind)) return true;
-    if (clock.monotonicMs() >= endMs) break;
+    const home = fleet.home();
+    if (isProblem<Refusal>(home) || !isBehind(cluster, home, wasBehind)) return true;
+    if (!home.hasLeaders || clock.monotonicMs() >= endMs) break;
     await new Promise<void>((resolve) => void timers.schedule(PROBE_MS, resolve));
   }
   log.warn(
@@ -38,8 +39,8 @@ export async function catchUp(cluster: ClusterRoute, fleet: Fleet, { clock, time
 }
 
 /** A report leaves out partitions without a leader. They count only if others were behind, so that an election delays no job. */
-function isBehind({ id, report, entry }: ClusterRoute, home: ClusterRoute | Refusal, wasBehind: boolean): boolean {
-  if (isProblem<Refusal>(home) || home.id === id || !home.hasLeaders || entry.state === 'lost') return false;
-  if (report === undefined || home.report === undefined) return true;
+function isBehind({ id, report, entry }: ClusterRoute, home: ClusterRoute, wasBehind: boolean): boolean {
+  if (home.id === id || entry.state === 'lost') return false;
+  if (report === undefined || home.report === undefined) return home.hasLeaders;
   return report.revision < home.report.revision || (wasBehind && report.silentPartitions.length > 0);
 }

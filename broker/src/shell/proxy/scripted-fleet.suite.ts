@@ -90,6 +90,7 @@ export class ScriptedFleet {
   readonly scheduler = createSimScheduler(createSeededRandom(1));
   readonly clusters: ScriptedCluster[];
   readonly context: ProxyContext;
+  readonly warnings: string[] = [];
   list: FleetList;
   readonly #platform = createSimPlatform(this.scheduler, createSeededRandom(2));
 
@@ -104,7 +105,7 @@ export class ScriptedFleet {
       ...entry,
     }));
     this.list = { ...clusterList.initial, fleetId: 'fleet', clusters };
-    const log = { info: () => undefined, warn: () => undefined, error: () => undefined };
+    const log = { info: () => undefined, warn: (_fields: object, text: string) => void this.warnings.push(text), error: () => undefined };
     const seeds = clusters.map(({ addresses }) => ({ site: '', addresses }));
     const openChannel = ([address]: readonly string[]): Channel => this.#channel(this.cluster(Number(address)));
     this.context = openProxyService({ ...this.#platform, log, openChannel, seeds, site, silenceMs: 1000, isMultiTenant: false }).context;
