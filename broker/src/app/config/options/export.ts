@@ -34,7 +34,7 @@ export const exportOptions = {
     defaultValue: KEEP_DEFAULT,
     defaultText: '30d,10GB',
     description: 'retention of the history: age, size or both',
-    expected: 'a time, a size or both, such as 30d,10GB',
+    expected: 'whole hours or days, a size or both, such as 30d,10GB',
     parse: readKeep,
   },
 } satisfies Partial<OptionTable>;
