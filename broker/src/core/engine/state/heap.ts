@@ -3,8 +3,8 @@ import type { Table } from './table.ts';
 
 /** Entries that are looked at when one becomes outdated. With three, at most about half of all are outdated. */
 const CHECKED_PER_OUTDATED = 3;
-/** A heap with so few entries keeps its outdated ones until they come up. */
-export const UNCHECKED_SIZE_MAX = 1024;
+/** A heap with so few entries keeps its outdated ones until they come up, which they never do on a follower. Each job type has a heap. */
+export const UNCHECKED_SIZE_MAX = 64;
 
 /**
  * A binary heap: the least entry by `isBefore` first, push and pop in O(log n). Entries are
@@ -56,6 +56,10 @@ export class Heap<T> {
     const first = this.#entries[0];
     this.#removeAt(0);
     return first;
+  }
+
+  clear(): void {
+    this.#entries.length = 0;
   }
 
   #removeAt(index: number): void {

@@ -92,8 +92,8 @@ export class Jobs {
 
 interface Queue {
   readonly heap: Heap<WaitingJob>;
-  /** The priorities of the keys that really wait; the heap may hold older copies. */
-  readonly waiting: PagedMap<number, number>;
+  /** Jobs that really wait; the heap may hold outdated entries too. */
+  waiting: number;
 }
 
 /**
@@ -104,6 +104,9 @@ export class JobQueue {
   /** Jobs of process instances that are paged out. They are in no other index. */
   readonly paged: PagedJobs;
   readonly #queues = new Map<string, Queue>();
+  /** The current entries of all queues. A map for each would take 8 kB. */
+  readonly #entries = new PagedMap<number, WaitingJob>();
+  readonly #isCurrent = (entry: WaitingJob): boolean => this.#entries.get(entry.key) === entry;
   readonly #lanes = new Map<string, SortedKeys>();
 
   constructor(jobs: Table<number, JobRow>, residency: Residency) {
@@ -120,7 +123,7 @@ export class JobQueue {
   /** Jobs of this type that wait for a worker, and are in no lane. */
   count(tenantId: string, type: string): number {
     const name = queueName(tenantId, type);
-    return (this.#queues.get(name)?.waiting.size ?? 0) + this.paged.count(name);
+    return (this.#queues.get(name)?.waiting ?? 0) + this.paged.count(name);
   }
 
   /** Up to `max` keys in service order. The queue does not change by looking. */
@@ -165,7 +168,7 @@ export class JobQueue {
       const start = name.indexOf('\n');
       if (start > 0) counts.set(name.slice(start + 1), (counts.get(name.slice(start + 1)) ?? 0) + count);
     };
-    for (const [name, { waiting }] of this.#queues) add(name, waiting.size);
+    for (const [name, { waiting }] of this.#queues) add(name, waiting);
     for (const [name, count] of this.paged.counts()) add(name, count);
     return counts;
   }
@@ -186,33 +189,33 @@ export class JobQueue {
   #first(name: string, max: number): readonly WaitingJob[] {
     const queue = this.#queues.get(name);
     if (queue === undefined) return [];
-    const taken = new Map<number, WaitingJob>();
-    while (taken.size < max) {
+    const taken: WaitingJob[] = [];
+    while (taken.length < max) {
       const entry = queue.heap.pop();
       if (entry === undefined) break;
-      if (queue.waiting.get(entry.key) === entry.priority) taken.set(entry.key, entry);
+      if (this.#isCurrent(entry)) taken.push(entry);
     }
-    for (const entry of taken.values()) queue.heap.push(entry);
-    if (queue.waiting.size === 0 && this.#queues.size > QUEUES_KEPT) this.#queues.delete(name);
-    return [...taken.values()];
+    for (const entry of taken) queue.heap.push(entry);
+    return taken;
   }
 
   #add(name: string, entry: WaitingJob): void {
     let queue = this.#queues.get(name);
     if (queue === undefined) {
-      const waiting = new PagedMap<number, number>();
-      const isCurrent = ({ key, priority }: WaitingJob): boolean => waiting.get(key) === priority;
-      queue = { heap: new Heap((a, b) => compareJobs(a, b) < 0, isCurrent), waiting };
+      queue = { heap: new Heap((a, b) => compareJobs(a, b) < 0, this.#isCurrent), waiting: 0 };
       this.#queues.set(name, queue);
     }
-    queue.waiting.set(entry.key, entry.priority);
+    if (this.#entries.set(entry.key, entry) === undefined) queue.waiting++;
     queue.heap.push(entry);
   }
 
+  /** A follower never reads its queues, so all cleaning happens here. */
   #remove(name: string, key: number): void {
     const queue = this.#queues.get(name);
-    queue?.waiting.delete(key);
-    queue?.heap.dropSomeOutdated();
+    if (queue === undefined || this.#entries.delete(key) === undefined) return;
+    if (--queue.waiting > 0) queue.heap.dropSomeOutdated();
+    else if (this.#queues.size > QUEUES_KEPT) this.#queues.delete(name);
+    else queue.heap.clear();
   }
 }
 

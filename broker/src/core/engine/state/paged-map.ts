@@ -18,7 +18,7 @@ const PIECE_BITS = 14;
 export class PagedMap<K extends number | string, V> {
   readonly #counters: (CounterMap<V> | undefined)[] = [];
   readonly #texts: (Map<string, V> | undefined)[] = [];
-  /** The piece that became empty last. The others are dropped: with a map for each of 1,000 job types, they would take a gigabyte. */
+  /** The piece that became empty last. The others are dropped, because they would take a megabyte for each map. */
   #spare: CounterMap<V> | undefined;
   /** The first counter beyond the newest piece. */
   #end = 0;
