@@ -176,7 +176,7 @@ test.runIf(server !== undefined)('both databases give the same statistics', asyn
 
 test.each<readonly [string, CollectionName, SqlBug]>([
   ['$neq leaves out missing values', 'messageSubscriptions', ['IS NOT TRUE', 'IS FALSE']],
-  ['values are compared by their spelling', 'variables', ['coalesce(x.plain, x.value)', 'x.value']],
+  ['values are compared by their spelling', 'variables', ['coalesce(x.plain,', 'coalesce(NULL,']],
   ['objects are not found', 'variables', ['x.digest', 'x.value']],
   ['a range lacks its bound', 'timers', [' >= ?', ' > ?']],
   ['patterns ignore the case', 'messages', ['GLOB', 'LIKE']],
