@@ -1,4 +1,6 @@
 /** The paged map against a `Map`, and the memory that it keeps. */
+import { setFlagsFromString } from 'node:v8';
+import { runInThisContext } from 'node:vm';
 import fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { CounterMap } from './counter-map.ts';
@@ -28,4 +30,15 @@ test('counters that have passed through it leave no pieces behind', () => {
   const pieces = new Set(set.mock.contexts);
   set.mockRestore();
   expect(pieces.size).toBe(2);
+});
+
+test('it keeps its hidden class when its counters leave the first piece', async () => {
+  // Other tests have widened the fields of the class that is loaded already.
+  const unused = './paged-map.ts?unused';
+  const { PagedMap: Unused } = (await import(unused)) as { readonly PagedMap: typeof PagedMap };
+  setFlagsFromString('--allow-natives-syntax');
+  const haveSameClass = runInThisContext('(one, other) => %HaveSameMap(one, other)') as (one: object, other: object) => boolean;
+  const [fresh, grown] = [new Unused(), new Unused<number, true>()];
+  for (const key of [1, 2 ** 14, 2 ** 40]) grown.set(key, true);
+  expect(haveSameClass(fresh, grown)).toBe(true);
 });

@@ -20,8 +20,11 @@ export class PagedMap<K extends number | string, V> {
   readonly #texts: (Map<string, V> | undefined)[] = [];
   /** The piece that became empty last. The others are dropped, because they would take a megabyte for each map. */
   #spare: CounterMap<V> | undefined;
-  /** The first counter beyond the newest piece. */
-  #end = 0;
+  /**
+   * The first counter beyond the newest piece. It begins as no small integer: when V8 has to widen the field later, it discards
+   * the optimized code of the whole engine.
+   */
+  #end = Number.NEGATIVE_INFINITY;
   #size = 0;
 
   get size(): number {
