@@ -33,7 +33,7 @@ export type BatchSender = (batch: bigint, outcomes: Outcome[]) => boolean;
 export class OutcomeQueue<R> {
   readonly #send: BatchSender;
   /** Outcomes that were sent and have no result yet, by the number of their batch. */
-  readonly #sent = new Map<bigint, readonly QueuedOutcome<R>[]>();
+  readonly #sent = new Map<bigint, QueuedOutcome<R>[]>();
   #queued: QueuedOutcome<R>[] = [];
   #pending = 0;
   #lastBatch = 0n;
@@ -68,7 +68,8 @@ export class OutcomeQueue<R> {
 
   /** Gives the outcomes of a batch their results. `resultOf` takes the index in the batch. */
   settle(batch: bigint, resultOf: (index: number) => R | MillraceError): void {
-    const entries = this.#sent.get(batch);
+    // The list is emptied, because a former table of the map keeps it alive until the next full garbage collection.
+    const entries = this.#sent.get(batch)?.splice(0);
     if (entries === undefined) return;
     this.#sent.delete(batch);
     entries.forEach(({ resolve, reject }, index) => {

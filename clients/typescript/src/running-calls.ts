@@ -5,7 +5,8 @@
 interface RunningCall {
   /** Whether closing gives the call time to end by itself. */
   readonly hasGrace: boolean;
-  readonly cancel: () => void;
+  /** Removed at the end of the call: a former table of the set would keep its request alive until the next full garbage collection. */
+  cancel: (() => void) | undefined;
 }
 
 /** Calls under way, each with a way to cancel it. */
@@ -22,9 +23,10 @@ export class RunningCalls {
 
   /** Adds a call. The result removes it and must be called when the call has ended. */
   add(hasGrace: boolean, cancel: () => void): () => void {
-    const call = { hasGrace, cancel };
+    const call: RunningCall = { hasGrace, cancel };
     this.#calls.add(call);
     return () => {
+      call.cancel = undefined;
       this.#calls.delete(call);
       if (this.#calls.size === 0) this.#onEmpty?.();
     };
@@ -35,7 +37,7 @@ export class RunningCalls {
    * Always resolves.
    */
   async end(graceMs: number): Promise<void> {
-    for (const call of [...this.#calls]) if (!call.hasGrace) call.cancel();
+    for (const call of [...this.#calls]) if (!call.hasGrace) call.cancel?.();
     if (this.#calls.size > 0) {
       await new Promise<void>((resolve) => {
         const timer = setTimeout(resolve, graceMs);
@@ -46,6 +48,6 @@ export class RunningCalls {
       });
     }
     this.#isGraceOver = true;
-    for (const call of [...this.#calls]) call.cancel();
+    for (const call of [...this.#calls]) call.cancel?.();
   }
 }

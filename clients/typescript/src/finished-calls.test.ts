@@ -1,0 +1,51 @@
+/** What finished calls and outcomes leave on the heap. */
+import { setImmediate } from 'node:timers/promises';
+import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { expect, test } from 'vitest';
+import { OutcomeQueue } from './outcome-queue.ts';
+import { RunningCalls } from './running-calls.ts';
+
+const OPEN = 64;
+const REQUESTS = 5_000;
+/** All requests together have 20 MB. */
+const PROMOTED_BYTES_MAX = 5 * 1024 * 1024;
+
+/** Returns by how much the old generation grows. `begin` returns what ends a request. */
+async function promotedBytes(begin: (request: readonly number[]) => () => void): Promise<number> {
+  setFlagsFromString('--expose-gc');
+  const collect = runInNewContext('gc') as (options?: { readonly type: 'minor' }) => void;
+  const oldBytes = (): number => getHeapSpaceStatistics().find(({ space_name: name }) => name === 'old_space')?.space_used_size ?? 0;
+  collect();
+  collect();
+  const before = oldBytes();
+  const ends: (() => void)[] = [];
+  let grown = 0;
+  for (let count = 0; count < REQUESTS; count++) {
+    ends[count % OPEN]?.();
+    ends[count % OPEN] = begin(Array<number>(500).fill(count));
+    if (count % 500 !== 0) continue;
+    // A scheduled flush refers to its outcome.
+    await setImmediate();
+    collect({ type: 'minor' });
+    grown = Math.max(grown, oldBytes() - before);
+  }
+  return grown;
+}
+
+test('the request of a finished call does not reach the old generation', async () => {
+  const calls = new RunningCalls();
+  expect(await promotedBytes((request) => calls.add(true, () => request))).toBeLessThan(PROMOTED_BYTES_MAX);
+});
+
+test('a settled outcome does not reach the old generation', async () => {
+  const queue = new OutcomeQueue<undefined>(() => true);
+  let lastBatch = 0n;
+  const promoted = await promotedBytes((request) => {
+    void queue.add({ request } as never);
+    queue.resume();
+    return queue.settle.bind(queue, ++lastBatch, () => undefined);
+  });
+  expect(queue.pending).toBe(OPEN);
+  expect(promoted).toBeLessThan(PROMOTED_BYTES_MAX);
+});
