@@ -16,8 +16,8 @@ const OPEN_LIST = 0x5b;
 const COMMA = 0x2c;
 const COLON = 0x3a;
 const MINUS = 0x2d;
-/** What needs a closer look within a string. Most documents have nothing of it. */
-const ESCAPE_OR_CONTROL = /[\\\u0000-\u001f]/;
+/** Most documents have no escape and no control character. To match their absence is faster than to search for them. */
+const PLAIN_START = /[^\\\u0000-\u001f]*/y;
 
 /** Reads a text once. It uses no recursion, so that no input can exhaust the stack. */
 export class JsonScan {
@@ -32,7 +32,8 @@ export class JsonScan {
 
   constructor(text: string) {
     this.#text = text;
-    this.#isPlain = !ESCAPE_OR_CONTROL.test(text);
+    PLAIN_START.lastIndex = 0;
+    this.#isPlain = PLAIN_START.test(text) && PLAIN_START.lastIndex === text.length;
   }
 
   /** Returns the kind of the value, or undefined when the text is not valid. */
@@ -229,7 +230,8 @@ export class JsonScan {
   }
 
   #skipWhitespace(): void {
-    for (;;) {
+    // After one read beyond the end, V8 would call a function for each character.
+    while (this.#at < this.#text.length) {
       const unit = this.#text.charCodeAt(this.#at);
       if (unit === 0x0a || unit === 0x0d) this.broken = true;
       else if (unit !== 0x20 && unit !== 0x09) return;
