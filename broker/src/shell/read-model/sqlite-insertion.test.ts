@@ -30,6 +30,6 @@ test('a statement gets no value that is null in all rows, or that they have twic
 });
 
 test('rows of many processes share a statement', () => {
-  const rows = Array.from({ length: 64 }, (_, key) => ({ key, parent: null, started: 1, ended: 2, process: `process-${key}`, state: 1 }));
+  const rows = Array.from({ length: 16 }, (_, key) => ({ key, parent: null, started: 1, ended: 2, process: `process-${key}`, state: 1 }));
   expect([...new SqliteInsertion('item', columns).statements(rows)]).toHaveLength(1);
 });

@@ -55,13 +55,13 @@ export function change(text: string, parameters: readonly SqlValue[] = []): Stat
 }
 
 /** Numbers of rows in one statement. Each call of the driver costs as much as some rows, but a longer statement takes time to compile, and memory. */
-const ROWS_PER_STATEMENT = [64, 32, 16, 8, 4, 2, 1];
+const ROWS_PER_STATEMENT = [16, 4, 1];
 
-/** Returns the rows in pieces, the largest first, so that there are few different statements. */
-export function piecesOf<T>(rows: readonly T[]): readonly (readonly T[])[] {
+/** Returns the rows in pieces, the largest first, so that there are few different statements. The last size must be 1. */
+export function piecesOf<T>(rows: readonly T[], sizes: readonly number[] = ROWS_PER_STATEMENT): readonly (readonly T[])[] {
   const pieces: (readonly T[])[] = [];
   let at = 0;
-  for (const count of ROWS_PER_STATEMENT) for (; rows.length - at >= count; at += count) pieces.push(rows.slice(at, at + count));
+  for (const count of sizes) for (; rows.length - at >= count; at += count) pieces.push(rows.slice(at, at + count));
   return pieces;
 }
 

@@ -20,6 +20,8 @@ export interface Count extends ElementPlace {
 }
 
 const ROW = '(?,?,?,?,?,?,?)';
+/** These statements also go to PostgreSQL, where each costs a round trip. */
+const ROWS_PER_ADDITION = [64, 32, 16, 8, 4, 2, 1];
 
 function additionOf(rows: number): string {
   return `INSERT INTO element_count (definition, element, activated, completed, canceled, completed_ms, last_completed)
@@ -52,7 +54,8 @@ export class ElementCounts {
   }
 
   *write(): Statements<void> {
-    for (const piece of piecesOf([...this.#counts.values()].flatMap((elements) => [...elements.values()]))) {
+    const counts = [...this.#counts.values()].flatMap((elements) => [...elements.values()]);
+    for (const piece of piecesOf(counts, ROWS_PER_ADDITION)) {
       const parameters: SqlValue[] = [];
       for (const { definition, element, activated, completed, canceled, completedMs, lastCompleted } of piece)
         parameters.push(definition, element, activated, completed, canceled, completedMs, lastCompleted);
