@@ -1,5 +1,5 @@
 /** Copies of a database that changes, from brokers that end. The thread runs the compiled file. */
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -69,7 +69,10 @@ test('the copy is the database at one position, also when its first sender ends'
   expect(isCopied).toBe(true);
   expect([...new Set(asked)]).toEqual(['0', '1']);
   expect(readdirSync(received)).toEqual(['partition-1.1.sqlite']);
-  const copy = new SqlDatabase(databasePath(received, 1));
+  // A closed connection keeps its write-ahead log until a garbage collection, and the next test lists the folder.
+  const inspected = join(root, 'inspected.sqlite');
+  copyFileSync(databasePath(received, 1), inspected);
+  const copy = new SqlDatabase(inspected);
   expect(await copy.read(readNumber(POSITION))).toBe(50);
   expect(copy.all('SELECT key, length(content) AS bytes FROM file')).toEqual([{ key: 1, bytes: 3_000_000 }]);
   expect(copy.get('PRAGMA integrity_check')).toEqual({ integrity_check: 'ok' });
