@@ -2,11 +2,11 @@
 import net from 'node:net';
 import tls from 'node:tls';
 import { atEndOfRound } from './event-loop.ts';
+import { LENGTH_BYTES, MessageAssembler } from './message-assembler.ts';
 import type { Connection, ConnectionEnd, Credentials, Listener, Network, NetworkAddress } from './network.ts';
 import { MESSAGE_BYTES_MAX, NO_REST, SEND_BUFFER_BYTES_MAX } from './network.ts';
+import { connectWithSharedReadBuffer, withSharedReadBuffer } from './shared-read-buffer.ts';
 
-/** Each message begins with its length, an unsigned number of 32 bits, little-endian. */
-const LENGTH_BYTES = 4;
 /** Parts of messages from this size on are given to the socket as they are, without a copy. */
 const UNCOPIED_BYTES_MIN = 8 * 1024;
 /** Limit of the time for the handshake of TLS, in milliseconds. */
@@ -16,7 +16,7 @@ const CLOSE_MS_MAX = 5000;
 
 export const nodeNetwork: Network = {
   async listen(address, accept, credentials) {
-    const onSocket = (socket: net.Socket): void => accept(new SocketConnection(socket));
+    const onSocket = (socket: net.Socket): void => accept(new SocketConnection(withSharedReadBuffer(socket)));
     const server = credentials === undefined ? net.createServer({ noDelay: true }, onSocket) : createTlsServer(credentials, onSocket);
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject);
@@ -28,7 +28,7 @@ export const nodeNetwork: Network = {
     return listenerOf(server, address.host);
   },
   connect({ host, port }, credentials) {
-    if (credentials === undefined) return new SocketConnection(net.connect({ host, port, noDelay: true }));
+    if (credentials === undefined) return new SocketConnection(connectWithSharedReadBuffer(host, port));
     const socket = tls.connect({ host, port, ...tlsOptions(credentials) });
     socket.setNoDelay(true);
     return new SocketConnection(socket);
@@ -55,10 +55,10 @@ function listenerOf(server: net.Server, host: string): Listener {
     : listener;
 }
 
-/** A socket that carries whole messages. */
 /** The first bytes of a message are its length. Those of other protocols mean far too much. */
 const NO_BROKER = 'what arrives comes from no broker: give the internal ports of the brokers, 26502 by default';
 
+/** A socket that carries whole messages. */
 class SocketConnection implements Connection {
   readonly #socket: net.Socket;
   readonly #messageListeners: ((message: Uint8Array) => void)[] = [];
@@ -67,10 +67,7 @@ class SocketConnection implements Connection {
   #unsent: Uint8Array[] = [];
   #unsentBytes = 0;
   #uncopiedBytes = 0;
-  #received: Buffer[] = [];
-  #receivedBytes = 0;
-  /** Bytes that must be there before the next message can be read. */
-  #neededBytes = LENGTH_BYTES;
+  readonly #received = new MessageAssembler((message) => this.#deliver(message));
   #isOpen = true;
 
   constructor(socket: net.Socket) {
@@ -139,26 +136,11 @@ class SocketConnection implements Connection {
   }
 
   #receive(bytes: Buffer): void {
-    this.#received.push(bytes);
-    this.#receivedBytes += bytes.length;
-    if (!this.#isOpen || this.#receivedBytes < this.#neededBytes) return;
-    const buffer = this.#received.length === 1 ? bytes : Buffer.concat(this.#received, this.#receivedBytes);
-    let start = 0;
-    this.#neededBytes = LENGTH_BYTES;
-    while (this.#isOpen && buffer.length - start >= LENGTH_BYTES) {
-      const length = buffer.readUInt32LE(start);
-      if (length > MESSAGE_BYTES_MAX) return this.#fail(NO_BROKER);
-      const end = start + LENGTH_BYTES + length;
-      if (end > buffer.length) {
-        this.#neededBytes = LENGTH_BYTES + length;
-        break;
-      }
-      const message = buffer.subarray(start + LENGTH_BYTES, end);
-      for (const listener of this.#messageListeners) listener(message);
-      start = end;
-    }
-    this.#received = start < buffer.length ? [buffer.subarray(start)] : [];
-    this.#receivedBytes = buffer.length - start;
+    if (this.#isOpen && !this.#received.add(bytes)) this.#fail(NO_BROKER);
+  }
+
+  #deliver(message: Uint8Array): void {
+    if (this.#isOpen) for (const listener of this.#messageListeners) listener(message);
   }
 
   #fail(reason: string): void {
@@ -169,7 +151,6 @@ class SocketConnection implements Connection {
   #ended(reason: string, isRefused: boolean): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
-    this.#received = [];
     for (const listener of this.#closeListeners) listener({ reason, isRefused });
   }
 }

@@ -3,6 +3,7 @@ import type { Socket } from 'node:net';
 import type { ServiceDefinition } from '@grpc/grpc-js';
 import type { Clock } from '../platform/clock.ts';
 import type { Logger } from '../platform/logger.ts';
+import { withSharedReadBuffer } from '../platform/shared-read-buffer.ts';
 import type { Timers } from '../platform/timers.ts';
 import { ByteBudget } from './byte-budget.ts';
 import type { Method } from './call-stream.ts';
@@ -12,7 +13,6 @@ import { Deadlines } from './deadlines.ts';
 import type { ScheduleWrite } from './frame-writer.ts';
 import { SERVER_WAITING_BYTES_MAX } from './limits.ts';
 import { ReadScheduler } from './read-scheduler.ts';
-import { withSharedReadBuffer } from './shared-read-buffer.ts';
 
 /** A server that gets its connections from a listener. */
 export interface ConnectionServer extends ServiceHost {

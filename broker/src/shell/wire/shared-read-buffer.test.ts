@@ -4,8 +4,8 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { promisify } from 'node:util';
 import { afterEach, expect, test } from 'vitest';
 import { listen } from '../platform/listen.ts';
+import { withSharedReadBuffer } from '../platform/shared-read-buffer.ts';
 import { ReadScheduler } from './read-scheduler.ts';
-import { withSharedReadBuffer } from './shared-read-buffer.ts';
 
 const servers: Server[] = [];
 afterEach(() => Promise.all(servers.splice(0).map((server) => once(server.close(), 'close'))));
