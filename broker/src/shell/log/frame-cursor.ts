@@ -15,8 +15,10 @@ import {
   frameFault,
 } from './frame.ts';
 
-/** Bytes read with one call. For a larger frame the cursor reads the whole frame. */
-export const CURSOR_WINDOW_BYTES = 256 * 1024;
+/** Bytes read with one call, while frames are small. */
+const CURSOR_WINDOW_BYTES = 256 * 1024;
+/** A frame of this size is read with the next header only. A full window would end within the next frame, which is then read twice. */
+const LARGE_FRAME_BYTES = 32 * 1024;
 
 /** A place in a segment file, and a window of bytes around it. */
 export class FrameCursor {
@@ -87,7 +89,8 @@ export class FrameCursor {
   #load(bytes: number, limitOffset: number): number {
     if (this.#offset >= this.#windowAt && this.#offset + bytes <= this.#windowAt + this.#window.length)
       return this.#offset - this.#windowAt;
-    const wanted = Math.max(0, Math.min(Math.max(bytes, this.#reused?.length ?? CURSOR_WINDOW_BYTES), limitOffset - this.#offset));
+    const windowBytes = this.#reused?.length ?? (bytes < LARGE_FRAME_BYTES ? CURSOR_WINDOW_BYTES : bytes + FRAME_HEADER_BYTES);
+    const wanted = Math.max(0, Math.min(Math.max(bytes, windowBytes), limitOffset - this.#offset));
     const buffer =
       this.#reused !== undefined && wanted <= this.#reused.length ? this.#reused.subarray(0, wanted) : Buffer.allocUnsafeSlow(wanted);
     this.#window = buffer.subarray(0, wanted === 0 ? 0 : this.#file.readAt(buffer, this.#offset));
