@@ -63,8 +63,8 @@ export class Link {
   readonly #timers: Timers;
   readonly #outbox: Outbox;
   readonly #receipt = new Receipt();
-  /** Frames of a payload that has not arrived completely, by topic. */
-  readonly #parts = new Map<number, Uint8Array[]>();
+  /** Frames of a payload that has not arrived completely, by topic. A map would keep them alive, see {@link TransientMap}. */
+  readonly #parts: (Uint8Array[] | undefined)[] = [];
   /** Requests of this member that wait for an answer. */
   readonly #open = new TransientMap<number, OpenRequest>();
   /** Requests of the other member that are being handled. */
@@ -190,13 +190,12 @@ export class Link {
 
   /** Returns the whole payload, or undefined while a part is missing. */
   #complete({ topic, isLast, payload }: Frame): Uint8Array | 'tooLarge' | undefined {
-    const parts = this.#parts.get(topic);
+    const parts = this.#parts[topic];
     if (parts === undefined && isLast) return payload;
     const all = parts ?? [];
     all.push(payload);
-    if (parts === undefined) this.#parts.set(topic, all);
+    this.#parts[topic] = isLast ? undefined : all;
     if (!isLast) return all.reduce((sum, { length }) => sum + length, 0) > PAYLOAD_BYTES_MAX ? 'tooLarge' : undefined;
-    this.#parts.delete(topic);
     return Buffer.concat(all);
   }
 
