@@ -1,7 +1,7 @@
 /** What a finished job leaves on the heap. */
-import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
+
 import { expect, test } from 'vitest';
+import { OldGeneration } from '../../test/old-generation.ts';
 import { contextOf } from './handler-context.ts';
 import { InFlight } from './in-flight.ts';
 
@@ -9,14 +9,8 @@ const HELD = 64;
 const JOBS = 5_000;
 
 test('finished jobs and their contexts do not reach the old generation', () => {
-  setFlagsFromString('--expose-gc');
-  const collect = runInNewContext('gc') as (options?: { readonly type: 'minor' }) => void;
-  const oldBytes = (): number => getHeapSpaceStatistics().find(({ space_name: name }) => name === 'old_space')?.space_used_size ?? 0;
   const held = new InFlight<number, object>();
-  collect();
-  collect();
-  const before = oldBytes();
-  let grown = 0;
+  const old = new OldGeneration();
   for (let key = 0; key < JOBS; key++) {
     const job = { raw: Array<number>(500).fill(key), lease: {}, task: {}, cluster: { id: '' }, attempt: 1 };
     held.set(
@@ -24,11 +18,9 @@ test('finished jobs and their contexts do not reach the old generation', () => {
       contextOf(job as never, console, () => {}),
     );
     held.delete(key - HELD);
-    if (key % 500 !== 0) continue;
-    collect({ type: 'minor' });
-    grown = Math.max(grown, oldBytes() - before);
+    if (key % 500 === 0) old.collectYoung();
   }
   expect(held.size).toBe(HELD);
   // All of them together have 20 MB.
-  expect(grown).toBeLessThan(5 * 1024 * 1024);
+  expect(old.grownBytes).toBeLessThan(5 * 1024 * 1024);
 });

@@ -1,8 +1,7 @@
 /** What finished calls and outcomes leave on the heap. */
 import { setImmediate } from 'node:timers/promises';
-import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
+import { OldGeneration } from '../../../test/old-generation.ts';
 import { OutcomeQueue } from './outcome-queue.ts';
 import { RunningCalls } from './running-calls.ts';
 
@@ -13,24 +12,17 @@ const PROMOTED_BYTES_MAX = 5 * 1024 * 1024;
 
 /** Returns by how much the old generation grows. `begin` returns what ends a request. */
 async function promotedBytes(begin: (request: readonly number[]) => () => void): Promise<number> {
-  setFlagsFromString('--expose-gc');
-  const collect = runInNewContext('gc') as (options?: { readonly type: 'minor' }) => void;
-  const oldBytes = (): number => getHeapSpaceStatistics().find(({ space_name: name }) => name === 'old_space')?.space_used_size ?? 0;
-  collect();
-  collect();
-  const before = oldBytes();
+  const old = new OldGeneration();
   const ends: (() => void)[] = [];
-  let grown = 0;
   for (let count = 0; count < REQUESTS; count++) {
     ends[count % OPEN]?.();
     ends[count % OPEN] = begin(Array<number>(500).fill(count));
     if (count % 500 !== 0) continue;
     // A scheduled flush refers to its outcome.
     await setImmediate();
-    collect({ type: 'minor' });
-    grown = Math.max(grown, oldBytes() - before);
+    old.collectYoung();
   }
-  return grown;
+  return old.grownBytes;
 }
 
 test('the request of a finished call does not reach the old generation', async () => {

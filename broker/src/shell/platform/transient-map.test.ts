@@ -1,7 +1,7 @@
 /** Tests the map for what comes and goes. */
-import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
+
 import { expect, test } from 'vitest';
+import { OldGeneration } from '../../../../test/old-generation.ts';
 import { TransientMap } from './transient-map.ts';
 
 /** Entries that are in the map at any moment, and that pass through it. */
@@ -26,18 +26,14 @@ test('a map has the same entries as a map of the language, in the same order', (
 });
 
 test('what was deleted does not reach the old generation', () => {
-  setFlagsFromString('--expose-gc');
-  const collect = runInNewContext('gc') as (options?: { readonly type: 'minor' }) => void;
-  const oldBytes = (): number => getHeapSpaceStatistics().find(({ space_name: name }) => name === 'old_space')?.space_used_size ?? 0;
   const map = new TransientMap<number, readonly number[]>();
   for (let key = 0; key < OPEN; key++) map.set(key, [key]);
-  collect(); // Everything that is alive is in the old generation now, and the map with it.
-  const before = oldBytes();
+  const old = new OldGeneration();
   for (let key = OPEN; key < PASSING; key++) {
     map.delete(key - OPEN);
     map.set(key, Array<number>(100).fill(key));
-    if (key % 1_000 === 0) collect({ type: 'minor' });
+    if (key % 1_000 === 0) old.collectYoung();
   }
   // All of them together have 8 MB.
-  expect(oldBytes() - before).toBeLessThan(2 * 1024 * 1024);
+  expect(old.grownBytes).toBeLessThan(2 * 1024 * 1024);
 });

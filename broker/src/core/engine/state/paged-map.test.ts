@@ -2,7 +2,7 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInThisContext } from 'node:vm';
 import fc from 'fast-check';
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { CounterMap } from './counter-map.ts';
 import { PagedMap } from './paged-map.ts';
 
@@ -37,6 +37,7 @@ test('it keeps its hidden class when its counters leave the first piece', async 
   const unused = './paged-map.ts?unused';
   const { PagedMap: Unused } = (await import(unused)) as { readonly PagedMap: typeof PagedMap };
   setFlagsFromString('--allow-natives-syntax');
+  onTestFinished(() => setFlagsFromString('--no-allow-natives-syntax'));
   const haveSameClass = runInThisContext('(one, other) => %HaveSameMap(one, other)') as (one: object, other: object) => boolean;
   const [fresh, grown] = [new Unused(), new Unused<number, true>()];
   for (const key of [1, 2 ** 14, 2 ** 40]) grown.set(key, true);
