@@ -13,7 +13,7 @@ test.each([3_000, 30_000, 100_000, 140_000, 300_000])('frames of %i bytes are lo
   let loadedBytes = 0;
   disk.plan = ({ kind, lengthBytes }) => {
     if (kind === 'read') loadedBytes += lengthBytes;
-    return undefined;
+    return null;
   };
   const read = log.readFrom(1).next(Number.POSITIVE_INFINITY);
   expect(isProblem(read) ? read : read?.batches.length).toBe(LOG_BYTES / frameBytes);
