@@ -33,3 +33,11 @@ test('rows of many processes share a statement', () => {
   const rows = Array.from({ length: 16 }, (_, key) => ({ key, parent: null, started: 1, ended: 2, process: `process-${key}`, state: 1 }));
   expect([...new SqliteInsertion('item', columns).statements(rows)]).toHaveLength(1);
 });
+
+test.each([
+  [240, 15],
+  [256, 4],
+])('%i rows take %i statements, because only many rows are worth a long one', (length, statements) => {
+  const rows = Array.from({ length }, (_, key) => ({ key, parent: null, started: 1, ended: 2, process: 'order', state: 1 }));
+  expect([...new SqliteInsertion('item', columns).statements(rows)]).toHaveLength(statements);
+});
