@@ -1,5 +1,4 @@
 /** What a finished job leaves on the heap. */
-
 import { expect, test } from 'vitest';
 import { OldGeneration } from '../../test/old-generation.ts';
 import { contextOf } from './handler-context.ts';

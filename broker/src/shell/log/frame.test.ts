@@ -1,5 +1,4 @@
 /** What reading frames leaves in memory. */
-
 import { expect, test } from 'vitest';
 import { OldGeneration } from '../../../../test/old-generation.ts';
 import { decodeBatch, type FrameHeader } from './frame.ts';

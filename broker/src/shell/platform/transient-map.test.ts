@@ -1,5 +1,4 @@
 /** Tests the map for what comes and goes. */
-
 import { expect, test } from 'vitest';
 import { OldGeneration } from '../../../../test/old-generation.ts';
 import { TransientMap } from './transient-map.ts';

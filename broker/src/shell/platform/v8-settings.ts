@@ -17,12 +17,14 @@ const FEW_PROCESSORS_MAX = 2;
  * A broker's time is spread over a thousand functions, and Node 20 has no mid-tier compiler. So they are optimized sooner, and in
  * smaller units. Later versions lack the first flag, and would print an error.
  */
-const NODE_20_FLAGS = ['--interrupt-budget=10000', '--max-inlined-bytecode-size=120', '--max-inlined-bytecode-size-cumulative=250'];
+const NODE_20_FLAGS = ['--interrupt-budget=10000', '--max-inlined-bytecode-size-cumulative=250'];
 
 /**
  * Applies the settings to every thread of this process.
  *
- * Call it after the start: with a changed flag, Node compiles its own modules anew, and they load half as fast.
+ * Call it after the start: with a changed flag, Node compiles its own modules anew, and they load half as fast. By then V8 compiles
+ * in the background, so each flag must tolerate a change during a compilation. A lower `--max-inlined-bytecode-size` does not: V8
+ * checks it twice, and aborts the process.
  */
 export function applyServerSettings(): void {
   const flags = [...COLLECTOR_FLAGS];
