@@ -7,8 +7,7 @@
  */
 import { ByteReader, ByteWriter } from './bytes.ts';
 import type { AnyRecord } from './record.ts';
-import { type BaseAt, type BaseRecord, hasBase, isInBatch, kindOf, readRecord, writeBatchRecord } from './record-codec.ts';
-import type { ValueTypeName } from './value-types.ts';
+import { type BaseAt, type BaseRecord, hasBase, isInBatch, kindOf, readRecord, typeNumberOf, writeBatchRecord } from './record-codec.ts';
 
 /** Size of the length in front of each record. */
 const LENGTH_BYTES = 4;
@@ -101,11 +100,11 @@ export class BatchReader extends ByteReader {
   /** Where the current record begins and ends. */
   #start = 0;
   #end: number;
-  /** The last base that was read of each value type. */
-  readonly #bases = new Map<ValueTypeName, BaseRecord>();
+  /** The last base that was read of each value type, by its number. */
+  readonly #bases: (BaseRecord | undefined)[] = [];
   #source = '';
   #sourceStart = -1;
-  readonly #baseAt: BaseAt = (start, valueType) => this.#readBase(start, valueType);
+  readonly #baseAt: BaseAt = (start, typeNumber) => this.#baseOf(start, typeNumber);
 
   /** `start`: where the first record begins that is wanted, with its length. */
   constructor(bytes: Uint8Array, start = 0) {
@@ -138,7 +137,7 @@ export class BatchReader extends ByteReader {
   record(): AnyRecord {
     this.seek(this.#start, this.#end);
     const record = readRecord(this, this.#baseAt);
-    if (!hasBase(this.#bytes, this.#start)) this.#bases.set(record.valueType, { start: this.#start, record });
+    if (!hasBase(this.#bytes, this.#start)) this.#bases[typeNumberOf(this.#bytes, this.#start)] = { start: this.#start, record };
     return record;
   }
 
@@ -162,11 +161,14 @@ export class BatchReader extends ByteReader {
     return this.#source.slice(from, from + this.varint());
   }
 
-  #readBase(start: number, valueType: ValueTypeName): AnyRecord {
-    const known = this.#bases.get(valueType);
-    if (known?.start === start) return known.record;
+  #baseOf(start: number, typeNumber: number): AnyRecord {
+    const known = this.#bases[typeNumber];
+    return known?.start === start ? known.record : this.#readBase(start, typeNumber);
+  }
+
+  #readBase(start: number, typeNumber: number): AnyRecord {
     const record = this.readAt(start, () => readRecord(this, this.#baseAt));
-    this.#bases.set(valueType, { start, record });
+    this.#bases[typeNumber] = { start, record };
     return record;
   }
 

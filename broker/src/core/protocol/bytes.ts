@@ -23,6 +23,8 @@ const SHORT_TEXT_UNITS = 64;
  */
 const KNOWN_TEXTS = 2048;
 const knownTexts: string[] = Array<string>(KNOWN_TEXTS).fill('');
+/** Their bytes, which compare faster than the units of a string. */
+const knownBytes = new Uint8Array(KNOWN_TEXTS * SHORT_TEXT_UNITS);
 
 /**
  * Appends numbers and text to one buffer that doubles as needed; reset and reuse it instead of
@@ -219,8 +221,10 @@ export class ByteReader {
   }
 
   byte(): number {
-    const value = this.#bytes[this.#advance(1)];
-    return value ?? 0;
+    const at = this.#at;
+    if (at >= this.#end) throw this.#endedEarly(1);
+    this.#at = at + 1;
+    return this.#bytes[at] as number;
   }
 
   u32(): number {
@@ -237,12 +241,25 @@ export class ByteReader {
   }
 
   varint(): number {
-    const first = this.byte();
-    return first < 0x80 ? first : this.#longVarint(first);
+    const bytes = this.#bytes;
+    const end = this.#end;
+    let at = this.#at;
+    let value = 0;
+    // Four groups are a small integer, which needs no floating point.
+    for (let shift = 0; shift < 28 && at < end; shift += 7) {
+      const group = bytes[at++] as number;
+      value |= (group & 0x7f) << shift;
+      if (group >= 0x80) continue;
+      this.#at = at;
+      return value;
+    }
+    this.#at = at;
+    return this.#highGroups(value);
   }
 
   signed(): number {
     const value = this.varint();
+    if (value < INT_UNIT) return (value >>> 1) ^ -(value & 1);
     // `&` gives the lowest bit of every safe integer, and is faster than `%`.
     return (value & 1) === 0 ? value / 2 : -(value + 1) / 2;
   }
@@ -260,7 +277,8 @@ export class ByteReader {
 
   /** Reads something that begins at an earlier place, then goes on from here. */
   readAt<T>(start: number, read: () => T): T {
-    const [at, end] = [this.#at, this.#end];
+    const at = this.#at;
+    const end = this.#end;
     this.seek(start, at);
     const found = read();
     this.seek(at, end);
@@ -281,10 +299,11 @@ export class ByteReader {
     return new Uint8Array(this.#bytes.subarray(start, start + length));
   }
 
-  #longVarint(first: number): number {
-    let value = first & 0x7f;
-    let scale = 0x80;
-    for (let count = 1; count < VARINT_BYTES_MAX; count++) {
+  /** Reads the rest of a varint. `low`: its first four groups. */
+  #highGroups(low: number): number {
+    let value = low;
+    let scale = 2 ** 28;
+    for (let count = 4; count < VARINT_BYTES_MAX; count++) {
       const group = this.byte();
       value += (group & 0x7f) * scale;
       if (group < 0x80) return value;
@@ -299,21 +318,24 @@ export class ByteReader {
     // Some bytes are enough to find the place: the text there is compared as a whole.
     const some = (bytes[start] ?? 0) + (bytes[start + (length >> 1)] ?? 0) * 5 + (bytes[end - 2] ?? 0) * 11 + (bytes[end - 1] ?? 0) * 67;
     const place = (some + length * 131) & (KNOWN_TEXTS - 1);
-    const known = knownTexts[place] ?? '';
-    if (known.length === length && this.#isAt(known, start)) return known;
+    const known = knownTexts[place] as string;
+    const knownAt = place * SHORT_TEXT_UNITS;
+    let same = 0;
+    if (known.length === length) while (same < length && knownBytes[knownAt + same] === bytes[start + same]) same++;
+    return same === length && known.length === length ? known : this.#newShortText(start, end, place);
+  }
+
+  #newShortText(start: number, end: number, place: number): string {
+    const bytes = this.#bytes;
     let text = '';
     for (let index = start; index < end; index++) {
       const unit = bytes[index] ?? 0;
       if (unit >= 0x80) return decoder.decode(bytes.subarray(start, end));
       text += String.fromCharCode(unit);
     }
+    for (let index = start; index < end; index++) knownBytes[place * SHORT_TEXT_UNITS + index - start] = bytes[index] ?? 0;
     knownTexts[place] = text;
     return text;
-  }
-
-  #isAt(text: string, start: number): boolean {
-    for (let index = 0; index < text.length; index++) if (text.charCodeAt(index) !== this.#bytes[start + index]) return false;
-    return true;
   }
 
   #advance(count: number): number {

@@ -13,6 +13,8 @@ export interface CompiledField {
   readonly initial: unknown;
   write(out: ByteWriter, value: unknown): void;
   read(input: ByteReader): unknown;
+  /** The method of the writer and of the reader that `write` and `read` only call. A shape calls it directly. */
+  readonly method?: 'signed' | 'text' | 'longText' | undefined;
   /** Whether a value stands for the initial one. Default: only that one itself does. */
   readonly isUnset?: (value: unknown) => boolean;
 }
@@ -23,6 +25,8 @@ export interface CompiledShape {
   readonly initial: object;
   /** A whole value from some of its members. */
   readonly complete: (draft: object) => object;
+  /** A value with the members of another one. Unlike a spread, it has the hidden class of all other values. */
+  readonly copy: (value: object) => object;
   /**
    * Writes the number of fields, a bit for each of them, and those whose bit is set: the others are as
    * in `base`. That is another value, or the initial one, which most members of most records have.
@@ -49,6 +53,14 @@ export function compileShape(names: readonly string[], fields: readonly Compiled
   const isAsBase = (name: string, index = names.indexOf(name)): string =>
     `value.${name} === base.${name}${fields[index]?.isUnset ? ` || (f${index}.isUnset(value.${name}) && f${index}.isUnset(base.${name}))` : ''}`;
   const bitsOf = (group: readonly string[]): string => group.map((name, index) => `(${isAsBase(name)} ? 0 : ${1 << index})`).join(' | ');
+  const writeOf = (name: string, index: number): string => {
+    const method = fields[index]?.method;
+    return method === undefined ? `f${index}.write(out, value.${name})` : `out.${method}(value.${name})`;
+  };
+  const readOf = (index: number): string => {
+    const method = fields[index]?.method;
+    return method === undefined ? `f${index}.read(input)` : `input.${method}()`;
+  };
   const source = `
     ${members((_name, index) => `const f${index} = fields[${index}], i${index} = f${index}.initial;`)}
     const complete = (draft) => ({${members((name, index) => `${name}: draft.${name} === undefined ? i${index} : draft.${name},`)}});
@@ -56,16 +68,18 @@ export function compileShape(names: readonly string[], fields: readonly Compiled
     return {
       initial,
       complete,
+      copy: (value) => ({${members((name) => `${name}: value.${name},`)}}),
       write(out, value, base = initial) {
         out.byte(${HAS_BITS + names.length});
         ${groups.map((group, index) => `const b${index} = ${bitsOf(group)}; out.byte(b${index});`).join('\n')}
-        ${members((name, index) => `if (${isSet(index)} !== 0) f${index}.write(out, value.${name});`)}
+        ${members((name, index) => `if (${isSet(index)} !== 0) ${writeOf(name, index)};`)}
       },
       read(input, base = initial) {
         const head = input.byte();
-        ${groups.map((_, index) => `const b${index} = bits(input, head, ${index});`).join('\n')}
-        skipBits(input, head, ${groups.length});
-        return {${members((name, index) => `${name}: ${isSet(index)} !== 0 ? f${index}.read(input) : base.${name},`)}};
+        const isOwn = head === ${HAS_BITS + names.length};
+        ${groups.map((_, index) => `const b${index} = isOwn ? input.byte() : bits(input, head, ${index});`).join('\n')}
+        if (!isOwn) skipBits(input, head, ${groups.length});
+        return {${members((name, index) => `${name}: ${isSet(index)} !== 0 ? ${readOf(index)} : base.${name},`)}};
       },
     };`;
   // Nothing foreign: the text is made of the checked names above.

@@ -26,6 +26,7 @@ export interface Field<T> {
   readonly item?: Field<unknown>;
   /** Of a word: the first feature levels of its words. Default 0. */
   readonly wordLevels?: Readonly<Record<string, number | undefined>> | undefined;
+  readonly method?: CompiledField['method'];
   /** `base`: an object whose equal members are not written again. Other kinds than shapes ignore it. */
   write(out: ByteWriter, value: T, base?: T): void;
   /** `base`: that of {@link write}. */
@@ -55,6 +56,7 @@ export function text(initial = ''): Field<string> {
   return {
     kind: 'text',
     initial,
+    method: 'text',
     write: (out, value) => out.text(value),
     read: (input) => input.text(),
     json: (value) => JSON.stringify(value),
@@ -66,6 +68,7 @@ export function int(initial = 0): Field<number> {
   return {
     kind: 'int',
     initial,
+    method: 'signed',
     write: (out, value) => out.signed(value),
     read: (input) => input.signed(),
     json: (value) => String(value),
@@ -88,6 +91,7 @@ export function key(): Field<number> {
   return {
     kind: 'key',
     initial: -1,
+    method: 'signed',
     write: (out, value) => out.signed(value),
     read: (input) => input.signed(),
     json: (value, keys) => keys.local(value),
@@ -102,6 +106,7 @@ export function definitionKey(): Field<number> {
   return {
     kind: 'definitionKey',
     initial: -1,
+    method: 'signed',
     write: (out, value) => out.signed(value),
     read: (input) => input.signed(),
     json: (value, keys) => keys.definition(value),
@@ -129,7 +134,7 @@ export function documentText(initial = '{}'): Field<string> {
 
 /** Text that often repeats a part of an earlier record, such as the value of a variable. */
 export function longText(initial = ''): Field<string> {
-  return { ...text(initial), write: (out, value) => out.longText(value), read: (input) => input.longText() };
+  return { ...text(initial), method: 'longText', write: (out, value) => out.longText(value), read: (input) => input.longText() };
 }
 
 /** Bytes of a resource; base64 in JSON. */
@@ -219,22 +224,31 @@ function compiledField(field: Field<unknown>): CompiledField {
 /** The in-memory shape of some fields. */
 export type FieldsValue<F> = { readonly [N in keyof F]: FieldValue<F[N]> };
 
+/** Makes the values of a shape. All of them have one hidden class. */
+export interface ShapeValues<V> {
+  /** Returns a whole value from some of its members. */
+  complete(draft: Partial<V>): V;
+  /** Returns a value to change before anybody else sees it. On frequent paths it costs a fraction of a spread. */
+  copy(value: V): { -readonly [N in keyof V]: V[N] };
+}
+
 /**
  * An object of fields, in wire order: append new ones, never reorder or remove. Their count is
  * written first, so that data of an older version, with fewer fields, still reads.
  */
 export function shape<const F extends Record<string, Field<unknown>>>(
   fields: F,
-): Field<FieldsValue<F>> & { readonly fields: F; complete(draft: Partial<FieldsValue<F>>): FieldsValue<F> } {
+): Field<FieldsValue<F>> & ShapeValues<FieldsValue<F>> & { readonly fields: F } {
   const names = Object.keys(fields);
   const kinds = names.map((name) => fields[name] as unknown as Field<unknown>);
   // They are not wrapped: V8 would see all shapes in the one wrapper, and could inline none.
-  const { initial, complete, write, read } = compileShape(names, kinds.map(compiledField));
+  const { initial, complete, copy, write, read } = compileShape(names, kinds.map(compiledField));
   return {
     kind: `{${names.map((name, index) => `${name}: ${kinds[index]?.kind}`).join(', ')}}`,
     fields,
     initial: initial as FieldsValue<F>,
     complete: complete as (draft: Partial<FieldsValue<F>>) => FieldsValue<F>,
+    copy: copy as ShapeValues<FieldsValue<F>>['copy'],
     write,
     read: read as Field<FieldsValue<F>>['read'],
     json(value, keys) {

@@ -73,8 +73,8 @@ export function kindOf({ valueType, intent }: AnyRecord): RecordKind {
   return kind;
 }
 
-/** Returns the record of a value type that begins at a place in the same batch. */
-export type BaseAt = (start: number, valueType: ValueTypeName) => AnyRecord;
+/** Returns the record that begins at a place in the same batch. `typeNumber`: of its value type. */
+export type BaseAt = (start: number, typeNumber: number) => AnyRecord;
 
 /** Appends one record to `out`. It can be read alone. */
 export function writeRecord(out: ByteWriter, record: AnyRecord): void {
@@ -165,6 +165,11 @@ export function eventNumberOf(bytes: Uint8Array, start = 0): number {
   return bytes[at] === EVENT ? (bytes[at + 1] ?? 0) * 0x100 + (bytes[at + 2] ?? 0) : -1;
 }
 
+/** Returns the number of the value type of an encoded record. */
+export function typeNumberOf(bytes: Uint8Array, start: number): number {
+  return bytes[start + RECORD_TYPE_AT + 1] ?? 0;
+}
+
 /** Whether an encoded record is a command that says who gave it, or its rejection. */
 export function hasCaller(bytes: Uint8Array, start = 0): boolean {
   return ((bytes[start + BITS_AT] ?? 0) & HAS_CALLER) !== 0;
@@ -207,8 +212,21 @@ export function readRecord(input: ByteReader, baseAt?: BaseAt): AnyRecord {
   const intent = type.intents[intentNumber];
   if (intent === undefined)
     throw new RangeError(`Expected a known intent of ${valueType}, but found number ${intentNumber}: written by a newer Millrace`);
-  const base = flags & HAS_BASE ? baseAt?.(start - input.varint(), valueType) : undefined;
-  const { position, sourcePosition, key, timestampMs } = base === undefined ? readOrigin(input, version, flags) : originOf(input, base);
+  const base = flags & HAS_BASE ? baseAt?.(start - input.varint(), typeNumber) : undefined;
+  let position: number;
+  let sourcePosition: number;
+  let key: number;
+  let timestampMs: number;
+  if (base !== undefined) {
+    ({ sourcePosition, timestampMs } = base);
+    position = base.position + input.varint();
+    key = base.key + input.signed();
+  } else if (version > WIDE) {
+    position = input.varint();
+    sourcePosition = flags & HAS_SOURCE ? position - input.signed() : -1;
+    key = input.varint() - 1;
+    timestampMs = input.varint();
+  } else [position, sourcePosition, key, timestampMs] = [input.u64(), input.u64() - 1, input.u64() - 1, input.u64()];
   const rejected = (flags & HAS_REJECTION) !== 0;
   const rejectionType = REJECTION_TYPES[rejected ? input.byte() : NO_REJECTION] ?? 'NULL_VAL';
   const rejectionReason = rejected ? input.text() : '';
@@ -254,17 +272,4 @@ function callerOf(text: string): CommandCaller {
   const [, tenants = '', ...name] = text.split('\n');
   const actor = name.length === 0 ? undefined : name.join('\n');
   return { actor, tenantIds: tenants === ALL_TENANTS ? undefined : tenants.split(' ').filter((id) => id !== '') };
-}
-
-type Origin = Pick<AnyRecord, 'position' | 'sourcePosition' | 'key' | 'timestampMs'>;
-
-function readOrigin(input: ByteReader, version: number, flags: number): Origin {
-  if (version <= WIDE) return { position: input.u64(), sourcePosition: input.u64() - 1, key: input.u64() - 1, timestampMs: input.u64() };
-  const position = input.varint();
-  const sourcePosition = flags & HAS_SOURCE ? position - input.signed() : -1;
-  return { position, sourcePosition, key: input.varint() - 1, timestampMs: input.varint() };
-}
-
-function originOf(input: ByteReader, { position, sourcePosition, key, timestampMs }: AnyRecord): Origin {
-  return { position: position + input.varint(), sourcePosition, key: key + input.signed(), timestampMs };
 }

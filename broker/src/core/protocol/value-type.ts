@@ -2,7 +2,7 @@
  * What one value type is: its number, its intents and its fields. Types, codec, JSON and docs table
  * derive from this.
  */
-import { type Field, type FieldsValue, shape } from './field.ts';
+import { type Field, type FieldsValue, type ShapeValues, shape } from './field.ts';
 
 /** The first feature levels of a value type and of its intents; see `levels.ts`. Both default to 0. */
 export interface ValueTypeLevels {
@@ -19,7 +19,7 @@ export interface ValueType<I extends Readonly<Record<string, number>>, V> extend
    * Which partition issues the header key of these records: their own, or the deployment partition.
    */
   readonly keyOwner: 'local' | 'deployment';
-  readonly codec: Field<V> & { complete(draft: Partial<V>): V };
+  readonly codec: Field<V> & ShapeValues<V>;
 }
 
 /** Declares a value type from its number, intents and fields. */
