@@ -3,6 +3,7 @@
 import { documentEntries, documentOf, documentOfVariables } from '../../protocol/document.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
+import { leasedJob } from '../../protocol/values/job.ts';
 import { contextOf, failure } from '../lifecycle/element-context.ts';
 import { raiseIncident } from '../lifecycle/incident.ts';
 import { leasePrefix, withLeaseTokens } from '../lifecycle/lease-tokens.ts';
@@ -59,7 +60,7 @@ interface Collected {
 }
 
 function collect(p: Processing, command: Command): Collected {
-  const { type, worker, timeout, maxJobsToActivate, fetchVariables } = command.value;
+  const { type, maxJobsToActivate, fetchVariables } = command.value;
   if (p.state.timeline.isPaused) return { jobs: [], jobKeys: [], truncated: false, buckets: [] };
   let room = p.config.messageBytesMax - RESERVE_BYTES;
   // A message has no room for more, so the queues need not name more.
@@ -80,7 +81,9 @@ function collect(p: Processing, command: Command): Collected {
     }
     room -= size;
     collected.jobKeys.push(key);
-    collected.jobs.push({ ...row.value, worker, timeout, deadline: p.nowMs + timeout, variables });
+    const offered = leasedJob(row.value, command.value, p.nowMs);
+    offered.variables = variables;
+    collected.jobs.push(offered);
   }
   return collected;
 }

@@ -4,6 +4,7 @@ import { wireKey } from '../../protocol/key.ts';
 import { levelProblem } from '../../protocol/levels.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
+import { job } from '../../protocol/values/job.ts';
 import { NO_CATCH_EVENT_FOUND } from '../events/job.ts';
 import { activationProblem, completeAdHocJob } from '../lifecycle/ad-hoc.ts';
 import { findErrorCatch, uncaughtErrorText } from '../lifecycle/catches.ts';
@@ -65,7 +66,10 @@ function completeJob(p: Processing, command: Command): Rejection | undefined {
       : undefined;
   if (unknown !== undefined) return rejection('INVALID_ARGUMENT', unknown);
   if (holdOutcome(context, command, row.value)) return undefined;
-  p.answer(p.emitWhole('JOB', 'COMPLETED', command.key, { ...row.value, variables, result }));
+  const completed = job.codec.copy(row.value);
+  completed.variables = variables;
+  completed.result = result;
+  p.answer(p.emitWhole('JOB', 'COMPLETED', command.key, completed));
   if (row.value.jobKind === 'EXECUTION_LISTENER') {
     completeListener(p, row, variables);
     return undefined;

@@ -8,6 +8,7 @@ import { verdict } from '../../protocol/claim.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { PROCESS_REQUESTS_MAX, type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
+import { processInstanceCreation } from '../../protocol/values/process-instance.ts';
 import { refuseCreate } from '../fleet/membership.ts';
 import { answerRepeat } from '../lifecycle/answers.ts';
 import { refuseEra } from '../lifecycle/claims.ts';
@@ -195,17 +196,15 @@ function startInstance(
   const instance = { processInstanceKey: key, processDefinitionKey, bpmnProcessId, version, tenantId };
   setLocal(p, instance, key, command.value.variables);
   const created = (): void => {
-    // Only the first of several spreads is fast.
-    const value = {
-      ...command.value,
-      processInstanceKey: key,
-      processDefinitionKey,
-      bpmnProcessId,
-      version,
-      tenantId,
-      fetchVariables: NO_NAMES,
-    };
-    const event = p.emitWhole('PROCESS_INSTANCE_CREATION', 'CREATED', p.nextKey(), awaited ? { ...value, ...keptWish(command) } : value);
+    const value = processInstanceCreation.codec.copy(command.value);
+    value.processInstanceKey = key;
+    value.processDefinitionKey = processDefinitionKey;
+    value.bpmnProcessId = bpmnProcessId;
+    value.version = version;
+    value.tenantId = tenantId;
+    value.fetchVariables = NO_NAMES;
+    if (awaited) Object.assign(value, keptWish(command));
+    const event = p.emitWhole('PROCESS_INSTANCE_CREATION', 'CREATED', p.nextKey(), value);
     if (awaited) p.awaited.set(key, { requestId: command.requestId, fetchVariables: command.value.fetchVariables, sinceMs: p.nowMs });
     else p.answer(event);
   };

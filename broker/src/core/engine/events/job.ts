@@ -2,7 +2,7 @@
 
 import type { RecordOf } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { leaseTokenOf } from '../../protocol/values/job.ts';
+import { leasedJob, leaseTokenOf } from '../../protocol/values/job.ts';
 import type { JobState, UserTaskState } from '../state/jobs.ts';
 import type { State } from '../state/state.ts';
 import type { Appliers } from './applier.ts';
@@ -55,12 +55,12 @@ export const jobEvents: Appliers<'JOB'> = {
 /** Appliers of JOB_BATCH. */
 export const jobBatchEvents: Appliers<'JOB_BATCH'> = {
   ACTIVATED(state, record) {
-    const { worker, timeout, leasePrefix } = record.value;
     for (const key of record.value.jobKeys) {
       const job = state.jobs.get(key);
-      const leaseToken = leaseTokenOf(leasePrefix, key);
-      if (job !== undefined)
-        state.jobs.put(key, 'ACTIVATED', { ...job.value, worker, deadline: record.timestampMs + timeout, timeout, leaseToken });
+      if (job === undefined) continue;
+      const leased = leasedJob(job.value, record.value, record.timestampMs);
+      leased.leaseToken = leaseTokenOf(record.value.leasePrefix, key);
+      state.jobs.put(key, 'ACTIVATED', leased);
     }
   },
 };

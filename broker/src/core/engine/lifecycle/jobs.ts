@@ -1,9 +1,11 @@
 /** Jobs as elements create and cancel them. The commands of workers are in commands/job.ts. */
+
 import type { Scope } from '../../feel/expression.ts';
 import type { JobDefinition } from '../../model/executable.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import type { Value } from '../../protocol/value-types.ts';
+import { job } from '../../protocol/values/job.ts';
 import { integerOf, scopeOf, stringOf } from '../expressions.ts';
 import { assignBuckets } from '../limits/job-keys.ts';
 import type { Processing } from '../processing.ts';
@@ -46,23 +48,23 @@ export function planJob(context: ElementContext, definition: JobDefinition): Job
  * Creates the job of an element and tells waiting workers. `members` adds the kind of the job and
  * its listener event.
  */
-export function createJob(context: ElementContext, plan: JobPlan, members: Partial<Value<'JOB'>> = {}): void {
+export function createJob(context: ElementContext, plan: JobPlan, members?: Partial<Value<'JOB'>>): void {
   const { p, instance } = context;
-  const { key, value } = p.emit('JOB', 'CREATED', p.nextKey(), {
-    type: plan.type,
-    retries: plan.retries,
-    priority: plan.priority,
-    customHeaders: plan.headers,
-    bpmnProcessId: instance.bpmnProcessId,
-    processDefinitionVersion: instance.version,
-    processDefinitionKey: instance.processDefinitionKey,
-    processInstanceKey: instance.processInstanceKey,
-    elementId: instance.elementId,
-    elementInstanceKey: context.key,
-    tenantId: instance.tenantId,
-    tags: p.state.creations.get(instance.processInstanceKey)?.value.tags ?? [],
-    ...members,
-  });
+  const value = job.codec.copy(job.codec.initial);
+  value.type = plan.type;
+  value.retries = plan.retries;
+  value.priority = plan.priority;
+  value.customHeaders = plan.headers;
+  value.bpmnProcessId = instance.bpmnProcessId;
+  value.processDefinitionVersion = instance.version;
+  value.processDefinitionKey = instance.processDefinitionKey;
+  value.processInstanceKey = instance.processInstanceKey;
+  value.elementId = instance.elementId;
+  value.elementInstanceKey = context.key;
+  value.tenantId = instance.tenantId;
+  value.tags = p.state.creations.get(instance.processInstanceKey)?.value.tags ?? [];
+  if (members !== undefined) Object.assign(value, members);
+  const { key } = p.emitWhole('JOB', 'CREATED', p.nextKey(), value);
   const limit = p.state.jobLimits.get(plan.type);
   if (limit !== undefined) assignBuckets(p, limit, [key]);
   announceJob(p, value);

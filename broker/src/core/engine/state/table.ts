@@ -54,6 +54,8 @@ export class Table<K extends number | string, R extends object> implements Undoa
   #changed: OwnCell<K, R>[] = [];
   /** Keys that were deleted since the last `takeDirty`, and that the store may have. */
   #deleted = new PagedMap<K, true>();
+  /** Two of three lookups ask for the same key as the one before. */
+  #lastCell: OwnCell<K, R> | undefined;
 
   constructor(name: TableName, undoLog: UndoLog) {
     this.id = TABLES[name];
@@ -72,16 +74,16 @@ export class Table<K extends number | string, R extends object> implements Undoa
   }
 
   get(key: K): R | undefined {
-    return this.#cells.get(key)?.row;
+    return this.#find(key)?.row;
   }
 
   /** Returns the cell of a row, for those who need the row again after it has changed. */
   cell(key: K): Cell<R> | undefined {
-    return this.#cells.get(key);
+    return this.#find(key);
   }
 
   has(key: K): boolean {
-    return this.#cells.get(key) !== undefined;
+    return this.#find(key) !== undefined;
   }
 
   put(key: K, row: R): void {
@@ -110,7 +112,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
   /** Puts a row that came from the store: neither undone with the step nor stored again. */
   load(key: K, stored: R): void {
     const row = completeRow(this.name, stored);
-    const cell = this.#cells.get(key);
+    const cell = this.#find(key);
     const before = cell?.row;
     if (cell !== undefined) cell.row = row;
     else this.#add(key, row, false);
@@ -119,7 +121,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
 
   /** Forgets a row that the store has. It is neither deleted nor changed. */
   unload(key: K): void {
-    const cell = this.#cells.delete(key);
+    const cell = this.#take(key);
     if (cell !== undefined) this.#unmark(cell);
     this.#tell(key, cell?.row, undefined);
   }
@@ -167,9 +169,22 @@ export class Table<K extends number | string, R extends object> implements Undoa
     this.#deleted = new PagedMap();
   }
 
+  #find(key: K): OwnCell<K, R> | undefined {
+    const last = this.#lastCell;
+    if (last !== undefined && last.key === key) return last;
+    const cell = this.#cells.get(key);
+    if (cell !== undefined) this.#lastCell = cell;
+    return cell;
+  }
+
+  #take(key: K): OwnCell<K, R> | undefined {
+    this.#lastCell = undefined;
+    return this.#cells.delete(key);
+  }
+
   /** Returns the row before. */
   #set(key: K, row: R): R | undefined {
-    const cell = this.#cells.get(key);
+    const cell = this.#find(key);
     if (cell === undefined) {
       this.#add(key, row, true);
       return undefined;
@@ -190,7 +205,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
 
   /** Returns the row, if there was one. */
   #remove(key: K): R | undefined {
-    const cell = this.#cells.delete(key);
+    const cell = this.#take(key);
     if (cell === undefined) return undefined;
     this.#unmark(cell);
     // A row that the store has never had need not be deleted there.
@@ -199,7 +214,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
   }
 
   #ownCell(key: K): OwnCell<K, R> {
-    const cell = this.#cells.get(key);
+    const cell = this.#find(key);
     if (cell === undefined) throw new Error(`Expected row ${key} in the table ${this.name}, but there is none`);
     return cell;
   }

@@ -1,5 +1,5 @@
 /** Records of work: jobs for workers, and user tasks for people. */
-import { definitionKey, documentText, flag, int, key, list, map, shape, since, text, word } from '../field.ts';
+import { definitionKey, documentText, type FieldsValue, flag, int, key, list, map, shape, since, text, word } from '../field.ts';
 import { valueType } from '../value-type.ts';
 
 /** Why a job exists. */
@@ -128,6 +128,19 @@ export const jobBatch = valueType({
     isTokenOptional: since(2, flag()),
   },
 });
+
+/** Returns a copy of a job that a worker has from `nowMs` on. */
+export function leasedJob(
+  value: FieldsValue<typeof jobFields>,
+  { worker, timeout }: { readonly worker: string; readonly timeout: number },
+  nowMs: number,
+): ReturnType<typeof job.codec.copy> {
+  const leased = job.codec.copy(value);
+  leased.worker = worker;
+  leased.timeout = timeout;
+  leased.deadline = nowMs + timeout;
+  return leased;
+}
 
 /** The lease token of a job in a batch; empty if the batch has no leases. */
 export function leaseTokenOf(leasePrefix: string, jobKey: number): string {

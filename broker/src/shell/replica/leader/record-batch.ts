@@ -17,8 +17,9 @@ export interface BatchMark {
 export class RecordBatch {
   readonly #writer = new BatchWriter();
   readonly #frameBytesMax: number;
-  /** The newest records, each with its source; see {@link add}. */
-  #unencoded: (readonly [record: AnyRecord, source: string])[] = [];
+  /** The newest records, and the source of each; see {@link add}. */
+  #unencoded: AnyRecord[] = [];
+  #sources: string[] = [];
   /** Offset of each encoded record. */
   #starts: number[] = [];
   /** Index of the first record of each frame but the first one. Mostly there is none. */
@@ -54,15 +55,18 @@ export class RecordBatch {
    */
   add(record: AnyRecord, source = ''): void {
     (record as { position: number }).position = this.#nextPosition++;
-    this.#unencoded.push([record, source]);
+    this.#unencoded.push(record);
+    this.#sources.push(source);
   }
 
   /** Encodes the added records now. A caller with time to spare makes the next append faster. */
   encode(): void {
     if (this.#unencoded.length === 0) return;
     const records = this.#unencoded;
+    const sources = this.#sources;
     this.#unencoded = [];
-    for (const entry of records) this.#encode(entry[0], entry[1]);
+    this.#sources = [];
+    for (let index = 0; index < records.length; index++) this.#encode(records[index] as AnyRecord, sources[index] as string);
   }
 
   #encode(record: AnyRecord, source: string): void {

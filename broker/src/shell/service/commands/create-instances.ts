@@ -1,4 +1,5 @@
 /** Creates instances: one that is safe to repeat, or many at once. */
+
 import type {
   CreateProcessInstanceRequest,
   CreateProcessInstanceResponse,
@@ -11,6 +12,7 @@ import { wireKey } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';
 import { status } from '../../../core/protocol/status.ts';
+import { processInstanceCreation } from '../../../core/protocol/values/process-instance.ts';
 import { turn } from '../../platform/event-loop.ts';
 import type { Partition } from '../../replica/partition.ts';
 import { CommandBatch } from '../command-batch.ts';
@@ -72,7 +74,9 @@ function prepare(
   if (isProblem(creation)) return creation;
   const operation = operationReferenceOf(instance.operationReference);
   if (isProblem(operation)) return operation;
-  const value = { ...creation, requestId, fetchVariables };
+  const value = processInstanceCreation.codec.copy(creation);
+  value.requestId = requestId;
+  value.fetchVariables = fetchVariables;
   const intent = awaitResult ? 'CREATE_WITH_AWAITING_RESULT' : 'CREATE';
   return { valueType: 'PROCESS_INSTANCE_CREATION', intent, key: -1, value, ...operation };
 }
