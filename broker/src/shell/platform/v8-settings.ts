@@ -1,14 +1,13 @@
 /** Settings of V8's garbage collector and optimizing compiler for a server. docs/decisions.md has their measured effects. */
 import { availableParallelism } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
+import { sizeHeapsByCost } from './heap-sizing.ts';
 
-const COLLECTOR_FLAGS = [
-  // If most objects from one place in the code have lived long, V8 creates all later ones in the old generation. One burst is
-  // enough for that, because its requests wait in the inbox. From then on, only full collections free requests.
-  '--no-allocation-site-pretenuring',
-  // By default, the heap grows to four times its live size on a machine with much memory.
-  '--heap-growing-percent=100',
-];
+/**
+ * If most objects from one place in the code have lived long, V8 creates all later ones in the old generation. One burst is
+ * enough for that, because its requests wait in the inbox. From then on, only full collections free requests.
+ */
+const NO_PRETENURING = '--no-allocation-site-pretenuring';
 
 /** With so few processors, the helpers of a young collection only take them from other threads. */
 const FEW_PROCESSORS_MAX = 2;
@@ -27,8 +26,9 @@ const NODE_20_FLAGS = ['--interrupt-budget=10000', '--max-inlined-bytecode-size-
  * checks it twice, and aborts the process.
  */
 export function applyServerSettings(): void {
-  const flags = [...COLLECTOR_FLAGS];
+  const flags = [NO_PRETENURING];
   if (availableParallelism() <= FEW_PROCESSORS_MAX) flags.push('--no-parallel-scavenge');
   if (process.versions.node.startsWith('20.')) flags.push(...NODE_20_FLAGS);
   for (const flag of flags) setFlagsFromString(flag);
+  sizeHeapsByCost();
 }
