@@ -14,8 +14,8 @@ import { type FeedStatus, PartitionFeed, type Recalled } from './partition-feed.
 import { StoredPositions } from './stored-positions.ts';
 import type { FromExport, FromThread, ThreadSettings, ToThread } from './thread-messages.ts';
 
-/** Half of V8's default. The rows of a batch outlive a young collection anyway. */
-const RESOURCE_LIMITS = { maxYoungGenerationSizeMb: 24 };
+/** A quarter of V8's default. The rows of a batch outlive a young collection anyway. */
+const RESOURCE_LIMITS = { maxYoungGenerationSizeMb: 12 };
 /** Pause before a thread that has ended is started again, or a feed that was interrupted, in milliseconds. */
 const RESTART_MS = 1_000;
 /** An exporter that has records and is silent for longer is failing, in milliseconds. */

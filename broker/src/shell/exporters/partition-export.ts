@@ -6,6 +6,7 @@ import { writeDeadLetter } from './dead-letters.ts';
 import { errorText } from './error-text.ts';
 import { lastRecordOf, recordSelection, type SelectRecords } from './exported-records.ts';
 import type { BatchSize, ExportBatch, ExportedPartition, ExportedRecord, Exporter, ExportResult } from './exporter.ts';
+import { READ_MODEL } from './exporter-spec.ts';
 import { TargetChanged, TargetRefused } from './target-changed.ts';
 import type { FromExport, ThreadSettings } from './thread-messages.ts';
 
@@ -17,6 +18,12 @@ const RETRY_MS_MAX = 10_000;
 
 export function batchSizeOf({ batch }: Exporter): BatchSize {
   return { ...BATCH_DEFAULT, ...batch };
+}
+
+/** The buffers have outlived young collections, and would wait for a full one. Their memory moves to new ones that nobody keeps. */
+function free(packed: readonly PackedRecords[]): void {
+  const buffers = packed.map(({ bytes }) => bytes.buffer);
+  structuredClone(buffers, { transfer: buffers });
 }
 
 interface Piece {
@@ -31,6 +38,8 @@ export class PartitionExport {
   readonly #folder: string;
   readonly #send: (message: FromExport) => void;
   readonly #select: SelectRecords;
+  /** An exporter of the user may keep a batch, and decode it later. */
+  readonly #ownsRecords: boolean;
   readonly #running: Promise<void>;
   /** Ids of the records of the present batch that are in the dead-letter file. */
   readonly #deadLetters = new Set<string>();
@@ -55,6 +64,7 @@ export class PartitionExport {
     this.#folder = settings.folder;
     this.#send = send;
     this.#select = recordSelection(settings, partition);
+    this.#ownsRecords = settings.spec.module === READ_MODEL;
     this.#running = this.#run(earlier);
   }
 
@@ -148,6 +158,7 @@ export class PartitionExport {
       completeSinceMs: result.completeSinceMs,
       bytes: packed.reduce((sum, { bytes }) => sum + bytes.length, 0),
     });
+    if (this.#ownsRecords) free(packed);
   }
 
   /** Exports the records of a batch one by one until one fails, which becomes a dead letter. */
