@@ -106,9 +106,11 @@ export class PagedMap<K extends number | string, V> {
   }
 
   #deleteText(key: string): V | undefined {
-    const piece = this.#texts[pieceOfText(key)];
+    const index = pieceOfText(key);
+    const piece = this.#texts[index];
     const before = piece?.get(key);
     piece?.delete(key);
+    if (piece?.size === 0) this.#texts[index] = undefined;
     return before;
   }
 }
