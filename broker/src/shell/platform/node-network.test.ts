@@ -1,4 +1,5 @@
 /** TCP connections deliver whole messages in order, and say why they ended. */
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import net from 'node:net';
 import { tmpdir } from 'node:os';
@@ -14,6 +15,7 @@ import {
   SEND_BUFFER_BYTES_MAX,
 } from './network.ts';
 import { nodeNetwork } from './node-network.ts';
+import { connectWithSharedReadBuffer } from './shared-read-buffer.ts';
 
 const loopback = { host: '127.0.0.1', port: 0 };
 
@@ -39,6 +41,26 @@ function echo(connection: Connection, sizes: readonly number[]): Promise<readonl
 }
 
 describe('a TCP connection', () => {
+  it('reads into the shared buffer at both ends', async () => {
+    const listener = await nodeNetwork.listen(loopback, (accepted) => {
+      accepted.onMessage(() => seen.push(shared.toString('latin1', 4, 8)));
+      accepted.send(Buffer.from('down'));
+    });
+    const seen: string[] = [];
+    const first = connectWithSharedReadBuffer(listener.address.host, listener.address.port);
+    const [shared] = (await once(first, 'data')) as [Buffer];
+    first.destroy();
+    shared.fill(0);
+    const connection = nodeNetwork.connect(listener.address);
+    connection.onMessage(() => {
+      seen.push(shared.toString('latin1', 4, 8));
+      connection.send(Buffer.from('back'));
+    });
+    await expect.poll(() => seen).toEqual(['down', 'back']);
+    connection.close();
+    await listener.close();
+  });
+
   it('delivers messages of all sizes whole and in order', async () => {
     const listener = await listenWithEcho();
     const connection = nodeNetwork.connect(listener.address);
