@@ -44,6 +44,8 @@ export interface Dialect {
   like(text: string, pattern: string): Sql;
   /** Behind a column of ORDER BY that can be null: null is the smallest value. */
   nullOrder(direction: 'ASC' | 'DESC'): string;
+  /** Cuts rows into those of one statement with a list of values. Few sizes occur, so there are few different statements. */
+  pieces<T>(rows: readonly T[]): readonly (readonly T[])[];
   /** Writes rows. One with the key of a row that is there already replaces it. */
   insert(table: string, columns: Columns, rows: readonly SqlRow[]): Iterable<Statement>;
   /** Changes rows. All changes have the same members. */

@@ -1,11 +1,14 @@
 /** The SQL of PostgreSQL. Rows arrive as one JSON list, because each statement costs as much as hundreds of rows. */
 import { storableJson } from '../exporters/targets/postgres-json.ts';
 import type { Dialect } from './dialect.ts';
-import { change, type SqlRow } from './statements.ts';
+import { change, piecesOf, type SqlRow } from './statements.ts';
 
 /** Columns that have an index, and so many characters of them that PostgreSQL accepts the entry: 2,704 bytes. */
 const INDEXED = ['process', 'business', 'element', 'name', 'type'] as const;
 const INDEXED_CHARACTERS_MAX = 600;
+
+/** Numbers of rows in a list of values. Each statement costs a round trip, so there are many sizes. */
+const ROWS_PER_STATEMENT = [64, 32, 16, 8, 4, 2, 1];
 
 /** Types of SQLite, and what PostgreSQL has in their place. Texts are ordered by their bytes, as in SQLite. */
 const TYPES: readonly (readonly [RegExp, string])[] = [
@@ -41,6 +44,7 @@ export const postgresDialect: Dialect = {
   bytewise: (text) => `(${text}) COLLATE "C"`,
   like: (text, pattern) => ({ text: `CAST(${text} AS text) LIKE ?`, parameters: [likeOf(pattern)] }),
   nullOrder: (direction) => (direction === 'ASC' ? ' NULLS FIRST' : ' NULLS LAST'),
+  pieces: (rows) => piecesOf(rows, ROWS_PER_STATEMENT),
   *insert(table, { own, common, kept = [] }, rows) {
     if (rows.length === 0) return;
     const columns = [...own, ...common];

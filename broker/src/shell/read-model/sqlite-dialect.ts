@@ -1,7 +1,7 @@
 /** The SQL of SQLite. */
 import type { Columns, Dialect } from './dialect.ts';
-import { SqliteInsertion } from './sqlite-insertion.ts';
-import { change, piecesOf, type SqlValue } from './statements.ts';
+import { SqliteInsertion, sqlitePieces } from './sqlite-insertion.ts';
+import { change, type SqlValue } from './statements.ts';
 
 const insertions = new WeakMap<Columns, SqliteInsertion>();
 /** Updates by their table and columns, and then by their number of rows. */
@@ -22,6 +22,7 @@ export const sqliteDialect: Dialect = {
   bytewise: (text) => text,
   like: (text, pattern) => ({ text: `(${text}) GLOB ?`, parameters: [globOf(pattern)] }),
   nullOrder: () => '',
+  pieces: sqlitePieces,
   insert(table, columns, rows) {
     let insertion = insertions.get(columns);
     if (insertion === undefined) insertions.set(columns, (insertion = new SqliteInsertion(table, columns)));
@@ -32,7 +33,7 @@ export const sqliteDialect: Dialect = {
     const name = `${table} ${columns.join(' ')}`;
     let texts = updates.get(name);
     if (texts === undefined) updates.set(name, (texts = new Map()));
-    for (const piece of piecesOf(changes)) {
+    for (const piece of sqlitePieces(changes)) {
       let text = texts.get(piece.length);
       if (text === undefined) texts.set(piece.length, (text = updateOf(table, columns, piece.length)));
       const parameters: SqlValue[] = [];

@@ -11,6 +11,17 @@ const GROUPS_COMPARED = 64;
 /** A smaller group saves fewer values than its own statement costs. With hundreds of processes, most groups have one row. */
 const GROUP_ROWS_MIN = 4;
 
+/** Numbers of rows in one statement. Each call of the driver costs as much as some rows, but a longer statement takes time to compile, and memory. */
+const ROWS_PER_STATEMENT = [16, 4, 1];
+/** So many rows at once come only under a load at which longer statements pay: they save 6 to 9 % of the history's time. */
+const MANY_ROWS_MIN = 256;
+const MANY_ROWS_PER_STATEMENT = [64, ...ROWS_PER_STATEMENT];
+
+/** See `Dialect.pieces`. */
+export function sqlitePieces<T>(rows: readonly T[]): readonly (readonly T[])[] {
+  return piecesOf(rows, rows.length < MANY_ROWS_MIN ? ROWS_PER_STATEMENT : MANY_ROWS_PER_STATEMENT);
+}
+
 /** Rows that are equal in the common columns. The numbers have a bit for each own column. */
 interface Group {
   readonly first: SqlRow;
@@ -39,9 +50,9 @@ export class SqliteInsertion {
     const mixed: SqlRow[] = [];
     for (const group of this.#groupsOf(rows)) {
       if (group.rows.length < GROUP_ROWS_MIN) mixed.push(...group.rows);
-      else for (const piece of piecesOf(group.rows)) yield change(this.#textOf(group, piece.length), this.#parametersOf(group, piece));
+      else for (const piece of sqlitePieces(group.rows)) yield change(this.#textOf(group, piece.length), this.#parametersOf(group, piece));
     }
-    for (const piece of piecesOf(mixed)) yield this.#mixedStatement(piece);
+    for (const piece of sqlitePieces(mixed)) yield this.#mixedStatement(piece);
   }
 
   /** Hands over all values of rows that have nothing in common. */

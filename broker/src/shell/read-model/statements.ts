@@ -54,18 +54,8 @@ export function change(text: string, parameters: readonly SqlValue[] = []): Stat
   return { text, parameters, hasRows: false };
 }
 
-/** Numbers of rows in one statement. Each call of the driver costs as much as some rows, but a longer statement takes time to compile, and memory. */
-const ROWS_PER_STATEMENT = [16, 4, 1];
-/** So many rows at once come only under a load at which longer statements pay: they save 6 to 9 % of the history's time. */
-const MANY_ROWS_MIN = 256;
-const MANY_ROWS_PER_STATEMENT = [64, ...ROWS_PER_STATEMENT];
-
-function sizesFor(rows: number): readonly number[] {
-  return rows < MANY_ROWS_MIN ? ROWS_PER_STATEMENT : MANY_ROWS_PER_STATEMENT;
-}
-
 /** Returns the rows in pieces, the largest first, so that there are few different statements. The last size must be 1. */
-export function piecesOf<T>(rows: readonly T[], sizes: readonly number[] = sizesFor(rows.length)): readonly (readonly T[])[] {
+export function piecesOf<T>(rows: readonly T[], sizes: readonly number[]): readonly (readonly T[])[] {
   const pieces: (readonly T[])[] = [];
   let at = 0;
   for (const count of sizes) for (; rows.length - at >= count; at += count) pieces.push(rows.slice(at, at + count));

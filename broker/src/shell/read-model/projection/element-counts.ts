@@ -2,7 +2,8 @@
  * Counts how many instances passed each element, and how long they took there. The counts of a
  * definition stay when its instances are deleted.
  */
-import { change, piecesOf, type SqlValue, type Statements } from '../statements.ts';
+import type { Dialect } from '../dialect.ts';
+import { change, type SqlValue, type Statements } from '../statements.ts';
 
 /** An element of a definition. */
 export interface ElementPlace {
@@ -20,8 +21,6 @@ export interface Count extends ElementPlace {
 }
 
 const ROW = '(?,?,?,?,?,?,?)';
-/** These statements also go to PostgreSQL, where each costs a round trip. */
-const ROWS_PER_ADDITION = [64, 32, 16, 8, 4, 2, 1];
 
 function additionOf(rows: number): string {
   return `INSERT INTO element_count (definition, element, activated, completed, canceled, completed_ms, last_completed)
@@ -53,9 +52,9 @@ export class ElementCounts {
     this.of(to).activated++;
   }
 
-  *write(): Statements<void> {
+  *write(dialect: Dialect): Statements<void> {
     const counts = [...this.#counts.values()].flatMap((elements) => [...elements.values()]);
-    for (const piece of piecesOf(counts, ROWS_PER_ADDITION)) {
+    for (const piece of dialect.pieces(counts)) {
       const parameters: SqlValue[] = [];
       for (const { definition, element, activated, completed, canceled, completedMs, lastCompleted } of piece)
         parameters.push(definition, element, activated, completed, canceled, completedMs, lastCompleted);

@@ -190,7 +190,7 @@ export class Tables {
     yield* this.#addedFirst.splice(0);
     for (const buffer of this.#buffers) yield* buffer.write(dialect, isSnapshot);
     yield* this.moves.write(dialect, this.counts);
-    yield* this.counts.write();
+    yield* this.counts.write(dialect);
     yield* this.#added;
     this.#added = [];
   }
