@@ -11,7 +11,7 @@ const BYTES = 100;
 async function bytesSeen(module: string) {
   const attempts: unknown[] = [];
   const exporter = {
-    export({ packed }: ExportBatch): void {
+    async export({ packed }: ExportBatch): Promise<void> {
       if (attempts.push(packed[0]?.bytes.length) === 1) throw new Error('the disk is full');
     },
   };
