@@ -12,7 +12,7 @@ export const ENTRY_OVERHEAD_BYTES = 32;
  * Most bytes of stored entries that stay in memory although all members have them: a new leader may need the newest.
  * What stays for seconds costs the collection of garbage far more than what goes at once.
  */
-const SHARED_BYTES_MAX = 64 * 1024;
+const SHARED_BYTES_MAX = 256 * 1024;
 
 /** Bytes of an entry for the limits of packets and of memory. */
 function sizeOf(entry: Entry): number {
