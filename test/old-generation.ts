@@ -1,6 +1,25 @@
-/** For tests that short-lived objects are freed by young garbage collections. */
+/** For tests that short-lived objects are freed before they reach the old generation. */
+import { setImmediate } from 'node:timers/promises';
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+
+function collector(): (options?: { readonly type: 'minor' }) => void {
+  setFlagsFromString('--expose-gc');
+  return runInNewContext('gc') as () => void;
+}
+
+/** Whether nothing refers to an object, one turn of the event loop after its use. */
+export async function isFreedAfter(use: (object: Record<string, never>) => unknown): Promise<boolean> {
+  // A function of its own, because this one would keep the object while it waits.
+  const used = await (async () => {
+    const object = {};
+    await use(object);
+    return new WeakRef(object);
+  })();
+  await setImmediate();
+  collector()();
+  return used.deref() === undefined;
+}
 
 function oldBytes(): number {
   return getHeapSpaceStatistics().find(({ space_name: name }) => name === 'old_space')?.space_used_size ?? 0;
@@ -10,12 +29,10 @@ function oldBytes(): number {
 export class OldGeneration {
   /** The most that it has grown by, after any {@link collectYoung}. */
   grownBytes = 0;
-  readonly #collect: (options?: { readonly type: 'minor' }) => void;
+  readonly #collect = collector();
   readonly #startBytes: number;
 
   constructor() {
-    setFlagsFromString('--expose-gc');
-    this.#collect = runInNewContext('gc') as () => void;
     this.#collect();
     this.#collect();
     this.#startBytes = oldBytes();

@@ -196,11 +196,8 @@ export class GrpcTransport implements Transport {
       const { metadata, authorization, untilMs, isLong } = attempt;
       const message = serialized(method, call.request);
       const details = { method: call.method, address: endpoint.address };
-      let hasEnded = false;
       const request = { path: method.path, message, metadata, deadlineMs: untilMs };
-      const done: UnaryDone = (failure, answer, trailer) => {
-        if (hasEnded) return;
-        hasEnded = true;
+      const done = once((failure, answer, trailer) => {
         call.signal?.removeEventListener('abort', cancel);
         remove();
         if (!isLong) endpoint.silence.ended(failure?.code ?? status.OK);
@@ -212,7 +209,7 @@ export class GrpcTransport implements Transport {
         } catch (error) {
           reject(MillraceError.from(error, details));
         }
-      };
+      });
       const cancel = isLong
         ? startUnaryCall(endpoint.client, request, done)
         : endpoint.startCommand(request, `${JSON.stringify(call.headers)}${authorization}`, done);
@@ -326,6 +323,19 @@ function nameOf(path: string): string {
 
 function serviceOf(path: string): string {
   return path.slice(1, path.lastIndexOf('/'));
+}
+
+/**
+ * Calls `done` once, and then lets go of it. Former tables of maps, ours and those of grpc-js, keep an ended call alive until the
+ * next full garbage collection. Through `done` they would keep its request and its answer, too.
+ */
+function once(done: UnaryDone): UnaryDone {
+  let pending: UnaryDone | undefined = done;
+  return (failure, answer, trailer) => {
+    const first = pending;
+    pending = undefined;
+    first?.(failure, answer, trailer);
+  };
 }
 
 /** The encoder throws for a value that does not fit its field, such as a fraction for a whole number. */

@@ -6,10 +6,14 @@ import { encodeMessage } from '@millrace/proto/fast-writer';
 import { type Outcome, WorkRequest } from '@millrace/proto/v1/job_stream';
 import type { MillraceError } from './errors.ts';
 
-interface QueuedOutcome<R> {
-  readonly outcome: Outcome;
+interface Waiter<R> {
   readonly resolve: (result: R) => void;
   readonly reject: (error: MillraceError) => void;
+}
+
+interface QueuedOutcome<R> {
+  readonly outcome: Outcome;
+  readonly waiter: Waiter<R>;
 }
 
 /** Outcomes of one batch; the limit of the contract. */
@@ -32,8 +36,8 @@ export type BatchSender = (batch: bigint, outcomes: Outcome[]) => boolean;
 /** The outcomes of one stream. `R` is the type of their results. */
 export class OutcomeQueue<R> {
   readonly #send: BatchSender;
-  /** Outcomes that were sent and have no result yet, by the number of their batch. */
-  readonly #sent = new Map<bigint, QueuedOutcome<R>[]>();
+  /** Who waits for the result of a sent outcome, by the number of its batch. The variables are not kept. */
+  readonly #sent = new Map<bigint, Waiter<R>[]>();
   #queued: QueuedOutcome<R>[] = [];
   #pending = 0;
   #lastBatch = 0n;
@@ -56,7 +60,7 @@ export class OutcomeQueue<R> {
    */
   add(outcome: Outcome): Promise<R> {
     return new Promise<R>((resolve, reject) => {
-      this.#queued.push({ outcome, resolve, reject });
+      this.#queued.push({ outcome, waiter: { resolve, reject } });
       this.#changePending(1);
       if (this.#isScheduled) return;
       this.#isScheduled = true;
@@ -88,7 +92,7 @@ export class OutcomeQueue<R> {
 
   /** Rejects every outcome without a result. */
   fail(error: MillraceError): void {
-    const all = [...[...this.#sent.values()].flat(), ...this.#queued];
+    const all = [...[...this.#sent.values()].flat(), ...this.#queued.map(({ waiter }) => waiter)];
     this.#sent.clear();
     this.#queued = [];
     for (const { reject } of all) reject(error);
@@ -112,7 +116,8 @@ export class OutcomeQueue<R> {
     while (this.#hasRoom && this.#queued.length > 0) {
       const entries = this.#nextBatch();
       this.#lastBatch += 1n;
-      this.#sent.set(this.#lastBatch, entries);
+      const waiters = entries.map(({ waiter }) => waiter);
+      this.#sent.set(this.#lastBatch, waiters);
       const outcomes = entries.map(({ outcome }) => outcome);
       this.#hasRoom = this.#send(this.#lastBatch, outcomes);
     }
