@@ -17,7 +17,7 @@ import {
   type Subscription,
 } from './gateway.ts';
 import { JoinedJobStreams } from './joined-job-streams.ts';
-import { waitForResult } from './result-wait.ts';
+import { ResultWaits } from './result-wait.ts';
 import { wasOpenForLong } from './stream-age.ts';
 import { type Timing, within } from './timing.ts';
 
@@ -73,6 +73,7 @@ export class JobStreamChannel {
   readonly #health: ClusterHealth;
   readonly #timing: Timing;
   readonly #backoff: Backoff;
+  readonly #waits: ResultWaits;
   readonly #closing = new AbortController();
   readonly #subscriptions = new Set<SubscriptionState>();
   readonly #revokedListeners: RevokedListener[] = [];
@@ -87,6 +88,7 @@ export class JobStreamChannel {
     this.#health = health;
     this.#timing = timing;
     this.#backoff = createBackoff(timing);
+    this.#waits = new ResultWaits(timing);
   }
 
   get state(): JobStreamChannelState {
@@ -140,7 +142,7 @@ export class JobStreamChannel {
   }
 
   #call(send: (stream: JobStream) => Promise<void>, limits: CallLimits): Promise<void> {
-    if (this.#stream && this.#state === 'open') return waitForResult(send(this.#stream), limits, this.#timing);
+    if (this.#stream && this.#state === 'open') return this.#waits.add(send(this.#stream), limits);
     return Promise.reject(new GatewayError('UNAVAILABLE', 'The job stream is not open', { isUnreached: true }));
   }
 

@@ -1,7 +1,7 @@
 /** Limits the wait for a result on the job stream by time and by a signal. */
 import { asGatewayError, type CallLimits, GatewayError } from './gateway.ts';
 import { InFlight } from './in-flight.ts';
-import type { Timing } from './timing.ts';
+import type { Cancel, Timing } from './timing.ts';
 
 type Reject = (error: GatewayError) => void;
 
@@ -10,7 +10,7 @@ type Reject = (error: GatewayError) => void;
  * second with the same signal, so each signal gets one listener for all of them.
  */
 const waitingBySignal = new WeakMap<AbortSignal, InFlight<number, Reject>>();
-let lastWait = 0;
+let lastGroup = 0;
 
 function waitingFor(signal: AbortSignal): InFlight<number, Reject> {
   const known = waitingBySignal.get(signal);
@@ -24,32 +24,79 @@ function waitingFor(signal: AbortSignal): InFlight<number, Reject> {
   return waiting;
 }
 
-/**
- * Ends as `result` does, or with DEADLINE_EXCEEDED or CANCELLED when the time or the signal ends
- * the wait before. Rejects with a `GatewayError` only.
- */
-export function waitForResult(result: Promise<void>, { deadlineMs, signal }: CallLimits, timing: Timing): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const waiting = signal && waitingFor(signal);
-    const wait = ++lastWait;
-    const forget = () => {
-      cancelTimer();
-      waiting?.delete(wait);
-    };
-    const fail = (error: GatewayError) => {
-      forget();
-      reject(error);
-    };
-    const cancelTimer = timing.after(deadlineMs, () =>
-      fail(new GatewayError('DEADLINE_EXCEEDED', `No result came within ${deadlineMs} ms`)),
+/** A wait may end earlier by this part of its time, if it can then share a timer. */
+const EARLY_SHARE_MAX = 0.001;
+
+/** Waits that began together with equal limits. They have one timer, and one entry at their signal. */
+class WaitGroup {
+  readonly #limits: CallLimits;
+  readonly #joinableUntilMs: number;
+  readonly #id = ++lastGroup;
+  readonly #cancelTimer: Cancel;
+  readonly #rejects: Reject[] = [];
+  #open = 0;
+
+  constructor(limits: CallLimits, timing: Timing, nowMs: number) {
+    const { deadlineMs, signal } = limits;
+    this.#limits = limits;
+    this.#joinableUntilMs = nowMs + EARLY_SHARE_MAX * deadlineMs;
+    this.#cancelTimer = timing.after(deadlineMs, () =>
+      this.#fail(new GatewayError('DEADLINE_EXCEEDED', `No result came within ${deadlineMs} ms`)),
     );
-    waiting?.set(wait, fail);
-    result.then(
-      () => {
-        forget();
-        resolve();
-      },
-      (error: unknown) => fail(asGatewayError(error)),
-    );
-  });
+    if (signal) waitingFor(signal).set(this.#id, (error) => this.#fail(error));
+  }
+
+  accepts({ deadlineMs, signal }: CallLimits, nowMs: number): boolean {
+    const hasEnded = this.#rejects.length === 0;
+    return !hasEnded && nowMs <= this.#joinableUntilMs && deadlineMs === this.#limits.deadlineMs && signal === this.#limits.signal;
+  }
+
+  add(result: Promise<void>): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#rejects.push(reject);
+      this.#open++;
+      result.then(
+        () => {
+          if (--this.#open === 0) this.#end();
+          resolve();
+        },
+        (error: unknown) => {
+          if (--this.#open === 0) this.#end();
+          reject(asGatewayError(error));
+        },
+      );
+    });
+  }
+
+  #fail(error: GatewayError): void {
+    for (const reject of this.#rejects) reject(error);
+    this.#end();
+  }
+
+  #end(): void {
+    const { signal } = this.#limits;
+    this.#rejects.length = 0;
+    this.#cancelTimer();
+    if (signal) waitingFor(signal).delete(this.#id);
+  }
+}
+
+/** The waits of one job stream. */
+export class ResultWaits {
+  readonly #timing: Timing;
+  #latest: WaitGroup | undefined;
+
+  constructor(timing: Timing) {
+    this.#timing = timing;
+  }
+
+  /**
+   * Ends as `result` does, or with DEADLINE_EXCEEDED or CANCELLED when the time or the signal ends
+   * the wait before. Rejects with a `GatewayError` only.
+   */
+  add(result: Promise<void>, limits: CallLimits): Promise<void> {
+    const nowMs = this.#timing.now();
+    if (this.#latest?.accepts(limits, nowMs) !== true) this.#latest = new WaitGroup(limits, this.#timing, nowMs);
+    return this.#latest.add(result);
+  }
 }
