@@ -41,7 +41,8 @@ export interface InProcessBroker {
   /** All open demands for jobs. */
   demands(): readonly OpenDemand[];
   /**
-   * Returns the records that were committed since the last call, in log order for each partition.
+   * Returns the records that were committed since the last call, in log order for each partition. They include the
+   * events of all commands that were answered before this call.
    */
   read(): Promise<readonly RecordLine[]>;
   /**
@@ -68,6 +69,8 @@ export interface InProcessOptions {
 const SEGMENT_BYTES = 1024 * 1024;
 /** Most records that are read at once. */
 const READ_RECORDS = 1_000;
+/** Longest wait for the events of answered commands, in milliseconds. A partition that has failed never commits them. */
+const COMMIT_MS_MAX = 1_000;
 
 /** Starts a broker on free ports of the loopback interface. Rejects with `StartError`. */
 export async function startInProcessBroker({ partitions = 1, timeZone = 'UTC' }: InProcessOptions = {}): Promise<InProcessBroker> {
@@ -134,14 +137,12 @@ function inProcess(broker: Broker, demands: Demands): InProcessBroker {
     async read() {
       const lines: RecordLine[] = [];
       for (const feed of feeds) {
-        for (;;) {
-          const records = await feed.reader.next(READ_RECORDS);
-          if (records.length === 0) break;
-          for (const record of records) {
-            if (record.recordType === 'COMMAND') feed.command = record.position;
-            lines.push({ partitionId: feed.partition.id, position: record.position, json: recordJson(record, feed.origin) });
-          }
-        }
+        const { lastPosition } = feed.partition.status();
+        await readFeed(feed, lines);
+        if (feed.reader.nextPosition > lastPosition) continue;
+        // A command is answered before its events are committed. They come with the next commit.
+        await feed.reader.more(AbortSignal.timeout(COMMIT_MS_MAX));
+        await readFeed(feed, lines);
       }
       return lines;
     },
@@ -161,6 +162,27 @@ function inProcess(broker: Broker, demands: Demands): InProcessBroker {
       await broker.stop();
     },
   };
+}
+
+/** The records of one partition. */
+interface Feed {
+  readonly partition: { readonly id: number };
+  readonly reader: RecordReader;
+  readonly origin: ReturnType<typeof recordOrigin>;
+  /** Position of the last command that was read. */
+  command: number;
+}
+
+/** Adds the committed records that were not read yet. */
+async function readFeed(feed: Feed, lines: RecordLine[]): Promise<void> {
+  for (;;) {
+    const records = await feed.reader.next(READ_RECORDS);
+    if (records.length === 0) return;
+    for (const record of records) {
+      if (record.recordType === 'COMMAND') feed.command = record.position;
+      lines.push({ partitionId: feed.partition.id, position: record.position, json: recordJson(record, feed.origin) });
+    }
+  }
 }
 
 /** Waits until a reader has records, a demand has changed or the signal aborts. */

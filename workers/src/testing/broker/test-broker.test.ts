@@ -295,3 +295,12 @@ test.each([{ now: '2026-13-01' }, { timeout: 'soon' as '1s' }])(
     expect(handles()).toBe(before);
   },
 );
+
+test('the history has the effect of a command as soon as that is answered', async () => {
+  for (let round = 0; round < 20; round++) {
+    const { processInstanceKey } = await testBroker.client.createInstance({ processId: 'order' });
+    expect((await testBroker.history(processInstanceKey)).elements[0]?.state).toBe('active');
+    await testBroker.client.cancelInstance({ processInstanceKey });
+    expect((await testBroker.history(processInstanceKey)).elements[0]?.state).toBe('terminated');
+  }
+});
