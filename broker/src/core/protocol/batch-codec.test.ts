@@ -1,7 +1,7 @@
 /** The records of a batch come back as they were, also when some are skipped, and from older logs. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { BatchReader, BatchWriter } from './batch-codec.ts';
+import { BatchReader, BatchWriter, ReusingBatchReader } from './batch-codec.ts';
 import type { AnyRecord } from './record.ts';
 import { encodeRecord } from './record-codec.ts';
 import { anyRecord } from './testing/any-record.suite.ts';
@@ -11,6 +11,8 @@ import { type ValueTypeName, valueTypes } from './value-types.ts';
 const types: readonly ValueTypeName[] = ['VARIABLE', 'PROCESS_INSTANCE', 'JOB'];
 const texts = ['{}', '{"a":1,"name":"Zoë Müller","list":[1,2,3,4,5,6]}', '"Zoë Müller"', '[1,2,3,4,5,6]', '"a text that is nowhere else"'];
 
+const NO_CALLER = { actor: undefined, tenantIds: undefined };
+
 /** Records of one batch that have much in common. */
 const records = fc
   .array(
@@ -18,14 +20,15 @@ const records = fc
       record: fc.oneof(...types.map(anyRecord)),
       step: fc.integer({ min: -1, max: 2 }),
       text: fc.constantFrom(...texts),
+      caller: fc.constantFrom({}, NO_CALLER, NO_CALLER),
     }),
     { minLength: 1, maxLength: 12 },
   )
   .map((drafts) =>
-    drafts.map(({ record, step, text }, index) => {
+    drafts.map(({ record, step, text, caller }, index) => {
       const member = record.valueType === 'VARIABLE' ? { value: text } : record.valueType === 'JOB' ? { variables: text } : {};
       const common = { position: index + 1, sourcePosition: step, timestampMs: 1_700_000_000_000 };
-      return { ...record, ...common, value: { ...record.value, ...member } } as AnyRecord;
+      return { ...record, ...caller, ...common, value: { ...record.value, ...member } } as AnyRecord;
     }),
   );
 
@@ -34,6 +37,12 @@ function packed(batch: readonly AnyRecord[], source: string): Uint8Array {
   for (const record of batch) writer.add(record, source);
   return writer.take();
 }
+
+test('a reusing reader makes one record and one value for many', () => {
+  const batch = fc.sample(anyRecord('JOB'), 5).map((record, timestampMs) => ({ ...record, timestampMs, ...NO_CALLER }));
+  const read = new ReusingBatchReader(packed(batch, '')).rest();
+  expect(new Set(read.flatMap((record) => [record, record.value])).size).toBe(2);
+});
 
 describe('records of a batch', () => {
   test('survive', () => {
@@ -45,19 +54,22 @@ describe('records of a batch', () => {
     );
   });
 
-  test('are the same if others are skipped', () => {
-    fc.assert(
-      fc.property(records, fc.infiniteStream(fc.boolean()), (batch, isWanted) => {
-        const reader = new BatchReader(packed(batch, texts[1] ?? ''));
-        for (const record of batch) {
-          reader.next();
-          if (isWanted.next().value) expect(reader.record()).toEqual(record);
-        }
-        expect(reader.next()).toBe(false);
-      }),
-      { numRuns: 300 },
-    );
-  });
+  test.each([{ Reader: BatchReader }, { Reader: ReusingBatchReader }])(
+    'are the same in $Reader.name if others are skipped',
+    ({ Reader }) => {
+      fc.assert(
+        fc.property(records, fc.infiniteStream(fc.boolean()), (batch, isWanted) => {
+          const reader = new Reader(packed(batch, texts[1] ?? ''));
+          for (const record of batch) {
+            reader.next();
+            if (isWanted.next().value) expect(reader.record()).toEqual(record);
+          }
+          expect(reader.next()).toBe(false);
+        }),
+        { numRuns: 300 },
+      );
+    },
+  );
 
   test('can be those of several batches behind one another, in the forms of several versions', () => {
     fc.assert(

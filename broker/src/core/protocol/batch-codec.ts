@@ -7,7 +7,17 @@
  */
 import { ByteReader, ByteWriter } from './bytes.ts';
 import type { AnyRecord } from './record.ts';
-import { type BaseAt, type BaseRecord, hasBase, isInBatch, kindOf, readRecord, typeNumberOf, writeBatchRecord } from './record-codec.ts';
+import {
+  type BaseAt,
+  type BaseRecord,
+  hasBase,
+  hasCaller,
+  isInBatch,
+  kindOf,
+  readRecord,
+  typeNumberOf,
+  writeBatchRecord,
+} from './record-codec.ts';
 
 /** Size of the length in front of each record. */
 const LENGTH_BYTES = 4;
@@ -136,7 +146,7 @@ export class BatchReader extends ByteReader {
   /** Decodes the current record. */
   record(): AnyRecord {
     this.seek(this.#start, this.#end);
-    const record = readRecord(this, this.#baseAt);
+    const record = this.decode(this.#bytes, this.#baseAt);
     if (!hasBase(this.#bytes, this.#start)) this.#bases[typeNumberOf(this.#bytes, this.#start)] = { start: this.#start, record };
     return record;
   }
@@ -161,13 +171,18 @@ export class BatchReader extends ByteReader {
     return this.#source.slice(from, from + this.varint());
   }
 
+  /** Decodes the record at the reader's position. */
+  protected decode(_bytes: Uint8Array, baseAt: BaseAt): AnyRecord {
+    return readRecord(this, baseAt);
+  }
+
   #baseOf(start: number, typeNumber: number): AnyRecord {
     const known = this.#bases[typeNumber];
     return known?.start === start ? known.record : this.#readBase(start, typeNumber);
   }
 
   #readBase(start: number, typeNumber: number): AnyRecord {
-    const record = this.readAt(start, () => readRecord(this, this.#baseAt));
+    const record = this.readAt(start, () => this.decode(this.#bytes, this.#baseAt));
     this.#bases[typeNumber] = { start, record };
     return record;
   }
@@ -176,5 +191,21 @@ export class BatchReader extends ByteReader {
     if (start === this.#sourceStart) return;
     this.#source = this.readAt(start, () => this.text());
     this.#sourceStart = start;
+  }
+}
+
+/**
+ * A reader for those who keep no record: the next one that is decoded may overwrite it and its value. The members of a value, such as
+ * its lists, are never overwritten.
+ */
+export class ReusingBatchReader extends BatchReader {
+  /** Two for each value type, because a base must outlive the records that refer to it. */
+  readonly #records: (AnyRecord | undefined)[] = [];
+
+  protected override decode(bytes: Uint8Array, baseAt: BaseAt): AnyRecord {
+    const start = this.position;
+    if (hasCaller(bytes, start)) return readRecord(this, baseAt);
+    const slot = 2 * typeNumberOf(bytes, start) + (hasBase(bytes, start) ? 1 : 0);
+    return (this.#records[slot] = readRecord(this, baseAt, this.#records[slot]));
   }
 }

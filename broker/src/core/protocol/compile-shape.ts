@@ -32,8 +32,11 @@ export interface CompiledShape {
    * in `base`. That is another value, or the initial one, which most members of most records have.
    */
   readonly write: (out: ByteWriter, value: object, base?: object) => void;
-  /** Reads what was written, also by versions that know fewer fields, or wrote all of them. */
-  readonly read: (input: ByteReader, base?: object) => object;
+  /**
+   * Reads what was written, also by versions that know fewer fields, or wrote all of them. `reused`: a value other than the base,
+   * which is overwritten and returned.
+   */
+  readonly read: (input: ByteReader, base?: object, reused?: object) => object;
 }
 
 /** Added to the number of fields when bits follow it. Versions before 0.2 wrote the number alone. */
@@ -74,12 +77,15 @@ export function compileShape(names: readonly string[], fields: readonly Compiled
         ${groups.map((group, index) => `const b${index} = ${bitsOf(group)}; out.byte(b${index});`).join('\n')}
         ${members((name, index) => `if (${isSet(index)} !== 0) ${writeOf(name, index)};`)}
       },
-      read(input, base = initial) {
+      read(input, base = initial, reused) {
         const head = input.byte();
         const isOwn = head === ${HAS_BITS + names.length};
         ${groups.map((_, index) => `const b${index} = isOwn ? input.byte() : bits(input, head, ${index});`).join('\n')}
         if (!isOwn) skipBits(input, head, ${groups.length});
-        return {${members((name, index) => `${name}: ${isSet(index)} !== 0 ? ${readOf(index)} : base.${name},`)}};
+        ${members((name, index) => `const v${index} = ${isSet(index)} !== 0 ? ${readOf(index)} : base.${name};`)}
+        if (reused === undefined) return {${members((name, index) => `${name}: v${index},`)}};
+        ${members((name, index) => `reused.${name} = v${index};`)}
+        return reused;
       },
     };`;
   // Nothing foreign: the text is made of the checked names above.

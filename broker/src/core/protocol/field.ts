@@ -29,8 +29,8 @@ export interface Field<T> {
   readonly method?: CompiledField['method'];
   /** `base`: an object whose equal members are not written again. Other kinds than shapes ignore it. */
   write(out: ByteWriter, value: T, base?: T): void;
-  /** `base`: that of {@link write}. */
-  read(input: ByteReader, base?: T): T;
+  /** `base`: that of {@link write}. `reused`: an object that a shape overwrites in place of a new one. */
+  read(input: ByteReader, base?: T, reused?: T): T;
   /** JSON text, as Zeebe's exporters write it. */
   json(value: T, keys: KeyDigits): string;
 }

@@ -196,8 +196,11 @@ export function decodeRecord(bytes: Uint8Array): AnyRecord {
   return readRecord(new ByteReader(bytes));
 }
 
-/** Reads the next record of `input`. See {@link decodeRecord}. Records of a batch need `baseAt`. */
-export function readRecord(input: ByteReader, baseAt?: BaseAt): AnyRecord {
+/**
+ * Reads the next record of `input`. See {@link decodeRecord}. Records of a batch need `baseAt`. `reused`: a record of the same value
+ * type, which is overwritten with its value; neither record may have a caller.
+ */
+export function readRecord(input: ByteReader, baseAt?: BaseAt, reused?: AnyRecord): AnyRecord {
   const start = input.position;
   const version = input.byte();
   if (version > IN_BATCH)
@@ -207,11 +210,10 @@ export function readRecord(input: ByteReader, baseAt?: BaseAt): AnyRecord {
   const typeNumber = input.byte();
   const type = valueTypeByNumber(typeNumber);
   if (type === undefined) throw new RangeError(`Expected a known value type, but found number ${typeNumber}: written by a newer Millrace`);
-  const valueType = type.name;
   const intentNumber = input.byte();
   const intent = type.intents[intentNumber];
   if (intent === undefined)
-    throw new RangeError(`Expected a known intent of ${valueType}, but found number ${intentNumber}: written by a newer Millrace`);
+    throw new RangeError(`Expected a known intent of ${type.name}, but found number ${intentNumber}: written by a newer Millrace`);
   const base = flags & HAS_BASE ? baseAt?.(start - input.varint(), typeNumber) : undefined;
   let position: number;
   let sourcePosition: number;
@@ -234,7 +236,22 @@ export function readRecord(input: ByteReader, baseAt?: BaseAt): AnyRecord {
   const requestId = flags & HAS_REQUEST ? input.varint() : 0;
   const randomBytes = flags & HAS_RANDOM_BYTES ? input.raw(RANDOM_BYTES) : base?.randomBytes;
   const caller = flags & HAS_CALLER ? callerOf(input.text()) : undefined;
-  const value = type.codec.read(input, base?.value);
+  const value = type.codec.read(input, base?.value, reused?.value);
+  if (reused !== undefined) {
+    const target: Partial<Record<keyof AnyRecord, unknown>> = reused;
+    target.position = position;
+    target.sourcePosition = sourcePosition;
+    target.key = key;
+    target.timestampMs = timestampMs;
+    target.recordType = recordType;
+    target.intent = intent;
+    target.rejectionType = rejectionType;
+    target.rejectionReason = rejectionReason;
+    target.operationReference = operationReference;
+    target.requestId = requestId;
+    target.randomBytes = randomBytes;
+    return reused;
+  }
   // In the order every record has, so that all records have one hidden class.
   const record = {
     position,
@@ -242,7 +259,7 @@ export function readRecord(input: ByteReader, baseAt?: BaseAt): AnyRecord {
     key,
     timestampMs,
     recordType,
-    valueType,
+    valueType: type.name,
     intent,
     rejectionType,
     rejectionReason,

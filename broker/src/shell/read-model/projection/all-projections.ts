@@ -1,6 +1,6 @@
 /** The table of projections, and the function that projects the records of the log. */
 
-import { BatchReader } from '../../../core/protocol/batch-codec.ts';
+import { ReusingBatchReader } from '../../../core/protocol/batch-codec.ts';
 import { eventNumber, eventNumberOf, hasCaller } from '../../../core/protocol/record-codec.ts';
 import type { ValueTypeName } from '../../../core/protocol/value-types.ts';
 import type { PackedRecords } from '../../replica/records/packed-records.ts';
@@ -80,7 +80,7 @@ const ofSnapshot: ByNumber = new Map([...ofLog, ...byNumber(snapshotProjections)
 /** Projects packed records. Those that the read model does not use are skipped without decoding them. */
 export function project(tables: Tables, { bytes, start }: PackedRecords, isSnapshot: boolean): void {
   const projectionOf = isSnapshot ? ofSnapshot : ofLog;
-  const reader = new BatchReader(bytes, start);
+  const reader = new ReusingBatchReader(bytes, start);
   while (reader.next()) {
     const event = eventNumberOf(bytes, reader.start);
     const run = event < 0 ? undefined : projectionOf.get(event);
