@@ -2,14 +2,13 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { BatchWriter } from '../../core/protocol/batch-codec.ts';
 import type { AnyRecord } from '../../core/protocol/record.ts';
-import { type ValueTypeName, valueTypes } from '../../core/protocol/value-types.ts';
 import { createSeededRandom } from '../platform/random.ts';
 import { LONG_VALUE_MIN } from './long-values.ts';
 import { RECENT_VALUES_MAX } from './projection/variable-rows.ts';
 import { PartitionQuestions } from './questions/partition-questions.ts';
 import { ReadModelWriter } from './read-model-writer.ts';
 import { change, query } from './statements.ts';
-import { inOrder, testDatabase } from './test-database.suite.ts';
+import { event, inOrder, testDatabase } from './test-database.suite.ts';
 
 const { open } = testDatabase();
 
@@ -18,11 +17,6 @@ const LIST = `["${FILLER}",1]`;
 const TEXT = `"${FILLER}a"`;
 /** Equal beginnings, equal values in other spellings, one that answers cut, and a surrogate pair at the end of the indexed part. */
 const VALUES = ['1', LIST, `["${FILLER}", 1.0]`, TEXT, `"${FILLER}b"`, `"${FILLER}\\u0061"`, `"${'😀'.repeat(9_000)}"`];
-
-function event(valueType: ValueTypeName, intent: string, key: number, draft: object): AnyRecord {
-  const value = valueTypes[valueType].codec.complete(draft);
-  return { recordType: 'EVENT', rejectionType: 'NULL_VAL', sourcePosition: -1, timestampMs: 1, valueType, intent, key, value } as AnyRecord;
-}
 
 const finalized = event('PARTITION', 'CONFIGURED', -1, { level: 2 });
 const variable = (intent: string, key: number, value: string) =>

@@ -200,6 +200,7 @@ if (server !== undefined) {
   await import('./suspensions.test.ts');
   await import('./causes.test.ts');
   await import('./long-values.test.ts');
+  await import('./projection/ended-instances.test.ts');
   await import('./moves.test.ts');
   await import('./cluster-read-model.test.ts');
 }

@@ -160,6 +160,7 @@ export class ReadModelWriter {
     for (const piece of packed) {
       project(this.#tables, piece, isSnapshot);
       if (this.#tables.size > ROWS_MAX) yield* this.#writeTables(isSnapshot);
+      else if (!isSnapshot) yield* this.#tables.writeEnded(dialect);
     }
     yield* this.#writeTables(isSnapshot);
     if (snapshot === 'end') {

@@ -2,6 +2,8 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { ask } from '../../../../test/postgres-server.ts';
+import type { AnyRecord } from '../../core/protocol/record.ts';
+import { type ValueTypeName, valueTypes } from '../../core/protocol/value-types.ts';
 import { SqlDatabase } from './database.ts';
 import { openPool, PostgresDatabase, schemaOf } from './postgres-database.ts';
 import type { Database, SqlRow, Statement, Statements } from './statements.ts';
@@ -51,6 +53,12 @@ export function testDatabase(): TestDatabase {
 /** Lets further tests use PostgreSQL. */
 export function usePostgres(server: string): void {
   current = postgres(server);
+}
+
+/** Returns an event without a position. */
+export function event(valueType: ValueTypeName, intent: string, key: number, draft: object): AnyRecord {
+  const value = valueTypes[valueType].codec.complete(draft);
+  return { recordType: 'EVENT', rejectionType: 'NULL_VAL', sourcePosition: -1, timestampMs: 1, valueType, intent, key, value } as AnyRecord;
 }
 
 /** Yields statements, and returns the rows of the last one. */

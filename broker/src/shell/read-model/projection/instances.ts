@@ -31,7 +31,7 @@ export const processInstances: Projection<'PROCESS_INSTANCE'> = {
     const { processInstanceKey, elementId } = value;
     const created = tables.instances.created(processInstanceKey);
     if (created === undefined) tables.flowTaken(processInstanceKey, elementId);
-    else tables.instances.change(processInstanceKey, { flows: withFlow(created.flows, elementId) });
+    else created.flows = withFlow(created.flows, elementId);
   },
   ELEMENT_MIGRATED(tables, { key, value }) {
     const { processDefinitionKey: definition, bpmnProcessId: process, elementId: element, flowScopeKey } = value;
@@ -85,13 +85,17 @@ function instanceBegan(tables: Tables, { key, value, timestampMs }: Pick<Record,
 }
 
 function ended(tables: Tables, { key, value, timestampMs }: Record, state: number): void {
-  if (value.flowScopeKey < 0) return tables.instances.change(key, { ended: timestampMs, state });
-  const { processDefinitionKey: definition, elementId: element } = value;
-  if (value.bpmnElementType !== 'MULTI_INSTANCE_BODY') {
+  const { processDefinitionKey: definition, elementId: element, flowScopeKey } = value;
+  if (flowScopeKey < 0) tables.instanceEnded(key);
+  else if (value.bpmnElementType !== 'MULTI_INSTANCE_BODY') {
     if (state === TERMINATED) tables.canceled(key, { definition, element });
     else tables.completed(key, { definition, element }, timestampMs);
   }
-  tables.elements.change(key, { ended: timestampMs, state });
+  const rows = flowScopeKey < 0 ? tables.instances : tables.elements;
+  const created = rows.created(key);
+  if (created === undefined) return rows.change(key, { ended: timestampMs, state });
+  created.ended = timestampMs;
+  created.state = state;
 }
 
 export const processInstanceCreations: Projection<'PROCESS_INSTANCE_CREATION'> = {

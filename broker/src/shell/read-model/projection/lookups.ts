@@ -48,7 +48,7 @@ export class Lookups {
 
   /** Reads the rows, and completes the changes of the transaction. */
   *resolve(tables: Tables, dialect: Dialect): Statements<void> {
-    yield* this.#inherit(tables, dialect);
+    yield* this.inherit(tables, dialect);
     yield* this.#addFlows(tables, dialect);
     const { counts } = tables;
     const known = yield* rowsByKey(dialect, 'element', 'started', keysOf(this.#completed));
@@ -71,11 +71,11 @@ export class Lookups {
     }
   }
 
-  /** A caller can be a called instance of the same transaction. It is in the list before. */
-  *#inherit({ instances }: Tables, dialect: Dialect): Statements<void> {
+  /** Completes the called instances, which must not be written before. A caller that was called itself is earlier in the list. */
+  *inherit({ instances }: Tables, dialect: Dialect): Statements<void> {
     const unknown = this.#called.filter(({ caller }) => instances.created(caller) === undefined).map(({ caller }) => caller);
     const callers = yield* rowsByKey(dialect, 'instance', 'root, business, tags', unknown);
-    for (const { key, caller } of this.#called) {
+    for (const { key, caller } of this.#called.splice(0)) {
       const found = instances.created(caller) ?? (callers.get(caller) as InstanceRow | undefined);
       const own = instances.created(key);
       instances.change(key, {

@@ -3,10 +3,21 @@
  * same transaction is written once, which is most of the work for instances that end quickly.
  */
 import type { Columns, Dialect, RowChange } from '../dialect.ts';
-import { change, type SqlRow, type SqlValue, type Statements } from '../statements.ts';
+import { change, type SqlRow, type SqlValue, type Statement, type Statements } from '../statements.ts';
 
 /** Columns that are members of `R`. */
 type ColumnsOf<R> = { readonly [C in keyof Columns]: readonly (keyof R & string)[] };
+
+/** Returns the selected rows in their order, and a new map of the others. */
+export function splitRows<R>(rows: ReadonlyMap<number, R>, isTaken: (row: R) => boolean): { taken: R[]; left: Map<number, R> } {
+  const taken: R[] = [];
+  const left = new Map<number, R>();
+  rows.forEach((row, key) => {
+    if (isTaken(row)) taken.push(row);
+    else left.set(key, row);
+  });
+  return { taken, left };
+}
 
 /** The rows of one table, by key. `R` has the columns as members. */
 export class RowBuffer<R extends { readonly [C in keyof R]: SqlValue }> {
@@ -40,8 +51,8 @@ export class RowBuffer<R extends { readonly [C in keyof R]: SqlValue }> {
     this.#created.set(key, row);
   }
 
-  /** The row, if it was created in this transaction. */
-  created(key: number): Readonly<R> | undefined {
+  /** The row, if it is new and not written yet. Frequent events change it in place, which costs less than {@link change}. */
+  created(key: number): { -readonly [C in keyof R]: R[C] } | undefined {
     return this.#created.get(key);
   }
 
@@ -72,6 +83,13 @@ export class RowBuffer<R extends { readonly [C in keyof R]: SqlValue }> {
   delete(key: number): void {
     this.#changed.delete(key);
     if (!this.#created.delete(key)) this.#deleted.push(key);
+  }
+
+  /** Writes only the new rows that `isFinal` selects. If one changes after all, it is updated like a row of an earlier transaction. */
+  writeFinal(dialect: Dialect, isFinal: (row: R) => boolean): Iterable<Statement> {
+    const { taken, left } = splitRows(this.#created, isFinal);
+    this.#created = left;
+    return dialect.insert(this.#table, this.#columns, taken);
   }
 
   /** Writes everything into the current transaction of the database. */

@@ -75,6 +75,9 @@ const CREATIONS_MAX = 1_000;
 /** Limit of the element instances whose beginning is in memory. */
 const STARTS_MAX = 100_000;
 
+/** See {@link Tables.writeEnded}. Fewer would not fill the long statements. */
+export const ENDED_INSTANCES_MAX = 256;
+
 /** The tables of one database. Changes are collected until {@link write}. */
 export class Tables {
   /** The feature level that the records have named; undefined once the tables are upgraded to it. */
@@ -163,6 +166,8 @@ export class Tables {
   readonly #deeds = new Set<number>();
   /** When active element instances of earlier transactions began. The others are in the database. */
   readonly #starts = new Map<number, number>();
+  /** Instances that have ended since the last write. */
+  #ended = new Set<number>();
   /** Changes of rows that are few. */
   #added: Statement[] = [];
   #addedFirst: Statement[] = [];
@@ -187,6 +192,7 @@ export class Tables {
   *write(dialect: Dialect, isSnapshot = false): Statements<void> {
     yield* this.#lookups.resolve(this, dialect);
     this.#keepStarts();
+    this.#ended = new Set();
     yield* this.#addedFirst.splice(0);
     for (const buffer of this.#buffers) yield* buffer.write(dialect, isSnapshot);
     yield* this.moves.write(dialect, this.counts);
@@ -195,12 +201,27 @@ export class Tables {
     this.#added = [];
   }
 
+  /**
+   * Writes the frequent rows of the instances that have ended, if those are many. Until the end of the transaction, they would leave
+   * the processor's caches and reach the old generation.
+   */
+  *writeEnded(dialect: Dialect): Statements<void> {
+    const ended = this.#ended;
+    if (ended.size < ENDED_INSTANCES_MAX) return;
+    this.#ended = new Set();
+    yield* this.#lookups.inherit(this, dialect);
+    yield* this.instances.writeFinal(dialect, (row) => row.ended !== null);
+    yield* this.elements.writeFinal(dialect, (row) => ended.has(row.instance));
+    for (const buffer of [this.jobs, this.variables]) yield* buffer.writeFinal(dialect, (row) => ended.has(row['instance'] as number));
+  }
+
   /** Forgets the changes, because their transaction was not possible. */
   clear(): void {
     for (const buffer of this.#buffers) buffer.clear();
     this.counts.clear();
     this.moves.clear();
     this.#lookups.clear();
+    this.#ended = new Set();
     this.#addedFirst = [];
     this.#added = [];
   }
@@ -244,6 +265,10 @@ export class Tables {
   /** Whether a person has given the command at this position, not long ago. */
   isDeed(position: number): boolean {
     return this.#deeds.has(position);
+  }
+
+  instanceEnded(key: number): void {
+    this.#ended.add(key);
   }
 
   /** An instance was called by another one, and inherits from it. */

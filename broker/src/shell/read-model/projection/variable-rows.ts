@@ -5,6 +5,7 @@ import { comparedForms } from '../json-value.ts';
 import { indexedPart, LONG_VALUE_MIN, releaseLongValues } from '../long-values.ts';
 import { query, type SqlRow, type Statements } from '../statements.ts';
 import { KnownForms } from './known-forms.ts';
+import { splitRows } from './row-buffer.ts';
 
 /** Most long values whose rows are remembered. A copy of an older one gets a row of its own, which the next copies share. */
 export const RECENT_VALUES_MAX = 2_000;
@@ -56,22 +57,38 @@ export class VariableRows {
     const replaced = [...this.#changed.keys(), ...(isSnapshot ? this.#created.keys() : [])];
     if (this.sharesValues && replaced.length > 0)
       yield releaseLongValues({ text: isAmong(dialect, 'key'), parameters: [JSON.stringify(replaced)] });
-    const created = [...this.#created.values()];
-    const forms = new KnownForms();
-    const long: Row[] = [];
-    for (const row of [...created, ...this.#changed.values()]) {
-      if (this.sharesValues && row.value.length >= LONG_VALUE_MIN) long.push(row);
-      else ({ plain: row['plain'], digest: row['digest'] } = forms.of(row.value));
-    }
-    if (long.length > 0) yield* this.#share(dialect, long);
-    yield* dialect.insert('variable', this.sharesValues ? SHARING_COLUMNS : COLUMNS, created);
+    yield* this.#insert(dialect, [...this.#created.values()]);
+    yield* this.#complete(dialect, [...this.#changed.values()]);
     if (this.#changed.size > 0) yield* dialect.update('variable', [...this.#changed]);
     this.clear();
+  }
+
+  /** See `RowBuffer.writeFinal`. */
+  writeFinal(dialect: Dialect, isFinal: (row: SqlRow) => boolean): Statements<void> {
+    const { taken, left } = splitRows(this.#created, isFinal);
+    this.#created = left;
+    return this.#insert(dialect, taken);
   }
 
   clear(): void {
     this.#created = new Map();
     this.#changed = new Map();
+  }
+
+  *#insert(dialect: Dialect, rows: readonly Row[]): Statements<void> {
+    yield* this.#complete(dialect, rows);
+    yield* dialect.insert('variable', this.sharesValues ? SHARING_COLUMNS : COLUMNS, rows);
+  }
+
+  /** Fills in the columns that derive from the value. */
+  *#complete(dialect: Dialect, rows: readonly Row[]): Statements<void> {
+    const forms = new KnownForms();
+    const long: Row[] = [];
+    for (const row of rows) {
+      if (this.sharesValues && row.value.length >= LONG_VALUE_MIN) long.push(row);
+      else ({ plain: row['plain'], digest: row['digest'] } = forms.of(row.value));
+    }
+    if (long.length > 0) yield* this.#share(dialect, long);
   }
 
   /** Stores the values that the database lacks, and makes the rows refer to theirs. */
