@@ -1,7 +1,8 @@
 /**
- * `npm run check [-- NAME ...]` runs every check that is no test. It runs all of them, also after a
+ * `npm run check [-- NAME ... --skip NAME]` runs every check that is no test. It runs all of them, also after a
  * failure.
  */
+import { parseArgs } from 'node:util';
 import { inWords, root, run } from './run.mjs';
 import { setUp } from './set-up.mjs';
 
@@ -33,7 +34,7 @@ const sideGates = {
 };
 
 await setUp({ compile: false });
-const wanted = process.argv.slice(2);
+const { values, positionals: wanted } = parseArgs({ allowPositionals: true, options: { skip: { type: 'string' } } });
 const failed = [];
 await Promise.all([gates, sideGates].map(runInTurn));
 console.log(failed.length === 0 ? 'check: all good' : `check: ${failed.length} failed (${failed.join(', ')})`);
@@ -42,7 +43,7 @@ process.exitCode = failed.length === 0 ? 0 : 1;
 /** @param {Record<string, string[]>} commands */
 async function runInTurn(commands) {
   for (const [name, command] of Object.entries(commands)) {
-    if (wanted.length > 0 && !wanted.some((part) => name.includes(part))) continue;
+    if (name === values.skip || (wanted.length > 0 && !wanted.some((part) => name.includes(part)))) continue;
     const { code, output, durationMs } = await run(command, { env: { NO_COLOR: '1' } });
     console.log(`${code === 0 ? 'ok    ' : 'FAILED'} ${name.padEnd(22)} ${inWords(durationMs)}`);
     if (code === 0) continue;

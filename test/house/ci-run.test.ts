@@ -1,0 +1,37 @@
+/** `.ci/run` is red if any gate fails, also one that runs beside others. */
+import { spawnSync } from 'node:child_process';
+import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { delimiter, join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+
+const FAKE_NPM = `#!/bin/sh
+case "$*" in
+  *"$FAILING"*) echo 'the cause'; exit 1 ;;
+  test | *test:long) echo '2 passed, 0 failed' ;;
+esac`;
+
+function runCi(failing: string) {
+  const top = mkdtempSync(join(tmpdir(), 'millrace-ci-'));
+  onTestFinished(() => rmSync(top, { recursive: true }));
+  mkdirSync(join(top, '.ci'));
+  copyFileSync(new URL('../../.ci/run', import.meta.url), join(top, '.ci/run'));
+  writeFileSync(join(top, '.ci/install'), '#!/bin/sh', { mode: 0o755 });
+  writeFileSync(join(top, 'npm'), FAKE_NPM, { mode: 0o755 });
+  const env = { PATH: `${top}${delimiter}${process.env['PATH']}`, FAILING: failing };
+  return spawnSync('bash', [join(top, '.ci/run')], { env, encoding: 'utf8' });
+}
+
+// The script needs GNU's `timeout`.
+const onLinux = test.runIf(process.platform === 'linux');
+
+onLinux('a green run ends with the count of both suites', () => {
+  expect(runCi('nothing')).toMatchObject({ status: 0, stdout: expect.stringMatching(/: ok\n4 passed, 0 failed\n$/) });
+});
+
+onLinux.each(['test:long', 'check -- public API', 'check -- --skip', 'try-init', 'test:clients'])('it is red if %s fails', (gate) => {
+  const { status, stdout } = runCi(gate);
+  expect(status).toBe(1);
+  expect(stdout).toContain('the cause');
+  expect(stdout.match(/^.*: FAILED$/gm)).toEqual([expect.stringContaining(gate)]);
+});
