@@ -10,12 +10,13 @@ import { deadLetterPath } from './dead-letters.ts';
 import { errorText } from './error-text.ts';
 import { ExportTroubles, type Failure, NO_PARTITION } from './export-troubles.ts';
 import type { BatchSize, ExportedPartition, ReplicaFate } from './exporter.ts';
+import { READ_MODEL } from './exporter-spec.ts';
 import { type FeedStatus, PartitionFeed, type Recalled } from './partition-feed.ts';
 import { StoredPositions } from './stored-positions.ts';
 import type { FromExport, FromThread, ThreadSettings, ToThread } from './thread-messages.ts';
 
-/** A quarter of V8's default. The rows of a batch outlive a young collection anyway. */
-const RESOURCE_LIMITS = { maxYoungGenerationSizeMb: 12 };
+/** A quarter of V8's default, which would save the history less than a tenth of its time. */
+const HISTORY_LIMITS = { maxYoungGenerationSizeMb: 12 };
 /** Pause before a thread that has ended is started again, or a feed that was interrupted, in milliseconds. */
 const RESTART_MS = 1_000;
 /** An exporter that has records and is silent for longer is failing, in milliseconds. */
@@ -101,7 +102,7 @@ export class ExporterThread {
       const worker = new Worker(threadFile(import.meta.url, 'exporter-worker'), {
         workerData: this.settings,
         name: this.name,
-        resourceLimits: RESOURCE_LIMITS,
+        resourceLimits: this.settings.spec.module === READ_MODEL ? HISTORY_LIMITS : {},
       });
       this.#worker = worker;
       worker.unref();
