@@ -42,7 +42,7 @@ export interface InProcessBroker {
   demands(): readonly OpenDemand[];
   /**
    * Returns the records that were committed since the last call, in log order for each partition. They include the
-   * events of all commands that were answered before this call.
+   * events of all commands that were answered before this call, unless a partition commits nothing for a second, as after its failure.
    */
   read(): Promise<readonly RecordLine[]>;
   /**

@@ -63,7 +63,7 @@ export class HeapSizing {
 }
 
 /**
- * Sizes the heaps of all threads by the collections of the main one, until the process ends. V8 reads each of the two flags once,
+ * Sizes the heaps of all threads by the collections of the main one, until the process ends. V8 reads the two flags only
  * when a collection sets the next limit, so they can change at any time.
  */
 export function sizeHeapsByCost(): void {
