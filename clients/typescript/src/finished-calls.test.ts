@@ -30,13 +30,13 @@ test('the request of a finished call does not reach the old generation', async (
   expect(await promotedBytes((request) => calls.add(true, () => request))).toBeLessThan(PROMOTED_BYTES_MAX);
 });
 
-test('a settled outcome does not reach the old generation', async () => {
-  const queue = new OutcomeQueue<undefined>(() => true);
+test('the result of a settled outcome does not reach the old generation', async () => {
+  const queue = new OutcomeQueue<readonly number[]>(() => true);
   let lastBatch = 0n;
-  const promoted = await promotedBytes((request) => {
-    void queue.add({ request } as never);
+  const promoted = await promotedBytes((result) => {
+    void queue.add({ jobKey: 1n });
     queue.resume();
-    return queue.settle.bind(queue, ++lastBatch, () => undefined);
+    return queue.settle.bind(queue, ++lastBatch, () => result);
   });
   expect(queue.pending).toBe(OPEN);
   expect(promoted).toBeLessThan(PROMOTED_BYTES_MAX);

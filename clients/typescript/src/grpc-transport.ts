@@ -326,8 +326,8 @@ function serviceOf(path: string): string {
 }
 
 /**
- * Calls `done` once, and then lets go of it. Former tables of maps, ours and those of grpc-js, keep an ended call alive until the
- * next full garbage collection. Through `done` they would keep its request and its answer, too.
+ * Calls `done` once, and then lets go of it. Former tables of our maps and of the set `activeCalls` in grpc-js keep an ended call
+ * and its listener alive until the next full garbage collection. Through `done` they would keep its request and its answer, too.
  */
 function once(done: UnaryDone): UnaryDone {
   let pending: UnaryDone | undefined = done;
