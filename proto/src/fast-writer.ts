@@ -10,8 +10,10 @@ export interface MessageEncoder<T> {
   encode(message: T, writer?: BinaryWriter): BinaryWriter;
 }
 
-/** Capacity the buffer begins with and shrinks back to after a message that needed more, bytes. */
+/** Capacity the buffer begins with and shrinks back to after a very large message, bytes. */
 const CAPACITY_MIN_BYTES = 64 * 1024;
+/** A buffer up to this size is kept, or each batch of a busy stream would grow a new one, bytes. */
+const CAPACITY_KEPT_BYTES = 1024 * 1024;
 /**
  * Longest string whose bytes are written one by one; above it the native conversion wins,
  * characters.
@@ -36,7 +38,7 @@ export function encodeMessage<T>(codec: MessageEncoder<T>, message: T): Buffer {
   starts.length = 0;
   codec.encode(message, writer as unknown as BinaryWriter);
   const encoded = Buffer.from(bytes.subarray(0, end));
-  if (bytes.length > CAPACITY_MIN_BYTES) bytes = Buffer.allocUnsafeSlow(CAPACITY_MIN_BYTES);
+  if (bytes.length > CAPACITY_KEPT_BYTES) bytes = Buffer.allocUnsafeSlow(CAPACITY_MIN_BYTES);
   return encoded;
 }
 
@@ -83,6 +85,23 @@ function isWrittenAsAscii(value: string): boolean {
   return true;
 }
 
+function varintBytes(value: number): number {
+  return value < 0x80 ? 1 : value < 0x4000 ? 2 : value < 0x20_0000 ? 3 : value < 0x1000_0000 ? 4 : 5;
+}
+
+/** Writes the length of all from `start` on into the `gap` bytes before it. The content moves if they are too few. */
+function prefixLength(start: number, gap: number): void {
+  const length = end - start;
+  const missing = varintBytes(length) - gap;
+  if (missing > 0) {
+    reserve(missing);
+    bytes.copyWithin(start + missing, start, end);
+  }
+  end = start - gap;
+  varint(length);
+  end += length;
+}
+
 /** The methods generated code calls, with the meaning BinaryWriter gives them. */
 const writer = {
   uint32(value: number) {
@@ -115,12 +134,17 @@ const writer = {
   uint64(value: bigint | number | string) {
     return writer.int64(value);
   },
-  string(value: string) {
+  string(given: string) {
+    // A program without types may give a number.
+    const value = typeof given === 'string' ? given : String(given);
     // No UTF-16 unit takes more than three bytes.
     reserve(value.length * 3 + VARINT_MAX_BYTES);
     if (value.length <= SHORT_STRING_MAX_CHARACTERS && isWrittenAsAscii(value)) return writer;
-    varint(Buffer.byteLength(value, 'utf8'));
-    end += bytes.write(value, end, 'utf8');
+    // Counting the bytes first takes longer than writing them. Most texts have about one for each character.
+    const gap = varintBytes(value.length);
+    const start = end + gap;
+    end = start + bytes.write(value, start, 'utf8');
+    prefixLength(start, gap);
     return writer;
   },
   bytes(value: Uint8Array) {
@@ -139,18 +163,7 @@ const writer = {
     return writer;
   },
   join() {
-    const start = starts.pop() ?? 1;
-    const length = end - start;
-    if (length < 0x80) {
-      bytes[start - 1] = length;
-      return writer;
-    }
-    const lengthBytes = length < 0x4000 ? 2 : length < 0x20_0000 ? 3 : length < 0x1000_0000 ? 4 : 5;
-    reserve(lengthBytes);
-    bytes.copyWithin(start - 1 + lengthBytes, start, end);
-    end = start - 1;
-    varint(length);
-    end += length;
+    prefixLength(starts.pop() ?? 1, 1);
     return writer;
   },
 };
