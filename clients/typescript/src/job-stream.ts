@@ -3,6 +3,7 @@
  * never reopens.
  */
 import { type ClientDuplexStream, status } from '@grpc/grpc-js';
+import { decodeMessage } from '@millrace/proto/fast-reader';
 import { encodeMessage } from '@millrace/proto/fast-writer';
 import { TenantFilter } from '@millrace/proto/gateway';
 import {
@@ -13,7 +14,7 @@ import {
   JobsRevoked_Reason as Reason,
   type Subscribed,
   WorkRequest,
-  type WorkResponse,
+  WorkResponse,
 } from '@millrace/proto/v1/job_stream';
 import { DeliveryAcks } from './delivery-acks.ts';
 import { parseDuration } from './duration.ts';
@@ -48,11 +49,12 @@ const REVOKE_REASONS: Readonly<Record<number, RevokeReason>> = {
   [Reason.REASON_NOT_ACKNOWLEDGED]: 'notAcknowledged',
 };
 
-/**
- * The RPC of the stream. Batches of outcomes are most of what it sends, so it uses the fast
- * encoder.
- */
-const WORK = { ...JobStreamService.work, requestSerialize: (message: WorkRequest) => encodeMessage(WorkRequest, message) };
+/** The RPC of the stream. It carries batches, so it uses the fast encoder and decoder. */
+const WORK = {
+  ...JobStreamService.work,
+  requestSerialize: (message: WorkRequest) => encodeMessage(WorkRequest, message),
+  responseDeserialize: (bytes: Buffer) => decodeMessage(WorkResponse, bytes),
+};
 
 const OPTION_NAMES: NamesOf<JobStreamOptions> = { onRevoked: true, onDrain: true, signal: true, headers: true };
 const SUBSCRIBE_FIELDS: NamesOf<SubscribeRequest> = {
