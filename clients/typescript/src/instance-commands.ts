@@ -239,7 +239,10 @@ const LATEST_VERSION = -1;
 
 /** Creates the commands on top of a transport. */
 export function createInstanceCommands(transport: Transport): InstanceCommands {
-  const joined = new JoinedCreations(transport, ({ code, message }) => itemError('CreateProcessInstance', code, message));
+  const joined = new JoinedCreations(transport, {
+    createdOf: createdFromWire,
+    errorOf: ({ code, message }) => itemError('CreateProcessInstance', code, message),
+  });
   function createInstance<V extends object = Variables>(
     request: AwaitResultRequest<V>,
     options?: CallOptions,
@@ -291,19 +294,19 @@ export function createInstanceCommands(transport: Transport): InstanceCommands {
   };
 }
 
-async function create(
+/** No async function, whose frame would keep the request and its variables until the answer. */
+function create(
   transport: Transport,
-  joined: JoinedCreations,
+  joined: JoinedCreations<CreatedInstance>,
   request: CreateInstanceRequest,
   options?: CallOptions,
 ): Promise<CreatedInstance> {
   if (request.requestId !== undefined) return createOnce(transport, request, request.requestId, undefined, options);
-  const message = createToWire(request, transport.tenantId);
-  const created = options === undefined && joined.isPossible ? await joined.create(message) : undefined;
-  if (created !== undefined) return createdFromWire(created.instance, created.positions);
-  const answer = await write(transport, GatewayService.createProcessInstance, message, { idempotent: false }, options);
-  joined.learn(answer.positions);
-  return createdFromWire(answer, answer.positions);
+  try {
+    return joined.create(createToWire(request, transport.tenantId), options);
+  } catch (error) {
+    return Promise.reject(error instanceof Error ? error : MillraceError.from(error));
+  }
 }
 
 async function createAndAwait(transport: Transport, request: AwaitResultRequest, options?: CallOptions): Promise<CompletedInstance> {

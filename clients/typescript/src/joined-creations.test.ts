@@ -95,3 +95,17 @@ it('a call with options of its own is not joined', async () => {
   await Promise.all([1, 2].map(() => client.createInstance({ processId: 'order' }, { deadline: '1s' })));
   expect(calls()).toEqual([3, 0]);
 });
+
+it('a value that does not fit is treated as in a call of its own, and does not affect the others', async () => {
+  const { client, calls } = await connect({ createProcessInstances: createAll });
+  const requests = [
+    { processId: 'order', version: 1.5 },
+    { processId: 'order', variables: [] },
+    { processId: 7 as never },
+    { processId: 'mail' },
+  ];
+  const refused = { reason: { code: 'INVALID_ARGUMENT' } };
+  const results = await Promise.allSettled(requests.map((request) => client.createInstance(request)));
+  expect(results).toMatchObject([refused, refused, { value: { processId: '7' } }, { value: { processId: 'mail' } }]);
+  expect(calls()).toEqual([1, 1]);
+});

@@ -3,66 +3,85 @@
  * the program about 200 us of processor time, and most of that does not depend on what is in it.
  */
 import { setImmediate } from 'node:timers';
-import type { CreateProcessInstanceRequest as WireCreate } from '@millrace/proto/gateway';
-import { CommandsService, type CreateProcessInstanceResponse, type CreateProcessInstancesResult } from '@millrace/proto/v1/commands';
+import { decodeMessage } from '@millrace/proto/fast-reader';
+import { encodeMessage } from '@millrace/proto/fast-writer';
+import {
+  GatewayService,
+  type CreateProcessInstanceRequest as WireCreate,
+  type CreateProcessInstanceResponse as WireCreated,
+} from '@millrace/proto/gateway';
+import {
+  CommandsService,
+  type CreateProcessInstanceResponse,
+  CreateProcessInstancesRequest,
+  CreateProcessInstancesResponse,
+  type CreateProcessInstancesResult,
+} from '@millrace/proto/v1/commands';
 import { MillraceError } from './errors.ts';
-import { type PositionToken, tokensFromWire, type Written } from './position-token.ts';
+import type { CallOptions } from './options.ts';
+import { type PositionToken, tokensFromWire } from './position-token.ts';
 import type { Transport } from './transport.ts';
+import { write } from './write.ts';
 
 /** Most instances of one call, and the length of their variables after which the next call begins, in characters. */
 const ITEMS_MAX = 100;
 const VARIABLES_LENGTH_MAX = 256 * 1024;
 
-/** An instance that waits for the end of the turn. */
-interface Waiting {
+const CREATE_MANY = {
+  ...CommandsService.createProcessInstances,
+  requestSerialize: (message: CreateProcessInstancesRequest) => encodeMessage(CreateProcessInstancesRequest, message),
+  responseDeserialize: (bytes: Buffer) => decodeMessage(CreateProcessInstancesResponse, bytes),
+};
+
+/** An instance that waits for the end of the turn, and then for its answer. */
+interface Waiting<R> {
   readonly instance: WireCreate;
-  readonly resolve: (created: Created | undefined) => void;
+  readonly resolve: (created: R | Promise<R>) => void;
   readonly reject: (error: unknown) => void;
 }
 
-/** The answer for one instance. */
-interface Created extends Written {
-  readonly instance: CreateProcessInstanceResponse;
+/** Converts the answer for one instance. */
+interface Answers<R> {
+  createdOf(answer: CreateProcessInstanceResponse | WireCreated, positions: readonly PositionToken[]): R;
+  errorOf(result: CreateProcessInstancesResult): MillraceError;
 }
 
-/** The creations of one client. */
-export class JoinedCreations {
+/** The creations of one client. `R` is what the program gets for each. */
+export class JoinedCreations<R> {
   readonly #transport: Transport;
-  readonly #errorOf: (result: CreateProcessInstancesResult) => MillraceError;
+  readonly #answers: Answers<R>;
   #isMillrace = false;
   /** A gateway or a proxy does not let such calls through. */
   #isRefused = false;
-  #waiting: Waiting[] = [];
+  #waiting: Waiting<R>[] = [];
 
-  constructor(transport: Transport, errorOf: (result: CreateProcessInstancesResult) => MillraceError) {
+  constructor(transport: Transport, answers: Answers<R>) {
     this.#transport = transport;
-    this.#errorOf = errorOf;
+    this.#answers = answers;
   }
 
-  /** Whether instances may share a call: the gateway is one of Millrace, and no interceptor wants to see each call. */
-  get isPossible(): boolean {
-    return this.#isMillrace && !this.#isRefused && !this.#transport.hasInterceptors;
-  }
-
-  /** Learns from the answer to a creation of its own: only Millrace tells positions. */
-  learn(positions: readonly PositionToken[]): void {
-    this.#isMillrace = positions.length > 0;
-  }
-
-  /**
-   * Creates an instance with the others of this turn. Resolves with undefined when it was not created and needs a call
-   * of its own.
-   */
-  create(instance: WireCreate): Promise<Created | undefined> {
+  /** An instance without options shares a call if the gateway is one of Millrace, and no interceptor wants to see each call. */
+  create(instance: WireCreate, options: CallOptions | undefined): Promise<R> {
+    if (options !== undefined || !this.#isMillrace || this.#isRefused || this.#transport.hasInterceptors)
+      return this.#sendAlone(instance, options);
+    // The fast encoder would cut a version that does not fit its field. A call of its own refuses it.
+    if ((instance.version | 0) !== instance.version) return this.#sendAlone(instance);
     return new Promise((resolve, reject) => {
       if (this.#waiting.push({ instance, resolve, reject }) === 1) setImmediate(() => this.#sendAll());
     });
   }
 
+  async #sendAlone(instance: WireCreate, options?: CallOptions): Promise<R> {
+    const answer = await write(this.#transport, GatewayService.createProcessInstance, instance, { idempotent: false }, options);
+    // Only Millrace tells positions.
+    this.#isMillrace = answer.positions.length > 0;
+    return this.#answers.createdOf(answer, answer.positions);
+  }
+
   #sendAll(): void {
     const waiting = this.#waiting;
     this.#waiting = [];
-    let group: Waiting[] = [];
+    let group: Waiting<R>[] = [];
     let length = 0;
     for (const one of waiting) {
       const isFull = group.length === ITEMS_MAX || length + one.instance.variables.length > VARIABLES_LENGTH_MAX;
@@ -76,8 +95,8 @@ export class JoinedCreations {
     void this.#send(group);
   }
 
-  async #send(group: readonly Waiting[]): Promise<void> {
-    if (group.length === 1) return group[0]?.resolve(undefined);
+  async #send(group: readonly Waiting<R>[]): Promise<void> {
+    if (group.length === 1) return group[0]?.resolve(this.#sendAlone(group[0].instance));
     const items = group.map(({ instance }) => ({
       instance,
       requestId: '',
@@ -86,23 +105,23 @@ export class JoinedCreations {
       fetchVariables: [],
     }));
     try {
-      const answer = await this.#transport.unary(CommandsService.createProcessInstances, { items }, { idempotent: false });
+      const answer = await this.#transport.unary(CREATE_MANY, { items }, { idempotent: false });
       const positions = tokensFromWire(answer.positions);
       for (const [index, result] of answer.results.entries()) this.#settle(group[index], result, positions);
     } catch (error) {
       const isRefused = MillraceError.is(error) && (error.code === 'UNIMPLEMENTED' || error.code === 'PERMISSION_DENIED');
       this.#isRefused ||= isRefused;
-      for (const { resolve, reject } of group) {
-        if (isRefused) resolve(undefined);
+      for (const { instance, resolve, reject } of group) {
+        if (isRefused) resolve(this.#sendAlone(instance));
         else reject(error);
       }
     }
   }
 
-  #settle(one: Waiting | undefined, result: CreateProcessInstancesResult, positions: readonly PositionToken[]): void {
-    if (result.instance !== undefined) return one?.resolve({ instance: result.instance, positions });
-    const error = this.#errorOf(result);
+  #settle(one: Waiting<R> | undefined, result: CreateProcessInstancesResult, positions: readonly PositionToken[]): void {
+    if (result.instance !== undefined) return one?.resolve(this.#answers.createdOf(result.instance, positions));
+    const error = this.#answers.errorOf(result);
     // Nothing was written for it, so it can be tried again alone.
-    return error.retryable ? one?.resolve(undefined) : one?.reject(error);
+    return error.retryable ? one?.resolve(this.#sendAlone(one.instance)) : one?.reject(error);
   }
 }
