@@ -13,8 +13,10 @@ export class DeliveryAcks {
   readonly #send: (message: WorkRequest) => void;
   /** The last batch of each subscription that is owed an acknowledgement. */
   readonly #owed = new Map<number, bigint>();
-  /** Keys of the jobs that have come in this task and are not completed. */
-  readonly #running = new Set<Job['key'] | bigint>();
+  /** Keys of the jobs that have come in this task. */
+  readonly #arrived: Job['key'][] = [];
+  /** So many of them were completed in order, as handlers that do not wait do it. Any other order is acknowledged at once. */
+  #completed = 0;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(send: (message: WorkRequest) => void) {
@@ -24,25 +26,26 @@ export class DeliveryAcks {
   /** Must be called before the handlers get the jobs. */
   arrived(subscription: number, sequence: bigint, jobs: readonly Job[]): void {
     this.#owed.set(subscription, sequence);
-    for (const { key } of jobs) this.#running.add(key);
+    for (const { key } of jobs) this.#arrived.push(key);
     process.nextTick(this.#decide);
   }
 
   completed(jobKey: Job['key'] | bigint): void {
-    this.#running.delete(jobKey);
+    if (this.#arrived[this.#completed] === jobKey) this.#completed += 1;
   }
 
   /** Sends all that is owed. */
   readonly flush = (): void => {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    this.#running.clear();
     for (const [subscription, sequence] of this.#owed) this.#send({ deliveryAck: { subscription, sequence } });
     this.#owed.clear();
   };
 
   readonly #decide = (): void => {
-    if (this.#running.size > 0) this.flush();
+    const isAnyRunning = this.#completed < this.#arrived.length;
+    this.#arrived.length = this.#completed = 0;
+    if (isAnyRunning) this.flush();
     else if (this.#owed.size > 0) this.#timer ??= setTimeout(this.flush, DELAY_MS).unref();
   };
 }

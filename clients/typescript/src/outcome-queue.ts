@@ -137,9 +137,8 @@ export class OutcomeQueue<R> {
 
 function charactersOf({ complete, fail, throwError }: Outcome): number {
   const failure = fail ?? throwError;
-  const activated = complete?.result?.activateElements.map(({ variables }) => variables) ?? [];
-  const texts = [complete?.variables, failure?.variables, failure?.message, ...activated];
-  return texts.reduce((sum, text = '') => sum + text.length, 0);
+  const activated = complete?.result?.activateElements.reduce((sum, { variables }) => sum + variables.length, 0) ?? 0;
+  return activated + (complete?.variables.length ?? 0) + (failure?.variables.length ?? 0) + (failure?.message.length ?? 0);
 }
 
 /** The size of a batch with nothing but this outcome, in bytes; 0 if it can share a batch with others. */
