@@ -21,9 +21,16 @@ export interface Timing {
 /** Longest delay Node's timers keep without overflowing, in milliseconds. */
 const TIMER_DELAY_MS_MAX = 2_147_483_647;
 
+/** Node asks native code for `timeOrigin` each time. It is read again only when fake timers replace `performance`. */
+let known = { clock: performance, originMs: performance.timeOrigin };
+
 /** The machine's clock. */
 export const realTiming: Timing = {
-  now: () => performance.timeOrigin + performance.now(),
+  now() {
+    const clock = performance;
+    if (clock !== known.clock) known = { clock, originMs: clock.timeOrigin };
+    return known.originMs + clock.now();
+  },
   after(delayMs, run) {
     const timer = setTimeout(run, Math.min(Math.max(0, delayMs), TIMER_DELAY_MS_MAX));
     return () => clearTimeout(timer);
