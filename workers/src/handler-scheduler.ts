@@ -15,10 +15,12 @@ const BREAK_MS = 5;
  */
 const COUNTED_MS_MIN = 1;
 
+type Begin = (nowMs: number) => void;
+
 /** Starts the handlers of one worker, in the order of their jobs. */
 export class HandlerScheduler {
   readonly #timing: Timing;
-  readonly #waiting: (() => void)[] = [];
+  readonly #waiting: Begin[] = [];
   /** When the first handler began that was counted in this turn of the event loop. */
   #busySinceMs: number | undefined;
   #busyMs = 0;
@@ -36,14 +38,14 @@ export class HandlerScheduler {
   }
 
   /** Calls `begin` now, or after a break when earlier handlers have computed for long. */
-  run(begin: () => void): void {
+  run(begin: Begin): void {
     if (this.#busyMs >= BUSY_MS_MAX) this.#waiting.push(begin);
     else this.#call(begin);
   }
 
-  #call(begin: () => void): void {
+  #call(begin: Begin): void {
     const beganAtMs = this.#timing.now();
-    begin();
+    begin(beganAtMs);
     const tookMs = this.#timing.now() - beganAtMs;
     if (tookMs < COUNTED_MS_MIN) return;
     this.#busyMs += tookMs;

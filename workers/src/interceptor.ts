@@ -92,17 +92,18 @@ export type HandlerContext<I extends readonly AnyInterceptor[]> = I extends read
   ? JobContext
   : Intersection<Added<I[number]>> & JobContext;
 
-/** The work on a job, ending in an outcome; it never rejects. */
-export type Work = (job: Job, ctx: JobContext) => Promise<Outcome>;
+/** The work on a job, ending in an outcome; it never throws or rejects. A bare handler that does not wait costs no promise. */
+export type Work = (job: Job, ctx: JobContext) => Outcome | Promise<Outcome>;
 
 /**
  * Makes one function of interceptors, by their layers and then outermost first, and what they wrap.
  * Whatever one of them throws becomes the outcome of those outside it.
  */
 export function compose(interceptors: readonly AnyInterceptor[], innermost: (job: Job, ctx: JobContext) => unknown): Work {
-  let work: Work = async (job, ctx) => {
+  let work: Work = (job, ctx) => {
     try {
-      return unlessClosing(outcomeOfValue(await innermost(job, ctx)), ctx);
+      const result = innermost(job, ctx);
+      return isThenable(result) ? outcomeAfter(result, ctx) : unlessClosing(outcomeOfValue(result), ctx);
     } catch (error) {
       return unlessClosing(outcomeOfError(error), ctx);
     }
@@ -113,7 +114,7 @@ export function compose(interceptors: readonly AnyInterceptor[], innermost: (job
     const next = work;
     work = async (job, ctx) => {
       try {
-        const result: unknown = await wrap(job, ctx, (inner) => next(job, inner));
+        const result: unknown = await wrap(job, ctx, (inner) => Promise.resolve(next(job, inner)));
         return isOutcome(result)
           ? result
           : outcomeOfError(new TypeError('An interceptor must return an outcome: that of next, or its own'));
@@ -123,6 +124,18 @@ export function compose(interceptors: readonly AnyInterceptor[], innermost: (job
     };
   }
   return work;
+}
+
+function isThenable(value: unknown): value is PromiseLike<unknown> {
+  return typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function';
+}
+
+async function outcomeAfter(result: PromiseLike<unknown>, ctx: JobContext): Promise<Outcome> {
+  try {
+    return unlessClosing(outcomeOfValue(await result), ctx);
+  } catch (error) {
+    return unlessClosing(outcomeOfError(error), ctx);
+  }
 }
 
 /**

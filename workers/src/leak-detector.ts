@@ -2,7 +2,7 @@
  * Finds credits that are held after their lease has ended: the handler never ends, or an operator
  * never settles its job. It only reports them.
  */
-import type { HeldJob } from './runner.ts';
+import type { HeldJob } from './held-job.ts';
 import type { Cancel, Timing } from './timing.ts';
 
 /** How often it looks, in milliseconds. */

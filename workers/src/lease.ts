@@ -2,14 +2,14 @@
 import type { Cluster } from './cluster.ts';
 import { LeaseLost } from './errors.ts';
 import { type RawJob, statusOf } from './gateway.ts';
+import type { TypeMetrics } from './metrics.ts';
 import type { Cancel, Timing } from './timing.ts';
 
 /** What a lease works with. */
 export interface LeaseContext {
   readonly timing: Timing;
   readonly cluster: Pick<Cluster, 'extendLease'>;
-  /** Called after each renewal that succeeded or failed. */
-  onRenewal(isRenewed: boolean): void;
+  readonly metrics: Pick<TypeMetrics, 'renewals' | 'failedRenewals'>;
 }
 
 /** How long a job is leased. */
@@ -31,7 +31,6 @@ const RENEWAL_DELAY_MS_MIN = 10;
 
 /** The lease of one job. It ends when the broker would give the job to another worker. */
 export class Lease {
-  readonly #controller = new AbortController();
   readonly #jobKey: RawJob['key'];
   readonly #terms: LeaseTerms;
   readonly #context: LeaseContext;
@@ -40,6 +39,7 @@ export class Lease {
   #renews: boolean;
   #isStopped = false;
   #cancelTimer: Cancel | undefined;
+  #controller: AbortController | undefined;
   #lost: LeaseLost | undefined;
 
   /** Opens the lease of a job that arrived at `sinceMs`, in milliseconds since 1970. */
@@ -50,11 +50,16 @@ export class Lease {
     this.#openedAtMs = sinceMs;
     this.#deadlineMs = sinceMs + terms.leaseMs;
     this.#renews = terms.renew;
-    this.#schedule(context.timing.now());
+  }
+
+  /** Sets the first timer. The time since the arrival counts, because handlers may have computed meanwhile. */
+  watch(nowMs: number): void {
+    if (this.#cancelTimer === undefined) this.#schedule(this.#openedAtMs, nowMs - this.#openedAtMs);
   }
 
   /** Aborts when the handler must end. */
   get signal(): AbortSignal {
+    this.#controller ??= new AbortController();
     return this.#controller.signal;
   }
 
@@ -92,6 +97,7 @@ export class Lease {
     this.stop();
     if (this.#lost) return;
     this.#lost = new LeaseLost(why, message);
+    this.#controller ??= new AbortController();
     this.#controller.abort(this.#lost);
   }
 
@@ -105,9 +111,9 @@ export class Lease {
   async #renew(): Promise<void> {
     try {
       await this.extend(this.#terms.leaseMs);
-      this.#context.onRenewal(true);
+      this.#context.metrics.renewals += 1;
     } catch (error) {
-      this.#context.onRenewal(false);
+      this.#context.metrics.failedRenewals += 1;
       if (this.#isStopped) return;
       const status = statusOf(error);
       if (status === 'NOT_FOUND')
@@ -130,17 +136,36 @@ export class Lease {
   }
 
   /** Sets the timer to the next renewal, or to the end of the lease. */
-  #schedule(nowMs: number): void {
+  #schedule(fromMs: number, passedMs = 0): void {
     if (this.#isStopped) return;
     this.#cancelTimer?.();
     const { timing } = this.#context;
-    const leftMs = this.#deadlineMs - nowMs;
+    const leftMs = this.#deadlineMs - fromMs;
     // A third of the lease, 10 % more or less, so that jobs that came together are not renewed
     // together.
     const thirdMs = (this.#terms.leaseMs / 3) * (0.9 + timing.random() * 0.2);
     // With less than two thirds left, as after a failed renewal, half of the rest leaves time for
     // another try.
-    const delayMs = this.#mayRenew(nowMs) ? Math.max(RENEWAL_DELAY_MS_MIN, Math.min(thirdMs, leftMs / 2)) : Math.max(1, leftMs);
-    this.#cancelTimer = timing.after(delayMs, () => this.#onTimer());
+    const delayMs = this.#mayRenew(fromMs) ? Math.max(RENEWAL_DELAY_MS_MIN, Math.min(thirdMs, leftMs / 2)) : Math.max(1, leftMs);
+    this.#cancelTimer = timing.after(Math.max(0, delayMs - passedMs), () => this.#onTimer());
   }
+}
+
+/** Gives new leases their timers after the present batch of input. A job that has ended by then needs none. */
+export class LeaseTimers {
+  readonly #timing: Timing;
+  readonly #unwatched: Lease[] = [];
+
+  constructor(timing: Timing) {
+    this.#timing = timing;
+  }
+
+  add(lease: Lease): void {
+    if (this.#unwatched.push(lease) === 1) this.#timing.soon(this.#watchAll);
+  }
+
+  readonly #watchAll = (): void => {
+    const nowMs = this.#timing.now();
+    for (const lease of this.#unwatched.splice(0)) lease.watch(nowMs);
+  };
 }

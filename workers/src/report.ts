@@ -71,22 +71,17 @@ const settledKinds: Readonly<Record<JobCommand['kind'], SettledKind>> = {
 };
 
 /** Reports an outcome. Resolves with how the job ended, and never rejects. */
-export async function report(job: Pick<Job, 'key' | 'retries'>, outcome: Outcome, context: ReportContext): Promise<Settled> {
-  if (outcome.kind === 'later') return { kind: 'later', attempts: 0, ambiguous: false, problem: undefined };
+export function report(job: Pick<Job, 'key' | 'retries'>, outcome: Outcome, context: ReportContext): Promise<Settled> {
+  if (outcome.kind === 'later') return Promise.resolve({ kind: 'later', attempts: 0, ambiguous: false, problem: undefined });
   if (outcome.kind === 'giveBack' && outcome.backoff !== undefined) {
     // Only a failure can name a wait. With the same retries it costs the job nothing.
     const failure = { retries: job.retries, message: 'given back by the worker', variables: undefined };
-    const settled = await send(job.key, { kind: 'fail', ...failure, backoffMs: durationMs(outcome.backoff) }, context);
-    return settled.kind === 'failed' ? { ...settled, kind: 'given-back' } : settled;
+    const sent = new Attempts(job.key, { kind: 'fail', ...failure, backoffMs: durationMs(outcome.backoff) }, context).send();
+    return sent.then((settled) => (settled.kind === 'failed' ? { ...settled, kind: 'given-back' } : settled));
   }
   const command = commandOf(job, outcome, context.failure);
   if (command.kind === 'fail') context.onFailure(command, outcome.kind === 'fail' ? outcome.cause : undefined);
-  const first = await send(job.key, command, context);
-  const failure = first.kind === 'refused' ? withoutVariables(command, first.problem) : undefined;
-  if (failure === undefined) return first;
-  context.onFailure(failure, undefined);
-  const second = await send(job.key, failure, context);
-  return { ...second, attempts: first.attempts + second.attempts, problem: failure.message };
+  return new Attempts(job.key, command, context).send();
 }
 
 /**
@@ -94,7 +89,7 @@ export async function report(job: Pick<Job, 'key' | 'retries'>, outcome: Outcome
  * impossible: without a failure the job would wait until its lease ends, and come again for ever. Undefined: the
  * command has nothing more to leave out.
  */
-function withoutVariables(command: JobCommand, problem = ''): FailCommand | undefined {
+function withoutVariables(command: JobCommand, problem: string): FailCommand | undefined {
   if (command.kind === 'giveBack' || (command.kind === 'fail' && command.variables === undefined)) return undefined;
   const reason = `The broker refused the outcome '${command.kind}': ${problem}`;
   if (command.kind !== 'fail') return { kind: 'fail', retries: 0, message: shortened(reason), backoffMs: 0, variables: undefined };
@@ -102,38 +97,79 @@ function withoutVariables(command: JobCommand, problem = ''): FailCommand | unde
   return { ...command, message, variables: undefined };
 }
 
-async function send(jobKey: Job['key'], command: JobCommand, context: ReportContext): Promise<Settled> {
-  const { timing, stop, cluster } = context;
-  let ambiguous = false;
-  let unreached = 0;
-  for (let attempts = 1; ; attempts += 1) {
-    const leftMs = Math.max(1, context.deadlineMs - timing.now());
+/** The attempts to send one command. Only a failed one pays for an async function. */
+class Attempts {
+  readonly #jobKey: Job['key'];
+  readonly #command: JobCommand;
+  readonly #context: ReportContext;
+  #count = 0;
+  #unreached = 0;
+  #ambiguous = false;
+
+  constructor(jobKey: Job['key'], command: JobCommand, context: ReportContext) {
+    this.#jobKey = jobKey;
+    this.#command = command;
+    this.#context = context;
+  }
+
+  send(): Promise<Settled> {
+    const { timing, stop, cluster, deadlineMs } = this.#context;
+    const limits = { deadlineMs: Math.min(ATTEMPT_MS_MAX, Math.max(1, deadlineMs - timing.now())), signal: stop };
+    this.#count += 1;
     try {
-      await cluster.sendCommand(jobKey, command, { deadlineMs: Math.min(ATTEMPT_MS_MAX, leftMs), signal: stop });
-      cluster.health.reached();
-      return { kind: settledKinds[command.kind], attempts, ambiguous, problem: undefined };
+      // A gateway of the program's own may throw, or return no promise.
+      const sent = Promise.resolve(cluster.sendCommand(this.#jobKey, this.#command, limits));
+      return sent.then(
+        () => this.#confirmed(),
+        (error: unknown) => this.#failed(error),
+      );
     } catch (error) {
-      const problem = messageOf(error);
-      const errorClass = classifyError(statusOf(error), problem);
-      // The gateway has answered.
-      if (errorClass === 'gone') cluster.health.reached();
-      if (errorClass === 'gone' || errorClass === 'refused') return { kind: errorClass, attempts, ambiguous, problem };
-      const neverLeft = isUnreached(error);
-      if (neverLeft) unreached += 1;
-      else ambiguous ||= errorClass === 'retry-unknown';
-      const random = () => timing.random();
-      // Tries that reached no gateway cost it nothing, and say nothing about how busy it is.
-      const backMs = neverLeft
-        ? backoffMs(unreached - 1, random, { ceilingMs: UNREACHED_MS_MAX })
-        : backoffMs(attempts - unreached - 1, random);
-      const endsInMs = context.deadlineMs - timing.now();
-      const waitMs = endsInMs > 2 * LAST_TRY_MS ? Math.min(backMs, endsInMs - LAST_TRY_MS) : Math.max(backMs, LAST_TRY_MS);
-      // Until the lease has ended the broker counts the job as ours, so its slot is not free
-      // before.
-      const pauseMs = Math.min(waitMs, endsInMs);
-      const isReached = neverLeft ? await cluster.health.pauseUntilReached(pauseMs, stop) : await pause(timing, pauseMs, stop);
-      if (stop.aborted || (waitMs >= endsInMs && isReached !== true)) return { kind: 'unknown', attempts, ambiguous, problem };
+      return this.#failed(error);
     }
+  }
+
+  #confirmed(): Settled {
+    this.#context.cluster.health.reached();
+    return this.#settled(settledKinds[this.#command.kind], undefined);
+  }
+
+  async #failed(error: unknown): Promise<Settled> {
+    const { timing, stop, cluster, deadlineMs } = this.#context;
+    const problem = messageOf(error);
+    const errorClass = classifyError(statusOf(error), problem);
+    if (errorClass === 'refused') return this.#refused(problem);
+    if (errorClass === 'gone') {
+      // The gateway has answered.
+      cluster.health.reached();
+      return this.#settled('gone', problem);
+    }
+    const neverLeft = isUnreached(error);
+    if (neverLeft) this.#unreached += 1;
+    else this.#ambiguous ||= errorClass === 'retry-unknown';
+    const random = () => timing.random();
+    // Tries that reached no gateway cost it nothing, and say nothing about how busy it is.
+    const backMs = neverLeft
+      ? backoffMs(this.#unreached - 1, random, { ceilingMs: UNREACHED_MS_MAX })
+      : backoffMs(this.#count - this.#unreached - 1, random);
+    const endsInMs = deadlineMs - timing.now();
+    const waitMs = endsInMs > 2 * LAST_TRY_MS ? Math.min(backMs, endsInMs - LAST_TRY_MS) : Math.max(backMs, LAST_TRY_MS);
+    // Until the lease has ended the broker counts the job as ours, so its slot is not free
+    // before.
+    const pauseMs = Math.min(waitMs, endsInMs);
+    const isReached = neverLeft ? await cluster.health.pauseUntilReached(pauseMs, stop) : await pause(timing, pauseMs, stop);
+    return stop.aborted || (waitMs >= endsInMs && isReached !== true) ? this.#settled('unknown', problem) : this.send();
+  }
+
+  async #refused(problem: string): Promise<Settled> {
+    const failure = withoutVariables(this.#command, problem);
+    if (failure === undefined) return this.#settled('refused', problem);
+    this.#context.onFailure(failure, undefined);
+    const second = await new Attempts(this.#jobKey, failure, this.#context).send();
+    return { ...second, attempts: this.#count + second.attempts, problem: failure.message };
+  }
+
+  #settled(kind: SettledKind, problem: string | undefined): Settled {
+    return { kind, attempts: this.#count, ambiguous: this.#ambiguous, problem };
   }
 }
 

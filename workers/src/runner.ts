@@ -9,12 +9,13 @@ import type { FailureLog } from './failure-log.ts';
 import type { RawJob } from './gateway.ts';
 import { contextOf } from './handler-context.ts';
 import type { HandlerScheduler } from './handler-scheduler.ts';
+import { type Delivery, HeldJob } from './held-job.ts';
 import { InFlight } from './in-flight.ts';
 import { isProblem, type Job, readJob } from './job.ts';
-import { Lease } from './lease.ts';
+import { Lease, LeaseTimers } from './lease.ts';
 import type { Logger } from './log.ts';
 import type { TypeMetrics } from './metrics.ts';
-import { type Outcome, outcome } from './outcome.ts';
+import { isOutcome, type Outcome, outcome } from './outcome.ts';
 import { ProgressWriter } from './progress-writer.ts';
 import { report, type Settled } from './report.ts';
 import type { Task } from './task.ts';
@@ -27,38 +28,6 @@ export interface SettledJob extends Settled {
   readonly cluster: string;
   /** From the arrival until the outcome was settled, in milliseconds. */
   readonly heldMs: number;
-}
-
-/** A job that this worker holds. */
-export interface HeldJob {
-  /** Without its variables, which would stay in memory until the broker has confirmed the outcome. */
-  readonly raw: Pick<RawJob, 'key' | 'type' | 'processInstanceKey' | 'processId' | 'elementId' | 'retries'>;
-  readonly task: Task;
-  readonly cluster: Cluster;
-  /** When it arrived, in milliseconds since 1970. */
-  readonly sinceMs: number;
-  /** Times that this process has received the job, from 1. */
-  readonly attempt: number;
-  /** It begins with the arrival. It is renewed while the job waits for its handler, too. */
-  readonly lease: Lease;
-  /**
-   * `waiting`: for handlers that compute. `working`: its handler runs. `reporting`: the handler has
-   * ended, and the broker is being told.
-   */
-  phase: 'waiting' | 'working' | 'reporting';
-  /** The leak detector has reported it. */
-  leaked: boolean;
-  /**
-   * The job arrived again before the broker confirmed its outcome. It is begun if that outcome was
-   * not its last one.
-   */
-  redelivery: Delivery | undefined;
-}
-
-/** A job that has arrived, with the credit that it holds. */
-interface Delivery {
-  readonly raw: RawJob;
-  readonly credits: SourceCredits;
 }
 
 /** What a runner works with. */
@@ -94,7 +63,7 @@ const finalKinds: ReadonlySet<Settled['kind']> = new Set(['completed', 'error-th
 const unintendedKinds: ReadonlySet<Settled['kind']> = new Set(['unknown', 'refused', 'gone']);
 
 /** A job that is not ours any more needs no command. */
-const gone = (problem: string): Settled => ({ kind: 'gone', attempts: 0, ambiguous: false, problem });
+const gone = (problem: string): Promise<Settled> => Promise.resolve({ kind: 'gone', attempts: 0, ambiguous: false, problem });
 
 /** Runs the jobs of a worker. No method throws. */
 export class Runner {
@@ -103,8 +72,11 @@ export class Runner {
   readonly #givingBack = new Set<RawJob>();
   /** Attempts by job, of jobs that failed here. */
   readonly #attempts = new Map<string, number>();
+  readonly #leaseTimers: LeaseTimers;
+  #firstClusterId: string | undefined;
 
   constructor(context: RunnerContext) {
+    this.#leaseTimers = new LeaseTimers(context.timing);
     this.#context = context;
   }
 
@@ -122,13 +94,13 @@ export class Runner {
   start(raw: RawJob, task: Task, credits: SourceCredits, cluster: Cluster): void {
     const metrics = this.#context.metricsOf(task.type);
     metrics.received += 1;
-    const id = `${cluster.id}/${raw.key}`;
+    const id = this.#idOf(cluster.id, raw.key);
     const earlier = this.#held.get(id);
     if (earlier?.phase === 'reporting') {
       // A job that was failed or given back may arrive again before the result of that command,
       // because jobs and results take different ways.
       earlier.redelivery?.credits.release(1);
-      earlier.redelivery = { raw, credits };
+      earlier.redelivery = { raw, credits, task, cluster };
       return;
     }
     if (earlier) {
@@ -140,7 +112,7 @@ export class Runner {
       }
       earlier.lease.abort('replaced', `Job ${raw.key} came again, and its handler starts anew`);
     }
-    this.#begin(id, { raw, credits }, task, cluster, earlier?.attempt);
+    this.#begin(id, { raw, credits, task, cluster }, earlier?.attempt);
   }
 
   /** Gives back a job that nobody requested, in one attempt of at most 2 s. */
@@ -161,59 +133,63 @@ export class Runner {
   revoke(clusterId: string, jobKeys: readonly string[], reason: string): void {
     if (reason !== 'canceled') this.#context.log.warn('jobs revoked', { code: 'worker-jobs-revoked', jobs: jobKeys.length, reason });
     for (const key of jobKeys) {
-      this.#held.get(`${clusterId}/${key}`)?.lease.abort('gone', `The broker took job ${key} away: ${reason}`);
+      this.#held.get(this.#idOf(clusterId, key))?.lease.abort('gone', `The broker took job ${key} away: ${reason}`);
     }
   }
 
-  #begin(id: string, { raw, credits }: Delivery, task: Task, cluster: Cluster, earlierAttempt = 0): void {
-    const attempt = Math.max(this.#attempts.get(id) ?? 0, earlierAttempt) + 1;
-    const sinceMs = this.#context.scheduler.arrivedAtMs();
-    const lease = this.#openLease(raw, task, cluster, sinceMs);
-    const { key, type, processInstanceKey, processId, elementId, retries } = raw;
-    const kept = { key, type, processInstanceKey, processId, elementId, retries };
-    const job: HeldJob = { raw: kept, task, cluster, sinceMs, attempt, lease, phase: 'waiting', leaked: false, redelivery: undefined };
-    this.#held.set(id, job);
-    this.#context.scheduler.run(() => this.#finishAfter(this.#run(job, raw), id, job, credits));
+  /** Most workers have one cluster. Its keys serve as they are, which saves joining and hashing a text for each job. */
+  #idOf(clusterId: string, key: string): string {
+    this.#firstClusterId ??= clusterId;
+    return clusterId === this.#firstClusterId ? key : `${clusterId}/${key}`;
   }
 
-  #finishAfter(run: Promise<Settled>, id: string, held: HeldJob, credits: SourceCredits): void {
-    run.then(
-      (settled) => this.#finish(id, held, credits, settled),
+  #begin(id: string, delivery: Delivery, earlierAttempt = 0): void {
+    const { timing, scheduler, metricsOf } = this.#context;
+    const { raw, task, cluster } = delivery;
+    const attempt = Math.max(this.#attempts.get(id) ?? 0, earlierAttempt) + 1;
+    const sinceMs = scheduler.arrivedAtMs();
+    const lease = new Lease(raw.key, task, { timing, cluster, metrics: metricsOf(task.type) }, sinceMs);
+    const held = new HeldJob(id, delivery, attempt, lease, sinceMs);
+    this.#held.set(id, held);
+    this.#leaseTimers.add(lease);
+    scheduler.run((nowMs) => this.#run(held, raw, nowMs));
+  }
+
+  /** The steps are no async functions: each would cost a frame and promises that live until the broker has answered. */
+  #run(held: HeldJob, raw: RawJob, nowMs: number): void {
+    let settling: Promise<Settled>;
+    try {
+      settling = this.#admit(held, raw, nowMs);
+    } catch (error) {
+      settling = Promise.reject(error);
+    }
+    settling.then(
+      (settled) => this.#finish(held, settled),
       (error: unknown) => {
         held.lease.stop();
-        this.#finish(id, held, credits, { kind: 'unknown', attempts: 0, ambiguous: false, problem: messageOf(error) });
+        this.#finish(held, { kind: 'unknown', attempts: 0, ambiguous: false, problem: messageOf(error) });
       },
     );
   }
 
-  #openLease(raw: RawJob, task: Task, cluster: Cluster, sinceMs: number): Lease {
-    const metrics = this.#context.metricsOf(task.type);
-    const context = {
-      timing: this.#context.timing,
-      cluster,
-      onRenewal(isRenewed: boolean) {
-        if (isRenewed) metrics.renewals += 1;
-        else metrics.failedRenewals += 1;
-      },
-    };
-    return new Lease(raw.key, task, context, sinceMs);
-  }
-
-  /** Calls the handler and reports its outcome. */
-  async #run(held: HeldJob, raw: RawJob): Promise<Settled> {
-    const { timing, draining, isPaused, metricsOf, onStart, log, stop } = this.#context;
+  /** Works on a job, unless it is lost, unwanted or unreadable. */
+  #admit(held: HeldJob, raw: RawJob, nowMs: number): Promise<Settled> {
+    const { draining, isPaused, metricsOf } = this.#context;
     const { task, cluster, lease } = held;
     // The broker took the job back when its lease ended, and may have given it to another worker:
     // begun here, it would run twice.
-    if (timing.now() >= lease.deadline()) lease.abort('ended', lateMessage(held, timing.now()));
+    if (nowMs >= lease.deadline()) lease.abort('ended', lateMessage(held, nowMs));
     if (lease.lost) return gone(lease.lost.message);
-    if (draining.aborted || isPaused(task.type)) return this.#settle(held, outcome.giveBack());
-    const metrics = metricsOf(task.type);
+    if (draining.aborted || isPaused(task.type)) return this.#settle(held, outcome.giveBack(), nowMs);
     const job = readJob(raw, cluster.id);
-    if (isProblem(job)) {
-      metrics.unreadable += 1;
-      return this.#settle(held, outcome.fail(job.problem, { retries: 0 }));
-    }
+    if (!isProblem(job)) return this.#work(held, raw, job);
+    metricsOf(task.type).unreadable += 1;
+    return this.#settle(held, outcome.fail(job.problem, { retries: 0 }), nowMs);
+  }
+
+  /** Calls the handler and reports its outcome. */
+  #work(held: HeldJob, raw: RawJob, job: Job): Promise<Settled> {
+    const { timing, metricsOf, onStart, log, stop } = this.#context;
     held.phase = 'working';
     onStart(job);
     const beganAtMs = timing.now();
@@ -222,32 +198,41 @@ export class Runner {
     const progress = (variables: object) => {
       // A handler that outlives its time-out must not overwrite the checkpoints of the next attempt.
       if (!isWorking) return;
-      checkpoints ??= new ProgressWriter({ raw, gateway: cluster.gateway, lease, log, stop });
+      checkpoints ??= new ProgressWriter({ raw, gateway: held.cluster.gateway, lease: held.lease, log, stop });
       checkpoints.write(variables);
     };
-    const end = await task.work(job, contextOf(held, log, progress));
-    isWorking = false;
-    metrics.handlerMs += timing.now() - beganAtMs;
-    // The next attempt must find the last checkpoint.
-    if (checkpoints?.written) await checkpoints.written;
-    return this.#settle(held, end);
+    const settle = (end: Outcome): Promise<Settled> => {
+      const nowMs = timing.now();
+      isWorking = false;
+      metricsOf(held.task.type).handlerMs += nowMs - beganAtMs;
+      // The next attempt must find the last checkpoint.
+      return checkpoints?.written?.then(() => this.#settle(held, end, timing.now())) ?? this.#settle(held, end, nowMs);
+    };
+    const working = held.task.work(job, contextOf(held, log, progress));
+    return isOutcome(working) ? settle(working) : working.then(settle);
+  }
+
+  /** Ends the work on a job. One that is left for later may keep its credit until its lease ends. */
+  #settle(held: HeldJob, end: Outcome, nowMs: number): Promise<Settled> {
+    held.lease.stop();
+    held.phase = 'reporting';
+    if (end.kind !== 'later' || end.credit !== 'lease') return this.#report(held, end, nowMs);
+    const { timing, draining } = this.#context;
+    return pause(timing, held.lease.deadline() - nowMs, draining).then(() => this.#report(held, end, timing.now()));
   }
 
   /** Tells the broker how a job ended. */
-  async #settle(held: HeldJob, end: Outcome): Promise<Settled> {
-    const { timing, draining, stop, failures } = this.#context;
+  #report(held: HeldJob, end: Outcome, nowMs: number): Promise<Settled> {
+    const { timing, stop, failures } = this.#context;
     const { raw, task, cluster, lease } = held;
-    lease.stop();
-    held.phase = 'reporting';
-    if (end.kind === 'later' && end.credit === 'lease') await pause(timing, lease.deadline() - timing.now(), draining);
     const { lost } = lease;
     // Another worker has the job, or nobody: a command now could only do harm.
     if (lost?.why === 'gone' || lost?.why === 'replaced') return gone(lost.message);
     // The end of its lease has given the job back.
     if (lost?.why === 'ended' && end.kind === 'giveBack') return gone(lost.message);
-    return report({ key: raw.key, retries: raw.retries }, end, {
+    return report(raw, end, {
       timing,
-      deadlineMs: Math.max(lease.deadline(), timing.now() + LAST_REPORT_MS),
+      deadlineMs: Math.max(lease.deadline(), nowMs + LAST_REPORT_MS),
       stop,
       failure: task.failure,
       onFailure: (command, cause) => failures.write(held, command, cause),
@@ -255,9 +240,9 @@ export class Runner {
     });
   }
 
-  #finish(id: string, held: HeldJob, credits: SourceCredits, settled: Settled): void {
+  #finish(held: HeldJob, settled: Settled): void {
     const { timing, metricsOf, log, onEnd, onUnconfirmed } = this.#context;
-    const { raw, task, cluster, redelivery } = held;
+    const { id, raw, credits, task, cluster, redelivery } = held;
     const { kind, attempts, ambiguous, problem } = settled;
     const isFinal = finalKinds.has(kind);
     if (this.#held.get(id) === held) this.#held.delete(id);
@@ -265,7 +250,7 @@ export class Runner {
     metricsOf(task.type).settled[kind] += 1;
     credits.release(1);
     if (redelivery && isFinal) redelivery.credits.release(1);
-    else if (redelivery) this.#begin(id, redelivery, task, cluster);
+    else if (redelivery) this.#begin(id, redelivery);
     if (unintendedKinds.has(kind)) {
       const fields = { code: `worker-job-${kind}`, type: task.type, jobKey: raw.key, cluster: cluster.id, problem };
       // The broker has most likely written the first attempt, and its answer got lost.

@@ -170,8 +170,12 @@ class JobWorker implements RunningWorker {
       isPaused: (type) => this.#pauses.switchOf(type).paused,
       stop: this.#stop.signal,
       metricsOf: this.#metricsOf,
-      onStart: (job) => this.#jobs.next(job),
-      onEnd: (job) => this.#outcomes.next(job),
+      onStart: (job) => {
+        if (this.#jobs.observed) this.#jobs.next(job);
+      },
+      onEnd: (job) => {
+        if (this.#outcomes.observed) this.#outcomes.next(job);
+      },
       onUnconfirmed: (job) => {
         if (this.#draining.signal.aborted) this.#unconfirmed.push(job);
       },
