@@ -2,6 +2,7 @@
 import { ClusterHealth } from './cluster-health.ts';
 import type { CallLimits, JobCommand, JobGateway, RawJob } from './gateway.ts';
 import { JobStreamChannel } from './job-stream-channel.ts';
+import type { Waiter } from './result-wait.ts';
 import type { Timing } from './timing.ts';
 
 /** `active` and `draining` clusters are asked for jobs; a `standby` only while no other is up. */
@@ -31,10 +32,10 @@ export class Cluster {
    * Sends a command for a job: over the job stream while that is open, as a call of its own
    * otherwise.
    */
-  sendCommand(jobKey: RawJob['key'], command: JobCommand, limits: CallLimits): Promise<void> {
+  sendCommand(jobKey: RawJob['key'], command: JobCommand, limits: CallLimits, waiter: Waiter): void {
     if (this.#holds.size > 0 && (command.kind === 'giveBack' || command.kind === 'fail'))
-      return Promise.all(this.#holds).then(() => this.#send(jobKey, command, limits));
-    return this.#send(jobKey, command, limits);
+      void Promise.all(this.#holds).then(() => this.#send(jobKey, command, limits, waiter));
+    else this.#send(jobKey, command, limits, waiter);
   }
 
   /** Commands that make a job available again wait until the result is called. */
@@ -48,9 +49,17 @@ export class Cluster {
     };
   }
 
-  #send(jobKey: RawJob['key'], command: JobCommand, limits: CallLimits): Promise<void> {
-    const carrier = this.channel.state === 'open' ? this.channel : this.gateway;
-    return carrier.sendCommand(jobKey, command, limits);
+  #send(jobKey: RawJob['key'], command: JobCommand, limits: CallLimits, waiter: Waiter): void {
+    try {
+      if (this.channel.state === 'open') return this.channel.sendCommand(jobKey, command, limits, waiter);
+      // A gateway of the program's own may throw, or return no promise.
+      Promise.resolve(this.gateway.sendCommand(jobKey, command, limits)).then(
+        () => waiter.resolve(),
+        (error: unknown) => waiter.reject(error),
+      );
+    } catch (error) {
+      waiter.reject(error);
+    }
   }
 
   /** Sets the lease of a job to end `leaseMs` milliseconds from now. */

@@ -17,7 +17,7 @@ import {
   type Subscription,
 } from './gateway.ts';
 import { JoinedJobStreams } from './joined-job-streams.ts';
-import { ResultWaits } from './result-wait.ts';
+import { ResultWaits, type Waiter } from './result-wait.ts';
 import { wasOpenForLong } from './stream-age.ts';
 import { type Timing, within } from './timing.ts';
 
@@ -112,13 +112,13 @@ export class JobStreamChannel {
    * Sends a command for a job over the open stream. Rejects with UNAVAILABLE when there is none, or
    * when it ends before the result.
    */
-  sendCommand(jobKey: RawJob['key'], command: JobCommand, limits: CallLimits): Promise<void> {
-    return this.#call((stream) => stream.sendCommand(jobKey, command), limits);
+  sendCommand(jobKey: RawJob['key'], command: JobCommand, limits: CallLimits, waiter: Waiter): void {
+    this.#call((stream) => stream.sendCommand(jobKey, command), limits, waiter);
   }
 
   /** Sets the lease to end `leaseMs` milliseconds from now. Rejects like `sendCommand`. */
   extendLease(jobKey: RawJob['key'], leaseMs: number, limits: CallLimits): Promise<void> {
-    return this.#call((stream) => stream.extendLease(jobKey, leaseMs), limits);
+    return new Promise((resolve, reject) => this.#call((stream) => stream.extendLease(jobKey, leaseMs), limits, { resolve, reject }));
   }
 
   /** Calls the listener when the broker takes jobs away from this worker. */
@@ -141,9 +141,9 @@ export class JobStreamChannel {
     if (this.#state === 'idle') this.#state = 'closed';
   }
 
-  #call(send: (stream: JobStream) => Promise<void>, limits: CallLimits): Promise<void> {
-    if (this.#stream && this.#state === 'open') return this.#waits.add(send(this.#stream), limits);
-    return Promise.reject(new GatewayError('UNAVAILABLE', 'The job stream is not open', { isUnreached: true }));
+  #call(send: (stream: JobStream) => Promise<void>, limits: CallLimits, waiter: Waiter): void {
+    if (this.#stream && this.#state === 'open') this.#waits.add(send(this.#stream), limits, waiter);
+    else waiter.reject(new GatewayError('UNAVAILABLE', 'The job stream is not open', { isUnreached: true }));
   }
 
   async #keepOpen(): Promise<void> {

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { ClusterHealth } from './cluster-health.ts';
 import { classifyError } from './error-class.ts';
-import { GatewayError, type JobCommand, type Status } from './gateway.ts';
+import { GatewayError, type JobCommand, type JobGateway, type Status } from './gateway.ts';
 import { type Outcome, outcome } from './outcome.ts';
 import { type ReportContext, report, type Settled } from './report.ts';
 import { testJob } from './testing/run-handler.ts';
@@ -11,12 +11,29 @@ import { createVirtualTiming } from './testing/virtual-timing.ts';
 /** A status, or a call that reached no gateway. */
 type Scripted = Status | 'unreached' | undefined;
 
+interface Surroundings extends Omit<ReportContext, 'cluster'> {
+  readonly cluster: Pick<JobGateway, 'sendCommand'> & Pick<ReportContext['cluster'], 'health'>;
+}
+
+function reportTo(end: Outcome, surroundings: Surroundings): Promise<Settled> {
+  const { health, sendCommand } = surroundings.cluster;
+  const cluster: ReportContext['cluster'] = {
+    health,
+    sendCommand: (key, command, limits, waiter) =>
+      void sendCommand(key, command, limits).then(
+        () => waiter.resolve(),
+        (error: unknown) => waiter.reject(error),
+      ),
+  };
+  return new Promise((resolve) => report(testJob(), end, { ...surroundings, cluster }, resolve));
+}
+
 async function reported(statuses: readonly Scripted[], message = 'scripted', end: Outcome = outcome.complete({ a: 1 })) {
   const timing = createVirtualTiming();
   const beganAtMs = timing.now();
   let tookMs = 0;
   const commands: JobCommand[] = [];
-  const settled = report(testJob(), end, {
+  const settled = reportTo(end, {
     timing,
     deadlineMs: timing.now() + 60_000,
     stop: new AbortController().signal,
@@ -90,7 +107,7 @@ test('reports that reached no gateway are repeated as soon as any call or stream
   const health = new ClusterHealth(timing);
   let isUp = false;
   const settled: Settled[] = [];
-  const context: ReportContext = {
+  const context: Surroundings = {
     timing,
     deadlineMs: timing.now() + 60_000,
     stop: new AbortController().signal,
@@ -103,7 +120,7 @@ test('reports that reached no gateway are repeated as soon as any call or stream
       health,
     },
   };
-  for (let count = 0; count < 3; count += 1) void report(testJob(), outcome.complete(), context).then((end) => settled.push(end));
+  for (let count = 0; count < 3; count += 1) void reportTo(outcome.complete(), context).then((end) => settled.push(end));
   await timing.advance(10_000);
   isUp = true;
   expect(settled).toEqual([]);
@@ -125,7 +142,7 @@ test('a job that is gone shows that the gateway answers again', async () => {
     throw new GatewayError('NOT_FOUND', 'no such job');
   };
   const context = { timing, deadlineMs: timing.now() + 60_000, stop: new AbortController().signal, failure: {}, onFailure() {} };
-  expect(await report(testJob(), outcome.complete(), { ...context, cluster: { sendCommand: gone, health } })).toMatchObject({
+  expect(await reportTo(outcome.complete(), { ...context, cluster: { sendCommand: gone, health } })).toMatchObject({
     kind: 'gone',
   });
   expect(health.state).toBe('up');

@@ -13,6 +13,7 @@ import { messageOf, shortened } from './errors.ts';
 import { isUnreached, type JobCommand, statusOf } from './gateway.ts';
 import type { Job } from './job.ts';
 import type { Outcome } from './outcome.ts';
+import type { Waiter } from './result-wait.ts';
 import { stackTraceOf } from './stack-trace.ts';
 import { pause, type Timing } from './timing.ts';
 
@@ -70,18 +71,26 @@ const settledKinds: Readonly<Record<JobCommand['kind'], SettledKind>> = {
   giveBack: 'given-back',
 };
 
-/** Reports an outcome. Resolves with how the job ended, and never rejects. */
-export function report(job: Pick<Job, 'key' | 'retries'>, outcome: Outcome, context: ReportContext): Promise<Settled> {
-  if (outcome.kind === 'later') return Promise.resolve({ kind: 'later', attempts: 0, ambiguous: false, problem: undefined });
+type OnSettled = (settled: Settled) => void;
+
+/** The end of a job whose way an exception has cut short, such as that of a logger. */
+export function interruptedBy(error: unknown): Settled {
+  return { kind: 'unknown', attempts: 0, ambiguous: false, problem: messageOf(error) };
+}
+
+/** Reports an outcome. Unless this throws, `onSettled` is called once, and only after the return. */
+export function report(job: Pick<Job, 'key' | 'retries'>, outcome: Outcome, context: ReportContext, onSettled: OnSettled): void {
+  if (outcome.kind === 'later')
+    return void Promise.resolve<Settled>({ kind: 'later', attempts: 0, ambiguous: false, problem: undefined }).then(onSettled);
   if (outcome.kind === 'giveBack' && outcome.backoff !== undefined) {
     // Only a failure can name a wait. With the same retries it costs the job nothing.
     const failure = { retries: job.retries, message: 'given back by the worker', variables: undefined };
-    const sent = new Attempts(job.key, { kind: 'fail', ...failure, backoffMs: durationMs(outcome.backoff) }, context).send();
-    return sent.then((settled) => (settled.kind === 'failed' ? { ...settled, kind: 'given-back' } : settled));
+    const onEnd: OnSettled = (settled) => onSettled(settled.kind === 'failed' ? { ...settled, kind: 'given-back' } : settled);
+    return new Attempts(job.key, { kind: 'fail', ...failure, backoffMs: durationMs(outcome.backoff) }, context, onEnd).send();
   }
   const command = commandOf(job, outcome, context.failure);
   if (command.kind === 'fail') context.onFailure(command, outcome.kind === 'fail' ? outcome.cause : undefined);
-  return new Attempts(job.key, command, context).send();
+  new Attempts(job.key, command, context, onSettled).send();
 }
 
 /**
@@ -98,42 +107,47 @@ function withoutVariables(command: JobCommand, problem: string): FailCommand | u
 }
 
 /** The attempts to send one command. Only a failed one pays for an async function. */
-class Attempts {
+class Attempts implements Waiter {
   readonly #jobKey: Job['key'];
   readonly #command: JobCommand;
   readonly #context: ReportContext;
+  readonly #onSettled: OnSettled;
   #count = 0;
   #unreached = 0;
   #ambiguous = false;
 
-  constructor(jobKey: Job['key'], command: JobCommand, context: ReportContext) {
+  constructor(jobKey: Job['key'], command: JobCommand, context: ReportContext, onSettled: OnSettled) {
     this.#jobKey = jobKey;
     this.#command = command;
     this.#context = context;
+    this.#onSettled = onSettled;
   }
 
-  send(): Promise<Settled> {
+  send(): void {
     const { timing, stop, cluster, deadlineMs } = this.#context;
     const limits = { deadlineMs: Math.min(ATTEMPT_MS_MAX, Math.max(1, deadlineMs - timing.now())), signal: stop };
     this.#count += 1;
+    cluster.sendCommand(this.#jobKey, this.#command, limits, this);
+  }
+
+  resolve(): void {
+    let settled = this.#settled(settledKinds[this.#command.kind], undefined);
     try {
-      // A gateway of the program's own may throw, or return no promise.
-      const sent = Promise.resolve(cluster.sendCommand(this.#jobKey, this.#command, limits));
-      return sent.then(
-        () => this.#confirmed(),
-        (error: unknown) => this.#failed(error),
-      );
+      this.#context.cluster.health.reached();
     } catch (error) {
-      return this.#failed(error);
+      settled = interruptedBy(error);
     }
+    this.#onSettled(settled);
   }
 
-  #confirmed(): Settled {
-    this.#context.cluster.health.reached();
-    return this.#settled(settledKinds[this.#command.kind], undefined);
+  reject(error: unknown): void {
+    void this.#recover(error)
+      .catch(interruptedBy)
+      .then((settled) => (settled ? this.#onSettled(settled) : this.send()));
   }
 
-  async #failed(error: unknown): Promise<Settled> {
+  /** Resolves with how the job has ended, or with undefined when the next attempt is due. */
+  async #recover(error: unknown): Promise<Settled | undefined> {
     const { timing, stop, cluster, deadlineMs } = this.#context;
     const problem = messageOf(error);
     const errorClass = classifyError(statusOf(error), problem);
@@ -157,14 +171,14 @@ class Attempts {
     // before.
     const pauseMs = Math.min(waitMs, endsInMs);
     const isReached = neverLeft ? await cluster.health.pauseUntilReached(pauseMs, stop) : await pause(timing, pauseMs, stop);
-    return stop.aborted || (waitMs >= endsInMs && isReached !== true) ? this.#settled('unknown', problem) : this.send();
+    return stop.aborted || (waitMs >= endsInMs && isReached !== true) ? this.#settled('unknown', problem) : undefined;
   }
 
   async #refused(problem: string): Promise<Settled> {
     const failure = withoutVariables(this.#command, problem);
     if (failure === undefined) return this.#settled('refused', problem);
     this.#context.onFailure(failure, undefined);
-    const second = await new Attempts(this.#jobKey, failure, this.#context).send();
+    const second = await new Promise<Settled>((resolve) => new Attempts(this.#jobKey, failure, this.#context, resolve).send());
     return { ...second, attempts: this.#count + second.attempts, problem: failure.message };
   }
 

@@ -15,10 +15,7 @@ function start() {
     const index = ends.push('waiting') - 1;
     let deliver: (error?: GatewayError) => void = () => {};
     const result = new Promise<void>((resolve, reject) => (deliver = (error) => (error ? reject(error) : resolve())));
-    waits.add(result, limits).then(
-      () => (ends[index] = 'done'),
-      (error: unknown) => (ends[index] = statusOf(error)),
-    );
+    waits.add(result, limits, { resolve: () => (ends[index] = 'done'), reject: (error) => (ends[index] = statusOf(error)) });
     return deliver;
   };
   return { timing, ends, add };
@@ -57,6 +54,16 @@ test('a wait that follows the last result at once is limited, too', async () => 
   await timing.settle();
   add();
   await timing.advance(LIMITS.deadlineMs);
+  expect(ends).toEqual(['done', 'DEADLINE_EXCEEDED']);
+});
+
+test('a result that comes after the end of its wait changes nothing', async () => {
+  const { timing, ends, add } = start();
+  const [early, late] = [add(), add()];
+  early();
+  await timing.advance(LIMITS.deadlineMs);
+  late();
+  await timing.settle();
   expect(ends).toEqual(['done', 'DEADLINE_EXCEEDED']);
 });
 

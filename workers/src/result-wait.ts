@@ -3,6 +3,15 @@ import { asGatewayError, type CallLimits, GatewayError } from './gateway.ts';
 import { InFlight } from './in-flight.ts';
 import type { Cancel, Timing } from './timing.ts';
 
+/**
+ * Is told once how a command has ended, and must not throw. Each promise in its place would live until the broker has answered,
+ * and be copied by the garbage collections in between.
+ */
+export interface Waiter {
+  resolve(): void;
+  reject(error: unknown): void;
+}
+
 type Reject = (error: GatewayError) => void;
 
 /**
@@ -33,7 +42,8 @@ class WaitGroup {
   readonly #joinableUntilMs: number;
   readonly #id = ++lastGroup;
   readonly #cancelTimer: Cancel;
-  readonly #rejects: Reject[] = [];
+  /** Undefined for those that were told. */
+  readonly #waiters: (Waiter | undefined)[] = [];
   #open = 0;
 
   constructor(limits: CallLimits, timing: Timing, nowMs: number) {
@@ -47,35 +57,33 @@ class WaitGroup {
   }
 
   accepts({ deadlineMs, signal }: CallLimits, nowMs: number): boolean {
-    const hasEnded = this.#rejects.length === 0;
+    const hasEnded = this.#open === 0;
     return !hasEnded && nowMs <= this.#joinableUntilMs && deadlineMs === this.#limits.deadlineMs && signal === this.#limits.signal;
   }
 
-  add(result: Promise<void>): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#rejects.push(reject);
-      this.#open++;
-      result.then(
-        () => {
-          if (--this.#open === 0) this.#end();
-          resolve();
-        },
-        (error: unknown) => {
-          if (--this.#open === 0) this.#end();
-          reject(asGatewayError(error));
-        },
-      );
-    });
+  add(result: Promise<void>, waiter: Waiter): void {
+    const index = this.#waiters.length;
+    result.then(
+      () => this.#take(index)?.resolve(),
+      (error: unknown) => this.#take(index)?.reject(asGatewayError(error)),
+    );
+    this.#waiters.push(waiter);
+    this.#open++;
+  }
+
+  #take(index: number): Waiter | undefined {
+    const waiter = this.#waiters[index];
+    this.#waiters[index] = undefined;
+    if (waiter !== undefined && --this.#open === 0) this.#end();
+    return waiter;
   }
 
   #fail(error: GatewayError): void {
-    for (const reject of this.#rejects) reject(error);
-    this.#end();
+    for (const index of this.#waiters.keys()) this.#take(index)?.reject(error);
   }
 
   #end(): void {
     const { signal } = this.#limits;
-    this.#rejects.length = 0;
     this.#cancelTimer();
     if (signal) waitingFor(signal).delete(this.#id);
   }
@@ -94,9 +102,9 @@ export class ResultWaits {
    * Ends as `result` does, or with DEADLINE_EXCEEDED or CANCELLED when the time or the signal ends
    * the wait before. Rejects with a `GatewayError` only.
    */
-  add(result: Promise<void>, limits: CallLimits): Promise<void> {
+  add(result: Promise<void>, limits: CallLimits, waiter: Waiter): void {
     const nowMs = this.#timing.now();
     if (this.#latest?.accepts(limits, nowMs) !== true) this.#latest = new WaitGroup(limits, this.#timing, nowMs);
-    return this.#latest.add(result);
+    this.#latest.add(result, waiter);
   }
 }

@@ -1,7 +1,9 @@
 /** The way of a job from its arrival to its command. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import { GatewayError } from './gateway.ts';
 import type { Interceptor } from './interceptor.ts';
 import { silentLogger } from './log.ts';
+import { outcome } from './outcome.ts';
 import { createMemoryGateway } from './testing/memory-gateway.ts';
 import { createVirtualTiming } from './testing/virtual-timing.ts';
 import { closed, setUpWorker } from './testing/worker-setup.ts';
@@ -41,5 +43,36 @@ test('jobs of two clusters that have the same key are two jobs', async () => {
     .run();
   await timing.advance(200);
   expect(running.metrics().types).toMatchObject({ work: { duplicates: 0, settled: { completed: 2 } } });
+  await closed(running.drain(), timing);
+});
+
+const unreadable = { ...outcome.giveBack(), backoff: 'soon' };
+
+test.each([
+  ['at once', () => unreadable],
+  ['after a wait', async () => unreadable],
+])('an outcome that comes %s and cannot be reported frees its credit', async (_name, handler) => {
+  const { timing, gateway, declare } = setUpWorker();
+  gateway.add('work');
+  const running = declare()
+    .task('work', handler as () => object)
+    .run();
+  await timing.advance(10);
+  expect(running.metrics()).toMatchObject({ held: 0, types: { work: { settled: { unknown: 1 } } } });
+  await closed(running.drain(), timing);
+});
+
+test('a command is repeated when its gateway throws', async () => {
+  const { timing, gateway, declare } = setUpWorker();
+  const send = vi.spyOn(gateway, 'sendCommand').mockImplementationOnce(() => {
+    throw new GatewayError('UNAVAILABLE', 'not connected');
+  });
+  gateway.add('work');
+  const running = declare()
+    .task('work', () => {})
+    .run();
+  await timing.advance(1_000);
+  expect(send).toHaveBeenCalledTimes(2);
+  expect(running.metrics()).toMatchObject({ held: 0, types: { work: { settled: { completed: 1 } } } });
   await closed(running.drain(), timing);
 });

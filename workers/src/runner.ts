@@ -17,7 +17,7 @@ import type { Logger } from './log.ts';
 import type { TypeMetrics } from './metrics.ts';
 import { isOutcome, type Outcome, outcome } from './outcome.ts';
 import { ProgressWriter } from './progress-writer.ts';
-import { report, type Settled } from './report.ts';
+import { interruptedBy, type ReportContext, report, type Settled } from './report.ts';
 import type { Task } from './task.ts';
 import { pause, type Timing } from './timing.ts';
 
@@ -63,7 +63,7 @@ const finalKinds: ReadonlySet<Settled['kind']> = new Set(['completed', 'error-th
 const unintendedKinds: ReadonlySet<Settled['kind']> = new Set(['unknown', 'refused', 'gone']);
 
 /** A job that is not ours any more needs no command. */
-const gone = (problem: string): Promise<Settled> => Promise.resolve({ kind: 'gone', attempts: 0, ambiguous: false, problem });
+const gone = (problem: string): Settled => ({ kind: 'gone', attempts: 0, ambiguous: false, problem });
 
 /** Runs the jobs of a worker. No method throws. */
 export class Runner {
@@ -120,8 +120,10 @@ export class Runner {
     const { metricsOf, stop, onUnconfirmed, log } = this.#context;
     metricsOf(task.type).surplus += 1;
     this.#givingBack.add(raw);
-    cluster
-      .sendCommand(raw.key, { kind: 'giveBack', retries: raw.retries }, { deadlineMs: LAST_REPORT_MS, signal: stop })
+    const limits = { deadlineMs: LAST_REPORT_MS, signal: stop };
+    new Promise<void>((resolve, reject) =>
+      cluster.sendCommand(raw.key, { kind: 'giveBack', retries: raw.retries }, limits, { resolve, reject }),
+    )
       .catch((error: unknown) => {
         onUnconfirmed({ type: task.type, key: raw.key, cluster: cluster.id });
         log.warn('surplus job not given back', { code: 'worker-surplus', type: task.type, jobKey: raw.key, error: messageOf(error) });
@@ -157,38 +159,41 @@ export class Runner {
 
   /** The steps are no async functions: each would cost a frame and promises that live until the broker has answered. */
   #run(held: HeldJob, raw: RawJob, nowMs: number): void {
-    let settling: Promise<Settled>;
     try {
-      settling = this.#admit(held, raw, nowMs);
+      this.#admit(held, raw, nowMs);
     } catch (error) {
-      settling = Promise.reject(error);
+      this.#abandon(held, interruptedBy(error));
     }
-    settling.then(
-      (settled) => this.#finish(held, settled),
-      (error: unknown) => {
-        held.lease.stop();
-        this.#finish(held, { kind: 'unknown', attempts: 0, ambiguous: false, problem: messageOf(error) });
-      },
-    );
+  }
+
+  /** Takes the next step after a wait. */
+  #after<T>(held: HeldJob, wait: Promise<T>, step: (value: T) => void): void {
+    wait.then(step).catch((error: unknown) => this.#abandon(held, interruptedBy(error)));
+  }
+
+  /** Ends a job without a command. Its credit is not released at once, because its source may still be counting the batch. */
+  #abandon(held: HeldJob, settled: Settled): void {
+    held.lease.stop();
+    void Promise.resolve().then(() => this.#finish(held, settled));
   }
 
   /** Works on a job, unless it is lost, unwanted or unreadable. */
-  #admit(held: HeldJob, raw: RawJob, nowMs: number): Promise<Settled> {
+  #admit(held: HeldJob, raw: RawJob, nowMs: number): void {
     const { draining, isPaused, metricsOf } = this.#context;
     const { task, cluster, lease } = held;
     // The broker took the job back when its lease ended, and may have given it to another worker:
     // begun here, it would run twice.
     if (nowMs >= lease.deadline()) lease.abort('ended', lateMessage(held, nowMs));
-    if (lease.lost) return gone(lease.lost.message);
+    if (lease.lost) return this.#abandon(held, gone(lease.lost.message));
     if (draining.aborted || isPaused(task.type)) return this.#settle(held, outcome.giveBack(), nowMs);
     const job = readJob(raw, cluster.id);
     if (!isProblem(job)) return this.#work(held, raw, job);
     metricsOf(task.type).unreadable += 1;
-    return this.#settle(held, outcome.fail(job.problem, { retries: 0 }), nowMs);
+    this.#settle(held, outcome.fail(job.problem, { retries: 0 }), nowMs);
   }
 
   /** Calls the handler and reports its outcome. */
-  #work(held: HeldJob, raw: RawJob, job: Job): Promise<Settled> {
+  #work(held: HeldJob, raw: RawJob, job: Job): void {
     const { timing, metricsOf, onStart, log, stop } = this.#context;
     held.phase = 'working';
     onStart(job);
@@ -201,43 +206,46 @@ export class Runner {
       checkpoints ??= new ProgressWriter({ raw, gateway: held.cluster.gateway, lease: held.lease, log, stop });
       checkpoints.write(variables);
     };
-    const settle = (end: Outcome): Promise<Settled> => {
+    const settle = (end: Outcome): void => {
       const nowMs = timing.now();
       isWorking = false;
       metricsOf(held.task.type).handlerMs += nowMs - beganAtMs;
       // The next attempt must find the last checkpoint.
-      return checkpoints?.written?.then(() => this.#settle(held, end, timing.now())) ?? this.#settle(held, end, nowMs);
+      if (checkpoints?.written) this.#after(held, checkpoints.written, () => this.#settle(held, end, timing.now()));
+      else this.#settle(held, end, nowMs);
     };
     const working = held.task.work(job, contextOf(held, log, progress));
-    return isOutcome(working) ? settle(working) : working.then(settle);
+    if (isOutcome(working)) settle(working);
+    else this.#after(held, working, settle);
   }
 
   /** Ends the work on a job. One that is left for later may keep its credit until its lease ends. */
-  #settle(held: HeldJob, end: Outcome, nowMs: number): Promise<Settled> {
+  #settle(held: HeldJob, end: Outcome, nowMs: number): void {
     held.lease.stop();
     held.phase = 'reporting';
     if (end.kind !== 'later' || end.credit !== 'lease') return this.#report(held, end, nowMs);
     const { timing, draining } = this.#context;
-    return pause(timing, held.lease.deadline() - nowMs, draining).then(() => this.#report(held, end, timing.now()));
+    this.#after(held, pause(timing, held.lease.deadline() - nowMs, draining), () => this.#report(held, end, timing.now()));
   }
 
   /** Tells the broker how a job ended. */
-  #report(held: HeldJob, end: Outcome, nowMs: number): Promise<Settled> {
+  #report(held: HeldJob, end: Outcome, nowMs: number): void {
     const { timing, stop, failures } = this.#context;
     const { raw, task, cluster, lease } = held;
     const { lost } = lease;
     // Another worker has the job, or nobody: a command now could only do harm.
-    if (lost?.why === 'gone' || lost?.why === 'replaced') return gone(lost.message);
+    if (lost?.why === 'gone' || lost?.why === 'replaced') return this.#abandon(held, gone(lost.message));
     // The end of its lease has given the job back.
-    if (lost?.why === 'ended' && end.kind === 'giveBack') return gone(lost.message);
-    return report(raw, end, {
+    if (lost?.why === 'ended' && end.kind === 'giveBack') return this.#abandon(held, gone(lost.message));
+    const context: ReportContext = {
       timing,
       deadlineMs: Math.max(lease.deadline(), nowMs + LAST_REPORT_MS),
       stop,
       failure: task.failure,
       onFailure: (command, cause) => failures.write(held, command, cause),
       cluster,
-    });
+    };
+    report(raw, end, context, (settled) => this.#finish(held, settled));
   }
 
   #finish(held: HeldJob, settled: Settled): void {
