@@ -9,8 +9,8 @@ import { dispatchMessage } from '../lifecycle/fleet-deliveries.ts';
 import { offerToSubscriptions, sendOffer } from '../lifecycle/messages.ts';
 import { decides } from '../lifecycle/routing.ts';
 import type { Processing } from '../processing.ts';
+import { PIECES } from '../state/counter-pieces.ts';
 import { LEAVING, type MessageRow } from '../state/messages.ts';
-import { PIECES } from '../state/paged-map.ts';
 import { expireMessage } from './message.ts';
 
 /** Most messages that one command looks at. */

@@ -3,7 +3,7 @@
  * each row needs one look, and what was found only shrinks. It only reads the state.
  */
 import { HELD_HASHES_MAX, hashOf, ownerOf, type TextHolders, textOfMessage } from '../../protocol/text-owner.ts';
-import { PIECES } from '../state/paged-map.ts';
+import { PIECES } from '../state/counter-pieces.ts';
 import type { RequestRow } from '../state/requests.ts';
 import type { State } from '../state/state.ts';
 import type { Table } from '../state/table.ts';

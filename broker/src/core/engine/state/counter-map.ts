@@ -117,6 +117,7 @@ export class CounterMap<V> {
   }
 }
 
-function blank<V>(slots: number): (V | undefined)[] {
+/** A list of empty slots. */
+export function blank<V>(slots: number): (V | undefined)[] {
   return Array<V | undefined>(slots).fill(undefined);
 }

@@ -1,31 +1,36 @@
 /**
- * A map that grows in pieces: no rehash of a million entries at once, no limit of 16.7 million.
+ * The map under all tables and indexes. What runs now has the newest counters, and mostly ends soon. So these lie in a window
+ * with one slot for each counter: it needs no search, and neighbours share a line of the processor's cache. Older counters
+ * and texts lie in many small hash maps.
  */
-import { CounterMap } from './counter-map.ts';
+import { blank } from './counter-map.ts';
+import { CounterPieces, PIECES, pieceOfCounter } from './counter-pieces.ts';
 
-/**
- * Pieces; a power of two. At ten million entries each holds about ten thousand, which rehashes in
- * well under a millisecond.
- */
-export const PIECES = 1024;
-/**
- * So many counters in a row lie in the same piece, as a power of two. What runs now has the newest counters, so
- * it lies in one or two small pieces, which stay in the caches of the processor.
- */
-const PIECE_BITS = 14;
+/** Slots of the window; powers of two. The largest takes 64 KiB, and has fewer counters than a piece. */
+const WINDOW_MIN = 128;
+const WINDOW_MAX = 8192;
+/** A window with more slots for each of its entries does not grow. */
+const SLOTS_PER_ENTRY_MAX = 32;
+/** The window moves so many counters further than it must, so that most new entries need no move. */
+const WINDOW_LEAD = 32;
 
-/** Map from counters or text to rows, split over many small maps. */
+const NO_SLOTS = blank<never>(0);
+
+/** Map from counters or text to rows. One map has keys of one kind. */
 export class PagedMap<K extends number | string, V> {
-  readonly #counters: (CounterMap<V> | undefined)[] = [];
-  readonly #texts: (Map<string, V> | undefined)[] = [];
-  /** The piece that became empty last. The others are dropped, because they would take a megabyte for each map. */
-  #spare: CounterMap<V> | undefined;
-  /**
-   * The first counter beyond the newest piece. It begins as no small integer: when V8 has to widen the field later, it discards
-   * the optimized code of the whole engine.
-   */
-  #end = Number.NEGATIVE_INFINITY;
+  /** A ring with the counters from {@link #first} on. The lowest bits of a counter are its slot. */
+  #window: (V | undefined)[] = NO_SLOTS;
+  #first: number;
+  #inWindow = 0;
   #size = 0;
+  /** The counters below {@link #first}. */
+  readonly #older = new CounterPieces<V>();
+  readonly #texts: (Map<string, V> | undefined)[] = [];
+
+  constructor() {
+    // Not in the declaration: V8 would make a field for small integers, and discard the optimized engine when it has to widen it.
+    this.#first = 0;
+  }
 
   get size(): number {
     return this.#size;
@@ -34,8 +39,9 @@ export class PagedMap<K extends number | string, V> {
   get(key: K): V | undefined {
     // Most kinds of rows are rare, but each step looks for them.
     if (this.#size === 0) return undefined;
-    if (typeof key === 'number') return this.#counters[pieceOfCounter(key)]?.get(key);
-    return this.#texts[pieceOfText(key)]?.get(key);
+    if (typeof key !== 'number' || key < this.#first) return this.#getHashed(key);
+    const window = this.#window;
+    return key - this.#first < window.length ? window[key & (window.length - 1)] : undefined;
   }
 
   /** Returns the value that the key had before. */
@@ -53,48 +59,89 @@ export class PagedMap<K extends number | string, V> {
     return before;
   }
 
-  /** All entries, piece by piece, in no order that means anything. */
+  /** All entries, in no order that means anything. */
   *entries(): IterableIterator<[K, V]> {
-    for (const piece of this.#counters) if (piece !== undefined) yield* piece.entries() as Iterable<[K, V]>;
+    yield* this.#older.entries() as Iterable<[K, V]>;
+    yield* this.#windowEntries() as [K, V][];
     for (const piece of this.#texts) if (piece !== undefined) yield* piece.entries() as Iterable<[K, V]>;
   }
 
   /** All entries with counters. Those with the highest counters come first, but for the order within a piece. `last` is the highest. */
   *newestEntries(last: number): IterableIterator<[number, V]> {
+    yield* this.#windowEntries().reverse();
     const first = pieceOfCounter(last) + PIECES;
-    for (let index = first; index > first - PIECES; index--) yield* this.#counters[index & (PIECES - 1)]?.entries() ?? [];
+    for (let index = first; index > first - PIECES; index--) yield* this.#older.entriesOf(index & (PIECES - 1));
   }
 
   /** The counters of one piece, from 0 to {@link PIECES}, in ascending order. */
   countersOf(piece: number): readonly number[] {
-    return [...(this.#counters[piece]?.entries() ?? [])].map(([key]) => key).sort((one, other) => one - other);
+    const keys = Array.from(this.#older.entriesOf(piece), ([key]) => key).sort((one, other) => one - other);
+    if (piece === pieceOfCounter(this.#first) || piece === pieceOfCounter(this.#first + this.#window.length))
+      for (const [key] of this.#windowEntries()) if (pieceOfCounter(key) === piece) keys.push(key);
+    return keys;
+  }
+
+  #getHashed(key: K): V | undefined {
+    if (this.#size === this.#inWindow) return undefined;
+    return typeof key === 'number' ? this.#older.get(key) : this.#texts[pieceOfText(key)]?.get(key);
   }
 
   #setCounter(key: number, value: V): V | undefined {
-    return (this.#counters[pieceOfCounter(key)] ?? this.#begin(key)).set(key, value);
-  }
-
-  #begin(key: number): CounterMap<V> {
-    if (key >= this.#end && this.#size > 0) {
-      this.#end = key - (key % 2 ** PIECE_BITS) + 2 ** PIECE_BITS;
-      // The older pieces have lost most of their entries by now.
-      for (const piece of this.#counters) piece?.fit();
-    }
-    const piece = this.#spare ?? new CounterMap<V>();
-    this.#spare = undefined;
-    this.#counters[pieceOfCounter(key)] = piece;
-    return piece;
+    if (this.#size === 0) this.#beginWindow(key);
+    else if (key < this.#first) return this.#older.set(key, value);
+    else if (key - this.#first >= this.#window.length) this.#moveWindow(key + WINDOW_LEAD);
+    const window = this.#window;
+    const slot = key & (window.length - 1);
+    const before = window[slot];
+    window[slot] = value;
+    if (before === undefined) this.#inWindow++;
+    return before;
   }
 
   #deleteCounter(key: number): V | undefined {
-    const index = pieceOfCounter(key);
-    const piece = this.#counters[index];
-    const before = piece?.delete(key);
-    if (piece?.size === 0) {
-      this.#spare = piece;
-      this.#counters[index] = undefined;
-    }
+    if (key < this.#first) return this.#older.delete(key);
+    const window = this.#window;
+    const slot = key & (window.length - 1);
+    const before = window[slot];
+    if (before === undefined || key - this.#first >= window.length) return undefined;
+    window[slot] = undefined;
+    this.#inWindow--;
     return before;
+  }
+
+  /** The window of an empty map can lie anywhere. */
+  #beginWindow(key: number): void {
+    if (this.#window === NO_SLOTS) this.#window = blank(WINDOW_MIN);
+    this.#first = key - (this.#window.length >> 1);
+  }
+
+  /** Makes the window reach up to `end`. Where an entry is in the way, a crowded window grows, and another one gives the entry up. */
+  #moveWindow(end: number): void {
+    while (this.#inWindow > 0 && end - this.#first > this.#window.length) {
+      const { length } = this.#window;
+      const key = this.#first;
+      if (this.#window[key & (length - 1)] === undefined) this.#first++;
+      else if (length < WINDOW_MAX && this.#inWindow * SLOTS_PER_ENTRY_MAX >= length) this.#growWindow();
+      else this.#older.set(key, this.#deleteCounter(key) as V);
+    }
+    if (this.#inWindow === 0) this.#first = end - this.#window.length;
+  }
+
+  #growWindow(): void {
+    const grown = blank<V>(this.#window.length * 2);
+    for (const [key, value] of this.#windowEntries()) grown[key & (grown.length - 1)] = value;
+    this.#window = grown;
+  }
+
+  /** In ascending order. */
+  #windowEntries(): [number, V][] {
+    const window = this.#window;
+    const entries: [number, V][] = [];
+    for (let offset = 0; offset < window.length && entries.length < this.#inWindow; offset++) {
+      const value = window[(this.#first + offset) & (window.length - 1)];
+      if (value !== undefined) entries.push([this.#first + offset, value]);
+    }
+    return entries;
   }
 
   #setText(key: string, value: V): V | undefined {
@@ -113,10 +160,6 @@ export class PagedMap<K extends number | string, V> {
     if (piece?.size === 0) this.#texts[index] = undefined;
     return before;
   }
-}
-
-function pieceOfCounter(key: number): number {
-  return (key >>> PIECE_BITS) & (PIECES - 1);
 }
 
 function pieceOfText(key: string): number {

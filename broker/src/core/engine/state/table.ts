@@ -54,7 +54,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
   #changed: OwnCell<K, R>[] = [];
   /** Keys that were deleted since the last `takeDirty`, and that the store may have. */
   #deleted = new PagedMap<K, true>();
-  /** Two of three lookups ask for the same key as the one before. */
+  /** Most lookups of a text ask for the same one as the lookup before. */
   #lastCell: OwnCell<K, R> | undefined;
 
   constructor(name: TableName, undoLog: UndoLog) {
@@ -170,6 +170,10 @@ export class Table<K extends number | string, R extends object> implements Undoa
   }
 
   #find(key: K): OwnCell<K, R> | undefined {
+    return typeof key === 'number' ? this.#cells.get(key) : this.#findText(key);
+  }
+
+  #findText(key: K): OwnCell<K, R> | undefined {
     const last = this.#lastCell;
     if (last !== undefined && last.key === key) return last;
     const cell = this.#cells.get(key);
