@@ -79,9 +79,14 @@ export class ByteWriter {
 
   /** Unsigned 32 bit, little endian. */
   u32(value: number): void {
+    this.lowBytes(value, 4);
+  }
+
+  /** The lowest `count` bytes of a number, little endian; four at most. */
+  lowBytes(value: number, count: number): void {
     this.#reserve(4);
-    this.#view.setUint32(this.#length, value, true);
-    this.#length += 4;
+    this.#view.setInt32(this.#length, value, true);
+    this.#length += count;
   }
 
   /** Overwrites four bytes at `at`: for lengths that are known only afterwards. */
@@ -107,6 +112,11 @@ export class ByteWriter {
 
   /** A safe integer >= 0 in one to eight bytes, least significant group first. */
   varint(value: number): void {
+    if (value < 0x80 && this.#length < this.#bytes.length) this.#bytes[this.#length++] = value;
+    else this.#longVarint(value);
+  }
+
+  #longVarint(value: number): void {
     this.#reserve(VARINT_BYTES_MAX);
     const bytes = this.#bytes;
     let at = this.#length;

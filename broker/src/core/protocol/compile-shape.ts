@@ -64,6 +64,7 @@ export function compileShape(names: readonly string[], fields: readonly Compiled
     const method = fields[index]?.method;
     return method === undefined ? `f${index}.read(input)` : `input.${method}()`;
   };
+  const head = String(HAS_BITS + names.length);
   const source = `
     ${members((_name, index) => `const f${index} = fields[${index}], i${index} = f${index}.initial;`)}
     const complete = (draft) => ({${members((name, index) => `${name}: draft.${name} === undefined ? i${index} : draft.${name},`)}});
@@ -73,8 +74,9 @@ export function compileShape(names: readonly string[], fields: readonly Compiled
       complete,
       copy: (value) => ({${members((name) => `${name}: value.${name},`)}}),
       write(out, value, base = initial) {
-        out.byte(${HAS_BITS + names.length});
-        ${groups.map((group, index) => `const b${index} = ${bitsOf(group)}; out.byte(b${index});`).join('\n')}
+        if (value === base) { ${writeBytes([head, ...groups.map(() => '0')])} return; }
+        ${groups.map((group, index) => `const b${index} = ${bitsOf(group)};`).join('\n')}
+        ${writeBytes([head, ...groups.map((_, index) => `b${index}`)])}
         ${members((name, index) => `if (${isSet(index)} !== 0) ${writeOf(name, index)};`)}
       },
       read(input, base = initial, reused) {
@@ -91,6 +93,12 @@ export function compileShape(names: readonly string[], fields: readonly Compiled
   // Nothing foreign: the text is made of the checked names above.
   // oxlint-disable-next-line typescript/no-implied-eval
   return new Function('fields', 'bits', 'skipBits', source)(fields, readBits, skipBits) as CompiledShape;
+}
+
+/** Returns the statements that write some bytes, three with each call: these are always a small integer. */
+function writeBytes(bytes: readonly string[]): string {
+  const first = bytes.slice(0, 3).map((byte, index) => `${byte} << ${index * BITS}`);
+  return first.length === 0 ? '' : `out.lowBytes(${first.join(' | ')}, ${first.length}); ${writeBytes(bytes.slice(3))}`;
 }
 
 /** Says which of eight fields follow. `head` is the first byte of the shape. */

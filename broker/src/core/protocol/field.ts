@@ -158,11 +158,20 @@ export function word<const W extends readonly string[]>(
   wordLevels?: { readonly [N in W[number]]?: number },
 ): Field<W[number]> {
   const indexes = new Map<string, number>(words.map((name, index) => [name, index]));
+  // The records of one element follow each other, and have the same words.
+  let lastWord = initial;
+  let lastIndex = indexes.get(initial) ?? 0;
   return {
     kind: `word(${words.join('|')})`,
     initial,
     wordLevels,
-    write: (out, value) => out.varint(indexes.get(value) ?? 0),
+    write(out, value) {
+      if (value !== lastWord) {
+        lastWord = value;
+        lastIndex = indexes.get(value) ?? 0;
+      }
+      out.varint(lastIndex);
+    },
     read: (input) => words[input.varint()] ?? initial,
     json: (value) => `"${value}"`,
   };
