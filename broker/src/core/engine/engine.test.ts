@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 import type { AnyCommand, AnyRecord } from '../protocol/record.ts';
 import { valueTypes } from '../protocol/value-types.ts';
 import { Engine } from './engine.ts';
-import type { EngineConfig } from './processing.ts';
+import { type EngineConfig, Processing } from './processing.ts';
 
 const config: EngineConfig = {
   partitionId: 1,
@@ -54,6 +54,7 @@ test('a one-task process runs from deploy to done', () => {
     value: valueTypes.PROCESS_INSTANCE_CREATION.codec.complete({ bpmnProcessId: 'service-task', variables: '{"a":1}' }),
   });
   expect(created.records.map((record) => `${record.valueType} ${record.intent}`)).toContain('JOB CREATED');
+  expect(Object.keys(created.records[0] ?? {})).toEqual(Object.keys(Processing.recordForm));
   const batch = run({
     valueType: 'JOB_BATCH',
     intent: 'ACTIVATE',

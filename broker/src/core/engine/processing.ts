@@ -4,7 +4,7 @@ import { Budget } from '../feel/run.ts';
 import type { CommandIntent, EventIntent } from '../protocol/command-intents.ts';
 import { partitionOfKey } from '../protocol/key.ts';
 import { type FeatureLevels, LEVELS, levelProblem } from '../protocol/levels.ts';
-import type { AnyCommand, AnyRecord, RecordOf, Rejection } from '../protocol/record.ts';
+import type { AnyCommand, AnyRecord, CommandCaller, RecordOf, Rejection } from '../protocol/record.ts';
 import { type Value, type ValueTypeName, valueTypes } from '../protocol/value-types.ts';
 import { applyEvent } from './events/index.ts';
 import type { Models } from './models.ts';
@@ -76,6 +76,25 @@ const RECORD_BYTES = 200;
  * - {@link nowMs} and {@link random} come from the log, so a repeated step gives the same events.
  */
 export class Processing {
+  /**
+   * V8 gives all records the hidden class of this one. Where a member has only ever held numbers, and one was large, each record
+   * gets a copy of its number on the heap. After a value of another type, the records of a step share theirs.
+   */
+  static readonly recordForm: Readonly<Record<Exclude<keyof AnyRecord, keyof CommandCaller>, null>> = {
+    position: null,
+    sourcePosition: null,
+    key: null,
+    timestampMs: null,
+    recordType: null,
+    valueType: null,
+    intent: null,
+    rejectionType: null,
+    rejectionReason: null,
+    operationReference: null,
+    requestId: null,
+    randomBytes: null,
+    value: null,
+  };
   readonly state: State;
   readonly models: Models;
   readonly config: EngineConfig;
@@ -254,6 +273,7 @@ export class Processing {
 
   #checkLevel(record: AnyCommand): void {
     const { level } = this.state.partition;
+    if (level >= this.levels.max) return;
     const feature = this.levels.above(level, record);
     if (feature !== undefined) throw new RecordAboveLevel(levelProblem(feature, level));
   }

@@ -49,7 +49,7 @@ export function featureLevels({ min, max }: LevelRange, types: Declarations = va
     min,
     max,
     above(level, { valueType, intent, value }) {
-      // Every record passes here, and outside of an upgrade this is all that it costs.
+      // Every command passes here, and outside of an upgrade this is all that it costs.
       if (level >= max) return undefined;
       const { level: typeLevel = 0, intentLevels } = types[valueType] ?? {};
       if (typeLevel > level) return { name: `the record type ${valueType}`, level: typeLevel };

@@ -181,7 +181,8 @@ const applierOf = compileLookup(appliers as Record<string, Record<string, Applie
 
 /** Applies one event: the only way the state changes. */
 export function applyEvent(state: State, record: AnyRecord): void {
-  if (state.ownsDefinitions || valueTypes[record.valueType].keyOwner === 'local') state.partition.useKey(record.key);
+  const isNew = record.key > state.partition.lastKey;
+  if (isNew && (state.ownsDefinitions || valueTypes[record.valueType].keyOwner === 'local')) state.partition.useKey(record.key);
   const apply = applierOf(record.valueType, record.intent);
   if (apply === undefined) throw new Error(`Expected an applier for ${record.valueType} ${record.intent}, but there is none`);
   apply(state, record as never);
