@@ -4,10 +4,16 @@ import type { AnyRecord } from '../../../core/protocol/record.ts';
 import { markContinued } from '../../../core/protocol/record-codec.ts';
 import { ENTRY_LENGTH_BYTES, type PackedEntries } from '../../log/batch.ts';
 
+/** A batch with so many encoded records encodes further ones at once. To put that off helps only the answers of a small batch. */
+const DEFERRING_RECORDS_MAX = 100;
+
 /** A place in a batch, for {@link RecordBatch.cutTo}. */
 export interface BatchMark {
   readonly bytes: number;
+  /** Of the record behind it. */
   readonly position: number;
+  /** Offset of the record in front of it. */
+  readonly lastStart: number;
 }
 
 /**
@@ -20,10 +26,11 @@ export class RecordBatch {
   /** The newest records, and the source of each; see {@link add}. */
   #unencoded: AnyRecord[] = [];
   #sources: string[] = [];
-  /** Offset of each encoded record. */
-  #starts: number[] = [];
-  /** Index of the first record of each frame but the first one. Mostly there is none. */
-  #frames: number[] = [];
+  #encoded = 0;
+  /** Offset of the newest encoded record. */
+  #lastStart = 0;
+  /** The end of each frame but the last one. Mostly there is none. */
+  #frameEnds: BatchMark[] = [];
   #nextPosition: number;
 
   /**
@@ -41,7 +48,7 @@ export class RecordBatch {
   }
 
   get records(): number {
-    return this.#starts.length + this.#unencoded.length;
+    return this.#encoded + this.#unencoded.length;
   }
 
   get bytes(): number {
@@ -55,6 +62,7 @@ export class RecordBatch {
    */
   add(record: AnyRecord, source = ''): void {
     (record as { position: number }).position = this.#nextPosition++;
+    if (this.#encoded >= DEFERRING_RECORDS_MAX && this.#unencoded.length === 0) return this.#encode(record, source);
     this.#unencoded.push(record);
     this.#sources.push(source);
   }
@@ -77,26 +85,28 @@ export class RecordBatch {
       this.#writer.cut(start);
       this.#writer.beginBatch();
       this.#writer.add(record, source);
-      this.#frames.push(this.#starts.length);
+      this.#frameEnds.push({ bytes: start, position: record.position, lastStart: this.#lastStart });
     }
-    this.#starts.push(start);
+    this.#lastStart = start;
+    this.#encoded++;
   }
 
   /** Whether the record that begins at `start` does not fit into the last frame. */
   #isFrameFull(start: number): boolean {
-    const frameStart = this.#starts[this.#frames.at(-1) ?? 0] ?? start;
+    const frameStart = this.#frameEnds.at(-1)?.bytes ?? 0;
     return this.#writer.length - frameStart > this.#frameBytesMax && start > frameStart;
   }
 
   mark(): BatchMark {
-    return { bytes: this.bytes, position: this.#nextPosition };
+    return { bytes: this.bytes, position: this.#nextPosition, lastStart: this.#lastStart };
   }
 
   /** Removes the records that were added after the mark. */
   cutTo(mark: BatchMark): void {
     this.encode();
-    this.#starts.length -= this.#nextPosition - mark.position;
-    this.#frames = this.#frames.filter((first) => first < this.#starts.length);
+    this.#encoded -= this.#nextPosition - mark.position;
+    this.#lastStart = mark.lastStart;
+    this.#frameEnds = this.#frameEnds.filter(({ position }) => position < mark.position);
     this.#nextPosition = mark.position;
     this.#writer.cut(mark.bytes);
     this.#writer.beginBatch();
@@ -110,23 +120,26 @@ export class RecordBatch {
   /** Returns the batch as frames in order. Their memory is valid until a further record is encoded. */
   frames(): readonly PackedEntries[] {
     this.encode();
-    if (this.#starts.length === 0) return [];
-    const firstPosition = this.#nextPosition - this.#starts.length;
-    return [0, ...this.#frames].map((from, index) => {
-      const to = this.#frames[index] ?? this.#starts.length;
+    if (this.#encoded === 0) return [];
+    return [...this.#frameEnds, this.mark()].map((end, index, ends) => {
+      const start = index === 0 ? undefined : ends[index - 1];
+      const firstPosition = start?.position ?? this.#nextPosition - this.#encoded;
       // The mark may be there from an earlier call, and what was behind it was removed.
-      markContinued(this.#writer, (this.#starts[to - 1] ?? 0) + ENTRY_LENGTH_BYTES, to < this.#starts.length);
-      const body = this.#writer.view(this.#starts[from] ?? 0, this.#starts[to] ?? this.#writer.length);
-      return { firstPosition: firstPosition + from, count: to - from, body };
+      markContinued(this.#writer, end.lastStart + ENTRY_LENGTH_BYTES, index < ends.length - 1);
+      return { firstPosition, count: end.position - firstPosition, body: this.#writer.view(start?.bytes ?? 0, end.bytes) };
     });
   }
 
   /** Removes the first `count` records, which are in the log: whole frames. The others stay. */
   drop(count: number): void {
-    const bytes = this.#starts[count] ?? this.#writer.length;
-    this.#writer.shift(bytes);
-    this.#starts = this.#starts.slice(count).map((start) => start - bytes);
-    this.#frames = this.#frames.filter((first) => first > count).map((first) => first - count);
+    const firstKept = this.#nextPosition - this.records + count;
+    const dropped = this.#frameEnds.find(({ position }) => position === firstKept)?.bytes ?? this.#writer.length;
+    this.#writer.shift(dropped);
+    this.#encoded -= count;
+    this.#lastStart -= dropped;
+    this.#frameEnds = this.#frameEnds
+      .filter(({ position }) => position > firstKept)
+      .map(({ bytes, position, lastStart }) => ({ bytes: bytes - dropped, position, lastStart: lastStart - dropped }));
     this.#writer.beginBatch();
   }
 
@@ -134,7 +147,7 @@ export class RecordBatch {
   clear(): void {
     this.#writer.reset();
     this.#writer.beginBatch();
-    this.#starts = [];
-    this.#frames = [];
+    this.#encoded = 0;
+    this.#frameEnds = [];
   }
 }
