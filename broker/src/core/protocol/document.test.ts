@@ -1,7 +1,7 @@
 /** Documents are taken apart and put together without changing a value. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { documentEntries, documentOf } from './document.ts';
+import { documentEntries, documentMembers, documentOf } from './document.ts';
 
 test('agrees with a JSON parser on any object, with any white space', () => {
   const indent = fc.constantFrom(undefined, 1, '\t', '\n ');
@@ -55,4 +55,15 @@ test('names are written as JSON.stringify writes them', () => {
       expect(documentOf([[name, '1']])).toBe(`{${JSON.stringify(name)}:1}`);
     }),
   );
+});
+
+test.each([2, 11, 12, 150])('a repeated name among %i others keeps its first place and its last value', (count) => {
+  const names = Array.from({ length: count }, (_, index) => `v${index}`);
+  const members = documentMembers(documentOf([...names.map((name) => [name, '1'] as const), ['v0', '2']]));
+  expect(members).toEqual(names.map((name) => ({ name, value: name === 'v0' ? '2' : '1' })));
+});
+
+test('a name is not taken for a similar one that was read before', () => {
+  const names = ['abcde', 'axcde', 'abcxe', 'abcde', '', 'a\\n', 'a\n', 'a\\n', `${'x'.repeat(70)}\n`];
+  expect(names.map((name) => documentMembers(JSON.stringify({ [name]: 1 }))[0]?.name)).toEqual(names);
 });

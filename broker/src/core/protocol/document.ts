@@ -3,28 +3,84 @@
  * so that no digit is lost.
  */
 
+/** A member of a document, or a variable. */
+export interface Member {
+  readonly name: string;
+  /** JSON text. */
+  readonly value: string;
+}
+
+/** Up to so many members, each name is compared with each other one. That costs less than a map. */
+const COMPARED_MEMBERS_MAX = 12;
+
+/**
+ * Names that were read before, each at a place that follows from its characters. All instances of a process then share one
+ * string for a name, which is hashed once and compared by its address. A power of two.
+ */
+const KNOWN_NAMES = 1024;
+const KNOWN_NAME_LENGTH_MAX = 64;
+/** The later names of a very wide document would only push each other out. */
+const KNOWN_MEMBERS_MAX = 100;
+const knownNames = Array<string>(KNOWN_NAMES).fill('');
+
 /**
  * Splits a valid JSON object into names and the JSON text of their values, without white space
  * around tokens; a repeated name keeps its last value.
  */
+export function documentMembers(text: string): readonly Member[] {
+  const members = compactMembers(text) ?? compactMembers(compact(text)) ?? [];
+  if (members.length <= COMPARED_MEMBERS_MAX && !hasRepeatedName(members)) return members;
+  const byName = new Map<string, Member>();
+  for (const member of members) byName.set(member.name, member);
+  return byName.size === members.length ? members : [...byName.values()];
+}
+
+/** The values of {@link documentMembers} by name. */
 export function documentEntries(text: string): Map<string, string> {
-  return compactEntries(text) ?? compactEntries(compact(text)) ?? new Map();
+  return new Map(documentMembers(text).map(({ name, value }) => [name, value]));
+}
+
+function hasRepeatedName(members: readonly Member[]): boolean {
+  for (let one = 1; one < members.length; one++)
+    for (let other = 0; other < one; other++) if (members[one]?.name === members[other]?.name) return true;
+  return false;
 }
 
 /** Splits an object in one pass. Undefined: it is none, or has white space between its tokens. */
-function compactEntries(text: string): Map<string, string> | undefined {
+function compactMembers(text: string): Member[] | undefined {
   if (text.charCodeAt(0) !== 0x7b) return undefined;
-  const entries = new Map<string, string>();
+  const members: Member[] = [];
   let at = 1;
   while (text.charCodeAt(at) === 0x22) {
     const nameEnd = stringEnd(text, at);
     const end = text.charCodeAt(nameEnd) === 0x3a ? valueEnd(text, nameEnd + 1) : -1;
     if (end < 0) return undefined;
-    const written = text.slice(at + 1, nameEnd - 1);
-    entries.set(written.includes('\\') ? (JSON.parse(`"${written}"`) as string) : written, text.slice(nameEnd + 1, end));
+    const isShared = members.length < KNOWN_MEMBERS_MAX && nameEnd - at <= KNOWN_NAME_LENGTH_MAX;
+    const name = isShared ? sharedName(text, at + 1, nameEnd - 1) : unescaped(text.slice(at + 1, nameEnd - 1));
+    members.push({ name, value: text.slice(nameEnd + 1, end) });
     at = text.charCodeAt(end) === 0x2c ? end + 1 : end;
   }
-  return isSpace(text.charCodeAt(at)) ? undefined : entries;
+  return isSpace(text.charCodeAt(at)) ? undefined : members;
+}
+
+function unescaped(written: string): string {
+  return written.includes('\\') ? (JSON.parse(`"${written}"`) as string) : written;
+}
+
+/** The name between two quotes; see {@link KNOWN_NAMES}. */
+function sharedName(text: string, start: number, end: number): string {
+  const length = end - start;
+  const some = text.charCodeAt(start) + text.charCodeAt(start + (length >> 1)) * 11 + text.charCodeAt(end - 1) * 67;
+  const place = (some + length * 131) & (KNOWN_NAMES - 1);
+  const known = knownNames[place] as string;
+  let same = 0;
+  if (known.length === length) while (same < length && known.charCodeAt(same) === text.charCodeAt(start + same)) same++;
+  if (same === length && known.length === length) return known;
+  const written = text.slice(start, end);
+  if (written.includes('\\')) return unescaped(written);
+  // A copy, because a slice would keep its whole document in memory.
+  knownNames[place] = JSON.parse(JSON.stringify(written)) as string;
+  return knownNames[place];
 }
 
 /** The JSON object of names and JSON texts. */
@@ -35,7 +91,7 @@ export function documentOf(entries: Iterable<readonly [string, string]>): string
 }
 
 /** The same for the rows of variables. Each job needs it, so it makes no pairs of them. */
-export function documentOfVariables(variables: Iterable<{ readonly name: string; readonly value: string }>): string {
+export function documentOfVariables(variables: Iterable<Member>): string {
   let text = '';
   for (const { name, value } of variables) text += `${text === '' ? '' : ','}${quoted(name)}:${value}`;
   return `{${text}}`;

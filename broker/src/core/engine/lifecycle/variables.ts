@@ -7,7 +7,7 @@
 import { fromJson, jsonLength, toJson } from '../../feel/json.ts';
 import { JSON_LENGTH_MAX } from '../../feel/limits.ts';
 import { type FeelValue, isList } from '../../feel/value.ts';
-import { documentEntries, documentOfVariables } from '../../protocol/document.ts';
+import { documentMembers, documentOfVariables, type Member } from '../../protocol/document.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import type { Processing } from '../processing.ts';
 import type { ElementInstanceRow } from '../state/element-instances.ts';
@@ -55,7 +55,7 @@ export function setCollection(
 
 /** Writes every member of a JSON object as a local variable. */
 export function setLocal(p: Processing, owner: Owner, scopeKey: number, document: string): void {
-  for (const [name, value] of documentEntries(document)) setVariable(p, owner, scopeKey, name, value);
+  for (const { name, value } of documentMembers(document)) setVariable(p, owner, scopeKey, name, value);
 }
 
 /**
@@ -64,7 +64,7 @@ export function setLocal(p: Processing, owner: Owner, scopeKey: number, document
  * because processes rely on it.
  */
 export function mergeVariables(p: Processing, owner: Owner, scopeKey: number, document: string): void {
-  let left: readonly Variable[] = [...documentEntries(document)];
+  let left = documentMembers(document);
   let scope = p.state.elements.get(scopeKey);
   let rootKey = scopeKey;
   while (scope !== undefined && left.length > 0) {
@@ -73,16 +73,14 @@ export function mergeVariables(p: Processing, owner: Owner, scopeKey: number, do
     if (p.state.variables.of(scope.key).size > 0) left = updateOwned(p, owner, scope, left);
     scope = p.state.elements.get(scope.flowScopeKey);
   }
-  for (const [name, value] of left) setVariable(p, owner, rootKey, name, value);
+  for (const { name, value } of left) setVariable(p, owner, rootKey, name, value);
 }
 
-type Variable = readonly [name: string, value: string];
-
 /** Writes the variables that a scope has with another value. Returns those that still need a scope. */
-function updateOwned(p: Processing, owner: Owner, scope: ElementInstanceRow, variables: readonly Variable[]): readonly Variable[] {
-  const left: Variable[] = [];
+function updateOwned(p: Processing, owner: Owner, scope: ElementInstanceRow, variables: readonly Member[]): readonly Member[] {
+  const left: Member[] = [];
   for (const variable of variables) {
-    const [name, value] = variable;
+    const { name, value } = variable;
     const row = variableRow(p, scope.key, name);
     if (row !== undefined && row.value !== value) setVariable(p, owner, scope.key, name, value);
     else if (row === undefined || scope.flowScopeKey >= 0) left.push(variable);
@@ -115,7 +113,7 @@ export function visibleVariables(p: Processing, scopeKey: number, wanted: readon
     const own = p.state.variables.of(scope.key);
     if (own.size === 0) continue;
     for (const row of own.values()) if ((wanted.length === 0 || wanted.includes(row.name)) && !isAmong(row, nearer)) visible.push(row);
-    nearer.push(own);
+    if (scope.flowScopeKey >= 0) nearer.push(own);
   }
   return visible;
 }
