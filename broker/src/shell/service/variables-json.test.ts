@@ -87,6 +87,18 @@ test('every object that JSON can say passes, and every broken text JSON.parse re
   );
 });
 
+test('a compact document with one character more, less or changed is valid exactly if JSON.parse reads it', () => {
+  const text = '{"a":[10,-0.5,{"b":[true,"x\\n\\u00e9"],"c":{}},[]],"":null,"d":{"e":false}}';
+  const changed = [...text.split(''), ''].flatMap((_, at) =>
+    ['', ...'{}[],:"\\-.01e\n\0'.split('')].flatMap((noise) => [0, 1].map((cut) => text.slice(0, at) + noise + text.slice(at + cut))),
+  );
+  expect(changed.filter((one) => isValid(one) !== parses(one))).toEqual([]);
+});
+
+test('a fault behind thousands of nested values is found', () => {
+  expect(isValid(`{"a":[${'{"b":[12,"x"]},'.repeat(2000)}]}`)).toBe(false);
+});
+
 const documents = fc.dictionary(fc.string(), fc.jsonValue()).filter((value) => !/\d{19}/.test(JSON.stringify(value)));
 
 function parses(text: string): boolean {
