@@ -61,3 +61,14 @@ test.each([1, 64, 5000])('timers that are cancelled behind one that waits leave 
   expect(index.next()).toBe(0);
   expect(index.size).toBeLessThanOrEqual(2 * table.size + UNCHECKED_SIZE_MAX);
 });
+
+test('entries that end in their order leave at once, with one look each', () => {
+  let [ended, looks] = [0, 0];
+  const heap = new Heap<number>(
+    (a, b) => a < b,
+    (number) => ++looks > 0 && number > ended,
+  );
+  for (let number = 1; number <= 300; number++) heap.push(number);
+  for (ended = 1; ended <= 100; ended++) heap.dropSomeOutdated();
+  expect([heap.size, heap.peek(), looks]).toEqual([200, 101, 100]);
+});

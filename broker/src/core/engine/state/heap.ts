@@ -36,12 +36,14 @@ export class Heap<T> {
   }
 
   /**
-   * Must be called when an entry has become outdated. It looks at a few entries, from the end of the heap to its top,
-   * and drops the outdated ones. So they do not pile up behind a current one, and no call takes long.
+   * Must be called when an entry has become outdated. It drops the first entry if that is outdated, or else those among a few
+   * others, from the end of the heap to its top. So they do not pile up behind a current one, and no call takes long.
    */
   dropSomeOutdated(): void {
     const entries = this.#entries;
     if (entries.length <= UNCHECKED_SIZE_MAX) return;
+    // Mostly the oldest entries end first. Then no other one needs a look.
+    if (!this.#isCurrent(entries[0] as T)) return this.#removeAt(0);
     for (let left = CHECKED_PER_OUTDATED; left > 0; left--) {
       this.#checked = (this.#checked === 0 ? entries.length : Math.min(this.#checked, entries.length)) - 1;
       if (!this.#isCurrent(entries[this.#checked] as T)) this.#removeAt(this.#checked);

@@ -189,6 +189,8 @@ export class JobQueue {
   #first(name: string, max: number): readonly WaitingJob[] {
     const queue = this.#queues.get(name);
     if (queue === undefined) return [];
+    // Jobs mostly come in their order, and then sorting compares each only once.
+    if (queue.heap.size <= max) return queue.heap.entries().filter(this.#isCurrent).sort(compareJobs);
     const taken: WaitingJob[] = [];
     while (taken.length < max) {
       const entry = queue.heap.pop();
