@@ -10,8 +10,9 @@ import { type EventType, JOINING_GATEWAYS } from '../../protocol/values/process-
 import { behaviorOf } from '../elements/index.ts';
 import type { Processing } from '../processing.ts';
 import type { ElementInstanceRow } from '../state/element-instances.ts';
+import type { Cell } from '../state/table.ts';
 import { completeElement } from './completion.ts';
-import { contextOf, type ElementContext, type Failure, valueInScope } from './element-context.ts';
+import { contextOf, ElementContext, type Failure, innerScopeOf, valueInScope } from './element-context.ts';
 import { raiseIncident } from './incident.ts';
 import { sizeProblem } from './instance-limits.ts';
 import { isJoinReady } from './joins.ts';
@@ -126,8 +127,10 @@ export function enterElement(p: Processing, scope: ElementInstanceRow, element: 
   const { id } = element;
   const type = isBody ? 'MULTI_INSTANCE_BODY' : element.type;
   const eventType = entry.eventType ?? (isBody ? 'UNSPECIFIED' : element.eventType);
-  p.emitWhole('PROCESS_INSTANCE', 'ELEMENT_ACTIVATING', key, valueInScope(scope, { type, id, eventType }));
-  const context = contextOf(p, key) as ElementContext;
+  const value = valueInScope(scope, { type, id, eventType });
+  p.emitWhole('PROCESS_INSTANCE', 'ELEMENT_ACTIVATING', key, value);
+  const cell = p.state.elements.cell(key) as Cell<ElementInstanceRow>;
+  const context = new ElementContext(p, cell, p.models.element(scope.processDefinitionKey, id), value);
   continueActivation(context);
   if (entry.variables !== undefined) setLocal(p, context.instance, key, entry.variables);
   return key;
@@ -155,7 +158,7 @@ export function continueActivation(context: ElementContext): void {
  * loop), then its input mappings.
  */
 function enterVariables(context: ElementContext): Failure | undefined {
-  const scope = contextOf(context.p, context.instance.flowScopeKey);
+  const scope = innerScopeOf(context);
   const refused = scope === undefined ? undefined : behaviorOf(scope.instance.elementType).childEntering?.(scope, context);
   if (refused !== undefined) return refused;
   return behaviorOf(context.instance.elementType).mappings === 'both' ? applyInputs(context) : undefined;

@@ -5,11 +5,12 @@
 
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
+import type { ElementBehavior } from '../elements/behavior.ts';
 import { behaviorOf } from '../elements/index.ts';
 import type { Processing } from '../processing.ts';
 import { takeFlow } from './activation.ts';
 import { compensationHandled, openCompensation } from './compensation.ts';
-import { contextOf, type ElementContext } from './element-context.ts';
+import { contextOf, type ElementContext, innerScopeOf } from './element-context.ts';
 import { raiseIncident } from './incident.ts';
 import { recheckJoins } from './joins.ts';
 import { createListenerJob, nextListener } from './listeners.ts';
@@ -55,7 +56,7 @@ export function completeElement(context: ElementContext, plan: unknown): void {
 export function continueCompletion(context: ElementContext, plan: unknown): void {
   const behavior = behaviorOf(context.instance.elementType);
   if (context.instance.listenersDone === 0) {
-    const refused = behavior.completing?.(context) ?? mapAndClose(context, behavior.mappings !== 'none') ?? behavior.mapped?.(context);
+    const refused = behavior.completing?.(context) ?? mapAndClose(context, behavior) ?? behavior.mapped?.(context);
     if (refused !== undefined) return raiseIncident(context, refused);
   }
   const listener = nextListener(context, 'end');
@@ -64,21 +65,21 @@ export function continueCompletion(context: ElementContext, plan: unknown): void
     if (refused !== undefined) raiseIncident(context, refused);
     return;
   }
-  finishCompletion(context, plan);
+  finishCompletion(context, behavior, plan);
 }
 
-function mapAndClose(context: ElementContext, mapped: boolean): ReturnType<typeof applyOutputs> {
-  const takes = behaviorOf(context.instance.elementType).takesTrigger?.(context) ?? true;
-  const refused = applyOutputs(context, mapped, takes);
+function mapAndClose(context: ElementContext, behavior: ElementBehavior): ReturnType<typeof applyOutputs> {
+  const takes = behavior.takesTrigger?.(context) ?? true;
+  const refused = applyOutputs(context, behavior.mappings !== 'none', takes);
   // Also after a failure: an element that completes takes no more triggers.
   if (maySubscribe(context.element)) closeSubscriptions(context.p, context.key);
   return refused;
 }
 
-function finishCompletion(context: ElementContext, plan: unknown): void {
+function finishCompletion(context: ElementContext, behavior: ElementBehavior, plan: unknown): void {
   const { p } = context;
-  const behavior = behaviorOf(context.instance.elementType);
-  const scope = contextOf(p, context.instance.flowScopeKey);
+  const scopeCell = p.state.elements.cell(context.instance.flowScopeKey);
+  const scope = innerScopeOf(context);
   const around = scope === undefined ? undefined : behaviorOf(scope.instance.elementType);
   const refused = scope === undefined ? undefined : (around?.childMapped?.(scope, context) ?? around?.childFinishing?.(scope, context));
   if (refused !== undefined) return raiseIncident(context, refused);
@@ -90,7 +91,7 @@ function finishCompletion(context: ElementContext, plan: unknown): void {
   if (endsInstance(context)) endInstance(context);
   else if (behavior.leave !== undefined) behavior.leave(context, plan, pending);
   else takeAllFlows(context);
-  if (scope !== undefined) recheckJoins(p, scope.instance);
+  if (scopeCell !== undefined) recheckJoins(p, scopeCell.row);
 }
 
 /**

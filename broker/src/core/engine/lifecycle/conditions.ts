@@ -19,7 +19,10 @@ interface Change {
  * `from` on.
  */
 export function testConditions(p: Processing, from: number): void {
-  if (p.state.conditionalSubscriptions.table.size === 0) return;
+  if (p.state.conditionalSubscriptions.table.size > 0) triggerChanged(p, from);
+}
+
+function triggerChanged(p: Processing, from: number): void {
   const depths = new Map<number, number>();
   const openedAt = openedSince(p, from);
   for (const changes of changedByScope(p, from)) {

@@ -41,11 +41,13 @@ export class ElementContext {
   readonly #cell: Cell<ElementInstanceRow>;
   #value: Value<'PROCESS_INSTANCE'> | undefined;
 
-  constructor(p: Processing, cell: Cell<ElementInstanceRow>, element: ExecutableElement) {
+  /** `value`: see {@link value}, if the caller has it already. */
+  constructor(p: Processing, cell: Cell<ElementInstanceRow>, element: ExecutableElement, value?: Value<'PROCESS_INSTANCE'>) {
     this.p = p;
     this.key = cell.row.key;
     this.element = element;
     this.#cell = cell;
+    this.#value = value;
   }
 
   /** The current row, or the last one after the element instance has ended. */
@@ -66,6 +68,11 @@ export function contextOf(p: Processing, key: number): ElementContext | undefine
   if (cell === undefined) return undefined;
   const { processDefinitionKey, elementId } = cell.row;
   return new ElementContext(p, cell, p.models.element(processDefinitionKey, elementId));
+}
+
+/** The context of the scope around an element, unless that is the process: a process does nothing when a child begins or completes. */
+export function innerScopeOf({ p, instance }: ElementContext): ElementContext | undefined {
+  return instance.flowScopeKey === instance.processInstanceKey ? undefined : contextOf(p, instance.flowScopeKey);
 }
 
 /** The value of a PROCESS_INSTANCE record for an element instance. Who has a context takes {@link ElementContext.value}. */

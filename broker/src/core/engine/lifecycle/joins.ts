@@ -2,7 +2,7 @@
 import type { ExecutableElement, ExecutableProcess } from '../../model/executable.ts';
 import { reachableElements } from '../../model/reachability.ts';
 import type { Processing } from '../processing.ts';
-import type { ElementInstanceRow } from '../state/element-instances.ts';
+import type { ElementInstanceRow, TakenFlow } from '../state/element-instances.ts';
 import { valueInScope } from './element-context.ts';
 
 /** Whether an element may be activated now that a flow has arrived at it. */
@@ -17,7 +17,10 @@ export function recheckJoins(p: Processing, scope: ElementInstanceRow): void {
   const taken = p.state.elements.takenFlows(scope.key);
   if (taken.length === 0) return;
   const joins = inclusiveJoinsOf(p.models.process(scope.processDefinitionKey));
-  if (joins.length === 0) return;
+  if (joins.length > 0) activateReady(p, scope, joins, taken);
+}
+
+function activateReady(p: Processing, scope: ElementInstanceRow, joins: readonly ExecutableElement[], taken: readonly TakenFlow[]): void {
   const ready = joins.filter((join) => isInclusiveJoinReady(p, scope, join));
   const firstArrival = ({ id }: ExecutableElement): number => taken.findIndex(({ targetId }) => targetId === id);
   for (const join of ready.sort((a, b) => firstArrival(a) - firstArrival(b)))

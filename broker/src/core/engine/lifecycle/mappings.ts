@@ -44,7 +44,11 @@ export function applyOutputs(context: ElementContext, mapped: boolean, takesTrig
     if (hasOutputs) setLocal(p, instance, context.key, trigger.variables);
     else mergeVariables(p, instance, context.key, trigger.variables);
   }
-  if (!hasOutputs) return undefined;
+  return hasOutputs ? mapOutputs(context, instance) : undefined;
+}
+
+function mapOutputs(context: ElementContext, instance: ElementContext['instance']): Failure | undefined {
+  const { p, element } = context;
   const targets = evaluateMappings(p, element.outputs, context.key, (name) => scopeOf(p, instance.flowScopeKey).lookup(name));
   if (isProblem(targets)) return targets;
   // Local variables of the element keep their values. Only the output element of a loop, which is

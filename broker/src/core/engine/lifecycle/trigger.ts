@@ -52,7 +52,7 @@ export function triggerEvent(context: ElementContext, target: ExecutableElement,
 export function storeTrigger(context: ElementContext, target: ExecutableElement, variables: string): number {
   const { p, instance } = context;
   const key = p.nextKey();
-  p.emit('PROCESS_EVENT', 'TRIGGERING', key, {
+  p.emitWhole('PROCESS_EVENT', 'TRIGGERING', key, {
     scopeKey: context.key,
     targetElementId: target.id,
     variables,
@@ -101,9 +101,12 @@ function triggerBoundary(context: ElementContext, boundary: ExecutableElement, v
 
 /** The boundary event that begins when its interrupted activity has ended. */
 export function pendingBoundary({ p, key, element }: ElementContext): EventTriggerRow | undefined {
-  if (element.boundaryEvents.length === 0 || p.state.triggers.first(key) === undefined) return undefined;
-  const rows = element.boundaryEvents.map((event) => p.state.triggers.firstFor(key, event.id)).filter((row) => row !== undefined);
-  return rows.sort((one, other) => one.key - other.key)[0];
+  if (element.boundaryEvents.length === 0) return undefined;
+  for (const triggerKey of p.state.triggers.ofScope(key)) {
+    const row = p.state.triggers.table.get(triggerKey);
+    for (const event of element.boundaryEvents) if (event.id === row?.targetElementId) return row;
+  }
+  return undefined;
 }
 
 /**

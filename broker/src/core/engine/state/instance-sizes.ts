@@ -62,8 +62,11 @@ export class InstanceSizes {
     elements.table.watch((key, before, after) => {
       const row = after ?? before;
       if (row === undefined || (before !== undefined && after !== undefined)) return;
-      const sign = after === undefined ? -1 : 1;
-      this.#own.add(row.processInstanceKey, sign * (1 + tokensOf(elements.flows.get(key))), sign * variables.bytesOf(key));
+      const count = 1 + tokensOf(elements.flows.get(key));
+      const bytes = variables.bytesOf(key);
+      // `-bytes` may be -0, which is no small integer: V8 would keep each sum on the heap.
+      if (after === undefined) this.#own.add(row.processInstanceKey, -count, 0 - bytes);
+      else this.#own.add(row.processInstanceKey, count, bytes);
     });
     const addToScope = (scopeKey: number, tokens: number, bytes: number): void => {
       const scope = elements.table.get(scopeKey);
@@ -99,13 +102,17 @@ export class InstanceSizes {
     const noted = this.called.get(instanceKey);
     if (noted === undefined) return;
     const own = this.#own.get(instanceKey);
-    const hasChanged = (of: keyof InstanceSize): boolean => Math.abs(own[of] - noted[of]) > NOTED_CHANGE_MIN[of] + noted[of] / 8;
-    if (hasChanged('elements') || hasChanged('bytes')) this.addCalled(instanceKey, noted.rootKey);
+    if (differsMuch(own.elements, noted.elements, NOTED_CHANGE_MIN.elements) || differsMuch(own.bytes, noted.bytes, NOTED_CHANGE_MIN.bytes))
+      this.addCalled(instanceKey, noted.rootKey);
   }
 
   ended(instanceKey: number): void {
     this.called.delete(instanceKey);
   }
+}
+
+function differsMuch(now: number, noted: number, changeMin: number): boolean {
+  return Math.abs(now - noted) > changeMin + noted / 8;
 }
 
 function tokensOf(row: TakenFlowsRow | undefined): number {

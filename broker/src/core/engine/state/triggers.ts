@@ -70,8 +70,11 @@ export class EventTriggers {
    * interrupts it.
    */
   isAnyStarting(scopeKey: number, interruptedBy: string): boolean {
-    if (!this.#ofScope.has(scopeKey)) return false;
-    return this.#find(scopeKey, (row) => row.startsElementId !== '' && ['', row.targetElementId].includes(interruptedBy)) !== undefined;
+    for (const key of this.#ofScope.keys(scopeKey)) {
+      const row = this.table.get(key) as EventTriggerRow;
+      if (row.startsElementId !== '' && (interruptedBy === '' || interruptedBy === row.targetElementId)) return true;
+    }
+    return false;
   }
 
   #find(scopeKey: number, fits: (row: EventTriggerRow) => boolean): EventTriggerRow | undefined {
