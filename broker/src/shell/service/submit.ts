@@ -149,7 +149,10 @@ export class Submission<Request, Response> {
   }
 
   #startTimeout(): void {
-    if (this.#index !== undefined || this.#cancelTimeout !== undefined) return;
+    if (this.#index === undefined && this.#cancelTimeout === undefined) this.#scheduleTimeout();
+  }
+
+  #scheduleTimeout(): void {
     const { commandTimeout, timers } = this.#context;
     const resultTimeout = this.#rpc.resultTimeoutOf?.(this.#request);
     // The partition is told to stop waiting for the result when the time is over.

@@ -3,11 +3,7 @@ import type { AnyRecord } from '../../../core/protocol/record.ts';
 import { TransientMap } from '../../platform/transient-map.ts';
 import type { Answer } from '../partition.ts';
 
-interface Request {
-  readonly resolve: (answer: Answer) => void;
-  /** Stops listening to the signal of the caller, if there is one. */
-  readonly release: (() => void) | undefined;
-}
+type Resolve = (answer: Answer) => void;
 
 const cancelled: Answer = { kind: 'unavailable', reason: 'the caller cancelled the request', written: 'unknown' };
 
@@ -16,16 +12,16 @@ const cancelled: Answer = { kind: 'unavailable', reason: 'the caller cancelled t
  * limits the requests; callers that await the end of an instance remain until their signal aborts.
  */
 export class Requests {
-  readonly #waiting = new TransientMap<number, Request>();
+  readonly #waiting = new TransientMap<number, Resolve>();
   #lastId = 0;
 
   /**
    * Adds a request and returns its number: the given one, or the next one of this process. When the
    * signal aborts, the request ends with `unavailable`.
    */
-  add(resolve: Request['resolve'], signal?: AbortSignal, requestId?: number): number {
+  add(resolve: Resolve, signal?: AbortSignal, requestId?: number): number {
     const id = requestId ?? ++this.#lastId;
-    if (signal === undefined) this.#waiting.set(id, { resolve, release: undefined });
+    if (signal === undefined) this.#waiting.set(id, resolve);
     else this.#addCancellable(id, resolve, signal);
     return id;
   }
@@ -36,12 +32,10 @@ export class Requests {
   }
 
   settle(id: number, answer: Answer): void {
-    const request = this.#waiting.get(id);
-    if (request === undefined) return;
+    const resolve = this.#waiting.get(id);
+    if (resolve === undefined) return;
     this.#waiting.delete(id);
-    // A signal can be used by many requests, so it must not keep them in memory.
-    request.release?.();
-    request.resolve(answer);
+    resolve(answer);
   }
 
   /** Gives every request the same answer. */
@@ -49,9 +43,13 @@ export class Requests {
     for (const [id] of this.#waiting.entries()) this.settle(id, answer);
   }
 
-  #addCancellable(id: number, resolve: Request['resolve'], signal: AbortSignal): void {
+  #addCancellable(id: number, resolve: Resolve, signal: AbortSignal): void {
     const cancel = (): void => this.settle(id, cancelled);
-    this.#waiting.set(id, { resolve, release: () => signal.removeEventListener('abort', cancel) });
+    this.#waiting.set(id, (answer) => {
+      // A signal can be used by many requests, so it must not keep them in memory.
+      signal.removeEventListener('abort', cancel);
+      resolve(answer);
+    });
     // A signal that has aborted says so no more.
     if (signal.aborted) cancel();
     else signal.addEventListener('abort', cancel, { once: true });
