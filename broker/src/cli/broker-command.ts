@@ -68,7 +68,7 @@ export async function runServer(kind: ServerKind, flags: ConfigSources['flags'],
     management: broker.managementAddress,
     ...(kind === 'broker' ? { data: config.dataDir } : {}),
   });
-  applyServerSettings();
+  applyServerSettings({ isSingleBroker: kind === 'broker' && config.clusterSize === 1 });
   const signal = await starter.stopAsked();
   log.info({ signal }, 'stopping');
   await broker.stop();

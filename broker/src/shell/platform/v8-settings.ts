@@ -13,10 +13,12 @@ const NO_PRETENURING = '--no-allocation-site-pretenuring';
 const FEW_PROCESSORS_MAX = 2;
 
 /**
- * A broker's time is spread over a thousand functions, and Node 20 has no mid-tier compiler. So they are optimized sooner, and in
- * smaller units. Later versions lack the first flag, and would print an error.
+ * A broker's time is spread over a thousand functions, and Node 20 has no mid-tier compiler. So they are optimized sooner. Later
+ * versions lack this flag, and would print an error.
  */
-const NODE_20_FLAGS = ['--interrupt-budget=10000', '--max-inlined-bytecode-size-cumulative=250'];
+const EARLY_OPTIMIZATION = '--interrupt-budget=10000';
+/** It shortens the warm-up of a cluster. A single broker has less code to compile, and gains more from inlining. */
+const LESS_INLINING = '--max-inlined-bytecode-size-cumulative=250';
 
 /**
  * Applies the settings to every thread of this process.
@@ -25,10 +27,10 @@ const NODE_20_FLAGS = ['--interrupt-budget=10000', '--max-inlined-bytecode-size-
  * in the background, so each flag must tolerate a change during a compilation. A lower `--max-inlined-bytecode-size` does not: V8
  * checks it twice, and aborts the process.
  */
-export function applyServerSettings(): void {
+export function applyServerSettings({ isSingleBroker = false }: { readonly isSingleBroker?: boolean } = {}): void {
   const flags = [NO_PRETENURING];
   if (availableParallelism() <= FEW_PROCESSORS_MAX) flags.push('--no-parallel-scavenge');
-  if (process.versions.node.startsWith('20.')) flags.push(...NODE_20_FLAGS);
+  if (process.versions.node.startsWith('20.')) flags.push(EARLY_OPTIMIZATION, ...(isSingleBroker ? [] : [LESS_INLINING]));
   for (const flag of flags) setFlagsFromString(flag);
   sizeHeapsByCost();
 }
