@@ -23,15 +23,18 @@ function runCi(failing: string) {
 }
 
 // The script needs GNU's `timeout`.
-const onLinux = test.runIf(process.platform === 'linux');
+const isLinux = process.platform === 'linux';
 
-onLinux('a green run ends with the count of both suites', () => {
+test.runIf(isLinux)('a green run ends with the count of both suites', () => {
   expect(runCi('nothing')).toMatchObject({ status: 0, stdout: expect.stringMatching(/: ok\n4 passed, 0 failed\n$/) });
 });
 
-onLinux.each(['test:long', 'check -- public API', 'check -- --skip', 'try-init', 'test:clients'])('it is red if %s fails', (gate) => {
-  const { status, stdout } = runCi(gate);
-  expect(status).toBe(1);
-  expect(stdout).toContain('the cause');
-  expect(stdout.match(/^.*: FAILED$/gm)).toEqual([expect.stringContaining(gate)]);
-});
+test.runIf(isLinux).each(['test:long', 'check -- public API', 'check -- --skip', 'try-init', 'test:clients'])(
+  'it is red if %s fails',
+  (gate) => {
+    const { status, stdout } = runCi(gate);
+    expect(status).toBe(1);
+    expect(stdout).toContain('the cause');
+    expect(stdout.match(/^.*: FAILED$/gm)).toEqual([expect.stringContaining(gate)]);
+  },
+);
