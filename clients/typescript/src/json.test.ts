@@ -43,8 +43,8 @@ describe('json', () => {
   it('equals the native functions where no digits are at stake', () => {
     fc.assert(
       fc.property(fc.jsonValue(), (document) => {
-        expect(stringifyJson(document)).toBe(JSON.stringify(document));
         const text = JSON.stringify(document);
+        if (!/\d{20}/.test(text)) expect(stringifyJson(document)).toBe(text);
         if (!/\d{16}/.test(text)) expect(parseJson(text)).toEqual(JSON.parse(text));
       }),
     );
@@ -59,6 +59,13 @@ describe('json', () => {
       1e30,
       Number('12345678901234567e1'),
     ]);
+  });
+
+  it('writes a number beyond 64 bits with an exponent, so that a broker takes it', () => {
+    const numbers = [1e20, -(2 ** 64), 2 ** 64 - 2048, 1e21, Number.POSITIVE_INFINITY, '100000000000000000000'];
+    const text = '1e+20,-1.8446744073709552e+19,18446744073709550000,1e+21,null,"100000000000000000000"';
+    expect(stringifyJson(numbers)).toBe(`[${text}]`);
+    expect(stringifyJson([...numbers, 10n ** 20n])).toBe(`[${text},100000000000000000000]`);
   });
 
   it('writes dates, boxed strings and toJSON as the native function does, beside a bigint', () => {
@@ -94,9 +101,9 @@ describe('json', () => {
   });
 });
 
-/** The document after a round trip through JSON: integers above 2^53 are bigint. */
+/** The document after a round trip through JSON: integers from 2^53 to 64 bits are bigint. */
 function normal(value: unknown): unknown {
-  if (typeof value === 'number' && Number.isInteger(value) && !Number.isSafeInteger(value) && !String(value).includes('e'))
+  if (typeof value === 'number' && Number.isInteger(value) && !Number.isSafeInteger(value) && Math.abs(value) < 2 ** 64)
     return BigInt(String(value));
   if (Array.isArray(value)) return value.map(normal);
   if (typeof value !== 'object' || value === null) return value;

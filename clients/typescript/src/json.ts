@@ -5,6 +5,9 @@ export type JsonValue = null | boolean | number | bigint | string | readonly Jso
 
 /** Written out, V8 skips ahead in the text. With a count in braces, the search took nine times as long. */
 const MANY_DIGITS = new RegExp('\\d'.repeat(16));
+/** From this size on, a broker takes a number only with an exponent. JSON.stringify writes one only from 1e21 on. */
+const EXPONENT_FROM = 2 ** 64;
+const TWENTY_DIGITS = new RegExp('\\d'.repeat(20));
 const BIG_INTEGER = /^-?\d{16,}$/;
 /**
  * Finds the strings and numbers of a valid JSON text. A string with a colon behind it is a name.
@@ -24,8 +27,9 @@ export function parseJson(text: string): unknown {
 }
 
 /**
- * Writes JSON. A bigint is written with all its digits, everything else as JSON.stringify does it.
- * Returns undefined for values that JSON has no text for. Throws TypeError for cycles.
+ * Writes JSON. A bigint is written with all its digits, a number beyond 64 bits with an exponent, and
+ * everything else as JSON.stringify does it. Returns undefined for values that JSON has no text for.
+ * Throws TypeError for cycles.
  *
  * @example
  * stringifyJson({ id: 12345678901234567890n }); // '{"id":12345678901234567890}'
@@ -35,7 +39,8 @@ export function stringifyJson(value: unknown): string | undefined {
   // into text.
   if ('toJSON' in BigInt.prototype) return stringifyDigits(value);
   try {
-    return JSON.stringify(value);
+    const text = JSON.stringify(value);
+    return TWENTY_DIGITS.test(text) ? stringifyDigits(value) : text;
   } catch (error) {
     // A cycle fails there again, with its own message.
     if (error instanceof TypeError) return stringifyDigits(value);
@@ -64,6 +69,7 @@ function stringifyDigits(value: unknown): string | undefined {
   const marked: string | undefined = JSON.stringify(value, function (this: Record<string, unknown>, name: string, member: unknown) {
     const raw = this[name];
     if (typeof raw === 'bigint') return `b${raw}`;
+    if (typeof member === 'number' && Math.abs(member) >= EXPONENT_FROM && Number.isFinite(member)) return `b${member.toExponential()}`;
     if (typeof member === 'string' || member instanceof String) return `s${member}`;
     return member;
   });
