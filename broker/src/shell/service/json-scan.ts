@@ -8,6 +8,9 @@ export const JSON_DEPTH_MAX = 1000;
 /** Largest integer that is accepted, 2^64 - 1. Texts of this length are compared with it. */
 const UINT64_MAX = '18446744073709551615';
 
+/** Of a refused integer, so many characters are shown. */
+const SHOWN_DIGITS_MAX = 30;
+
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 const OPEN_OBJECT = 0x7b;
@@ -224,7 +227,7 @@ export class JsonScan {
       at = digitsEnd(text, exponent);
       if (at === exponent) return this.#fail('a number is malformed');
     }
-    if (at === integerEnd && isTooLarge(text, first, at)) return this.#fail('an integer needs more than 64 bits');
+    if (at === integerEnd && isTooLarge(text, first, at)) return this.#fail(tooLargeProblem(text.slice(start, at)));
     this.#at = at;
     return at === integerEnd ? 'INTEGER' : 'FLOAT';
   }
@@ -259,6 +262,11 @@ function digitsEnd(text: string, start: number): number {
   let at = start;
   while (isDigit(text.charCodeAt(at))) at++;
   return at;
+}
+
+function tooLargeProblem(integer: string): string {
+  const shown = integer.length > SHOWN_DIGITS_MAX ? `${integer.slice(0, SHOWN_DIGITS_MAX)}...` : integer;
+  return `an integer needs more than 64 bits; send ${shown} as a string, or with an exponent`;
 }
 
 function isTooLarge(text: string, start: number, end: number): boolean {

@@ -68,6 +68,12 @@ test('integers of 64 bits pass, one more is refused', () => {
   expect(isValid('{"a":-100000000000000000000}')).toBe(false);
 });
 
+test('the refusal of an integer shows its beginning and the cure', () => {
+  expect(checkDocument(`{"a":${'7'.repeat(99)}}`)).toEqual({
+    problem: expect.stringContaining(`send ${'7'.repeat(30)}... as a string, or with an exponent (at character 6)`),
+  });
+});
+
 test('depth is bounded without using the stack', () => {
   const nested = (depth: number): string => `{"a":${'['.repeat(depth - 1)}${']'.repeat(depth - 1)}}`;
   expect(isValid(nested(JSON_DEPTH_MAX))).toBe(true);
