@@ -2,8 +2,10 @@
  * Generates the lists of metrics and REST operations, and fails when their pages are stale.
  * `npx vitest run test/house/reference-pages.test.ts -u` rewrites the pages.
  */
+import { createClient } from '@millrace/client';
 import { Registry } from 'prom-client';
 import { expect, test, vi } from 'vitest';
+import { between, file, serviceTask } from '../../broker/src/core/model/testing/bpmn-xml.ts';
 import { startInProcessBroker } from '../../broker/src/in-process.ts';
 import { apis } from '../../broker/src/shell/api/rest/api.ts';
 import { unsupportedOperations } from '../../broker/src/shell/api/rest/unsupported-operations.ts';
@@ -28,11 +30,24 @@ function groupBy<T>(items: readonly T[], keyOf: (item: T) => string): [string, T
   return [...new Set(items.map(keyOf))].sort().map((key) => [key, items.filter((item) => keyOf(item) === key)]);
 }
 
+/** The histogram of job waits has no registration, and no sample before the first job. */
+async function activateOneJob(address: string): Promise<void> {
+  const client = createClient({ address, env: {} });
+  try {
+    await client.deploy({ name: 'p.bpmn', content: file(between('work', serviceTask('work'))) });
+    await client.createInstance({ processId: 'process' });
+    for await (const job of client.activateJobs({ type: 'work', lease: '1m', max: 1 })) expect(job.type).toBe('work');
+  } finally {
+    await client.close({ grace: 0 });
+  }
+}
+
 /** Scrapes a broker. A metric without samples shows no labels, so those are taken from its registration. */
 async function scrapeMetrics(): Promise<readonly Metric[]> {
   const registered = vi.spyOn(Registry.prototype, 'registerMetric');
   const broker = await startInProcessBroker();
   try {
+    await activateOneJob(broker.address);
     const text = await (await fetch(`http://${broker.managementAddress}/metrics`)).text();
     const declared = registered.mock.calls.map(([metric]) => metric as unknown as { name: string; labelNames: string[] });
     return [...text.matchAll(/^# HELP (millrace_\w+) (.*)\n# TYPE \1 (\w+)$/gm)].map(([, name = '', help = '', type = '']) => {
