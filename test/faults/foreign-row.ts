@@ -6,7 +6,7 @@ import type { LoadVariables } from './job-sources.ts';
 import type { FleetRow } from './row.ts';
 import { olderProgram } from './upgrade-rows.ts';
 
-/** The last release without feature levels. `--from` names another commit, or a built folder. */
+/** The last release without feature levels. A later build would join the fleet as a member. */
 const OLD_RELEASE = 'adbfbacb';
 /** Instances, and messages, that wait when the proxy starts, and again when the drain begins. */
 const WAITING = 20;
@@ -89,13 +89,11 @@ async function drainForeign({ fleet, load, startLoad }: RunningFleet): Promise<F
   return { remarks, lost: load.failures, missed: late.length === 0 ? [] : [`the draining cluster got ${late.length} new instances`] };
 }
 
-export function foreignRow(from = OLD_RELEASE): FleetRow {
-  return {
-    number: 58,
-    fault: 'a foreign cluster is drained',
-    runRounds: async () => {
-      const clusters = [{ program: (await olderProgram(from)) as string }, {}];
-      return runInFleet({ clusters, proxyFlags: PATIENT, leaseMs: LEASE_MS, timeToLive: '1h' }, 1, drainForeign);
-    },
-  };
-}
+export const foreignRow: FleetRow = {
+  number: 58,
+  fault: 'a foreign cluster is drained',
+  runRounds: async () => {
+    const clusters = [{ program: (await olderProgram(OLD_RELEASE)) as string }, {}];
+    return runInFleet({ clusters, proxyFlags: PATIENT, leaseMs: LEASE_MS, timeToLive: '1h' }, 1, drainForeign);
+  },
+};

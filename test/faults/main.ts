@@ -22,7 +22,7 @@ const SHOWN_MAX = 10;
 const { values: flags } = parseArgs({
   options: { row: { type: 'string', multiple: true }, rounds: { type: 'string', default: ROUNDS_DEFAULT }, from: { type: 'string' } },
 });
-const known = [...allRows, ...upgradeRows, ...archiveRows, ...fleetRows, ...limitRows, ...moveRows, ...standbyRows, foreignRow(flags.from)];
+const known = [...allRows, ...upgradeRows, ...archiveRows, ...fleetRows, ...limitRows, ...moveRows, ...standbyRows, foreignRow];
 const rows = flags.row === undefined ? known : known.filter(({ number }) => flags.row?.includes(String(number)));
 const rounds = Number(flags.rounds);
 if (rows.length === 0 || !(rounds > 0)) {
