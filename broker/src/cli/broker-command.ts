@@ -50,6 +50,9 @@ export async function runServer(kind: ServerKind, flags: ConfigSources['flags'],
   const logger = await createLogger(config.logLevel);
   const log = cluster.isWorker ? logger.child({ process: config.nodeId }) : logger;
   const starter = cluster.isWorker ? supervisor : terminal(kind, log);
+  // Its start would double the young generation, and it waits for elections anyway.
+  const isClusterBroker = kind === 'broker' && config.clusterSize > 1;
+  if (isClusterBroker) applyServerSettings('cluster-broker');
   let broker: FleetProxy;
   try {
     broker = await { broker: startBroker, gateway: startGateway, proxy: startProxy }[kind](config, {
@@ -68,7 +71,7 @@ export async function runServer(kind: ServerKind, flags: ConfigSources['flags'],
     management: broker.managementAddress,
     ...(kind === 'broker' ? { data: config.dataDir } : {}),
   });
-  applyServerSettings({ isSingleBroker: kind === 'broker' && config.clusterSize === 1 });
+  if (!isClusterBroker) applyServerSettings(kind === 'broker' ? 'single-broker' : 'other');
   const signal = await starter.stopAsked();
   log.info({ signal }, 'stopping');
   await broker.stop();

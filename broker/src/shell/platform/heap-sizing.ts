@@ -5,18 +5,38 @@
 import { PerformanceObserver, performance } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 
-/** Collections are costly when they take more than this part of the time in which the main thread works. */
-const COLLECTION_SHARE_MAX = 0.08;
-/** Working time from which that part is judged, in milliseconds. */
+/** One size of the heap. */
+interface HeapStep {
+  /** The young generation grows until a semi-space has so many MiB. */
+  readonly semiSpaceMib: number;
+  /** Growth of the old generation between two full collections, in percent of its live size. */
+  readonly oldPercent: number;
+  /** The next step follows when collections take more than this part of the time in which the main thread works. */
+  readonly collectionShareMax: number;
+}
+
+const SMALLEST: HeapStep = { semiSpaceMib: 4, oldPercent: 50, collectionShareMax: 0.08 };
+const LARGEST: HeapStep = { semiSpaceMib: Number.POSITIVE_INFINITY, oldPercent: 100, collectionShareMax: Number.POSITIVE_INFINITY };
+
+/** Where most objects die young, a larger young generation makes collections much cheaper. */
+export const DIRECT_GROWTH: readonly HeapStep[] = [SMALLEST, LARGEST];
+/** In a cluster, objects wait for replication and most survive a larger young generation, too. So that comes last. */
+export const GRADUAL_GROWTH: readonly HeapStep[] = [
+  SMALLEST,
+  { semiSpaceMib: 8, oldPercent: 50, collectionShareMax: 0.08 },
+  { semiSpaceMib: 8, oldPercent: 100, collectionShareMax: 0.14 },
+  LARGEST,
+];
+
+/** Working time from which the cost of collections is judged, in milliseconds. */
 const WINDOW_MS = 1_000;
 /** One long pause may be the machine's fault, so only this many costly windows in a row count. */
 const COSTLY_WINDOWS_MIN = 2;
-/** A smaller semi-space may always grow, in bytes. It is 4 MiB less what V8 keeps for itself. */
-const SEMI_SPACE_BYTES_MIN = 3.5 * 1024 * 1024;
-/** V8 halves a semi-space at least. Its usable bytes also vary a little between collections. */
-const SHRUNK_SHARE_MAX = 0.75;
-/** Growth of the old generation between two full collections, in percent of its live size. */
-const OLD_GROWTH_PERCENT = { light: 50, heavy: 100 };
+/** V8 halves or doubles a semi-space. Its usable bytes are a little below its size, and vary between collections. */
+const SMALLER_SHARE_MAX = 0.75;
+/** How often the flags are set while a thread starts, in milliseconds. */
+const THREAD_START_INTERVAL_MS = 1;
+const MIB = 1024 * 1024;
 
 /** The main thread after a garbage collection. */
 export interface Collection {
@@ -34,29 +54,41 @@ export interface HeapGrowth {
 }
 
 /**
- * Keeps the heap small until its collections are costly. It may then grow until V8 shrinks the young generation, which it does
- * when the thread is nearly idle.
+ * Keeps the heap small until its collections are costly. It then grows step by step, until V8 shrinks the young generation, which
+ * it does when the thread is nearly idle.
  */
 export class HeapSizing {
+  readonly #steps: readonly HeapStep[];
   #semiSpaceBytes = 0;
   #sinceActiveMs = 0;
   #collectingMs = 0;
   #costlyWindows = 0;
-  #isHeavy = false;
+  #stepIndex = 0;
+
+  constructor(steps: readonly HeapStep[]) {
+    this.#steps = steps;
+  }
 
   collected({ durationMs, activeMs, semiSpaceBytes }: Collection): HeapGrowth {
-    if (semiSpaceBytes < SHRUNK_SHARE_MAX * this.#semiSpaceBytes) this.#isHeavy = false;
+    if (semiSpaceBytes < SMALLER_SHARE_MAX * this.#semiSpaceBytes) this.#stepIndex = 0;
     this.#semiSpaceBytes = semiSpaceBytes;
     this.#collectingMs += durationMs;
     if (activeMs - this.#sinceActiveMs >= WINDOW_MS) this.#endWindow(activeMs);
-    if (this.#isHeavy) return { youngFactor: 2, oldPercent: OLD_GROWTH_PERCENT.heavy };
-    return { youngFactor: semiSpaceBytes < SEMI_SPACE_BYTES_MIN ? 2 : 1, oldPercent: OLD_GROWTH_PERCENT.light };
+    const { semiSpaceMib, oldPercent } = this.#step;
+    return { youngFactor: semiSpaceBytes < SMALLER_SHARE_MAX * semiSpaceMib * MIB ? 2 : 1, oldPercent };
+  }
+
+  get #step(): HeapStep {
+    return this.#steps[this.#stepIndex] ?? LARGEST;
   }
 
   #endWindow(activeMs: number): void {
-    const isCostly = this.#collectingMs > COLLECTION_SHARE_MAX * (activeMs - this.#sinceActiveMs);
+    const isCostly = this.#collectingMs > this.#step.collectionShareMax * (activeMs - this.#sinceActiveMs);
     this.#costlyWindows = isCostly ? this.#costlyWindows + 1 : 0;
-    this.#isHeavy ||= this.#costlyWindows >= COSTLY_WINDOWS_MIN;
+    if (this.#costlyWindows >= COSTLY_WINDOWS_MIN) {
+      this.#stepIndex++;
+      this.#costlyWindows = 0;
+    }
     this.#sinceActiveMs = activeMs;
     this.#collectingMs = 0;
   }
@@ -66,16 +98,24 @@ export class HeapSizing {
  * Sizes the heaps of all threads by the collections of the main one, until the process ends. V8 reads the two flags only
  * when a collection sets the next limit, so they can change at any time.
  */
-export function sizeHeapsByCost(): void {
-  const sizing = new HeapSizing();
+export function sizeHeapsByCost(steps: readonly HeapStep[]): void {
+  const sizing = new HeapSizing(steps);
   const apply = (durationMs: number): void => {
     const activeMs = performance.eventLoopUtilization().active;
     const { youngFactor, oldPercent } = sizing.collected({ durationMs, activeMs, semiSpaceBytes: semiSpaceBytes() });
-    // They are set even if they stay, because V8 raises the factor to 2 when a thread starts.
     setFlagsFromString(`--semi-space-growth-factor=${youngFactor} --heap-growing-percent=${oldPercent}`);
   };
   apply(0);
   new PerformanceObserver((list) => apply(list.getEntries().reduce((sum, { duration }) => sum + duration, 0))).observe({ type: 'gc' });
+  // V8 raises the factor to 2 at some moment of a thread's start, and the next collection would use it.
+  process.on('worker', (thread) => {
+    const timer = setInterval(apply, THREAD_START_INTERVAL_MS, 0).unref();
+    const started = (): void => {
+      clearInterval(timer);
+      apply(0);
+    };
+    thread.once('online', started).once('exit', started);
+  });
 }
 
 function semiSpaceBytes(): number {

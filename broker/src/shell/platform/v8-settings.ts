@@ -1,7 +1,7 @@
 /** Settings of V8's garbage collector and optimizing compiler for a server. docs/decisions.md has their measured effects. */
 import { availableParallelism } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
-import { sizeHeapsByCost } from './heap-sizing.ts';
+import { DIRECT_GROWTH, GRADUAL_GROWTH, sizeHeapsByCost } from './heap-sizing.ts';
 
 /**
  * If most objects from one place in the code have lived long, V8 creates all later ones in the old generation. One burst is
@@ -20,17 +20,20 @@ const EARLY_OPTIMIZATION = '--interrupt-budget=10000';
 /** It shortens the warm-up of a cluster. A single broker has less code to compile, and gains more from inlining. */
 const LESS_INLINING = '--max-inlined-bytecode-size-cumulative=250';
 
+/** Other servers are gateways, proxies and standbys. */
+type ServerRole = 'single-broker' | 'cluster-broker' | 'other';
+
 /**
  * Applies the settings to every thread of this process.
  *
- * Call it after the start: with a changed flag, Node compiles its own modules anew, and they load half as fast. By then V8 compiles
+ * A call before the start slows it: with a changed flag, Node compiles its own modules anew. After the start, V8 compiles
  * in the background, so each flag must tolerate a change during a compilation. A lower `--max-inlined-bytecode-size` does not: V8
  * checks it twice, and aborts the process.
  */
-export function applyServerSettings({ isSingleBroker = false }: { readonly isSingleBroker?: boolean } = {}): void {
+export function applyServerSettings(role: ServerRole = 'other'): void {
   const flags = [NO_PRETENURING];
   if (availableParallelism() <= FEW_PROCESSORS_MAX) flags.push('--no-parallel-scavenge');
-  if (process.versions.node.startsWith('20.')) flags.push(EARLY_OPTIMIZATION, ...(isSingleBroker ? [] : [LESS_INLINING]));
+  if (process.versions.node.startsWith('20.')) flags.push(EARLY_OPTIMIZATION, ...(role === 'single-broker' ? [] : [LESS_INLINING]));
   for (const flag of flags) setFlagsFromString(flag);
-  sizeHeapsByCost();
+  sizeHeapsByCost(role === 'cluster-broker' ? GRADUAL_GROWTH : DIRECT_GROWTH);
 }
