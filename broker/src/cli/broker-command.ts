@@ -50,7 +50,7 @@ export async function runServer(kind: ServerKind, flags: ConfigSources['flags'],
   const logger = await createLogger(config.logLevel);
   const log = cluster.isWorker ? logger.child({ process: config.nodeId }) : logger;
   const starter = cluster.isWorker ? supervisor : terminal(kind, log);
-  // Its start would double the young generation, and it waits for elections anyway.
+  // Without the settings, the start doubles the young generation. They slow it, but a cluster waits for elections anyway.
   const isClusterBroker = kind === 'broker' && config.clusterSize > 1;
   if (isClusterBroker) applyServerSettings('cluster-broker');
   let broker: FleetProxy;

@@ -20,7 +20,7 @@ const LARGEST: HeapStep = { semiSpaceMib: Number.POSITIVE_INFINITY, oldPercent: 
 
 /** Where most objects die young, a larger young generation makes collections much cheaper. */
 export const DIRECT_GROWTH: readonly HeapStep[] = [SMALLEST, LARGEST];
-/** In a cluster, objects wait for replication and most survive a larger young generation, too. So that comes last. */
+/** In a cluster, the largest young generation saves little time for its memory, so it comes last. */
 export const GRADUAL_GROWTH: readonly HeapStep[] = [
   SMALLEST,
   { semiSpaceMib: 8, oldPercent: 50, collectionShareMax: 0.08 },
