@@ -146,6 +146,17 @@ test('the variables of called instances count for the instance at the top', () =
   run.expectNothingLeft();
 });
 
+test.each([
+  { propagateAllChildVariables: 'true', incidents: ['call'] },
+  { propagateAllChildVariables: 'false', incidents: [] },
+])('above the limit, a call stops only if it returns variables: $propagateAllChildVariables', ({ incidents, ...attributes }) => {
+  const caller = tag('bpmn:callActivity', { id: 'call' }, extended(tag('zeebe:calledElement', { processId: 'called', ...attributes })));
+  const run = new Run([called(...between('work', serviceTask('work'))), file(between('call', caller))], TEXT);
+  run.configure({ instanceBytesMax: 1_000 });
+  expect(run.completeJobs()).toBe(1);
+  expect(run.incidents.map(({ elementId }) => elementId)).toEqual(incidents);
+});
+
 test('a process that calls itself twice comes to a stop', () => {
   const run = new Run([file(between('call', call('process', 2)))]);
   expect(run.incidents.length).toBeGreaterThan(0);

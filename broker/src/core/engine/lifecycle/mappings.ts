@@ -38,13 +38,17 @@ export function applyOutputs(context: ElementContext, mapped: boolean, takesTrig
   const hasOutputs = mapped && element.outputs.length > 0 && instance.elementType !== 'MULTI_INSTANCE_BODY';
   // The element's own variables are about to go, so its end may be what brings the instance below the limit.
   const tooLarge = bytesProblem(p, instance.processInstanceKey, -p.state.variables.bytesOf(context.key));
-  if (tooLarge !== undefined && (hasOutputs || (p.state.triggers.first(context.key)?.variables ?? '{}') !== '{}')) return tooLarge;
+  if (tooLarge !== undefined && (hasOutputs || (takesTrigger && hasTriggerVariables(context)))) return tooLarge;
   const trigger = takesTrigger ? takeTrigger(context) : undefined;
   if (trigger !== undefined && trigger.variables !== '{}') {
     if (hasOutputs) setLocal(p, instance, context.key, trigger.variables);
     else mergeVariables(p, instance, context.key, trigger.variables);
   }
   return hasOutputs ? mapOutputs(context, instance) : undefined;
+}
+
+function hasTriggerVariables({ p, key }: ElementContext): boolean {
+  return (p.state.triggers.first(key)?.variables ?? '{}') !== '{}';
 }
 
 function mapOutputs(context: ElementContext, instance: ElementContext['instance']): Failure | undefined {
