@@ -27,7 +27,7 @@ func Encode(value any) (string, error) {
 		return "", fmt.Errorf("expected variables that are a JSON object, such as a struct or a map, but got %T", value)
 	}
 	// Raw messages can have bytes that are no UTF-8, which gRPC refuses to send.
-	return strings.ToValidUTF8(string(text), "\uFFFD"), nil
+	return strings.ToValidUTF8(string(withExponents(text)), "\uFFFD"), nil
 }
 
 // Decode reads a JSON object. Numbers without a Go type keep all their digits: they are a
