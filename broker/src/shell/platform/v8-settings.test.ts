@@ -32,6 +32,10 @@ test('requests that come after a burst do not reach the old generation', () => {
 test('the process survives when the settings arrive during a background compilation', () => {
   setFlagsFromString('--allow-natives-syntax');
   onTestFinished(() => setFlagsFromString('--no-allow-natives-syntax'));
+  // A server applies them once. Here each round adds a listener.
+  const listenersMax = process.getMaxListeners();
+  process.setMaxListeners(0);
+  onTestFinished(() => void process.setMaxListeners(listenersMax));
   const neverChanged = new Int32Array(new SharedArrayBuffer(4));
   for (let round = 0; round < 100; round++) {
     for (const flag of DEFAULT_INLINING) setFlagsFromString(flag);
