@@ -45,6 +45,9 @@ expect "" update job "$job" --retries 1
 expect "" resolve inc "$incident"
 expect '[0-9]{16}' activate jobs work
 expect "" complete job "$(key)"
+# The jobs of two partitions come in any order, so either instance may have ended.
+expect '[0-9]{16}' create pi --id child
+instance=$(key)
 expect "" set variable "$instance" --variables '{"fixed": true}'
 expect "" cancel pi "$instance"
 expect '[0-9]{16}' create pi --id user-task-native-form
