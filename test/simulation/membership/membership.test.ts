@@ -32,6 +32,10 @@ describe('a simulated cluster', () => {
     }
   });
 
+  it('does not revive a member with a restart that an earlier life has left pending', () => {
+    expect(outcomeOf(22).failure).toBe('');
+  });
+
   it.each(plantedBugs)('finds the planted bug: $name', async (bug) => {
     const planted = await loadPlantedCore<{ readonly Membership: typeof Membership }>('membership', bug);
     expect(runSeed(bug.seed, planted.Membership).failure).toMatch(BROKEN_PROMISE);

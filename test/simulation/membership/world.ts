@@ -311,7 +311,11 @@ class World {
   #stop(member: SimMember): void {
     member.core = undefined;
     if (this.#isSteady) return;
-    this.#later(this.#knobs.restartMs * (0.5 + this.#random.fraction()), () => this.#start(member));
+    const { life } = member;
+    this.#later(this.#knobs.restartMs * (0.5 + this.#random.fraction()), () => {
+      // Healing may have started it already, and a later check may have stopped it for good.
+      if (member.life === life) this.#start(member);
+    });
   }
 
   #leave(member: SimMember): void {
