@@ -171,6 +171,22 @@ describe('a member', () => {
     expect(changes.map(({ id }) => id)).toEqual(['b', 'c']);
   });
 
+  it.each(['one leaves', 'both leave'])('ends the exchange between strangers when %s', (who) => {
+    const a = new Membership(OPTIONS);
+    const b = new Membership({ ...OPTIONS, id: 'b', address: 'host-b' });
+    a.leave();
+    if (who === 'both leave') b.leave();
+    b.step(packetOf('a', { updates: a.members }));
+    const kinds: string[] = [];
+    for (let round = 0; round < 5; round++) {
+      for (const { to, packet } of [...a.ready().packets, ...b.ready().packets]) {
+        kinds.push(packet.kind);
+        (to === 'host-a' ? a : b).step(packet);
+      }
+    }
+    expect(kinds).toEqual(['sync', 'syncPart']);
+  });
+
   it('asks a member that it does not know who it is', () => {
     const member = memberWith(['b']);
     member.step(packetOf('b', { kind: 'ping' }));

@@ -123,7 +123,8 @@ export class Membership {
     // The address may have belonged to another member before, and a contact point may be this one.
     if (from === this.#id || (target !== '' && target !== this.#id)) return;
     for (const update of packet.updates) this.#merge(update);
-    this.#greet(from, address);
+    // A member that leaves stays unknown, so an exchange that begins another one would never end.
+    if (kind !== 'sync' && kind !== 'syncPart') this.#greet(from, address);
     switch (kind) {
       case 'ping':
         return this.#send('ack', address, from, { sequence, origin });
