@@ -32,6 +32,15 @@ async function ledFrom(cluster: TestCluster, zones: string, wanted: string): Pro
   }
 }
 
+/** Resolves when each broker leads one partition. Until then, hand-overs begin new terms. */
+async function ledEvenly(cluster: TestCluster, zones: string): Promise<void> {
+  for (const endMs = performance.now() + MOVE_MS_MAX; ; await pause(POLL_MS)) {
+    const leaders = await Promise.all(partitionsOf(zones).map((id) => cluster.leaderOf(id)));
+    if (cluster.nodes.every((node) => leaders.includes(node))) return;
+    if (performance.now() > endMs) throw new Error(`Expected a leader on each broker, but they are brokers ${leaders.join(', ')}`);
+  }
+}
+
 /** `leadersWithout`: the zones that must lead while one is lost. */
 async function loseEachZone(running: Running, zones: string, leadersWithout: (lost: string) => string): Promise<void> {
   const { cluster } = running;
@@ -97,6 +106,7 @@ export const zoneRows: readonly Row[] = [
     cluster: { ...zoned('abc', 3), flags: { 'election-timeout-ms': String(10 * LINE_MS) }, faulty: 'links' },
     async run({ cluster, works }) {
       const terms = async (): Promise<string> => (await Promise.all(partitionsOf('abc').map((id) => cluster.termOf(id)))).join();
+      await ledEvenly(cluster, 'abc');
       const before = await terms();
       for (const from of cluster.nodes) for (const to of cluster.nodes) cluster.links.slow(String(from), String(to), LINE_MS);
       for (const endMs = performance.now() + OBSERVED_MS; performance.now() < endMs; ) await works();
