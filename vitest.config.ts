@@ -13,7 +13,7 @@ const long = [
   'test/{durability,faults,fuzz,history,install,simulation,soak}/**/*.test.ts',
   'test/conformance/worker-suite/*.test.ts',
   'test/scenarios/{cluster,paged-out,restarts}.test.ts',
-  'broker/src/shell/read-model/postgres.test.ts',
+  'broker/src/shell/downstream/read-model/postgres.test.ts',
   'conformance/src/conformance.test.ts',
   'workers/src/testing/fault-gateway/faults.test.ts',
 ];
@@ -24,7 +24,7 @@ const long = [
  */
 const units = [
   '{bpmn,broker/src/core}/**/*.test.ts',
-  'broker/src/shell/{archive,cluster,fleet,link,peers,proxy,read-model,replica,restore,service,store,wire}/**/*.test.ts',
+  'broker/src/shell/{cluster,gateway,partition/{replica,store},downstream/{archive,read-model,restore},api/wire}/**/*.test.ts',
   'test/scenarios/*.test.ts',
 ];
 

@@ -12,7 +12,11 @@ const dist = join(root, 'broker', 'dist');
 const target = join(dist, 'start');
 
 /** The programs of threads. A start waits for the first one. */
-const threads = ['shell/exporters/exporter-worker', 'shell/read-model/questions/question-worker', 'shell/read-model/copy/copy-worker'];
+const threads = [
+  'shell/downstream/exporters/exporter-worker',
+  'shell/downstream/read-model/questions/question-worker',
+  'shell/downstream/read-model/copy/copy-worker',
+];
 
 /** Modules find other files by their own place, which changes in a bundle. The programs of threads lie in the bundle, too. */
 const ownPlace = {

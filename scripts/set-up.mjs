@@ -18,10 +18,7 @@ const compiledFolders = ['proto', 'bpmn', 'broker', 'clients/typescript', 'worke
  * What brokers of a cluster must have in common: the engine, the forms of what they store and send, and the versions of the
  * packages that they use.
  */
-const sharedByBrokers = [
-  'broker/package.json',
-  ...['core', 'shell/cluster', 'shell/log', 'shell/peers', 'shell/replica', 'shell/store'].map((name) => `broker/src/${name}`),
-];
+const sharedByBrokers = ['broker/package.json', ...['core', 'shell/cluster', 'shell/partition'].map((name) => `broker/src/${name}`)];
 /** Digits of the fingerprint that are compared. People see them in messages. */
 const ENGINE_DIGITS = 12;
 

@@ -9,5 +9,5 @@ export type {
   ExporterModule,
   ExportResult,
   ReplicaFate,
-} from './shell/exporters/exporter.ts';
-export { type TestBatch, type TestEvent, testBatch } from './shell/exporters/test-batch.ts';
+} from './shell/downstream/exporters/exporter.ts';
+export { type TestBatch, type TestEvent, testBatch } from './shell/downstream/exporters/test-batch.ts';

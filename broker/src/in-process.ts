@@ -6,13 +6,13 @@ import { type Broker, startBroker } from './app/broker.ts';
 import { resolveConfig } from './app/config/config.ts';
 import { isProblem } from './core/protocol/problem.ts';
 import { recordJson, recordOrigin } from './core/protocol/record-json.ts';
+import type { OpenedPartition, OpenPartitionOptions } from './shell/partition/replica/open-options.ts';
+import { openPartition } from './shell/partition/replica/open-partition.ts';
+import type { JobDemand, JobSubscription, RecordReader } from './shell/partition/replica/partition.ts';
+import { MemoryStore } from './shell/partition/store/memory-store.ts';
 import { systemPlatform } from './shell/platform/platform.ts';
 import { createSimDisk } from './shell/platform/simulated/sim-disk.ts';
-import type { OpenedPartition, OpenPartitionOptions } from './shell/replica/open-options.ts';
-import { openPartition } from './shell/replica/open-partition.ts';
-import type { JobDemand, JobSubscription, RecordReader } from './shell/replica/partition.ts';
-import { MemoryStore } from './shell/store/memory-store.ts';
-import { brokerVersion } from './shell/version.ts';
+import { brokerVersion } from './shell/platform/version.ts';
 
 /** An open demand for jobs. */
 export interface OpenDemand {

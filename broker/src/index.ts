@@ -2,4 +2,4 @@
 export { type Broker, type BrokerParts, type FleetProxy, StartError, startBroker, startProxy } from './app/broker.ts';
 export { type Config, ConfigError, type ConfigSources, type LogLevel, resolveConfig } from './app/config/config.ts';
 export type { OwnPartitionOptions } from './app/deprecated.ts';
-export { brokerVersion } from './shell/version.ts';
+export { brokerVersion } from './shell/platform/version.ts';

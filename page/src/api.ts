@@ -2,11 +2,11 @@
 
 import { decodeStoredXml } from '../../broker/src/core/model/xml/xml-encoding.ts';
 import type { MemberBuild } from '../../broker/src/shell/cluster/upgrade/feature-level.ts';
-import type { CollectionName, Item } from '../../broker/src/shell/read-model/collections.ts';
-import type { Filter, Freshness, Page, Search, Statistics } from '../../broker/src/shell/read-model/questions.ts';
-import type { FleetJson } from '../../broker/src/shell/service/admin/fleet-state.ts';
-import type { ZoneRisk } from '../../broker/src/shell/service/admin/zone-risks.ts';
-import type { BrokerView, ClusterView } from '../../broker/src/shell/service/gateway-context.ts';
+import type { CollectionName, Item } from '../../broker/src/shell/downstream/read-model/collections.ts';
+import type { Filter, Freshness, Page, Search, Statistics } from '../../broker/src/shell/downstream/read-model/questions.ts';
+import type { FleetJson } from '../../broker/src/shell/gateway/service/admin/fleet-state.ts';
+import type { ZoneRisk } from '../../broker/src/shell/gateway/service/admin/zone-risks.ts';
+import type { BrokerView, ClusterView } from '../../broker/src/shell/gateway/service/gateway-context.ts';
 import { noteAnswer, noteLost } from './connection.ts';
 import { server } from './fleet.ts';
 import { longNumbersIn, parseWithAllDigits } from './long-numbers.ts';

@@ -1,6 +1,6 @@
 /** Knows whether the broker answers, how far its history is behind, and when answers can have changed. */
 import { signal } from '@preact/signals';
-import type { Freshness } from '../../broker/src/shell/read-model/questions.ts';
+import type { Freshness } from '../../broker/src/shell/downstream/read-model/questions.ts';
 import { noteMissing, noteUnreached } from './fleet.ts';
 
 /** Counts up when answers can have changed. */

@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
-import { StoreRefusal } from '../../broker/src/shell/archive/stores/archive-store.ts';
-import { openArchiveStore } from '../../broker/src/shell/archive/stores/open-store.ts';
-import { storeCases } from '../../broker/src/shell/archive/testing/store-cases.ts';
+import { StoreRefusal } from '../../broker/src/shell/downstream/archive/stores/archive-store.ts';
+import { openArchiveStore } from '../../broker/src/shell/downstream/archive/stores/open-store.ts';
+import { storeCases } from '../../broker/src/shell/downstream/archive/testing/store-cases.ts';
 import {
   type Answer,
   googleDeletes,

@@ -9,10 +9,10 @@ import { createServer } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { GrpcJsServer } from '../../broker/src/shell/api/grpc/grpc-js-server.ts';
+import { GrpcServer } from '../../broker/src/shell/api/wire/grpc-server.ts';
 import { systemClock } from '../../broker/src/shell/platform/clock.ts';
 import { listen } from '../../broker/src/shell/platform/listen.ts';
 import { systemTimers } from '../../broker/src/shell/platform/timers.ts';
-import { GrpcServer } from '../../broker/src/shell/wire/grpc-server.ts';
 import { connectBare } from './load/bare-grpc.ts';
 
 const IN_FLIGHT = 64;

@@ -11,7 +11,7 @@ import { Engine } from '../../broker/src/core/engine/engine.ts';
 import type { RowChange } from '../../broker/src/core/engine/state/table.ts';
 import { type AnyCommand, type AnyRecord, variablesOf } from '../../broker/src/core/protocol/record.ts';
 import { valueTypes } from '../../broker/src/core/protocol/value-types.ts';
-import { RecordBatch } from '../../broker/src/shell/replica/leader/record-batch.ts';
+import { RecordBatch } from '../../broker/src/shell/partition/replica/leader/record-batch.ts';
 
 const PAYLOAD_BYTES = 460;
 /** Rounds between two writes of changed rows to the store. */

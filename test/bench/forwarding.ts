@@ -9,9 +9,9 @@ import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import type { AnyCommand, AnyRecord } from '../../broker/src/core/protocol/record.ts';
 import { valueTypes } from '../../broker/src/core/protocol/value-types.ts';
+import type { ConnectedPeers } from '../../broker/src/shell/cluster/peers/connected-peers.ts';
 import type { PartitionProxies } from '../../broker/src/shell/cluster/routing/partition-proxies.ts';
-import type { ConnectedPeers } from '../../broker/src/shell/peers/connected-peers.ts';
-import type { Partition } from '../../broker/src/shell/replica/partition.ts';
+import type { Partition } from '../../broker/src/shell/partition/replica/partition.ts';
 
 const { values: flags } = parseArgs({
   options: { 'in-flight': { type: 'string', default: '1,16' }, seconds: { type: 'string', default: '3' } },
@@ -24,7 +24,8 @@ const program = process.env['OTHER_BUILD'];
 const dist = program === undefined ? new URL('../../broker/dist/', import.meta.url) : new URL('.', pathToFileURL(program));
 const load = async <Module>(path: string): Promise<Module> => (await import(new URL(path, dist).href)) as Module;
 const { systemPlatform } = await load<typeof import('../../broker/src/shell/platform/platform.ts')>('shell/platform/platform.js');
-const { openPeers } = await load<typeof import('../../broker/src/shell/peers/connected-peers.ts')>('shell/cluster/connected-peers.js');
+const { openPeers } =
+  await load<typeof import('../../broker/src/shell/cluster/peers/connected-peers.ts')>('shell/cluster/connected-peers.js');
 const proxies = await load<typeof import('../../broker/src/shell/cluster/routing/partition-proxies.ts')>(
   'shell/cluster/partition-proxies.js',
 );

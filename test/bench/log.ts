@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isProblem } from '../../broker/src/core/protocol/problem.ts';
-import { openLog } from '../../broker/src/shell/log/open-log.ts';
+import { openLog } from '../../broker/src/shell/partition/log/open-log.ts';
 import { systemPlatform } from '../../broker/src/shell/platform/platform.ts';
 
 const RECORD_BYTES = 300;

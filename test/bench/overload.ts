@@ -15,7 +15,7 @@
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { INBOX_WAIT_MS_MAX } from '../../broker/src/shell/replica/leader/inbox.ts';
+import { INBOX_WAIT_MS_MAX } from '../../broker/src/shell/partition/replica/leader/inbox.ts';
 import { BenchBroker, printFigures } from './load/bench-broker.ts';
 import { Source } from './load/source.ts';
 import { WorkerThread } from './load/worker-thread.ts';

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { isProblem } from '../../broker/src/core/protocol/problem.ts';
-import { openRocksStore } from '../../broker/src/shell/store/rocksdb-store.ts';
+import { openRocksStore } from '../../broker/src/shell/partition/store/rocksdb-store.ts';
 
 const ROWS = 200_000;
 

@@ -1,11 +1,11 @@
 /** Compares the read model of a data folder with one that is built anew from the log. */
 import { join } from 'node:path';
 import { isProblem } from '../../broker/src/core/protocol/problem.ts';
+import { databasePath } from '../../broker/src/shell/downstream/read-model/copy/database-files.ts';
+import { SqlDatabase } from '../../broker/src/shell/downstream/read-model/database.ts';
+import { ReadModelWriter } from '../../broker/src/shell/downstream/read-model/read-model-writer.ts';
+import { openPartition } from '../../broker/src/shell/partition/replica/open-partition.ts';
 import { systemPlatform } from '../../broker/src/shell/platform/platform.ts';
-import { databasePath } from '../../broker/src/shell/read-model/copy/database-files.ts';
-import { SqlDatabase } from '../../broker/src/shell/read-model/database.ts';
-import { ReadModelWriter } from '../../broker/src/shell/read-model/read-model-writer.ts';
-import { openPartition } from '../../broker/src/shell/replica/open-partition.ts';
 
 /** The tables with their rows. */
 export type Tables = Readonly<Record<string, readonly object[]>>;

@@ -3,10 +3,10 @@
  * everything that was answered must be there.
  */
 
+import type { Answer } from '../../broker/src/shell/partition/replica/partition.ts';
 import { createSeededRandom, type Random } from '../../broker/src/shell/platform/random.ts';
 import type { SimDiskOperation } from '../../broker/src/shell/platform/simulated/sim-disk.ts';
 import type { CrashKeeps } from '../../broker/src/shell/platform/simulated/sim-file.ts';
-import type { Answer } from '../../broker/src/shell/replica/partition.ts';
 import { type Outcome, Promises, type SeenJob } from './promises.ts';
 import {
   activateCommand,

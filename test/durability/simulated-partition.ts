@@ -6,15 +6,15 @@ import { readFileSync } from 'node:fs';
 import { isProblem } from '../../broker/src/core/protocol/problem.ts';
 import type { AnyCommand } from '../../broker/src/core/protocol/record.ts';
 import { valueTypes } from '../../broker/src/core/protocol/value-types.ts';
+import { openPartition } from '../../broker/src/shell/partition/replica/open-partition.ts';
+import type { Answer, Partition, SubmitOptions } from '../../broker/src/shell/partition/replica/partition.ts';
+import type { Replicate } from '../../broker/src/shell/partition/replica/state/log-and-state.ts';
+import { type MemoryImage, MemoryStore } from '../../broker/src/shell/partition/store/memory-store.ts';
+import type { StateStore } from '../../broker/src/shell/partition/store/state-store.ts';
 import { createSeededRandom } from '../../broker/src/shell/platform/random.ts';
 import { createSimDisk, type SimDisk } from '../../broker/src/shell/platform/simulated/sim-disk.ts';
 import { createSimPlatform, type SimPlatform } from '../../broker/src/shell/platform/simulated/sim-platform.ts';
 import { createSimScheduler, type SimScheduler } from '../../broker/src/shell/platform/simulated/sim-scheduler.ts';
-import { openPartition } from '../../broker/src/shell/replica/open-partition.ts';
-import type { Answer, Partition, SubmitOptions } from '../../broker/src/shell/replica/partition.ts';
-import type { Replicate } from '../../broker/src/shell/replica/state/log-and-state.ts';
-import { type MemoryImage, MemoryStore } from '../../broker/src/shell/store/memory-store.ts';
-import type { StateStore } from '../../broker/src/shell/store/state-store.ts';
 import type { SeenJob } from './promises.ts';
 
 /**

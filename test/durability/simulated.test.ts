@@ -3,7 +3,7 @@
  * crashes at every one, SEEDS=n makes n runs.
  */
 import { describe, expect, it } from 'vitest';
-import type { Replication } from '../../broker/src/shell/replica/leader/replication.ts';
+import type { Replication } from '../../broker/src/shell/partition/replica/leader/replication.ts';
 import { type CrashPlan, crashRun, outcomeOf } from './crash-run.ts';
 import { Promises } from './promises.ts';
 import { completeCommand, createCommand, type Defects, deployCommand, newRemains, SimulatedPartition } from './simulated-partition.ts';

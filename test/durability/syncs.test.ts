@@ -1,8 +1,8 @@
 /** Tests when a partition syncs its log and deletes it, on a simulated disk. */
 import { expect, test } from 'vitest';
 import { valueTypes } from '../../broker/src/core/protocol/value-types.ts';
+import type { JobSubscription } from '../../broker/src/shell/partition/replica/partition.ts';
 import type { SimDisk } from '../../broker/src/shell/platform/simulated/sim-disk.ts';
-import type { JobSubscription } from '../../broker/src/shell/replica/partition.ts';
 import { completeCommand, createCommand, deployCommand, newRemains, SimulatedPartition } from './simulated-partition.ts';
 
 const INSTANCES = 5;

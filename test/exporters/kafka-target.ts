@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Admin, Kafka, logLevel } from 'kafkajs';
-import { createExporter } from '../../broker/src/shell/exporters/targets/kafka.ts';
+import { createExporter } from '../../broker/src/shell/downstream/exporters/targets/kafka.ts';
 import { createCertificate } from '../../broker/src/shell/platform/certificates.suite.ts';
 import { JAVA_FLAGS, librariesOf } from './java-server.ts';
 import { type Cases, messages, PARTITION, withExporter } from './real-cases.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { type AddressInfo, connect } from 'node:net';
 import { createServer } from 'node:tls';
-import { createExporter } from '../../broker/src/shell/exporters/targets/opensearch.ts';
+import { createExporter } from '../../broker/src/shell/downstream/exporters/targets/opensearch.ts';
 import { createCertificate } from '../../broker/src/shell/platform/certificates.suite.ts';
 import { type Cases, messages, withExporter } from './real-cases.ts';
 

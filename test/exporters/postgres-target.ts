@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { chmodSync, chownSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createExporter } from '../../broker/src/shell/exporters/targets/postgres.ts';
+import { createExporter } from '../../broker/src/shell/downstream/exporters/targets/postgres.ts';
 import { createCertificate } from '../../broker/src/shell/platform/certificates.suite.ts';
 import { ask, startPostgres } from '../postgres-server.ts';
 import { PARTITION, withExporter } from './real-cases.ts';

@@ -1,7 +1,7 @@
 /** What the cases of a real server share. They call an exporter as its thread does, without a broker. */
 import assert from 'node:assert/strict';
-import type { Exporter, ExporterModule } from '../../broker/src/shell/exporters/exporter.ts';
-import { type TestBatch, testBatch } from '../../broker/src/shell/exporters/test-batch.ts';
+import type { Exporter, ExporterModule } from '../../broker/src/shell/downstream/exporters/exporter.ts';
+import { type TestBatch, testBatch } from '../../broker/src/shell/downstream/exporters/test-batch.ts';
 import type { Target } from './target.ts';
 
 export type Cases = NonNullable<Target['cases']>;

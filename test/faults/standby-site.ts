@@ -1,7 +1,7 @@
 /** A site that runs `millrace restore --follow`: a standby, and after its promotion a broker at the same ports. */
 import { createWriteStream } from 'node:fs';
+import type { StandbyStatus } from '../../broker/src/shell/downstream/standby/standby.ts';
 import { freePorts } from '../../broker/src/shell/platform/free-ports.ts';
-import type { StandbyStatus } from '../../broker/src/shell/standby/standby.ts';
 import { succeeds } from '../archive/program.ts';
 import { type BrokerProcess, startStandbyProcess } from '../broker-process.ts';
 import { until } from './fleet-row.ts';

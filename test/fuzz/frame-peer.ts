@@ -1,9 +1,9 @@
 /** The client side of random HTTP/2 traffic. It checks every frame that the server sends. */
 import { Duplex } from 'node:stream';
+import { DEFAULT_WINDOW_BYTES, FLAG, FRAME, HEAD_BYTES, PAYLOAD_BYTES_MAX, SETTING } from '../../broker/src/shell/api/wire/frame-types.ts';
+import { HeaderDecoder } from '../../broker/src/shell/api/wire/header-decoder.ts';
+import { frame, u32 } from '../../broker/src/shell/api/wire/testing/raw-client.ts';
 import type { Random } from '../../broker/src/shell/platform/random.ts';
-import { DEFAULT_WINDOW_BYTES, FLAG, FRAME, HEAD_BYTES, PAYLOAD_BYTES_MAX, SETTING } from '../../broker/src/shell/wire/frame-types.ts';
-import { HeaderDecoder } from '../../broker/src/shell/wire/header-decoder.ts';
-import { frame, u32 } from '../../broker/src/shell/wire/testing/raw-client.ts';
 import { chance } from './choice.ts';
 
 /** What has come back on one stream. */

@@ -1,18 +1,18 @@
 /** Plays random HTTP/2 traffic, valid or broken, on one connection of the gateway's transport. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
+import { ByteBudget } from '../../broker/src/shell/api/wire/byte-budget.ts';
+import type { Method } from '../../broker/src/shell/api/wire/call-stream.ts';
+import type { DuplexCall, ServerStreamingCall, UnaryCall, UnaryHandler } from '../../broker/src/shell/api/wire/calls.ts';
+import { Connection } from '../../broker/src/shell/api/wire/connection.ts';
+import { Deadlines } from '../../broker/src/shell/api/wire/deadlines.ts';
+import { FLAG, FRAME, PREFACE, SETTING } from '../../broker/src/shell/api/wire/frame-types.ts';
+import { HeaderEncoder } from '../../broker/src/shell/api/wire/header-encoder.ts';
+import { ReadScheduler } from '../../broker/src/shell/api/wire/read-scheduler.ts';
+import { frame, message, u32 } from '../../broker/src/shell/api/wire/testing/raw-client.ts';
 import { type Clock, systemClock } from '../../broker/src/shell/platform/clock.ts';
 import { createSeededRandom, type Random } from '../../broker/src/shell/platform/random.ts';
 import type { Timers } from '../../broker/src/shell/platform/timers.ts';
-import { ByteBudget } from '../../broker/src/shell/wire/byte-budget.ts';
-import type { Method } from '../../broker/src/shell/wire/call-stream.ts';
-import type { DuplexCall, ServerStreamingCall, UnaryCall, UnaryHandler } from '../../broker/src/shell/wire/calls.ts';
-import { Connection } from '../../broker/src/shell/wire/connection.ts';
-import { Deadlines } from '../../broker/src/shell/wire/deadlines.ts';
-import { FLAG, FRAME, PREFACE, SETTING } from '../../broker/src/shell/wire/frame-types.ts';
-import { HeaderEncoder } from '../../broker/src/shell/wire/header-encoder.ts';
-import { ReadScheduler } from '../../broker/src/shell/wire/read-scheduler.ts';
-import { frame, message, u32 } from '../../broker/src/shell/wire/testing/raw-client.ts';
 import { chance, pick, weighted } from './choice.ts';
 import { FramePeer, PeerSocket } from './frame-peer.ts';
 

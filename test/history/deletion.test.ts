@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { LocalCluster } from '../../broker/src/app/local-cluster.suite.ts';
-import { hashPassword } from '../../broker/src/shell/access/password.ts';
+import { hashPassword } from '../../broker/src/shell/api/access/password.ts';
 import { call, serviceTask, straight } from './models.ts';
 import { RestCaller } from './rest-caller.ts';
 

@@ -1,10 +1,10 @@
 /** A read model that asks databases in the thread of the test. */
 import { isProblem } from '../../broker/src/core/protocol/problem.ts';
-import { MergedReadModel } from '../../broker/src/shell/read-model/merged-read-model.ts';
-import { PartitionAnswers } from '../../broker/src/shell/read-model/partition-answers.ts';
-import { PartitionQuestions } from '../../broker/src/shell/read-model/questions/partition-questions.ts';
-import type { QuestionProblem, ReadModel } from '../../broker/src/shell/read-model/questions.ts';
-import type { Database, Statements } from '../../broker/src/shell/read-model/statements.ts';
+import { MergedReadModel } from '../../broker/src/shell/downstream/read-model/merged-read-model.ts';
+import { PartitionAnswers } from '../../broker/src/shell/downstream/read-model/partition-answers.ts';
+import { PartitionQuestions } from '../../broker/src/shell/downstream/read-model/questions/partition-questions.ts';
+import type { QuestionProblem, ReadModel } from '../../broker/src/shell/downstream/read-model/questions.ts';
+import type { Database, Statements } from '../../broker/src/shell/downstream/read-model/statements.ts';
 
 /** A planted bug: a part of all statements, and what takes its place. */
 export type SqlBug = readonly [right: string, wrong: string];

@@ -1,6 +1,6 @@
 /** What a filter means, said without SQL: it looks at all items, one by one. */
-import { type CollectionName, collections } from '../../broker/src/shell/read-model/collections.ts';
-import type { ItemField } from '../../broker/src/shell/read-model/field.ts';
+import { type CollectionName, collections } from '../../broker/src/shell/downstream/read-model/collections.ts';
+import type { ItemField } from '../../broker/src/shell/downstream/read-model/field.ts';
 
 export type Members = Readonly<Record<string, unknown>>;
 /** All items of a history. */

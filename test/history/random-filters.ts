@@ -1,6 +1,7 @@
 /** Draws filters whose operands are values of the items, or near them. */
+
+import type { CollectionName } from '../../broker/src/shell/downstream/read-model/collections.ts';
 import type { Random } from '../../broker/src/shell/platform/random.ts';
-import type { CollectionName } from '../../broker/src/shell/read-model/collections.ts';
 import { chance, pick } from '../fuzz/choice.ts';
 import { fieldsOf, kindOf, type Members, valueOf, type World } from './plain-evaluator.ts';
 import { JSON_TEXTS, START_MS, TEXTS } from './random-rows.ts';

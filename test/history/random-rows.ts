@@ -1,9 +1,9 @@
 /** Fills the tables of a history with random rows that belong together, and have values that are easily confused. */
 import { wireKey } from '../../broker/src/core/protocol/key.ts';
 import { SUSPENSION_KINDS } from '../../broker/src/core/protocol/values/suspension.ts';
+import { comparedForms } from '../../broker/src/shell/downstream/read-model/json-value.ts';
+import { put, type SqlRow, type SqlValue, type Statement } from '../../broker/src/shell/downstream/read-model/statements.ts';
 import type { Random } from '../../broker/src/shell/platform/random.ts';
-import { comparedForms } from '../../broker/src/shell/read-model/json-value.ts';
-import { put, type SqlRow, type SqlValue, type Statement } from '../../broker/src/shell/read-model/statements.ts';
 import { chance, pick } from '../fuzz/choice.ts';
 
 export const TEXTS = [

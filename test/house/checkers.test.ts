@@ -156,7 +156,7 @@ const plants: readonly (readonly [name: string, check: Check, faulty: Files, rep
     {
       'proto/gateway/gateway.proto': '  rpc CompleteJob(A) returns (B);',
       'docs/compatibility.md': '| CompleteJob | works |',
-      'broker/src/shell/service/commands/complete-job.ts': '',
+      'broker/src/shell/gateway/service/commands/complete-job.ts': '',
     },
   ],
   [

@@ -14,7 +14,7 @@ const tagsOfElements: Readonly<Record<string, string>> = {
   'plain-task': 'manualTask',
 };
 /** RPCs that are one command, and the others. */
-const rpcFolders = ['broker/src/shell/service/commands/', 'broker/src/shell/api/zeebe/rpc/'];
+const rpcFolders = ['broker/src/shell/gateway/service/commands/', 'broker/src/shell/api/zeebe/rpc/'];
 const compatibilityPage = 'docs/compatibility.md';
 const errorsPage = 'docs/errors.md';
 const gatewayContract = 'proto/gateway/gateway.proto';

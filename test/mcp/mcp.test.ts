@@ -12,7 +12,7 @@ import { serveMcp } from '@millrace/mcp';
 import { Client as McpClient, StreamableHTTPClientTransport, type Transport } from '@modelcontextprotocol/client';
 import { StdioClientTransport } from '@modelcontextprotocol/client/stdio';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { hashPassword } from '../../broker/src/shell/access/password.ts';
+import { hashPassword } from '../../broker/src/shell/api/access/password.ts';
 import { type BrokerProcess, startBrokerProcess } from '../broker-process.ts';
 
 const program = fileURLToPath(new URL('../../broker/bin/millrace.js', import.meta.url));

@@ -8,7 +8,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { LocalFleet } from '../../broker/src/app/local-fleet.suite.ts';
 import { SERVICE_TASK } from '../../broker/src/app/restore/restore.suite.ts';
 import { restore } from '../../broker/src/app/restore/restore.ts';
-import { grpcChannels } from '../../broker/src/shell/fleet/grpc-channel.ts';
+import { grpcChannels } from '../../broker/src/shell/gateway/fleet/grpc-channel.ts';
 import { systemTimers } from '../../broker/src/shell/platform/timers.ts';
 import { unpackFixture } from './fixture.ts';
 import { fixtureFile, type Release, releases } from './releases.ts';

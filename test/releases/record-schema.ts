@@ -1,5 +1,5 @@
 /** Lists all that a build stores and sends, and finds what has changed since a release without a feature level. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Field } from '../../broker/src/core/protocol/field.ts';
 import type { ValueType } from '../../broker/src/core/protocol/value-type.ts';
@@ -28,20 +28,23 @@ export type Schema = Readonly<Record<string, string>>;
 
 /** Reads the declarations of a checkout, from its sources or from its compiled code. */
 export async function declarationsIn(folder: string, from: 'src' | 'dist'): Promise<Declarations> {
+  const root = join(folder, 'broker', from);
+  const files = readdirSync(root, { recursive: true, encoding: 'utf8' }).map((path) => join(root, path));
+  // By the end of its path, because releases group their folders differently.
   const load = async <T>(path: string, name: string): Promise<T | undefined> => {
-    const file = join(folder, 'broker', from, `${path}.${from === 'src' ? 'ts' : 'js'}`);
-    return existsSync(file) ? ((await import(file)) as Record<string, T>)[name] : undefined;
+    const file = files.find((each) => each.endsWith(join('/', `${path}.${from === 'src' ? 'ts' : 'js'}`)));
+    return file === undefined ? undefined : ((await import(file)) as Record<string, T>)[name];
   };
   return {
     level: (await load<{ max: number }>('core/protocol/levels', 'LEVELS'))?.max ?? 0,
     valueTypes: (await load('core/protocol/value-types', 'valueTypes')) ?? {},
     tables: (await load('core/engine/state/tables', 'TABLES')) ?? {},
     formats: formatsIn(join(folder, 'broker', 'src')),
-    storeFormats: await load('shell/store/rocksdb-store', 'STORE_FORMATS'),
-    historyUpgrades: await load('shell/read-model/schema', 'UPGRADES'),
+    storeFormats: await load('store/rocksdb-store', 'STORE_FORMATS'),
+    historyUpgrades: await load('read-model/schema', 'UPGRADES'),
     functions: (await load<() => string[]>('core/feel/builtins/registry', 'builtinNames'))?.(),
     functionLevels: await load('core/feel/builtins/registry', 'FUNCTION_LEVELS'),
-    requests: await load('shell/peers/requests', 'REQUESTS'),
+    requests: await load('peers/requests', 'REQUESTS'),
   };
 }
 

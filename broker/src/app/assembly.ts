@@ -1,27 +1,27 @@
 /** Starts a list of parts in order, and stops them in reverse. A broker and a gateway are two such lists. */
 
-import type { FileAccess } from '../shell/access/file-access.ts';
-import type { SecurityFiles } from '../shell/access/security-files.ts';
+import type { FileAccess } from '../shell/api/access/file-access.ts';
+import type { SecurityFiles } from '../shell/api/access/security-files.ts';
 import type { Gateway } from '../shell/api/grpc/gateway.ts';
 import type { Management } from '../shell/api/management/management.ts';
 import type { Rest } from '../shell/api/rest/rest.ts';
-import type { ClusterArchive } from '../shell/archive/cluster-archive.ts';
-import type { Archiver } from '../shell/archive/writing/archiver.ts';
 import type { ClusterConnection } from '../shell/cluster/cluster-connection.ts';
 import type { Member } from '../shell/cluster/member.ts';
-import type { Exporting } from '../shell/exporters/exporting.ts';
-import type { OpenChannel } from '../shell/fleet/channel.ts';
-import type { FleetLink } from '../shell/link/fleet-link.ts';
-import type { MemberCredentials } from '../shell/peers/member-credentials.ts';
+import type { MemberCredentials } from '../shell/cluster/peers/member-credentials.ts';
+import type { ClusterArchive } from '../shell/downstream/archive/cluster-archive.ts';
+import type { Archiver } from '../shell/downstream/archive/writing/archiver.ts';
+import type { Exporting } from '../shell/downstream/exporters/exporting.ts';
+import type { ReadModel } from '../shell/downstream/read-model/questions.ts';
+import type { Standby } from '../shell/downstream/standby/standby.ts';
+import type { OpenChannel } from '../shell/gateway/fleet/channel.ts';
+import type { FleetLink } from '../shell/gateway/link/fleet-link.ts';
+import type { ProxyContext, ProxyService } from '../shell/gateway/proxy/proxy-context.ts';
+import type { LocalClusterView } from '../shell/gateway/service/admin/local-cluster-view.ts';
+import type { OpenPartition } from '../shell/partition/replica/open-options.ts';
 import type { ControlledClock } from '../shell/platform/controlled-clock.ts';
 import type { HealthComponent } from '../shell/platform/health-component.ts';
 import type { Logger } from '../shell/platform/logger.ts';
 import type { Platform } from '../shell/platform/platform.ts';
-import type { ProxyContext, ProxyService } from '../shell/proxy/proxy-context.ts';
-import type { ReadModel } from '../shell/read-model/questions.ts';
-import type { OpenPartition } from '../shell/replica/open-options.ts';
-import type { LocalClusterView } from '../shell/service/admin/local-cluster-view.ts';
-import type { Standby } from '../shell/standby/standby.ts';
 import type { Config } from './config/config.ts';
 import type { DataFolder } from './data-folder.ts';
 

@@ -11,7 +11,7 @@ import { AttemptsService } from '@millrace/proto/v1/attempts';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { between, file, serviceTask } from '../core/model/testing/bpmn-xml.ts';
 import { featureLevels } from '../core/protocol/levels.ts';
-import { hashPassword } from '../shell/access/password.ts';
+import { hashPassword } from '../shell/api/access/password.ts';
 import { systemPlatform } from '../shell/platform/platform.ts';
 import { firstOf, ProtocolWorker, SOURCES, WAIT } from './attempts.suite.ts';
 import { LocalCluster } from './local-cluster.suite.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { type Client, createClient } from '@millrace/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { between, file, serviceTask } from '../core/model/testing/bpmn-xml.ts';
-import { hashPassword } from '../shell/access/password.ts';
+import { hashPassword } from '../shell/api/access/password.ts';
 import { boundedLabels, LABEL_SETS_MAX } from '../shell/api/management/user-labels.ts';
 import { type Broker, startBroker } from './broker.ts';
 import { resolveConfig } from './config/config.ts';

@@ -1,10 +1,10 @@
 /** A broker, a gateway and a proxy, each as a list of parts. README.md in this folder says how to add one. */
 
+import type { ReadModel } from '../shell/downstream/read-model/questions.ts';
+import type { OpenPartition } from '../shell/partition/replica/open-options.ts';
 import { createControlledClock } from '../shell/platform/controlled-clock.ts';
 import type { Logger } from '../shell/platform/logger.ts';
 import { systemPlatform } from '../shell/platform/platform.ts';
-import type { ReadModel } from '../shell/read-model/questions.ts';
-import type { OpenPartition } from '../shell/replica/open-options.ts';
 import { Assembly, type Part } from './assembly.ts';
 import type { Config } from './config/config.ts';
 import { completeParts, type OwnParts, type PublicPartition, publicPartition } from './deprecated.ts';
@@ -120,7 +120,8 @@ const silent: Logger = { info: () => undefined, warn: () => undefined, error: ()
  * Loads the engine, which is half of our code, when the first partition opens. The threads of the exporters have begun by
  * then, and start meanwhile. A gateway that runs alone never loads it.
  */
-const openOwnPartition: OpenPartition = async (options) => (await import('../shell/replica/open-partition.ts')).openPartition(options);
+const openOwnPartition: OpenPartition = async (options) =>
+  (await import('../shell/partition/replica/open-partition.ts')).openPartition(options);
 
 async function start(parts: readonly Part[], config: Config, replacements: BrokerParts): Promise<Broker> {
   const assembly = await assemble(parts, config, replacements);

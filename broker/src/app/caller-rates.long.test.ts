@@ -8,8 +8,8 @@ import { type ClientOptions, createClient, type MillraceError } from '@millrace/
 import { CreateProcessInstanceRequest, GatewayService } from '@millrace/proto/gateway';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { between, file, serviceTask } from '../core/model/testing/bpmn-xml.ts';
-import { readAccessFile } from '../shell/access/access-file.ts';
-import { hashPassword } from '../shell/access/password.ts';
+import { readAccessFile } from '../shell/api/access/access-file.ts';
+import { hashPassword } from '../shell/api/access/password.ts';
 import { LocalFleet } from './local-fleet.suite.ts';
 
 const timeout = 120_000;

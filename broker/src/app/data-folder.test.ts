@@ -2,9 +2,9 @@
 import { expect, test } from 'vitest';
 import { isProblem } from '../core/protocol/problem.ts';
 import { EMPTY_CONFIGURATION } from '../core/raft/configuration.ts';
+import { RaftFile } from '../shell/partition/replica/raft/raft-file.ts';
 import { createSeededRandom } from '../shell/platform/random.ts';
 import { createSimDisk, type SimDisk } from '../shell/platform/simulated/sim-disk.ts';
-import { RaftFile } from '../shell/replica/raft/raft-file.ts';
 import { resolveConfig } from './config/config.ts';
 import { type DataFolder, openDataFolder } from './data-folder.ts';
 

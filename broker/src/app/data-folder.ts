@@ -8,14 +8,14 @@ import { FIRST_LEVEL, LEVELS, type LevelRange, rangeText } from '../core/protoco
 import { isProblem, type Problem } from '../core/protocol/problem.ts';
 import { RECORD_FORMAT } from '../core/protocol/record-codec.ts';
 import type { ProvenanceStore } from '../shell/cluster/cluster-identity.ts';
+import type { LogSamples } from '../shell/cluster/peers/provenance.ts';
 import type { LevelStore } from '../shell/cluster/upgrade/feature-level.ts';
-import { READ_MODEL } from '../shell/exporters/exporter-spec.ts';
-import type { LogSamples } from '../shell/peers/provenance.ts';
+import { READ_MODEL } from '../shell/downstream/exporters/exporter-spec.ts';
+import type { PromotedFrom } from '../shell/downstream/standby/promotion-watch.ts';
+import { sampleLog } from '../shell/partition/replica/raft/log-samples.ts';
+import { hasOthers, hasVoted, readRecord } from '../shell/partition/replica/raft/raft-file.ts';
 import { type Disk, type DiskLock, diskErrorCode } from '../shell/platform/disk.ts';
 import type { Platform } from '../shell/platform/platform.ts';
-import { sampleLog } from '../shell/replica/raft/log-samples.ts';
-import { hasOthers, hasVoted, readRecord } from '../shell/replica/raft/raft-file.ts';
-import type { PromotedFrom } from '../shell/standby/promotion-watch.ts';
 import type { Config } from './config/config.ts';
 import { PARTITIONS_MAX } from './config/options/cluster.ts';
 

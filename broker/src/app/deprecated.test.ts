@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { resolveConfig, startBroker } from '../index.ts';
+import { openPartition } from '../shell/partition/replica/open-partition.ts';
 import { systemPlatform } from '../shell/platform/platform.ts';
-import { openPartition } from '../shell/replica/open-partition.ts';
 import { completeParts, type OwnPartitionOptions, type OwnPlatform } from './deprecated.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'millrace-deprecated-'));

@@ -1,9 +1,9 @@
 /** Deprecated names and shapes of @millrace/broker, as thin forms of what replaces them. */
 import { join } from 'node:path';
+import type { OpenedPartition, OpenPartition, OpenPartitionOptions } from '../shell/partition/replica/open-options.ts';
+import type { JobDemand, JobSubscription, Partition } from '../shell/partition/replica/partition.ts';
 import type { Disk } from '../shell/platform/disk.ts';
 import { type Platform, systemPlatform } from '../shell/platform/platform.ts';
-import type { OpenedPartition, OpenPartition, OpenPartitionOptions } from '../shell/replica/open-options.ts';
-import type { JobDemand, JobSubscription, Partition } from '../shell/replica/partition.ts';
 
 type Optional<T, Names extends keyof T> = Omit<T, Names> & Partial<Pick<T, Names>>;
 type OnlyRequired<T, Names extends keyof T> = Pick<T, Names> & Partial<Omit<T, Names>>;

@@ -13,7 +13,7 @@ import { FleetClient } from '@millrace/proto/v1/fleet';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { after, between, file, message, referring, serviceTask, tag } from '../core/model/testing/bpmn-xml.ts';
 import { unary } from '../shell/api/testing/fake-gateway.ts';
-import { clusterOfKey } from '../shell/proxy/foreign/foreign-keys.ts';
+import { clusterOfKey } from '../shell/gateway/proxy/foreign/foreign-keys.ts';
 import { LocalFleet } from './local-fleet.suite.ts';
 
 const FOREIGN = 5;

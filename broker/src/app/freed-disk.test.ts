@@ -1,7 +1,7 @@
 /** A broker whose disk is nearly full gives a replica away. Then it has space, and leads again. */
 import { createClient } from '@millrace/client';
 import { afterAll, expect, test } from 'vitest';
-import { openPartition } from '../shell/replica/open-partition.ts';
+import { openPartition } from '../shell/partition/replica/open-partition.ts';
 import { LocalCluster } from './local-cluster.suite.ts';
 
 const TIMEOUT_MS = 60_000;

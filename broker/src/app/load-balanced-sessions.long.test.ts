@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { CLIENT, MockIssuer } from '../shell/access/mock-issuer.suite.ts';
+import { CLIENT, MockIssuer } from '../shell/api/access/mock-issuer.suite.ts';
 import { systemClock } from '../shell/platform/clock.ts';
 import { LocalCluster } from './local-cluster.suite.ts';
 import { LocalFleet } from './local-fleet.suite.ts';

@@ -7,10 +7,10 @@ import { type Client, createClient, type Job } from '@millrace/client';
 import { type ActivatedJob, GatewayService, StreamActivatedJobsRequest } from '@millrace/proto/gateway';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { between, file, serviceTask } from '../core/model/testing/bpmn-xml.ts';
-import { hashPassword } from '../shell/access/password.ts';
-import { clusterOfKey } from '../shell/proxy/foreign/foreign-keys.ts';
-import { ERROR, FRAME } from '../shell/wire/frame-types.ts';
-import { frame, message, RawClient, u32 } from '../shell/wire/testing/raw-client.ts';
+import { hashPassword } from '../shell/api/access/password.ts';
+import { ERROR, FRAME } from '../shell/api/wire/frame-types.ts';
+import { frame, message, RawClient, u32 } from '../shell/api/wire/testing/raw-client.ts';
+import { clusterOfKey } from '../shell/gateway/proxy/foreign/foreign-keys.ts';
 import { LocalFleet } from './local-fleet.suite.ts';
 
 const WAIT = { timeout: 10_000 };

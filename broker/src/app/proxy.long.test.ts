@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { type Client, type ClientOptions, createClient } from '@millrace/client';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { partitionOfKey } from '../core/protocol/key.ts';
-import { hashPassword } from '../shell/access/password.ts';
+import { hashPassword } from '../shell/api/access/password.ts';
 import { createCertificate } from '../shell/platform/certificates.suite.ts';
 import { LocalFleet } from './local-fleet.suite.ts';
 

@@ -2,11 +2,11 @@
 import { join } from 'node:path';
 import { servePages } from '../shell/api/management/management.ts';
 import { standbyPages } from '../shell/api/management/standby-pages.ts';
-import { FolderStore } from '../shell/archive/stores/folder-store.ts';
-import { openArchiveStore } from '../shell/archive/stores/open-store.ts';
+import { FolderStore } from '../shell/downstream/archive/stores/folder-store.ts';
+import { openArchiveStore } from '../shell/downstream/archive/stores/open-store.ts';
+import { Standby } from '../shell/downstream/standby/standby.ts';
+import { openRocksStore } from '../shell/partition/store/rocksdb-store.ts';
 import type { Logger } from '../shell/platform/logger.ts';
-import { Standby } from '../shell/standby/standby.ts';
-import { openRocksStore } from '../shell/store/rocksdb-store.ts';
 import type { Assembly } from './assembly.ts';
 import { assemble } from './broker.ts';
 import type { Config } from './config/config.ts';

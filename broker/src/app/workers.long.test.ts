@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { type Client, type ClientOptions, createClient, type Job } from '@millrace/client';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { between, file, serviceTask } from '../core/model/testing/bpmn-xml.ts';
-import { hashPassword } from '../shell/access/password.ts';
+import { hashPassword } from '../shell/api/access/password.ts';
 import type { Broker } from './broker.ts';
 import { LocalCluster } from './local-cluster.suite.ts';
 import { LocalFleet } from './local-fleet.suite.ts';

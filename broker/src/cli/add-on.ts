@@ -1,5 +1,5 @@
 /** Loads the packages that implement `millrace mcp` and `millrace worker --http`. The broker does not depend on them. */
-import { brokerVersion } from '../shell/version.ts';
+import { brokerVersion } from '../shell/platform/version.ts';
 import { positiveNumber } from './arguments.ts';
 import { UsageError } from './exit.ts';
 import { nextSignal } from './next-signal.ts';

@@ -1,6 +1,6 @@
 /** `millrace admin exporter`: shows the exporters, and pauses, resumes or drops one of them. */
 
-import type { ExporterStatus } from '../shell/exporters/exporter-thread.ts';
+import type { ExporterStatus } from '../shell/downstream/exporters/exporter-thread.ts';
 import { UsageError } from './exit.ts';
 import { type BrokerExporters, exporterRows } from './exporter-rows.ts';
 import { callManagement, managementUrl } from './management-call.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { createClient } from '@millrace/client';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { LocalCluster } from '../app/local-cluster.suite.ts';
-import type { ExporterStatus } from '../shell/exporters/exporter-thread.ts';
+import type { ExporterStatus } from '../shell/downstream/exporters/exporter-thread.ts';
 import { runExporterCommand } from './exporter-command.ts';
 import { exporterRows } from './exporter-rows.ts';
 

@@ -1,5 +1,5 @@
 /** The table of `millrace admin exporter`: one row for each exporter, over all brokers. */
-import type { ExporterStatus } from '../shell/exporters/exporter-thread.ts';
+import type { ExporterStatus } from '../shell/downstream/exporters/exporter-thread.ts';
 import { count, span } from './questions/text.ts';
 
 /** One of `brokers` in the answer of `GET /exporters`. */

@@ -7,13 +7,13 @@ import { BatchReader } from '../core/protocol/batch-codec.ts';
 import { counterOfKey, partitionNumber, partitionOfKey } from '../core/protocol/key.ts';
 import type { AnyRecord } from '../core/protocol/record.ts';
 import { keyDigits, type RecordOrigin, recordJson, recordOrigin } from '../core/protocol/record-json.ts';
-import { type LogBatch, lastEntryOf } from '../shell/log/batch.ts';
-import { type LogReport, readLog, verifyLog } from '../shell/log/verify-log.ts';
+import { type LogBatch, lastEntryOf } from '../shell/partition/log/batch.ts';
+import { type LogReport, readLog, verifyLog } from '../shell/partition/log/verify-log.ts';
+import { CompleteBatches } from '../shell/partition/replica/raft/complete-batches.ts';
+import { folderOf, generationOf } from '../shell/partition/replica/raft/raft-file.ts';
 import { isLockedByOther } from '../shell/platform/node-lock.ts';
 import { systemPlatform } from '../shell/platform/platform.ts';
-import { CompleteBatches } from '../shell/replica/raft/complete-batches.ts';
-import { folderOf, generationOf } from '../shell/replica/raft/raft-file.ts';
-import { brokerVersion } from '../shell/version.ts';
+import { brokerVersion } from '../shell/platform/version.ts';
 import { UsageError } from './exit.ts';
 import { print, printError } from './output.ts';
 

@@ -5,8 +5,8 @@
 
 import { Command, CommanderError, Option } from 'commander';
 import { configOptions, environmentName } from '../app/config/config.ts';
-import { readKeep } from '../shell/read-model/keep.ts';
-import { brokerVersion } from '../shell/version.ts';
+import { readKeep } from '../shell/downstream/read-model/keep.ts';
+import { brokerVersion } from '../shell/platform/version.ts';
 import { addMcp, addWorker } from './add-on-commands.ts';
 import { addBackupCommands } from './backup/backup-commands.ts';
 import type { ClientCommand } from './client-command.ts';
@@ -263,7 +263,10 @@ function addHashPassword(program: Command): void {
     .command('hash-password')
     .description('read a password on standard input, and print its hash for the file of --access')
     .action(async () => {
-      const [{ standardInput }, { hashPassword }] = await Promise.all([import('./arguments.ts'), import('../shell/access/password.ts')]);
+      const [{ standardInput }, { hashPassword }] = await Promise.all([
+        import('./arguments.ts'),
+        import('../shell/api/access/password.ts'),
+      ]);
       const password = (await standardInput()).replace(/\r?\n$/, '');
       if (password === '') throw new UsageError('missing: a password on standard input');
       process.stdout.write(`${await hashPassword(password)}\n`);

@@ -3,8 +3,8 @@
 import { type LockedFolder, lockDataFolder, partitionFolder } from '../app/data-folder.ts';
 import { partitionNumber } from '../core/protocol/key.ts';
 import { isProblem, type Problem } from '../core/protocol/problem.ts';
+import { groupNodeIds, type LeftReplica, leftReplica, makeOnlyMember } from '../shell/partition/replica/raft/forced-members.ts';
 import { systemPlatform } from '../shell/platform/platform.ts';
-import { groupNodeIds, type LeftReplica, leftReplica, makeOnlyMember } from '../shell/replica/raft/forced-members.ts';
 import { UsageError } from './exit.ts';
 import { printError } from './output.ts';
 

@@ -1,6 +1,6 @@
 /** Compares the replicas of partitions. At equal positions they must have equal states. */
 import { type Client, type ClusterState, type Duration, MillraceError } from '@millrace/client';
-import type { PlacedPartition } from '../shell/service/admin/replica-plan.ts';
+import type { PlacedPartition } from '../shell/gateway/service/admin/replica-plan.ts';
 import { withClient } from './with-client.ts';
 
 /** Looks at a partition until all its replicas were seen at one position, and the time between them, in ms. */

@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { BEFORE_RESTORE } from '../app/restore/in-place.ts';
 import { isInPlace, type RestoreRequest, type RestoreResult, restore } from '../app/restore/restore.ts';
-import { ArchiveError } from '../shell/archive/stores/archive-store.ts';
-import { RestoreError, timeText } from '../shell/restore/source.ts';
+import { ArchiveError } from '../shell/downstream/archive/stores/archive-store.ts';
+import { RestoreError, timeText } from '../shell/downstream/restore/source.ts';
 import { UsageError } from './exit.ts';
 import { print, printError, printTable } from './output.ts';
 import { ProgressBar } from './restore-progress.ts';

@@ -1,8 +1,8 @@
 /** `millrace status`: shows the brokers and partitions of a cluster. */
 
 import type { Client, ClusterState, Topology } from '@millrace/client';
-import { describeUnderReplicated, isBrokerDown, underReplicated } from '../shell/service/admin/wanted-replicas.ts';
-import { describeZoneRisk } from '../shell/service/admin/zone-risks.ts';
+import { describeUnderReplicated, isBrokerDown, underReplicated } from '../shell/gateway/service/admin/wanted-replicas.ts';
+import { describeZoneRisk } from '../shell/gateway/service/admin/zone-risks.ts';
 import { describeArchive, describeArchiveFaults } from './backup/archive-status.ts';
 import { describeFleet, localFleet, printProxyStatus } from './clusters/proxy-status.ts';
 import { UsageError } from './exit.ts';

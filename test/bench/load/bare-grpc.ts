@@ -3,11 +3,11 @@
  * processor time than the broker, and its time would be most of each measured duration.
  */
 import { connect, type Socket } from 'node:net';
+import { FrameReader } from '../../../broker/src/shell/api/wire/frame-reader.ts';
+import { DEFAULT_WINDOW_BYTES, FLAG, FRAME, PAYLOAD_BYTES_MAX, PREFACE, SETTING } from '../../../broker/src/shell/api/wire/frame-types.ts';
+import { FrameWriter } from '../../../broker/src/shell/api/wire/frame-writer.ts';
+import { HeaderDecoder } from '../../../broker/src/shell/api/wire/header-decoder.ts';
 import { TransientMap } from '../../../broker/src/shell/platform/transient-map.ts';
-import { FrameReader } from '../../../broker/src/shell/wire/frame-reader.ts';
-import { DEFAULT_WINDOW_BYTES, FLAG, FRAME, PAYLOAD_BYTES_MAX, PREFACE, SETTING } from '../../../broker/src/shell/wire/frame-types.ts';
-import { FrameWriter } from '../../../broker/src/shell/wire/frame-writer.ts';
-import { HeaderDecoder } from '../../../broker/src/shell/wire/header-decoder.ts';
 import { framed, messageReader } from './grpc-frames.ts';
 
 /** Bytes that the server may send ahead, on each stream and on all together. */

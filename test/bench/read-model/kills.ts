@@ -5,10 +5,10 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
-import { databasePath } from '../../../broker/src/shell/read-model/copy/database-files.ts';
-import { SqlDatabase } from '../../../broker/src/shell/read-model/database.ts';
-import { openPool, PostgresDatabase, schemaOf } from '../../../broker/src/shell/read-model/postgres-database.ts';
-import { type Database, query, type SqlRow, type Statements } from '../../../broker/src/shell/read-model/statements.ts';
+import { databasePath } from '../../../broker/src/shell/downstream/read-model/copy/database-files.ts';
+import { SqlDatabase } from '../../../broker/src/shell/downstream/read-model/database.ts';
+import { openPool, PostgresDatabase, schemaOf } from '../../../broker/src/shell/downstream/read-model/postgres-database.ts';
+import { type Database, query, type SqlRow, type Statements } from '../../../broker/src/shell/downstream/read-model/statements.ts';
 import { startBrokerProcess } from '../../broker-process.ts';
 import { startPostgres } from '../../postgres-server.ts';
 import { caughtUp, Load } from './load.ts';

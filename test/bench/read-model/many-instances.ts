@@ -3,8 +3,8 @@
  * instances would take most of an hour.
  */
 import { join } from 'node:path';
-import { databasePath } from '../../../broker/src/shell/read-model/copy/database-files.ts';
-import { SqlDatabase } from '../../../broker/src/shell/read-model/database.ts';
+import { databasePath } from '../../../broker/src/shell/downstream/read-model/copy/database-files.ts';
+import { SqlDatabase } from '../../../broker/src/shell/downstream/read-model/database.ts';
 
 /** Tables of an instance, with their columns that are keys. All others are copied as they are. */
 const KEYS: Readonly<Record<string, readonly string[]>> = {

@@ -1,13 +1,13 @@
 /** Measures the thread of the read model alone: it writes the records of a log into new databases. */
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { type LogBatch, lastEntryOf } from '../../../broker/src/shell/log/batch.ts';
-import { readLog } from '../../../broker/src/shell/log/verify-log.ts';
+import { SqlDatabase } from '../../../broker/src/shell/downstream/read-model/database.ts';
+import { ReadModelWriter } from '../../../broker/src/shell/downstream/read-model/read-model-writer.ts';
+import { type LogBatch, lastEntryOf } from '../../../broker/src/shell/partition/log/batch.ts';
+import { readLog } from '../../../broker/src/shell/partition/log/verify-log.ts';
+import { CompleteBatches } from '../../../broker/src/shell/partition/replica/raft/complete-batches.ts';
+import { type PackedRecords, packBatches } from '../../../broker/src/shell/partition/replica/records/packed-records.ts';
 import { systemPlatform } from '../../../broker/src/shell/platform/platform.ts';
-import { SqlDatabase } from '../../../broker/src/shell/read-model/database.ts';
-import { ReadModelWriter } from '../../../broker/src/shell/read-model/read-model-writer.ts';
-import { CompleteBatches } from '../../../broker/src/shell/replica/raft/complete-batches.ts';
-import { type PackedRecords, packBatches } from '../../../broker/src/shell/replica/records/packed-records.ts';
 
 /** Records of one transaction, bytes: what 1,000 instances a second write in 200 ms. */
 const TRANSACTION_BYTES = 512 * 1024;

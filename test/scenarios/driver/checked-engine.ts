@@ -11,7 +11,7 @@ import type { TableName } from '../../../broker/src/core/engine/state/tables.ts'
 import type { Step } from '../../../broker/src/core/engine/step.ts';
 import { BatchReader, BatchWriter } from '../../../broker/src/core/protocol/batch-codec.ts';
 import { type AnyRecord, variablesOf } from '../../../broker/src/core/protocol/record.ts';
-import { digestOfRow } from '../../../broker/src/shell/replica/state/row-digest.ts';
+import { digestOfRow } from '../../../broker/src/shell/partition/replica/state/row-digest.ts';
 import { PagedEngine } from './paged-engine.ts';
 
 /** Largest number of records of one step, for every model. */

@@ -8,7 +8,7 @@ import { type GatewayClient, GatewayService } from '@millrace/proto/gateway';
 import type { CommandsClient } from '@millrace/proto/v1/commands';
 import { addCommands } from '../../../broker/src/shell/api/v1/commands.ts';
 import { rpcs } from '../../../broker/src/shell/api/zeebe/rpc/rpcs.ts';
-import type { GatewayContext } from '../../../broker/src/shell/service/gateway-context.ts';
+import type { GatewayContext } from '../../../broker/src/shell/gateway/service/gateway-context.ts';
 
 type Callback = (error: Partial<ServiceError> | null, answer?: unknown) => void;
 type Unary = (call: unknown, respond: Callback) => void;

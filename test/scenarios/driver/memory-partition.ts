@@ -5,12 +5,12 @@ import type { Engine } from '../../../broker/src/core/engine/engine.ts';
 import type { Step } from '../../../broker/src/core/engine/step.ts';
 import { type AnyCommand, type AnyRecord, RANDOM_BYTES } from '../../../broker/src/core/protocol/record.ts';
 import { decodeRecord, encodeRecord } from '../../../broker/src/core/protocol/record-codec.ts';
+import { JobDispatch } from '../../../broker/src/shell/partition/replica/jobs/job-dispatch.ts';
+import type { Answer, Partition } from '../../../broker/src/shell/partition/replica/partition.ts';
+import { stateDigest } from '../../../broker/src/shell/partition/replica/state/state-digest.ts';
 import type { Clock } from '../../../broker/src/shell/platform/clock.ts';
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
 import type { Timers } from '../../../broker/src/shell/platform/timers.ts';
-import { JobDispatch } from '../../../broker/src/shell/replica/jobs/job-dispatch.ts';
-import type { Answer, Partition } from '../../../broker/src/shell/replica/partition.ts';
-import { stateDigest } from '../../../broker/src/shell/replica/state/state-digest.ts';
 
 /** Most records between two calls of `take`. More are treated as an endless loop. */
 const RECORDS_MAX = 200_000;

@@ -8,7 +8,7 @@ import { compareJobs } from '../../../broker/src/core/engine/state/paged-jobs.ts
 import type { MissingRows } from '../../../broker/src/core/engine/state/residency.ts';
 import type { Step } from '../../../broker/src/core/engine/step.ts';
 import type { AnyRecord } from '../../../broker/src/core/protocol/record.ts';
-import { decodeRow, encodeRow } from '../../../broker/src/shell/store/row-codec.ts';
+import { decodeRow, encodeRow } from '../../../broker/src/shell/partition/store/row-codec.ts';
 
 /** Loads of one step. A step that needs more does not come to an end. */
 const LOADS_MAX = 1_000;

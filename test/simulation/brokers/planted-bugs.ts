@@ -11,7 +11,7 @@ import { CommandReceiver } from '../../../broker/src/shell/cluster/routing/comma
 import { EarlierCommands } from '../../../broker/src/shell/cluster/routing/earlier-commands.ts';
 import { HeldJobs } from '../../../broker/src/shell/cluster/routing/held-jobs.ts';
 import type { Submission } from '../../../broker/src/shell/cluster/routing/submit-codec.ts';
-import { PartitionLoop } from '../../../broker/src/shell/replica/leader/partition-loop.ts';
+import { PartitionLoop } from '../../../broker/src/shell/partition/replica/leader/partition-loop.ts';
 import type { PlantedMember } from '../planted-member.ts';
 import type { Knobs } from './faults.ts';
 

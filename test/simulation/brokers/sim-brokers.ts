@@ -9,19 +9,19 @@ import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord } from '../../../broker/src/core/protocol/record.ts';
 import { fakeCluster } from '../../../broker/src/shell/api/testing/fake-gateway.ts';
 import type { ClusterMember } from '../../../broker/src/shell/cluster/cluster-member.ts';
-import { grpcChannels } from '../../../broker/src/shell/fleet/grpc-channel.ts';
+import { grpcChannels } from '../../../broker/src/shell/gateway/fleet/grpc-channel.ts';
+import { createGatewayContext } from '../../../broker/src/shell/gateway/service/create-context.ts';
+import type { GatewayContext } from '../../../broker/src/shell/gateway/service/gateway-context.ts';
+import { openPartition } from '../../../broker/src/shell/partition/replica/open-partition.ts';
+import type { Partition } from '../../../broker/src/shell/partition/replica/partition.ts';
+import type { ExportSource } from '../../../broker/src/shell/partition/replica/records/export-source.ts';
+import { SimStores } from '../../../broker/src/shell/partition/replica/testing/sim-stores.ts';
 import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
 import { createSharedAbort } from '../../../broker/src/shell/platform/shared-abort.ts';
 import { createSimDisk, type SimDisk } from '../../../broker/src/shell/platform/simulated/sim-disk.ts';
 import { createSimNetwork, type SimNetwork } from '../../../broker/src/shell/platform/simulated/sim-network.ts';
 import { createSimPlatform, type SimPlatform } from '../../../broker/src/shell/platform/simulated/sim-platform.ts';
 import { createSimScheduler, type SimScheduler } from '../../../broker/src/shell/platform/simulated/sim-scheduler.ts';
-import { openPartition } from '../../../broker/src/shell/replica/open-partition.ts';
-import type { Partition } from '../../../broker/src/shell/replica/partition.ts';
-import type { ExportSource } from '../../../broker/src/shell/replica/records/export-source.ts';
-import { SimStores } from '../../../broker/src/shell/replica/testing/sim-stores.ts';
-import { createGatewayContext } from '../../../broker/src/shell/service/create-context.ts';
-import type { GatewayContext } from '../../../broker/src/shell/service/gateway-context.ts';
 
 /** Small segments, so that logs are deleted and followers that are far behind need a snapshot. */
 const SEGMENT_BYTES = 64 * 1024;

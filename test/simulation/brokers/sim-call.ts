@@ -1,6 +1,6 @@
 /** A call of a worker that gets jobs, as the handlers of a gateway see it. */
 import { EventEmitter } from 'node:events';
-import type { Failure, ServerStreamingCall } from '../../../broker/src/shell/wire/calls.ts';
+import type { Failure, ServerStreamingCall } from '../../../broker/src/shell/api/wire/calls.ts';
 
 export class SimCall<Request> extends EventEmitter implements ServerStreamingCall<Request, Buffer> {
   readonly request: Request;

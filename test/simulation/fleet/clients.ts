@@ -3,7 +3,7 @@ import { BroadcastSignalRequest, DeployResourceRequest, GatewayService } from '@
 import { CommandsService, CorrelateMessageRequest, CreateProcessInstanceRequest, PublishMessageRequest } from '@millrace/proto/v1/commands';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import { status } from '../../../broker/src/core/protocol/status.ts';
-import type { CallFailure } from '../../../broker/src/shell/fleet/channel.ts';
+import type { CallFailure } from '../../../broker/src/shell/gateway/fleet/channel.ts';
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
 import type { Outcome } from '../../durability/promises.ts';
 import { MODEL, plainModel } from './models.ts';

@@ -2,8 +2,8 @@
 
 import { wireKey } from '../../../broker/src/core/protocol/key.ts';
 import type { AnyRecord, RecordOf } from '../../../broker/src/core/protocol/record.ts';
-import type { Partition } from '../../../broker/src/shell/replica/partition.ts';
-import { FIRST_POSITION } from '../../../broker/src/shell/replica/raft/raft-entries.ts';
+import type { Partition } from '../../../broker/src/shell/partition/replica/partition.ts';
+import { FIRST_POSITION } from '../../../broker/src/shell/partition/replica/raft/raft-entries.ts';
 import { MoveLog } from './move-log.ts';
 
 const READ_RECORDS_MAX = 10_000;

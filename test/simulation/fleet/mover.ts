@@ -1,9 +1,9 @@
 /** An operator who moves any running instance of a simulated fleet, and calls some moves off. */
 import { clusterOfKey, wireKey } from '../../../broker/src/core/protocol/key.ts';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
+import { type MoveRequest, moveInstance } from '../../../broker/src/shell/gateway/service/commands/move-instance.ts';
+import { submitCommand } from '../../../broker/src/shell/gateway/service/submit.ts';
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
-import { type MoveRequest, moveInstance } from '../../../broker/src/shell/service/commands/move-instance.ts';
-import { submitCommand } from '../../../broker/src/shell/service/submit.ts';
 import type { Knobs } from './knobs.ts';
 import type { SimCluster, SimFleet } from './sim-fleet.ts';
 

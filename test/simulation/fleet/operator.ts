@@ -2,7 +2,7 @@
 import { AddClusterRequest, type ClusterList, FleetService } from '@millrace/proto/v1/fleet';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import { status } from '../../../broker/src/core/protocol/status.ts';
-import type { CallFailure } from '../../../broker/src/shell/fleet/channel.ts';
+import type { CallFailure } from '../../../broker/src/shell/gateway/fleet/channel.ts';
 import type { Knobs } from './knobs.ts';
 import type { SimCluster, SimFleet } from './sim-fleet.ts';
 

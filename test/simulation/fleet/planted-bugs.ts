@@ -2,8 +2,8 @@
 
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import { status } from '../../../broker/src/core/protocol/status.ts';
-import { ClusterRoute } from '../../../broker/src/shell/proxy/cluster-route.ts';
-import type { Refusal } from '../../../broker/src/shell/service/refusal.ts';
+import { ClusterRoute } from '../../../broker/src/shell/gateway/proxy/cluster-route.ts';
+import type { Refusal } from '../../../broker/src/shell/gateway/service/refusal.ts';
 import { type PlantedMember, withMember } from '../planted-member.ts';
 import type { Knobs } from './knobs.ts';
 import { moveShortcuts } from './move-shortcuts.ts';

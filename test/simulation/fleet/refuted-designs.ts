@@ -10,8 +10,8 @@ import { partitionOfMessage } from '../../../broker/src/core/protocol/partition-
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import type { RecordOf, Rejection } from '../../../broker/src/core/protocol/record.ts';
 import type { ValueTypeName } from '../../../broker/src/core/protocol/value-types.ts';
-import { FleetClusters } from '../../../broker/src/shell/proxy/fleet-clusters.ts';
-import type { Refusal } from '../../../broker/src/shell/service/refusal.ts';
+import { FleetClusters } from '../../../broker/src/shell/gateway/proxy/fleet-clusters.ts';
+import type { Refusal } from '../../../broker/src/shell/gateway/service/refusal.ts';
 import type { PlantedMember } from '../planted-member.ts';
 
 /** Replaces a processor by one that may call the sound one. */

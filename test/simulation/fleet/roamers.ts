@@ -2,7 +2,7 @@
 import { CreateProcessInstanceRequest, GatewayService, PublishMessageRequest, SetVariablesRequest } from '@millrace/proto/gateway';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import { status } from '../../../broker/src/core/protocol/status.ts';
-import type { CallFailure } from '../../../broker/src/shell/fleet/channel.ts';
+import type { CallFailure } from '../../../broker/src/shell/gateway/fleet/channel.ts';
 import type { SimFleet } from './sim-fleet.ts';
 
 /** Longer than a seed takes before its clocks jump, in milliseconds. */

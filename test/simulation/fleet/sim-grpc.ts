@@ -1,6 +1,8 @@
 /** gRPC on simulated lines: the {@link Channel} of proxies, brokers and clients, and the server that has their real handlers. */
 import type { MethodDefinition } from '@grpc/grpc-js';
 import { type Status, status } from '../../../broker/src/core/protocol/status.ts';
+import type { Failure, ServiceHost } from '../../../broker/src/shell/api/wire/calls.ts';
+import { StreamingCall } from '../../../broker/src/shell/api/wire/streaming-call.ts';
 import {
   type CallOptions,
   type Channel,
@@ -8,10 +10,8 @@ import {
   type ChannelStream,
   type StreamListener,
   unaryCall,
-} from '../../../broker/src/shell/fleet/channel.ts';
+} from '../../../broker/src/shell/gateway/fleet/channel.ts';
 import type { Cancel } from '../../../broker/src/shell/platform/timers.ts';
-import type { Failure, ServiceHost } from '../../../broker/src/shell/wire/calls.ts';
-import { StreamingCall } from '../../../broker/src/shell/wire/streaming-call.ts';
 import { type Endpoint, type Lines, Pipe } from './sim-lines.ts';
 
 /** As in the real channel: longest wait for a connection, time between attempts, and until pings end a silent connection, ms. */

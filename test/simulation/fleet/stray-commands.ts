@@ -1,7 +1,7 @@
 /** Loses, delays and doubles single commands between partitions. Lines keep their order, so a request to call a move off would never win. */
 import type { AnyCommand } from '../../../broker/src/core/protocol/record.ts';
+import type { OpenPartitionOptions } from '../../../broker/src/shell/partition/replica/open-options.ts';
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
-import type { OpenPartitionOptions } from '../../../broker/src/shell/replica/open-options.ts';
 
 const DELAY_MS_MAX = 1_500;
 const STRAYING: ReadonlySet<string> = new Set(['INSTANCE_MOVE', 'MESSAGE_SUBSCRIPTION', 'PROCESS_MESSAGE_SUBSCRIPTION']);

@@ -12,7 +12,7 @@ import {
 import { JobStreamService, WorkRequest, type WorkResponse } from '@millrace/proto/v1/job_stream';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import { status } from '../../../broker/src/core/protocol/status.ts';
-import type { CallFailure, Channel, ChannelMethod, ChannelStream } from '../../../broker/src/shell/fleet/channel.ts';
+import type { CallFailure, Channel, ChannelMethod, ChannelStream } from '../../../broker/src/shell/gateway/fleet/channel.ts';
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
 import type { SeenVersion } from './clients.ts';
 import { JOB_TYPE } from './models.ts';

@@ -8,7 +8,7 @@ import { type ActivatedJob, GatewayService } from '@millrace/proto/gateway';
 import { type ClusterEntry, ClusterState, FleetService, type ListClustersResponse } from '@millrace/proto/v1/fleet';
 import { clusterOfKey } from '../../../broker/src/core/protocol/key.ts';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
-import type { CallFailure } from '../../../broker/src/shell/fleet/channel.ts';
+import type { CallFailure } from '../../../broker/src/shell/gateway/fleet/channel.ts';
 import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
 import { failureOf } from '../broken-promise.ts';
 import { Clients } from './clients.ts';

@@ -4,7 +4,7 @@ import { Engine } from '../../../broker/src/core/engine/engine.ts';
 import type { State } from '../../../broker/src/core/engine/state/state.ts';
 import type { Step } from '../../../broker/src/core/engine/step.ts';
 import type { AnyCommand, AnyRecord } from '../../../broker/src/core/protocol/record.ts';
-import { decodeRow, encodeRow } from '../../../broker/src/shell/store/row-codec.ts';
+import { decodeRow, encodeRow } from '../../../broker/src/shell/partition/store/row-codec.ts';
 import { PagedEngine } from '../../scenarios/driver/paged-engine.ts';
 
 /** The leader has everything in memory, and is loaded from its rows at a restart. Its twin never restarts, and pages out. */

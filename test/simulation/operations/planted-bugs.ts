@@ -8,10 +8,10 @@ import { ClockWatch } from '../../../broker/src/shell/cluster/clocks/clock-watch
 import { ClusterIdentity } from '../../../broker/src/shell/cluster/cluster-identity.ts';
 import { ClusterMember } from '../../../broker/src/shell/cluster/cluster-member.ts';
 import { SoleReplicas } from '../../../broker/src/shell/cluster/groups/sole-replicas.ts';
-import { isUnnamed } from '../../../broker/src/shell/peers/provenance.ts';
+import { isUnnamed } from '../../../broker/src/shell/cluster/peers/provenance.ts';
+import { LogClock } from '../../../broker/src/shell/partition/replica/leader/log-clock.ts';
+import { Replica } from '../../../broker/src/shell/partition/replica/replica.ts';
 import { TrustedTime } from '../../../broker/src/shell/platform/trusted-time.ts';
-import { LogClock } from '../../../broker/src/shell/replica/leader/log-clock.ts';
-import { Replica } from '../../../broker/src/shell/replica/replica.ts';
 import { SimBrokers } from '../brokers/sim-brokers.ts';
 import { type PlantedMember, withMember } from '../planted-member.ts';
 import type { Invariant } from './site.ts';

@@ -1,6 +1,6 @@
 /** What operators, hypervisors and clocks do to a cluster. Each story ends with all brokers running. */
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
-import { RaftFile, readRecord } from '../../../broker/src/shell/replica/raft/raft-file.ts';
+import { RaftFile, readRecord } from '../../../broker/src/shell/partition/replica/raft/raft-file.ts';
 import type { Volume } from '../brokers/sim-brokers.ts';
 import { Broken, DAY_MS, type Site } from './site.ts';
 

@@ -1,8 +1,8 @@
 /** What an idle cluster and its standby ask of an object store, and that its first record ends their rest. Under virtual time. */
 import { expect, test } from 'vitest';
 import { valueTypes } from '../../../broker/src/core/protocol/value-types.ts';
-import { readCatalogue } from '../../../broker/src/shell/archive/catalogue.ts';
-import { SimArchiveStore } from '../../../broker/src/shell/archive/testing/sim-store.ts';
+import { readCatalogue } from '../../../broker/src/shell/downstream/archive/catalogue.ts';
+import { SimArchiveStore } from '../../../broker/src/shell/downstream/archive/testing/sim-store.ts';
 import { createSeededRandom } from '../../../broker/src/shell/platform/random.ts';
 import { SIM_EPOCH_MS } from '../../../broker/src/shell/platform/simulated/sim-clock.ts';
 import { drawKnobs } from '../fleet/knobs.ts';

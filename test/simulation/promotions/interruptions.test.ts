@@ -1,10 +1,10 @@
 /** Promotions that are interrupted, refused or raced at chosen moments, under virtual time. */
 import { expect, test } from 'vitest';
 import { partition } from '../../../broker/src/core/protocol/values/partition.ts';
-import { SimArchiveStore } from '../../../broker/src/shell/archive/testing/sim-store.ts';
+import { SimArchiveStore } from '../../../broker/src/shell/downstream/archive/testing/sim-store.ts';
+import { presentTimeline } from '../../../broker/src/shell/downstream/standby/present-timeline.ts';
+import { PROMOTION_MODES } from '../../../broker/src/shell/downstream/standby/standby.ts';
 import { createSeededRandom } from '../../../broker/src/shell/platform/random.ts';
-import { presentTimeline } from '../../../broker/src/shell/standby/present-timeline.ts';
-import { PROMOTION_MODES } from '../../../broker/src/shell/standby/standby.ts';
 import { drawKnobs, type Knobs } from '../fleet/knobs.ts';
 import { type SimCluster, SimFleet } from '../fleet/sim-fleet.ts';
 import type { SimProcess } from '../fleet/sim-process.ts';

@@ -3,7 +3,7 @@ import { FleetState } from '../../../broker/src/core/engine/state/fleet.ts';
 import { LinkedClusters } from '../../../broker/src/core/engine/state/linked-clusters.ts';
 import { MessageSubscriptions } from '../../../broker/src/core/engine/state/message-subscriptions.ts';
 import { Timeline } from '../../../broker/src/core/engine/state/timeline.ts';
-import { OutputCommit } from '../../../broker/src/shell/link/output-commit.ts';
+import { OutputCommit } from '../../../broker/src/shell/gateway/link/output-commit.ts';
 import type { PlantedFleetBug } from '../fleet/planted-bugs.ts';
 import { type PlantedMember, withMember } from '../planted-member.ts';
 import { type Occasion, type PromotionOutcome, runSeed } from './world.ts';

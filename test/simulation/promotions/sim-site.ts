@@ -6,11 +6,11 @@ import { useArchiver } from '../../../broker/src/app/parts/archive.ts';
 import { fence } from '../../../broker/src/app/parts/fence.ts';
 import { fleetLink } from '../../../broker/src/app/parts/fleet.ts';
 import { markPromoted } from '../../../broker/src/app/restore/standby-folder.ts';
-import { compressAtOnce, SimArchiveStore } from '../../../broker/src/shell/archive/testing/sim-store.ts';
-import { Archiver } from '../../../broker/src/shell/archive/writing/archiver.ts';
-import type { OpenStore } from '../../../broker/src/shell/replica/state/log-and-state.ts';
-import { Standby } from '../../../broker/src/shell/standby/standby.ts';
-import type { Promoted } from '../../../broker/src/shell/standby/standby-parts.ts';
+import { compressAtOnce, SimArchiveStore } from '../../../broker/src/shell/downstream/archive/testing/sim-store.ts';
+import { Archiver } from '../../../broker/src/shell/downstream/archive/writing/archiver.ts';
+import { Standby } from '../../../broker/src/shell/downstream/standby/standby.ts';
+import type { Promoted } from '../../../broker/src/shell/downstream/standby/standby-parts.ts';
+import type { OpenStore } from '../../../broker/src/shell/partition/replica/state/log-and-state.ts';
 import type { SimProcess } from '../fleet/sim-process.ts';
 
 /** Longest call to a store, in milliseconds. */

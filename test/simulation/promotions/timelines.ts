@@ -2,11 +2,11 @@
 import { BatchReader } from '../../../broker/src/core/protocol/batch-codec.ts';
 import { counterOfKey, partitionOfKey } from '../../../broker/src/core/protocol/key.ts';
 import type { AnyRecord } from '../../../broker/src/core/protocol/record.ts';
-import { SimArchiveStore } from '../../../broker/src/shell/archive/testing/sim-store.ts';
 import type { LocalReplica } from '../../../broker/src/shell/cluster/local-replicas.ts';
-import { archiveSource } from '../../../broker/src/shell/restore/archive-source.ts';
-import { appendedBatches } from '../../../broker/src/shell/restore/source-log.ts';
-import type { Promoted } from '../../../broker/src/shell/standby/standby-parts.ts';
+import { SimArchiveStore } from '../../../broker/src/shell/downstream/archive/testing/sim-store.ts';
+import { archiveSource } from '../../../broker/src/shell/downstream/restore/archive-source.ts';
+import { appendedBatches } from '../../../broker/src/shell/downstream/restore/source-log.ts';
+import type { Promoted } from '../../../broker/src/shell/downstream/standby/standby-parts.ts';
 import type { Logs } from '../fleet/logs.ts';
 
 export class Timelines {

@@ -2,9 +2,9 @@
  * Faults in a replica that the simulation must find, each with a seed that finds it. They replace a
  * member of a class while a seed runs.
  */
-import { Log } from '../../../broker/src/shell/log/log.ts';
-import type { Replicate } from '../../../broker/src/shell/replica/state/log-and-state.ts';
-import { StateMachine } from '../../../broker/src/shell/replica/state/state-machine.ts';
+import { Log } from '../../../broker/src/shell/partition/log/log.ts';
+import type { Replicate } from '../../../broker/src/shell/partition/replica/state/log-and-state.ts';
+import { StateMachine } from '../../../broker/src/shell/partition/replica/state/state-machine.ts';
 import type { PlantedMember } from '../planted-member.ts';
 
 /** A fault, and how it is put in place. */

@@ -4,9 +4,9 @@
  * there, once, and all replicas must have the same state.
  */
 import type { AnyCommand } from '../../../broker/src/core/protocol/record.ts';
+import type { Replicate } from '../../../broker/src/shell/partition/replica/state/log-and-state.ts';
+import { ReplicaGroup } from '../../../broker/src/shell/partition/replica/testing/replica-group.ts';
 import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
-import type { Replicate } from '../../../broker/src/shell/replica/state/log-and-state.ts';
-import { ReplicaGroup } from '../../../broker/src/shell/replica/testing/replica-group.ts';
 import { outcomeOf } from '../../durability/crash-run.ts';
 import { type Outcome, Promises, type SeenJob } from '../../durability/promises.ts';
 import {

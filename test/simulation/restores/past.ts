@@ -4,10 +4,10 @@ import type { EngineConfig } from '../../../broker/src/core/engine/processing.ts
 import { BatchReader } from '../../../broker/src/core/protocol/batch-codec.ts';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import type { AnyRecord } from '../../../broker/src/core/protocol/record.ts';
-import { type LogBatch, lastEntryOf } from '../../../broker/src/shell/log/batch.ts';
-import { CompleteBatches } from '../../../broker/src/shell/replica/raft/complete-batches.ts';
-import type { CommittedLog } from '../../../broker/src/shell/replica/records/record-reader.ts';
-import { stateDigest } from '../../../broker/src/shell/replica/state/state-digest.ts';
+import { type LogBatch, lastEntryOf } from '../../../broker/src/shell/partition/log/batch.ts';
+import { CompleteBatches } from '../../../broker/src/shell/partition/replica/raft/complete-batches.ts';
+import type { CommittedLog } from '../../../broker/src/shell/partition/replica/records/record-reader.ts';
+import { stateDigest } from '../../../broker/src/shell/partition/replica/state/state-digest.ts';
 
 const READ_BYTES = 1024 * 1024;
 

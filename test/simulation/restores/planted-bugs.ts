@@ -1,9 +1,9 @@
 /** Faults of a restore that the simulation must find, each with the invariants that it may break. */
 import { Timeline } from '../../../broker/src/core/engine/state/timeline.ts';
 import type { AnyCommand, AnyRecord } from '../../../broker/src/core/protocol/record.ts';
-import { Takeover } from '../../../broker/src/shell/archive/writing/takeover.ts';
-import { PartitionLoop } from '../../../broker/src/shell/replica/leader/partition-loop.ts';
-import { RestoredState } from '../../../broker/src/shell/restore/restored-state.ts';
+import { Takeover } from '../../../broker/src/shell/downstream/archive/writing/takeover.ts';
+import { RestoredState } from '../../../broker/src/shell/downstream/restore/restored-state.ts';
+import { PartitionLoop } from '../../../broker/src/shell/partition/replica/leader/partition-loop.ts';
 import { type PlantedMember, withMember } from '../planted-member.ts';
 import type { Knobs } from './site.ts';
 import { type RestoresOutcome, runSeed } from './world.ts';

@@ -3,7 +3,7 @@ import { wireKey } from '../../../broker/src/core/protocol/key.ts';
 import { FIRST_LEVEL } from '../../../broker/src/core/protocol/levels.ts';
 import type { AnyRecord } from '../../../broker/src/core/protocol/record.ts';
 import type { Value } from '../../../broker/src/core/protocol/value-types.ts';
-import type { Answer } from '../../../broker/src/shell/replica/partition.ts';
+import type { Answer } from '../../../broker/src/shell/partition/replica/partition.ts';
 import { NEW } from './builds.ts';
 
 /** A failure begins with one of these. */

@@ -4,10 +4,10 @@ import { NO_LOCATION } from '../../../broker/src/core/membership/properties.ts';
 import type { Build } from '../../../broker/src/core/protocol/levels.ts';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import type { ClusterMember } from '../../../broker/src/shell/cluster/cluster-member.ts';
+import { clusterHealth } from '../../../broker/src/shell/gateway/service/admin/cluster-health.ts';
+import { finalizeUpgrade } from '../../../broker/src/shell/gateway/service/admin/finalize-upgrade.ts';
+import { LocalClusterView } from '../../../broker/src/shell/gateway/service/admin/local-cluster-view.ts';
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
-import { clusterHealth } from '../../../broker/src/shell/service/admin/cluster-health.ts';
-import { finalizeUpgrade } from '../../../broker/src/shell/service/admin/finalize-upgrade.ts';
-import { LocalClusterView } from '../../../broker/src/shell/service/admin/local-cluster-view.ts';
 import { hostOf, type SimBrokers } from '../brokers/sim-brokers.ts';
 import { NEW, NEW_LEVEL, OLD } from './builds.ts';
 

@@ -1,7 +1,7 @@
 /** Bugs that the simulation of upgrades must find, each by the invariant that is about it. */
 import type { Effect } from '../../../broker/src/core/engine/step.ts';
-import { Outbox } from '../../../broker/src/shell/replica/leader/outbox.ts';
-import { Pin } from '../../../broker/src/shell/replica/pin.ts';
+import { Outbox } from '../../../broker/src/shell/partition/replica/leader/outbox.ts';
+import { Pin } from '../../../broker/src/shell/partition/replica/pin.ts';
 import { type PlantedMember, withMember } from '../planted-member.ts';
 import { NEW } from './builds.ts';
 import type { Invariant } from './invariants.ts';

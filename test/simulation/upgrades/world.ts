@@ -4,8 +4,8 @@
  */
 import type { AnyRecord } from '../../../broker/src/core/protocol/record.ts';
 import { type Value, valueTypes } from '../../../broker/src/core/protocol/value-types.ts';
+import type { Partition } from '../../../broker/src/shell/partition/replica/partition.ts';
 import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
-import type { Partition } from '../../../broker/src/shell/replica/partition.ts';
 import type { SeenJob } from '../../durability/promises.ts';
 import { failureOf } from '../broken-promise.ts';
 import { drawKnobs, Faults, type Knobs } from '../brokers/faults.ts';

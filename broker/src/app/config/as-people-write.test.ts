@@ -4,8 +4,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { readAccessFile } from '../../shell/access/access-file.ts';
-import { readSecurity } from '../../shell/fleet/grpc-dial.ts';
+import { readAccessFile } from '../../shell/api/access/access-file.ts';
+import { readSecurity } from '../../shell/gateway/fleet/grpc-dial.ts';
 import { type Config, configOptions, environmentName, resolveConfig } from './config.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'millrace-written-'));

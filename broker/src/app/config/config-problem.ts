@@ -1,9 +1,9 @@
 /** Finds options that do not fit together. */
 
 import { isProblem } from '../../core/protocol/problem.ts';
-import { EVERYBODY } from '../../shell/access/permissions.ts';
-import { isUrl, parseS3Address } from '../../shell/archive/stores/s3-address.ts';
-import { READ_MODEL, readExporterSpec } from '../../shell/exporters/exporter-spec.ts';
+import { EVERYBODY } from '../../shell/api/access/permissions.ts';
+import { isUrl, parseS3Address } from '../../shell/downstream/archive/stores/s3-address.ts';
+import { READ_MODEL, readExporterSpec } from '../../shell/downstream/exporters/exporter-spec.ts';
 import type { Config } from './config.ts';
 import { withoutPasswords } from './config-option.ts';
 

@@ -4,10 +4,10 @@
  */
 
 import { isProblem, type Problem } from '../../core/protocol/problem.ts';
+import type { Retention } from '../../shell/downstream/read-model/retention.ts';
 import { systemTimeZone } from '../../shell/platform/clock.ts';
 import { type Environment, expandExporter, expandPath, expandText } from '../../shell/platform/expansion.ts';
 import { readYamlFile } from '../../shell/platform/text-file.ts';
-import type { Retention } from '../../shell/read-model/retention.ts';
 import { type ConfigOption, type OptionTable, withoutPasswords } from './config-option.ts';
 import { problemOf } from './config-problem.ts';
 import { archiveOptions } from './options/archive.ts';

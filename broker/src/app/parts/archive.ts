@@ -1,10 +1,10 @@
 /** The parts that write the archive, and ask the other brokers about theirs. */
 import { resolve, sep } from 'node:path';
-import { ClusterArchive } from '../../shell/archive/cluster-archive.ts';
-import { isUrl } from '../../shell/archive/stores/s3-address.ts';
-import type { Archiver } from '../../shell/archive/writing/archiver.ts';
-import { historySnapshot } from '../../shell/read-model/copy/history-snapshot.ts';
-import { engineVersion } from '../../shell/version.ts';
+import { ClusterArchive } from '../../shell/downstream/archive/cluster-archive.ts';
+import { isUrl } from '../../shell/downstream/archive/stores/s3-address.ts';
+import type { Archiver } from '../../shell/downstream/archive/writing/archiver.ts';
+import { historySnapshot } from '../../shell/downstream/read-model/copy/history-snapshot.ts';
+import { engineVersion } from '../../shell/platform/version.ts';
 import type { Assembly } from '../assembly.ts';
 import { ARCHIVE_DEFAULTS } from '../config/options/archive.ts';
 
@@ -46,9 +46,9 @@ export function lastLogChunks(assembly: Assembly): void {
 async function openArchiver(assembly: Assembly, location: string): Promise<Archiver> {
   const { config, platform, log } = assembly.environment;
   const [{ Archiver: Own }, { openArchiveStore }, { compressInPool }] = await Promise.all([
-    import('../../shell/archive/writing/archiver.ts'),
-    import('../../shell/archive/stores/open-store.ts'),
-    import('../../shell/archive/format/objects.ts'),
+    import('../../shell/downstream/archive/writing/archiver.ts'),
+    import('../../shell/downstream/archive/stores/open-store.ts'),
+    import('../../shell/downstream/archive/format/objects.ts'),
   ]);
   if (`${resolve(location)}${sep}`.startsWith(`${resolve(config.dataDir)}${sep}`) && !isUrl(location))
     log.warn({ archive: location }, 'the archive is inside the data folder, and would be lost with it: choose another disk, or S3');

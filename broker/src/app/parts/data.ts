@@ -1,9 +1,9 @@
 /** The parts of a broker that keep data: its folder and its replicas. */
 import { isProblem } from '../../core/protocol/problem.ts';
 import { raiseAlone } from '../../shell/cluster/upgrade/raise-level.ts';
+import { BatchRunner } from '../../shell/gateway/service/batch-operations/batch-runner.ts';
 import { explainSqliteFailure } from '../../shell/platform/system-requirements.ts';
-import { BatchRunner } from '../../shell/service/batch-operations/batch-runner.ts';
-import { engineVersion } from '../../shell/version.ts';
+import { engineVersion } from '../../shell/platform/version.ts';
 import type { Assembly } from '../assembly.ts';
 import { openDataFolder } from '../data-folder.ts';
 import { StartError } from '../start-error.ts';

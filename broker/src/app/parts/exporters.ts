@@ -1,9 +1,9 @@
 /** The parts that read the log for others: the exporters, and the read model that the first of them writes. */
-import { Exporting } from '../../shell/exporters/exporting.ts';
-import { RemoteHistory } from '../../shell/read-model/copy/remote-history.ts';
-import { MergedReadModel } from '../../shell/read-model/merged-read-model.ts';
-import { PartitionAnswers } from '../../shell/read-model/partition-answers.ts';
-import { answerQueries, remoteQueries } from '../../shell/read-model/remote-queries.ts';
+import { Exporting } from '../../shell/downstream/exporters/exporting.ts';
+import { RemoteHistory } from '../../shell/downstream/read-model/copy/remote-history.ts';
+import { MergedReadModel } from '../../shell/downstream/read-model/merged-read-model.ts';
+import { PartitionAnswers } from '../../shell/downstream/read-model/partition-answers.ts';
+import { answerQueries, remoteQueries } from '../../shell/downstream/read-model/remote-queries.ts';
 import type { Assembly } from '../assembly.ts';
 
 /** Creates the exporters. Their threads start while the replicas open. */

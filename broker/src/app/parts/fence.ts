@@ -1,6 +1,7 @@
 /** The part that stops a broker for good when another timeline has replaced its own. */
+
+import { PromotionWatch } from '../../shell/downstream/standby/promotion-watch.ts';
 import { until } from '../../shell/platform/timers.ts';
-import { PromotionWatch } from '../../shell/standby/promotion-watch.ts';
 import type { Assembly } from '../assembly.ts';
 import { supersededProblem } from '../data-folder.ts';
 import { StartError } from '../start-error.ts';

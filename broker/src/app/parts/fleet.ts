@@ -1,6 +1,6 @@
 /** The part that connects a broker or a gateway with the other clusters of its fleet. */
-import { FleetLink } from '../../shell/link/fleet-link.ts';
-import type { ContextOptions } from '../../shell/service/create-context.ts';
+import { FleetLink } from '../../shell/gateway/link/fleet-link.ts';
+import type { ContextOptions } from '../../shell/gateway/service/create-context.ts';
 import type { Assembly } from '../assembly.ts';
 
 /** It observes the replicas, so it comes before them. */

@@ -1,16 +1,16 @@
 /** The parts that make a process a member of its cluster. */
 
-import { EVERYBODY } from '../../shell/access/permissions.ts';
+import { EVERYBODY } from '../../shell/api/access/permissions.ts';
 import { provenanceInMemory } from '../../shell/cluster/cluster-identity.ts';
 import { ClusterMember } from '../../shell/cluster/cluster-member.ts';
 import { LocalReplicas, type ReplicaFolder } from '../../shell/cluster/local-replicas.ts';
+import { openPeers } from '../../shell/cluster/peers/connected-peers.ts';
+import { FIRST_PARTITIONS } from '../../shell/cluster/peers/hello.ts';
+import { MemberCredentials } from '../../shell/cluster/peers/member-credentials.ts';
 import { SingleBroker } from '../../shell/cluster/single-broker.ts';
-import { openPeers } from '../../shell/peers/connected-peers.ts';
-import { FIRST_PARTITIONS } from '../../shell/peers/hello.ts';
-import { MemberCredentials } from '../../shell/peers/member-credentials.ts';
-import { instanceLimitsOf } from '../../shell/replica/leader/instance-limits.ts';
-import { clusterHealth } from '../../shell/service/admin/cluster-health.ts';
-import { LocalClusterView } from '../../shell/service/admin/local-cluster-view.ts';
+import { clusterHealth } from '../../shell/gateway/service/admin/cluster-health.ts';
+import { LocalClusterView } from '../../shell/gateway/service/admin/local-cluster-view.ts';
+import { instanceLimitsOf } from '../../shell/partition/replica/leader/instance-limits.ts';
 import type { Assembly, Environment } from '../assembly.ts';
 import { portOf } from '../config/config.ts';
 import { locationOf, timeoutFactorOf } from '../config/options/zone.ts';

@@ -1,5 +1,5 @@
 /** The part that carries a removal of partitions through. */
-import { RemovalRunner } from '../../shell/service/admin/removal/removal-runner.ts';
+import { RemovalRunner } from '../../shell/gateway/service/admin/removal/removal-runner.ts';
 import type { Assembly } from '../assembly.ts';
 
 export function partitionRemoval(assembly: Assembly): void {

@@ -3,7 +3,7 @@ import { type Gateway, openGateway, type PortOptions } from '../../shell/api/grp
 import { type Management, type ManagementOptions, openManagement } from '../../shell/api/management/management.ts';
 import type { ManagementView, ProcessView } from '../../shell/api/management/page-request.ts';
 import { openRest, type Rest } from '../../shell/api/rest/rest.ts';
-import type { ServiceContext } from '../../shell/service/gateway-context.ts';
+import type { ServiceContext } from '../../shell/gateway/service/gateway-context.ts';
 import type { Assembly } from '../assembly.ts';
 import { portOf } from '../config/config.ts';
 import { bind, isPortInUse } from './bind.ts';

@@ -1,7 +1,7 @@
 /** Connects a member to the board on which its cluster agrees who refreshes a session. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isProblem } from '../../core/protocol/problem.ts';
-import { type PostRefresh, RefreshBoard } from '../../shell/service/authorization/refresh-board.ts';
+import { type PostRefresh, RefreshBoard } from '../../shell/gateway/service/authorization/refresh-board.ts';
 import type { Assembly } from '../assembly.ts';
 
 /** Its leader keeps the board: all members agree on who that is, and the partition is never removed. */

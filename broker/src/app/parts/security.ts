@@ -1,11 +1,11 @@
 /** The parts that decide who may connect. */
-import { EVERYBODY } from '../../shell/access/permissions.ts';
-import { SecurityFiles } from '../../shell/access/security-files.ts';
-import type { OpenChannel } from '../../shell/fleet/channel.ts';
-import { grpcChannels } from '../../shell/fleet/grpc-channel.ts';
-import { readSecurity } from '../../shell/fleet/grpc-dial.ts';
+import { EVERYBODY } from '../../shell/api/access/permissions.ts';
+import { SecurityFiles } from '../../shell/api/access/security-files.ts';
+import type { TlsFiles } from '../../shell/api/wire/listener.ts';
+import type { OpenChannel } from '../../shell/gateway/fleet/channel.ts';
+import { grpcChannels } from '../../shell/gateway/fleet/grpc-channel.ts';
+import { readSecurity } from '../../shell/gateway/fleet/grpc-dial.ts';
 import { type Platform, systemPlatform } from '../../shell/platform/platform.ts';
-import type { TlsFiles } from '../../shell/wire/listener.ts';
 import type { Assembly } from '../assembly.ts';
 import type { Config } from '../config/config.ts';
 import { SettingError } from '../start-error.ts';
@@ -17,7 +17,7 @@ export async function access(assembly: Assembly): Promise<void> {
   const { config, platform, log } = assembly.environment;
   if (config.access === undefined || config.access === EVERYBODY) return;
   // Loaded only when it is needed, because its libraries slow down the start.
-  const { FileAccess } = await import('../../shell/access/file-access.ts');
+  const { FileAccess } = await import('../../shell/api/access/file-access.ts');
   try {
     const rules = new FileAccess(config.access, platform.timers, log);
     assembly.provide('access', rules);

@@ -1,10 +1,10 @@
 /** Prepares the data folders of the processes of `--processes`. */
 import { dirname } from 'node:path';
 import { isProblem, type Problem } from '../../core/protocol/problem.ts';
+import { hasReplica } from '../../shell/partition/replica/raft/raft-file.ts';
 import type { Disk } from '../../shell/platform/disk.ts';
 import type { Platform } from '../../shell/platform/platform.ts';
-import { hasReplica } from '../../shell/replica/raft/raft-file.ts';
-import { engineVersion } from '../../shell/version.ts';
+import { engineVersion } from '../../shell/platform/version.ts';
 import type { Config } from '../config/config.ts';
 import { NODES_MAX, PARTITIONS_MAX } from '../config/options/cluster.ts';
 import { firstPartitionCountOf, openDataFolder, partitionFolder } from '../data-folder.ts';

@@ -1,7 +1,7 @@
 /** The options of each process of `--processes`: those of an ordinary broker in a cluster. */
 import { join } from 'node:path';
+import { sharedKeep } from '../../shell/downstream/read-model/keep.ts';
 import { freePorts } from '../../shell/platform/free-ports.ts';
-import { sharedKeep } from '../../shell/read-model/keep.ts';
 import { type Config, configOptions, portOf } from '../config/config.ts';
 
 /** Only this machine reaches the ports between the processes. */

@@ -8,21 +8,27 @@ import { join } from 'node:path';
 import type { Deletion } from '../../core/engine/state/partition-removal.ts';
 import { partitionNumber } from '../../core/protocol/key.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
-import type { LogBatch } from '../../shell/log/batch.ts';
-import type { Log } from '../../shell/log/log.ts';
-import { openLog } from '../../shell/log/open-log.ts';
-import { scanLog } from '../../shell/log/scan.ts';
+import { databasePath } from '../../shell/downstream/read-model/copy/database-files.ts';
+import { orThrow } from '../../shell/downstream/restore/restored-state.ts';
+import {
+  EMPTY_HISTORY,
+  type PartitionSource,
+  RestoreError,
+  type RestoreSource,
+  type SourceHistory,
+} from '../../shell/downstream/restore/source.ts';
+import type { LogBatch } from '../../shell/partition/log/batch.ts';
+import type { Log } from '../../shell/partition/log/log.ts';
+import { openLog } from '../../shell/partition/log/open-log.ts';
+import { scanLog } from '../../shell/partition/log/scan.ts';
+import { beginsLog } from '../../shell/partition/replica/raft/raft-entries.ts';
+import { folderOf, readRecord } from '../../shell/partition/replica/raft/raft-file.ts';
+import { engineConfigOf } from '../../shell/partition/replica/state/log-and-state.ts';
+import { StateMachine } from '../../shell/partition/replica/state/state-machine.ts';
+import { openRocksStore } from '../../shell/partition/store/rocksdb-store.ts';
+import type { StateStore } from '../../shell/partition/store/state-store.ts';
 import { isLockedByOther } from '../../shell/platform/node-lock.ts';
 import { systemPlatform } from '../../shell/platform/platform.ts';
-import { databasePath } from '../../shell/read-model/copy/database-files.ts';
-import { beginsLog } from '../../shell/replica/raft/raft-entries.ts';
-import { folderOf, readRecord } from '../../shell/replica/raft/raft-file.ts';
-import { engineConfigOf } from '../../shell/replica/state/log-and-state.ts';
-import { StateMachine } from '../../shell/replica/state/state-machine.ts';
-import { orThrow } from '../../shell/restore/restored-state.ts';
-import { EMPTY_HISTORY, type PartitionSource, RestoreError, type RestoreSource, type SourceHistory } from '../../shell/restore/source.ts';
-import { openRocksStore } from '../../shell/store/rocksdb-store.ts';
-import type { StateStore } from '../../shell/store/state-store.ts';
 import { type FolderFacts, historyFolder, LOCK, partitionFolder, readFolderFacts } from '../data-folder.ts';
 import type { Progress } from './restored-folder.ts';
 

@@ -4,8 +4,8 @@
  */
 import { existsSync, mkdirSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { RestoreError } from '../../shell/downstream/restore/source.ts';
 import { systemPlatform } from '../../shell/platform/platform.ts';
-import { RestoreError } from '../../shell/restore/source.ts';
 import { UNFINISHED_RESTORE } from '../data-folder.ts';
 import { isDataFolder } from './folder-source.ts';
 import { lockFolder, publish, type WorkFolder } from './work-folder.ts';

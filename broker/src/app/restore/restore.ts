@@ -1,14 +1,14 @@
 /** Restores a cluster from an archive, or from copies of its data folders, while no broker runs. */
 import { join, resolve } from 'node:path';
-import { openArchiveStore } from '../../shell/archive/stores/open-store.ts';
+import { openArchiveStore } from '../../shell/downstream/archive/stores/open-store.ts';
+import { type ArchiveSource, archiveSource, type RestorePoint } from '../../shell/downstream/restore/archive-source.ts';
+import { checkTimeline } from '../../shell/downstream/restore/check-archive.ts';
+import { computeCut, type PartitionCut } from '../../shell/downstream/restore/cut.ts';
+import { restoreHistory } from '../../shell/downstream/restore/restored-history.ts';
+import { RestoreError, type RestoreSource } from '../../shell/downstream/restore/source.ts';
+import { openRocksStore } from '../../shell/partition/store/rocksdb-store.ts';
 import { systemPlatform } from '../../shell/platform/platform.ts';
-import { type ArchiveSource, archiveSource, type RestorePoint } from '../../shell/restore/archive-source.ts';
-import { checkTimeline } from '../../shell/restore/check-archive.ts';
-import { computeCut, type PartitionCut } from '../../shell/restore/cut.ts';
-import { restoreHistory } from '../../shell/restore/restored-history.ts';
-import { RestoreError, type RestoreSource } from '../../shell/restore/source.ts';
-import { openRocksStore } from '../../shell/store/rocksdb-store.ts';
-import { engineVersion } from '../../shell/version.ts';
+import { engineVersion } from '../../shell/platform/version.ts';
 import { historyFolder } from '../data-folder.ts';
 import { folderSource, isDataFolder } from './folder-source.ts';
 import { BEFORE_RESTORE, inPlaceFolder } from './in-place.ts';

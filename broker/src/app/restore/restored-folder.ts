@@ -1,10 +1,10 @@
 /** Writes the data folder of a restored cluster. It is that of a single broker with all partitions, which others can join. */
-import { restoredIdentity } from '../../shell/archive/format/timelines.ts';
+import { restoredIdentity } from '../../shell/downstream/archive/format/timelines.ts';
+import type { PartitionCut } from '../../shell/downstream/restore/cut.ts';
+import { type RestoredPartition, restorePartition } from '../../shell/downstream/restore/restored-partition.ts';
+import { type Advance, EMPTY_BASE, emptyPartition, RestoreError, type RestoreSource } from '../../shell/downstream/restore/source.ts';
+import type { OpenStore } from '../../shell/partition/replica/state/log-and-state.ts';
 import type { Platform } from '../../shell/platform/platform.ts';
-import type { OpenStore } from '../../shell/replica/state/log-and-state.ts';
-import type { PartitionCut } from '../../shell/restore/cut.ts';
-import { type RestoredPartition, restorePartition } from '../../shell/restore/restored-partition.ts';
-import { type Advance, EMPTY_BASE, emptyPartition, RestoreError, type RestoreSource } from '../../shell/restore/source.ts';
 import { markRestoredFolder, partitionFolder } from '../data-folder.ts';
 
 /** The steps of a restore, in their order. The first one is done for all partitions before the others. */

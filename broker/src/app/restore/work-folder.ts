@@ -2,9 +2,9 @@
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
+import { RestoreError } from '../../shell/downstream/restore/source.ts';
 import type { DiskLock } from '../../shell/platform/disk.ts';
 import { systemPlatform } from '../../shell/platform/platform.ts';
-import { RestoreError } from '../../shell/restore/source.ts';
 import { LOCK, UNFINISHED_RESTORE } from '../data-folder.ts';
 
 /** What a restore moves into a data folder, in this order. With the last one, it is complete. */

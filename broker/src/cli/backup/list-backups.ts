@@ -1,7 +1,7 @@
 /** `millrace backup list`: shows what an archive can restore. */
-import { readCatalogue, type TimelineCatalogue } from '../../shell/archive/catalogue.ts';
-import { partsOfBase } from '../../shell/archive/format/bases.ts';
-import { openArchiveStore } from '../../shell/archive/stores/open-store.ts';
+import { readCatalogue, type TimelineCatalogue } from '../../shell/downstream/archive/catalogue.ts';
+import { partsOfBase } from '../../shell/downstream/archive/format/bases.ts';
+import { openArchiveStore } from '../../shell/downstream/archive/stores/open-store.ts';
 import { print, printError, printResult, printTable } from '../output.ts';
 import { sizeText } from './size-text.ts';
 

@@ -3,7 +3,7 @@ import { userInfo } from 'node:os';
 import { setTimeout as wait } from 'node:timers/promises';
 import type { BatchOperation, BatchRequest, Client, Key } from '@millrace/client';
 import { BATCH_ITEMS_MAX, ENDED_BEFORE_MOVE } from '../../core/protocol/values/batch-operation.ts';
-import { errorPattern } from '../../shell/read-model/error-pattern.ts';
+import { errorPattern } from '../../shell/downstream/read-model/error-pattern.ts';
 import type { CommandCall } from '../client-command.ts';
 import { print } from '../output.ts';
 import { count } from '../questions/text.ts';

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
-import { brokerVersion } from '../../shell/version.ts';
+import { brokerVersion } from '../../shell/platform/version.ts';
 import { UsageError } from '../exit.ts';
 import type { Language } from './project-commands.ts';
 

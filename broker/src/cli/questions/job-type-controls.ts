@@ -1,6 +1,6 @@
 /** What keeps the jobs of a type from its workers: a suspension of the type, or a limit. */
 import { type Client, type JobLimitUse, type JobState, MillraceError } from '@millrace/client';
-import { areSimilarTypes } from '../../shell/service/workers/similar-types.ts';
+import { areSimilarTypes } from '../../shell/gateway/service/workers/similar-types.ts';
 
 /** These calls only add to an answer, so they must not hold it up. */
 const BRIEFLY = { deadline: '2s', retry: false } as const;

@@ -11,7 +11,7 @@ import {
   type ProcessInstance,
 } from '@millrace/client';
 import { PARTITIONS_PER_CLUSTER, partitionOfKey } from '../../core/protocol/key.ts';
-import { errorPattern } from '../../shell/read-model/error-pattern.ts';
+import { errorPattern } from '../../shell/downstream/read-model/error-pattern.ts';
 import { positiveNumber } from '../arguments.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
 import { isProxy } from '../clusters/proxy-status.ts';

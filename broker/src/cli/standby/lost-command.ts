@@ -4,11 +4,11 @@ import { isDataFolder, processFolders } from '../../app/restore/folder-source.ts
 import { formerFolders } from '../../app/restore/standby-folder.ts';
 import type { AnyRecord } from '../../core/protocol/record.ts';
 import { recordJson } from '../../core/protocol/record-json.ts';
-import { getPromotion } from '../../shell/archive/format/promotions.ts';
-import { openArchiveStore } from '../../shell/archive/stores/open-store.ts';
+import { getPromotion } from '../../shell/downstream/archive/format/promotions.ts';
+import { openArchiveStore } from '../../shell/downstream/archive/stores/open-store.ts';
+import { orThrow } from '../../shell/downstream/restore/restored-state.ts';
+import { FIRST_POSITION } from '../../shell/partition/replica/raft/raft-entries.ts';
 import { systemPlatform } from '../../shell/platform/platform.ts';
-import { FIRST_POSITION } from '../../shell/replica/raft/raft-entries.ts';
-import { orThrow } from '../../shell/restore/restored-state.ts';
 import { UsageError } from '../exit.ts';
 import { logsOf, type PartitionLog, readRecords, recordLine } from '../log-command.ts';
 import { print, printError } from '../output.ts';

@@ -1,11 +1,11 @@
 /** `millrace admin promote` and `millrace status --standby`. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { getPromotion, putPromotion } from '../../shell/archive/format/promotions.ts';
-import { listTimelines, readOwner } from '../../shell/archive/format/timelines.ts';
-import { openArchiveStore } from '../../shell/archive/stores/open-store.ts';
-import { timeText } from '../../shell/restore/source.ts';
-import type { StandbyStatus } from '../../shell/standby/standby.ts';
-import type { Promoted } from '../../shell/standby/standby-parts.ts';
+import { getPromotion, putPromotion } from '../../shell/downstream/archive/format/promotions.ts';
+import { listTimelines, readOwner } from '../../shell/downstream/archive/format/timelines.ts';
+import { openArchiveStore } from '../../shell/downstream/archive/stores/open-store.ts';
+import { timeText } from '../../shell/downstream/restore/source.ts';
+import type { StandbyStatus } from '../../shell/downstream/standby/standby.ts';
+import type { Promoted } from '../../shell/downstream/standby/standby-parts.ts';
 import { isConfirmed } from '../confirmation.ts';
 import { UsageError } from '../exit.ts';
 import { callManagement, managementUrl } from '../management-call.ts';

@@ -3,12 +3,9 @@
  * identity of the cluster, and the way to each partition.
  */
 import type { Location, MemberProperties } from '../../core/membership/properties.ts';
-import type { ConnectedPeers } from '../peers/connected-peers.ts';
-import { PROTOCOL_VERSIONS } from '../peers/hello.ts';
-import { PeerRequests } from '../peers/peer-requests.ts';
 import type { Logger } from '../platform/logger.ts';
 import type { Platform } from '../platform/platform.ts';
-import { brokerVersion } from '../version.ts';
+import { brokerVersion } from '../platform/version.ts';
 import { ClockWatch } from './clocks/clock-watch.ts';
 import { ClusterIdentity, type ProvenanceStore } from './cluster-identity.ts';
 import { ClusterPartitions, type PartitionCounts } from './cluster-partitions.ts';
@@ -16,6 +13,9 @@ import { GroupClient } from './groups/group-client.ts';
 import { KnownBrokers } from './known-brokers.ts';
 import type { LocalReplicas } from './local-replicas.ts';
 import type { ClientAddresses } from './member.ts';
+import type { ConnectedPeers } from './peers/connected-peers.ts';
+import { PROTOCOL_VERSIONS } from './peers/hello.ts';
+import { PeerRequests } from './peers/peer-requests.ts';
 import { PartitionProxies } from './routing/partition-proxies.ts';
 import { Topology } from './topology.ts';
 import { MemberBuilds } from './upgrade/member-builds.ts';

@@ -4,13 +4,13 @@
  * one that is committed counts: so all brokers get the same, whatever crashes.
  */
 import { isProblem, type Problem } from '../../core/protocol/problem.ts';
-import type { ConnectedPeers } from '../peers/connected-peers.ts';
-import type { PeerRequests } from '../peers/peer-requests.ts';
-import { isUnnamed, type Provenance, UPGRADED } from '../peers/provenance.ts';
-import type { ResponseOf } from '../peers/requests.ts';
+import type { Members } from '../partition/replica/raft/raft-file.ts';
 import type { Logger } from '../platform/logger.ts';
 import type { Platform } from '../platform/platform.ts';
-import type { Members } from '../replica/raft/raft-file.ts';
+import type { ConnectedPeers } from './peers/connected-peers.ts';
+import type { PeerRequests } from './peers/peer-requests.ts';
+import { isUnnamed, type Provenance, UPGRADED } from './peers/provenance.ts';
+import type { ResponseOf } from './peers/requests.ts';
 
 /** Time between two looks while the identity is not known, and when it is. In milliseconds. */
 const SEARCH_MS = 100;

@@ -1,7 +1,6 @@
 /** One of several members of a cluster: a broker, or a gateway without replicas. */
 import { isProblem, type Problem } from '../../core/protocol/problem.ts';
-import type { PeerRequests } from '../peers/peer-requests.ts';
-import type { PartitionList } from '../replica/partition-list.ts';
+import type { PartitionList } from '../partition/replica/partition-list.ts';
 import type { BrokerView } from './broker-view.ts';
 import type { ClockWatch } from './clocks/clock-watch.ts';
 import { ClusterConnection, type ConnectionOptions } from './cluster-connection.ts';
@@ -11,6 +10,7 @@ import { Replication } from './groups/replication.ts';
 import { BROKER_ANSWER_MS_MAX } from './known-brokers.ts';
 import type { LocalReplicas } from './local-replicas.ts';
 import { type ClientAddresses, LEADERLESS_MS, type Member } from './member.ts';
+import type { PeerRequests } from './peers/peer-requests.ts';
 import { PartitionAdditions } from './placement/partition-additions.ts';
 import { Placement } from './placement/placement.ts';
 

@@ -6,11 +6,11 @@
 import type { DiskState } from '../../core/membership/properties.ts';
 import { PARTITIONS_PER_CLUSTER, partitionNumber } from '../../core/protocol/key.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
+import { JobWaits } from '../partition/replica/jobs/job-waits.ts';
+import type { OpenedPartition, OpenPartition, OpenPartitionOptions, OpenPartitionProblem } from '../partition/replica/open-options.ts';
+import type { Partition } from '../partition/replica/partition.ts';
+import { hasReplica } from '../partition/replica/raft/raft-file.ts';
 import type { Logger } from '../platform/logger.ts';
-import { JobWaits } from '../replica/jobs/job-waits.ts';
-import type { OpenedPartition, OpenPartition, OpenPartitionOptions, OpenPartitionProblem } from '../replica/open-options.ts';
-import type { Partition } from '../replica/partition.ts';
-import { hasReplica } from '../replica/raft/raft-file.ts';
 import type { ProvenanceStore } from './cluster-identity.ts';
 import { idsBetween } from './cluster-partitions.ts';
 import type { PartitionPlan } from './placement/partition-plan.ts';

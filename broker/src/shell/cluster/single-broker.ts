@@ -1,13 +1,13 @@
 /** A broker that is its whole cluster: it has every partition, and opens no internal port. */
 import { NO_LOCATION } from '../../core/membership/properties.ts';
 import type { Problem } from '../../core/protocol/problem.ts';
-import { PeerRequests } from '../peers/peer-requests.ts';
+import type { PartitionList } from '../partition/replica/partition-list.ts';
 import type { Timers } from '../platform/timers.ts';
-import type { PartitionList } from '../replica/partition-list.ts';
 import type { BrokerView } from './broker-view.ts';
 import { ClusterPartitions, idsBetween } from './cluster-partitions.ts';
 import type { LocalReplicas, ReplicaLinks } from './local-replicas.ts';
 import type { ClientAddresses, Member } from './member.ts';
+import { PeerRequests } from './peers/peer-requests.ts';
 import { PartitionAdditions } from './placement/partition-additions.ts';
 import { type PartitionPlan, planOf } from './placement/partition-plan.ts';
 

@@ -9,12 +9,12 @@ import {
   type PartitionHealth,
   type PartitionRole,
 } from '../../core/membership/properties.ts';
-import { type ConnectedPeers, openPeers } from '../peers/connected-peers.ts';
 import type { Logger } from '../platform/logger.ts';
 import { createSeededRandom } from '../platform/random.ts';
 import { createSimNetwork, type SimNetwork } from '../platform/simulated/sim-network.ts';
 import { createSimPlatform, type SimPlatform } from '../platform/simulated/sim-platform.ts';
 import { createSimScheduler, type SimScheduler } from '../platform/simulated/sim-scheduler.ts';
+import { type ConnectedPeers, openPeers } from './peers/connected-peers.ts';
 import { Topology } from './topology.ts';
 
 const errors: string[] = [];

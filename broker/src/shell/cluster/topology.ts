@@ -8,11 +8,11 @@ import { decodePacket, encodePacket } from '../../core/membership/packet-codec.t
 import { decodeProperties, encodeProperties, findLeader, type MemberProperties } from '../../core/membership/properties.ts';
 import type { MemberState, MemberStatus } from '../../core/membership/types.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
-import type { ConnectedPeers } from '../peers/connected-peers.ts';
 import type { Logger } from '../platform/logger.ts';
 import type { Platform } from '../platform/platform.ts';
 import type { PartitionCounts } from './cluster-partitions.ts';
 import { RivalLeaders } from './groups/rival-leaders.ts';
+import type { ConnectedPeers } from './peers/connected-peers.ts';
 
 /** Time between two ticks of the membership. Its default settings are made for this. */
 const TICK_MS = 100;

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { resolveConfig } from '../../app/config/config.ts';
-import { readAccessFile } from '../access/access-file.ts';
+import { readAccessFile } from '../api/access/access-file.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'millrace-text-'));
 const TEXT = '# test\ncluster-name: Köln\nlog-level: WARN\n';

@@ -1,5 +1,5 @@
 /** Options for the archive, from which a cluster can be restored. */
-import { readBytes, readDurationMs } from '../../../shell/exporters/exporter-spec.ts';
+import { readBytes, readDurationMs } from '../../../shell/downstream/exporters/exporter-spec.ts';
 import { type OptionTable, text } from '../config-option.ts';
 
 const DAY_MS = 86_400_000;

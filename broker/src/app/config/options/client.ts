@@ -1,5 +1,5 @@
 /** Options for the connections of clients: transport, encryption, access and tenants. */
-import { EVERYBODY } from '../../../shell/access/permissions.ts';
+import { EVERYBODY } from '../../../shell/api/access/permissions.ts';
 import { type OptionTable, oneOf, text } from '../config-option.ts';
 
 export const clientOptions = {

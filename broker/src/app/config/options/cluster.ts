@@ -1,5 +1,5 @@
 /** Options for the shape of a cluster, and how its members find and trust each other. */
-import { EVERYBODY } from '../../../shell/access/permissions.ts';
+import { EVERYBODY } from '../../../shell/api/access/permissions.ts';
 import { host, integer, list, type OptionTable, text } from '../config-option.ts';
 
 /** Most partitions of a cluster: their numbers have six bits in a key, and 0 is not used. */

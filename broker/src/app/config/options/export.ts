@@ -1,6 +1,6 @@
 /** Options for exporters and the read model. */
-import { isPostgresAddress } from '../../../shell/exporters/postgres/address.ts';
-import { KEEP_DEFAULT, readKeep } from '../../../shell/read-model/keep.ts';
+import { isPostgresAddress } from '../../../shell/downstream/exporters/postgres/address.ts';
+import { KEEP_DEFAULT, readKeep } from '../../../shell/downstream/read-model/keep.ts';
 import { type OptionTable } from '../config-option.ts';
 
 const EXPORTER = /^[A-Za-z0-9_-]+:[^\s?]+(\?.*)?$/;

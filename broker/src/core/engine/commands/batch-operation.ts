@@ -1,6 +1,6 @@
 /**
  * Processors of BATCH_OPERATION. They only record how far an action with many items is. The broker that
- * leads this partition does the work, see `shell/service/batch-operations`.
+ * leads this partition does the work, see `shell/gateway/service/batch-operations`.
  */
 import type { Processors } from '../processing.ts';
 

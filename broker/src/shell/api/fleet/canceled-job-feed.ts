@@ -6,13 +6,13 @@ import {
   type WatchCanceledJobsRequest,
   type WatchCanceledJobsResponse,
 } from '../../../gen/proto/millrace/fleet/v1/canceled_jobs.ts';
-import type { GatewayContext } from '../../service/gateway-context.ts';
-import { type CancelNotice, partitionCancelFeed } from '../../service/jobs/canceled-jobs.ts';
-import { refuse } from '../../service/refusal.ts';
-import type { ServerStreamingCall, ServiceHost } from '../../wire/calls.ts';
+import type { GatewayContext } from '../../gateway/service/gateway-context.ts';
+import { type CancelNotice, partitionCancelFeed } from '../../gateway/service/jobs/canceled-jobs.ts';
+import { refuse } from '../../gateway/service/refusal.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
 import { callerOf } from '../grpc/guarded-services.ts';
 import { StreamKeepalive } from '../grpc/stream-keepalive.ts';
+import type { ServerStreamingCall, ServiceHost } from '../wire/calls.ts';
 
 /** Notices are dropped while so many jobs are unsent. Their workers learn of it when they renew the lease. */
 const UNSENT_JOBS_MAX = 100_000;

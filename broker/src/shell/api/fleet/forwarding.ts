@@ -4,16 +4,16 @@ import { CLAIMS } from '../../../core/protocol/claim.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { ForwardedAnswer, ForwardedCommand, ForwardRequest, ForwardResponse } from '../../../gen/proto/millrace/fleet/v1/forward.ts';
-import { BATCH_BYTES, forwardMethod } from '../../fleet/forward-method.ts';
-import { type ForwardedRpc, forwardedRpcNamed } from '../../fleet/forwarded-commands.ts';
-import type { AccessRule, Caller } from '../../service/authorization/caller.ts';
-import { callerOnBehalf } from '../../service/authorization/on-behalf-of.ts';
-import type { ServiceContext } from '../../service/gateway-context.ts';
-import { type Operation, operations } from '../../service/operations.ts';
-import { type Refusal, refuse } from '../../service/refusal.ts';
-import type { WrittenCommand } from '../../service/submit.ts';
-import type { DuplexCall, ServiceHost } from '../../wire/calls.ts';
+import { BATCH_BYTES, forwardMethod } from '../../gateway/fleet/forward-method.ts';
+import { type ForwardedRpc, forwardedRpcNamed } from '../../gateway/fleet/forwarded-commands.ts';
+import type { AccessRule, Caller } from '../../gateway/service/authorization/caller.ts';
+import { callerOnBehalf } from '../../gateway/service/authorization/on-behalf-of.ts';
+import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
+import { type Operation, operations } from '../../gateway/service/operations.ts';
+import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
+import type { WrittenCommand } from '../../gateway/service/submit.ts';
 import { callerOf, rulesAt } from '../grpc/guarded-services.ts';
+import type { DuplexCall, ServiceHost } from '../wire/calls.ts';
 
 /** Most callers that one stream remembers. */
 const CALLERS_MAX = 1000;

@@ -8,19 +8,19 @@ import {
   SessionsService,
   type WatchChangesResponse,
 } from '../../../gen/proto/millrace/fleet/v1/queries.ts';
-import { toJson } from '../../read-model/remote-queries.ts';
-import { SilentLeader } from '../../replica/silent-leader.ts';
-import { deleteProcessInstance } from '../../service/commands/delete-history.ts';
-import type { GatewayContext } from '../../service/gateway-context.ts';
-import { operations } from '../../service/operations.ts';
-import { answerProxy } from '../../service/proxied/questions.ts';
-import { recordsForProxy, writeBatchStep } from '../../service/proxied/repairs.ts';
-import { NO_HISTORY } from '../../service/queries.ts';
-import { type Refusal, refuse } from '../../service/refusal.ts';
-import type { ResponseStream, ServiceHost } from '../../wire/calls.ts';
+import { toJson } from '../../downstream/read-model/remote-queries.ts';
+import { deleteProcessInstance } from '../../gateway/service/commands/delete-history.ts';
+import type { GatewayContext } from '../../gateway/service/gateway-context.ts';
+import { operations } from '../../gateway/service/operations.ts';
+import { answerProxy } from '../../gateway/service/proxied/questions.ts';
+import { recordsForProxy, writeBatchStep } from '../../gateway/service/proxied/repairs.ts';
+import { NO_HISTORY } from '../../gateway/service/queries.ts';
+import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
+import { SilentLeader } from '../../partition/replica/silent-leader.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
 import { callerOf } from '../grpc/guarded-services.ts';
 import { unaryHandler } from '../grpc/handlers.ts';
+import type { ResponseStream, ServiceHost } from '../wire/calls.ts';
 
 /** Bytes of one response. A page can be larger than a message may be. */
 const PIECE_BYTES = 512 * 1024;

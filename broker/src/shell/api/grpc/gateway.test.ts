@@ -19,7 +19,7 @@ import { afterEach, expect, test, vi } from 'vitest';
 import { wireKey } from '../../../core/protocol/key.ts';
 import { partitionOfMessage } from '../../../core/protocol/partition-of-message.ts';
 import { redirection } from '../../../core/protocol/redirection.ts';
-import { event, recordOf, rejection, type Script } from '../../service/testing/fake-partition.ts';
+import { event, recordOf, rejection, type Script } from '../../gateway/service/testing/fake-partition.ts';
 import { type FakeGateway, failure, openFakeGateway, unary } from '../testing/fake-gateway.ts';
 
 const open: FakeGateway[] = [];

@@ -1,16 +1,16 @@
 /** The gRPC gateway: starts the server with all its services, and shuts it down gracefully. */
 
+import { type ContextOptions, createGatewayContext } from '../../gateway/service/create-context.ts';
+import type { GatewayContext, ServiceContext } from '../../gateway/service/gateway-context.ts';
+import type { GatewayMetrics } from '../../gateway/service/gateway-metrics.ts';
 import { listen } from '../../platform/listen.ts';
 import { createSharedAbort } from '../../platform/shared-abort.ts';
-import { type ContextOptions, createGatewayContext } from '../../service/create-context.ts';
-import type { GatewayContext, ServiceContext } from '../../service/gateway-context.ts';
-import type { GatewayMetrics } from '../../service/gateway-metrics.ts';
-import type { HandlersOf, ServiceHost } from '../../wire/calls.ts';
-import { type ConnectionServer, GrpcServer, type GrpcServerOptions } from '../../wire/grpc-server.ts';
-import { createListener, type TlsFiles } from '../../wire/listener.ts';
 import { addForwarding } from '../fleet/forwarding.ts';
 import { CommandStreams } from '../v1/command-stream.ts';
 import { addMillraceServices } from '../v1/millrace-services.ts';
+import type { HandlersOf, ServiceHost } from '../wire/calls.ts';
+import { type ConnectionServer, GrpcServer, type GrpcServerOptions } from '../wire/grpc-server.ts';
+import { createListener, type TlsFiles } from '../wire/listener.ts';
 import { gatewayService } from '../zeebe/gateway-service.ts';
 import { rpcs } from '../zeebe/rpc/rpcs.ts';
 import { type GuardOptions, guardedServices } from './guarded-services.ts';

@@ -2,7 +2,7 @@
 
 import type { Status } from '../../../core/protocol/status.ts';
 import { wellFormed } from '../../../core/protocol/text-encoding.ts';
-import type { Refusal } from '../../service/refusal.ts';
+import type { Refusal } from '../../gateway/service/refusal.ts';
 
 /**
  * Longest status text as it is sent, percent-encoded, in bytes. Clients limit all headers together to 8 KiB, and beyond

@@ -1,12 +1,12 @@
 /** The gateway's server on grpc-js. `--transport grpc-js` chooses it. */
 import type { Socket } from 'node:net';
 import { Metadata, Server, ServerCredentials, type ServiceDefinition } from '@grpc/grpc-js';
+import { ON_BEHALF_OF_HEADER } from '../../gateway/service/authorization/on-behalf-of.ts';
 import type { Timers } from '../../platform/timers.ts';
-import { ON_BEHALF_OF_HEADER } from '../../service/authorization/on-behalf-of.ts';
-import { type Failure, type HandlersOf, LOST_LEASES_HEADER, type Trailer } from '../../wire/calls.ts';
-import type { ConnectionServer } from '../../wire/grpc-server.ts';
-import { PING_INTERVAL_MS, PING_TIMEOUT_MS } from '../../wire/keepalive.ts';
-import { REQUEST_BYTES_MAX } from '../../wire/message-reader.ts';
+import { type Failure, type HandlersOf, LOST_LEASES_HEADER, type Trailer } from '../wire/calls.ts';
+import type { ConnectionServer } from '../wire/grpc-server.ts';
+import { PING_INTERVAL_MS, PING_TIMEOUT_MS } from '../wire/keepalive.ts';
+import { REQUEST_BYTES_MAX } from '../wire/message-reader.ts';
 import { addHttp2Compatibility } from './http2-compatibility.ts';
 
 /** Answers a unary call. Other calls have none. */

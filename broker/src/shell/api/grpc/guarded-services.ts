@@ -3,14 +3,14 @@
 import type { ServiceDefinition } from '@grpc/grpc-js';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
-import type { Access } from '../../access/access.ts';
+import { audit } from '../../gateway/service/authorization/audit.ts';
+import type { AccessRule, Caller } from '../../gateway/service/authorization/caller.ts';
+import { callerOnBehalf, ON_BEHALF_OF_HEADER } from '../../gateway/service/authorization/on-behalf-of.ts';
+import { type Operation, operationNamed, operations } from '../../gateway/service/operations.ts';
+import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
 import type { Logger } from '../../platform/logger.ts';
-import { audit } from '../../service/authorization/audit.ts';
-import type { AccessRule, Caller } from '../../service/authorization/caller.ts';
-import { callerOnBehalf, ON_BEHALF_OF_HEADER } from '../../service/authorization/on-behalf-of.ts';
-import { type Operation, operationNamed, operations } from '../../service/operations.ts';
-import { type Refusal, refuse } from '../../service/refusal.ts';
-import type { Credentials, Failure, ResponseStream, ServiceHost } from '../../wire/calls.ts';
+import type { Access } from '../access/access.ts';
+import type { Credentials, Failure, ResponseStream, ServiceHost } from '../wire/calls.ts';
 import { grpcError } from './grpc-error.ts';
 
 /** Ends a stream. Clients open it again, and are then checked by the new rules. */

@@ -1,13 +1,13 @@
 /** Turns operations of the service into handlers of unary gRPC methods. */
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
-import type { CommandRpc } from '../../service/command-rpc.ts';
-import type { ServiceContext } from '../../service/gateway-context.ts';
-import { type Refusal, refuse } from '../../service/refusal.ts';
-import type { Requester, WrittenCommand } from '../../service/submit.ts';
-import type { Trailer, UnaryHandler } from '../../wire/calls.ts';
-import { PING_INTERVAL_MS } from '../../wire/keepalive.ts';
+import type { CommandRpc } from '../../gateway/service/command-rpc.ts';
+import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
+import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
+import type { Requester, WrittenCommand } from '../../gateway/service/submit.ts';
 import { POSITION_HEADER, positionText } from '../position-header.ts';
+import type { Trailer, UnaryHandler } from '../wire/calls.ts';
+import { PING_INTERVAL_MS } from '../wire/keepalive.ts';
 import { grpcError } from './grpc-error.ts';
 import { callerOf } from './guarded-services.ts';
 

@@ -4,8 +4,8 @@
  */
 import type { ServiceDefinition } from '@grpc/grpc-js';
 import { status } from '../../../core/protocol/status.ts';
-import { refuse } from '../../service/refusal.ts';
-import type { HandlersOf } from '../../wire/calls.ts';
+import { refuse } from '../../gateway/service/refusal.ts';
+import type { HandlersOf } from '../wire/calls.ts';
 import { grpcError } from './grpc-error.ts';
 
 /** Names of the services that can be checked. The empty name is the whole server. */

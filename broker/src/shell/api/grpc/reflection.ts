@@ -6,7 +6,7 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import type { MethodDefinition, ServiceDefinition, UntypedHandleCall, UntypedServiceImplementation } from '@grpc/grpc-js';
 import { status } from '../../../core/protocol/status.ts';
-import type { DuplexCall, ServiceHost } from '../../wire/calls.ts';
+import type { DuplexCall, ServiceHost } from '../wire/calls.ts';
 
 const VERSIONS = ['v1', 'v1alpha'] as const;
 const FILES = [

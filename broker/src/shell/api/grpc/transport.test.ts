@@ -6,7 +6,7 @@ import { connect, constants } from 'node:http2';
 import { Client, credentials, Metadata, type MethodDefinition, makeGenericClientConstructor, status } from '@grpc/grpc-js';
 import { CreateProcessInstanceRequest, TopologyRequest, TopologyResponse } from '@millrace/proto/gateway';
 import { afterEach, expect, test } from 'vitest';
-import { event } from '../../service/testing/fake-partition.ts';
+import { event } from '../../gateway/service/testing/fake-partition.ts';
 import { type FakeGateway, openFakeGateway } from '../testing/fake-gateway.ts';
 import type { Transport } from './gateway.ts';
 import { healthService } from './health.ts';

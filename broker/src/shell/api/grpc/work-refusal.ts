@@ -5,9 +5,9 @@
 
 import { GatewayService } from '@millrace/proto/gateway';
 import { CommandsService } from '@millrace/proto/v1/commands';
-import { ALL_FULL, CREATE_INSTANCES_NAME } from '../../service/commands/create-instances.ts';
-import type { ServiceContext } from '../../service/gateway-context.ts';
-import type { Failure } from '../../wire/calls.ts';
+import { ALL_FULL, CREATE_INSTANCES_NAME } from '../../gateway/service/commands/create-instances.ts';
+import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
+import type { Failure } from '../wire/calls.ts';
 import { grpcError } from './grpc-error.ts';
 
 /** The calls that any partition can answer, and their names in the metrics. */

@@ -1,6 +1,6 @@
 /** Tells a client that was refused with 401 how it can say who it is (RFC 9110, section 11.6.1). */
 import type { IncomingMessage } from 'node:http';
-import type { AccessSettings } from '../../access/access-file.ts';
+import type { AccessSettings } from '../access/access-file.ts';
 
 /** A browser then asks for a name and a password. */
 const BASIC = 'Basic realm="Millrace", charset="UTF-8"';

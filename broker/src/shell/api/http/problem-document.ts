@@ -2,7 +2,7 @@
 
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { statusName } from '../../../core/protocol/status.ts';
-import type { Refusal } from '../../service/refusal.ts';
+import type { Refusal } from '../../gateway/service/refusal.ts';
 
 /** Ends a request with a problem document. The server catches it. */
 export class RequestError extends Error {

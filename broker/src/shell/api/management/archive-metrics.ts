@@ -1,6 +1,6 @@
 /** Metrics of the archive. Followers have only the counter, so that `increase` sees the first gap of a new leader. */
 import { Counter, Gauge, type Registry } from 'prom-client';
-import type { ArchiveStatus } from '../../archive/writing/partition-archiver.ts';
+import type { ArchiveStatus } from '../../downstream/archive/writing/partition-archiver.ts';
 import type { ManagementView } from './page-request.ts';
 
 const gauges = {

@@ -1,5 +1,5 @@
 /** Shows the brokers of the cluster and the state of their partitions. */
-import { clusterState } from '../../service/admin/cluster-state.ts';
+import { clusterState } from '../../gateway/service/admin/cluster-state.ts';
 import { answerJson, type PageRequest } from './page-request.ts';
 
 /** Responds with the state of all replicas. */

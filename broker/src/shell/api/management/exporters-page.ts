@@ -1,5 +1,5 @@
 /** Shows the exporters, and pauses, resumes or drops them. */
-import { changeExporter, listExporters } from '../../service/admin/exporters.ts';
+import { changeExporter, listExporters } from '../../gateway/service/admin/exporters.ts';
 import { invalidRequest, refusedRequest } from '../http/problem-document.ts';
 import { answerJson, type PageRequest } from './page-request.ts';
 

@@ -2,7 +2,7 @@
 
 import { Gauge, type Registry } from 'prom-client';
 import { criticalZones } from '../../cluster/placement/zones.ts';
-import type { ReplicaView } from '../../service/gateway-context.ts';
+import type { ReplicaView } from '../../gateway/service/gateway-context.ts';
 import type { ManagementView } from './page-request.ts';
 
 type Member = ReplicaView & { readonly broker: number; readonly zone: string };

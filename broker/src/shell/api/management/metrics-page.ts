@@ -5,8 +5,8 @@
 
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import { statusName } from '../../../core/protocol/status.ts';
-import type { PartitionStatus } from '../../replica/partition.ts';
-import { LATENCY_BOUNDS_MS, type MethodMetrics } from '../../service/gateway-metrics.ts';
+import { LATENCY_BOUNDS_MS, type MethodMetrics } from '../../gateway/service/gateway-metrics.ts';
+import type { PartitionStatus } from '../../partition/replica/partition.ts';
 import { addArchiveMetrics } from './archive-metrics.ts';
 import { addGroupMetrics } from './group-metrics.ts';
 import { histogramText } from './histogram-text.ts';

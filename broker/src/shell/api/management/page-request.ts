@@ -1,18 +1,18 @@
 /** Types that all management pages share, and the function that sends a JSON response. */
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { Access } from '../../access/access.ts';
-import type { SecurityView } from '../../access/security-files.ts';
-import type { ArchiveStatus } from '../../archive/writing/partition-archiver.ts';
+import type { ArchiveStatus } from '../../downstream/archive/writing/partition-archiver.ts';
+import type { ReadModel } from '../../downstream/read-model/questions.ts';
+import type { ExporterHost } from '../../gateway/service/admin/exporters.ts';
+import type { Caller } from '../../gateway/service/authorization/caller.ts';
+import type { BrokerView, GatewayContext, ServiceContext } from '../../gateway/service/gateway-context.ts';
+import type { JobWaits } from '../../partition/replica/jobs/job-waits.ts';
+import type { Partition } from '../../partition/replica/partition.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { HealthComponent } from '../../platform/health-component.ts';
 import type { Logger } from '../../platform/logger.ts';
-import type { ReadModel } from '../../read-model/questions.ts';
-import type { JobWaits } from '../../replica/jobs/job-waits.ts';
-import type { Partition } from '../../replica/partition.ts';
-import type { ExporterHost } from '../../service/admin/exporters.ts';
-import type { Caller } from '../../service/authorization/caller.ts';
-import type { BrokerView, GatewayContext, ServiceContext } from '../../service/gateway-context.ts';
+import type { Access } from '../access/access.ts';
+import type { SecurityView } from '../access/security-files.ts';
 import { RequestError } from '../http/problem-document.ts';
 
 export type Component = HealthComponent;

@@ -4,7 +4,7 @@
  */
 import { Counter, Gauge, type Registry } from 'prom-client';
 import { isProblem } from '../../../core/protocol/problem.ts';
-import type { Statistics } from '../../read-model/questions.ts';
+import type { Statistics } from '../../downstream/read-model/questions.ts';
 import type { ManagementView } from './page-request.ts';
 import { boundedLabels } from './user-labels.ts';
 

@@ -1,8 +1,8 @@
 /** The metrics of a proxy: those of a gateway, and how it sees each cluster. */
 import { Counter, Gauge, Registry } from 'prom-client';
 import { statusName } from '../../../core/protocol/status.ts';
-import type { ClusterRoute } from '../../proxy/cluster-route.ts';
-import type { FleetClusters } from '../../proxy/fleet-clusters.ts';
+import type { ClusterRoute } from '../../gateway/proxy/cluster-route.ts';
+import type { FleetClusters } from '../../gateway/proxy/fleet-clusters.ts';
 import { addDefaultMetrics, addGateway, gatewayLatencyText, latencyText } from './metrics-page.ts';
 import type { PageRequest } from './page-request.ts';
 import type { ProxyView } from './proxy-pages.ts';

@@ -1,8 +1,8 @@
 /** The management pages of a proxy. */
 
-import type { FleetClusters } from '../../proxy/fleet-clusters.ts';
-import { notInProxy } from '../../proxy/own-address.ts';
-import { operations } from '../../service/operations.ts';
+import type { FleetClusters } from '../../gateway/proxy/fleet-clusters.ts';
+import { notInProxy } from '../../gateway/proxy/own-address.ts';
+import { operations } from '../../gateway/service/operations.ts';
 import { refusedRequest } from '../http/problem-document.ts';
 import { brokerPages, type Pages, processPages } from './management.ts';
 import type { PageRequest, ProcessView } from './page-request.ts';

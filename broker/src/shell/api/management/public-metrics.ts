@@ -1,7 +1,7 @@
 /** What a scrape without credentials may see of the metrics. */
 import { hostname as machineName } from 'node:os';
 import type { Registry } from 'prom-client';
-import type { AccessSettings } from '../../access/access-file.ts';
+import type { AccessSettings } from '../access/access-file.ts';
 
 /** Labels that name a process or a job type. */
 const PRIVATE_LABELS: ReadonlySet<string> = new Set(['process', 'type']);

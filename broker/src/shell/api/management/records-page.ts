@@ -3,10 +3,10 @@
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { type RecordOrigin, recordJson, recordOrigin } from '../../../core/protocol/record-json.ts';
+import { committedRecords } from '../../gateway/service/committed-records.ts';
+import { isNamed } from '../../gateway/service/router.ts';
+import type { Partition } from '../../partition/replica/partition.ts';
 import { createSharedAbort } from '../../platform/shared-abort.ts';
-import type { Partition } from '../../replica/partition.ts';
-import { committedRecords } from '../../service/committed-records.ts';
-import { isNamed } from '../../service/router.ts';
 import { answerJson, type ManagementView, type PageRequest } from './page-request.ts';
 
 /** Most records that are read at once. */

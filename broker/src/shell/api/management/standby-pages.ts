@@ -1,8 +1,8 @@
 /** The management pages of a standby. */
 import { Gauge, Registry } from 'prom-client';
 import { isProblem } from '../../../core/protocol/problem.ts';
-import { operations } from '../../service/operations.ts';
-import { PROMOTION_MODES, type Standby, type StandbyStatus } from '../../standby/standby.ts';
+import { PROMOTION_MODES, type Standby, type StandbyStatus } from '../../downstream/standby/standby.ts';
+import { operations } from '../../gateway/service/operations.ts';
 import { type Pages, processPages } from './management.ts';
 import { answerJson, type PageRequest, type ProcessView } from './page-request.ts';
 

@@ -1,10 +1,10 @@
 /** Metrics of workers, and of the jobs that wait for them. Only the leader of a partition counts its jobs. */
 import { Gauge, type Registry } from 'prom-client';
 import { isProblem } from '../../../core/protocol/problem.ts';
-import { WAIT_BOUNDS_MS } from '../../replica/jobs/job-waits.ts';
-import type { Refusal } from '../../service/refusal.ts';
-import { countJobs } from '../../service/workers/job-backlog.ts';
-import { localWorkers } from '../../service/workers/worker-list.ts';
+import type { Refusal } from '../../gateway/service/refusal.ts';
+import { countJobs } from '../../gateway/service/workers/job-backlog.ts';
+import { localWorkers } from '../../gateway/service/workers/worker-list.ts';
+import { WAIT_BOUNDS_MS } from '../../partition/replica/jobs/job-waits.ts';
 import { histogramText } from './histogram-text.ts';
 import type { ManagementView, ProcessView } from './page-request.ts';
 import { boundedLabels } from './user-labels.ts';

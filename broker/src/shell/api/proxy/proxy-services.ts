@@ -2,9 +2,8 @@
 
 import { AdminService, GetTopologyResponse } from '@millrace/proto/v1/admin';
 import { PartitionsService } from '@millrace/proto/v1/partitions';
-import { notInProxy } from '../../proxy/own-address.ts';
-import type { ProxyContext } from '../../proxy/proxy-context.ts';
-import type { Failure, HandlersOf, ResponseStream, ServiceHost } from '../../wire/calls.ts';
+import { notInProxy } from '../../gateway/proxy/own-address.ts';
+import type { ProxyContext } from '../../gateway/proxy/proxy-context.ts';
 import { addGatewayServices } from '../grpc/gateway.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
 import { unaryHandler } from '../grpc/handlers.ts';
@@ -17,6 +16,7 @@ import { addJobStream } from '../v1/job-stream.ts';
 import { addLimits } from '../v1/limits.ts';
 import { addSuspensions } from '../v1/suspensions.ts';
 import { addWorkers } from '../v1/workers.ts';
+import type { Failure, HandlersOf, ResponseStream, ServiceHost } from '../wire/calls.ts';
 
 /** `restAddress` returns `host:port` of the proxy's REST API. */
 export function addProxyServices(server: ServiceHost, context: ProxyContext, restAddress: () => string): void {

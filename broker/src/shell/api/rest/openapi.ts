@@ -1,5 +1,5 @@
 /** Describes the REST API as an OpenAPI 3.1 document, from the operations themselves. */
-import { brokerVersion } from '../../version.ts';
+import { brokerVersion } from '../../platform/version.ts';
 import type { Operation } from './operation.ts';
 import type { Schema } from './shape.ts';
 

@@ -1,12 +1,12 @@
 /** What an operation of the REST API is: a method, a path, the shapes of its bodies, and its code. */
 
 import { isProblem } from '../../../core/protocol/problem.ts';
-import type { Freshness, PositionToken, QuestionOptions, ReadModel } from '../../read-model/questions.ts';
-import type { Caller } from '../../service/authorization/caller.ts';
-import type { CommandRpc } from '../../service/command-rpc.ts';
-import type { ServiceContext } from '../../service/gateway-context.ts';
-import { type OperationName, operations, type Operation as ServiceOperation } from '../../service/operations.ts';
-import type { Requester, WrittenCommand } from '../../service/submit.ts';
+import type { Freshness, PositionToken, QuestionOptions, ReadModel } from '../../downstream/read-model/questions.ts';
+import type { Caller } from '../../gateway/service/authorization/caller.ts';
+import type { CommandRpc } from '../../gateway/service/command-rpc.ts';
+import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
+import { type OperationName, operations, type Operation as ServiceOperation } from '../../gateway/service/operations.ts';
+import type { Requester, WrittenCommand } from '../../gateway/service/submit.ts';
 import { refusedRequest } from '../http/problem-document.ts';
 import { POSITION_HEADER, positionText } from '../position-header.ts';
 import type { Schema, Shape } from './shape.ts';

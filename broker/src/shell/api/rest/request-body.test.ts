@@ -2,7 +2,7 @@
 import type { IncomingMessage } from 'node:http';
 import { PassThrough } from 'node:stream';
 import { expect, test } from 'vitest';
-import { ByteBudget } from '../../wire/byte-budget.ts';
+import { ByteBudget } from '../wire/byte-budget.ts';
 import { bodyOf } from './request-body.ts';
 
 const BUDGET_BYTES = 100_000;

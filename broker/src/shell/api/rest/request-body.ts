@@ -3,8 +3,8 @@ import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { decodeText, encodingOf } from '../../../core/protocol/text-encoding.ts';
-import type { ByteBudget } from '../../wire/byte-budget.ts';
 import { invalidRequest, RequestError } from '../http/problem-document.ts';
+import type { ByteBudget } from '../wire/byte-budget.ts';
 import { MESSAGE_BYTES_MAX } from '../zeebe/job-messages.ts';
 
 /** Largest body of a request, bytes. It is the limit of the gRPC gateway, too. */

@@ -4,7 +4,7 @@
  * digits.
  */
 import { wellFormed } from '../../../core/protocol/text-encoding.ts';
-import { JsonScan } from '../../service/json-scan.ts';
+import { JsonScan } from '../../gateway/service/json-scan.ts';
 import { invalidRequest } from '../http/problem-document.ts';
 
 /** A JSON Schema as OpenAPI 3.1 has it. */

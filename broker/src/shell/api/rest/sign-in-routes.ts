@@ -1,13 +1,13 @@
 /** The addresses below /auth, where people sign in to the web page and out of it. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { Access } from '../../access/access.ts';
-import type { SignInSettings, TokenSettings } from '../../access/access-file.ts';
-import { SignInError } from '../../access/openid-provider.ts';
-import { type Redirect, Sessions } from '../../access/sessions.ts';
+import { Caller } from '../../gateway/service/authorization/caller.ts';
+import type { PostRefresh } from '../../gateway/service/authorization/refresh-board.ts';
 import { systemClock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
-import { Caller } from '../../service/authorization/caller.ts';
-import type { PostRefresh } from '../../service/authorization/refresh-board.ts';
+import type { Access } from '../access/access.ts';
+import type { SignInSettings, TokenSettings } from '../access/access-file.ts';
+import { SignInError } from '../access/openid-provider.ts';
+import { type Redirect, Sessions } from '../access/sessions.ts';
 import { foreignPageProblem } from '../http/foreign-page.ts';
 import { RequestError } from '../http/problem-document.ts';
 import { sendNotice } from './notice-page.ts';

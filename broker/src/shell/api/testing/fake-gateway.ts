@@ -1,11 +1,11 @@
 /** A gateway with fake partitions and a client, for the tests of the gateway. */
 import { type Client, credentials, type Metadata, type ServiceError } from '@grpc/grpc-js';
 import { GatewayClient } from '@millrace/proto/gateway';
+import type { BrokerView, ClusterView } from '../../gateway/service/gateway-context.ts';
+import { FakePartition } from '../../gateway/service/testing/fake-partition.ts';
+import type { Partition } from '../../partition/replica/partition.ts';
+import { PartitionList } from '../../partition/replica/partition-list.ts';
 import { systemPlatform } from '../../platform/platform.ts';
-import type { Partition } from '../../replica/partition.ts';
-import { PartitionList } from '../../replica/partition-list.ts';
-import type { BrokerView, ClusterView } from '../../service/gateway-context.ts';
-import { FakePartition } from '../../service/testing/fake-partition.ts';
 import { type Gateway, type GatewayOptions, openGateway } from '../grpc/gateway.ts';
 
 /** A running gateway with its client and partitions. */

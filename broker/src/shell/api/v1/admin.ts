@@ -10,15 +10,15 @@ import {
   ReplicaRole,
 } from '@millrace/proto/v1/admin';
 import { partitionNumber } from '../../../core/protocol/key.ts';
-import { archiveHealth, takeBackup } from '../../service/admin/backup.ts';
-import { type ClusterState, clusterState } from '../../service/admin/cluster-state.ts';
-import { finalizeUpgrade } from '../../service/admin/finalize-upgrade.ts';
-import { addPartitions, addReplica, removeReplica } from '../../service/admin/replicas.ts';
-import { resumeCluster } from '../../service/admin/resume-cluster.ts';
-import { getStateHash } from '../../service/admin/state-hash.ts';
-import type { BrokerView, ClusterView, ExporterView, GatewayContext, ReplicaView } from '../../service/gateway-context.ts';
-import type { ServiceHost } from '../../wire/calls.ts';
+import { archiveHealth, takeBackup } from '../../gateway/service/admin/backup.ts';
+import { type ClusterState, clusterState } from '../../gateway/service/admin/cluster-state.ts';
+import { finalizeUpgrade } from '../../gateway/service/admin/finalize-upgrade.ts';
+import { addPartitions, addReplica, removeReplica } from '../../gateway/service/admin/replicas.ts';
+import { resumeCluster } from '../../gateway/service/admin/resume-cluster.ts';
+import { getStateHash } from '../../gateway/service/admin/state-hash.ts';
+import type { BrokerView, ClusterView, ExporterView, GatewayContext, ReplicaView } from '../../gateway/service/gateway-context.ts';
 import { unaryHandler } from '../grpc/handlers.ts';
+import type { ServiceHost } from '../wire/calls.ts';
 import { streamBalance } from './balance-stream.ts';
 
 const roles = {

@@ -1,13 +1,13 @@
 /** BalanceReplicas: sends the progress of a balancing until it ends, the client leaves, or the gateway shuts down. */
 import type { BalanceReplicasRequest, BalanceReplicasResponse } from '@millrace/proto/v1/admin';
 import { status } from '../../../core/protocol/status.ts';
-import { balanceReplicas } from '../../service/admin/balance.ts';
-import type { GatewayContext } from '../../service/gateway-context.ts';
-import { type Refusal, refuse } from '../../service/refusal.ts';
-import type { ServerStreamingCall } from '../../wire/calls.ts';
+import { balanceReplicas } from '../../gateway/service/admin/balance.ts';
+import type { GatewayContext } from '../../gateway/service/gateway-context.ts';
+import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
 import { callerOf } from '../grpc/guarded-services.ts';
 import { StreamKeepalive } from '../grpc/stream-keepalive.ts';
+import type { ServerStreamingCall } from '../wire/calls.ts';
 
 export function streamBalance(call: ServerStreamingCall<BalanceReplicasRequest, BalanceReplicasResponse>, context: GatewayContext): void {
   const stopped = new AbortController();

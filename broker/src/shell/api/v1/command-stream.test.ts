@@ -5,7 +5,7 @@ import { CompleteJobRequest, CreateProcessInstanceRequest } from '@millrace/prot
 import { CommandStreamClient, type StreamCommandsResponse, type StreamedCommand, StreamedMethod } from '@millrace/proto/v1/command_stream';
 import { expect, onTestFinished, test } from 'vitest';
 import { wireKey } from '../../../core/protocol/key.ts';
-import { event, rejection } from '../../service/testing/fake-partition.ts';
+import { event, rejection } from '../../gateway/service/testing/fake-partition.ts';
 import { openFakeGateway } from '../testing/fake-gateway.ts';
 
 const complete = (id: number): StreamedCommand => ({

@@ -14,7 +14,7 @@ import {
 import { CommandsService } from '@millrace/proto/v1/commands';
 import { status } from '../../../core/protocol/status.ts';
 import type { Logger } from '../../platform/logger.ts';
-import type { Credentials, DuplexCall, Failure, HandlersOf, ServiceHost, Trailer, UnaryHandler } from '../../wire/calls.ts';
+import type { Credentials, DuplexCall, Failure, HandlersOf, ServiceHost, Trailer, UnaryHandler } from '../wire/calls.ts';
 
 /** Most commands of one message. With so many unanswered ones, nothing more is read from the client. */
 const COMMANDS_MAX = 1000;

@@ -5,13 +5,13 @@
 
 import { encodeMessage } from '@millrace/proto/fast-writer';
 import { CommandsService, CreateProcessInstancesResponse } from '@millrace/proto/v1/commands';
-import { createInstance, createInstances } from '../../service/commands/create-instances.ts';
-import { activateAdHocElements, evaluateConditionals, updateJob } from '../../service/commands/element-commands.ts';
-import { correlate, publish } from '../../service/commands/message-commands.ts';
-import { assignUserTask, claimUserTask, completeUserTask, updateUserTask } from '../../service/commands/user-task-commands.ts';
-import type { ServiceContext } from '../../service/gateway-context.ts';
-import type { ServiceHost } from '../../wire/calls.ts';
+import { createInstance, createInstances } from '../../gateway/service/commands/create-instances.ts';
+import { activateAdHocElements, evaluateConditionals, updateJob } from '../../gateway/service/commands/element-commands.ts';
+import { correlate, publish } from '../../gateway/service/commands/message-commands.ts';
+import { assignUserTask, claimUserTask, completeUserTask, updateUserTask } from '../../gateway/service/commands/user-task-commands.ts';
+import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
 import { commandHandler, unaryHandler } from '../grpc/handlers.ts';
+import type { ServiceHost } from '../wire/calls.ts';
 
 /** The generated service, with a faster encoder for its busiest response. */
 const service = {

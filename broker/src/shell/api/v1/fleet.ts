@@ -1,8 +1,8 @@
 /** The service millrace.v1.Fleet, of a broker or a proxy. */
 import { FleetService as definition } from '@millrace/proto/v1/fleet';
-import type { FleetService } from '../../fleet/fleet-service.ts';
-import type { ServiceHost } from '../../wire/calls.ts';
+import type { FleetService } from '../../gateway/fleet/fleet-service.ts';
 import { unaryHandler } from '../grpc/handlers.ts';
+import type { ServiceHost } from '../wire/calls.ts';
 
 export function addFleet(server: ServiceHost, { fleet }: { readonly fleet?: FleetService | undefined }): void {
   if (fleet === undefined) return;

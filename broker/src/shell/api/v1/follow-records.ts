@@ -1,12 +1,12 @@
 /** The service millrace.v1.Records. */
 import { once } from 'node:events';
 import { type FollowRequest, type FollowResponse, RecordsService } from '@millrace/proto/v1/records';
-import type { ServiceContext } from '../../service/gateway-context.ts';
-import type { FollowOutput } from '../../service/records/follow.ts';
-import type { ServerStreamingCall, ServiceHost } from '../../wire/calls.ts';
+import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
+import type { FollowOutput } from '../../gateway/service/records/follow.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
 import { callerOf } from '../grpc/guarded-services.ts';
 import { StreamKeepalive } from '../grpc/stream-keepalive.ts';
+import type { ServerStreamingCall, ServiceHost } from '../wire/calls.ts';
 
 type Call = ServerStreamingCall<FollowRequest, FollowResponse>;
 

@@ -1,13 +1,13 @@
 /** Which job streams hear of a canceled job, and a notice that overtakes its job. */
 import { expect, test } from 'vitest';
 import { wireKey } from '../../../core/protocol/key.ts';
+import { Caller } from '../../gateway/service/authorization/caller.ts';
+import { CanceledJobs, partitionCancelFeed, REMEMBERED_MS } from '../../gateway/service/jobs/canceled-jobs.ts';
+import type { JobSelection, JobSource } from '../../gateway/service/jobs/job-source.ts';
+import { CancelNotices } from '../../partition/replica/jobs/cancel-notices.ts';
+import type { CanceledJob, Partition } from '../../partition/replica/partition.ts';
+import { PartitionList } from '../../partition/replica/partition-list.ts';
 import type { Clock } from '../../platform/clock.ts';
-import { CancelNotices } from '../../replica/jobs/cancel-notices.ts';
-import type { CanceledJob, Partition } from '../../replica/partition.ts';
-import { PartitionList } from '../../replica/partition-list.ts';
-import { Caller } from '../../service/authorization/caller.ts';
-import { CanceledJobs, partitionCancelFeed, REMEMBERED_MS } from '../../service/jobs/canceled-jobs.ts';
-import type { JobSelection, JobSource } from '../../service/jobs/job-source.ts';
 import { JobStreamCancellations } from './job-stream-cancellations.ts';
 
 const source = { keyOf: (job: { key: number }) => wireKey(1, job.key) } as unknown as JobSource;

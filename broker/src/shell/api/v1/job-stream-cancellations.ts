@@ -1,7 +1,7 @@
 /** Tells the worker of a job stream which of its jobs were canceled. */
-import type { CanceledJobs, CancelWatch } from '../../service/jobs/canceled-jobs.ts';
-import type { JobSelection } from '../../service/jobs/job-source.ts';
-import type { SharedSubscription } from '../../service/jobs/shared-demand.ts';
+import type { CanceledJobs, CancelWatch } from '../../gateway/service/jobs/canceled-jobs.ts';
+import type { JobSelection } from '../../gateway/service/jobs/job-source.ts';
+import type { SharedSubscription } from '../../gateway/service/jobs/shared-demand.ts';
 
 /** Most selections that one stream watches. Beyond it, the one that was subscribed longest ago is dropped. */
 const WATCHES_MAX = 1_024;

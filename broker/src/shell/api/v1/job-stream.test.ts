@@ -7,7 +7,7 @@ import { type JobBatch, JobStreamClient, type OutcomeResult, type WorkRequest, t
 import { afterEach, expect, test } from 'vitest';
 import { wireKey } from '../../../core/protocol/key.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
-import { event, FakePartition, rejection } from '../../service/testing/fake-partition.ts';
+import { event, FakePartition, rejection } from '../../gateway/service/testing/fake-partition.ts';
 import { type FakeGateway, openFakeGateway } from '../testing/fake-gateway.ts';
 
 const open: FakeGateway[] = [];

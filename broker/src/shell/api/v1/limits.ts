@@ -1,9 +1,9 @@
 /** The service millrace.v1.Limits, in a broker and in a proxy. */
 import { LimitsService } from '@millrace/proto/v1/limits';
-import { removeJobLimit, setJobLimit } from '../../service/commands/job-limit-commands.ts';
-import type { ServiceContext } from '../../service/gateway-context.ts';
-import type { ServiceHost } from '../../wire/calls.ts';
+import { removeJobLimit, setJobLimit } from '../../gateway/service/commands/job-limit-commands.ts';
+import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
 import { commandHandler, unaryHandler } from '../grpc/handlers.ts';
+import type { ServiceHost } from '../wire/calls.ts';
 
 export function addLimits(server: ServiceHost, context: ServiceContext): void {
   server.addService(LimitsService, {

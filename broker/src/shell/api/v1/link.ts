@@ -1,14 +1,14 @@
-/** The service millrace.fleet.v1.Link. It translates to the own cluster in `shell/link`. */
+/** The service millrace.fleet.v1.Link. It translates to the own cluster in `shell/gateway/link`. */
 
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import { LinkService } from '../../../gen/proto/millrace/fleet/v1/link.ts';
-import { decodeCommands, encodeFleet, inspectionMessage, PIECES_BYTES_MAX } from '../../link/link-codec.ts';
-import type { GatewayContext } from '../../service/gateway-context.ts';
-import { type Refusal, refuse } from '../../service/refusal.ts';
-import type { DuplexHandler, ServiceHost } from '../../wire/calls.ts';
+import { decodeCommands, encodeFleet, inspectionMessage, PIECES_BYTES_MAX } from '../../gateway/link/link-codec.ts';
+import type { GatewayContext } from '../../gateway/service/gateway-context.ts';
+import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
 import { unaryHandler } from '../grpc/handlers.ts';
+import type { DuplexHandler, ServiceHost } from '../wire/calls.ts';
 
 export function addLink(server: ServiceHost, { link }: Pick<GatewayContext, 'link'>): void {
   if (link === undefined) return;

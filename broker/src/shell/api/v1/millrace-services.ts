@@ -1,10 +1,10 @@
 /** Adds the services of the package millrace.v1 to a server. */
 
-import type { GatewayContext } from '../../service/gateway-context.ts';
-import type { ServiceHost } from '../../wire/calls.ts';
+import type { GatewayContext } from '../../gateway/service/gateway-context.ts';
 import { addCanceledJobFeed } from '../fleet/canceled-job-feed.ts';
 import { addJobFeed } from '../fleet/job-feed.ts';
 import { addFleetQueries } from '../fleet/queries.ts';
+import type { ServiceHost } from '../wire/calls.ts';
 import { addAdmin } from './admin.ts';
 import { addAttempts } from './attempts.ts';
 import { addCommands } from './commands.ts';

@@ -1,9 +1,9 @@
 /** The service millrace.v1.Partitions. */
 import { PartitionsService } from '@millrace/proto/v1/partitions';
-import { removePartitions } from '../../service/admin/removal/remove-partitions.ts';
-import type { GatewayContext } from '../../service/gateway-context.ts';
-import type { ServiceHost } from '../../wire/calls.ts';
+import { removePartitions } from '../../gateway/service/admin/removal/remove-partitions.ts';
+import type { GatewayContext } from '../../gateway/service/gateway-context.ts';
 import { unaryHandler } from '../grpc/handlers.ts';
+import type { ServiceHost } from '../wire/calls.ts';
 
 export function addPartitionsService(server: ServiceHost, context: GatewayContext): void {
   server.addService(PartitionsService, {

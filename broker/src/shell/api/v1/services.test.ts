@@ -12,11 +12,11 @@ import { afterEach, expect, test, vi } from 'vitest';
 import { wireKey } from '../../../core/protocol/key.ts';
 import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';
 import { job } from '../../../core/protocol/values/job.ts';
+import { event, FakePartition, recordOf, rejection } from '../../gateway/service/testing/fake-partition.ts';
+import { SilentLeader } from '../../partition/replica/silent-leader.ts';
 import { systemClock } from '../../platform/clock.ts';
 import { createControlledClock } from '../../platform/controlled-clock.ts';
 import { turn } from '../../platform/event-loop.ts';
-import { SilentLeader } from '../../replica/silent-leader.ts';
-import { event, FakePartition, recordOf, rejection } from '../../service/testing/fake-partition.ts';
 import { type FakeGateway, openFakeGateway } from '../testing/fake-gateway.ts';
 
 const open: { close(): unknown }[] = [];

@@ -1,8 +1,8 @@
 /** Reads the rules for attempts from the header of a poll or a push stream. Zeebe's requests have no field for them. */
 import type { AttemptRules } from '@millrace/proto/v1/job_stream';
 import { status } from '../../../core/protocol/status.ts';
-import { type Refusal, refuse } from '../../service/refusal.ts';
-import { type Credentials, LOST_LEASES_HEADER } from '../../wire/calls.ts';
+import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
+import { type Credentials, LOST_LEASES_HEADER } from '../wire/calls.ts';
 
 /** The field of the job stream has 32 bits. */
 const LOST_LEASES_MAX = 2 ** 32 - 1;

@@ -5,15 +5,15 @@
 
 import type { StreamActivatedJobsRequest } from '@millrace/proto/gateway';
 import { type Status, status } from '../../../core/protocol/status.ts';
+import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
+import type { JobSelection, JobSource, LeasedJob } from '../../gateway/service/jobs/job-source.ts';
+import { SharedDemand } from '../../gateway/service/jobs/shared-demand.ts';
+import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
+import type { Registration } from '../../gateway/service/workers/local-workers.ts';
 import { TransientMap } from '../../platform/transient-map.ts';
-import type { ServiceContext } from '../../service/gateway-context.ts';
-import type { JobSelection, JobSource, LeasedJob } from '../../service/jobs/job-source.ts';
-import { SharedDemand } from '../../service/jobs/shared-demand.ts';
-import { type Refusal, refuse } from '../../service/refusal.ts';
-import type { Registration } from '../../service/workers/local-workers.ts';
-import type { ServerStreamingCall } from '../../wire/calls.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
 import { userAgentOf } from '../grpc/guarded-services.ts';
+import type { ServerStreamingCall } from '../wire/calls.ts';
 import { ReceiptWatch } from './receipt-watch.ts';
 
 /**

@@ -3,14 +3,14 @@
  * relative to the monotonic clock, so a jump of the own system clock is seen before its time is used.
  */
 import { isProblem } from '../../../core/protocol/problem.ts';
-import type { PeerRequests } from '../../peers/peer-requests.ts';
-import type { Peers } from '../../peers/peers.ts';
+import type { ClusterTime } from '../../partition/replica/open-options.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { Cancel } from '../../platform/timers.ts';
 import { TrustedTime } from '../../platform/trusted-time.ts';
-import type { ClusterTime } from '../../replica/open-options.ts';
+import type { PeerRequests } from '../peers/peer-requests.ts';
+import type { Peers } from '../peers/peers.ts';
 import { CLOCK_OFFSET_MS_MAX, isSameZone, type MajorityZone, majorityTime, majorityZone } from './clock-majority.ts';
 
 /** Time between two comparisons, in milliseconds. */

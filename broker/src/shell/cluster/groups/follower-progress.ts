@@ -1,5 +1,5 @@
 /** What a leader concludes about the other replicas of its partition: whether they follow, and how far behind they are. */
-import type { OtherReplica } from '../../replica/raft/leader-hand-over.ts';
+import type { OtherReplica } from '../../partition/replica/raft/leader-hand-over.ts';
 
 /** Time between two samples, in milliseconds. Samples are counted, so a pause of the leader is not blamed on followers. */
 export const SAMPLE_MS = 250;

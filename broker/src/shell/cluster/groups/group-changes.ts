@@ -6,11 +6,11 @@
 import type { State } from '../../../core/engine/state/state.ts';
 import type { Problem } from '../../../core/protocol/problem.ts';
 import type { MemberChange } from '../../../core/raft/configuration.ts';
-import type { PeerRequests } from '../../peers/peer-requests.ts';
-import type { ResponseOf } from '../../peers/requests.ts';
-import type { OtherReplica } from '../../replica/raft/leader-hand-over.ts';
-import type { Members } from '../../replica/raft/raft-file.ts';
-import { nodeIdOf } from '../../replica/raft/replica-id.ts';
+import type { OtherReplica } from '../../partition/replica/raft/leader-hand-over.ts';
+import type { Members } from '../../partition/replica/raft/raft-file.ts';
+import { nodeIdOf } from '../../partition/replica/raft/replica-id.ts';
+import type { PeerRequests } from '../peers/peer-requests.ts';
+import type { ResponseOf } from '../peers/requests.ts';
 import { type PartitionPlan, planOf } from '../placement/partition-plan.ts';
 
 /** A replica gets a vote when it lacks no more records than this. */

@@ -1,10 +1,10 @@
 /** Asks the leader of a partition about its group, and changes the group for an operator. Any member can do that. */
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
-import type { PeerRequests } from '../../peers/peer-requests.ts';
-import type { ResponseOf } from '../../peers/requests.ts';
+import { nodeIdOf } from '../../partition/replica/raft/replica-id.ts';
 import type { Platform } from '../../platform/platform.ts';
-import { nodeIdOf } from '../../replica/raft/replica-id.ts';
 import type { KnownBrokers } from '../known-brokers.ts';
+import type { PeerRequests } from '../peers/peer-requests.ts';
+import type { ResponseOf } from '../peers/requests.ts';
 import type { PartitionGroup } from '../placement/partition-additions.ts';
 import type { Leaders } from '../routing/leaders.ts';
 import type { GroupRequestName, Step } from './group-changes.ts';

@@ -1,9 +1,9 @@
 /** What a replica reports about the members of its partition. The members are those of Raft, not those that gossip knows. */
 import { membersOf } from '../../../core/raft/configuration.ts';
-import type { PartitionStatus } from '../../replica/partition.ts';
-import type { OtherReplica } from '../../replica/raft/leader-hand-over.ts';
-import type { Members } from '../../replica/raft/raft-file.ts';
-import { nodeIdOf } from '../../replica/raft/replica-id.ts';
+import type { PartitionStatus } from '../../partition/replica/partition.ts';
+import type { OtherReplica } from '../../partition/replica/raft/leader-hand-over.ts';
+import type { Members } from '../../partition/replica/raft/raft-file.ts';
+import { nodeIdOf } from '../../partition/replica/raft/replica-id.ts';
 import { FollowerProgress, type Progress } from './follower-progress.ts';
 
 /** A replica of this broker. */

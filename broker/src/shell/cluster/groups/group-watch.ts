@@ -1,8 +1,8 @@
 /** Collects the reports of all brokers on the members of their partitions, for readiness, status and metrics. */
 import { isProblem } from '../../../core/protocol/problem.ts';
-import type { PeerRequests } from '../../peers/peer-requests.ts';
-import type { ResponseOf } from '../../peers/requests.ts';
 import type { Cancel, Timers } from '../../platform/timers.ts';
+import type { PeerRequests } from '../peers/peer-requests.ts';
+import type { ResponseOf } from '../peers/requests.ts';
 import { SAMPLE_MS, SILENT_MS_MAX } from './follower-progress.ts';
 import { bestReports, type GroupReport, LocalReports, type ReportingReplica } from './group-reports.ts';
 import { ReplicaReadiness } from './replica-readiness.ts';

@@ -7,7 +7,7 @@ import type { Broker } from '../../../app/broker.ts';
 import { LocalCluster } from '../../../app/local-cluster.suite.ts';
 import { adminCommands } from '../../../cli/admin-commands.ts';
 import { printStatus } from '../../../cli/status-command.ts';
-import type { BrokerView } from '../../service/gateway-context.ts';
+import type { BrokerView } from '../../gateway/service/gateway-context.ts';
 import { withMembers } from './partition-members.ts';
 
 const patiently = { timeout: 60_000, interval: 50 };

@@ -3,8 +3,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { Packet } from '../../../core/raft/types.ts';
-import type { RequestHandler } from '../../peers/link.ts';
-import type { Peers, Topic } from '../../peers/peers.ts';
+import type { RequestHandler } from '../peers/link.ts';
+import type { Peers, Topic } from '../peers/peers.ts';
 import { decodeRaftPacket, encodeRaftPacket, RaftPackets } from './raft-packets.ts';
 
 const index = fc.nat(2 ** 53 - 1);

@@ -4,8 +4,8 @@
  */
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
 import type { Entry, Packet, PacketKind, SnapshotState } from '../../../core/raft/types.ts';
-import type { Peers } from '../../peers/peers.ts';
-import { nodeIdOf, replicaIdOf } from '../../replica/raft/replica-id.ts';
+import { nodeIdOf, replicaIdOf } from '../../partition/replica/raft/replica-id.ts';
+import type { Peers } from '../peers/peers.ts';
 
 /** Limit of the wait for a piece of a snapshot, in milliseconds. */
 const SNAPSHOT_PIECE_TIMEOUT_MS = 10_000;

@@ -1,7 +1,7 @@
 /** A broker counts for a partition only while it has the data and votes. */
 import { expect, test } from 'vitest';
 import { EMPTY_CONFIGURATION } from '../../../core/raft/configuration.ts';
-import type { PartitionStatus } from '../../replica/partition.ts';
+import type { PartitionStatus } from '../../partition/replica/partition.ts';
 import type { Progress } from './follower-progress.ts';
 import type { GroupReport, ReportingReplica } from './group-reports.ts';
 import { LOST_REPLICA, ReplicaReadiness } from './replica-readiness.ts';

@@ -4,8 +4,8 @@
  */
 import type { Problem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
-import { hasOthers, hasVoted, readRecord } from '../../replica/raft/raft-file.ts';
-import { DISKS_MAX, nodeIdOf, replicaIdOf } from '../../replica/raft/replica-id.ts';
+import { hasOthers, hasVoted, readRecord } from '../../partition/replica/raft/raft-file.ts';
+import { DISKS_MAX, nodeIdOf, replicaIdOf } from '../../partition/replica/raft/replica-id.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { idsBetween } from '../cluster-partitions.ts';
 import type { LocalReplica, LocalReplicas, ReplicaFolder, ReplicaLinks } from '../local-replicas.ts';

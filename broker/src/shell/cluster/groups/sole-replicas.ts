@@ -4,10 +4,10 @@
  */
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { membersOf } from '../../../core/raft/configuration.ts';
-import type { PeerRequests } from '../../peers/peer-requests.ts';
+import { leftReplica } from '../../partition/replica/raft/forced-members.ts';
+import { readRecord } from '../../partition/replica/raft/raft-file.ts';
 import type { Platform } from '../../platform/platform.ts';
-import { leftReplica } from '../../replica/raft/forced-members.ts';
-import { readRecord } from '../../replica/raft/raft-file.ts';
+import type { PeerRequests } from '../peers/peer-requests.ts';
 
 /** Longest wait for brokers that do not answer, and the pause between two questions. In milliseconds. */
 const WAIT_MS_MAX = 2_000;

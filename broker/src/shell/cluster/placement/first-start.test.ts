@@ -2,14 +2,14 @@
 
 import { describe, expect, it } from 'vitest';
 import { NO_LOCATION } from '../../../core/membership/properties.ts';
-import { openPeers } from '../../peers/connected-peers.ts';
-import { FIRST_PARTITIONS } from '../../peers/hello.ts';
-import { PeerRequests } from '../../peers/peer-requests.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { createSeededRandom } from '../../platform/random.ts';
 import { createSimNetwork } from '../../platform/simulated/sim-network.ts';
 import { createSimPlatform, type SimPlatform } from '../../platform/simulated/sim-platform.ts';
 import { createSimScheduler } from '../../platform/simulated/sim-scheduler.ts';
+import { openPeers } from '../peers/connected-peers.ts';
+import { FIRST_PARTITIONS } from '../peers/hello.ts';
+import { PeerRequests } from '../peers/peer-requests.ts';
 import { FirstStart } from './first-start.ts';
 
 const random = createSeededRandom(1);

@@ -6,10 +6,10 @@
 
 import { type Location, NO_LOCATION } from '../../../core/membership/properties.ts';
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
-import type { PeerRequests } from '../../peers/peer-requests.ts';
-import type { ResponseOf } from '../../peers/requests.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Timers } from '../../platform/timers.ts';
+import type { PeerRequests } from '../peers/peer-requests.ts';
+import type { ResponseOf } from '../peers/requests.ts';
 import { type ClusterShape, replicasOf, zonedReplicasOf } from './distribution.ts';
 
 /** Pause between two rounds of questions, in milliseconds. */

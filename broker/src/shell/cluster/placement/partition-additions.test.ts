@@ -3,9 +3,9 @@
 import { expect, test } from 'vitest';
 import { NO_LOCATION } from '../../../core/membership/properties.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
+import { event, FakePartition, rejection } from '../../gateway/service/testing/fake-partition.ts';
+import { PartitionList } from '../../partition/replica/partition-list.ts';
 import type { Timers } from '../../platform/timers.ts';
-import { PartitionList } from '../../replica/partition-list.ts';
-import { event, FakePartition, rejection } from '../../service/testing/fake-partition.ts';
 import { PartitionAdditions } from './partition-additions.ts';
 import { type PartitionPlan, type PlannedBroker, placeNewPartitions } from './partition-plan.ts';
 

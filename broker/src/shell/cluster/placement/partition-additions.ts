@@ -7,8 +7,8 @@ import { type Location } from '../../../core/membership/properties.ts';
 import { PARTITIONS_PER_CLUSTER } from '../../../core/protocol/key.ts';
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
+import type { AddedPartition, MessageMove, PartitionList } from '../../partition/replica/partition-list.ts';
 import type { Timers } from '../../platform/timers.ts';
-import type { AddedPartition, MessageMove, PartitionList } from '../../replica/partition-list.ts';
 import { type FirstReplicas, type PartitionPlan, type PlannedBroker, placeNewPartitions } from './partition-plan.ts';
 
 /** Longest wait for the new partitions, and the time between two looks, in milliseconds. */

@@ -3,7 +3,7 @@ import type { Deletion } from '../../../core/engine/state/partition-removal.ts';
 import type { State } from '../../../core/engine/state/state.ts';
 import type { Location, MemberProperties } from '../../../core/membership/properties.ts';
 import type { Value } from '../../../core/protocol/value-types.ts';
-import type { MessageMove } from '../../replica/partition-list.ts';
+import type { MessageMove } from '../../partition/replica/partition-list.ts';
 import { orderOf } from './leader-balance.ts';
 import { chooseOverZones } from './zones.ts';
 

@@ -6,15 +6,15 @@
 
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { membersOf } from '../../../core/raft/configuration.ts';
-import type { PeerRequests } from '../../peers/peer-requests.ts';
+import { canLead, type LastLeader, type OtherReplica } from '../../partition/replica/raft/leader-hand-over.ts';
+import type { Members } from '../../partition/replica/raft/raft-file.ts';
+import { nodeIdOf } from '../../partition/replica/raft/replica-id.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Platform } from '../../platform/platform.ts';
-import { canLead, type LastLeader, type OtherReplica } from '../../replica/raft/leader-hand-over.ts';
-import type { Members } from '../../replica/raft/raft-file.ts';
-import { nodeIdOf } from '../../replica/raft/replica-id.ts';
 import type { Group } from '../groups/group-changes.ts';
 import { type GroupClient, STEP_MS } from '../groups/group-client.ts';
 import type { KnownBrokers } from '../known-brokers.ts';
+import type { PeerRequests } from '../peers/peer-requests.ts';
 import type { Leaders } from '../routing/leaders.ts';
 import { forEvenShare, type HandOver, type Leadership, orderOf, toBetterRanks } from './leader-balance.ts';
 

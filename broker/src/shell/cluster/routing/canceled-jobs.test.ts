@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
-import type { ActivatedJob, CanceledJob } from '../../replica/partition.ts';
+import type { ActivatedJob, CanceledJob } from '../../partition/replica/partition.ts';
 import { createInstance, SimCluster, type SimMember } from '../testing/sim-cluster.suite.ts';
 import { decodeJobsMessage, encodeJobsMessage } from './jobs-codec.ts';
 

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
-import { ReplicaGroup } from '../../replica/testing/replica-group.ts';
+import { ReplicaGroup } from '../../partition/replica/testing/replica-group.ts';
 import { CommandReceiver } from './command-receiver.ts';
 import type { Submission } from './submit-codec.ts';
 

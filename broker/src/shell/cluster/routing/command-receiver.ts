@@ -1,9 +1,9 @@
 /** Submits the commands of all members at the replica of this broker, when it leads. */
 import type { AnyCommand, AnyRecord, CommandOf } from '../../../core/protocol/record.ts';
-import type { WaitingCaller } from '../../peers/peers.ts';
+import type { Answer, Partition } from '../../partition/replica/partition.ts';
 import type { Timers } from '../../platform/timers.ts';
 import { TransientMap } from '../../platform/transient-map.ts';
-import type { Answer, Partition } from '../../replica/partition.ts';
+import type { WaitingCaller } from '../peers/peers.ts';
 import { awaitsResult, EarlierCommands } from './earlier-commands.ts';
 import type { Leaders } from './leaders.ts';
 import { type Outcome, outcomeOf, type Submission } from './submit-codec.ts';

@@ -1,7 +1,7 @@
 /** Commands with large variables on their way to another member: they are answered or refused, never lost. */
 import { expect, test } from 'vitest';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
-import type { Answer } from '../../replica/partition.ts';
+import type { Answer } from '../../partition/replica/partition.ts';
 import { completeJob, createInstance, SimCluster } from '../testing/sim-cluster.suite.ts';
 
 const MIB = 1024 * 1024;

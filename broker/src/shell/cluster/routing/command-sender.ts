@@ -4,11 +4,11 @@
  */
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';
-import type { PeerRequests } from '../../peers/peer-requests.ts';
-import type { Peers, RequestProblem } from '../../peers/peers.ts';
+import type { Answer, SubmitOptions } from '../../partition/replica/partition.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { TransientMap } from '../../platform/transient-map.ts';
-import type { Answer, SubmitOptions } from '../../replica/partition.ts';
+import type { PeerRequests } from '../peers/peer-requests.ts';
+import type { Peers, RequestProblem } from '../peers/peers.ts';
 import type { CommandReceiver } from './command-receiver.ts';
 import type { Leaders } from './leaders.ts';
 import { decodeOutcome, encodeSubmission, type Outcome, outcomeOf, type Submission } from './submit-codec.ts';

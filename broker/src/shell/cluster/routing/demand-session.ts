@@ -1,6 +1,6 @@
 /** Registers the demands of this member at the leader of a partition that is another member. */
 import { isProblem } from '../../../core/protocol/problem.ts';
-import type { Peers } from '../../peers/peers.ts';
+import type { Peers } from '../peers/peers.ts';
 import type { ProxyDemand } from './job-demands.ts';
 import { type DemandChange, encodeJobsMessage, type JobSelection } from './jobs-codec.ts';
 

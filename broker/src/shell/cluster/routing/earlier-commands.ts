@@ -1,8 +1,8 @@
 /** Finds out what became of commands whose answers were lost: the log has them, or nobody has. */
 import type { AnyCommand, AnyRecord, CommandOf } from '../../../core/protocol/record.ts';
 import type { ValueTypeName } from '../../../core/protocol/value-types.ts';
+import type { Answer, Partition, RecordReader } from '../../partition/replica/partition.ts';
 import type { Timers } from '../../platform/timers.ts';
-import type { Answer, Partition, RecordReader } from '../../replica/partition.ts';
 
 /**
  * Most positions that are searched, counted from the end of the log. They take a few tenths of a

@@ -2,8 +2,8 @@
 
 import { afterAll } from 'vitest';
 import { reachPartitionsBy } from '../../api/testing/fake-gateway.ts';
-import { openPeers } from '../../peers/connected-peers.ts';
 import { systemPlatform } from '../../platform/platform.ts';
+import { openPeers } from '../peers/connected-peers.ts';
 import { PartitionProxies } from './partition-proxies.ts';
 
 const log = { info: () => undefined, warn: () => undefined, error: () => undefined };

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { CommandOf } from '../../../core/protocol/record.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
-import type { Answer } from '../../replica/partition.ts';
+import type { Answer } from '../../partition/replica/partition.ts';
 import { HeldJobs } from './held-jobs.ts';
 
 const key = 7;

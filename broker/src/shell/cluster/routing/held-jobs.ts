@@ -1,7 +1,7 @@
 /** The jobs of a partition that workers of this member have. */
 import type { CommandOf } from '../../../core/protocol/record.ts';
+import type { ActivatedJob, Answer } from '../../partition/replica/partition.ts';
 import type { Clock } from '../../platform/clock.ts';
-import type { ActivatedJob, Answer } from '../../replica/partition.ts';
 
 /** Jobs whose lease is over are removed when the number of jobs has doubled, but not below this. */
 const CLEANED_JOBS_MIN = 1_000;

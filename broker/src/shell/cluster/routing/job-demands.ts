@@ -4,9 +4,16 @@
  */
 import type { Problem } from '../../../core/protocol/problem.ts';
 import { ATTEMPTS_LEVEL } from '../../../core/protocol/values/job.ts';
+import { CancelNotices } from '../../partition/replica/jobs/cancel-notices.ts';
+import type {
+  ActivatedJob,
+  CanceledJob,
+  CanceledJobsListener,
+  JobDemand,
+  JobSubscription,
+  Partition,
+} from '../../partition/replica/partition.ts';
 import type { Cancel } from '../../platform/timers.ts';
-import { CancelNotices } from '../../replica/jobs/cancel-notices.ts';
-import type { ActivatedJob, CanceledJob, CanceledJobsListener, JobDemand, JobSubscription, Partition } from '../../replica/partition.ts';
 import type { ProxyParts } from './command-sender.ts';
 import { DemandSession } from './demand-session.ts';
 import type { HeldJobs } from './held-jobs.ts';

@@ -1,7 +1,13 @@
 /** Gives the jobs of a partition that this broker leads to the workers of other members. */
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
-import type { Peers, RequestProblem } from '../../peers/peers.ts';
-import { type ActivatedJob, type CanceledJob, type JobDemand, type Partition, RECEIPT_TIMEOUT_MS } from '../../replica/partition.ts';
+import {
+  type ActivatedJob,
+  type CanceledJob,
+  type JobDemand,
+  type Partition,
+  RECEIPT_TIMEOUT_MS,
+} from '../../partition/replica/partition.ts';
+import type { Peers, RequestProblem } from '../peers/peers.ts';
 import {
   type DemandChange,
   type DemandMessage,

@@ -4,7 +4,7 @@
  */
 import { ByteReader, ByteWriter } from '../../../core/protocol/bytes.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
-import type { ActivatedJob, CanceledJob, JobSubscription } from '../../replica/partition.ts';
+import type { ActivatedJob, CanceledJob, JobSubscription } from '../../partition/replica/partition.ts';
 import type { LeftJobs } from './held-jobs.ts';
 
 /** What a worker asks for, without its function. */

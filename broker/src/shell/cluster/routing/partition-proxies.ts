@@ -4,10 +4,10 @@
  */
 import type { Problem } from '../../../core/protocol/problem.ts';
 import { PROCESS_REQUESTS_MAX } from '../../../core/protocol/record.ts';
-import type { Peers } from '../../peers/peers.ts';
+import type { Partition } from '../../partition/replica/partition.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { Random } from '../../platform/random.ts';
-import type { Partition } from '../../replica/partition.ts';
+import type { Peers } from '../peers/peers.ts';
 import { CommandReceiver } from './command-receiver.ts';
 import type { ProxyParts } from './command-sender.ts';
 import { JobServer } from './job-server.ts';

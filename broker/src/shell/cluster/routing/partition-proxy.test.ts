@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
-import type { ActivatedJob, Answer, JobDemand } from '../../replica/partition.ts';
+import type { ActivatedJob, Answer, JobDemand } from '../../partition/replica/partition.ts';
 import { completeJob, createInstance, SimCluster, type SimMember } from '../testing/sim-cluster.suite.ts';
 import { REPEAT_MS_MAX, REPEAT_RESULT_MS_MAX } from './command-sender.ts';
 import { CLAIM_MS } from './unclaimed-jobs.ts';

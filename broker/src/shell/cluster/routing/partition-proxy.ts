@@ -7,7 +7,7 @@ import { withoutDispensable } from '../../../core/protocol/dispensable.ts';
 import { partitionNumber } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
-import type { Answer, Partition, SubmitOptions } from '../../replica/partition.ts';
+import type { Answer, Partition, SubmitOptions } from '../../partition/replica/partition.ts';
 import type { CommandReceiver } from './command-receiver.ts';
 import { CommandSender, type ProxyParts } from './command-sender.ts';
 import { HeldJobs } from './held-jobs.ts';

@@ -6,8 +6,8 @@ import { ByteReader, ByteWriter } from '../../../core/protocol/bytes.ts';
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
 import type { AnyRecord } from '../../../core/protocol/record.ts';
 import { readRecord, writeRecord } from '../../../core/protocol/record-codec.ts';
-import type { Partition, PartitionStatus, RecordReader } from '../../replica/partition.ts';
-import { SilentLeader } from '../../replica/silent-leader.ts';
+import type { Partition, PartitionStatus, RecordReader } from '../../partition/replica/partition.ts';
+import { SilentLeader } from '../../partition/replica/silent-leader.ts';
 import type { ProxyParts } from './command-sender.ts';
 
 /** Longest wait of a request for further records, in milliseconds. */

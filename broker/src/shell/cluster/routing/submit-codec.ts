@@ -2,7 +2,7 @@
 import { ByteReader, ByteWriter } from '../../../core/protocol/bytes.ts';
 import { type AnyCommand, type AnyRecord, withCaller } from '../../../core/protocol/record.ts';
 import { readRecord, writeRecord } from '../../../core/protocol/record-codec.ts';
-import type { Answer } from '../../replica/partition.ts';
+import type { Answer } from '../../partition/replica/partition.ts';
 
 /** A command on its way to the leader. */
 export interface Submission {

@@ -1,10 +1,10 @@
 /** Tests which activated jobs a new leader returns to the queue. */
 import { expect, test } from 'vitest';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
+import type { Answer, Partition } from '../../partition/replica/partition.ts';
 import { createSeededRandom } from '../../platform/random.ts';
 import { createSimScheduler } from '../../platform/simulated/sim-scheduler.ts';
 import { createSimTimers } from '../../platform/simulated/sim-timers.ts';
-import type { Answer, Partition } from '../../replica/partition.ts';
 import { CLAIM_MS, UnclaimedJobs } from './unclaimed-jobs.ts';
 
 test('jobs that nobody names return, and those that the new leader is just giving away stay', async () => {

@@ -7,14 +7,14 @@ import { readFileSync } from 'node:fs';
 import { Engine } from '../../../core/engine/engine.ts';
 import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';
 import { type Value, valueTypes } from '../../../core/protocol/value-types.ts';
-import { type ConnectedPeers, openPeers } from '../../peers/connected-peers.ts';
+import { JobDispatch } from '../../partition/replica/jobs/job-dispatch.ts';
+import type { Answer, Partition, PartitionStatus, RecordReader, SubmitOptions } from '../../partition/replica/partition.ts';
 import { createSeededRandom, type Random } from '../../platform/random.ts';
 import { SIM_EPOCH_MS } from '../../platform/simulated/sim-clock.ts';
 import { createSimNetwork, type SimNetwork } from '../../platform/simulated/sim-network.ts';
 import { createSimPlatform, type SimPlatform } from '../../platform/simulated/sim-platform.ts';
 import { createSimScheduler, type SimScheduler } from '../../platform/simulated/sim-scheduler.ts';
-import { JobDispatch } from '../../replica/jobs/job-dispatch.ts';
-import type { Answer, Partition, PartitionStatus, RecordReader, SubmitOptions } from '../../replica/partition.ts';
+import { type ConnectedPeers, openPeers } from '../peers/connected-peers.ts';
 import type { Leaders } from '../routing/leaders.ts';
 import { PartitionProxies } from '../routing/partition-proxies.ts';
 

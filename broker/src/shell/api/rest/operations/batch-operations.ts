@@ -1,14 +1,14 @@
 /** Actions with many items: one call chooses them, and the broker then works on them. */
 
 import { BATCH_OPERATION_TYPES, type BatchOperationType } from '../../../../core/protocol/values/batch-operation.ts';
-import type { BatchControl } from '../../../service/batch-operations/batch-records.ts';
-import type { BatchPlan } from '../../../service/batch-operations/item-commands.ts';
-import { type BatchItem, type Choice, chosenItems } from '../../../service/batch-operations/items.ts';
-import { sourcePartitions } from '../../../service/batch-operations/move-plan.ts';
-import { type BatchAction, batchScope, startBatch, type WrittenBatch } from '../../../service/batch-operations/start-batch.ts';
-import { type OperationName, operations } from '../../../service/operations.ts';
-import { changeableInstance, scopeOf } from '../../../service/queries.ts';
-import type { BatchChange } from '../../../service/repairs.ts';
+import type { BatchControl } from '../../../gateway/service/batch-operations/batch-records.ts';
+import type { BatchPlan } from '../../../gateway/service/batch-operations/item-commands.ts';
+import { type BatchItem, type Choice, chosenItems } from '../../../gateway/service/batch-operations/items.ts';
+import { sourcePartitions } from '../../../gateway/service/batch-operations/move-plan.ts';
+import { type BatchAction, batchScope, startBatch, type WrittenBatch } from '../../../gateway/service/batch-operations/start-batch.ts';
+import { type OperationName, operations } from '../../../gateway/service/operations.ts';
+import { changeableInstance, scopeOf } from '../../../gateway/service/queries.ts';
+import type { BatchChange } from '../../../gateway/service/repairs.ts';
 import { accepted, invalidRequest } from '../../http/problem-document.ts';
 import { POSITION_HEADER } from '../../position-header.ts';
 import {

@@ -1,8 +1,8 @@
 /** Deploys files, and deletes what was deployed. */
 
 import type { DeployResourceRequest } from '@millrace/proto/gateway';
-import { createDeployment } from '../../../service/commands/create-deployment.ts';
-import { deleteResource } from '../../../service/commands/delete-resource.ts';
+import { createDeployment } from '../../../gateway/service/commands/create-deployment.ts';
+import { deleteResource } from '../../../gateway/service/commands/delete-resource.ts';
 import { invalidRequest } from '../../http/problem-document.ts';
 import { type FormPart, readForm } from '../multipart.ts';
 import { command, type Operation, positionHeaders, requesterOf, runRpc, writeJson } from '../operation.ts';

@@ -1,9 +1,9 @@
 /** Commands for incidents, variables, ad-hoc sub-processes and user tasks. */
 
-import { activateAdHocElements } from '../../../service/commands/element-commands.ts';
-import { resolveIncident } from '../../../service/commands/resolve-incident.ts';
-import { setVariables } from '../../../service/commands/set-variables.ts';
-import { assignUserTask, completeUserTask, updateUserTask } from '../../../service/commands/user-task-commands.ts';
+import { activateAdHocElements } from '../../../gateway/service/commands/element-commands.ts';
+import { resolveIncident } from '../../../gateway/service/commands/resolve-incident.ts';
+import { setVariables } from '../../../gateway/service/commands/set-variables.ts';
+import { assignUserTask, completeUserTask, updateUserTask } from '../../../gateway/service/commands/user-task-commands.ts';
 import { command, type Operation } from '../operation.ts';
 import { document, flag, integer, list, object, optional, text } from '../shape.ts';
 import { operationReference, referenceOf } from './common-members.ts';

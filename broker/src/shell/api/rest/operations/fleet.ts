@@ -1,9 +1,9 @@
 /** The list of the clusters behind a proxy. Each operation is one method of the service `millrace.v1.Fleet`. */
 import { type ClusterReport, type ListClustersResponse } from '@millrace/proto/v1/fleet';
 import { CLUSTERS_MAX } from '../../../../core/protocol/fleet-list.ts';
-import { listOfMessage } from '../../../fleet/fleet-list.ts';
-import type { FleetService } from '../../../fleet/fleet-service.ts';
-import type { FleetJson, ReportJson } from '../../../service/admin/fleet-state.ts';
+import { listOfMessage } from '../../../gateway/fleet/fleet-list.ts';
+import type { FleetService } from '../../../gateway/fleet/fleet-service.ts';
+import type { FleetJson, ReportJson } from '../../../gateway/service/admin/fleet-state.ts';
 import { accepted, invalidRequest, RequestError } from '../../http/problem-document.ts';
 import { type Operation, type RestContext, type RestRequest, readBody, requesterOf, writeJson } from '../operation.ts';
 import { flag, integer, list, nullable, object, optional, type Shape, text, word } from '../shape.ts';

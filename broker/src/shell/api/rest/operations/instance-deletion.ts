@@ -1,6 +1,6 @@
 /** Deletes one finished process instance from the history. */
 
-import { deleteProcessInstance } from '../../../service/commands/delete-history.ts';
+import { deleteProcessInstance } from '../../../gateway/service/commands/delete-history.ts';
 import { accepted } from '../../http/problem-document.ts';
 import { type Operation, positionHeaders, readBody, requesterOf } from '../operation.ts';
 import { object } from '../shape.ts';

@@ -1,5 +1,5 @@
 /** Sets, removes and lists the limits of job types. A job type can be any text, so it is in no path. */
-import { removeJobLimit, setJobLimit } from '../../../service/commands/job-limit-commands.ts';
+import { removeJobLimit, setJobLimit } from '../../../gateway/service/commands/job-limit-commands.ts';
 import { accepted } from '../../http/problem-document.ts';
 import { command, type Operation, requesterOf, writeJson } from '../operation.ts';
 import { flag, integer, list, object, optional, text } from '../shape.ts';

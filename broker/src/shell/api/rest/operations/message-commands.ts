@@ -1,9 +1,9 @@
 /** Commands for messages, signals and conditional start events. */
 
-import { broadcastSignal } from '../../../service/commands/broadcast-signal.ts';
-import { evaluateConditional } from '../../../service/commands/evaluate-conditional.ts';
-import { correlate } from '../../../service/commands/message-commands.ts';
-import { publishMessage } from '../../../service/commands/publish-message.ts';
+import { broadcastSignal } from '../../../gateway/service/commands/broadcast-signal.ts';
+import { evaluateConditional } from '../../../gateway/service/commands/evaluate-conditional.ts';
+import { correlate } from '../../../gateway/service/commands/message-commands.ts';
+import { publishMessage } from '../../../gateway/service/commands/publish-message.ts';
 import { command, type Operation } from '../operation.ts';
 import { document, integer, key, list, object, optional, text } from '../shape.ts';
 import { tenantId } from './common-members.ts';

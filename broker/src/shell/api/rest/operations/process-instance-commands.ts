@@ -5,11 +5,11 @@ import type {
   ModifyProcessInstanceRequest,
   ModifyProcessInstanceRequest_MoveInstruction,
 } from '@millrace/proto/gateway';
-import { cancelProcessInstance } from '../../../service/commands/cancel-process-instance.ts';
-import { createProcessInstance } from '../../../service/commands/create-process-instance.ts';
-import { createProcessInstanceWithResult } from '../../../service/commands/create-process-instance-with-result.ts';
-import { migrateProcessInstance } from '../../../service/commands/migrate-process-instance.ts';
-import { modifyProcessInstance } from '../../../service/commands/modify-process-instance.ts';
+import { cancelProcessInstance } from '../../../gateway/service/commands/cancel-process-instance.ts';
+import { createProcessInstance } from '../../../gateway/service/commands/create-process-instance.ts';
+import { createProcessInstanceWithResult } from '../../../gateway/service/commands/create-process-instance-with-result.ts';
+import { migrateProcessInstance } from '../../../gateway/service/commands/migrate-process-instance.ts';
+import { modifyProcessInstance } from '../../../gateway/service/commands/modify-process-instance.ts';
 import { invalidRequest } from '../../http/problem-document.ts';
 import { command, JsonText, type Operation, positionHeaders, readBody, requesterOf, runRpc, writeJson } from '../operation.ts';
 import { document, flag, integer, key, list, nullable, object, optional, text, word } from '../shape.ts';

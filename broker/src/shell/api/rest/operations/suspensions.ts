@@ -1,5 +1,5 @@
 /** Suspends and resumes. Camunda has the calls for instances; those for processes and job types are ours. */
-import * as commands from '../../../service/commands/suspension-commands.ts';
+import * as commands from '../../../gateway/service/commands/suspension-commands.ts';
 import { command, type Operation } from '../operation.ts';
 import { search } from '../questions/ask.ts';
 import { flag, object, optional, text } from '../shape.ts';

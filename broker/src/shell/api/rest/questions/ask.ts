@@ -1,11 +1,19 @@
 /** Asks the read model for requests: reads filter, sorting and page, and writes pages of items. */
 
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import { type CollectionName, collections, type Item } from '../../../read-model/collections.ts';
-import type { ItemField } from '../../../read-model/field.ts';
-import type { Filter, Freshness, Page, QuestionOptions, QuestionProblem, ReadModel, Search } from '../../../read-model/questions.ts';
-import { allItems, both } from '../../../read-model/whole-searches.ts';
-import { NO_HISTORY, refusalOfQuery } from '../../../service/queries.ts';
+import { type CollectionName, collections, type Item } from '../../../downstream/read-model/collections.ts';
+import type { ItemField } from '../../../downstream/read-model/field.ts';
+import type {
+  Filter,
+  Freshness,
+  Page,
+  QuestionOptions,
+  QuestionProblem,
+  ReadModel,
+  Search,
+} from '../../../downstream/read-model/questions.ts';
+import { allItems, both } from '../../../downstream/read-model/whole-searches.ts';
+import { NO_HISTORY, refusalOfQuery } from '../../../gateway/service/queries.ts';
 import { invalidRequest, RequestError, refusedRequest } from '../../http/problem-document.ts';
 import { positionsFrom } from '../connection-writes.ts';
 import { type Described, type Operation, queryOptionsOf, type RestContext, type RestRequest, writeJson } from '../operation.ts';

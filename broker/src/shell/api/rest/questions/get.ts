@@ -1,6 +1,6 @@
 /** Operations that return one item, or the file that it was deployed with. */
 
-import type { CollectionName } from '../../../read-model/collections.ts';
+import type { CollectionName } from '../../../downstream/read-model/collections.ts';
 import { RequestError } from '../../http/problem-document.ts';
 import { type Described, type Operation, type RestContext, type RestRequest, writeJson } from '../operation.ts';
 import { ask, asker, fieldNames, itemSchema, projected } from './ask.ts';

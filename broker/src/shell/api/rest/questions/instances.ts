@@ -1,5 +1,5 @@
 /** Questions about process instances, and about their elements, variables, incidents, jobs and subscriptions. */
-import type { Filter } from '../../../read-model/questions.ts';
+import type { Filter } from '../../../downstream/read-model/questions.ts';
 import { type Operation, writeJson } from '../operation.ts';
 import { integer, key, list, object, text } from '../shape.ts';
 import { type Asker, ask, search } from './ask.ts';

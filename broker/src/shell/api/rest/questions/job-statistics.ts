@@ -1,8 +1,8 @@
 /** Camunda's statistics of jobs: how many were created, completed and failed in a time. They count what the history has. */
 import { DAY_MS } from '../../../../core/feel/calendar.ts';
 import { parsePeriod } from '../../../../core/model/time/period.ts';
-import { dateMs } from '../../../read-model/date-text.ts';
-import type { Filter, Statistics } from '../../../read-model/questions.ts';
+import { dateMs } from '../../../downstream/read-model/date-text.ts';
+import type { Filter, Statistics } from '../../../downstream/read-model/questions.ts';
 import { invalidRequest } from '../../http/problem-document.ts';
 import { type Operation, writeJson } from '../operation.ts';
 import { date, flag, integer, nullable, object, text } from '../shape.ts';

@@ -1,9 +1,9 @@
 /** Follows an instance through its moves, so that a program which polls an old key does not take a move for a cancellation. */
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import type { Item } from '../../../read-model/collections.ts';
-import { operations } from '../../../service/operations.ts';
-import { changeableInstance, scopeOf } from '../../../service/queries.ts';
+import type { Item } from '../../../downstream/read-model/collections.ts';
+import { operations } from '../../../gateway/service/operations.ts';
+import { changeableInstance, scopeOf } from '../../../gateway/service/queries.ts';
 import { accepted, RequestError } from '../../http/problem-document.ts';
 import { type RestContext, type RestRequest, requesterOf } from '../operation.ts';
 import { asker } from './ask.ts';

@@ -1,7 +1,7 @@
 /** Finds a running instance, or a part of it, by a former key that no history leads on from. */
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import type { Item } from '../../../read-model/collections.ts';
-import { followKeys } from '../../../service/moved-keys.ts';
+import type { Item } from '../../../downstream/read-model/collections.ts';
+import { followKeys } from '../../../gateway/service/moved-keys.ts';
 import { queryOptionsOf, type RestContext, type RestRequest } from '../operation.ts';
 
 /** Longest wait until the history of the target has the arrival, in milliseconds. */

@@ -2,7 +2,7 @@
  * Members that answers have since version 8.10 of the API, and the read model does not keep with the
  * item. Clients of 8.10 fail when one is missing; older clients ignore them.
  */
-import type { CollectionName } from '../../../read-model/collections.ts';
+import type { CollectionName } from '../../../downstream/read-model/collections.ts';
 import type { Schema } from '../shape.ts';
 import type { Asker } from './ask.ts';
 

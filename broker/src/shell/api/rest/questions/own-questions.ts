@@ -3,10 +3,10 @@
  * Camunda's API does not have. The page for people and the commands of `millrace` use them.
  */
 
-import { type CollectionName, collections } from '../../../read-model/collections.ts';
-import { mergings, PAGE_BYTES_MAX } from '../../../read-model/questions/merge.ts';
-import type { Statistics } from '../../../read-model/questions.ts';
-import { clusterState } from '../../../service/admin/cluster-state.ts';
+import { type CollectionName, collections } from '../../../downstream/read-model/collections.ts';
+import { mergings, PAGE_BYTES_MAX } from '../../../downstream/read-model/questions/merge.ts';
+import type { Statistics } from '../../../downstream/read-model/questions.ts';
+import { clusterState } from '../../../gateway/service/admin/cluster-state.ts';
 import { invalidRequest, RequestError } from '../../http/problem-document.ts';
 import { type Operation, type RestContext, type RestRequest, writeJson } from '../operation.ts';
 import { ask, type Members, membersOf, readJson, searchOf } from './ask.ts';

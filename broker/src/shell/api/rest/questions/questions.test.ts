@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { type Broker, startBroker } from '../../../../app/broker.ts';
 import { resolveConfig } from '../../../../app/config/config.ts';
 import { valueTypes } from '../../../../core/protocol/value-types.ts';
-import { SilentLeader } from '../../../replica/silent-leader.ts';
+import { SilentLeader } from '../../../partition/replica/silent-leader.ts';
 
 const INSTANCES = 5;
 const dataDir = mkdtempSync(join(tmpdir(), 'millrace-questions-'));

@@ -1,7 +1,7 @@
 /** Reads that meet a partition which this broker or proxy does not have. */
 import { expect, test, vi } from 'vitest';
 import { partitionNumber } from '../../../../core/protocol/key.ts';
-import type { QuestionOptions, QuestionProblem } from '../../../read-model/questions.ts';
+import type { QuestionOptions, QuestionProblem } from '../../../downstream/read-model/questions.ts';
 import type { RestContext, RestRequest } from '../operation.ts';
 import { read } from './ask.ts';
 

@@ -1,8 +1,8 @@
 /** Camunda's statistics: reads their requests, and sorts and pages their groups. */
 
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import { rangeOf } from '../../../read-model/questions/partition-questions.ts';
-import type { Statistics } from '../../../read-model/questions.ts';
+import { rangeOf } from '../../../downstream/read-model/questions/partition-questions.ts';
+import type { Statistics } from '../../../downstream/read-model/questions.ts';
 import { invalidRequest } from '../../http/problem-document.ts';
 import { type Described, type Operation, type RestContext, type RestRequest, writeJson } from '../operation.ts';
 import type { Shape } from '../shape.ts';

@@ -1,6 +1,6 @@
 /** Questions about user tasks: their variables and forms. */
 import { decodeStoredText } from '../../../../core/protocol/text-encoding.ts';
-import type { Filter } from '../../../read-model/questions.ts';
+import type { Filter } from '../../../downstream/read-model/questions.ts';
 import { type Operation, type RestContext, type RestReply, type RestRequest, writeJson } from '../operation.ts';
 import { integer, key, object, text } from '../shape.ts';
 import { type Asker, asker, search } from './ask.ts';

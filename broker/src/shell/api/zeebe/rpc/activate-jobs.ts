@@ -1,14 +1,14 @@
 /** ActivateJobs: sends waiting jobs of a type, or waits until there are some. */
 import type { ActivateJobsRequest } from '@millrace/proto/gateway';
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import type { ServiceContext } from '../../../service/gateway-context.ts';
-import { jobSubscription } from '../../../service/jobs/job-request.ts';
-import { LongPoll, type PollCaller } from '../../../service/jobs/long-poll.ts';
-import type { Refusal } from '../../../service/refusal.ts';
-import type { ServerStreamingCall, ServerStreamingHandler } from '../../../wire/calls.ts';
-import { PING_INTERVAL_MS } from '../../../wire/keepalive.ts';
+import type { ServiceContext } from '../../../gateway/service/gateway-context.ts';
+import { jobSubscription } from '../../../gateway/service/jobs/job-request.ts';
+import { LongPoll, type PollCaller } from '../../../gateway/service/jobs/long-poll.ts';
+import type { Refusal } from '../../../gateway/service/refusal.ts';
 import { grpcError } from '../../grpc/grpc-error.ts';
 import { callerOf, userAgentOf } from '../../grpc/guarded-services.ts';
+import type { ServerStreamingCall, ServerStreamingHandler } from '../../wire/calls.ts';
+import { PING_INTERVAL_MS } from '../../wire/keepalive.ts';
 import { attemptRulesOf } from '../attempt-rules.ts';
 import { jobMessages } from '../job-messages.ts';
 

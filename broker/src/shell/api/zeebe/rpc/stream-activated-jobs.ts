@@ -3,12 +3,12 @@
 import type { StreamActivatedJobsRequest } from '@millrace/proto/gateway';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import type { ServiceContext } from '../../../service/gateway-context.ts';
-import { jobSubscription } from '../../../service/jobs/job-request.ts';
-import { type Refusal, refuse } from '../../../service/refusal.ts';
-import type { ServerStreamingHandler } from '../../../wire/calls.ts';
+import type { ServiceContext } from '../../../gateway/service/gateway-context.ts';
+import { jobSubscription } from '../../../gateway/service/jobs/job-request.ts';
+import { type Refusal, refuse } from '../../../gateway/service/refusal.ts';
 import { grpcError } from '../../grpc/grpc-error.ts';
 import { callerOf } from '../../grpc/guarded-services.ts';
+import type { ServerStreamingHandler } from '../../wire/calls.ts';
 import { attemptRulesOf } from '../attempt-rules.ts';
 import { PushStream } from '../push-stream.ts';
 

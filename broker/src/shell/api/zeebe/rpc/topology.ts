@@ -9,8 +9,8 @@ import {
   type TopologyRequest,
   type TopologyResponse,
 } from '@millrace/proto/gateway';
-import type { BrokerView, ServiceContext } from '../../../service/gateway-context.ts';
-import type { UnaryHandler } from '../../../wire/calls.ts';
+import type { BrokerView, ServiceContext } from '../../../gateway/service/gateway-context.ts';
+import type { UnaryHandler } from '../../wire/calls.ts';
 
 const roles = { leader: Role.LEADER, follower: Role.FOLLOWER, learner: Role.FOLLOWER, inactive: Role.INACTIVE } as const;
 const healths = { healthy: Health.HEALTHY, unhealthy: Health.UNHEALTHY, dead: Health.DEAD } as const;

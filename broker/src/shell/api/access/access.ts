@@ -1,0 +1,154 @@
+/** Finds out who calls: by a password, a bearer token, or the certificate of the client. */
+
+import { isUtf8 } from 'node:buffer';
+import { createHash } from 'node:crypto';
+import { isProblem } from '../../../core/protocol/problem.ts';
+import { status } from '../../../core/protocol/status.ts';
+import { Caller, rulesOf } from '../../gateway/service/authorization/caller.ts';
+import { CommandRates } from '../../gateway/service/authorization/command-rates.ts';
+import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
+import type { Clock } from '../../platform/clock.ts';
+import type { Logger } from '../../platform/logger.ts';
+import type { Cancel } from '../../platform/timers.ts';
+import type { Credentials } from '../wire/calls.ts';
+import type { AccessSettings } from './access-file.ts';
+import { verifyToken } from './bearer-token.ts';
+import { IssuerKeys } from './issuer-keys.ts';
+import { isPassword, NO_HASH } from './password.ts';
+
+/** How long a checked password or token is not checked again, ms. A token at most until it expires. */
+const REMEMBERED_MS = 60_000;
+/** Most callers that are remembered. */
+const REMEMBERED_MAX = 10_000;
+/** Most different credentials of a scheme that are checked at the same time. A password takes 50 ms of a core, a token less than 1 ms. */
+const CHECKS_MAX = { basic: 32, bearer: 4_096 } as const;
+
+type Scheme = keyof typeof CHECKS_MAX;
+
+interface Remembered {
+  readonly caller: Caller;
+  readonly untilMs: number;
+}
+
+/** Who may connect, and what they may do. */
+export class Access {
+  readonly rates: CommandRates;
+  readonly #clock: Clock;
+  readonly #log: Logger | undefined;
+  readonly #remembered = new Map<string, Remembered>();
+  readonly #byCertificate = new Map<string, Caller>();
+  /** Checks that run, by the hash of the credentials. Calls with the same credentials share one. */
+  readonly #checks = { basic: new Map<string, Promise<Caller | Refusal>>(), bearer: new Map<string, Promise<Caller | Refusal>>() };
+  readonly #watched = new Set<{ readonly caller: Caller; readonly changed: () => void }>();
+  #settings: AccessSettings;
+  #keys: IssuerKeys | undefined;
+
+  constructor(settings: AccessSettings, clock: Clock, log?: Logger) {
+    this.#settings = settings;
+    this.#clock = clock;
+    this.#log = log;
+    this.rates = new CommandRates(clock, () => this.#settings.rates);
+    this.#keys = settings.tokens && new IssuerKeys(settings.tokens, clock, log);
+  }
+
+  /** The settings that are in use. */
+  get settings(): AccessSettings {
+    return this.#settings;
+  }
+
+  /** Fetches the keys of the issuer ahead of the first token, which may come while the issuer is down. It never rejects. */
+  async fetchKeys(): Promise<void> {
+    await this.#keys?.refresh();
+  }
+
+  /** Uses other settings from the next call on, and tells the open streams of callers whose rights they change. */
+  replace(settings: AccessSettings): void {
+    const before = this.#settings;
+    const { tokens } = settings;
+    this.#settings = settings;
+    if (tokens?.issuer !== before.tokens?.issuer || tokens?.keys !== before.tokens?.keys)
+      this.#keys = tokens && new IssuerKeys(tokens, this.#clock, this.#log);
+    this.#remembered.clear();
+    this.#byCertificate.clear();
+    for (const { caller, changed } of this.#watched) if (rightsOf(caller, before) !== rightsOf(caller, settings)) changed();
+  }
+
+  /** Calls `changed` when new settings change the rules or the password of a caller. */
+  watch(caller: Caller, changed: () => void): Cancel {
+    const watched = { caller, changed };
+    this.#watched.add(watched);
+    return () => void this.#watched.delete(watched);
+  }
+
+  /** Returns the caller, at once if they are remembered. A header is stronger than a certificate. */
+  identify({ authorization, certificateName }: Credentials): Caller | Refusal | Promise<Caller | Refusal> {
+    if (authorization === undefined || authorization === '') {
+      if (certificateName !== undefined) return this.#ofCertificate(certificateName);
+      return refuse(
+        status.UNAUTHENTICATED,
+        'authentication is required: send a password or a token, or use a certificate. Millrace clients send the password or token of their environment only with MILLRACE_AUTH=basic or MILLRACE_AUTH=bearer',
+      );
+    }
+    const id = createHash('sha256').update(authorization).digest('base64');
+    const known = this.#remembered.get(id);
+    if (known !== undefined && known.untilMs > this.#clock.nowMs()) return known.caller;
+    const [given = '', value = ''] = authorization.trim().split(/\s+/);
+    const scheme = given.toLowerCase();
+    // Without a scheme, the first word is the secret itself.
+    if (scheme !== 'basic' && scheme !== 'bearer')
+      return refuse(status.UNAUTHENTICATED, "the header 'authorization' must begin with 'Basic ' or 'Bearer '");
+    const checks = this.#checks[scheme];
+    let check = checks.get(id);
+    if (check !== undefined) return check;
+    if (checks.size >= CHECKS_MAX[scheme])
+      return refuse(status.RESOURCE_EXHAUSTED, 'too many passwords and tokens are checked at the moment; retry later');
+    checks.set(id, (check = this.#check(id, scheme, value).finally(() => checks.delete(id))));
+    return check;
+  }
+
+  #ofCertificate(name: string): Caller {
+    const known = this.#byCertificate.get(name) ?? new Caller(name, [], this.#settings.rules, undefined, this.rates);
+    if (this.#byCertificate.size < REMEMBERED_MAX) this.#byCertificate.set(name, known);
+    return known;
+  }
+
+  async #check(id: string, scheme: Scheme, value: string): Promise<Caller | Refusal> {
+    const settings = this.#settings;
+    const found = await (scheme === 'basic' ? this.#ofPassword(value) : this.#ofToken(value));
+    if (settings !== this.#settings) return await this.#check(id, scheme, value);
+    if (isProblem(found)) return found;
+    const [oldest] = this.#remembered.size >= REMEMBERED_MAX ? this.#remembered.keys() : [];
+    if (oldest !== undefined) this.#remembered.delete(oldest);
+    this.#remembered.delete(id);
+    this.#remembered.set(id, found);
+    return found.caller;
+  }
+
+  async #ofPassword(value: string): Promise<Remembered | Refusal> {
+    const bytes = Buffer.from(value, 'base64');
+    // Python's requests and older browsers send ISO-8859-1 (RFC 7617, appendix B.2).
+    const text = bytes.toString(isUtf8(bytes) ? 'utf8' : 'latin1');
+    const colon = text.indexOf(':');
+    const name = text.slice(0, Math.max(colon, 0));
+    const hash = Object.hasOwn(this.#settings.users, name) ? this.#settings.users[name] : undefined;
+    const isRight = await isPassword(text.slice(colon + 1), hash ?? NO_HASH);
+    if (!isRight || hash === undefined) return refuse(status.UNAUTHENTICATED, 'the name or the password is wrong');
+    return { caller: new Caller(name, [], this.#settings.rules, undefined, this.rates), untilMs: this.#clock.nowMs() + REMEMBERED_MS };
+  }
+
+  async #ofToken(token: string): Promise<Remembered | Refusal> {
+    const { tokens, rules } = this.#settings;
+    if (tokens === undefined || this.#keys === undefined)
+      return refuse(status.UNAUTHENTICATED, "the broker does not take the authorization 'Bearer': --access has no 'tokens'");
+    const found = await verifyToken(token, tokens, this.#keys.keyOf, this.#clock.nowMs());
+    if (isProblem(found)) return found;
+    const caller = new Caller(found.name, found.groups, rules, 'token', this.rates);
+    return { caller, untilMs: Math.min(this.#clock.nowMs() + REMEMBERED_MS, found.expiresMs) };
+  }
+}
+
+/** A text that differs when the settings give a caller something else. */
+function rightsOf({ name, groups, proof }: Caller, { rules, users, tokens }: AccessSettings): string {
+  const own = rulesOf(name, groups, rules).map(({ may, processes, tenants }) => [may, processes, tenants]);
+  return JSON.stringify([own, proof === undefined ? users[name] : tokens]);
+}

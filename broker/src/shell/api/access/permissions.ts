@@ -1,0 +1,8 @@
+/** The words of `--access`. The table in `service/operations.ts` says what each permission allows. */
+import type { Permission } from '../../gateway/service/operations.ts';
+
+/** Value of `--access`: the broker does not ask who calls, whoever can reach it. */
+export const EVERYBODY = 'everybody';
+
+/** What a rule can allow. */
+export const PERMISSIONS: readonly Permission[] = ['read', 'operate', 'work', 'deploy', 'administer', 'forward'];

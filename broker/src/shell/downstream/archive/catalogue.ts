@@ -1,0 +1,174 @@
+/** What can be restored from an archive. It reads listings, manifests and marks, but no log and no part of a base. */
+import type { Deletion } from '../../../core/engine/state/partition-removal.ts';
+import { type Base, completeBases } from './format/bases.ts';
+import { type LogChunk, listChunks } from './format/log-chunks.ts';
+import { listGaps, listMarks, type Mark } from './format/marks.ts';
+import { getRetentionNotes } from './format/retention-notes.ts';
+import { type ArchiveOwner, listPartitions, listTimelines, type PartitionPlace, readOwner } from './format/timelines.ts';
+import { holesOf } from './holes.ts';
+import type { ArchiveStore } from './stores/archive-store.ts';
+
+/** Both ends belong to it. Milliseconds since 1970. */
+export interface TimeRange {
+  readonly fromMs: number;
+  readonly untilMs: number;
+}
+
+/** A part of the log without a gap. */
+export interface LogRun {
+  readonly firstPosition: number;
+  readonly lastPosition: number;
+  /** It has all commands that are older than this. */
+  readonly untilMs: number;
+  /** By first position. They may overlap. */
+  readonly chunks: readonly LogChunk[];
+  /** The complete bases whose log it has, by position. Without one, nothing of it can be restored. */
+  readonly bases: readonly Base[];
+}
+
+export interface PartitionCatalogue extends PartitionPlace {
+  /** By position. */
+  readonly runs: readonly LogRun[];
+  /** An added partition did not exist before this time; 0 for the first partitions, and where it is not known. */
+  readonly addedMs: number;
+}
+
+/** A part of a timeline in which no partition was deleted. */
+export interface Period {
+  /** It begins with this one. Undefined for the first period. */
+  readonly deletion?: Deletion | undefined;
+  /** All partitions that the cluster had, by id, also those of which the archive has nothing. */
+  readonly partitions: readonly PartitionCatalogue[];
+}
+
+/** A timeline with its last period. */
+export interface TimelineCatalogue extends Period {
+  readonly timeline: string;
+  /** All of them, the oldest first. */
+  readonly periods: readonly Period[];
+  /** The times that all partitions can be restored to, the oldest first. */
+  readonly ranges: readonly TimeRange[];
+  /** Messages about damaged manifests and marks, and about incomplete bases. These are left out. */
+  readonly damage: readonly string[];
+  /** Messages about log that has vanished. */
+  readonly holes: readonly string[];
+}
+
+export interface Catalogue {
+  readonly owner: ArchiveOwner;
+  /** The one with the newest point that can be restored is last. */
+  readonly timelines: readonly TimelineCatalogue[];
+}
+
+/** Rejects with an `ArchiveError` if the store has no archive, or cannot be read. */
+export async function readCatalogue(store: ArchiveStore): Promise<Catalogue> {
+  const ownerDamage: string[] = [];
+  const owner = await readOwner(store, (message) => ownerDamage.push(message));
+  const timelines: TimelineCatalogue[] = [];
+  for (const timeline of await listTimelines(store)) timelines.push(await readTimeline(store, timeline, owner, [...ownerDamage]));
+  const newest = ({ ranges }: TimelineCatalogue): number => ranges.at(-1)?.untilMs ?? 0;
+  return { owner, timelines: timelines.sort((left, right) => newest(left) - newest(right)) };
+}
+
+/** Joins chunks, which are ordered by their first position. */
+export function runsOf(chunks: readonly LogChunk[], bases: readonly Base[], marks: readonly Mark[]): readonly LogRun[] {
+  const runs: { firstPosition: number; lastPosition: number; untilMs: number; chunks: LogChunk[] }[] = [];
+  for (const chunk of chunks) {
+    const { firstPosition, lastPosition, untilMs } = chunk;
+    const run = runs.at(-1);
+    if (run === undefined || firstPosition > run.lastPosition + 1) runs.push({ firstPosition, lastPosition, untilMs, chunks: [chunk] });
+    else {
+      run.chunks.push(chunk);
+      if (lastPosition > run.lastPosition) Object.assign(run, { lastPosition, untilMs });
+    }
+  }
+  return runs.map((run) => ({
+    ...run,
+    untilMs: Math.max(run.untilMs, ...marks.filter(({ position }) => position === run.lastPosition).map(({ untilMs }) => untilMs)),
+    bases: bases.filter((base) => base.firstLogPosition >= run.firstPosition && base.lastLogPosition <= run.lastPosition),
+  }));
+}
+
+interface FoundLog {
+  readonly runs: readonly LogRun[];
+  /** A partition that was deleted and added again has several. */
+  readonly origins: readonly Base[];
+}
+
+/** What partition 1 has said about the others at a time. */
+type Count = Pick<Base, 'timeMs' | 'partitionCount' | 'deletion'>;
+
+async function readTimeline(store: ArchiveStore, timeline: string, owner: ArchiveOwner, damage: string[]): Promise<TimelineCatalogue> {
+  const onDamage = (message: string): void => void damage.push(message);
+  const found = new Map<number, FoundLog>();
+  const counts: Count[] = [];
+  const holes: string[] = [];
+  for (const place of await listPartitions(store, timeline)) {
+    // The chunks come last: a broker may be writing, and marks and bases refer to them.
+    const marks = await listMarks(place, onDamage);
+    const bases = await completeBases(place, onDamage);
+    const chunks: LogChunk[] = [];
+    for await (const chunk of listChunks(place)) chunks.push(chunk);
+    const origins = bases.filter(({ reason }) => reason === 'origin');
+    const runs = runsOf(chunks, bases, marks);
+    found.set(place.partitionId, { runs, origins });
+    holes.push(...holesOf(place, { runs, bases, gaps: await listGaps(place), notes: await getRetentionNotes(place, onDamage) }));
+    // Partition 1 adds the others, so it knows of them first.
+    if (place.partitionId === 1) counts.push(...bases, ...marks.map((mark) => ({ ...mark, timeMs: mark.untilMs })));
+  }
+  const deletions = [...new Map(counts.flatMap(({ deletion }) => (deletion ? [[deletion.timeMs, deletion] as const] : []))).values()];
+  deletions.sort((left, right) => left.timeMs - right.timeMs);
+  const periods = [undefined, ...deletions].map((deletion): Period => {
+    const own = counts.filter((count) => count.deletion?.timeMs === deletion?.timeMs);
+    const partitions = partitionsOf(logsSince(found, deletion), own, deletion?.partitionCount ?? owner.firstPartitionCount);
+    return { deletion, partitions: partitions.map((partition) => ({ store, timeline, ...partition })) };
+  });
+  const ranges = periods.flatMap(({ deletion, partitions }, index) =>
+    partitions.map(rangesOf).reduce(intersect, [{ fromMs: deletion?.timeMs ?? 0, untilMs: (deletions[index]?.timeMs ?? Infinity) - 1 }]),
+  );
+  return { timeline, ...(periods.at(-1) as Period), periods, ranges, damage, holes };
+}
+
+/** Leaves out the logs of the partitions that were deleted. */
+function logsSince(found: ReadonlyMap<number, FoundLog>, deletion: Deletion | undefined): ReadonlyMap<number, FoundLog> {
+  if (deletion === undefined) return found;
+  const logs = [...found].flatMap(([id, log]) => {
+    if (id <= deletion.partitionCount) return [[id, log] as const];
+    const runs = log.runs.filter(({ firstPosition }) => firstPosition > deletion.lastPosition);
+    const origins = log.origins.filter(({ firstLogPosition }) => firstLogPosition > deletion.lastPosition);
+    return runs.length === 0 ? [] : [[id, { runs, origins }] as const];
+  });
+  return new Map(logs);
+}
+
+function partitionsOf(
+  found: ReadonlyMap<number, FoundLog>,
+  counts: readonly Count[],
+  firstCount: number,
+): readonly Omit<PartitionCatalogue, 'store' | 'timeline'>[] {
+  const count = Math.max(firstCount, ...found.keys(), ...counts.map(({ partitionCount }) => partitionCount));
+  return Array.from({ length: count }, (_, index) => {
+    const partitionId = index + 1;
+    const { runs = [], origins = [] } = found.get(partitionId) ?? {};
+    const absent = counts.filter(({ partitionCount }) => partitionCount < partitionId).map(({ timeMs }) => timeMs + 1);
+    return { partitionId, runs, addedMs: partitionId > firstCount ? Math.max(origins[0]?.timeMs ?? 0, ...absent) : 0 };
+  });
+}
+
+function rangesOf({ runs, addedMs }: PartitionCatalogue): readonly TimeRange[] {
+  const ranges = runs.map(({ bases, untilMs }) => ({ fromMs: Math.min(...bases.map(({ timeMs }) => timeMs)), untilMs }));
+  if (addedMs > 0) ranges.push({ fromMs: 0, untilMs: addedMs - 1 });
+  const joined: TimeRange[] = [];
+  for (const range of ranges.filter(({ fromMs, untilMs }) => fromMs <= untilMs).sort((left, right) => left.fromMs - right.fromMs)) {
+    const last = joined.at(-1);
+    if (last === undefined || range.fromMs > last.untilMs + 1) joined.push(range);
+    else joined[joined.length - 1] = { fromMs: last.fromMs, untilMs: Math.max(last.untilMs, range.untilMs) };
+  }
+  return joined;
+}
+
+function intersect(left: readonly TimeRange[], right: readonly TimeRange[]): readonly TimeRange[] {
+  return left
+    .flatMap((one) => right.map((other) => ({ fromMs: Math.max(one.fromMs, other.fromMs), untilMs: Math.min(one.untilMs, other.untilMs) })))
+    .filter(({ fromMs, untilMs }) => fromMs <= untilMs);
+}

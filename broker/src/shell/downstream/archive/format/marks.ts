@@ -1,0 +1,104 @@
+/**
+ * Marks say how far the log of a partition is archived. Without them, an idle partition would look like one whose uploads
+ * have stopped.
+ */
+import type { Deletion } from '../../../../core/engine/state/partition-removal.ts';
+import { DamagedObject, getDocument, putDocument } from './objects.ts';
+import { type PartitionPlace, partitionFolder, sortable } from './timelines.ts';
+
+export interface Mark {
+  /** The end of a chunk. */
+  readonly position: number;
+  /** The log up to `position` has all commands that are older than this. Milliseconds since 1970. */
+  readonly untilMs: number;
+  /** Partitions that the cluster had then. */
+  readonly partitionCount: number;
+  /** The last time that partitions were deleted. */
+  readonly deletion?: Deletion | undefined;
+  /** For the next leader: where that chunk begins, where the log without a gap begins, and the newest point with a base. */
+  readonly chunkPosition?: number;
+  readonly runPosition?: number;
+  readonly restorableMs?: number;
+}
+
+/** Replaces the newest mark. */
+export function putMark(place: PartitionPlace, mark: Mark): Promise<void> {
+  return putDocument(place.store, newestKey(place), mark);
+}
+
+/** Writes a mark under a key of its own, and resolves with that. Every release takes it for a kept mark. */
+export async function putInterimMark(place: PartitionPlace, mark: Mark): Promise<string> {
+  const key = interimKey(place, mark);
+  await putDocument(place.store, key, mark);
+  return key;
+}
+
+/** Their keys, by position and time. `after`: only those of later marks. */
+export async function listInterimMarks(place: PartitionPlace, after?: Mark): Promise<readonly string[]> {
+  const keys: string[] = [];
+  for await (const { key } of place.store.list(`${folderOf(place)}interim/`, after && interimKey(place, after))) keys.push(key);
+  return keys;
+}
+
+/** Keeps the last mark before a gap in the log, which later marks would replace. */
+export function keepMark(place: PartitionPlace, mark: Mark): Promise<void> {
+  return putDocument(place.store, keptMarkKey(place, mark), mark);
+}
+
+export function keptMarkKey(place: PartitionPlace, { position }: Mark): string {
+  return `${folderOf(place)}${sortable(position)}.json`;
+}
+
+/** The last mark under any key. Resolves with undefined if there is none, or if it is damaged: the next one replaces it. */
+export async function getMark(place: PartitionPlace): Promise<Mark | undefined> {
+  const mark = await peekMark(place);
+  const key = place.store.isMetered === true ? (await listInterimMarks(place, mark)).at(-1) : undefined;
+  return (key === undefined ? undefined : await readMark(place, key, () => undefined)) ?? mark;
+}
+
+/** Like {@link getMark} with one cheap request. It leaves out the interim marks, so it may be older. */
+export function peekMark(place: PartitionPlace): Promise<Mark | undefined> {
+  return readMark(place, newestKey(place), () => undefined);
+}
+
+/** The kept marks by position, the interim ones, and the newest one. */
+export async function listMarks(place: PartitionPlace, onDamage: (message: string) => void): Promise<readonly Mark[]> {
+  const marks: Mark[] = [];
+  for await (const { key } of place.store.list(folderOf(place))) {
+    const mark = /\/(\d+|newest)\.json$/.test(key) ? await readMark(place, key, onDamage) : undefined;
+    if (mark !== undefined) marks.push(mark);
+  }
+  return marks;
+}
+
+/** The positions of the kept marks: the log has a recorded gap behind each. */
+export async function listGaps(place: PartitionPlace): Promise<readonly number[]> {
+  const positions: number[] = [];
+  for await (const { key } of place.store.list(folderOf(place))) {
+    const name = /^(\d+)\.json$/.exec(key.slice(folderOf(place).length));
+    if (name !== null) positions.push(Number(name[1]));
+  }
+  return positions;
+}
+
+async function readMark({ store }: PartitionPlace, key: string, onDamage: (message: string) => void): Promise<Mark | undefined> {
+  try {
+    return await getDocument<Mark>(store, key);
+  } catch (error) {
+    if (!(error instanceof DamagedObject)) throw error;
+    onDamage(error.message);
+    return undefined;
+  }
+}
+
+function folderOf(place: PartitionPlace): string {
+  return `${partitionFolder(place)}marks/`;
+}
+
+function interimKey(place: PartitionPlace, { position, untilMs }: Mark): string {
+  return `${folderOf(place)}interim/${sortable(position)}/${sortable(Math.floor(untilMs))}.json`;
+}
+
+function newestKey(place: PartitionPlace): string {
+  return `${folderOf(place)}newest.json`;
+}

@@ -1,0 +1,53 @@
+/** Finds where the archive of a partition ends, so that a new leader can go on from there. */
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { type CommittedLog, readCommitted } from '../../../partition/replica/records/record-reader.ts';
+import { runsOf } from '../catalogue.ts';
+import { getChunk, isSameBatch, type LogChunk, listChunks } from '../format/log-chunks.ts';
+import { getMark, type Mark } from '../format/marks.ts';
+import { DamagedObject } from '../format/objects.ts';
+import type { PartitionPlace } from '../format/timelines.ts';
+import { ArchiveError } from '../stores/archive-store.ts';
+
+export type ArchiveEnd = Required<Omit<Mark, 'partitionCount' | 'deletion'>>;
+
+/** Resolves with undefined if the archive has no log of the partition. Rejects if it has another past than `committed`. */
+export async function findArchiveEnd(place: PartitionPlace, committed: CommittedLog): Promise<ArchiveEnd | undefined> {
+  const mark = await getMark(place);
+  const newest = await chunksFrom(place, mark?.chunkPosition ?? 0);
+  const isMarked = mark !== undefined && newest[0]?.firstPosition === mark.chunkPosition;
+  const runs = runsOf(isMarked || mark === undefined ? newest : await chunksFrom(place, 0), [], mark === undefined ? [] : [mark]);
+  const run = runs.at(-1);
+  const last = run?.chunks.find(({ lastPosition }) => lastPosition === run.lastPosition);
+  if (run === undefined || last === undefined) return undefined;
+  try {
+    await checkSamePast(place, last, committed);
+  } catch (error) {
+    // The next try writes it again, or leaves a gap and takes a base.
+    if (error instanceof DamagedObject) await place.store.delete([last.key]);
+    throw error;
+  }
+  const runPosition = isMarked && runs.length === 1 ? (mark.runPosition ?? run.firstPosition) : run.firstPosition;
+  const restorableMs = mark?.restorableMs ?? 0;
+  return { position: run.lastPosition, untilMs: run.untilMs, chunkPosition: last.firstPosition, runPosition, restorableMs };
+}
+
+async function chunksFrom(place: PartitionPlace, position: number): Promise<readonly LogChunk[]> {
+  const chunks: LogChunk[] = [];
+  for await (const chunk of listChunks(place, position)) chunks.push(chunk);
+  return chunks;
+}
+
+/** A leader has all committed batches. If it lacks an archived one, its data is an old copy, or was recovered by force. */
+export async function checkSamePast(place: PartitionPlace, chunk: LogChunk, committed: CommittedLog): Promise<void> {
+  const archived = (await getChunk(place, chunk)).at(-1);
+  if (archived === undefined || archived.firstPosition < committed.log.firstPosition) return;
+  const reader = readCommitted(committed, archived.firstPosition);
+  const read = reader.next(1);
+  reader.close();
+  if (isProblem(read)) throw new ArchiveError(read.problem);
+  const own = read?.batches[0];
+  if (isSameBatch(own, archived)) return;
+  throw new ArchiveError(
+    `the archive ${place.store.location} has another past of partition ${place.partitionId}: its position ${archived.lastPosition} ${own === undefined ? 'is beyond' : 'differs from'} the log of this broker. If the data is an old copy, use \`millrace restore\`. If a copy of this broker has run, stop it; then, and after \`millrace recover\`, choose a new --archive`,
+  );
+}

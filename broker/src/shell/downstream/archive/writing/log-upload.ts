@@ -1,0 +1,160 @@
+/** Copies the committed log of a leader to the archive, chunk by chunk. */
+import { BatchReader } from '../../../../core/protocol/batch-codec.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { type LogBatch, lastEntryOf } from '../../../partition/log/batch.ts';
+import type { LogReader } from '../../../partition/log/reader.ts';
+import { beginsLog, isRecord } from '../../../partition/replica/raft/raft-entries.ts';
+import { readCommitted } from '../../../partition/replica/records/record-reader.ts';
+import { turn } from '../../../platform/event-loop.ts';
+import { putChunk } from '../format/log-chunks.ts';
+import { keepMark, type Mark } from '../format/marks.ts';
+import type { PartitionPlace } from '../format/timelines.ts';
+import { ArchiveError } from '../stores/archive-store.ts';
+import type { ArchiveEnd } from './archive-end.ts';
+import { type ArchivedReplica, type ArchiverParts, partitionCountOf } from './archiver-parts.ts';
+import type { MarkWriter } from './mark-writer.ts';
+
+/** A chunk ends with the batch that reaches this size. */
+export const CHUNK_BYTES = 8 * 1024 * 1024;
+/** Bytes that are read before other work gets a turn: less than a millisecond. */
+const PIECE_BYTES = 256 * 1024;
+
+/** What an upload tells its archiver. */
+export interface UploadListener {
+  /** The log is about to be archived from its first record, which has this time. */
+  beginsAtOrigin(timeMs: number): Promise<void>;
+  /** These positions were deleted from the log before they were archived. */
+  gap(firstPosition: number, lastPosition: number): void;
+  /** Whether a base and the log up to this end can be restored. */
+  hasBase(end: ArchiveEnd): boolean;
+  /** Whether somebody needs a later end than this one, although the log has nothing new. */
+  needsLater(end: ArchiveEnd): boolean;
+}
+
+/** It lasts until the first error, or until the replica stops leading. */
+export class LogUpload {
+  readonly #parts: ArchiverParts;
+  readonly #replica: ArchivedReplica;
+  readonly #place: PartitionPlace;
+  readonly #marks: MarkWriter;
+  readonly #listener: UploadListener;
+  #end: ArchiveEnd | undefined;
+  #reader: LogReader | undefined;
+
+  constructor(
+    parts: ArchiverParts,
+    replica: ArchivedReplica,
+    { place, marks }: { readonly place: PartitionPlace; readonly marks: MarkWriter },
+    end: ArchiveEnd | undefined,
+    listener: UploadListener,
+  ) {
+    this.#parts = parts;
+    this.#replica = replica;
+    this.#place = place;
+    this.#marks = marks;
+    this.#end = end;
+    this.#listener = listener;
+  }
+
+  /** Undefined while the archive has no log. */
+  get end(): ArchiveEnd | undefined {
+    return this.#end;
+  }
+
+  /** Writes the next chunk, or a mark if there is nothing new and one is needed. Resolves with whether the chunk was full. */
+  async next(): Promise<boolean> {
+    const before = this.#end;
+    const isContinued = before !== undefined && before.position + 1 >= this.#replica.committedLog.log.firstPosition;
+    if (!isContinued) this.close();
+    const { batches, isFull } = await this.#read(isContinued ? before.position + 1 : this.#runStart());
+    const nowMs = this.#timeIfAll(batches.at(-1)?.lastPosition ?? before?.position);
+    // The time of the log may be ahead of the clock.
+    const untilMs = Math.max(nowMs ?? 0, timeOf(batches.findLast(hasRecords), 'last') ?? before?.untilMs ?? 0);
+    if (batches.length === 0) {
+      if (before !== undefined && nowMs !== undefined && (this.#marks.isDue || this.#listener.needsLater(before)))
+        await this.#advance({ ...before, untilMs }, true);
+    } else if (isContinued) await this.#continueRun(before, batches, untilMs);
+    else await this.#beginRun(before, batches, untilMs);
+    return isFull;
+  }
+
+  close(): void {
+    this.#reader?.close();
+    this.#reader = undefined;
+  }
+
+  /** Returns the time if no command has been appended behind a position. */
+  #timeIfAll(position: number | undefined): number | undefined {
+    const { role, lastPosition } = this.#replica.partition.status();
+    return role === 'leader' && lastPosition === position ? this.#parts.platform.clock.nowMs() : undefined;
+  }
+
+  async #continueRun(before: ArchiveEnd, batches: readonly LogBatch[], untilMs: number): Promise<void> {
+    const { firstPosition, lastPosition } = await putChunk(this.#place, batches, untilMs, this.#parts.compress);
+    const isMarkDue = this.#marks.noteChunk();
+    await this.#advance({ ...before, position: lastPosition, untilMs, chunkPosition: firstPosition }, isMarkDue);
+  }
+
+  /** Writes the first chunk of the archive, or the first one behind a gap. */
+  async #beginRun(before: ArchiveEnd | undefined, batches: readonly LogBatch[], untilMs: number): Promise<void> {
+    const { platform, compress } = this.#parts;
+    if (before !== undefined) await keepMark(this.#place, this.#markOf(before));
+    if (batches[0] !== undefined && beginsLog(batches[0].firstPosition))
+      await this.#listener.beginsAtOrigin(timeOf(batches.find(hasRecords), 'first') ?? platform.clock.nowMs());
+    const { firstPosition, lastPosition } = await putChunk(this.#place, batches, untilMs, compress);
+    this.#marks.noteChunk();
+    // What came before a whole log is that of a deleted partition.
+    if (before !== undefined && !beginsLog(firstPosition)) this.#listener.gap(before.position + 1, firstPosition - 1);
+    const restorableMs = before?.restorableMs ?? 0;
+    await this.#advance({ position: lastPosition, untilMs, chunkPosition: firstPosition, runPosition: firstPosition, restorableMs }, true);
+  }
+
+  /** The log that a base of state and history needs. Older segments would be the next to be deleted. */
+  #runStart(): number {
+    const { firstPosition, snapshotPosition, exportedPosition } = this.#replica.partition.status();
+    if (beginsLog(firstPosition)) return firstPosition;
+    return Math.max(firstPosition, Math.min(snapshotPosition, exportedPosition) + 1);
+  }
+
+  async #read(position: number): Promise<{ readonly batches: readonly LogBatch[]; readonly isFull: boolean }> {
+    const { committedLog } = this.#replica;
+    const reader = (this.#reader ??= readCommitted(committedLog, position));
+    const batches: LogBatch[] = [];
+    let bytes = 0;
+    // A busy log grows with every turn.
+    for (const last = committedLog.committedPosition; bytes < CHUNK_BYTES && reader.nextPosition <= last; ) {
+      if (batches.length > 0) await turn();
+      const read = reader.next(PIECE_BYTES);
+      if (isProblem(read) && batches.length === 0) throw new ArchiveError(read.problem);
+      if (read === undefined || isProblem(read)) break;
+      for (const batch of read.batches) {
+        batches.push(batch);
+        bytes += batch.body.length;
+      }
+    }
+    return { batches, isFull: bytes >= CHUNK_BYTES };
+  }
+
+  async #advance(reached: ArchiveEnd, isMarked: boolean): Promise<void> {
+    const end = this.#listener.hasBase(reached) ? { ...reached, restorableMs: reached.untilMs } : reached;
+    if (isMarked) await this.#marks.write(this.#markOf(end));
+    this.#end = end;
+  }
+
+  #markOf(end: ArchiveEnd): Mark {
+    return { ...end, partitionCount: partitionCountOf(this.#parts, this.#replica), deletion: this.#replica.state().removal.deletion };
+  }
+}
+
+function hasRecords({ body }: LogBatch): boolean {
+  return isRecord(lastEntryOf(body) ?? new Uint8Array(0));
+}
+
+/** An event has the time of its command, so no command behind a record is older than it. */
+function timeOf(batch: LogBatch | undefined, which: 'first' | 'last'): number | undefined {
+  if (batch === undefined) return undefined;
+  const reader = new BatchReader(batch.body);
+  do reader.next();
+  while (which === 'last' && reader.end < batch.body.length);
+  return reader.record().timestampMs;
+}

@@ -1,0 +1,60 @@
+/** How long a feed collects records before it sends them. */
+import type { Clock } from '../../platform/clock.ts';
+import type { BatchSize } from './exporter.ts';
+
+/** Longest delay of a history that nobody reads, in milliseconds. */
+export const UNREAD_DELAY_MS_MAX = 2_000;
+/** So long after its last reader, a history counts as read, in milliseconds. Each scrape of the metrics is a reader, too. */
+const READ_FOR_MS = 1_000;
+/** Longest wait of readers for the records that a long delay has held back, in milliseconds. */
+const CATCH_UP_MS_MAX = 1_000;
+/** The part of a batch that a delay aims at. What exceeds a batch needs a transaction of its own. */
+const BATCH_SHARE = 0.75;
+
+/** What a reader waits for. */
+export interface CatchUp {
+  readonly position: number;
+  /** It does not wait longer: the history may be paused, or failing. */
+  readonly waitMs: number;
+}
+
+/**
+ * The delay is that of the exporter. For the history, it grows while records keep coming and nobody reads, as on most
+ * followers: then more rows begin and end in one transaction, and are written once. A reader ends the long delay, and waits
+ * for what it has held back.
+ */
+export class CollectionDelay {
+  readonly #batch: BatchSize;
+  readonly #maxMs: number;
+  readonly #clock: Clock;
+  #ms: number;
+  #readAtMs = Number.NEGATIVE_INFINITY;
+  #owed = { position: 0, untilMs: 0 };
+
+  /** `mayGrow`: all readers of the target call {@link read}. */
+  constructor(batch: BatchSize, mayGrow: boolean, clock: Clock) {
+    this.#batch = batch;
+    this.#maxMs = mayGrow ? UNREAD_DELAY_MS_MAX : batch.delayMs;
+    this.#clock = clock;
+    this.#ms = batch.delayMs;
+  }
+
+  /** Returns the next delay in milliseconds. `bytes`: what the last one has collected. `idleMs`: how long no record came after it. */
+  next(bytes: number, idleMs: number): number {
+    const { delayMs } = this.#batch;
+    const isUnread = this.#clock.monotonicMs() - this.#readAtMs >= READ_FOR_MS;
+    if (!isUnread || bytes === 0 || idleMs >= delayMs) return (this.#ms = delayMs);
+    const factor = Math.min(2, (BATCH_SHARE * this.#batch.bytes) / bytes);
+    return (this.#ms = Math.max(delayMs, Math.min(this.#ms * factor, this.#maxMs)));
+  }
+
+  /** Somebody reads the target. Returns what the feed must send at once; undefined if no long delay has held anything back. */
+  read(committedPosition: number): CatchUp | undefined {
+    const nowMs = this.#clock.monotonicMs();
+    this.#readAtMs = nowMs;
+    if (this.#ms > this.#batch.delayMs) this.#owed = { position: committedPosition, untilMs: nowMs + CATCH_UP_MS_MAX };
+    this.#ms = this.#batch.delayMs;
+    const { position, untilMs } = this.#owed;
+    return nowMs < untilMs ? { position, waitMs: untilMs - nowMs } : undefined;
+  }
+}

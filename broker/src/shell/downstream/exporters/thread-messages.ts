@@ -1,0 +1,64 @@
+/** The messages between the broker and the thread of an exporter. */
+import type { PackedRecords } from '../../partition/replica/records/packed-records.ts';
+import type { Trouble } from './export-troubles.ts';
+import type { BatchSize, ExportedPartition, KnownRecord, ReplicaFate } from './exporter.ts';
+import type { ExporterSpec } from './exporter-spec.ts';
+
+/** What a thread gets when it starts. */
+export interface ThreadSettings {
+  readonly spec: ExporterSpec;
+  readonly folder: string;
+  readonly clusterId: number;
+  readonly brokerVersion: string;
+  /** See `TrustedTime`. Undefined for a single broker, whose clock nobody can confirm. */
+  readonly trustedTime: SharedArrayBuffer | undefined;
+}
+
+export type ToThread =
+  /** Open a partition, and answer with its position. `feedId`: see {@link FromThread}. */
+  | { readonly kind: 'open'; readonly partition: ExportedPartition; readonly feedId: number }
+  /** See `PartitionExport.skip`. */
+  | { readonly kind: 'skip'; readonly partitionId: number }
+  | {
+      readonly kind: 'records';
+      readonly partitionId: number;
+      readonly records: readonly PackedRecords[];
+      readonly snapshot: 'no' | 'part' | 'end';
+    }
+  /** End the export of a partition. With a `fate`, this broker has no replica of it any more. */
+  | { readonly kind: 'detach'; readonly partitionId: number; readonly fate: ReplicaFate | undefined }
+  | { readonly kind: 'close' };
+
+/** What the export of one partition says. */
+export type FromExport = { readonly partitionId: number } & (
+  | {
+      readonly kind: 'opened';
+      /** Undefined when the target does not know how far it is. */
+      readonly position: number | undefined;
+      readonly knownRecord: KnownRecord | undefined;
+      readonly completeSinceMs: number | undefined;
+    }
+  /** See `TargetChanged`. The thread exports no more of the partition. */
+  | { readonly kind: 'changed'; readonly reason: string }
+  /** Records with so many bytes were exported. */
+  | {
+      readonly kind: 'exported';
+      readonly position: number;
+      readonly durablePosition: number;
+      readonly completeSinceMs: number | undefined;
+      readonly bytes: number;
+    }
+  /** A call has failed. After a pause the thread says `calling`, and tries again. */
+  | ({ readonly kind: 'trouble' } & Trouble)
+  | { readonly kind: 'calling' }
+  /** The record with this id is in the dead-letter file. */
+  | { readonly kind: 'deadLetter'; readonly id: string; readonly reason: string }
+);
+
+export type FromThread =
+  /** The exporter was created. `batch`: how many records it wants at once. */
+  | { readonly kind: 'ready'; readonly batch: BatchSize }
+  /** `feedId` tells a late message of an earlier export of the partition from those of the present one. */
+  | (FromExport & { readonly feedId: number })
+  | { readonly kind: 'log'; readonly level: 'info' | 'warn'; readonly message: string }
+  | { readonly kind: 'closed' };

@@ -1,0 +1,38 @@
+/** Behind a proxy, each cluster lists the suspension of a process or job type. People want to see it once. */
+import { clusterOfKey } from '../../../core/protocol/key.ts';
+import type { Item } from './collections.ts';
+
+/** The clocks of two clusters can differ by this time, ms. */
+const CLOCK_SPREAD_MS = 5_000;
+
+export type DistinctSuspension = Item<'suspensions'> & { readonly clusterIds: number[] };
+
+/**
+ * Merges the copies of each suspension, and returns the newest first. It lasts from the earliest start to the latest end.
+ * Copies have no common id, so ended ones belong together if their times overlap.
+ */
+export function distinctSuspensions(items: readonly Item<'suspensions'>[]): readonly DistinctSuspension[] {
+  const distinct: DistinctSuspension[] = [];
+  const candidates = new Map<string, DistinctSuspension[]>();
+  // Items come newest first, and those of the same millisecond keep their order.
+  for (const item of items.toReversed().sort((a, b) => Date.parse(a.startDate) - Date.parse(b.startDate))) {
+    const { kind, name, tenantId, processInstanceKey, startDate, endDate, resumedBy } = item;
+    const id = JSON.stringify([kind, name, tenantId, processInstanceKey, endDate === null]);
+    const clusterId = clusterOfKey(BigInt(item.suspensionKey));
+    const overlapping = (candidates.get(id) ?? []).filter((one) => endMsOf(one) + CLOCK_SPREAD_MS >= Date.parse(startDate));
+    const same = overlapping.find(({ clusterIds }) => !clusterIds.includes(clusterId));
+    if (same === undefined) {
+      const first = { ...item, clusterIds: [clusterId] };
+      distinct.push(first);
+      candidates.set(id, [...overlapping, first]);
+      continue;
+    }
+    same.clusterIds.push(clusterId);
+    Object.assign(same, { resumedBy: same.resumedBy ?? resumedBy }, endMsOf(item) > endMsOf(same) && { endDate });
+  }
+  return distinct.reverse();
+}
+
+function endMsOf({ endDate }: Item<'suspensions'>): number {
+  return endDate === null ? Number.POSITIVE_INFINITY : Date.parse(endDate);
+}

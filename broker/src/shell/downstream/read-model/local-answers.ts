@@ -1,0 +1,195 @@
+/**
+ * Answers questions about the partitions whose history this broker writes: those that it has a replica of, or
+ * those that it leads if all brokers write into one database.
+ */
+import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
+import type { Partition } from '../../partition/replica/partition.ts';
+import type { ExportSource } from '../../partition/replica/records/export-source.ts';
+import type { Timers } from '../../platform/timers.ts';
+import type { CatchUp } from '../exporters/collection-delay.ts';
+import type { ExporterThread } from '../exporters/exporter-thread.ts';
+import type { GivenHistory } from './copy/copied-pages.ts';
+import { QuestionThread } from './questions/question-thread.ts';
+import type { Answers, Question } from './questions/thread-messages.ts';
+import type { PartitionNumbers } from './questions/values.ts';
+import type { PositionToken, QuestionOptions, QuestionProblem } from './questions.ts';
+
+/** Longest wait for a position, in milliseconds, if the question does not say another. */
+const WAIT_MS_DEFAULT = 10_000;
+/** Time between two looks whether a command was processed, in milliseconds. */
+const LOOK_MS = 20;
+
+interface Attached {
+  readonly partition: Pick<Partition, 'status'>;
+  readonly source: ExportSource;
+  readonly numbers: PartitionNumbers;
+}
+
+/** What the answers need of the broker. */
+export interface LocalAnswersParts {
+  readonly exporter: ExporterThread;
+  readonly timers: Timers;
+}
+
+/** What some partitions answer, and how old it is. */
+export interface PartialAnswer {
+  /** In the order of the partitions. */
+  readonly answers: readonly Answers[keyof Answers][];
+  /** See `Freshness`. */
+  readonly behindMs: number;
+  readonly completeSinceMs: number | undefined;
+}
+
+export class LocalAnswers {
+  readonly #parts: LocalAnswersParts;
+  readonly #thread: QuestionThread;
+  /** By the number in the upper bits of keys. */
+  readonly #partitions = new Map<number, Attached>();
+  /** Partitions whose history is not there yet. */
+  readonly #waiting = new Set<number>();
+  /** They count as readers of all partitions. */
+  readonly #listeners = new Set<() => void>();
+  /** Questions that wait for a position. */
+  readonly #waits = new Set<() => void>();
+
+  constructor(parts: LocalAnswersParts) {
+    this.#parts = parts;
+    const { folder, spec } = parts.exporter.settings;
+    this.#thread = new QuestionThread({ folder, url: spec.options['url'] });
+  }
+
+  /** Includes a partition in the answers. */
+  attach(partition: Pick<Partition, 'status'>, source: ExportSource, numbers: PartitionNumbers): void {
+    this.#partitions.set(numbers.number, { partition, source, numbers });
+  }
+
+  /** Leaves a partition out of the answers. */
+  detach(number: number): void {
+    this.#partitions.delete(number);
+  }
+
+  /** Whether this broker can answer for a partition. A new replica has little at first. */
+  has(number: number): boolean {
+    const attached = this.#partitions.get(number);
+    if (attached === undefined || this.#waiting.has(number)) return false;
+    return attached.partition.status().role !== 'learner' && this.#parts.exporter.isExporting(attached.numbers.partitionId);
+  }
+
+  /** Says what other brokers can copy of a partition. */
+  async history(number: number): Promise<GivenHistory | Problem> {
+    // All brokers share one that is not in files.
+    const isInFiles = this.#parts.exporter.settings.spec.isForAllReplicas;
+    if (!isInFiles || this.#waiting.has(number)) return { position: 0, completeSinceMs: 0 };
+    const numbers = this.#partitions.get(number)?.numbers;
+    const position = numbers === undefined ? 0 : this.#parts.exporter.position(numbers.partitionId);
+    if (numbers === undefined || position === 0) return { problem: 'the read model is starting' };
+    // Each answer says since when it is complete.
+    const question = { kind: 'get', collection: 'processInstances', key: '0' } as const;
+    const { answers, completeSinceMs = 0 } = await this.#thread.ask({ partitions: [numbers], question, visible: undefined });
+    return isProblem<QuestionProblem>(answers) ? answers : { position, completeSinceMs };
+  }
+
+  /** Leaves a partition to other brokers until a promise resolves. */
+  async leaveToOthers<T>(number: number, until: Promise<T>): Promise<T> {
+    this.#waiting.add(number);
+    try {
+      return await until;
+    } finally {
+      this.#waiting.delete(number);
+    }
+  }
+
+  /** Records were exported into the read model. */
+  changed(): void {
+    if (this.#listeners.size > 0) this.#read();
+    for (const listener of [...this.#listeners, ...this.#waits]) listener();
+  }
+
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    this.#read();
+    return () => this.#listeners.delete(listener);
+  }
+
+  async close(): Promise<void> {
+    await this.#thread.close(this.#parts.timers, this.#parts.exporter.settings.spec.closeMs);
+  }
+
+  /** See `Freshness`. */
+  get behindMs(): number {
+    return Math.max(0, ...this.#parts.exporter.status().partitions.map((partition) => partition.behindMs));
+  }
+
+  /** Asks these partitions, by their numbers, all of which {@link has} knows. */
+  async ask(numbers: readonly number[], question: Question, options: QuestionOptions): Promise<PartialAnswer | QuestionProblem> {
+    await this.#caughtUp(numbers);
+    const late = await this.#reached(options);
+    if (late !== undefined) return late;
+    const partitions = numbers.flatMap((number) => this.#partitions.get(number)?.numbers ?? []);
+    const refusal = partitions.map(({ partitionId }) => this.#parts.exporter.refusal(partitionId)).find((reason) => reason !== '');
+    if (refusal !== undefined) return { kind: 'unavailable', problem: `there is no history: ${refusal}`, isLasting: true };
+    const { answers, completeSinceMs } = await this.#thread.ask({ partitions, question, visible: options.visible });
+    return isProblem<QuestionProblem>(answers) ? answers : { answers, completeSinceMs, behindMs: this.behindMs };
+  }
+
+  /** Tells the feeds of some partitions that they have a reader. Returns what they have held back while they had none. */
+  #read(numbers: readonly number[] = [...this.#partitions.keys()]): readonly (CatchUp & { readonly partitionId: number })[] {
+    const asked = numbers.flatMap((number) => this.#partitions.get(number)?.numbers ?? []);
+    return asked.flatMap(({ partitionId }) => {
+      const catchUp = this.#parts.exporter.read(partitionId);
+      return catchUp === undefined ? [] : [{ ...catchUp, partitionId }];
+    });
+  }
+
+  async #caughtUp(numbers: readonly number[]): Promise<void> {
+    const owed = this.#read(numbers);
+    if (owed.length === 0) return;
+    const late = new AbortController();
+    const cancel = this.#parts.timers.schedule(Math.max(...owed.map(({ waitMs }) => waitMs)), () => late.abort());
+    for (const { partitionId, position } of owed) await this.#exported(partitionId, position, late.signal);
+    cancel();
+  }
+
+  /** Waits for the positions that a question names. */
+  async #reached({ after = [], timeoutMs = WAIT_MS_DEFAULT, signal }: QuestionOptions): Promise<QuestionProblem | undefined> {
+    if (after.length === 0) return undefined;
+    const gone = new AbortController();
+    const cancel = this.#parts.timers.schedule(timeoutMs, () => gone.abort());
+    const ended = signal === undefined ? gone.signal : AbortSignal.any([gone.signal, signal]);
+    await Promise.all(after.map((token) => this.#waitFor(token, ended)));
+    cancel();
+    return ended.aborted
+      ? { kind: 'timeout', problem: `the read model did not reach the position of the write within ${timeoutMs} ms` }
+      : undefined;
+  }
+
+  /**
+   * A token names a command. Its events have higher positions, and perhaps there are none. So the
+   * wait is for the newest record at the time when the command was processed.
+   */
+  async #waitFor({ partitionId, position }: PositionToken, ended: AbortSignal): Promise<void> {
+    const attached = this.#partitions.get(partitionId);
+    if (attached === undefined) return;
+    const { partition, source, numbers } = attached;
+    while (!ended.aborted && partition.status().processedPosition < Number(position))
+      await new Promise<void>((resolve) => this.#parts.timers.schedule(LOOK_MS, resolve));
+    const target = source.lastPosition;
+    this.#parts.exporter.hurry(numbers.partitionId, target);
+    await this.#exported(numbers.partitionId, target, ended);
+  }
+
+  /** Resolves when the history of a partition has a position, or the signal aborts. */
+  #exported(partitionId: number, position: number, ended: AbortSignal): Promise<void> {
+    return new Promise((resolve) => {
+      const look = (): void => {
+        if (!ended.aborted && this.#parts.exporter.position(partitionId) < position) return;
+        this.#waits.delete(look);
+        ended.removeEventListener('abort', look);
+        resolve();
+      };
+      this.#waits.add(look);
+      ended.addEventListener('abort', look);
+      look();
+    });
+  }
+}

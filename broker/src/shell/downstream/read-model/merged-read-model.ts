@@ -1,0 +1,115 @@
+/** A read model that merges the answers of many partitions: into one page, one item, or one list of groups. */
+import { isProblem } from '../../../core/protocol/problem.ts';
+import type { AnswerSource, Gathered } from './answer-source.ts';
+import type { CollectionName } from './collections.ts';
+import { oversizedFilter } from './questions/limits.ts';
+import { mergePages, mergeStatistics } from './questions/merge.ts';
+import { orderOf } from './questions/order.ts';
+import { type PlacedItem, rangeOf } from './questions/partition-questions.ts';
+import type { Answers, Question } from './questions/thread-messages.ts';
+import type { DeployedFile, Found, Freshness, Page, QuestionOptions, QuestionProblem, ReadModel, Search, Statistics } from './questions.ts';
+
+type ErrorGroup = Statistics['errors']['item'];
+
+/** See {@link ReadModel}. */
+export class MergedReadModel implements ReadModel {
+  /** A proxy merges the answers of several clusters, so it needs them as they come from here. */
+  readonly source: AnswerSource;
+
+  constructor(source: AnswerSource) {
+    this.source = source;
+  }
+
+  async search<C extends CollectionName>(
+    collection: C,
+    search: Search<C>,
+    options: QuestionOptions = {},
+  ): Promise<Page<C> | QuestionProblem> {
+    const order = orderOf(collection, search.sort);
+    const range = rangeOf(search.page);
+    if (isProblem<QuestionProblem>(order)) return order;
+    if (isProblem<QuestionProblem>(range)) return range;
+    const oversized = oversizedFilter(search.filter);
+    if (oversized !== undefined) return oversized;
+    const question: Question = { kind: 'search', collection, search: search as Search<CollectionName>, defersLarge: true };
+    const found = await this.#ask<'search'>(question, options);
+    if (isProblem<QuestionProblem>(found)) return found;
+    const isBackward = search.page?.before !== undefined;
+    const page = mergePages(found.answers, order, { ...range, isBackward, mayShorten: search.mayShorten });
+    if (isProblem<QuestionProblem>(page)) return page;
+    const items = await this.#whole(collection, page.items, search.fullValues === true, options);
+    return isProblem<QuestionProblem>(items) ? items : { ...page, items: items as Page<C>['items'], ...found.freshness };
+  }
+
+  async get<C extends CollectionName>(collection: C, key: string, options: QuestionOptions = {}): Promise<Found<C> | QuestionProblem> {
+    const found = await this.#ask<'get'>({ kind: 'get', collection, key }, options);
+    if (isProblem<QuestionProblem>(found)) return found;
+    return { item: found.answers.find((item) => item !== undefined) as Found<C>['item'], ...found.freshness };
+  }
+
+  async deployedFile(key: string, options: QuestionOptions = {}): Promise<DeployedFile | QuestionProblem> {
+    const found = await this.#ask<'file'>({ kind: 'file', key }, options);
+    if (isProblem<QuestionProblem>(found)) return found;
+    const [file] = found.answers;
+    return { resourceName: file?.resourceName ?? '', content: file?.content, ...found.freshness };
+  }
+
+  async statistics<S extends keyof Statistics>(
+    name: S,
+    about: Statistics[S]['about'],
+    options: QuestionOptions = {},
+  ): Promise<(Freshness & { readonly items: readonly Statistics[S]['item'][] }) | QuestionProblem> {
+    const found = oversizedFilter(about) ?? (await this.#ask<'statistics'>({ kind: 'statistics', name, about }, options));
+    if (isProblem<QuestionProblem>(found)) return found;
+    const merged = mergeStatistics(name, found.answers) as unknown as readonly Statistics[S]['item'][];
+    const needsCompletions = name === 'errors' && found.answers.length > 1;
+    const items = needsCompletions ? await this.#withLastCompletions(merged as readonly ErrorGroup[], options) : merged;
+    return isProblem<QuestionProblem>(items) ? items : { items, ...found.freshness };
+  }
+
+  freshness(): Freshness {
+    return this.source.freshness();
+  }
+
+  onChange(listener: () => void): () => void {
+    return this.source.onChange(listener);
+  }
+
+  /** Reads the large items of a page. One that was deleted in the meantime is left out. */
+  async #whole(
+    collection: CollectionName,
+    placed: readonly PlacedItem[],
+    fullValues: boolean,
+    { visible, signal, asker }: QuestionOptions,
+  ): Promise<readonly object[] | QuestionProblem> {
+    const large = placed.filter(({ item }) => item === undefined).map(({ place }) => place);
+    const read = new Map<string, PlacedItem['item']>();
+    for (const partition of new Set(large.map((place) => place.partition))) {
+      const keys = large.filter((place) => place.partition === partition).map(({ key }) => key);
+      const options = { visible, signal, asker, partitions: [partition] };
+      const found = await this.#ask<'items'>({ kind: 'items', collection, keys, fullValues }, options);
+      if (isProblem<QuestionProblem>(found)) return found;
+      for (const { place, item } of found.answers.flat()) read.set(`${partition} ${place.key}`, item);
+    }
+    return placed.map(({ item, place }) => item ?? read.get(`${place.partition} ${place.key}`)).filter((item) => item !== undefined);
+  }
+
+  #ask<K extends keyof Answers>(question: Question, options: QuestionOptions): Promise<Gathered<K> | QuestionProblem> {
+    return this.source.ask(question, options) as Promise<Gathered<K> | QuestionProblem>;
+  }
+
+  /** Instances of all partitions pass an element, also of those without such an incident. They do not answer for the group. */
+  async #withLastCompletions(errors: readonly ErrorGroup[], options: QuestionOptions): Promise<readonly ErrorGroup[] | QuestionProblem> {
+    const lastCompletions = new Map<string, string | null>();
+    for (const processDefinitionKey of new Set(errors.map((group) => group.processDefinitionKey))) {
+      const elements = await this.statistics('elements', { processDefinitionKey }, options);
+      if (isProblem<QuestionProblem>(elements)) return elements;
+      for (const { elementId, lastCompletionTime } of elements.items)
+        lastCompletions.set(`${processDefinitionKey} ${elementId}`, lastCompletionTime);
+    }
+    return errors.map((group) => ({
+      ...group,
+      lastCompletionTime: lastCompletions.get(`${group.processDefinitionKey} ${group.elementId}`) ?? null,
+    }));
+  }
+}

@@ -1,0 +1,90 @@
+/** The table of projections, and the function that projects the records of the log. */
+
+import { ReusingBatchReader } from '../../../../core/protocol/batch-codec.ts';
+import { eventNumber, eventNumberOf, hasCaller } from '../../../../core/protocol/record-codec.ts';
+import type { ValueTypeName } from '../../../../core/protocol/value-types.ts';
+import type { PackedRecords } from '../../../partition/replica/records/packed-records.ts';
+import { batchOperations } from './batch-operations.ts';
+import { noteConditions, noteStackTrace } from './causes.ts';
+import { projectDeed } from './deeds.ts';
+import { decisionRequirements, decisions, evaluations, forms, processes, resources } from './definitions.ts';
+import { began, historyDeletions, incidents, processInstanceCreations, processInstances, variables } from './instances.ts';
+import { jobBatches, jobFailed, jobs, timers, userTaskBegan, userTasks } from './jobs.ts';
+import { messages, startSubscriptions, subscriptionBegan, subscriptions } from './messages.ts';
+import { instanceMoves } from './moves.ts';
+import type { Project, Projection } from './projection.ts';
+import { heldCommands, suspensions } from './suspensions.ts';
+import type { Tables } from './tables.ts';
+
+const projections: { readonly [T in ValueTypeName]?: Projection<T> } = {
+  PROCESS_INSTANCE: processInstances,
+  PROCESS_INSTANCE_CREATION: processInstanceCreations,
+  VARIABLE: variables,
+  INCIDENT: { ...incidents, CREATED: both(incidents.CREATED, noteConditions) },
+  JOB: { ...jobs, FAILED: both(both(jobs.FAILED, noteStackTrace), jobFailed), ERROR_THROWN: both(jobs.ERROR_THROWN, jobFailed) },
+  JOB_BATCH: jobBatches,
+  USER_TASK: userTasks,
+  TIMER: timers,
+  SUSPENSION: suspensions,
+  INSTANCE_SUSPENSION: suspensions,
+  HELD_COMMAND: heldCommands,
+  MESSAGE: messages,
+  PROCESS_MESSAGE_SUBSCRIPTION: subscriptions,
+  MESSAGE_START_EVENT_SUBSCRIPTION: startSubscriptions,
+  PROCESS: processes,
+  DECISION: decisions,
+  DECISION_REQUIREMENTS: decisionRequirements,
+  FORM: forms,
+  RESOURCE: resources,
+  DECISION_EVALUATION: evaluations,
+  BATCH_OPERATION: batchOperations,
+  INSTANCE_MOVE: instanceMoves((tables, record) =>
+    ofSnapshot.get(eventNumber(record.valueType, record.intent as never))?.(tables, record as never),
+  ),
+  HISTORY_DELETION: historyDeletions,
+  PARTITION: {
+    CONFIGURED(tables, { value }) {
+      tables.level = value.level;
+    },
+  },
+};
+
+/** Events of a snapshot that begin something which the log began with another event. */
+const snapshotProjections: { readonly [T in ValueTypeName]?: Projection<T> } = {
+  PROCESS_INSTANCE: { ELEMENT_ACTIVATED: began },
+  USER_TASK: { CREATED: userTaskBegan },
+  PROCESS_MESSAGE_SUBSCRIPTION: { CREATED: subscriptionBegan },
+  JOB: { FAILED: both(jobs.CREATED, jobs.FAILED), ERROR_THROWN: both(jobs.CREATED, jobs.ERROR_THROWN) },
+};
+
+function both<T extends ValueTypeName>(first: Project<T> | undefined, second: Project<T> | undefined): Project<T> {
+  return (tables, record) => {
+    first?.(tables, record);
+    second?.(tables, record);
+  };
+}
+
+/** Projections by the number of the event. */
+type ByNumber = ReadonlyMap<number, Project<ValueTypeName>>;
+
+function byNumber(all: { readonly [T in ValueTypeName]?: Projection<T> }): ByNumber {
+  const found = Object.entries(all).flatMap(([valueType, projection]) =>
+    Object.entries(projection).map(([intent, project]) => [eventNumber(valueType as ValueTypeName, intent as never), project] as const),
+  );
+  return new Map(found as [number, Project<ValueTypeName>][]);
+}
+
+const ofLog = byNumber(projections);
+const ofSnapshot: ByNumber = new Map([...ofLog, ...byNumber(snapshotProjections)]);
+
+/** Projects packed records. Those that the read model does not use are skipped without decoding them. */
+export function project(tables: Tables, { bytes, start }: PackedRecords, isSnapshot: boolean): void {
+  const projectionOf = isSnapshot ? ofSnapshot : ofLog;
+  const reader = new ReusingBatchReader(bytes, start);
+  while (reader.next()) {
+    const event = eventNumberOf(bytes, reader.start);
+    const run = event < 0 ? undefined : projectionOf.get(event);
+    if (run !== undefined) run(tables, reader.record() as never);
+    else if (event < 0 && hasCaller(bytes, reader.start)) projectDeed(tables, reader.record());
+  }
+}

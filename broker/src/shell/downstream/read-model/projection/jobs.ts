@@ -1,0 +1,208 @@
+/** Projects jobs, user tasks and timers. */
+import type { RecordOf } from '../../../../core/protocol/record.ts';
+import { JOB_KINDS, LISTENER_EVENT_TYPES } from '../../../../core/protocol/values/job.ts';
+import { JOB_STATES, USER_TASK_STATES } from '../collections.ts';
+import { dateMs } from '../date-text.ts';
+import { change } from '../statements.ts';
+import type { Project, Projection } from './projection.ts';
+import { jsonOrNull, keyOrNull, type Place, type Tables, textOrNull } from './tables.ts';
+
+type JobState = (typeof JOB_STATES)[number];
+
+/** The members of a value that say where an item belongs. */
+interface Owner {
+  readonly processInstanceKey: number;
+  readonly elementInstanceKey: number;
+  readonly processDefinitionKey: number;
+  readonly elementId: string;
+}
+
+export function placeOf(value: Owner): Place {
+  return {
+    instance: keyOrNull(value.processInstanceKey),
+    element_instance: keyOrNull(value.elementInstanceKey),
+    definition: keyOrNull(value.processDefinitionKey),
+    element: value.elementId,
+  };
+}
+
+/** Characters of the list of workers, from which on it gets no more: a job can fail without end. */
+const FAILED_WORKERS_LENGTH = 1_000;
+
+/** Characters of its message that each failure keeps. The job has the last one whole. */
+const FAILURE_MESSAGE_LENGTH = 500;
+
+/** Counts a failure, and adds the worker (as JSON) to the list if it is not there. */
+const ADD_FAILURE = `UPDATE job SET failures = coalesce(failures, 0) + 1, failed_workers = CASE
+  WHEN failed_workers IS NULL THEN '[' || ?2 || ']'
+  WHEN length(failed_workers) > ${FAILED_WORKERS_LENGTH} OR replace(failed_workers, ?2, '') != failed_workers THEN failed_workers
+  ELSE substr(failed_workers, 1, length(failed_workers) - 1) || ',' || ?2 || ']' END WHERE key = ?1`;
+
+export const jobs: Projection<'JOB'> = {
+  CREATED(tables, { key, value, timestampMs }) {
+    // Nearly every instance has jobs. A spread would add each member behind it by a call.
+    const { instance, element_instance, definition, element } = placeOf(value);
+    tables.jobs.create(key, {
+      key,
+      instance,
+      element_instance,
+      definition,
+      element,
+      type: value.type,
+      worker: value.worker,
+      state: JOB_STATES.indexOf('CREATED'),
+      retries: value.retries,
+      kind: JOB_KINDS.indexOf(value.jobKind),
+      listener: LISTENER_EVENT_TYPES.indexOf(value.jobListenerEventType),
+      error_code: null,
+      error_message: null,
+      retried: 0,
+      denied: null,
+      denied_reason: null,
+      headers: jsonOrNull(value.customHeaders),
+      deadline: value.deadline < 0 ? null : value.deadline,
+      created: timestampMs,
+      updated: timestampMs,
+      ended: null,
+      priority: value.priority,
+      tags: jsonOrNull(value.tags),
+    });
+  },
+  COMPLETED(tables, record) {
+    const { type, denied, deniedReason } = record.value.result;
+    jobEnded(tables, record, 'COMPLETED');
+    if (type === 'userTask') tables.jobs.change(record.key, { denied: denied ? 1 : 0, denied_reason: textOrNull(deniedReason) });
+  },
+  CANCELED: (tables, record) => jobEnded(tables, record, 'CANCELED'),
+  ERROR_THROWN(tables, record) {
+    const { errorCode, errorMessage } = record.value;
+    jobEnded(tables, record, 'ERROR_THROWN');
+    tables.jobs.change(record.key, { error_code: errorCode, error_message: textOrNull(errorMessage) });
+  },
+  FAILED(tables, { key, value, timestampMs }) {
+    const retried = value.retries > 0 ? { retried: 1 } : {};
+    const error_message = textOrNull(value.errorMessage);
+    const { worker, retries } = value;
+    const state = JOB_STATES.indexOf('FAILED');
+    tables.jobs.change(key, { state, worker, retries, error_message, ...retried, deadline: null, updated: timestampMs });
+    tables.add(change(ADD_FAILURE, [key, JSON.stringify(worker)]));
+  },
+  TIMED_OUT(tables, record) {
+    jobChanged('TIMED_OUT')(tables, record);
+    tables.add(change('UPDATE job SET timeouts = coalesce(timeouts, 0) + 1 WHERE key = ?1', [record.key]));
+  },
+  RETRIES_UPDATED: jobChanged('RETRIES_UPDATED'),
+  YIELDED: jobChanged('CREATED'),
+  RECURRED_AFTER_BACKOFF: jobChanged('CREATED'),
+  TIMEOUT_UPDATED: (tables, { key, value, timestampMs }) => tables.jobs.change(key, { deadline: value.deadline, updated: timestampMs }),
+  PRIORITY_UPDATED: (tables, { key, value, timestampMs }) => tables.jobs.change(key, { priority: value.priority, updated: timestampMs }),
+  UPDATED(tables, { key, value, timestampMs }) {
+    tables.jobs.change(key, { retries: value.retries, deadline: value.deadline < 0 ? null : value.deadline, updated: timestampMs });
+  },
+  MIGRATED(tables, { key, value }) {
+    tables.jobs.change(key, { definition: value.processDefinitionKey, element: value.elementId });
+  },
+};
+
+/** Notes a failure or a thrown error for the statistics. A snapshot does not say when they happened. */
+export function jobFailed(tables: Tables, { position, intent, value, timestampMs }: RecordOf<'JOB'>): void {
+  tables.jobFailures.create(position, {
+    key: position,
+    instance: value.processInstanceKey,
+    definition: value.processDefinitionKey,
+    type: value.type,
+    worker: value.worker,
+    error_code: intent === 'ERROR_THROWN' ? value.errorCode : null,
+    error_message: textOrNull(value.errorMessage.slice(0, FAILURE_MESSAGE_LENGTH)),
+    failures: 1,
+    at: timestampMs,
+  });
+}
+
+function jobEnded(tables: Tables, { key, value, timestampMs }: RecordOf<'JOB'>, state: JobState): void {
+  tables.jobs.change(key, { state: JOB_STATES.indexOf(state), worker: value.worker, updated: timestampMs, ended: timestampMs });
+}
+
+/** The job waits for a worker again. */
+function jobChanged(state: JobState): Project<'JOB'> {
+  const number = JOB_STATES.indexOf(state);
+  return (tables, { key, value, timestampMs }) =>
+    tables.jobs.change(key, { state: number, retries: value.retries, deadline: null, updated: timestampMs });
+}
+
+export const jobBatches: Projection<'JOB_BATCH'> = {
+  ACTIVATED(tables, { value, timestampMs }) {
+    const { worker, timeout } = value;
+    for (const key of value.jobKeys) tables.jobs.change(key, { worker, deadline: timestampMs + timeout, updated: timestampMs });
+  },
+};
+
+export const userTasks: Projection<'USER_TASK'> = {
+  CREATING: userTaskBegan,
+  CREATED: userTaskChanged('CREATED'),
+  ASSIGNING: userTaskChanged('ASSIGNING'),
+  CLAIMING: userTaskChanged('ASSIGNING'),
+  UPDATING: userTaskChanged('UPDATING'),
+  COMPLETING: userTaskChanged('COMPLETING'),
+  CANCELING: userTaskChanged('CANCELING'),
+  ASSIGNED: userTaskChanged('CREATED'),
+  UPDATED: userTaskChanged('CREATED'),
+  ASSIGNMENT_DENIED: userTaskChanged('CREATED'),
+  UPDATE_DENIED: userTaskChanged('CREATED'),
+  COMPLETION_DENIED: userTaskChanged('CREATED'),
+  COMPLETED: userTaskEnded('COMPLETED'),
+  CANCELED: userTaskEnded('CANCELED'),
+  MIGRATED(tables, { key, value }) {
+    tables.userTasks.change(key, { definition: value.processDefinitionKey, element: value.elementId });
+  },
+};
+
+/** Also projects the user tasks of a snapshot. */
+export function userTaskBegan(tables: Tables, { key, value, intent, timestampMs }: RecordOf<'USER_TASK'>): void {
+  tables.userTasks.create(key, {
+    key,
+    ...placeOf(value),
+    state: USER_TASK_STATES.indexOf(intent === 'CREATED' ? 'CREATED' : 'CREATING'),
+    ...attributesOf(value),
+    form: keyOrNull(value.formKey),
+    external_form: textOrNull(value.externalFormReference),
+    headers: jsonOrNull(value.customHeaders),
+    created: value.creationTimestamp < 0 ? timestampMs : value.creationTimestamp,
+    ended: null,
+  });
+}
+
+/** What people can change. */
+function attributesOf(value: RecordOf<'USER_TASK'>['value']) {
+  return {
+    assignee: textOrNull(value.assignee),
+    groups: jsonOrNull(value.candidateGroupsList),
+    users: jsonOrNull(value.candidateUsersList),
+    priority: value.priority,
+    due: dateMs(value.dueDate) ?? null,
+    follow_up: dateMs(value.followUpDate) ?? null,
+  };
+}
+
+/** A transition that is not finished does not change the attributes yet, and neither does a correction of it. */
+function userTaskChanged(next: (typeof USER_TASK_STATES)[number]): Project<'USER_TASK'> {
+  const state = USER_TASK_STATES.indexOf(next);
+  return (tables, { key, value }) => tables.userTasks.change(key, next === 'CREATED' ? { state, ...attributesOf(value) } : { state });
+}
+
+function userTaskEnded(next: 'COMPLETED' | 'CANCELED'): Project<'USER_TASK'> {
+  const state = USER_TASK_STATES.indexOf(next);
+  return (tables, { key, value, timestampMs }) => tables.userTasks.change(key, { state, ...attributesOf(value), ended: timestampMs });
+}
+
+export const timers: Projection<'TIMER'> = {
+  CREATED(tables, { key, value }) {
+    const place = placeOf({ ...value, elementId: value.targetElementId });
+    tables.timers.create(key, { key, ...place, due: value.dueDate, repetitions: value.repetitions });
+  },
+  TRIGGERED: (tables, { key }) => tables.timers.delete(key),
+  CANCELED: (tables, { key }) => tables.timers.delete(key),
+  MIGRATED(tables, { key, value }) {
+    tables.timers.change(key, { definition: value.processDefinitionKey, element: value.targetElementId });
+  },
+};

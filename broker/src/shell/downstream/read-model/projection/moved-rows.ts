@@ -1,0 +1,63 @@
+/** The instances that leave or arrive in one transaction. Thousands can, so a few statements serve them all. */
+import { ELEMENT_TYPES } from '../../../../core/protocol/values/process-instance.ts';
+import { collections, INSTANCE_STATES, JOB_STATES, USER_TASK_STATES } from '../collections.ts';
+import { type Dialect, isAmong, type RowChange } from '../dialect.ts';
+import { HAS_MOVES, remember } from '../meta.ts';
+import { change, query, type Statements } from '../statements.ts';
+import type { ElementCounts } from './element-counts.ts';
+
+const TERMINATED = INSTANCE_STATES.indexOf('TERMINATED');
+const BODY = ELEMENT_TYPES.indexOf('MULTI_INSTANCE_BODY');
+const DELETED = collections.messageSubscriptions.messageSubscriptionState.words.indexOf('DELETED');
+
+/**
+ * How the open rows of an instance end with it: table, changes, column of the time, and what is open. The conditions are written so
+ * that they match no index of open rows, which SQLite would read whole.
+ */
+const ENDS = [
+  ['element', `state = ${TERMINATED}, incidents = 0, incident = NULL`, 'ended', '+state = 0'],
+  ['incident', 'state = 1', 'resolved', '+state = 0'],
+  ['job', `state = ${JOB_STATES.indexOf('CANCELED')}, deadline = NULL`, 'ended', '+ended IS NULL'],
+  ['user_task', `state = ${USER_TASK_STATES.indexOf('CANCELED')}`, 'ended', '+ended IS NULL'],
+  ['subscription', `state = ${DELETED}`, 'updated', `consumed IS NULL AND state != ${DELETED}`],
+] as const;
+
+export class MovedRows {
+  #left: RowChange[] = [];
+  #arrived: RowChange[] = [];
+
+  left(key: number, newKey: bigint, atMs: number): void {
+    this.#left.push([key, { moved_to: String(newKey), state: TERMINATED, ended: atMs, incidents: 0 }]);
+  }
+
+  arrived(key: number, formerKey: bigint): void {
+    this.#arrived.push([key, { moved_from: String(formerKey) }]);
+  }
+
+  /** Must run after the rows of the transaction were written, and before the counts are. */
+  *write(dialect: Dialect, counts: ElementCounts): Statements<void> {
+    if (this.#left.length + this.#arrived.length === 0) return;
+    yield remember(HAS_MOVES, 1);
+    for (const changes of [this.#arrived, this.#left]) if (changes.length > 0) yield* dialect.update('instance', changes);
+    if (this.#left.length > 0) yield* this.#endRows(dialect, counts);
+    this.clear();
+  }
+
+  clear(): void {
+    this.#left = [];
+    this.#arrived = [];
+  }
+
+  *#endRows(dialect: Dialect, counts: ElementCounts): Statements<void> {
+    const keys = [JSON.stringify(this.#left.map(([key]) => key))];
+    const hasLeft = isAmong(dialect, 'instance');
+    // The target counts these elements, so here they are neither active nor cancelled.
+    for (const row of yield query(`SELECT definition, element FROM element WHERE ${hasLeft} AND +state = 0 AND type != ${BODY}`, keys))
+      counts.of({ definition: Number(row['definition']), element: String(row['element']) }).activated--;
+    for (const [table, changes, time, isOpen] of ENDS) {
+      const leftAt = `(SELECT i.ended FROM instance i WHERE i.key = ${table}.instance)`;
+      yield change(`UPDATE ${table} SET ${changes}, ${time} = ${leftAt} WHERE ${hasLeft} AND ${isOpen}`, keys);
+    }
+    yield change(`DELETE FROM timer WHERE ${hasLeft}`, keys);
+  }
+}

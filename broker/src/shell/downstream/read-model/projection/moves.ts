@@ -1,0 +1,30 @@
+/** Projects moves. The history stays at the source, that of the target begins with the state, and each names the other key. */
+import { arrivedRecords } from '../../../../core/engine/state-records.ts';
+import type { AnyRecord, RecordOf } from '../../../../core/protocol/record.ts';
+import type { Projection } from './projection.ts';
+import type { Tables } from './tables.ts';
+
+/** `projectState`: projects an event as one of a snapshot. */
+export function instanceMoves(projectState: (tables: Tables, record: AnyRecord) => void): Projection<'INSTANCE_MOVE'> {
+  return {
+    MOVED(tables, record) {
+      needColumns(tables);
+      for (const { key, otherKey } of instancesOf(record)) tables.moves.left(key, otherKey, record.timestampMs);
+    },
+    ARRIVED(tables, record) {
+      needColumns(tables);
+      for (const event of arrivedRecords(record)) projectState(tables, event);
+      for (const { key, otherKey } of instancesOf(record)) tables.moves.arrived(key, otherKey);
+    },
+  };
+}
+
+function instancesOf({ value: { keys, instanceKeys } }: RecordOf<'INSTANCE_MOVE'>): typeof keys {
+  const instances = new Set(instanceKeys);
+  return keys.filter(({ key }) => instances.has(key));
+}
+
+/** An earlier build may have projected the record that raised the level, without the columns of moves. */
+function needColumns(tables: Tables): void {
+  tables.level = Math.max(tables.level ?? 0, 2);
+}

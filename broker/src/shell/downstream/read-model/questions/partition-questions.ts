@@ -1,0 +1,233 @@
+/** Answers questions about one partition from its database. Runs in the thread of the questions. */
+
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { type CollectionName, collections } from '../collections.ts';
+import type { Dialect } from '../dialect.ts';
+import { COMPLETE_SINCE, HAS_SUSPENSIONS, readNumber, remembered } from '../meta.ts';
+import type { QuestionOptions, QuestionProblem, Search } from '../questions.ts';
+import { query, type Sql, type SqlValue, type Statement, type Statements } from '../statements.ts';
+import { sources, VALUE_CHARACTERS_MAX } from './columns.ts';
+import { among, type FilterSql, joined, type LooseFilter } from './conditions.ts';
+import { filterSql } from './filter-sql.ts';
+import type { Condition } from './grouped-counts.ts';
+import { withLaterColumns } from './later-columns.ts';
+import { beyondSql, type Order, orderOf, orderSql, type Place, readCursor } from './order.ts';
+import { statistics } from './statistics.ts';
+import { withSuspensions } from './suspension-sql.ts';
+import type { Answers, Question } from './thread-messages.ts';
+import { fromStored, invalid, namedField, type PartitionNumbers } from './values.ts';
+import { frequentValues } from './variable-sql.ts';
+import { visibleSql } from './visible-sql.ts';
+
+/** `totalItems` stops here. */
+export const TOTAL_MAX = 10_000;
+/** The same for filters that look at the variables, elements or errors of each instance. */
+const COSTLY_TOTAL_MAX = 1_000;
+/** Most items of a page, and most that an offset can skip. */
+export const ITEMS_MAX = 10_000;
+const LIMIT_DEFAULT = 100;
+/** The items of a partition come with their places if they have at most their share of this, or at most this each; bytes. */
+const INLINE_BYTES_MAX = 1024 * 1024;
+const SMALL_ITEM_BYTES = 1024;
+const BY_KEY: Order = { columns: [], isDescending: false };
+
+/** An item with its place in the order. */
+export interface PlacedItem {
+  /** Absent if it is large: the question `items` gets it, when it is known to be on the page. */
+  readonly item?: Readonly<Record<string, unknown>>;
+  readonly place: Place;
+  /** The size of its texts. Older brokers do not send it. */
+  readonly bytes?: number;
+}
+
+/** What one partition has for a page. */
+export interface PartialPage {
+  readonly items: readonly PlacedItem[];
+  readonly count: number;
+  /** Whether there are more matches than `count`. */
+  readonly hasMore: boolean;
+}
+
+/** How rows are read. */
+interface Selection {
+  readonly isBackward?: boolean;
+  /** Whether long values of variables are cut. */
+  readonly isCut?: boolean;
+  /** Of larger items only the place and the size are read. Default: no limit. */
+  readonly itemBytesMax?: number | undefined;
+}
+
+/** The questions about one partition, as statements for its database. */
+export class PartitionQuestions {
+  readonly #numbers: PartitionNumbers;
+  readonly #dialect: Dialect;
+
+  constructor(numbers: PartitionNumbers, dialect: Dialect) {
+    this.#numbers = numbers;
+    this.#dialect = dialect;
+  }
+
+  /** Answers a question. `completeSinceMs`: see `Answered`. */
+  *ask(
+    question: Question,
+    visible: QuestionOptions['visible'],
+  ): Statements<{ readonly answer: Answers[keyof Answers] | QuestionProblem; readonly completeSinceMs: number | undefined }> {
+    const known = yield* remembered();
+    const statements = withLaterColumns(this.#answer(question, visible), known);
+    const answer = yield* withSuspensions(statements, known.has(HAS_SUSPENSIONS), this.#numbers);
+    return { answer, completeSinceMs: yield* readNumber(COMPLETE_SINCE) };
+  }
+
+  #answer(question: Question, visible: QuestionOptions['visible']): Statements<Answers[keyof Answers] | QuestionProblem> {
+    if (question.kind === 'search') return this.#search(question, visible);
+    if (question.kind === 'items') return this.#items(question, visible);
+    if (question.kind === 'get') return this.#get(question.collection, question.key, visible);
+    if (question.kind === 'file') return this.#deployedFile(question.key, visible);
+    const condition: Condition = (collection, filter) => this.#condition(collection, filter, visible);
+    return statistics[question.name](this.#numbers, question.about as never, condition);
+  }
+
+  /** Returns the first items behind the cursor of a search, and counts all matches. */
+  *#search(
+    { collection, search, defersLarge }: Extract<Question, { kind: 'search' }>,
+    visible: QuestionOptions['visible'],
+  ): Statements<PartialPage | QuestionProblem> {
+    const order = orderOf(collection, search.sort);
+    if (isProblem<QuestionProblem>(order)) return order;
+    const range = rangeOf(search.page);
+    if (isProblem<QuestionProblem>(range)) return range;
+    const filter = yield* this.#condition(collection, search.filter, visible);
+    if (isProblem<QuestionProblem>(filter)) return filter;
+    const cursor = search.page?.after ?? search.page?.before;
+    const isBackward = search.page?.before !== undefined;
+    const place = cursor === undefined ? undefined : readCursor(order, cursor);
+    if (isProblem<QuestionProblem>(place)) return place;
+    const parts = place === undefined ? [filter] : [filter, beyondSql(collection, order, place, isBackward, this.#numbers.number)];
+    const limit = range.limit + range.from;
+    // A power of two, because it is part of the statement, and statements are kept.
+    const itemBytesMax =
+      defersLarge === true ? Math.max(SMALL_ITEM_BYTES, 2 ** Math.floor(Math.log2(INLINE_BYTES_MAX / (limit + 1)))) : undefined;
+    const selection = { isBackward, isCut: search.fullValues !== true, itemBytesMax };
+    const items = yield* this.#select(collection, order, joined('AND', parts), limit, selection);
+    return { items, ...(yield* this.#count(collection, filter)) };
+  }
+
+  *#items(
+    { collection, keys, fullValues }: Extract<Question, { kind: 'items' }>,
+    visible: QuestionOptions['visible'],
+  ): Statements<Answers['items']> {
+    const parts = [
+      among(this.#dialect, sources[collection].key, keys),
+      ...(visible === undefined ? [] : [visibleSql(collection, visible)]),
+    ];
+    return yield* this.#select(collection, BY_KEY, joined('AND', parts), keys.length, { isCut: !fullValues });
+  }
+
+  *#get(collection: CollectionName, key: string, visible: QuestionOptions['visible']): Statements<PlacedItem['item'] | QuestionProblem> {
+    const [keyField = ''] = Object.keys(collections[collection]);
+    const filter = yield* this.#condition(collection, { [keyField]: key }, visible);
+    if (isProblem<QuestionProblem>(filter)) return filter;
+    const [found] = yield* this.#select(collection, BY_KEY, filter, 1);
+    return found?.item;
+  }
+
+  *#deployedFile(key: string, visible: QuestionOptions['visible']): Statements<Answers['file']> {
+    const counter = yield* this.#condition('forms', { formKey: key }, visible);
+    if (isProblem(counter)) return undefined;
+    const [row] = yield query(`SELECT x.name, x.content FROM file x WHERE ${counter.text}`, counter.parameters);
+    if (row === undefined) return undefined;
+    // libsql returns blobs as ArrayBuffer, other drivers as Buffer.
+    return { resourceName: String(row['name']), content: new Uint8Array(row['content'] as unknown as ArrayBuffer) };
+  }
+
+  *#condition(
+    collection: CollectionName,
+    filter: LooseFilter | undefined,
+    visible: QuestionOptions['visible'],
+  ): Statements<FilterSql | QuestionProblem> {
+    const { needsFrequentValues } = this.#dialect;
+    const frequent = needsFrequentValues ? yield* frequentValues(filter) : new Set<string>();
+    const own = filterSql({ collection, numbers: this.#numbers, dialect: this.#dialect, frequent }, filter);
+    return visible === undefined ? own : joined('AND', [own, visibleSql(collection, visible)]);
+  }
+
+  *#select(collection: CollectionName, order: Order, condition: Sql, limit: number, selection: Selection = {}): Statements<PlacedItem[]> {
+    const { from, key } = sources[collection];
+    const { isBackward = false, itemBytesMax = Number.POSITIVE_INFINITY } = selection;
+    const selected = [
+      ...selectedColumns(collection, selection),
+      ...order.columns.map(({ sql }, index) => `${sql} AS order${index}`),
+      `${key} AS place`,
+    ];
+    const hasKeys = condition.text.includes(`${key} IN (`);
+    const orderText = orderSql(this.#dialect, collection, order, isBackward, hasKeys);
+    const text = `SELECT ${selected.join(', ')} FROM ${from} WHERE ${condition.text} ORDER BY ${orderText} LIMIT ?`;
+    const rows = yield this.#query(text, [...condition.parameters, limit]);
+    const fields = Object.keys(sources[collection].columns).flatMap((name) => {
+      const field = namedField(collection, name);
+      return field === undefined ? [] : [[name, field] as const];
+    });
+    return rows.map((row) => {
+      const values = order.columns.map((_, index) => row[`order${index}`] ?? null);
+      const placed = { place: { values, partition: this.#numbers.number, key: Number(row['place']) }, bytes: Number(row['bytes']) };
+      if (placed.bytes > itemBytesMax) return placed;
+      const item: Record<string, unknown> = {};
+      for (const [name, field] of fields) item[name] = fromStored(field, row[name], this.#numbers);
+      return { ...placed, item };
+    });
+  }
+
+  *#count(collection: CollectionName, { text, parameters, keys }: FilterSql): Statements<Pick<PartialPage, 'count' | 'hasMore'>> {
+    const max = text.includes('EXISTS (') ? COSTLY_TOTAL_MAX : TOTAL_MAX;
+    const matches = keys ?? `SELECT 1 FROM ${neededTables(collection, text)} WHERE ${text}`;
+    const sql = `SELECT count(*) AS count FROM (${matches} LIMIT ${max + 1}) found`;
+    const [found] = yield this.#query(sql, parameters);
+    const count = Number(found?.['count']);
+    return { count: Math.min(count, max), hasMore: count > max };
+  }
+
+  /** Fills in what the text of the columns leaves open. */
+  #query(sql: string, parameters: readonly SqlValue[]): Statement {
+    const { partitionId, number } = this.#numbers;
+    const values = { ':partition': String(partitionId), ':base': String(BigInt(number) << 51n), ':flows': this.#dialect.lines('x.flows') };
+    return query(
+      Object.entries(values).reduce((text, [name, value]) => text.replaceAll(name, value), sql),
+      parameters,
+    );
+  }
+}
+
+/** Returns the SQL of all fields of an item, and of its size as `bytes`. */
+function selectedColumns(collection: CollectionName, { isCut = false, itemBytesMax }: Selection): readonly string[] {
+  const ofVariables = isCut ? { value: `substr(x.:value, 1, ${VALUE_CHARACTERS_MAX})` } : { isTruncated: 'FALSE' };
+  const columns: Readonly<Record<string, string>> = { ...sources[collection].columns, ...(collection === 'variables' && ofVariables) };
+  const sizes: string[] = [];
+  const selected = Object.entries(columns).map(([name, sql]) => {
+    if (!['text', 'json', 'list', 'map'].includes(namedField(collection, name)?.field.kind ?? '')) return `${sql} AS "${name}"`;
+    // Neither database reads a text to tell this length.
+    const size = `octet_length(${sql})`;
+    sizes.push(`coalesce(${size}, 0)`);
+    return `${itemBytesMax === undefined ? sql : `CASE WHEN ${size} <= ${itemBytesMax} THEN ${sql} END`} AS "${name}"`;
+  });
+  return [...selected, `${['0', ...sizes].join(' + ')} AS bytes`];
+}
+
+/**
+ * Returns the tables that a condition is about. A join that is not needed costs nothing by itself, but it reads
+ * a column that the index of the condition may lack, and then each row is read.
+ */
+function neededTables(collection: CollectionName, condition: string): string {
+  const { from } = sources[collection];
+  const joined = [...from.matchAll(/ JOIN \w+ (\w+) ON /g)].map(([, alias]) => `${alias}.`);
+  return joined.some((alias) => condition.includes(alias)) ? from : (from.split(' LEFT JOIN ')[0] ?? from);
+}
+
+/** Checks the limits of a page. */
+export function rangeOf(page: Search<CollectionName>['page']): { readonly limit: number; readonly from: number } | QuestionProblem {
+  const { limit = LIMIT_DEFAULT, from = 0, after, before } = page ?? {};
+  const wrong = Object.entries({ limit, from }).find(([, value]) => !Number.isInteger(value) || value < 0 || value > ITEMS_MAX);
+  if (wrong !== undefined) return invalid(`page.${wrong[0]} is ${wrong[1]}: use a number from 0 to ${ITEMS_MAX}`);
+  if ([from > 0, after !== undefined, before !== undefined].filter(Boolean).length > 1)
+    return invalid('page has more than one of from, after and before: use one');
+  return { limit, from };
+}

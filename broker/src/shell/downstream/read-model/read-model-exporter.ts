@@ -1,0 +1,120 @@
+/** The read model as an exporter: it writes the records of each partition into a file, or into PostgreSQL. */
+import { isProblem } from '../../../core/protocol/problem.ts';
+import { systemPlatform } from '../../platform/platform.ts';
+import type { Exporter, ExporterContext } from '../exporters/exporter.ts';
+import { readPostgresAddress } from '../exporters/postgres/address.ts';
+import { TargetChanged, TargetRefused } from '../exporters/target-changed.ts';
+import { emptyDatabase, setDatabaseAside } from './copy/database-files.ts';
+import { openHistoryFile, setAsideIfDamaged } from './copy/history-file.ts';
+import { ReadModelWriter } from './read-model-writer.ts';
+import type { Retention } from './retention.ts';
+import { RetentionSchedule } from './retention-schedule.ts';
+
+/**
+ * Instances that end within this time, in milliseconds, are written once and not several times. A
+ * question that waits for a position ends the delay.
+ */
+const DELAY_MS = 200;
+const BATCH_BYTES = 4 * 1024 * 1024;
+/** Time between two checkpoints, in milliseconds. The log is kept since the last one. */
+const CHECKPOINT_MS = 5_000;
+
+export function createExporter(context: ExporterContext): Exporter {
+  const { folder, options, log } = context;
+  const retention: Retention = { keepMs: Number(options['keepMs']), keepBytes: Number(options['keepBytes']) };
+  const { url } = options;
+  const address = url === undefined ? undefined : readPostgresAddress(url);
+  if (isProblem(address)) throw new Error(`--read-model cannot be used: ${address.problem}`);
+  const writers = new Map<number, ReadModelWriter>();
+  const deleting = keepDeleting(writers, retention, context);
+  let checkpointMs = 0;
+  return {
+    batch: { bytes: BATCH_BYTES, delayMs: DELAY_MS },
+    async open({ partitionId, number }) {
+      // A copy may take the place of the database that was open.
+      await closeWriter(writers, partitionId);
+      const writer = url === undefined ? await openHistoryFile({ folder, partitionId, log }, number) : await openSchema(url, number);
+      writers.set(partitionId, writer);
+      // A file in the data folder belongs to its log.
+      const knownRecord = url === undefined ? undefined : writer.knownRecord;
+      return { position: writer.position, knownRecord, completeSinceMs: writer.completeSinceMs };
+    },
+    async export(batch) {
+      const writer = writers.get(batch.partition.partitionId);
+      if (writer === undefined) throw new Error(`Expected partition ${batch.partition.partitionId} to be open`);
+      const startMs = systemPlatform.clock.monotonicMs();
+      try {
+        await writer.write(batch);
+      } catch (error) {
+        const { partitionId } = batch.partition;
+        if (!(await setAsideIfDamaged(error, writer.database, { folder, partitionId, log }))) throw error;
+        writers.delete(partitionId);
+        throw new TargetChanged(`the history is damaged: ${String(error)}`);
+      }
+      const nowMs = systemPlatform.clock.monotonicMs();
+      deleting.noteWrite(nowMs - startMs);
+      if (nowMs - checkpointMs > CHECKPOINT_MS) {
+        checkpointMs = nowMs;
+        for (const one of writers.values()) await one.checkpoint();
+      }
+      return { durablePosition: writer.durablePosition, completeSinceMs: writer.completeSinceMs };
+    },
+    // A file loses nothing while its broker runs.
+    ...(url !== undefined && { hasLostRecords: async ({ partitionId }) => (await writers.get(partitionId)?.hasLostRecords()) === true }),
+    async remove(partitionId, fate) {
+      await closeWriter(writers, partitionId);
+      if (url !== undefined) return;
+      if (fate !== 'setAside') return emptyDatabase(folder, partitionId);
+      log.warn(
+        `the history of partition ${partitionId} was moved to ${setDatabaseAside(folder, partitionId, 'outdated')}, like its replica`,
+      );
+    },
+    async close() {
+      deleting.stop();
+      for (const writer of writers.values()) await writer.close();
+    },
+  };
+}
+
+async function closeWriter(writers: Map<number, ReadModelWriter>, partitionId: number): Promise<void> {
+  const writer = writers.get(partitionId);
+  writers.delete(partitionId);
+  await writer?.close();
+}
+
+/** Opens a schema of PostgreSQL. Nothing there is deleted: other brokers use it, too. */
+async function openSchema(url: string, partition: number): Promise<ReadModelWriter> {
+  const { openPool, PostgresDatabase, schemaOf } = await import('./postgres-database.ts');
+  const schema = schemaOf(partition);
+  const database = new PostgresDatabase(openPool(url, 1), schema);
+  try {
+    await database.create();
+    const writer = await ReadModelWriter.open(database, partition);
+    if (writer !== undefined) return writer;
+    throw new TargetRefused(
+      `the schema '${schema}' is of a newer version of the broker: update this one, or name another database in --read-model`,
+    );
+  } catch (error) {
+    await database.close();
+    throw error;
+  }
+}
+
+/** Deletes old instances from time to time, in slices. Nothing is deleted by a clock that the other brokers do not confirm. */
+function keepDeleting(writers: ReadonlyMap<number, ReadModelWriter>, retention: Retention, context: ExporterContext): RetentionSchedule {
+  const { log } = context;
+  const schedule: RetentionSchedule = new RetentionSchedule(systemPlatform, async () => {
+    let hasMore = false;
+    try {
+      for (const writer of writers.values()) {
+        const nowMs = context.trustedNowMs?.();
+        hasMore = (!schedule.isStopped && nowMs !== undefined && (await writer.deleteOld(retention, nowMs, writers.size))) || hasMore;
+      }
+    } catch (error) {
+      if (!schedule.isStopped)
+        log.warn(`old instances cannot be deleted, and are tried again: ${error instanceof Error ? error.message : String(error)}`);
+    }
+    return hasMore;
+  });
+  return schedule;
+}

@@ -1,0 +1,215 @@
+/** Writes the records of one partition into its database. */
+import { FIRST_LEVEL } from '../../../core/protocol/levels.ts';
+import { firstOf, type PackedRecords } from '../../partition/replica/records/packed-records.ts';
+import { systemPlatform } from '../../platform/platform.ts';
+import type { KnownRecord } from '../exporters/exporter.ts';
+import { TargetChanged } from '../exporters/target-changed.ts';
+import { COMPLETE_SINCE, HAS_LONG_VALUES, POSITION, remember, remembered } from './meta.ts';
+import { project } from './projection/all-projections.ts';
+import { Tables } from './projection/tables.ts';
+import { deleteSlice, type Retention } from './retention.ts';
+import { prepareSchema, type SchemaUpgrade, UPGRADES } from './schema.ts';
+import { beginSnapshot, endSnapshot, keepPresent } from './snapshot.ts';
+import type { Database, Statements } from './statements.ts';
+
+/** Rows after which a transaction is written, so that it does not need much memory. */
+const ROWS_MAX = 20_000;
+
+/** Names in the table `meta`. */
+const TERM = 'term';
+const PARTITION = 'partition';
+/** See `ReadModelWriter.#mark`. */
+const WRITER = 'writer';
+/** Position and time of a record, see {@link KnownRecord}. */
+const RECORD = 'record';
+/** Random bytes in the name of a writer. */
+const NAME_BYTES = 8;
+
+/** Some records, and how they are to be understood. */
+export interface Batch {
+  readonly lastPosition: number;
+  readonly firstPosition: number;
+  readonly term: number;
+  readonly snapshot: 'no' | 'part' | 'end';
+  readonly packed: readonly PackedRecords[];
+}
+
+/** The writer of one partition. When another one opens the same database, this one must not write any more. */
+export class ReadModelWriter {
+  readonly database: Database;
+  readonly #tables: Tables;
+  readonly #upgrades: readonly SchemaUpgrade[];
+  readonly #name = Buffer.from(systemPlatform.random.bytes(NAME_BYTES)).toString('hex');
+  /** Number of batches that are in the database for certain. */
+  #batches = 0;
+  #position = 0;
+  #isInSnapshot = false;
+  /** Everything up to here survives a failure of the machine. */
+  #durablePosition = 0;
+  #knownRecord: KnownRecord | undefined;
+  #completeSinceMs = 0;
+
+  /**
+   * Prepares a database for the records of a partition. Returns undefined if another version of the broker
+   * made it, or if it is of another partition.
+   */
+  static async open(database: Database, partition: number, upgrades = UPGRADES): Promise<ReadModelWriter | undefined> {
+    const writer = new ReadModelWriter(database, partition, upgrades);
+    if (!(await database.transaction(writer.#begin(partition)))) return undefined;
+    await writer.checkpoint();
+    return writer;
+  }
+
+  private constructor(database: Database, partition: number, upgrades: readonly SchemaUpgrade[]) {
+    this.database = database;
+    this.#upgrades = upgrades;
+    this.#tables = new Tables(partition);
+  }
+
+  /** The last record that is in the database; 0 for an empty one. */
+  get position(): number {
+    return this.#position;
+  }
+
+  get durablePosition(): number {
+    return this.#durablePosition;
+  }
+
+  /** See `ExportResult`. */
+  get completeSinceMs(): number {
+    return this.#completeSinceMs;
+  }
+
+  /** Tells the log of this database from others. Undefined: it is empty, or has only a snapshot. */
+  get knownRecord(): KnownRecord | undefined {
+    return this.#knownRecord;
+  }
+
+  /**
+   * Writes records in one transaction. It contains their position, so a crash neither loses nor repeats a
+   * record. Rejects with {@link TargetChanged} if something else has written into the database.
+   */
+  async write(batch: Batch): Promise<void> {
+    const { snapshot, lastPosition, firstPosition } = batch;
+    if (snapshot === 'no' && this.#position > 0 && firstPosition !== this.#position + 1 && !followsCut(batch, this.#position))
+      throw new TargetChanged(`expected records from position ${this.#position + 1} on, but got position ${firstPosition}`);
+    try {
+      await this.database.transaction(this.#apply(batch));
+    } catch (error) {
+      this.#tables.clear();
+      throw error;
+    }
+    this.#batches++;
+    this.#isInSnapshot = snapshot === 'part';
+    if (snapshot !== 'part') this.#position = lastPosition;
+  }
+
+  /** Whether the database is behind what was written, as after a fail-over to a standby that lagged. */
+  async hasLostRecords(): Promise<boolean> {
+    return Number((await this.database.transaction(remembered())).get(POSITION) ?? 0) < this.#position;
+  }
+
+  /** See `deleteSlice`. */
+  deleteOld(retention: Retention, nowMs: number, partitions: number): Promise<boolean> {
+    return this.database.transaction(this.#deleteOld(retention, nowMs, partitions));
+  }
+
+  /**
+   * Makes what was written survive a failure of the machine. Returns the position that is durable then.
+   */
+  async checkpoint(): Promise<number> {
+    const position = this.#position;
+    if (await this.database.sync()) this.#durablePosition = position;
+    return this.#durablePosition;
+  }
+
+  async close(): Promise<void> {
+    await this.checkpoint();
+    await this.database.close();
+  }
+
+  /** What the database has after so many batches of this writer. */
+  #mark(batches: number): string {
+    return `${this.#name}/${batches}`;
+  }
+
+  /** Creates or upgrades the tables, and takes the database over. Returns false if it cannot be used. */
+  *#begin(partition: number): Statements<boolean> {
+    if (!(yield* prepareSchema(this.database.dialect, FIRST_LEVEL, this.#upgrades))) return false;
+    // This waits for the last transaction of another writer. What that has written is read behind it.
+    yield remember(WRITER, this.#mark(0));
+    const known = yield* remembered();
+    if (Number(known.get(PARTITION) ?? partition) !== partition) return false;
+    yield remember(PARTITION, partition);
+    this.#position = Number(known.get(POSITION) ?? 0);
+    this.#completeSinceMs = Number(known.get(COMPLETE_SINCE) ?? 0);
+    const record = known.get(RECORD);
+    this.#knownRecord = record === undefined ? undefined : (JSON.parse(record) as KnownRecord);
+    return true;
+  }
+
+  *#apply({ snapshot, packed, lastPosition, term }: Batch): Statements<void> {
+    const { dialect } = this.database;
+    const known = yield* remembered(dialect.locking);
+    // The last attempt was committed, and the connection broke before the answer.
+    if (known.get(WRITER) === this.#mark(this.#batches + 1)) return;
+    if (known.get(WRITER) !== this.#mark(this.#batches)) throw new TargetChanged('another broker writes the history of this partition');
+    yield remember(WRITER, this.#mark(this.#batches + 1));
+    this.#completeSinceMs = Number(known.get(COMPLETE_SINCE) ?? 0);
+    this.#tables.variables.sharesValues = known.has(HAS_LONG_VALUES);
+    const isSnapshot = snapshot !== 'no';
+    // A snapshot is a state, and has no term.
+    if (!isSnapshot) yield* checkTerm(term, Number(known.get(TERM) ?? 0));
+    const nowMs = systemPlatform.clock.nowMs();
+    if (isSnapshot && !this.#isInSnapshot) yield* beginSnapshot(dialect, nowMs);
+    for (const piece of packed) {
+      project(this.#tables, piece, isSnapshot);
+      if (this.#tables.size > ROWS_MAX) yield* this.#writeTables(isSnapshot);
+      else if (!isSnapshot) yield* this.#tables.writeEnded(dialect);
+    }
+    yield* this.#writeTables(isSnapshot);
+    if (snapshot === 'end') {
+      yield* endSnapshot(nowMs);
+      yield remember(COMPLETE_SINCE, nowMs);
+      this.#completeSinceMs = nowMs;
+    }
+    if (snapshot !== 'part') yield remember(POSITION, lastPosition);
+    const record = isSnapshot ? undefined : knownRecordOf(packed);
+    if (record !== undefined) yield remember(RECORD, JSON.stringify(record));
+  }
+
+  *#writeTables(isSnapshot: boolean): Statements<void> {
+    const { level = 0 } = this.#tables;
+    this.#tables.level = undefined;
+    // In the transaction of the record that raises the level, so a crash cannot skip it.
+    if (level > FIRST_LEVEL) yield* prepareSchema(this.database.dialect, level, this.#upgrades);
+    if (isSnapshot) yield* keepPresent(this.database.dialect, this.#tables.keys());
+    yield* this.#tables.write(this.database.dialect, isSnapshot);
+  }
+
+  *#deleteOld(retention: Retention, nowMs: number, partitions: number): Statements<boolean> {
+    const { dialect } = this.database;
+    // Before the first batch, the database can turn out to belong to another cluster.
+    const isOwn = this.#batches > 0 && (yield* remembered(dialect.locking)).get(WRITER) === this.#mark(this.#batches);
+    return isOwn && (yield* deleteSlice(dialect, retention, nowMs, partitions));
+  }
+}
+
+/** Whether a batch begins the timeline of a planned promotion, whose positions jump, and the history has all of the former one. */
+function followsCut({ packed: [piece] }: Batch, position: number): boolean {
+  const first = piece && firstOf(piece);
+  return first?.valueType === 'TIMELINE' && first.value.promotion === 'PLANNED' && first.value.cutPosition <= position;
+}
+
+/** A leader that was replaced must not write any more. */
+function* checkTerm(term: number, known: number): Statements<void> {
+  if (term < known) throw new Error(`Expected records of term ${known} or later, but got term ${term}`);
+  if (term > known) yield remember(TERM, term);
+}
+
+/** Returns one of the latest records of a batch; undefined if there is none. */
+function knownRecordOf(packed: readonly PackedRecords[]): KnownRecord | undefined {
+  const piece = packed.findLast(({ bytes }) => bytes.length > 0);
+  const first = piece && firstOf(piece);
+  return first && { position: first.position, timestampMs: first.timestampMs };
+}

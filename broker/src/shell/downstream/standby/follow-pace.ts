@@ -1,0 +1,54 @@
+/** How often a standby looks at a metered archive. While the cluster is idle it looks rarely, and reads only the marks. */
+
+import type { Clock } from '../../platform/clock.ts';
+import { IDLE_MARK_MS, pauseAfter } from '../archive/pace.ts';
+import type { ClusterCopy } from './cluster-copy.ts';
+
+/** Pause between two looks: while the cluster is busy, and at most. In milliseconds. */
+const LOOK_MS = 500;
+const IDLE_LOOK_MS = 15_000;
+/** An older mark is overdue, in milliseconds. After a silence of this length, each leader marks its next chunk at once. */
+const MARK_AGE_MS_MAX = IDLE_MARK_MS + 5_000;
+/** Longest time without a whole round, in milliseconds. With clocks that differ, the marks of a dead cluster can look fresh. */
+const ROUND_MS_MAX = 300_000;
+
+export class FollowPace {
+  readonly #clock: Clock;
+  readonly #isMetered: boolean;
+  #ends = '';
+  /** By the monotonic clock: the last round with news, and the last one at all. */
+  #newsAtMs = 0;
+  #roundAtMs = 0;
+
+  constructor(clock: Clock, isMetered: boolean) {
+    this.#clock = clock;
+    this.#isMetered = isMetered;
+    this.reset();
+  }
+
+  get pauseMs(): number {
+    return pauseAfter(this.#quietMs, LOOK_MS, IDLE_LOOK_MS);
+  }
+
+  /** Goes back to the full pace. */
+  reset(): void {
+    this.#newsAtMs = this.#clock.monotonicMs();
+  }
+
+  noteRound({ partitions, untilMs }: ClusterCopy): void {
+    const ends = partitions.map(({ mirror }) => mirror.lastPosition).join();
+    if (ends !== this.#ends || untilMs === undefined) this.reset();
+    [this.#ends, this.#roundAtMs] = [ends, this.#clock.monotonicMs()];
+  }
+
+  /** Resolves with whether the marks show that a round would find nothing. A cluster that was replaced writes none. */
+  async isStillIdle({ partitions }: ClusterCopy): Promise<boolean> {
+    if (this.#quietMs < MARK_AGE_MS_MAX || this.#clock.monotonicMs() - this.#roundAtMs > ROUND_MS_MAX) return false;
+    const sinceMs = this.#clock.nowMs() - MARK_AGE_MS_MAX;
+    return (await Promise.all(partitions.map(({ mirror }) => mirror.isCurrent(sinceMs)))).every(Boolean);
+  }
+
+  get #quietMs(): number {
+    return this.#isMetered ? this.#clock.monotonicMs() - this.#newsAtMs : 0;
+  }
+}

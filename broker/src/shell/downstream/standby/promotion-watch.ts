@@ -1,0 +1,138 @@
+/** The part of a promotion that the brokers of the followed cluster play: they stop taking commands, or stop for good. */
+import type { Quiescence } from '../../../core/engine/state/timeline.ts';
+import { timeline as timelineValue } from '../../../core/protocol/values/timeline.ts';
+import type { LocalReplica, LocalReplicas } from '../../cluster/local-replicas.ts';
+import type { Logger } from '../../platform/logger.ts';
+import type { Cancel, Timers } from '../../platform/timers.ts';
+import { getPromotion, type Promotion, putPromotion } from '../archive/format/promotions.ts';
+import { pauseAfter } from '../archive/pace.ts';
+import type { Archiver } from '../archive/writing/archiver.ts';
+import type { Promoted } from './standby-parts.ts';
+
+/** Pause between two looks at the archive, and the same during a planned promotion. In milliseconds. */
+const LOOK_MS = 1_000;
+const QUICK_LOOK_MS = 100;
+/** The longest pause in an idle cluster, for a broker that leads and for another one. Their first record ends it. In milliseconds. */
+const IDLE_LOOK_MS = 10_000;
+const IDLE_FOLLOWER_LOOK_MS = 30_000;
+/** Looks after each start in which a promoted broker checks its claim. The store has no conditional write, so a rival can overwrite it. */
+const CLAIMS_MAX = 600;
+
+/** Where a promoted broker comes from. */
+export type PromotedFrom = Pick<Promoted, 'formerTimeline' | 'promotion'>;
+
+export interface WatchParts {
+  readonly timers: Timers;
+  readonly log: Logger;
+  readonly archiver: Archiver;
+  readonly replicas: LocalReplicas;
+  /** It is written to the archive, which lacks the cut, and after a promotion without the archive also the fence. */
+  readonly promotedFrom: PromotedFrom | undefined;
+  /** Undefined until the broker has learned the identity of its cluster. */
+  timeline(): string | undefined;
+  superseded(isPlanned: boolean): void;
+}
+
+export class PromotionWatch {
+  /** Resolves after the first look. */
+  readonly looked: Promise<void>;
+  readonly #parts: WatchParts;
+  /** Ids of the partitions whose command is under way. */
+  readonly #busy = new Set<number>();
+  #claims = 0;
+  #cancel: Cancel | undefined;
+  #isClosed = false;
+
+  constructor(parts: WatchParts) {
+    this.#parts = parts;
+    this.looked = this.#look();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#cancel?.();
+  }
+
+  async #look(): Promise<void> {
+    const { timers, replicas, superseded } = this.#parts;
+    // The archiver reports a store that does not work.
+    const promotion = await this.#read().catch(() => undefined);
+    if (this.#isClosed) return;
+    if (promotion?.state === 'promoted') return superseded(promotion.isPlanned);
+    for (const id of replicas.byId.keys()) {
+      const replica = replicas.leading(id);
+      const next = promotion && replica && nextPhase(replica, promotion);
+      if (next !== undefined && replica !== undefined && !this.#busy.has(id)) void this.#enter(replica, next);
+    }
+    if (promotion?.state === 'requested') this.#cancel = timers.schedule(QUICK_LOOK_MS, () => void this.#look());
+    else this.#pause(LOOK_MS);
+  }
+
+  /** `pausedMs`: the time since the last look when this pause ends. */
+  #pause(pausedMs: number): void {
+    const { timers, archiver, replicas, promotedFrom } = this.#parts;
+    this.#cancel = timers.schedule(LOOK_MS, () => {
+      const ids = [...replicas.byId.keys()];
+      const idleMs = ids.some((id) => replicas.leading(id) !== undefined) ? IDLE_LOOK_MS : IDLE_FOLLOWER_LOOK_MS;
+      const isUrgent = (promotedFrom !== undefined && this.#claims < CLAIMS_MAX) || ids.some((id) => isQuiescent(replicas.leading(id)));
+      if (isUrgent || pausedMs >= pauseAfter(archiver.activity.quietMs - pausedMs, LOOK_MS, idleMs)) void this.#look();
+      else this.#pause(pausedMs + LOOK_MS);
+    });
+  }
+
+  async #read(): Promise<Promotion | undefined> {
+    const { store } = this.#parts.archiver;
+    const timeline = this.#parts.timeline();
+    const own = timeline === undefined ? undefined : await getPromotion(store, timeline);
+    const { promotedFrom } = this.#parts;
+    if (promotedFrom === undefined || this.#claims === CLAIMS_MAX || own?.state === 'promoted') return own;
+    return (await this.#claim(promotedFrom)) ?? own;
+  }
+
+  /** Two standbys may have been promoted. The one whose cut the archive keeps is the cluster, and the other gets its own fence. */
+  async #claim({ formerTimeline, promotion }: PromotedFrom): Promise<Promotion | undefined> {
+    const { store } = this.#parts.archiver;
+    const found = await getPromotion(store, formerTimeline);
+    if (found?.cutPositions === undefined) await putPromotion(store, formerTimeline, promotion);
+    else if (found.successor !== promotion.successor) {
+      const fence = { ...promotion, isPlanned: false, successor: found.successor };
+      // It tells the other brokers and the standbys of this timeline. This broker must stop without it, too.
+      await putPromotion(store, promotion.successor, fence).catch(() => undefined);
+      return fence;
+    }
+    this.#claims++;
+    return undefined;
+  }
+
+  async #enter({ partition }: LocalReplica, phase: Quiescence): Promise<void> {
+    const { archiver, replicas, log, timers } = this.#parts;
+    this.#busy.add(partition.id);
+    const value = timelineValue.codec.complete(phase);
+    const answer = await partition.submit({ valueType: 'TIMELINE', intent: 'QUIESCE', key: -1, value }, { exempt: true });
+    this.#busy.delete(partition.id);
+    if (answer.kind !== 'record' || answer.record.recordType !== 'EVENT') return;
+    log.info({ partition: partition.id }, NEWS[phase.intake]);
+    if (phase.intake === 'CLOSED') await archiver.flush();
+    // Commands between partitions were dropped. By then, the other brokers take them again, too.
+    if (phase.intake === 'OPEN') timers.schedule(LOOK_MS, () => replicas.repeatRequests());
+  }
+}
+
+const NEWS = {
+  CLOSING: 'the partition takes no commands, because its standby is being promoted',
+  CLOSED: 'the partition has written its last record for the standby',
+  OPEN: 'the promotion was called off, and the partition takes commands again',
+} as const;
+
+function isQuiescent(replica: LocalReplica | undefined): boolean {
+  return replica?.state().timeline.isQuiescent === true;
+}
+
+/** Only a document opens a partition again. If the archive is empty or silent, the standby may run already. */
+function nextPhase(replica: LocalReplica, { state, attempt }: Promotion): Quiescence | undefined {
+  const { timeline } = replica.state();
+  const { inbox, lastPosition, processedPosition } = replica.partition.status();
+  const isDrained = timeline.isAt({ attempt, intake: 'CLOSING' }) && inbox.commands === 0 && processedPosition === lastPosition;
+  const next = { attempt, intake: state === 'canceled' ? 'OPEN' : isDrained ? 'CLOSED' : 'CLOSING' } as const;
+  return timeline.isBefore(next) && (state === 'requested' || timeline.isQuiescent) ? next : undefined;
+}

@@ -1,0 +1,64 @@
+/** What a standby needs of its process, and what it stores about itself. */
+
+import type { OpenStore } from '../../partition/replica/state/log-and-state.ts';
+import type { Logger } from '../../platform/logger.ts';
+import type { Platform } from '../../platform/platform.ts';
+import type { Promotion } from '../archive/format/promotions.ts';
+import type { ArchiveStore } from '../archive/stores/archive-store.ts';
+import type { Retention } from '../read-model/retention.ts';
+import type { PartitionCut } from '../restore/cut.ts';
+import type { TimelineStart } from '../restore/restored-partition.ts';
+
+export interface StandbyParts {
+  readonly platform: Platform;
+  readonly log: Logger;
+  readonly archive: ArchiveStore;
+  /** In the data folder: has the {@link CopyRecord} and the mirrors of the logs. */
+  readonly local: ArchiveStore;
+  readonly openStore: OpenStore;
+  partitionFolder(id: number): string;
+  /** Undefined: it keeps no SQLite history. */
+  readonly history: { readonly folder: string; readonly keep: Retention } | undefined;
+  /** Where a new copy begins to look for the present timeline. It is needed only if the archive leaves that open. */
+  readonly timeline?: string | undefined;
+  /** Makes the data folder that of a broker. It is the last step of a promotion. */
+  publish(promoted: Promoted): Promise<void>;
+}
+
+/** The log that the base of a partition needs. */
+export interface Seed {
+  readonly firstPosition: number;
+  readonly lastPosition: number;
+  readonly hasHistory: boolean;
+}
+
+export type CutPoint = Pick<PartitionCut, 'position' | 'timeMs' | 'term'>;
+
+/** It is stored before the first partition is changed, so a promotion that is killed ends in the same way. */
+export interface PromotionPlan {
+  readonly promotion: Promotion;
+  readonly start: TimelineStart;
+  /** By partition id - 1. */
+  readonly cuts: readonly CutPoint[];
+}
+
+export interface CopyRecord {
+  readonly clusterId: number;
+  readonly firstPartitionCount: number;
+  /** The timeline that is followed, and the one that a promotion begins. */
+  readonly timeline: string;
+  readonly successor: string;
+  /** The partitions whose base is loaded, by id. */
+  readonly seeds: Readonly<Record<number, Seed>>;
+  readonly plan?: PromotionPlan;
+}
+
+export interface Promoted extends Pick<CopyRecord, 'clusterId' | 'firstPartitionCount'> {
+  readonly formerTimeline: string;
+  readonly promotion: Promotion;
+  readonly level: number;
+  /** It has all work that is older. Milliseconds since 1970. */
+  readonly untilMs: number;
+  /** Whether it waits for `admin resume`, as the former cluster did. */
+  readonly isPaused: boolean;
+}

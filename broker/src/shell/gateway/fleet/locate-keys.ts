@@ -1,0 +1,23 @@
+/** Asks another cluster about keys that may have moved, for proxies and for brokers. */
+
+import { clusterOfKey } from '../../../core/protocol/key.ts';
+import { isProblem } from '../../../core/protocol/problem.ts';
+import { status } from '../../../core/protocol/status.ts';
+import { LinkService } from '../../../gen/proto/millrace/fleet/v1/link.ts';
+import { LOOKUP_MS, type Locate, type Located } from '../service/moved-keys.ts';
+import { refuse } from '../service/refusal.ts';
+import type { Channel } from './channel.ts';
+
+/** A lost cluster may return with an instance that has moved to it, so a caller must not hear that this has ended. */
+export function locateAtLost(clusterId: number): Locate {
+  const lost = refuse(status.UNAVAILABLE, `cluster ${clusterId} is declared lost`);
+  return async (keys) => (clusterOfKey(keys[0] ?? -1n) === clusterId ? lost : { keys, place: 'UNKNOWN' });
+}
+
+export function locateAt(clusterId: number, channel: Channel): Locate {
+  return async (keys) => {
+    // The cluster may ask its partitions in two rounds.
+    const response = await channel.call(LinkService.locateKeys, { keys: [...keys] }, { timeoutMs: 2 * LOOKUP_MS });
+    return isProblem(response) ? refuse(response.code, `cluster ${clusterId}: ${response.problem}`) : (response as Located);
+  };
+}

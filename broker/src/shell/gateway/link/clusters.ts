@@ -1,0 +1,60 @@
+/** Finds the way to each cluster of a list. */
+import type { FleetEntry, FleetList } from '../../../core/protocol/fleet-list.ts';
+import type { OpenChannel } from '../fleet/channel.ts';
+import type { MemberCluster } from './member-cluster.ts';
+import type { OwnCluster } from './own-cluster.ts';
+import { RemoteCluster } from './remote-cluster.ts';
+
+type Place = Pick<FleetEntry, 'id' | 'addresses'>;
+
+/** It keeps one channel for each cluster id. */
+export class Clusters {
+  readonly own: OwnCluster;
+  readonly #openChannel: OpenChannel;
+  readonly #remote = new Map<number, { readonly addresses: string; readonly cluster: RemoteCluster }>();
+  #isClosed = false;
+
+  constructor(own: OwnCluster, openChannel: OpenChannel) {
+    this.own = own;
+    this.#openChannel = openChannel;
+  }
+
+  /** The own cluster needs neither an address nor credentials. */
+  of(entry: Place): MemberCluster {
+    return entry.id === this.own.id ? this.own : this.remote(entry);
+  }
+
+  remote({ id, addresses }: Place): RemoteCluster {
+    const known = this.#remote.get(id);
+    if (known?.addresses === addresses.join()) return known.cluster;
+    known?.cluster.channel.close();
+    const cluster = new RemoteCluster(id, this.#openChannel(addresses));
+    if (this.#isClosed) cluster.channel.close();
+    this.#remote.set(id, { addresses: addresses.join(), cluster });
+    return cluster;
+  }
+
+  /** Lends a connection to a cluster that may be in no list. */
+  async visit<Result>({ id, addresses }: Place, use: (cluster: RemoteCluster) => Promise<Result>): Promise<Result> {
+    const channel = this.#openChannel(addresses);
+    try {
+      return await use(new RemoteCluster(id, channel));
+    } finally {
+      channel.close();
+    }
+  }
+
+  /** Closes the channels to clusters that have left the list. */
+  keepOnly({ clusters }: Pick<FleetList, 'clusters'>): void {
+    for (const [id, { cluster }] of this.#remote) {
+      if (clusters.some((entry) => entry.id === id)) continue;
+      cluster.channel.close();
+      this.#remote.delete(id);
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.keepOnly({ clusters: [] });
+  }
+}

@@ -1,0 +1,62 @@
+/**
+ * Brings the definitions of another cluster to those of the home. It compares the two, so the home keeps no queue for a cluster
+ * that is down, and one that joins, returns or was restored needs no other way.
+ */
+import { definitionKeys, definitionsDigest, nextDeployment } from '../../../core/engine/deployment/stored-deployments.ts';
+import type { State } from '../../../core/engine/state/state.ts';
+import { ByteWriter } from '../../../core/protocol/bytes.ts';
+import { isProblem } from '../../../core/protocol/problem.ts';
+import type { Value } from '../../../core/protocol/value-types.ts';
+import { deployment } from '../../../core/protocol/values/deployment.ts';
+import { fleetCopy } from '../../../core/protocol/values/fleet.ts';
+import type { Refusal } from '../service/refusal.ts';
+import type { MemberCluster } from './member-cluster.ts';
+
+type Step = Partial<Value<'FLEET_COPY'>>;
+
+/**
+ * Sends the missing deployments in their order, and then the deletions. `state` is that of the home's deployment partition.
+ * `isBehind`: the cluster shall take no creates meanwhile, and gets the suspensions and limits of the home. Any other has them
+ * from the proxy, perhaps newer ones. Resolves with the revision that the cluster has afterwards.
+ */
+export async function copyDefinitions(state: State, cluster: MemberCluster, isBehind: boolean): Promise<number | Refusal> {
+  const seen = await cluster.inspect({ withKeys: true });
+  if (isProblem(seen)) return seen;
+  const { list, revision } = state.fleet.value ?? {};
+  if (list === undefined || revision === undefined) return 0;
+  const [keys, digest] = [definitionKeys(state), definitionsDigest(state)];
+  const { fleetId, epoch, homeId } = list;
+  const steps = stepsTo(state, keys, seen.keys);
+  let step: Step = steps.next().value ?? {};
+  for (;;) {
+    const next: Step | undefined = steps.next().value;
+    const adopts = next === undefined && isBehind;
+    const value = fleetCopy.codec.complete({
+      ...step,
+      fleetId,
+      epoch,
+      homeId,
+      revision,
+      isBehind,
+      suspensions: adopts ? state.suspensions.named().map((row) => row.value) : [],
+      limits: adopts ? state.jobLimits.all() : [],
+      digest: next === undefined ? digest : '',
+    });
+    const known = await cluster.submit({ valueType: 'FLEET_COPY', intent: 'APPLY', key: -1, value });
+    if (isProblem(known)) return known;
+    if (next === undefined) return known.revision;
+    step = next;
+  }
+}
+
+function* stepsTo(state: State, wanted: readonly number[], present: readonly number[]): Generator<Step, undefined> {
+  const [isWanted, isPresent] = [new Set(wanted), new Set(present)];
+  const missing = wanted.filter((key) => !isPresent.has(key));
+  for (let next = nextDeployment(state, missing, 0); next !== undefined; next = nextDeployment(state, missing, next.end)) {
+    const out = new ByteWriter();
+    deployment.codec.write(out, next.deployment);
+    yield { deployment: out.take() };
+  }
+  for (const deletedKey of present) if (!isWanted.has(deletedKey)) yield { deletedKey };
+  return undefined;
+}

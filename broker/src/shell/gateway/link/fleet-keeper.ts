@@ -1,0 +1,256 @@
+/**
+ * The work of the leader of partition 1 for its fleet. In every cluster it asks the others for newer lists, and notices when one
+ * returns. In the home it also lets clusters join, sends them lists and definitions, and moves them on to their next state.
+ * It keeps nothing that the next leader could not find out again.
+ */
+
+import type { State } from '../../../core/engine/state/state.ts';
+import { entryOf, type FleetEntry, isLinked, isNewerList } from '../../../core/protocol/fleet-list.ts';
+import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
+import { jumpFrom } from '../../downstream/restore/jump.ts';
+import type { Logger } from '../../platform/logger.ts';
+import type { Platform } from '../../platform/platform.ts';
+import { until } from '../../platform/timers.ts';
+import type { Clusters } from './clusters.ts';
+import { copyDefinitions } from './copy-definitions.ts';
+import { nextChange } from './home-decisions.ts';
+import { joinCommand } from './joining.ts';
+import { joinProblem, memberProblem, nameOf } from './member-checks.ts';
+import { adoptCommand, type Fleet, fleetCommand, type Inspection, type LeaderReport, type LinkStatus } from './member-cluster.ts';
+import { mustRejoin, rejoin } from './rejoining.ts';
+
+/** Pause between two looks at a cluster, in milliseconds. */
+const LOOK_MS = 1_000;
+/** After a change, the home looks so many times with a shorter pause at a cluster that is still following it. */
+const QUICK_LOOKS = 20;
+const QUICK_LOOK_MS = 50;
+
+export interface KeeperParts {
+  readonly clusters: Clusters;
+  readonly platform: Pick<Platform, 'clock' | 'timers' | 'random'>;
+  readonly log: Logger;
+  /** The state of partition 1, while this broker leads it. */
+  state(): State | undefined;
+  /** The gateways of the own cluster, as others reach them. Empty until that of this broker is open. */
+  addresses(): readonly string[];
+}
+
+/** The loop for one cluster. Each has its own, so a silent one delays no other. */
+interface Watch {
+  /** Undefined while it does not answer, or is not what the list means. */
+  seen?: Inspection | undefined;
+  problem?: string | undefined;
+  /** The revision that it is known to have. */
+  revision: number;
+  /** Whether it has had the present revision, and has answered ever since. If not, it may have missed calls of the proxies. */
+  isInStep: boolean;
+  quickLooks: number;
+  isWoken: boolean;
+  endPause?: (() => void) | undefined;
+}
+
+export class FleetKeeper {
+  readonly #parts: KeeperParts;
+  readonly #watches = new Map<number, Watch>();
+  /** Callers wait for the other clusters, and those up to `#released` have been answered. */
+  #isAwaited = false;
+  #released = 0;
+  #isDeciding = false;
+  #isClosed = false;
+
+  constructor(parts: KeeperParts) {
+    this.#parts = parts;
+  }
+
+  /** Must be called when the role of partition 1 or its knowledge of the fleet has changed. `isAwaited`: a deployment waits. */
+  wake(isAwaited = false): void {
+    if (isAwaited) [this.#isAwaited, this.#released] = [true, 0];
+    for (const { id } of this.#fleet?.list.clusters ?? []) {
+      if (this.#watches.has(id) || this.#entry(id) === undefined) continue;
+      const watch = { revision: 0, isInStep: false, quickLooks: 0, isWoken: false };
+      this.#watches.set(id, watch);
+      queueMicrotask(() => void this.#watch(id, watch));
+    }
+    const isHome = this.#isHome;
+    for (const [id, watch] of this.#watches) {
+      // A cluster that is down gets no storm of calls from a burst of deployments.
+      if (this.#entry(id) !== undefined && (!isHome || watch.problem !== undefined)) continue;
+      Object.assign(watch, { isWoken: true, quickLooks: QUICK_LOOKS });
+      watch.endPause?.();
+    }
+  }
+
+  /** Why this cluster cannot work with others. */
+  problems(): LeaderReport['problems'] {
+    return [...this.#watches].flatMap(([clusterId, { problem }]) => (problem === undefined ? [] : { clusterId, text: problem }));
+  }
+
+  status(): readonly LinkStatus[] {
+    const wanted = this.#isHome ? this.#fleet?.revision : undefined;
+    const others = [...this.#watches].filter(([clusterId]) => clusterId !== this.#parts.clusters.own.id);
+    return others.map(([clusterId, { seen, revision }]) => ({
+      clusterId,
+      up: seen !== undefined,
+      behind: wanted === undefined ? undefined : revision !== wanted,
+    }));
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.wake();
+  }
+
+  get #fleet(): Fleet | undefined {
+    return this.#isClosed ? undefined : this.#parts.state()?.fleet.value;
+  }
+
+  get #isHome(): boolean {
+    return this.#fleet?.list.homeId === this.#parts.clusters.own.id && this.#parts.state()?.fleet.isRestored === false;
+  }
+
+  /** Undefined for a cluster that is not watched. A removed cluster watches none. */
+  #entry(id: number): FleetEntry | undefined {
+    const list = this.#fleet?.list;
+    const entry = list && entryOf(list, this.#parts.clusters.own.id) && entryOf(list, id);
+    const state = this.#parts.state();
+    if (id === this.#parts.clusters.own.id && state !== undefined && mustRejoin(state)) return entry;
+    return entry === undefined || entry.isForeign || entry.state === 'lost' ? undefined : entry;
+  }
+
+  async #watch(id: number, watch: Watch): Promise<void> {
+    for (let entry = this.#entry(id); entry !== undefined; entry = this.#entry(id)) {
+      watch.isWoken = false;
+      this.#note(entry, watch, await this.#look(entry, watch).catch((error: unknown) => ({ problem: String(error) })));
+      await this.#decide();
+      if (!watch.isWoken && !this.#isClosed) await this.#pause(entry, watch);
+    }
+    this.#watches.delete(id);
+  }
+
+  #pause({ state, formerSets }: FleetEntry, watch: Watch): Promise<void> {
+    const { report } = watch.seen ?? {};
+    const fleet = this.#fleet;
+    const isFollowing =
+      report !== undefined &&
+      (state === 'joining' ||
+        formerSets.length > 0 ||
+        report.listVersion !== fleet?.list.version ||
+        Number(report.revision) !== fleet.revision ||
+        report.uninformedClusters.length > 0);
+    const pauseMs = isFollowing && watch.quickLooks-- > 0 ? QUICK_LOOK_MS : LOOK_MS;
+    return new Promise((resolve) => {
+      const cancel = this.#parts.platform.timers.schedule(pauseMs, resolve);
+      watch.endPause = () => {
+        cancel();
+        resolve();
+      };
+    });
+  }
+
+  #note(entry: FleetEntry, watch: Watch, found: Problem | undefined): void {
+    const problem = found?.problem;
+    watch.isInStep &&= problem === undefined;
+    if (this.#isClosed || problem === watch.problem) return;
+    if (problem === undefined) this.#parts.log.info({ cluster: entry.id }, 'a cluster of the fleet works again');
+    else if (watch.problem === undefined) this.#parts.log.warn({ cluster: entry.id }, problem);
+    watch.problem = problem;
+  }
+
+  async #look(entry: FleetEntry, watch: Watch): Promise<Problem | undefined> {
+    const { clusters } = this.#parts;
+    const state = this.#parts.state();
+    if (entry.id === clusters.own.id && state !== undefined && mustRejoin(state)) return this.#rejoin(state, watch);
+    const before = watch.seen;
+    const seen = await clusters.of(entry).inspect();
+    const fleet = this.#fleet;
+    watch.seen = undefined;
+    if (isProblem(seen)) return { problem: `${nameOf(entry)} does not answer: ${seen.problem}` };
+    if (fleet === undefined) return undefined;
+    if (seen.fleet?.list.fleetId === fleet.list.fleetId && isNewerList(seen.fleet.list, fleet.list)) {
+      const adopted = await clusters.own.submit(adoptCommand(seen.fleet));
+      if (isProblem(adopted)) return adopted;
+      Object.assign(watch, { seen: before, isWoken: true });
+      return undefined;
+    }
+    const problem = memberProblem(fleet.list, entryOf(fleet.list, entry.id) ?? entry, seen);
+    // A promoted standby may know only the former address of a home that was promoted, too.
+    if (problem !== undefined && this.#isHome && lacksList(entry, seen, fleet)) await clusters.of(entry).submit(adoptCommand(fleet));
+    if (problem !== undefined) return { problem };
+    Object.assign(watch, { seen, revision: Number(seen.report.revision) });
+    if (entry.id === clusters.own.id) return undefined;
+    // A new leader may lack commands that the one before it had taken.
+    if (before?.leaders !== seen.leaders) clusters.own.repeatRequests();
+    const failure = this.#isHome ? await this.#bringUp(entry, watch, seen, fleet) : undefined;
+    return failure && { problem: `${nameOf(entry)} cannot be brought up to date: ${failure.problem}` };
+  }
+
+  async #rejoin(state: State, watch: Watch): Promise<Problem | undefined> {
+    const { clusters, platform, addresses } = this.#parts;
+    const before = state.fleet.value;
+    watch.seen = undefined;
+    await until(platform.timers, () => addresses().length > 0, LOOK_MS);
+    const failure = await rejoin(clusters, state, addresses(), platform.clock.nowMs());
+    watch.isWoken = state.fleet.value !== before;
+    return (
+      failure && { problem: `cluster ${clusters.own.id} was promoted, and is not in the list at its new address yet: ${failure.problem}` }
+    );
+  }
+
+  /** Sends a cluster what it lacks. If that was anything, the next look follows at once. */
+  async #bringUp(entry: FleetEntry, watch: Watch, seen: Inspection, fleet: Fleet): Promise<Problem | undefined> {
+    const cluster = this.#parts.clusters.of(entry);
+    const known = seen.fleet?.list.fleetId === fleet.list.fleetId ? seen.fleet : undefined;
+    const state = this.#parts.state();
+    if (known === undefined || isNewerList(fleet.list, known.list)) {
+      const answer = known === undefined ? await this.#join(entry, fleet) : await cluster.submit(adoptCommand(fleet));
+      if (isProblem(answer)) return answer;
+      watch.isWoken ||= answer.list.fleetId === fleet.list.fleetId;
+    } else if (known.revision !== fleet.revision && state !== undefined) {
+      const revision = await copyDefinitions(state, cluster, !watch.isInStep || known.revision === 0);
+      if (isProblem(revision)) return revision;
+      watch.revision = revision;
+      watch.isWoken ||= revision !== known.revision;
+    }
+    watch.isInStep ||= known !== undefined && watch.revision >= fleet.revision;
+    return undefined;
+  }
+
+  async #join(entry: FleetEntry, fleet: Fleet): Promise<Fleet | Problem> {
+    const { clusters, platform } = this.#parts;
+    const cluster = clusters.of(entry);
+    const [seen, home] = await Promise.all([cluster.inspect({ withDefinitions: true }), clusters.own.inspect({ withDefinitions: true })]);
+    if (isProblem(seen)) return seen;
+    if (isProblem(home)) return home;
+    const problem = joinProblem(entry, seen, home);
+    if (problem !== undefined) return { problem };
+    // An earlier cluster may have had this id, and workers and databases still hold its keys. A founder has no predecessor.
+    const nowMs = platform.clock.nowMs();
+    const keyFloor = entry.joinedAt > 1 ? jumpFrom(fleet.knownRevision, { nowMs, newestMs: nowMs }) : 0;
+    return await cluster.submit(joinCommand(fleet, seen, platform.random, keyFloor));
+  }
+
+  async #decide(): Promise<void> {
+    const fleet = this.#fleet;
+    if (fleet === undefined || !this.#isHome) return;
+    const { own } = this.#parts.clusters;
+    const others = fleet.list.clusters.filter((entry) => entry.id !== own.id && isLinked(entry));
+    const revision = Math.min(fleet.revision, ...others.map(({ id }) => this.#watches.get(id)?.revision ?? 0));
+    if (this.#isAwaited && revision > this.#released) {
+      [this.#isAwaited, this.#released] = [revision < fleet.revision, revision];
+      void own.submit(fleetCommand('RELEASE', { revision }));
+    }
+    const seen = new Map([...this.#watches].flatMap(([id, watch]) => (watch.seen === undefined ? [] : [[id, watch.seen] as const])));
+    const command = this.#isDeciding ? undefined : nextChange(fleet, seen);
+    if (command === undefined) return;
+    this.#isDeciding = true;
+    const changed = await own.submit(command);
+    this.#isDeciding = false;
+    // No deployment is possible until the next home has the list.
+    const next = isProblem(changed) || changed.list.homeId === own.id ? undefined : this.#entry(changed.list.homeId);
+    if (next !== undefined) await this.#parts.clusters.of(next).submit(adoptCommand(changed as Fleet));
+  }
+}
+
+function lacksList({ identity, timeline }: FleetEntry, { report, fleet: known }: Inspection, { list }: Fleet): boolean {
+  return report.identity === identity && Number(report.timeline) !== timeline && isNewerList(list, known?.list);
+}

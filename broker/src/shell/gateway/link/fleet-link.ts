@@ -1,0 +1,149 @@
+/** Puts together all that a broker or gateway does for a fleet. While its cluster is in none, nothing runs. */
+
+import type { Problem } from '../../../core/protocol/problem.ts';
+import { isProblem } from '../../../core/protocol/problem.ts';
+import type { AnyCommand } from '../../../core/protocol/record.ts';
+import type { Member } from '../../cluster/member.ts';
+import type { Logger } from '../../platform/logger.ts';
+import { addressText } from '../../platform/network.ts';
+import type { Platform } from '../../platform/platform.ts';
+import type { OpenChannel } from '../fleet/channel.ts';
+import type { FleetService } from '../fleet/fleet-service.ts';
+import { BrokerFleet } from './broker-fleet.ts';
+import { Clusters } from './clusters.ts';
+import { FleetKeeper } from './fleet-keeper.ts';
+import { answerAsLeader } from './leader-answers.ts';
+import { LinkSender } from './link-sender.ts';
+import { type Fleet, type LinkStatus, newestOf } from './member-cluster.ts';
+import { MovedCommands } from './moved-commands.ts';
+import { OutputCommit } from './output-commit.ts';
+import { OwnCluster } from './own-cluster.ts';
+import { StartHold } from './start-hold.ts';
+import { utilizationMeter } from './utilization.ts';
+
+export interface FleetLinkParts {
+  readonly clusterId: number;
+  /** Its replicas must not be open yet. */
+  readonly member: Member;
+  readonly platform: Pick<Platform, 'clock' | 'timers' | 'random' | 'disk' | 'usage'>;
+  readonly dataDir: string;
+  readonly log: Logger;
+  readonly openChannel: OpenChannel;
+  /** The name under which others reach this member. */
+  readonly advertiseHost: string;
+  /** See `ClusterArchive.barrier`. Undefined without an archive. */
+  readonly barrier: (() => Promise<Problem | undefined>) | undefined;
+}
+
+export class FleetLink {
+  readonly own: OwnCluster;
+  readonly service: FleetService;
+  readonly moved: MovedCommands;
+  /** Is called when the list names a later timeline of this cluster. */
+  onSuperseded: () => void = () => undefined;
+  readonly #output: OutputCommit | undefined;
+  readonly #member: Member;
+  readonly #clusters: Clusters;
+  readonly #sender: LinkSender;
+  readonly #keeper: FleetKeeper;
+  readonly #hold: StartHold;
+  /** Who was linked with whom at the last change. */
+  #links = '';
+
+  constructor({ clusterId, member, platform, dataDir, log, openChannel, advertiseHost, barrier }: FleetLinkParts) {
+    const { replicas, requests } = member;
+    this.#member = member;
+    this.own = new OwnCluster(clusterId, member, platform.timers);
+    const clusters = new Clusters(this.own, openChannel);
+    this.#clusters = clusters;
+    this.moved = new MovedCommands(clusters, async () => (await this.#known())?.list);
+    this.service = new BrokerFleet(clusters, platform);
+    this.#output = barrier && new OutputCommit(barrier, log);
+    this.#keeper = new FleetKeeper({
+      clusters,
+      platform,
+      log,
+      addresses: () => gatewaysOf(member, advertiseHost),
+      state: () => replicas.leading(1)?.state(),
+    });
+    this.#sender = new LinkSender({
+      platform,
+      log,
+      fleet: () => this.#newest(),
+      carry: (entry, address, commands) => clusters.remote(entry).carry(address, commands),
+      returned: () => replicas.repeatRequests(),
+    });
+    answerAsLeader(member, platform.clock, () => this.#keeper.problems(), utilizationMeter(platform, dataDir));
+    requests.answer('linkReturned', async () => {
+      replicas.repeatRequests();
+      return {};
+    });
+    this.#hold = new StartHold({
+      clusters,
+      timers: platform.timers,
+      log,
+      fleet: () => this.#newest(),
+      ended: () => replicas.repeatRequests(),
+    });
+    replicas.fleetLink = {
+      send: (from, to, command) => this.#send(from, to, command),
+      changed: (isAwaited) => this.#changed(isAwaited),
+      holdsDueWork: (known) => this.#hold.isHolding(known),
+    };
+    replicas.observe({ roleChanged: () => this.#changed(false) });
+  }
+
+  status(): readonly LinkStatus[] {
+    return [...this.#sender.status(), ...this.#keeper.status()];
+  }
+
+  close(): void {
+    this.#hold.close();
+    this.#keeper.close();
+    this.#sender.close();
+    this.#clusters.close();
+  }
+
+  /** A partition that was restored must not speak for the timeline that the others know. */
+  #send(fromId: number, toNumber: number, command: AnyCommand): void {
+    if (this.#member.replicas.byId.get(fromId)?.state().fleet.isRestored !== false) return;
+    if (this.#output === undefined) this.#sender.send(toNumber, command);
+    else this.#output.release(command, () => this.#sender.send(toNumber, command));
+  }
+
+  #changed(isAwaited: boolean): void {
+    if ([...this.#member.replicas.byId.values()].some((replica) => replica.state().fleet.isSuperseded)) this.onSuperseded();
+    this.#keeper.wake(isAwaited);
+    // A follower hears of the others now, so that it need not wait when it becomes the leader.
+    for (const replica of this.#member.replicas.byId.values())
+      if (replica.state().fleet.list !== undefined) this.#hold.isHolding(replica.state().fleet);
+    const list = this.#newest()?.list;
+    const links = list?.clusters.map(({ id, identity, joinedAt, timeline }) => `${id} ${identity} ${joinedAt} ${timeline}`).join() ?? '';
+    // A restored partition sends nothing until it has the list with its timeline, and each gets that at its own time.
+    const silent = [...this.#member.replicas.byId.values()].filter((replica) => replica.state().fleet.isRestored).length;
+    if (list === undefined || `${links} ${silent}` === this.#links) return;
+    this.#links = `${links} ${silent}`;
+    this.#clusters.keepOnly(list);
+    this.#member.replicas.repeatRequests();
+  }
+
+  /** A gateway has no replica, and asks the leaders. */
+  async #known(): Promise<Fleet | undefined> {
+    if (this.#member.replicas.byId.size > 0) return this.#newest();
+    const inspection = await this.own.inspect();
+    return isProblem(inspection) ? undefined : inspection.fleet;
+  }
+
+  #newest(): Fleet | undefined {
+    return newestOf([...this.#member.replicas.byId.values()].map((replica) => replica.state().fleet.value));
+  }
+}
+
+/** A gateway may listen on all interfaces, so only its port counts. */
+function gatewaysOf(member: Member, advertiseHost: string): readonly string[] {
+  if (member.addresses.gateway === '') return [];
+  const brokers = [{ host: advertiseHost, gatewayAddress: member.addresses.gateway }, ...member.otherBrokers()];
+  return brokers.flatMap(({ host, gatewayAddress }) =>
+    gatewayAddress === '' ? [] : addressText({ host, port: Number(gatewayAddress.split(':').at(-1)) }),
+  );
+}

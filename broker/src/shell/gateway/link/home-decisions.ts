@@ -1,0 +1,35 @@
+/** What the home changes in the list by itself, from what the clusters report. */
+import { type FleetEntry, isLinked } from '../../../core/protocol/fleet-list.ts';
+import type { AnyCommand } from '../../../core/protocol/record.ts';
+import { changeCommand, type Fleet, type Inspection } from './member-cluster.ts';
+
+/** Returns the next change; undefined if none is due. `seen` has the clusters that answer and are what the list means. */
+export function nextChange({ list, revision }: Fleet, seen: ReadonlyMap<number, Inspection>): AnyCommand | undefined {
+  const answering = list.clusters.flatMap((entry) => {
+    const inspection = entry.state === 'lost' ? undefined : seen.get(entry.id);
+    return inspection?.fleet?.list.fleetId === list.fleetId ? { ...inspection, entry } : [];
+  });
+  for (const { entry, report } of answering) {
+    const { identity, partitionCount, routedPartitionCount: routedCount } = report;
+    // Both counts only grow, and a gateway may hear late of it.
+    if (entry.identity === '' || partitionCount > entry.partitionCount || routedCount > entry.routedCount)
+      return changeCommand('UPDATE', list, { id: entry.id, identity, timeline: Number(report.timeline), partitionCount, routedCount });
+  }
+  const current = answering.filter(({ entry, report }) => isLinked(entry) && report.listVersion === list.version);
+  const whole = current.filter(({ report }) => report.silentPartitions.length === 0);
+  const complete = whole.filter(({ report }) => Number(report.revision) === revision).map(({ entry }) => entry);
+  const isInformed = ({ id }: FleetEntry): boolean =>
+    current.length === answering.length && !current.some(({ report }) => report.uninformedClusters.includes(id));
+  const joined = complete.find((entry) => entry.state === 'joining' && isInformed(entry));
+  if (joined !== undefined) return changeCommand('PROMOTE', list, { id: joined.id });
+  const isLeaving = list.clusters.some(({ id, state }) => id === list.homeId && state === 'draining');
+  const successor = isLeaving ? complete.find(({ state }) => state === 'active') : undefined;
+  if (successor !== undefined) return changeCommand('HAND_OVER', list, { id: successor.id }, revision);
+  const settled = whole.find(({ entry, searchedEra, heldHashes }) => searchedEra === list.era && isNarrower(heldHashes, entry));
+  return settled && changeCommand('SETTLE', list, { id: settled.entry.id, heldHashes: settled.heldHashes });
+}
+
+/** Hashes are replaced only when half of them are gone, because each change of the list is written in all partitions. */
+function isNarrower(found: readonly number[], { formerSets, heldHashes }: FleetEntry): boolean {
+  return formerSets.length > 0 || (heldHashes.length > 0 && found.length <= heldHashes.length / 2);
+}

@@ -1,0 +1,179 @@
+/** The cluster of this broker or gateway, as its fleet sees it. It asks the leaders of the partitions, wherever they are. */
+import type { ClusterReport } from '@millrace/proto/v1/fleet';
+import type { ReportDetails } from '../../../core/engine/fleet/report.ts';
+import { entryOf } from '../../../core/protocol/fleet-list.ts';
+import { isProblem } from '../../../core/protocol/problem.ts';
+import type { AnyCommand } from '../../../core/protocol/record.ts';
+import { status } from '../../../core/protocol/status.ts';
+import { HELD_HASHES_MAX } from '../../../core/protocol/text-owner.ts';
+import type { Member } from '../../cluster/member.ts';
+import type { Timers } from '../../platform/timers.ts';
+import { pausedProblem } from '../fleet/cures.ts';
+import { type Located, locateInCluster } from '../service/moved-keys.ts';
+import { type Refusal, recordOrRefusal, refuse } from '../service/refusal.ts';
+import { type Fleet, type Inspection, type LeaderReport, type LinkAddress, type MemberCluster, newestOf } from './member-cluster.ts';
+import { NO_LEADERS } from './remote-cluster.ts';
+import { highestOf } from './utilization.ts';
+
+/** A leader that is slower is left out of a report, so that the cluster does not seem silent. Milliseconds. */
+const REPORT_MS = 400;
+/** Time-out of all else, in milliseconds. */
+const ANSWER_MS = 4_000;
+
+const NO_DETAILS = { keys: [], definitions: [], digest: '', startEvents: [] };
+
+export class OwnCluster implements MemberCluster {
+  readonly id: number;
+  readonly #member: Member;
+  readonly #timers: Timers;
+
+  constructor(id: number, member: Member, timers: Timers) {
+    this.id = id;
+    this.#member = member;
+    this.#timers = timers;
+  }
+
+  /** The gateway of this member. */
+  get address(): string {
+    return this.#member.addresses.gateway;
+  }
+
+  async inspect({
+    withKeys = false,
+    withDefinitions = false,
+    withStartEvents = false,
+  }: Partial<ReportDetails> = {}): Promise<Inspection | Refusal> {
+    const { usable, requests, replicas, clusterIdentity, addresses } = this.#member;
+    const isDetailed = withKeys || withDefinitions;
+    const ids = usable.all.map(({ id }) => id);
+    const leaders = new Set(ids.flatMap((id) => this.#leaderOf(id) ?? []));
+    const answers = await Promise.all(
+      [...leaders].map((leader) =>
+        requests.ask(leader, 'fleetReports', { withKeys, withDefinitions, withStartEvents }, isDetailed ? ANSWER_MS : REPORT_MS),
+      ),
+    );
+    // A former leader may not know of its successor yet.
+    const all = answers.flatMap((answer) => (isProblem(answer) ? [] : answer)).sort((left, right) => right.term - left.term);
+    const reports = ids.flatMap((id) => all.find(({ partitionId }) => partitionId === id) ?? []);
+    const first = reports.find(({ partitionId }) => partitionId === 1);
+    const fleet = first === undefined ? newestOf(reports.map((report) => report.fleet)) : first.fleet;
+    if (reports.length === 0) return refuse(status.UNAVAILABLE, NO_LEADERS);
+    if (first === undefined && (isDetailed || fleet === undefined))
+      return refuse(status.UNAVAILABLE, 'partition 1 has no leader that answers');
+    const { keys, definitions, digest, startEvents } = first ?? NO_DETAILS;
+    const held = heldOf(reports, ids.length);
+    const others = this.#member.otherBrokers().map(({ gatewayAddress }) => gatewayAddress);
+    return {
+      report: { ...this.#reportOf(ids, reports, fleet, first), settledEra: held.heldHashes.length === 0 ? held.searchedEra : 0 },
+      ...held,
+      fleet,
+      origin: clusterIdentity ?? replicas.folder?.id ?? '',
+      addresses: others.length === 0 ? [] : [addresses.gateway, ...others].filter((address) => address !== ''),
+      leaders: reports.map(({ partitionId, term }) => `${partitionId}:${term}`).join(),
+      owedClusters: [...new Set(reports.flatMap(({ owed }) => owed))],
+      keys,
+      definitions,
+      digest,
+      startEvents,
+    };
+  }
+
+  submit(command: AnyCommand): Promise<Fleet | Refusal> {
+    const partition = this.#member.usable.all[0];
+    if (partition?.id !== 1) return Promise.resolve(refuse(status.UNAVAILABLE, 'partition 1 is not open yet'));
+    return new Promise((resolve) => {
+      const cancel = this.#timers.schedule(ANSWER_MS, () => resolve(refuse(status.UNAVAILABLE, 'partition 1 has not answered in time')));
+      // A cluster that is overloaded must still be drained, and must not fall behind with the deployments.
+      void partition.submit(command, { exempt: true }).then((answer) => {
+        cancel();
+        const record = recordOrRefusal(answer);
+        if (!isProblem(record)) resolve(record.value as Fleet);
+        else resolve(answer.kind === 'record' ? refuse(record.code, answer.record.rejectionReason) : record);
+      });
+    });
+  }
+
+  locate(keys: readonly bigint[]): Promise<Located | Refusal> {
+    return locateInCluster(this.#member.usable.all, this.#timers, keys);
+  }
+
+  /** Hands commands of another cluster to the leader of their partition. */
+  async carry(address: LinkAddress, commands: Buffer): Promise<object | Refusal> {
+    const leader = this.#leaderOf(address.partitionId);
+    if (leader === undefined) return refuse(status.UNAVAILABLE, `partition ${address.partitionId} has no leader`);
+    const answer = await this.#member.requests.ask(leader, 'linkCommands', { address, commands: commands.toString('base64') }, ANSWER_MS);
+    if (isProblem(answer)) return refuse(status.UNAVAILABLE, answer.problem);
+    return answer.refusal === undefined ? {} : refuse(answer.refusal.code, answer.refusal.text);
+  }
+
+  /** Makes all partitions repeat their requests now, because another cluster may have lost them. */
+  repeatRequests(): void {
+    const { requests, usable } = this.#member;
+    for (const leader of new Set(usable.all.flatMap(({ id }) => this.#leaderOf(id) ?? [])))
+      void requests.ask(leader, 'linkReturned', {}, ANSWER_MS);
+  }
+
+  /** A new cluster begins at the level that all its members support. */
+  #levelOf({ level, isUsed }: LeaderReport): number {
+    return isUsed ? level : this.#member.replicas.featureLevel.common;
+  }
+
+  #leaderOf(partitionId: number): string | undefined {
+    const { replicas, nodeId } = this.#member;
+    if (replicas.leading(partitionId) !== undefined) return String(nodeId);
+    const claims = this.#member
+      .otherBrokers()
+      .flatMap((broker) =>
+        broker.partitions.flatMap(({ id, role, term }) =>
+          broker.alive && id === partitionId && role === 'leader' ? { broker, term } : [],
+        ),
+      );
+    return claims.sort((left, right) => right.term - left.term)[0]?.broker.nodeId.toString();
+  }
+
+  #reportOf(
+    ids: readonly number[],
+    reports: readonly LeaderReport[],
+    fleet: Fleet | undefined,
+    first: LeaderReport | undefined,
+  ): Omit<ClusterReport, 'settledEra'> {
+    const sum = (read: (report: LeaderReport) => number): number => reports.reduce((total, report) => total + read(report), 0);
+    const lowest = (read: (report: LeaderReport) => number | undefined): number => Math.min(...reports.map((report) => read(report) ?? 0));
+    const silentPartitions = ids.filter((id) => !reports.some(({ partitionId }) => partitionId === id));
+    const address = (fleet && entryOf(fleet.list, this.id)?.addresses[0]) ?? this.address;
+    const paused = reports.some(({ isPaused }) => isPaused) ? [{ clusterId: this.id, text: pausedProblem(address) }] : [];
+    return {
+      clusterId: this.id,
+      identity: fleet?.identity ?? '',
+      timeline: BigInt((first ?? fleet)?.timeline ?? 0),
+      level: this.#levelOf(first ?? (reports[0] as LeaderReport)),
+      partitionCount: ids.length,
+      routedPartitionCount: lowest(({ routedCount }) => routedCount),
+      silentPartitions,
+      listVersion: lowest((report) => report.fleet?.list.version),
+      revision: BigInt(lowest((report) => report.fleet?.revision)),
+      instancesPerSecond: sum(({ instancesPerSecond }) => instancesPerSecond),
+      backlog: BigInt(sum(({ backlog }) => backlog)),
+      utilization: highestOf(reports.map(({ utilization }) => utilization)),
+      left: {
+        instances: BigInt(sum(({ instances }) => instances)),
+        messages: BigInt(sum(({ bufferedMessages }) => bufferedMessages)),
+        ids: BigInt(sum(({ requestIds }) => requestIds)),
+        deliveries: BigInt(sum(({ deliveries }) => deliveries)),
+        startTimers: BigInt(sum(({ startTimers }) => startTimers)),
+        batchOperations: BigInt(sum(({ batchOperations }) => batchOperations)),
+      },
+      problems: [...(first?.problems ?? []), ...paused],
+      uninformedClusters: [...new Set(reports.flatMap(({ behind }) => behind))],
+    };
+  }
+}
+
+/** The hashes count only if all partitions have finished the search of one era. */
+function heldOf(reports: readonly LeaderReport[], partitionCount: number): Pick<Inspection, 'searchedEra' | 'heldHashes'> {
+  const searchedEra = reports[0]?.searchedEra ?? 0;
+  const isWhole = reports.length === partitionCount && reports.every((report) => report.searchedEra === searchedEra);
+  const hashes = new Set(reports.flatMap(({ heldHashes }) => heldHashes));
+  if (!isWhole || hashes.size > HELD_HASHES_MAX) return { searchedEra: 0, heldHashes: [] };
+  return { searchedEra, heldHashes: [...hashes].sort((left, right) => left - right) };
+}

@@ -1,0 +1,49 @@
+/** How a promoted standby takes the place of its cluster in the list. The leader of its partition 1 repeats this until it has. */
+import type { State } from '../../../core/engine/state/state.ts';
+import { entryOf, isLinked } from '../../../core/protocol/fleet-list.ts';
+import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
+import { jumpFrom } from '../../downstream/restore/jump.ts';
+import type { Clusters } from './clusters.ts';
+import { adoptCommand, type Fleet, fleetCommand } from './member-cluster.ts';
+import { Survey } from './survey.ts';
+
+/** Whether the cluster of this deployment partition is a promoted standby that the list does not name yet. */
+export function mustRejoin({ fleet, timeline }: State): boolean {
+  return fleet.isRestored && !fleet.isSuperseded && timeline.lastRestore?.completeSince !== undefined;
+}
+
+/** Takes the next step. `addresses`: the gateways of the standby. */
+export async function rejoin(clusters: Clusters, state: State, addresses: readonly string[], nowMs: number): Promise<Problem | undefined> {
+  const { own } = clusters;
+  const known = state.fleet.value as Fleet;
+  const { position: timeline = 0, completeSince = 0 } = state.timeline.lastRestore ?? {};
+  if (addresses.length === 0) return { problem: 'its gateway is not open yet' };
+  const survey = await Survey.of(clusters, known);
+  const { list, succession } = survey.fleet;
+  const [entry, home] = [entryOf(list, own.id), entryOf(list, list.homeId)];
+  const adopt = async (changed: Fleet | Problem): Promise<Problem | undefined> => {
+    const adopted = isProblem(changed) ? changed : await own.submit(adoptCommand(changed));
+    return isProblem(adopted) ? adopted : undefined;
+  };
+  if (survey.fleet !== known || entry === undefined || home === undefined) return adopt(survey.fleet);
+  const place = { list, cluster: { ...entry, identity: known.identity, timeline, addresses }, timeline: completeSince };
+  if (home === entry && completeSince > entry.timeline) {
+    // The former home may have decided more than its standby knows, so the cluster with the newest deployments is forced.
+    const others = list.clusters.filter((one) => one !== entry && isLinked(one));
+    if (others.length > 0 && others.every((one) => isProblem(survey.identified(one))))
+      return { problem: `it was the home, and no other cluster answers. If they are lost, run 'millrace clusters force-home ${own.id}'` };
+    const members = survey
+      .members()
+      .flatMap((one) => (isLinked(one.entry) && one.seen.fleet ? { ...one.seen.fleet, entry: one.entry } : []));
+    const [newer] = members.filter(({ revision }) => revision > known.revision).sort((left, right) => right.revision - left.revision);
+    const revision = jumpFrom(Math.max(...[known, ...members].map(({ knownRevision }) => knownRevision)), { nowMs, newestMs: nowMs });
+    const command = fleetCommand('FORCE', { ...place, succession, revision });
+    return adopt(await clusters.of(newer?.entry ?? entry).submit(command));
+  }
+  const seen = home === entry ? undefined : survey.member(home);
+  return adopt(
+    isProblem(seen)
+      ? { problem: `it needs the home, but ${seen.problem}` }
+      : await clusters.of(home).submit(fleetCommand('RELOCATE', place)),
+  );
+}

@@ -1,0 +1,81 @@
+/** Another cluster, through its service Link. */
+
+import type { ReportDetails } from '../../../core/engine/fleet/report.ts';
+import { isProblem } from '../../../core/protocol/problem.ts';
+import type { AnyCommand } from '../../../core/protocol/record.ts';
+import { status } from '../../../core/protocol/status.ts';
+import { LinkService } from '../../../gen/proto/millrace/fleet/v1/link.ts';
+import type { CallFailure, Channel, ChannelMethod } from '../fleet/channel.ts';
+import { type Refusal, refuse } from '../service/refusal.ts';
+import { decodeFleet, encodeCommand, inspectionOf } from './link-codec.ts';
+import type { Fleet, Inspection, LinkAddress, MemberCluster } from './member-cluster.ts';
+
+/** Well below the limit of a gRPC message, in bytes. */
+const PIECE_BYTES = 1024 * 1024;
+/** Time-outs in milliseconds: of a report, and of a call with up to one piece. Each further piece gets the same again. */
+const INSPECT_MS = 1_000;
+const CALL_MS = 5_000;
+
+export class RemoteCluster implements MemberCluster {
+  readonly channel: Channel;
+  readonly #id: number;
+
+  /** `id`: a cluster with another one refuses commands. */
+  constructor(id: number, channel: Channel) {
+    this.#id = id;
+    this.channel = channel;
+  }
+
+  async inspect({ withKeys = false, withDefinitions = false }: Partial<ReportDetails> = {}): Promise<Inspection | Refusal> {
+    const timeoutMs = withKeys || withDefinitions ? CALL_MS : INSPECT_MS;
+    const response = await this.channel.call(
+      LinkService.inspectMember,
+      { withKeys, withDefinitions, withStartEvents: false },
+      { timeoutMs },
+    );
+    return isProblem(response) ? this.#failed(response) : inspectionOf(response);
+  }
+
+  async submit(command: AnyCommand): Promise<Fleet | Refusal> {
+    const response = await this.#callInPieces(LinkService.submitToMember, { clusterId: this.#id }, encodeCommand(command));
+    return isProblem(response) ? response : decodeFleet(response.fleet);
+  }
+
+  /** `commands`: results of `encodeCommand`, joined. Resolves with undefined if the leader of the partition has taken them. */
+  async carry(address: LinkAddress, commands: Uint8Array): Promise<Refusal | undefined> {
+    const fields = { ...address, fromTimeline: BigInt(address.fromTimeline) };
+    const response = await this.#callInPieces(LinkService.carryCommands, fields, commands);
+    return isProblem<Refusal>(response) ? response : undefined;
+  }
+
+  #callInPieces<Request extends { piece: Buffer }, Response>(
+    method: ChannelMethod<Request, Response>,
+    fields: Omit<NoInfer<Request>, 'piece'>,
+    { buffer, byteOffset, length }: Uint8Array,
+  ): Promise<Response | Refusal> {
+    const count = Math.max(1, Math.ceil(length / PIECE_BYTES));
+    const bytes = Buffer.from(buffer, byteOffset, length);
+    return new Promise((resolve) => {
+      let result: Response | Refusal = refuse(status.INTERNAL, 'the call ended without a response');
+      const message = (response: Response): void => {
+        result = response;
+      };
+      const ended = (failure: CallFailure | undefined): void => resolve(failure === undefined ? result : this.#failed(failure));
+      const stream = this.channel.stream(method, { message, ended }, { timeoutMs: count * CALL_MS });
+      for (let index = 0; index < count; index++)
+        stream.write({ ...fields, piece: bytes.subarray(index * PIECE_BYTES, (index + 1) * PIECE_BYTES) } as Request);
+      stream.end();
+    });
+  }
+
+  #failed({ code, problem, isAnswer }: CallFailure): Refusal {
+    // A broker that stands still keeps its connection, and one that is cut off from its cluster answers for ever.
+    if (isAnswer ? code === status.UNAVAILABLE && problem === NO_LEADERS : code === status.DEADLINE_EXCEEDED) this.channel.reset(problem);
+    if (code !== status.PERMISSION_DENIED && code !== status.UNAUTHENTICATED) return refuse(code, problem);
+    const cure = "start the brokers with --fleet-credentials-file or --fleet-tls-certificate of a user who may 'forward' there";
+    return refuse(status.FAILED_PRECONDITION, `it refuses the brokers of other clusters (${problem}): ${cure}`);
+  }
+}
+
+/** What a member answers that reaches none of its partitions. */
+export const NO_LEADERS = 'no partition of the cluster has a leader that answers';

@@ -1,0 +1,111 @@
+/**
+ * Holds the due work of a broker that starts in a fleet, until its cluster has the list, the definitions and the subscriptions of
+ * the others. Otherwise overdue timers would fire at a former home, use replaced versions, and throw messages that nobody hears.
+ */
+import type { FleetState } from '../../../core/engine/state/fleet.ts';
+import { entryOf, isLinked } from '../../../core/protocol/fleet-list.ts';
+import { isProblem } from '../../../core/protocol/problem.ts';
+import type { Logger } from '../../platform/logger.ts';
+import type { Cancel, Timers } from '../../platform/timers.ts';
+import type { Clusters } from './clusters.ts';
+import type { Fleet, Inspection } from './member-cluster.ts';
+
+/** Longest wait for a cluster that does not answer, and for what one that answers has not sent yet. Milliseconds. */
+const SILENT_MS_MAX = 5_000;
+const BEHIND_MS_MAX = 30_000;
+/** Pause between two looks at a cluster, in milliseconds. */
+const LOOK_MS = 200;
+
+interface StartHoldParts {
+  readonly clusters: Clusters;
+  readonly timers: Timers;
+  readonly log: Logger;
+  /** Undefined until a replica is open. */
+  fleet(): Fleet | undefined;
+  ended(): void;
+}
+
+export class StartHold {
+  readonly #parts: StartHoldParts;
+  /** The clusters that are waited for, by id. */
+  readonly #awaited = new Map<number, 'silent' | 'ahead'>();
+  #phase: 'new' | 'holding' | 'over' = 'new';
+  #waitsForSilent = true;
+  #limits: readonly Cancel[] = [];
+
+  constructor(parts: StartHoldParts) {
+    this.#parts = parts;
+  }
+
+  /** The first call begins the hold, from what a partition knows. */
+  isHolding(known: FleetState): boolean {
+    if (this.#phase === 'new') this.#begin(known);
+    return this.#phase === 'holding';
+  }
+
+  close(): void {
+    this.#phase = 'over';
+    for (const cancel of this.#limits) cancel();
+  }
+
+  #begin(known: FleetState): void {
+    const { clusters, timers } = this.#parts;
+    // The others do not work with a restored cluster, so it has nothing to wait for.
+    const list = known.isRestored ? undefined : known.list;
+    const members = list === undefined || entryOf(list, clusters.own.id) === undefined ? [] : list.clusters.filter(isLinked);
+    for (const { id } of members) if (id !== clusters.own.id) this.#awaited.set(id, 'silent');
+    this.#phase = this.#awaited.size === 0 ? 'over' : 'holding';
+    if (this.#phase === 'over') return;
+    const giveUpSilent = (): void => {
+      this.#waitsForSilent = false;
+      this.#endIfDue();
+    };
+    this.#limits = [timers.schedule(SILENT_MS_MAX, giveUpSilent), timers.schedule(BEHIND_MS_MAX, () => this.#end())];
+    for (const id of this.#awaited.keys()) queueMicrotask(() => void this.#watch(id));
+  }
+
+  async #watch(id: number): Promise<void> {
+    while (this.#phase === 'holding') {
+      const found = await this.#look(id).catch(() => 'silent' as const);
+      if (found === 'caughtUp') this.#awaited.delete(id);
+      else this.#awaited.set(id, found);
+      this.#endIfDue();
+      if (found === 'caughtUp') return;
+      await new Promise<void>((resolve) => void this.#parts.timers.schedule(LOOK_MS, resolve));
+    }
+  }
+
+  async #look(id: number): Promise<'silent' | 'ahead' | 'caughtUp'> {
+    const { clusters } = this.#parts;
+    const list = this.#parts.fleet()?.list;
+    if (list === undefined) return 'ahead';
+    const entry = entryOf(list, id);
+    if (entry === undefined || !isLinked(entry)) return 'caughtUp';
+    const other = await clusters.of(entry).inspect();
+    if (isProblem(other) || other.fleet?.list.fleetId !== list.fleetId) return 'silent';
+    const own = await clusters.own.inspect();
+    if (isProblem(own) || isAhead(other, own)) return 'ahead';
+    return other.report.silentPartitions.length > 0 ? 'silent' : 'caughtUp';
+  }
+
+  #endIfDue(): void {
+    if ([...this.#awaited.values()].every((found) => found === 'silent' && !this.#waitsForSilent)) this.#end();
+  }
+
+  #end(): void {
+    if (this.#phase !== 'holding') return;
+    this.close();
+    const clusters = [...this.#awaited.keys()];
+    if (clusters.length > 0)
+      this.#parts.log.warn({ clusters }, 'timers run although this cluster may lack deployments or message subscriptions of others');
+    this.#parts.ended();
+  }
+}
+
+/** A cluster that was declared lost or removed gets nothing but the list. */
+function isAhead({ report: other }: Inspection, { report: own, fleet }: Inspection): boolean {
+  if (other.listVersion > own.listVersion) return true;
+  const entry = fleet && entryOf(fleet.list, own.clusterId);
+  if (entry === undefined || !isLinked(entry)) return false;
+  return other.revision > own.revision || other.uninformedClusters.includes(own.clusterId);
+}

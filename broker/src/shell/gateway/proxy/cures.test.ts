@@ -1,0 +1,47 @@
+/** Tests what a proxy does and says about a cluster that is paused, has lost its data, or is the home and down. */
+import { DeployResourceRequest } from '@millrace/proto/gateway';
+import { expect, test } from 'vitest';
+import { status } from '../../../core/protocol/status.ts';
+import { deployResource } from '../service/commands/deploy-resource.ts';
+import { submitCommand } from '../service/submit.ts';
+import { proxyFleet } from './fleet-calls.ts';
+import { ScriptedFleet } from './scripted-fleet.suite.ts';
+
+async function problemsOf({ context, scheduler }: ScriptedFleet): Promise<unknown> {
+  await scheduler.runFor(2_000);
+  const listed = await proxyFleet(context.clusters).listClusters({ localOnly: true }, {});
+  return 'health' in listed ? listed.health.map(({ problem }) => problem) : listed;
+}
+
+test('new instances avoid a cluster that is paused after a restore, unless no other is up', async () => {
+  const fleet = new ScriptedFleet([{}, {}]);
+  fleet.cluster(1).isPaused = true;
+  expect(await problemsOf(fleet)).toEqual(['', expect.stringContaining("run 'millrace admin resume --address 1'")]);
+  expect(await fleet.spread(10)).toEqual([10, 0]);
+  fleet.cluster(1).isPaused = false;
+  expect(await problemsOf(fleet)).toEqual(['', '']);
+  expect(await fleet.spread(10)).toEqual([5, 5]);
+  fleet.cluster(1).isPaused = true;
+  fleet.cluster(0).kill();
+  await fleet.scheduler.runFor(2_000);
+  expect(await fleet.spread(10)).toEqual([0, 10]);
+});
+
+test('a home with other data must be replaced as the home first', async () => {
+  const fleet = new ScriptedFleet([{ identity: 'gone' }, { identity: 'gone' }]);
+  expect(await problemsOf(fleet)).toEqual([
+    expect.stringMatching(/force-home ID.*then 'lost 0'/),
+    expect.stringContaining("run 'millrace clusters lost 1'"),
+  ]);
+});
+
+test('a deployment that fails because the home is down says how to go on', async () => {
+  const fleet = new ScriptedFleet([{}, {}]);
+  fleet.cluster(0).kill();
+  await fleet.scheduler.runFor(2_000);
+  expect(await submitCommand(deployResource, DeployResourceRequest.create(), fleet.context)).toMatchObject({
+    code: status.UNAVAILABLE,
+    isUnwritten: true,
+    problem: expect.stringMatching(/^cluster 0 is unavailable.*It is the home.*force-home/),
+  });
+});

@@ -1,0 +1,14 @@
+/** Proxies do not know each other, so they agree at the home cluster on who refreshes a session. */
+import { isProblem } from '../../../core/protocol/problem.ts';
+import { SessionsService } from '../../../gen/proto/millrace/fleet/v1/queries.ts';
+import type { PostRefresh } from '../service/authorization/refresh-board.ts';
+import type { Refusal } from '../service/refusal.ts';
+import type { Clusters } from './clusters.ts';
+import { callCluster } from './queries/cluster-call.ts';
+
+export function fleetRefreshBoard(clusters: Clusters): PostRefresh {
+  return async (note) => {
+    const state = await callCluster(clusters.home(), SessionsService.postRefresh, note, undefined);
+    return isProblem<Refusal>(state) ? undefined : state;
+  };
+}

@@ -1,0 +1,134 @@
+/** Gets the jobs of a foreign cluster. All workers that ask for the same jobs share one long poll. */
+import type { ActivatedJob } from '@millrace/proto/gateway';
+import { type Status, status } from '../../../../core/protocol/status.ts';
+import type { Cancel, Timers } from '../../../platform/timers.ts';
+import type { CallFailure } from '../../fleet/channel.ts';
+import type { JobSelection } from '../../service/jobs/job-source.ts';
+import { operations } from '../../service/operations.ts';
+import { type Refusal, refuse } from '../../service/refusal.ts';
+import type { ProxiedCluster } from '../clusters.ts';
+import { type ClusterJobs, type Offer, type OfferListener, requestOf } from '../jobs/cluster-jobs.ts';
+import { refusalOfCaller } from './foreign-commands.ts';
+import type { ForeignGateway } from './foreign-gateway.ts';
+import type { ForeignLeases } from './foreign-leases.ts';
+
+/** How long a poll waits for jobs, and how much longer the proxy waits for its end, ms. */
+export const FOREIGN_POLL_MS = 30_000;
+const ANSWER_MS = 15_000;
+/** Pause after a long poll without jobs, ms. A gateway whose long polling is switched off answers at once. */
+const EMPTY_PAUSE_MS = 250;
+/** Longest wait for the last extensions when the proxy stops, ms. */
+const CLOSE_MS_MAX = 1_000;
+const REFUSALS: readonly Status[] = [status.INVALID_ARGUMENT, status.PERMISSION_DENIED, status.UNAUTHENTICATED];
+
+export interface PollParts {
+  readonly cluster: Pick<ProxiedCluster, 'health'>;
+  readonly gateway: ForeignGateway;
+  readonly leases: ForeignLeases;
+  readonly timers: Timers;
+}
+
+export class ForeignPolls implements ClusterJobs {
+  readonly #parts: PollParts;
+
+  constructor(parts: PollParts) {
+    this.#parts = parts;
+  }
+
+  get isUp(): boolean {
+    return this.#parts.cluster.health === 'up';
+  }
+
+  open(selection: JobSelection, listener: OfferListener): Offer {
+    const { gateway, timers } = this.#parts;
+    const refusal = refusalOfCaller(selection.caller, operations.activateJobs, gateway.id);
+    if (refusal === undefined) return new PollOffer(selection, listener, this.#parts);
+    return { grant: () => undefined, withdraw: timers.schedule(0, () => listener.ended(refusal)) };
+  }
+
+  close(): Promise<void> {
+    const { leases, timers } = this.#parts;
+    return new Promise((resolve) => {
+      const cancel = timers.schedule(CLOSE_MS_MAX, resolve);
+      void leases.settled().finally(cancel).then(resolve);
+    });
+  }
+}
+
+/** A question is answered by a poll that does not wait. The long poll stays open meanwhile, because a job may be on its way in it. */
+class PollOffer implements Offer {
+  readonly #selection: JobSelection;
+  readonly #listener: OfferListener;
+  readonly #parts: PollParts;
+  #credits = 0;
+  /** The latest question, until it is answered. */
+  #question = 0;
+  #cancelShort: Cancel | undefined;
+  /** Also cancels the pause after it. */
+  #cancelLong: Cancel | undefined;
+  #isEnded = false;
+
+  constructor(selection: JobSelection, listener: OfferListener, parts: PollParts) {
+    this.#selection = selection;
+    this.#listener = listener;
+    this.#parts = parts;
+  }
+
+  grant(credits: number, question: number): void {
+    this.#credits += credits;
+    this.#question = Math.max(this.#question, question);
+    this.#poll();
+  }
+
+  withdraw(): void {
+    this.#isEnded = true;
+    this.#cancelShort?.();
+    this.#cancelLong?.();
+  }
+
+  #poll(): void {
+    if (this.#isEnded || this.#credits === 0 || this.#cancelShort !== undefined) return;
+    if (this.#question > 0) return this.#ask(this.#question);
+    const goOn = (): void => {
+      this.#cancelLong = undefined;
+      this.#poll();
+    };
+    this.#cancelLong ??= this.#activate(FOREIGN_POLL_MS, (jobs) => {
+      if (jobs > 0) goOn();
+      else this.#cancelLong = this.#parts.timers.schedule(EMPTY_PAUSE_MS, goOn);
+    });
+  }
+
+  #ask(question: number): void {
+    const wanted = this.#credits;
+    this.#cancelShort = this.#activate(-1, (jobs) => {
+      this.#cancelShort = undefined;
+      if (jobs < wanted && this.#question === question) this.#question = 0;
+      if (jobs < wanted && this.#credits > 0) this.#listener.answered(question);
+      this.#poll();
+    });
+  }
+
+  #activate(waitMs: number, done: (jobs: number) => void): Cancel {
+    const { gateway, leases } = this.#parts;
+    const timeoutMs = leases.firstMs(this.#selection.timeoutMs);
+    const request = { ...requestOf({ ...this.#selection, timeoutMs }), maxJobsToActivate: this.#credits, requestTimeout: BigInt(waitMs) };
+    let count = 0;
+    const received = (jobs: readonly ActivatedJob[]): void => {
+      count += jobs.length;
+      const relayed = jobs.map((job) => leases.relay(job, timeoutMs, this.#selection.timeoutMs));
+      for (const spare of relayed.splice(this.#credits)) spare.giveBack();
+      this.#credits -= relayed.length;
+      if (relayed.length > 0) this.#listener.jobs(relayed);
+    };
+    return gateway.poll(request, waitMs + ANSWER_MS, received, (failure) => {
+      if (failure === undefined) return done(count);
+      this.withdraw();
+      this.#listener.ended(this.#refusal(failure));
+    });
+  }
+
+  #refusal({ code, problem, isAnswer }: CallFailure): Refusal | undefined {
+    return isAnswer && REFUSALS.includes(code) ? refuse(code, `cluster ${this.#parts.gateway.id} sends no jobs: ${problem}`) : undefined;
+  }
+}

@@ -1,0 +1,102 @@
+/** All clusters of a proxy as one source of jobs. Draining clusters are served like active ones. */
+import { ActivatedJob } from '@millrace/proto/gateway';
+import type { JobDemand } from '../../../partition/replica/partition.ts';
+import type { Cancel } from '../../../platform/timers.ts';
+import type { JobDetails, JobSource, JobSources, SourceSubscription } from '../../service/jobs/job-source.ts';
+import type { Clusters, ProxiedCluster } from '../clusters.ts';
+import type { ClusterJobs, RelayedJob } from './cluster-jobs.ts';
+import { DemandKind, type DemandParts } from './demand-kind.ts';
+import { encodedJobKey } from './encoded-job-key.ts';
+import { Feeds } from './feeds.ts';
+
+/** So many kinds of demand are kept before those that nobody uses are forgotten. */
+const KINDS_KEPT = 1_000;
+
+export interface FleetJobsParts extends DemandParts {
+  readonly clusters: Pick<Clusters, 'all' | 'onChange'>;
+}
+
+export class FleetJobs implements JobSources, JobSource<RelayedJob> {
+  readonly all: readonly JobSource[] = [this];
+  readonly #parts: FleetJobsParts;
+  readonly #stopListening: Cancel;
+  #clusters = new Map<ProxiedCluster, ClusterJobs>();
+  /** By job type, then by the whole selection. */
+  readonly #kinds = new Map<string, Map<string, DemandKind>>();
+  #kindCount = 0;
+  #kindCountMax = KINDS_KEPT;
+
+  constructor(parts: FleetJobsParts) {
+    this.#parts = parts;
+    this.#stopListening = parts.clusters.onChange(() => void this.#setClusters(parts.clusters.all));
+    void this.#setClusters(parts.clusters.all);
+  }
+
+  /** A cluster that joins is no new source. */
+  onAdded(): () => void {
+    return () => undefined;
+  }
+
+  openDemand(subscription: SourceSubscription<RelayedJob>): JobDemand {
+    const { deliver: _deliver, refused: _refused, ...selection } = subscription;
+    const name = JSON.stringify(selection);
+    const known = this.#kinds.get(selection.type)?.get(name);
+    if (known !== undefined) return known.open(subscription);
+    if (this.#kindCount >= this.#kindCountMax) this.#forgetUnused();
+    const siblings = this.#kinds.get(selection.type) ?? new Map<string, DemandKind>();
+    // Jobs that lie unused with another kind would be missed by a poll that does not wait.
+    const kind = new DemandKind(selection, this.#parts, () => {
+      for (const sibling of siblings.values()) sibling.release();
+    });
+    kind.setClusters([...this.#clusters.values()]);
+    this.#kinds.set(selection.type, siblings.set(name, kind));
+    this.#kindCount++;
+    return kind.open(subscription);
+  }
+
+  keyOf({ bytes }: RelayedJob): bigint {
+    return encodedJobKey(bytes);
+  }
+
+  bytesOf({ bytes }: RelayedJob): Buffer {
+    return bytes;
+  }
+
+  detailsOf({ bytes, priority }: RelayedJob): JobDetails {
+    return { ...ActivatedJob.decode(bytes), priority };
+  }
+
+  passedOn(jobs: readonly RelayedJob[]): void {
+    for (const job of jobs) job.confirm();
+  }
+
+  giveBack(jobs: readonly RelayedJob[], isDropped = false): Promise<void> {
+    this.#parts.metrics.jobs.givenBack += jobs.length;
+    for (const job of jobs) job.giveBack(isDropped);
+    return Promise.resolve();
+  }
+
+  /** Must be awaited after the last poll and stream have ended, and before the channels close. */
+  close(): Promise<void> {
+    this.#stopListening();
+    return this.#setClusters([]);
+  }
+
+  async #setClusters(all: readonly ProxiedCluster[]): Promise<void> {
+    const former = this.#clusters;
+    this.#clusters = new Map(
+      all.map((cluster) => [cluster, cluster.foreignJobs ?? former.get(cluster) ?? new Feeds(cluster, this.#parts.timers)]),
+    );
+    const clusters = [...this.#clusters.values()];
+    for (const siblings of this.#kinds.values()) for (const kind of siblings.values()) kind.setClusters(clusters);
+    await Promise.all([...former.values()].filter((jobs) => !clusters.includes(jobs)).map((jobs) => jobs.close()));
+  }
+
+  #forgetUnused(): void {
+    for (const [type, siblings] of this.#kinds) {
+      for (const [name, kind] of siblings) if (kind.isUnused && siblings.delete(name)) this.#kindCount--;
+      if (siblings.size === 0) this.#kinds.delete(type);
+    }
+    this.#kindCountMax = Math.max(KINDS_KEPT, 2 * this.#kindCount);
+  }
+}

@@ -1,0 +1,167 @@
+/** Sends commands to a cluster of ours. It keeps one stream open, and moves to another broker when that one stops. */
+
+import { isProblem } from '../../../core/protocol/problem.ts';
+import { status } from '../../../core/protocol/status.ts';
+import type { ForwardResponse } from '../../../gen/proto/millrace/fleet/v1/forward.ts';
+import type { CallFailure, Channel } from '../fleet/channel.ts';
+import { forwardedRpc } from '../fleet/forwarded-commands.ts';
+import type { CommandRpc } from '../service/command-rpc.ts';
+import type { OfJob } from '../service/jobs/job-command.ts';
+import { type Refusal, refuse } from '../service/refusal.ts';
+import { withKeys } from '../service/with-keys.ts';
+import type { ClusterBackend, HealthSigns } from './cluster-backend.ts';
+import type { Answered, ForwardOptions } from './clusters.ts';
+import { type DefinitionKeys } from './definition-keys.ts';
+import { ForwardStream, type Outgoing } from './forward-stream.ts';
+
+/** Most commands of one cluster without an answer, and most bytes that wait to be sent to it. */
+const OPEN_COMMANDS_MAX = 100_000;
+const WAITING_BYTES_MAX = 64 * 1024 * 1024;
+/** Streams that are opened at once after the loss of one that has worked. The first may still reach the broker that stops. */
+const REOPENINGS_MAX = 2;
+
+export class OwnBackend implements ClusterBackend {
+  readonly #id: number;
+  readonly #channel: Channel;
+  readonly #keys: DefinitionKeys;
+  readonly #signs: HealthSigns;
+  #stream: ForwardStream | undefined;
+  /** Whether the broker has answered on `#stream`. Until then commands wait here, so they can still go elsewhere. */
+  #isConfirmed = false;
+  #triesLeft = 0;
+  #waiting: Outgoing[] = [];
+  #waitingBytes = 0;
+  #retired: (() => void) | undefined;
+
+  constructor(id: number, channel: Channel, keys: DefinitionKeys, signs: HealthSigns) {
+    this.#id = id;
+    this.#channel = channel;
+    this.#keys = keys;
+    this.#signs = signs;
+  }
+
+  probe(): void {
+    if (this.#stream === undefined) {
+      const stream: ForwardStream = new ForwardStream(this.#id, this.#channel, {
+        received: (response) => this.#received(stream, response),
+        ended: (failure) => this.#ended(stream, failure),
+      });
+      this.#stream = stream;
+    }
+    this.#stream.sendHeartbeat();
+  }
+
+  refuseWaiting(refusal: Refusal): void {
+    for (const { answered } of this.#takeWaiting()) answered(refusal, undefined);
+  }
+
+  retire(done: () => void): void {
+    const stream = this.#stream;
+    this.#stream = undefined;
+    this.#isConfirmed = false;
+    if (stream === undefined || stream.openCount === 0) return done();
+    this.#retired = done;
+    stream.finish();
+  }
+
+  forward<Request, Response>(
+    rpc: CommandRpc<Request, Response>,
+    request: Request,
+    options: ForwardOptions,
+    answered: Answered<Response>,
+  ): void {
+    const forwarded = forwardedRpc(rpc);
+    if (forwarded === undefined)
+      return answered(refuse(status.UNIMPLEMENTED, `a proxy does not carry ${rpc.name}: call the cluster at its own address`), undefined);
+    if (this.#isOverloaded) {
+      const problem = `too many commands wait for cluster ${this.#id}; retry later`;
+      return answered({ code: status.RESOURCE_EXHAUSTED, problem, isUnwritten: true }, undefined);
+    }
+    const keys = this.#keys;
+    const names = keys.isSame ? undefined : forwarded.definitionKeys;
+    let bytes: Buffer;
+    try {
+      const translated = names === undefined ? request : withKeys(request, names, keys.toCluster);
+      bytes = (translated === request ? options.requestBytes : undefined) ?? forwarded.request.write(translated);
+    } catch (error) {
+      return answered(refuse(status.INVALID_ARGUMENT, `the request is not valid: ${String(error)}`), undefined);
+    }
+    const resultOf = (result: Buffer | Refusal): Response | Refusal => {
+      if (isProblem<Refusal>(result)) return names === undefined ? result : withClientKeys(result, request, names, keys);
+      const response = forwarded.response.read(result);
+      return names === undefined ? response : withKeys(response, names, keys.toFleet);
+    };
+    this.#send({
+      name: forwarded.name,
+      request: bytes,
+      operationReference: forwarded.isOutcome === true ? (request as OfJob).operationReference : undefined,
+      options,
+      answered: (result, written) => answered(resultOf(result), written),
+    });
+  }
+
+  get #isOverloaded(): boolean {
+    const stream = this.#stream;
+    return (
+      this.#waiting.length + (stream?.openCount ?? 0) >= OPEN_COMMANDS_MAX ||
+      this.#waitingBytes + (stream?.waitingBytes ?? 0) >= WAITING_BYTES_MAX
+    );
+  }
+
+  #send(outgoing: Outgoing): void {
+    if (this.#isConfirmed) return this.#stream?.send(outgoing);
+    this.#waiting.push(outgoing);
+    this.#waitingBytes += outgoing.request.length;
+  }
+
+  #takeWaiting(): readonly Outgoing[] {
+    const waiting = this.#waiting;
+    this.#waiting = [];
+    this.#waitingBytes = 0;
+    return waiting;
+  }
+
+  #received(stream: ForwardStream, { isClosing, isLeaderless, clusterId }: ForwardResponse): void {
+    if (stream !== this.#stream) return;
+    if (isClosing) {
+      stream.finish();
+      return this.#leave('its broker is stopping');
+    }
+    if (clusterId !== undefined && clusterId !== this.#id) {
+      stream.finish();
+      this.#triesLeft = 0;
+      const reason = `one of its addresses leads to cluster ${clusterId}: correct them with \`millrace clusters add\``;
+      this.#leave(reason);
+      return this.#channel.reset(reason);
+    }
+    this.#isConfirmed = true;
+    this.#triesLeft = REOPENINGS_MAX;
+    this.#signs.received(clusterId === undefined ? undefined : isLeaderless);
+    if (this.#waiting.length > 0) for (const outgoing of this.#takeWaiting()) stream.send(outgoing);
+  }
+
+  #ended(stream: ForwardStream, failure: CallFailure | undefined): void {
+    if (stream !== this.#stream) return this.#retired?.();
+    const isDenied = failure?.code === status.UNAUTHENTICATED || failure?.code === status.PERMISSION_DENIED;
+    const cure = isDenied ? '. Give the proxy --fleet-credentials-file or --fleet-tls-certificate, with a name that may `forward`' : '';
+    this.#leave(`${failure?.problem ?? 'it has ended the stream'}${cure}`);
+  }
+
+  /** The loss of a stream that has worked says nothing about the other brokers, so one of them is tried at once. */
+  #leave(reason: string): void {
+    this.#stream = undefined;
+    this.#isConfirmed = false;
+    if (this.#triesLeft-- > 0) this.probe();
+    else this.#signs.failed(reason);
+  }
+}
+
+/** A rejection quotes the keys of the request. */
+function withClientKeys(refusal: Refusal, request: unknown, names: ReadonlySet<string>, keys: DefinitionKeys): Refusal {
+  let { problem } = refusal;
+  withKeys(request, names, (key) => {
+    if (key > 0n) problem = problem.replaceAll(String(keys.toCluster(key)), String(key));
+    return key;
+  });
+  return { ...refusal, problem };
+}

@@ -1,0 +1,125 @@
+/** Builds the service layer of a proxy on the clusters of its fleet. */
+
+import { CommandsService, type PinClockResponse } from '@millrace/proto/v1/commands';
+import { LimitsService } from '@millrace/proto/v1/limits';
+import { isProblem } from '../../../core/protocol/problem.ts';
+import type { ReadModel } from '../../downstream/read-model/questions.ts';
+import { createControlledClock } from '../../platform/controlled-clock.ts';
+import { SameDelay } from '../../platform/same-delay.ts';
+import { createSharedAbort } from '../../platform/shared-abort.ts';
+import { applyMove, type ClockMove } from '../service/admin/clock-move.ts';
+import { COMMAND_TIMEOUT_MS, SHUTDOWN_GRACE_MS } from '../service/create-context.ts';
+import type { ClockControl, ServiceContext } from '../service/gateway-context.ts';
+import { GatewayMetrics } from '../service/gateway-metrics.ts';
+import { CanceledJobs } from '../service/jobs/canceled-jobs.ts';
+import { mergeJobLimits } from '../service/list-job-limits.ts';
+import type { Refusal } from '../service/refusal.ts';
+import type { Requester, Submit } from '../service/submit.ts';
+import { LocalWorkers } from '../service/workers/local-workers.ts';
+import type { ProxyParts } from './cluster-route.ts';
+import type { Clusters } from './clusters.ts';
+import { askEverywhere } from './everywhere.ts';
+import { proxyFleet } from './fleet-calls.ts';
+import { fleetCancelFeed } from './fleet-cancel-feed.ts';
+import { FleetClusters } from './fleet-clusters.ts';
+import { fleetRefreshBoard } from './fleet-refresh-board.ts';
+import { FleetTopology } from './fleet-topology.ts';
+import { fleetWorkers } from './fleet-workers.ts';
+import { withForeignClusters } from './foreign/foreign-routing.ts';
+import { gather, isDenial } from './gather.ts';
+import { FleetJobs } from './jobs/fleet-jobs.ts';
+import { ProxySubmission } from './proxy-submission.ts';
+import { fleetQueries } from './queries/fleet-queries.ts';
+import type { Seed } from './seeds.ts';
+
+export interface ProxyContext extends ServiceContext {
+  readonly clusters: FleetClusters;
+  readonly cluster: FleetTopology;
+}
+
+export interface ProxyOptions extends ProxyParts {
+  readonly seeds: readonly Seed[];
+  readonly isMultiTenant: boolean;
+}
+
+/** A proxy without its ports. */
+export interface ProxyService {
+  readonly context: ProxyContext;
+  readonly readModel: ReadModel;
+  /** Has the signal {@link ServiceContext.shuttingDown}. */
+  readonly shuttingDown: AbortController;
+  /** Gives back the jobs that it holds, and closes the connections to the clusters. Call it after the ports have closed. */
+  close(): Promise<void>;
+}
+
+export function openProxyService(options: ProxyOptions): ProxyService {
+  const { clock, timers, log, isMultiTenant } = options;
+  const shuttingDown = createSharedAbort();
+  const metrics = new GatewayMetrics();
+  const clusters = new FleetClusters(options.seeds, options);
+  const topology = new FleetTopology(clusters, timers);
+  const jobs = new FleetJobs({ clusters, timers, clock, metrics, log });
+  const { readModel, repairs } = fleetQueries(clusters, { timers, metrics, shuttingDown: shuttingDown.signal });
+  // Expressions that the proxy evaluates itself see the moves that it has passed on.
+  const ownClock = createControlledClock(clock);
+  const workers = new LocalWorkers(ownClock);
+  const submit: Submit = (rpc, request, caller, index) => new ProxySubmission(rpc, context, request, caller, index).start();
+  const context: ProxyContext = {
+    clusters,
+    cluster: topology,
+    submit: withForeignClusters(submit, { clusters, timers, clock, metrics }),
+    jobSources: jobs,
+    canceledJobs: new CanceledJobs(fleetCancelFeed(clusters, timers), clock),
+    repairs,
+    workers,
+    workerQueries: fleetWorkers(clusters, workers),
+    fleet: proxyFleet(clusters),
+    postRefresh: fleetRefreshBoard(clusters),
+    readModel: () => readModel,
+    moveClock: (move, requester) => moveClocks(clusters, ownClock, move, requester),
+    async listJobLimits(request, requester) {
+      const ours = clusters.all.filter(({ entry }) => !entry.isForeign);
+      const { answers, gaps, failures } = await gather(ours, LimitsService.listJobLimits, request, requester);
+      if (answers.length === 0) return failures[0] ?? clusters.noneAvailable();
+      const lists = answers.map(({ answer }) => answer);
+      return failures.find(isDenial) ?? mergeJobLimits(lists, gaps);
+    },
+    // Each cluster refuses for itself.
+    isFull: () => false,
+    timers,
+    clock: ownClock,
+    metrics,
+    commandTimeout: new SameDelay(COMMAND_TIMEOUT_MS, clock, timers),
+    shutdownGraceMs: SHUTDOWN_GRACE_MS,
+    shuttingDown: shuttingDown.signal,
+    isMultiTenant,
+    log,
+  };
+  return {
+    context,
+    readModel,
+    shuttingDown,
+    async close() {
+      shuttingDown.abort();
+      await jobs.close();
+      topology.close();
+      clusters.close();
+    },
+  };
+}
+
+async function moveClocks(
+  clusters: Clusters,
+  own: ClockControl,
+  move: ClockMove,
+  { caller }: Requester,
+): Promise<PinClockResponse | Refusal> {
+  const moved = await (move.kind === 'PIN'
+    ? askEverywhere(clusters, CommandsService.pinClock, { timeMs: BigInt(move.atMs) }, caller)
+    : move.kind === 'ADVANCE'
+      ? askEverywhere(clusters, CommandsService.advanceClock, { durationMs: BigInt(move.byMs) }, caller)
+      : askEverywhere(clusters, CommandsService.resetClock, {}, caller));
+  if (isProblem<Refusal>(moved)) return moved;
+  applyMove(own, move);
+  return { timeMs: moved[0]?.timeMs ?? 0n, positions: moved.flatMap(({ positions }) => positions) };
+}

@@ -1,0 +1,135 @@
+/** Asks the clusters of a fleet. `MergedReadModel` merges their answers as it does those of partitions. */
+
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import { type AskRequest, QueriesService } from '../../../../gen/proto/millrace/fleet/v1/queries.ts';
+import { type AnswerSource, type Gathered, isAboutDeployed } from '../../../downstream/read-model/answer-source.ts';
+import type { SentQuestion } from '../../../downstream/read-model/questions/checked-question.ts';
+import { orderOf, readCursor } from '../../../downstream/read-model/questions/order.ts';
+import type { Question } from '../../../downstream/read-model/questions/thread-messages.ts';
+import type { Freshness, MissingCluster, QuestionOptions, QuestionProblem } from '../../../downstream/read-model/questions.ts';
+import { fromJson } from '../../../downstream/read-model/remote-queries.ts';
+import { Caller } from '../../service/authorization/caller.ts';
+import type { Refusal } from '../../service/refusal.ts';
+import type { Clusters, ProxiedCluster } from '../clusters.ts';
+import { type ChangeNotices, oldestOf } from './change-notices.ts';
+import { clusterOfPartition, lookUpAll, missingNow, naming, onlyClusterOf, uncovered } from './coverage.ts';
+import { callForJson } from './pieces.ts';
+import { patternProblem, questionFor, translateAnswers } from './translated-keys.ts';
+
+/** Longest wait for a position if the question names none, and for the answer after that, ms. */
+const WAIT_MS_DEFAULT = 10_000;
+const ANSWER_MS_MAX = 15_000;
+
+const NOTHING: Gathered = { answers: [], freshness: oldestOf([], []) };
+
+type Sent = { readonly refusal: QuestionProblem } | { readonly answers: readonly unknown[]; readonly freshness: Freshness };
+
+/** Says what each cluster is asked in place of a question. Undefined: it is not asked. */
+export type QuestionOfCluster = (clusterId: number) => Question | undefined;
+
+export class ClusterAnswers implements AnswerSource {
+  readonly #clusters: Clusters;
+  readonly #notices: ChangeNotices;
+
+  constructor(clusters: Clusters, notices: ChangeNotices) {
+    this.#clusters = clusters;
+    this.#notices = notices;
+  }
+
+  async ask(question: Question, options: QuestionOptions, of: QuestionOfCluster = () => question): Promise<Gathered | QuestionProblem> {
+    const problem = patternProblem(question);
+    if (problem !== undefined) return problem;
+    if (isAboutDeployed(question)) return await this.#askAny(question, options);
+    const only = onlyClusterOf(question);
+    const named = options.partitions?.map(clusterOfPartition) ?? (only === undefined ? undefined : [only]);
+    const awaited = options.after?.map(({ partitionId }) => clusterOfPartition(partitionId)) ?? [];
+    const doubt = await lookUpAll(this.#clusters, named ?? awaited);
+    // Otherwise the cluster that causes the doubt is asked, and the answer names it.
+    if (doubt !== undefined && named !== undefined) return { kind: 'unavailable', problem: doubt.problem };
+    const needed = this.#clusters.all.filter(({ id }) => (named?.includes(id) ?? true) && of(id) !== undefined);
+    const results = await Promise.all(needed.map((cluster) => this.#askOne(cluster, of(cluster.id) ?? question, options)));
+    const gathered: Gathered[] = [];
+    const missing: MissingCluster[] = [];
+    for (const [index, cluster] of needed.entries()) {
+      const result = results[index] ?? NOTHING;
+      if (!isProblem<QuestionProblem>(result)) gathered.push(result);
+      // Without the one cluster that can have an answer, "nothing found" would be wrong.
+      else if (result.kind !== 'unavailable' || named !== undefined) return result;
+      else if (options.isPartial !== true && uncovered(cluster) === undefined) return withCure(result);
+      else missing.push(uncovered(cluster) ?? { clusterId: cluster.id, cause: 'unavailable', reason: result.problem });
+    }
+    const absent = missing.find(({ cause }) => cause === 'unavailable');
+    if (gathered.length === 0 && absent !== undefined) return { kind: 'unavailable', problem: absent.reason };
+    if (missing.length > 0) options.onMissing?.(missing);
+    options.onAnswered?.(needed.flatMap(({ id }) => (missing.some(({ clusterId }) => clusterId === id) ? [] : id)));
+    const freshnesses = gathered.map(({ freshness }) => freshness);
+    return { answers: gathered.flatMap(({ answers }) => answers), freshness: oldestOf(freshnesses, missing) };
+  }
+
+  askableIds(): readonly number[] {
+    return this.#clusters.all.flatMap((cluster) => (missingNow(cluster) === undefined ? [cluster.id] : []));
+  }
+
+  freshness(): Freshness {
+    return this.#notices.freshness();
+  }
+
+  onChange(listener: () => void): () => void {
+    return this.#notices.listen(listener);
+  }
+
+  /** The home has each deployment first, and the others stand in for it. A cursor is valid only where it was made. */
+  async #askAny(question: Question, options: QuestionOptions): Promise<Gathered | QuestionProblem> {
+    const home = this.#clusters.home();
+    const pinned = clusterOfCursor(question);
+    const covered = this.#clusters.all.filter((cluster) => uncovered(cluster) === undefined && (pinned ?? cluster.id) === cluster.id);
+    let problem: QuestionProblem | undefined;
+    for (const cluster of covered.toSorted((left, right) => Number(right === home) - Number(left === home))) {
+      const result = await this.#askOne(cluster, question, options);
+      if (!isProblem<QuestionProblem>(result) || result.kind !== 'unavailable') return result;
+      problem ??= result;
+    }
+    if (problem !== undefined) return problem;
+    return pinned === undefined
+      ? { kind: 'unavailable', problem: "the proxy knows no cluster that it can ask: see 'millrace clusters'" }
+      : { kind: 'invalid', problem: `the cursor is of cluster ${pinned}, which queries do not cover: begin with the first page` };
+  }
+
+  async #askOne(cluster: ProxiedCluster, given: Question, options: QuestionOptions): Promise<Gathered | QuestionProblem> {
+    const absent = missingNow(cluster);
+    if (absent !== undefined) return { kind: 'unavailable', problem: absent.reason, isLasting: absent.cause !== 'unavailable' };
+    const { visible, signal, asker, timeoutMs = WAIT_MS_DEFAULT } = options;
+    const isHere = (partition: number): boolean => clusterOfPartition(partition) === cluster.id;
+    const question = questionFor(given, cluster);
+    const sent: SentQuestion = { question, visible, partitions: options.partitions?.filter(isHere) };
+    const after = options.after?.filter(({ partitionId }) => isHere(partitionId)) ?? [];
+    const request = { json: JSON.stringify(sent), operation: asker?.operation ?? 'search', after, timeoutMs };
+    const caller = asker?.caller instanceof Caller ? asker.caller : undefined;
+    const limits = { caller, signal, timeoutMs: ANSWER_MS_MAX + (after.length === 0 ? 0 : timeoutMs) };
+    const reply = await callForJson<AskRequest, Sent>(cluster, QueriesService.ask, request, limits);
+    if (isProblem<Refusal>(reply)) return problemOfCall(cluster, reply);
+    if ('refusal' in reply)
+      return reply.refusal.kind === 'invalid' ? reply.refusal : { ...reply.refusal, problem: naming(cluster, reply.refusal.problem) };
+    const answers = reply.answers.map(fromJson);
+    translateAnswers(question.kind, answers, cluster);
+    return { answers, freshness: reply.freshness };
+  }
+}
+
+function clusterOfCursor(question: Question): number | undefined {
+  if (question.kind !== 'search') return undefined;
+  const cursor = question.search.page?.after ?? question.search.page?.before;
+  const order = orderOf(question.collection, question.search.sort);
+  const place = cursor === undefined || isProblem(order) ? undefined : readCursor(order, cursor);
+  return place === undefined || isProblem(place) ? undefined : clusterOfPartition(place.partition);
+}
+
+function problemOfCall(cluster: ProxiedCluster, { code, problem }: Refusal): QuestionProblem {
+  const isDenied = code === status.PERMISSION_DENIED || code === status.UNAUTHENTICATED;
+  return { kind: isDenied ? 'denied' : code === status.INVALID_ARGUMENT ? 'invalid' : 'unavailable', problem: naming(cluster, problem) };
+}
+
+function withCure(missed: QuestionProblem): QuestionProblem {
+  return { ...missed, problem: `${missed.problem}. For an answer without it, send the header 'millrace-partial: true'` };
+}

@@ -1,0 +1,69 @@
+/** Queries and repairs of a proxy, which cover all its clusters. README.md in this folder says what they promise. */
+
+import { isLinked } from '../../../../core/protocol/fleet-list.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import { type ReadInstanceRecordsRequest, RepairsService } from '../../../../gen/proto/millrace/fleet/v1/queries.ts';
+import { MergedReadModel } from '../../../downstream/read-model/merged-read-model.ts';
+import type { PositionToken, ReadModel } from '../../../downstream/read-model/questions.ts';
+import { locateAt, locateAtLost } from '../../fleet/locate-keys.ts';
+import { type Locate, locateInFleet } from '../../service/moved-keys.ts';
+import type { InstanceRecords } from '../../service/records/instance-records.ts';
+import { type Refusal, refuse } from '../../service/refusal.ts';
+import type { Repairs } from '../../service/repairs.ts';
+import type { Clusters, ProxiedCluster } from '../clusters.ts';
+import { BatchAnswers } from './batch-answers.ts';
+import { ChangeNotices } from './change-notices.ts';
+import { ClusterAnswers } from './cluster-answers.ts';
+import { callCluster, refusalOfCluster } from './cluster-call.ts';
+import { changeParts, startParts } from './fleet-batches.ts';
+import { FleetFollow, type FollowContext } from './fleet-follow.ts';
+import { callForJson } from './pieces.ts';
+
+/** Longest wait for the records of an instance, ms. The cluster reads up to 500,000 to find them. */
+const RECORDS_MS_MAX = 60_000;
+
+export function fleetQueries(clusters: Clusters, context: FollowContext): { readonly readModel: ReadModel; readonly repairs: Repairs } {
+  const answers = new BatchAnswers(new ClusterAnswers(clusters, new ChangeNotices(clusters, context.timers)));
+  const ofKey = (key: bigint): Promise<ProxiedCluster | Refusal> => clusters.lookUp(() => clusters.ofKey(key));
+  const repairs: Repairs = {
+    processedPosition: async (key) =>
+      positionOf(await callCluster(await ofKey(key), RepairsService.getProcessedPosition, { key }, undefined)),
+    locate(keys) {
+      const askers = clusters.all
+        .filter(({ entry }) => isLinked(entry))
+        .map(({ id, channel, unavailable }): [number, Locate] => [id, unavailable ? async () => unavailable : locateAt(id, channel)]);
+      for (const { id, entry } of clusters.all) if (entry.state === 'lost') askers.push([id, locateAtLost(id)]);
+      return locateInFleet(new Map(askers), keys);
+    },
+    startBatch: (head, plan, items, requester) => startParts(clusters, { head, plan, items }, requester),
+    changeBatch: (change, requester) => changeParts(clusters, answers.parts, change, requester),
+    async deleteHistory(request, { caller, actor = '' }) {
+      const cluster = await ofKey(request.processInstanceKey);
+      const written = positionOf(await callCluster(cluster, RepairsService.deleteHistory, { ...request, actor }, caller));
+      return isProblem<Refusal>(written) ? written : { partitionNumber: written.partitionId, position: Number(written.position) };
+    },
+    async recordsOf(instance, { caller }, signal) {
+      const processInstanceKey = BigInt(instance.processInstanceKey);
+      const cluster = await ofKey(processInstanceKey);
+      if (isProblem(cluster)) return cluster;
+      const options = { caller, signal, timeoutMs: RECORDS_MS_MAX };
+      return (
+        refusalOfCluster(cluster) ??
+        (await callForJson<ReadInstanceRecordsRequest, InstanceRecords>(
+          cluster,
+          RepairsService.readInstanceRecords,
+          { processInstanceKey },
+          options,
+        ))
+      );
+    },
+    follow: (call, { caller }) => new FleetFollow(call, clusters, context, caller).run(),
+  };
+  return { readModel: new MergedReadModel(answers), repairs };
+}
+
+function positionOf(response: { readonly position: PositionToken | undefined } | Refusal): PositionToken | Refusal {
+  if (isProblem<Refusal>(response)) return response;
+  return response.position ?? refuse(status.INTERNAL, 'internal error: the cluster has answered without a position');
+}

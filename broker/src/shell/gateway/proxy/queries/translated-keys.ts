@@ -1,0 +1,85 @@
+/** Translates the definition keys in questions and answers between the fleet and one cluster. */
+
+import { partitionNumber, partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
+import { isAboutDeployed } from '../../../downstream/read-model/answer-source.ts';
+import { DEFINITION_KEYS } from '../../../downstream/read-model/questions/columns.ts';
+import { isObject, type LooseFilter } from '../../../downstream/read-model/questions/conditions.ts';
+import type { Answers, Question } from '../../../downstream/read-model/questions/thread-messages.ts';
+import { invalid } from '../../../downstream/read-model/questions/values.ts';
+import type { QuestionProblem } from '../../../downstream/read-model/questions.ts';
+import type { ProxiedCluster } from '../clusters.ts';
+
+/** Nothing has it. */
+export const NO_KEY = '0';
+const ABOVE_ALL = String(2n ** 63n - 1n);
+const KEY = /^\d{1,19}$/;
+
+type Answer = Answers[keyof Answers];
+type Translate = (key: string) => string;
+
+/** Returns a filter, or what a statistic is about, with other conditions on some fields. Its depth was checked. */
+export function withConditions(part: unknown, replaced: (name: string, condition: unknown) => unknown): unknown {
+  if (Array.isArray(part)) return part.map((one) => withConditions(one, replaced));
+  if (!isObject(part)) return part;
+  const isInner = (name: string): boolean => name === '$or' || name === '$and' || name === 'filter';
+  return Object.fromEntries(
+    Object.entries(part).map(([name, value]) => [name, isInner(name) ? withConditions(value, replaced) : replaced(name, value)]),
+  );
+}
+
+/** The same for all conditions of a question. */
+export function questionWith(question: Question, replaced: (name: string, condition: unknown) => unknown): Question {
+  if (question.kind === 'search') return { ...question, search: withConditions(question.search, replaced) } as Question;
+  return question.kind === 'statistics' ? ({ ...question, about: withConditions(question.about, replaced) } as Question) : question;
+}
+
+/** Returns a condition with other keys. What is no key stays, so that the cluster says what is wrong with it. */
+export function withKeys(condition: unknown, translate: Translate): unknown {
+  if (Array.isArray(condition)) return condition.map((one) => withKeys(one, translate));
+  if (isObject(condition)) return Object.fromEntries(Object.entries(condition).map(([name, value]) => [name, withKeys(value, translate)]));
+  return (typeof condition === 'string' || typeof condition === 'number') && KEY.test(String(condition))
+    ? translate(String(condition))
+    : condition;
+}
+
+/** The digits of a definition's key differ from cluster to cluster, so a pattern means something else in each. */
+export function patternProblem(question: Question): QuestionProblem | undefined {
+  let problem: QuestionProblem | undefined;
+  questionWith(question, (name, condition) => {
+    if (DEFINITION_KEYS.has(name) && isObject(condition) && condition['$like'] !== undefined)
+      problem = invalid(`a proxy cannot compare ${name} with $like: use $eq or $in`);
+    return condition;
+  });
+  return problem;
+}
+
+/** Returns a question as one cluster gets it. */
+export function questionFor(question: Question, { id, definitionKeys }: ProxiedCluster): Question {
+  const shown = partitionOfKey(definitionKeys.toFleet(wireKey(partitionNumber(id, 1), 0)));
+  const translate: Translate = (digits) => {
+    const [key, partition] = [BigInt(digits), partitionOfKey(BigInt(digits))];
+    // A key of no definition stays below or above all of them.
+    return partition === shown ? String(definitionKeys.toCluster(key)) : partition < shown ? NO_KEY : ABOVE_ALL;
+  };
+  if ((question.kind === 'get' || question.kind === 'file') && isAboutDeployed(question))
+    return { ...question, key: withKeys(question.key, translate) as string };
+  return questionWith(question, (name, condition) => (DEFINITION_KEYS.has(name) ? withKeys(condition, translate) : condition));
+}
+
+/** Gives the items of a cluster's answers the keys that clients know, in place. */
+export function translateAnswers(kind: Question['kind'], answers: readonly Answer[], { definitionKeys }: ProxiedCluster): void {
+  for (const item of answers.flatMap((answer) => itemsOf(kind, answer)) as Record<string, unknown>[])
+    for (const name of DEFINITION_KEYS) {
+      const key = item[name];
+      if (typeof key === 'string' && KEY.test(key)) item[name] = String(definitionKeys.toFleet(BigInt(key)));
+    }
+}
+
+/** Returns the items that an answer has whole. */
+export function itemsOf(kind: Question['kind'], answer: Answer): readonly LooseFilter[] {
+  if (kind === 'file' || answer === undefined) return [];
+  if (kind === 'get') return [answer as LooseFilter];
+  if (kind === 'statistics') return answer as Answers['statistics'];
+  const placed = kind === 'search' ? (answer as Answers['search']).items : (answer as Answers['items']);
+  return placed.flatMap(({ item }) => (item === undefined ? [] : [item]));
+}

@@ -1,0 +1,203 @@
+/**
+ * Routes a message, or a command with a request id or a business id. The former owners of the text are asked first, and
+ * then its owner. See the README beside this file.
+ */
+import { type Claim, type Verdict, verdictOf } from '../../../../core/protocol/claim.ts';
+import type { FleetList } from '../../../../core/protocol/fleet-list.ts';
+import { isNoCreates } from '../../../../core/protocol/fleet-refusals.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import { formerOwnersOf, ownerOf } from '../../../../core/protocol/text-owner.ts';
+import type { Timers } from '../../../platform/timers.ts';
+import type { CommandRpc } from '../../service/command-rpc.ts';
+import { type Refusal, refuse } from '../../service/refusal.ts';
+import type { WrittenCommand } from '../../service/submit.ts';
+import type { Answered, Clusters, ForwardOptions, ProxiedCluster } from '../clusters.ts';
+import { doubtOf, lackOf, lacksDeployments, subscriptionLackOf } from './readiness.ts';
+import type { Subject } from './subject.ts';
+
+/** Pauses before a call is routed again because a list or a cluster was out of date, in milliseconds. Then it is refused. */
+const PAUSES_MS = [0, 25, 50, 100, 200, 400, 800];
+
+interface TextParts {
+  readonly clusters: Pick<Clusters, 'list' | 'all' | 'ofId' | 'pick' | 'noneAvailable' | 'refresh'>;
+  readonly timers: Timers;
+}
+
+interface Outcome<Response> {
+  readonly result: Response | Refusal;
+  readonly written?: WrittenCommand | undefined;
+  /** Why the cluster has not run the command. */
+  readonly verdict?: Verdict | undefined;
+  /** Nothing has changed, and a newer list or a moment's wait may help. */
+  readonly isEarly?: boolean;
+}
+
+/** One command with a text on its way through the proxy. */
+export class TextCall<Request, Response> {
+  readonly #parts: TextParts;
+  readonly #rpc: CommandRpc<Request, Response>;
+  readonly #request: Request;
+  readonly #subject: Subject;
+  readonly #options: ForwardOptions;
+
+  constructor(parts: TextParts, rpc: CommandRpc<Request, Response>, request: Request, subject: Subject, options: ForwardOptions) {
+    this.#parts = parts;
+    this.#rpc = rpc;
+    this.#request = request;
+    this.#subject = subject;
+    this.#options = options;
+  }
+
+  /** Calls `answered` once. */
+  start(answered: Answered<Response>): void {
+    this.#run().then(
+      ({ result, written }) => answered(result, written),
+      (bug: unknown) => answered(refuse(status.INTERNAL, `internal error: the command could not be routed: ${String(bug)}`), undefined),
+    );
+  }
+
+  async #run(): Promise<Outcome<Response>> {
+    const { clusters, timers } = this.#parts;
+    for (let attempt = 0; ; attempt++) {
+      const { list } = clusters;
+      if (list === undefined) return { result: clusters.noneAvailable() };
+      const outcome = await (this.#subject.isFree ? this.#sendFree(list, attempt > 0) : this.#sendBound(list));
+      const pauseMs = PAUSES_MS[attempt];
+      if (outcome.isEarly !== true || pauseMs === undefined || this.#options.isOver === true) return outcome;
+      if (pauseMs > 0) await new Promise<void>((resolve) => void timers.schedule(pauseMs, resolve));
+      await clusters.refresh();
+    }
+  }
+
+  /** A message without an id prefers the owner of its correlation key, which keeps the order. Only the cluster knows whether it starts a process. */
+  async #sendFree(list: FleetList, isRefreshed: boolean): Promise<Outcome<Response>> {
+    const { text } = this.#subject;
+    const isSimple = text !== '' && formerOwnersOf(list, text).length === 0;
+    const isOwnerHung = isSimple && this.#parts.clusters.all.some(({ id, isHung }) => isHung === true && id === ownerOf(list, text));
+    const first = isSimple && !isOwnerHung ? await this.#askOwner(list, 'AS_OWNER') : undefined;
+    if (first !== undefined && (!isUntouched(first) || (first.isEarly === true && !isRefreshed))) return first;
+    let outcome = first ?? { result: this.#parts.clusters.noneAvailable() };
+    for (const cluster of this.#candidates(list)) {
+      // A correlation that meets no subscription is not confirmed, so it can try.
+      const lack = this.#subject.kind === 'message' ? subscriptionLackOf(this.#parts.clusters, cluster) : undefined;
+      if (lack !== undefined) {
+        outcome = early(`cluster ${cluster.id} ${lack}, so the message could miss its instance. If that lasts, see 'millrace clusters'`);
+        continue;
+      }
+      outcome = await this.#ask(cluster, { era: list.era, claim: 'IF_FREE' });
+      if (outcome.verdict === 'needsOwner') return first ?? (await this.#sendBound(list));
+      if (!isUntouched(outcome)) break;
+      cluster.counts.failOvers++;
+    }
+    return outcome;
+  }
+
+  /** The active clusters that are up: first those that lack nothing and do not hang, and among them the owner. */
+  *#candidates(list: FleetList): Generator<ProxiedCluster> {
+    const { clusters } = this.#parts;
+    const { text } = this.#subject;
+    const owner = text === '' ? undefined : clusters.all.find(({ id, health }) => health === 'up' && id === ownerOf(list, text));
+    const tried: ProxiedCluster[] = [];
+    const lacking: ProxiedCluster[] = [];
+    for (let cluster = owner ?? clusters.pick(); cluster !== undefined; cluster = clusters.pick(tried)) {
+      tried.push(cluster);
+      if (cluster.isHung !== true && lackOf(clusters, cluster, this.#subject) === undefined) yield cluster;
+      else lacking.push(cluster);
+    }
+    yield* lacking;
+  }
+
+  async #sendBound(list: FleetList): Promise<Outcome<Response>> {
+    const formers = formerOwnersOf(list, this.#subject.text);
+    const outcomes = formers.length === 0 ? [] : await this.#askFormerOwners(formers, list.era);
+    const decisive = outcomes.find(isHeld) ?? outcomes.find(({ verdict }) => verdict !== 'notHeld' && verdict !== 'locked');
+    return decisive ?? (await this.#askOwner(list, outcomes.some(({ verdict }) => verdict === 'locked') ? 'AS_OWNER_LOCKED' : 'AS_OWNER'));
+  }
+
+  /** Resolves when all have answered, or one holds the text. */
+  #askFormerOwners(ids: readonly number[], era: number): Promise<readonly Outcome<Response>[]> {
+    return new Promise((resolve, reject) => {
+      const outcomes: Outcome<Response>[] = [];
+      const note = (id: number, outcome: Outcome<Response>): void => {
+        const { result, isEarly } = outcome;
+        const isSilent =
+          isProblem<Refusal>(result) && result.code === status.UNAVAILABLE && isEarly !== true && outcome.verdict === undefined;
+        outcomes.push(isSilent ? { result: unknowable(`cluster ${id} may still hold`, id, result) } : outcome);
+        if (isHeld(outcome) || outcomes.length === ids.length) resolve(outcomes);
+      };
+      for (const id of ids) {
+        const cluster = this.#parts.clusters.ofId(id);
+        if (isProblem<Refusal>(cluster)) note(id, early(cluster.problem));
+        // It would not know which of its start locks a message needs.
+        else if (this.#subject.kind !== 'creation' && cluster.health === 'up' && lacksDeployments(this.#parts.clusters, cluster))
+          note(id, early(`cluster ${id} may hold the correlation key of this call, and has not received all deployments yet`));
+        else this.#ask(cluster, { era, claim: 'IF_HELD' }).then((outcome) => note(id, outcome), reject);
+      }
+    });
+  }
+
+  async #askOwner(list: FleetList, claim: Claim['claim']): Promise<Outcome<Response>> {
+    const { clusters } = this.#parts;
+    const owner = clusters.ofId(ownerOf(list, this.#subject.text));
+    if (isProblem<Refusal>(owner)) return early(owner.problem);
+    if (owner.unavailable !== undefined) return { result: unknowable(`cluster ${owner.id} owns`, owner.id, owner.unavailable) };
+    const lack = lackOf(clusters, owner, this.#subject);
+    if (lack !== undefined) return early(`cluster ${owner.id} owns the id or correlation key of this call, and ${lack}`);
+    return await this.#ask(owner, { era: list.era, claim });
+  }
+
+  #ask(cluster: ProxiedCluster, claim: Claim): Promise<Outcome<Response>> {
+    const { caller, actor, isOver } = this.#options;
+    if (isOver === true) return Promise.resolve({ result: refuse(status.CANCELLED, 'the caller has stopped waiting') });
+    return new Promise((resolve) =>
+      cluster.forward(this.#rpc, this.#request, { caller, actor, claim }, (result, written) =>
+        resolve(isProblem<Refusal>(result) ? this.#refused(cluster, result, written) : { result, written }),
+      ),
+    );
+  }
+
+  #refused(cluster: ProxiedCluster, refusal: Refusal, written: WrittenCommand | undefined): Outcome<Response> {
+    const { code, problem } = refusal;
+    const verdict = code === status.FAILED_PRECONDITION ? verdictOf(problem) : undefined;
+    if (verdict === 'oldEra' || verdict === 'newEra')
+      return early(`the list of clusters is changing, and cluster ${cluster.id} has another one`);
+    if (verdict === 'undecided')
+      return {
+        result: unavailable('the message starts several processes, and another cluster still runs one for its key: publish it instead'),
+        verdict,
+      };
+    if (verdict !== undefined) return { result: unavailable(problem), verdict };
+    if (code === status.FAILED_PRECONDITION && isNoCreates(problem)) return early(`cluster ${cluster.id} takes no new work at the moment`);
+    const isUnmet = code === status.NOT_FOUND && this.#subject.kind === 'correlation';
+    const doubt = isUnmet ? doubtOf(this.#parts.clusters, cluster, this.#subject) : undefined;
+    return doubt === undefined
+      ? { result: refusal, written }
+      : { result: unavailable(`no subscription was found, but ${doubt}`), verdict: 'undecided' };
+  }
+}
+
+/** Whether a former owner has answered a repeat, or has refused a duplicate. */
+function isHeld({ result }: Outcome<unknown>): boolean {
+  return !isProblem<Refusal>(result) || result.code === status.ALREADY_EXISTS;
+}
+
+/** Whether a cluster has not looked at a message, so that another one may. */
+function isUntouched({ result, verdict }: Outcome<unknown>): boolean {
+  return verdict === undefined && isProblem<Refusal>(result) && result.code === status.UNAVAILABLE && result.isUnwritten === true;
+}
+
+function unavailable(problem: string): Refusal {
+  return { ...refuse(status.UNAVAILABLE, problem), isUnwritten: true };
+}
+
+function early(problem: string): Outcome<never> {
+  return { result: unavailable(`${problem}; repeat the call`), isEarly: true };
+}
+
+function unknowable(relation: string, clusterId: number, cause: Refusal): Refusal {
+  const cure = `Repeat the call when it is back, or run \`millrace clusters lost ${clusterId}\` and accept duplicates`;
+  return unavailable(
+    `${relation} the id or correlation key of this call, so no other cluster can rule out a duplicate (${cause.problem}). ${cure}`,
+  );
+}

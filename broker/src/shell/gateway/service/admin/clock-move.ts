@@ -1,0 +1,50 @@
+/** Moves the clock of a broker that was started with `--clock controlled`. */
+import type { PinClockResponse } from '@millrace/proto/v1/commands';
+import type { PositionToken } from '@millrace/proto/v1/position';
+import { isProblem, type Problem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import { submitAll } from '../command-batch.ts';
+import type { CommandRpc } from '../command-rpc.ts';
+import type { ClockControl, GatewayContext } from '../gateway-context.ts';
+import { operations } from '../operations.ts';
+import { positionToken } from '../position-token.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import type { Requester } from '../submit.ts';
+
+/** One move of the controlled clock. */
+export type ClockMove =
+  /** Stops the clock at this instant, milliseconds since 1970. */
+  | { readonly kind: 'PIN'; readonly atMs: number }
+  /** Moves the clock forward, milliseconds. */
+  | { readonly kind: 'ADVANCE'; readonly byMs: number }
+  /** Lets the clock run with the clock of the system again. */
+  | { readonly kind: 'RESET' };
+
+const OPERATIONS = { PIN: operations.pinClock, ADVANCE: operations.advanceClock, RESET: operations.resetClock };
+
+/**
+ * Moves the clock, and resolves when every partition has recorded the move. A partition that takes
+ * no commands at the moment is left out of the positions.
+ */
+export async function moveClock(move: ClockMove, context: GatewayContext, requester: Requester): Promise<PinClockResponse | Refusal> {
+  const { clock, clockControl } = context;
+  if (clockControl === undefined)
+    return refuse(status.FAILED_PRECONDITION, 'the clock cannot be moved: start the broker with --clock controlled');
+  const problem = applyMove(clockControl, move);
+  if (problem !== undefined) return refuse(status.INVALID_ARGUMENT, problem.problem);
+  const recordMove: CommandRpc<number, PositionToken> = {
+    name: 'MoveClock',
+    operation: OPERATIONS[move.kind],
+    prepare: (time) => ({ valueType: 'CLOCK', intent: move.kind, key: -1, value: { time } }),
+    respond: (_record, partition, _context, _time, position) => positionToken(partition, position),
+  };
+  const results = await submitAll(recordMove, clock.nowMs(), context, requester);
+  return { timeMs: BigInt(clock.nowMs()), positions: results.flatMap((result) => (isProblem(result) ? [] : result)) };
+}
+
+export function applyMove(control: ClockControl, move: ClockMove): Problem | undefined {
+  if (move.kind === 'PIN') return control.pin(move.atMs);
+  if (move.kind === 'ADVANCE') return control.advance(move.byMs);
+  control.reset();
+  return undefined;
+}

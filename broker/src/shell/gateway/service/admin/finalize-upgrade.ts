@@ -1,0 +1,60 @@
+/** Ends a rolling upgrade: raises the feature level when all members are present and support it. */
+import type { FinalizeUpgradeRequest, FinalizeUpgradeResponse } from '@millrace/proto/v1/admin';
+import { rangeText } from '../../../../core/protocol/levels.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import type { MemberBuild } from '../../../cluster/upgrade/feature-level.ts';
+import { raiseLevelCommand } from '../../../cluster/upgrade/raise-level.ts';
+import type { CommandRpc } from '../command-rpc.ts';
+import type { GatewayContext } from '../gateway-context.ts';
+import { operations } from '../operations.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import { type Requester, submitCommand } from '../submit.ts';
+
+const raise: CommandRpc<number, object> = {
+  name: 'FinalizeUpgrade',
+  operation: operations.finalizeUpgrade,
+  prepare: raiseLevelCommand,
+  respond: () => ({}),
+};
+
+/** A repeat does no harm. FAILED_PRECONDITION names the members that are missing or too old. */
+export async function finalizeUpgrade(
+  { level: asked, dryRun }: FinalizeUpgradeRequest,
+  context: GatewayContext,
+  requester: Requester,
+): Promise<FinalizeUpgradeResponse | Refusal> {
+  const { cluster } = context;
+  const { upgrade } = cluster;
+  if (upgrade === undefined) return refuse(status.UNIMPLEMENTED, 'this gateway knows no feature level');
+  const brokers = await cluster.askBrokers();
+  const [previousLevel, builds] = [upgrade.level, upgrade.builds()];
+  const level = asked === 0 ? Math.max(...builds.map(({ levelMax }) => levelMax)) : asked;
+  if (level < previousLevel)
+    return refuse(status.INVALID_ARGUMENT, `the cluster is at feature level ${previousLevel}, and a level cannot be lowered to ${level}`);
+  if (level > previousLevel) {
+    const present = new Set(builds.flatMap(({ member, alive }) => (alive ? member : [])));
+    const missing = brokers.filter(({ nodeId }) => !present.has(String(nodeId))).map(({ nodeId }) => nodeId);
+    const problem = missingProblem(missing, cluster.clusterSize - brokers.length) ?? buildProblem(builds, level);
+    if (problem !== undefined) return refuse(status.FAILED_PRECONDITION, `the feature level stays at ${previousLevel}: ${problem}`);
+  }
+  if (dryRun) return { previousLevel, level };
+  const answer = await submitCommand(raise, level, context, requester);
+  if (isProblem(answer)) return answer as Refusal;
+  upgrade.learn(level);
+  return { previousLevel, level };
+}
+
+/** `unknown`: the number of brokers that the cluster should have, and that this member does not know. */
+function missingProblem(nodeIds: readonly number[], unknown: number): string | undefined {
+  const cure = "or take its replicas away with 'millrace admin balance --without'";
+  if (nodeIds.length > 0) return `broker ${nodeIds.join(', ')} does not answer. Start it with the new build, ${cure}`;
+  return unknown > 0 ? `${unknown} of the brokers of the cluster are not known here. Start them with the new build` : undefined;
+}
+
+function buildProblem(builds: readonly MemberBuild[], level: number): string | undefined {
+  const older = builds.filter(({ alive, levelMax }) => alive && levelMax < level);
+  if (older.length === 0) return undefined;
+  const names = older.map(({ member, levelMin: min, levelMax: max }) => `member ${member} supports ${rangeText({ min, max })}`);
+  return `level ${level} needs a newer build, and ${names.join(', ')}. Upgrade all brokers and gateways first`;
+}

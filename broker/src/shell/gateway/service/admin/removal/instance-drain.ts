@@ -1,0 +1,112 @@
+/** Moves the instances of one partition that this broker leads to the partitions that stay. */
+
+import { instanceCount } from '../../../../../core/engine/removal-report.ts';
+import { wireKey } from '../../../../../core/protocol/key.ts';
+import { partitionOfMessage } from '../../../../../core/protocol/partition-of-message.ts';
+import { isProblem } from '../../../../../core/protocol/problem.ts';
+import type { LocalReplica } from '../../../../cluster/local-replicas.ts';
+import { moveInstance } from '../../commands/move-instance.ts';
+import type { GatewayContext } from '../../gateway-context.ts';
+import { submitCommand } from '../../submit.ts';
+import type { DrainStatus } from './removal-progress.ts';
+
+const MOVES_UNDER_WAY_MAX = 100;
+/** Keys that one pass over the state collects. */
+const PASS_INSTANCES_MAX = 500_000;
+/** Pause before instances that could not move are tried again, in milliseconds. */
+const BLOCKED_PAUSE_MS = 30_000;
+const NAMED_MAX = 20;
+/** Obstacles that say nothing about the next attempt. */
+const UNDECIDED: ReadonlySet<string> = new Set(['ENDED', 'CANCELED']);
+
+const UNBLOCKED: DrainStatus = { isBlocked: false, unmovable: [] };
+
+export class InstanceDrain {
+  readonly #replica: LocalReplica;
+  readonly #gateway: GatewayContext;
+  #isRunning = false;
+  #last: { readonly revision: number; readonly nextAtMs: number; readonly status: DrainStatus } | undefined;
+
+  constructor(replica: LocalReplica, gateway: GatewayContext) {
+    this.#replica = replica;
+    this.#gateway = gateway;
+  }
+
+  get status(): DrainStatus {
+    return this.#last?.revision === this.#replica.state().removal.revision ? this.#last.status : UNBLOCKED;
+  }
+
+  /** Makes a pass if one is due. Rejects if the state cannot be read. */
+  async run(): Promise<void> {
+    const { removal, routing, messageTransfers, timeline } = this.#replica.state();
+    const { open, revision } = removal;
+    const { clock } = this.#gateway;
+    // Start locks travel with the messages, and their instances follow them.
+    const isRouted = routing.row?.partitionCount === open?.partitionCount && messageTransfers.sent === undefined;
+    if (open === undefined || !isRouted || timeline.isPaused || this.#isRunning) return;
+    if (this.#last?.revision === revision && clock.monotonicMs() < this.#last.nextAtMs) return;
+    this.#isRunning = true;
+    try {
+      const keys = this.#replica.partition.id > open.partitionCount ? await this.#roots() : this.#misplaced(open.partitionCount);
+      const status = await this.#move(keys, revision, open.allowsSignals);
+      const isIdle = status.isBlocked || (keys.length === 0 && this.#replica.partition.id <= open.partitionCount);
+      this.#last = { revision, status, nextAtMs: clock.monotonicMs() + (isIdle ? BLOCKED_PAUSE_MS : 0) };
+    } finally {
+      this.#isRunning = false;
+    }
+  }
+
+  /** From a snapshot, because instances may be paged out, and the history may be off. */
+  async #roots(): Promise<readonly number[]> {
+    if (instanceCount(this.#replica.state()) === 0) return [];
+    const snapshot = await this.#replica.exportSource.snapshot();
+    const keys = new Set<number>();
+    try {
+      for await (const { valueType, key, value } of snapshot.chunks) {
+        if (valueType === 'PROCESS_INSTANCE' && key === value.processInstanceKey && value.parentProcessInstanceKey < 0) keys.add(key);
+        if (keys.size === PASS_INSTANCES_MAX) break;
+      }
+    } finally {
+      await snapshot.close();
+    }
+    return [...keys];
+  }
+
+  /** Instances whose business id belongs to another partition now. Only there do they keep it unique. */
+  #misplaced(partitionCount: number): readonly number[] {
+    const keys: number[] = [];
+    for (const [key, { value, isCalled }] of this.#replica.state().creations.table.entries())
+      if (
+        isCalled !== true &&
+        value.businessId !== '' &&
+        partitionOfMessage(value.businessId, partitionCount) !== this.#replica.partition.id
+      )
+        keys.push(key);
+    return keys;
+  }
+
+  async #move(keys: readonly number[], revision: number, allowsSignals: boolean): Promise<DrainStatus> {
+    const { partition, state } = this.#replica;
+    const { cluster, shuttingDown } = this.#gateway;
+    const unmovable: DrainStatus['unmovable'][number][] = [];
+    let [next, decided] = [0, 0];
+    const goesOn = (): boolean => !shuttingDown.aborted && state().removal.revision === revision && partition.status().role === 'leader';
+    const work = async (): Promise<void> => {
+      while (next < keys.length && goesOn()) {
+        const processInstanceKey = wireKey(partition.number, keys[next++] as number);
+        const result = await submitCommand(
+          moveInstance,
+          { processInstanceKey, clusterId: cluster.clusterId, allowsSignals },
+          this.#gateway,
+        );
+        if (isProblem(result) || UNDECIDED.has(result.obstacle)) continue;
+        // A busy instance is named, but does not block: it is tried again at once.
+        if (result.obstacle !== 'BUSY') decided++;
+        if (result.outcome === 'REFUSED' && unmovable.length < NAMED_MAX)
+          unmovable.push({ key: String(processInstanceKey), reason: result.reason });
+      }
+    };
+    await Promise.all(Array.from({ length: Math.min(keys.length, MOVES_UNDER_WAY_MAX) }, work));
+    return { isBlocked: unmovable.length > 0 && decided === keys.length && keys.length < PASS_INSTANCES_MAX, unmovable };
+  }
+}

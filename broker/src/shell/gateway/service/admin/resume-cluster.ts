@@ -1,0 +1,31 @@
+/** Ends the pause that a cluster is in after a restore, and makes its timeline the one that counts in the archive. */
+import type { ResumeClusterResponse } from '@millrace/proto/v1/admin';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import { timeline } from '../../../../core/protocol/values/timeline.ts';
+import { submitAll } from '../command-batch.ts';
+import type { CommandRpc } from '../command-rpc.ts';
+import type { GatewayContext } from '../gateway-context.ts';
+import { operations } from '../operations.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import type { Requester } from '../submit.ts';
+
+const resumePartition: CommandRpc<undefined, object> = {
+  name: 'ResumeCluster',
+  operation: operations.resumeCluster,
+  prepare: () => ({ valueType: 'TIMELINE', intent: 'RESUME', key: -1, value: timeline.codec.initial }),
+  respond: () => ({}),
+};
+
+/** Resolves when all partitions have resumed. After a refusal, those that could be reached have. */
+export async function resumeCluster(context: GatewayContext, requester: Requester): Promise<ResumeClusterResponse | Refusal> {
+  // A caller without the permission is refused below, and must change nothing before.
+  const isAllowed = requester.caller?.grant(operations.resumeCluster).refusal === undefined;
+  const rival = isAllowed ? await context.archive?.takeOver() : undefined;
+  if (rival !== undefined) return refuse(status.FAILED_PRECONDITION, rival.problem);
+  const results = await submitAll(resumePartition, undefined, context, requester);
+  const index = results.findIndex((result) => isProblem(result));
+  if (index < 0) return {};
+  const { code, problem } = results[index] as Refusal;
+  return refuse(code, `partition ${index + 1} may still be paused (${problem}): resume the cluster again`);
+}

@@ -1,0 +1,10 @@
+/** Names who administers. Backups, promotions and changes of replicas are no commands, so the log of records cannot. */
+import type { Logger } from '../../../platform/logger.ts';
+import type { Operation } from '../operations.ts';
+import type { Caller } from './caller.ts';
+
+/** Writes a line of output for an allowed call that only administrators may make, unless it only reads. */
+export function audit(log: Logger | undefined, operation: Operation, caller: Caller | undefined, facts: object = {}): void {
+  if (operation.isAudited && caller !== undefined)
+    log?.info({ ...facts, operation: operation.name, caller: caller.name }, 'administration');
+}

@@ -1,0 +1,121 @@
+/** A caller who is known. This is the only place that decides who may do what. */
+
+import { status } from '../../../../core/protocol/status.ts';
+import type { VisiblePart } from '../../../downstream/read-model/questions.ts';
+import type { Operation, Permission, Requirement } from '../operations.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+
+const GROUP = 'group:';
+/** Most groups that a refusal names. */
+const GROUPS_SHOWN = 20;
+
+/** What some callers may do. Without lists of processes and tenants, they may do it everywhere. */
+export interface AccessRule {
+  /** Names of callers, `group:NAME` for a group of a token, or `*` for everybody who is known. */
+  readonly who: readonly string[];
+  readonly may: readonly Permission[];
+  readonly processes?: readonly string[] | undefined;
+  readonly tenants?: readonly string[] | undefined;
+}
+
+/** What the rules allow a caller to do with one operation. */
+export interface Grant {
+  /** Why they may not use it at all. Undefined if they may, at least in part. */
+  readonly refusal: Refusal | undefined;
+  /** Where they may use it. Undefined: everywhere. */
+  readonly limits: readonly VisiblePart[] | undefined;
+  /** The tenants that they may use it for. Undefined: all, or the rules name processes, too; see `limits`. */
+  readonly tenantIds: readonly string[] | undefined;
+  /** The name that the log keeps with the command. Jobs name their worker already, and there are too many to note each. */
+  readonly actor: string | undefined;
+}
+
+/** Returns the rules that are about a caller. */
+export function rulesOf<R extends { readonly who?: readonly string[] | undefined }>(
+  name: string,
+  groups: readonly string[],
+  rules: readonly R[],
+): readonly R[] {
+  // Keycloak sends the path of a group, `/operators`, unless its mapper is told otherwise.
+  const groupNames = groups.flatMap((group) => (group.startsWith('/') ? [group, group.slice(1)] : [group]));
+  // People can choose their names at some issuers, and must not choose a group.
+  const names = new Set(['*', ...(name.startsWith(GROUP) ? [] : [name]), ...groupNames.map((group) => GROUP + group)]);
+  return rules.filter(({ who = [] }) => who.some((one) => names.has(one)));
+}
+
+/** Keeps callers and tenants to their commands a second. */
+export interface RateCounter {
+  /** Counts a command. Returns a refusal with the time to wait if its caller or its tenant is too fast. */
+  spend(caller: Caller, operation: Operation, request: unknown): Refusal | undefined;
+}
+
+export class Caller {
+  /** Name of the person or program. The log keeps it with their commands. */
+  readonly name: string;
+  readonly groups: readonly string[];
+  /** How the issuer vouches for them. Undefined: they have a password or a certificate. */
+  readonly proof: 'token' | 'session' | undefined;
+  /** The rules that are about this caller. */
+  readonly rules: readonly AccessRule[];
+  /** Undefined for a caller whom a proxy has identified, and counted. */
+  readonly rates: RateCounter | undefined;
+  readonly #grants = new Map<Operation, Grant>();
+
+  constructor(name: string, groups: readonly string[], rules: readonly AccessRule[], proof?: 'token' | 'session', rates?: RateCounter) {
+    this.rates = rates;
+    this.name = name;
+    this.groups = groups;
+    this.proof = proof;
+    this.rules = rulesOf(name, groups, rules);
+  }
+
+  /** Returns what the caller may do with an operation. Each command asks, so it is worked out once. */
+  grant(operation: Operation): Grant {
+    let grant = this.#grants.get(operation);
+    if (grant === undefined) {
+      grant = this.#decide(operation);
+      this.#grants.set(operation, grant);
+    }
+    return grant;
+  }
+
+  /** What the caller may read. */
+  get visible(): readonly VisiblePart[] {
+    return this.#parts(['read']);
+  }
+
+  #decide(operation: Operation): Grant {
+    const parts = this.#parts(operation.permission);
+    const limits = parts.some(({ tenantIds, processIds }) => tenantIds === undefined && processIds === undefined) ? undefined : parts;
+    const ofTenants = limits?.every(({ processIds }) => processIds === undefined) === true ? limits : undefined;
+    const isWorker = operation.permission.includes('work') && this.rules.some(({ may }) => may.includes('work'));
+    return {
+      refusal: parts.length > 0 ? undefined : this.#refusal(operation),
+      limits,
+      tenantIds: ofTenants && [...new Set(ofTenants.flatMap(({ tenantIds = [] }) => tenantIds))],
+      actor: isWorker ? undefined : this.name,
+    };
+  }
+
+  #refusal({ name, permission }: Operation): Refusal {
+    const cause = permission.includes('anyRule') ? 'is in no rule' : `may not ${permission.join(' or ')}`;
+    return refuse(
+      status.PERMISSION_DENIED,
+      `${this.name} ${cause}, which ${name} needs: a rule of --access must allow it${this.#groupsText()}`,
+    );
+  }
+
+  #parts(needed: readonly Requirement[]): readonly VisiblePart[] {
+    if (needed.includes('open') || needed.includes('identify') || (needed.includes('anyRule') && this.rules.length > 0)) return [{}];
+    const allowing = this.rules.filter(({ may }) => may.some((permission) => needed.includes(permission)));
+    return allowing.map(({ tenants, processes }) => ({ tenantIds: tenants, processIds: processes }));
+  }
+
+  /** A rule for a group most often fails because the issuer sends another name, or none. */
+  #groupsText(): string {
+    if (this.proof === undefined) return '';
+    if (this.groups.length === 0) return ". The token has no groups in the claim that 'groups' names";
+    const more = this.groups.length - GROUPS_SHOWN;
+    return `. The groups in the token are ${this.groups.slice(0, GROUPS_SHOWN).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
+  }
+}

@@ -1,0 +1,115 @@
+/**
+ * Checks the commands of callers who may change only some tenants or processes. The engine knows the tenant
+ * of everything. What a command is about, the read model knows; so a caller with rules for processes may
+ * change what they can find there.
+ */
+
+import { wireKey } from '../../../../core/protocol/key.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import type { AnyCommand } from '../../../../core/protocol/record.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import type { CollectionName } from '../../../downstream/read-model/collections.ts';
+import type { PositionToken, ReadModel, VisiblePart } from '../../../downstream/read-model/questions.ts';
+import type { Partition } from '../../../partition/replica/partition.ts';
+import { latestPosition } from '../latest-position.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import { notAllowedTenant } from '../request-fields.ts';
+
+/** Longest wait until the read model knows what was written before, ms. */
+const WAIT_MS = 5_000;
+
+/** Commands that name their tenant. */
+const NAMES_TENANT: ReadonlySet<string> = new Set([
+  'DEPLOYMENT',
+  'PROCESS_INSTANCE_CREATION',
+  'MESSAGE',
+  'MESSAGE_CORRELATION',
+  'SIGNAL',
+  'SUSPENSION',
+  'DECISION_EVALUATION',
+  'CONDITIONAL_EVALUATION',
+]);
+
+/** Returns the command in such a form that it changes only what belongs to some tenants, or a refusal. */
+export function limitedToTenants(command: AnyCommand, tenantIds: readonly string[], method: string): AnyCommand | Refusal {
+  if (NAMES_TENANT.has(command.valueType) && 'tenantId' in command.value)
+    return tenantIds.includes(command.value.tenantId) ? command : notAllowedTenant(method, command.value.tenantId);
+  return { ...command, tenantIds };
+}
+
+/** Where to look for what a command is about, by its key. */
+interface Target {
+  readonly collections: readonly CollectionName[];
+  readonly key: number;
+}
+
+/** Returns what a command is about; undefined if it is not one process, as for messages and migrations. */
+function targetOf({ valueType, key, value }: AnyCommand): Target | undefined {
+  switch (valueType) {
+    case 'PROCESS_INSTANCE_CREATION':
+      return { collections: ['processDefinitions'], key: value.processDefinitionKey };
+    case 'PROCESS_INSTANCE':
+    case 'INSTANCE_SUSPENSION':
+    case 'PROCESS_INSTANCE_MODIFICATION':
+      return { collections: ['processInstances'], key };
+    case 'VARIABLE_DOCUMENT':
+      return { collections: ['processInstances', 'elementInstances'], key: value.scopeKey };
+    case 'AD_HOC_SUB_PROCESS_INSTRUCTION':
+      return { collections: ['elementInstances'], key: value.adHocSubProcessInstanceKey };
+    case 'INCIDENT':
+      return { collections: ['incidents'], key };
+    case 'JOB':
+      return { collections: ['jobs'], key };
+    case 'USER_TASK':
+      return { collections: ['userTasks'], key };
+    default:
+      return undefined;
+  }
+}
+
+function processNamedBy({ valueType, value }: AnyCommand): { readonly id: string; readonly tenantId: string } | undefined {
+  if (valueType === 'SUSPENSION' && value.kind === 'PROCESS') return { id: value.name, tenantId: value.tenantId };
+  if (valueType !== 'PROCESS_INSTANCE_CREATION' || value.bpmnProcessId === '') return undefined;
+  return { id: value.bpmnProcessId, tenantId: value.tenantId };
+}
+
+/** Returns why a command is not allowed; undefined if it is about something in `parts`. */
+export async function refusalOfTarget(
+  { partition, command }: { readonly partition: Partition; readonly command: AnyCommand },
+  parts: readonly VisiblePart[],
+  readModel: ReadModel | undefined,
+): Promise<Refusal | undefined> {
+  if (readModel === undefined)
+    return refuse(status.PERMISSION_DENIED, 'rules with processes need the history of instances, and this broker keeps none');
+  const named = processNamedBy(command);
+  if (named !== undefined) {
+    const { id, tenantId } = named;
+    const isAllowed = parts.some(
+      ({ processIds, tenantIds }) => (processIds?.includes(id) ?? true) && (tenantIds?.includes(tenantId) ?? true),
+    );
+    return isAllowed ? undefined : refuse(status.PERMISSION_DENIED, `the rules of --access do not allow this for process '${id}'`);
+  }
+  const target = targetOf(command);
+  if (target === undefined)
+    return refuse(status.PERMISSION_DENIED, 'this is not about one process, and the rules of --access allow only some');
+  const key = String(
+    wireKey(command.valueType === 'PROCESS_INSTANCE_CREATION' ? deploymentNumber(partition) : partition.number, target.key),
+  );
+  const refusalAfter = async (after: PositionToken): Promise<Refusal | undefined> => {
+    for (const collection of target.collections) {
+      const found = await readModel.get(collection, key, { visible: parts, after: [after], timeoutMs: WAIT_MS });
+      if (isProblem(found)) return refuse(status.UNAVAILABLE, found.problem);
+      if (found.item !== undefined) return undefined;
+    }
+    return refuse(status.PERMISSION_DENIED, `the rules of --access do not allow this for key ${key}, or it does not exist`);
+  };
+  const refusal = await refusalAfter({ partitionId: partition.number, position: BigInt(partition.status().processedPosition) });
+  // A worker may hold a job that this follower does not know yet. Only then is the leader asked.
+  if (refusal?.code !== status.PERMISSION_DENIED) return refusal;
+  return await latestPosition(partition).then(refusalAfter, (error: Error) => refuse(status.UNAVAILABLE, error.message));
+}
+
+/** Keys of definitions come from the first partition of the cluster. */
+function deploymentNumber({ number, id }: Partition): number {
+  return number - id + 1;
+}

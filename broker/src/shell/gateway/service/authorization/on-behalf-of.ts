@@ -1,0 +1,74 @@
+/** A caller whom a proxy has identified, on their way to a cluster. */
+import { status } from '../../../../core/protocol/status.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import { type AccessRule, Caller, rulesOf } from './caller.ts';
+
+/** The header of a gRPC call that a proxy makes for somebody else. */
+export const ON_BEHALF_OF_HEADER = 'millrace-on-behalf-of';
+
+const MALFORMED = refuse(status.INVALID_ARGUMENT, `the header ${ON_BEHALF_OF_HEADER} is not valid: only \`millrace proxy\` should send it`);
+
+type Rights = Omit<AccessRule, 'who'>;
+
+/** What a proxy says about a caller. `rights` are those that the rules of the proxy give. */
+interface Told {
+  readonly name: string;
+  readonly groups: readonly string[];
+  readonly proof?: 'token' | 'session' | undefined;
+  readonly rights: readonly Rights[];
+}
+
+const texts = new WeakMap<Caller, string>();
+
+/** Returns the value of {@link ON_BEHALF_OF_HEADER}: JSON in base64url. */
+export function onBehalfOfText(caller: Caller): string {
+  let text = texts.get(caller);
+  if (text === undefined) {
+    const { name, groups, proof } = caller;
+    const told: Told = { name, groups, proof, rights: caller.rules.map(({ may, processes, tenants }) => ({ may, processes, tenants })) };
+    texts.set(caller, (text = Buffer.from(JSON.stringify(told)).toString('base64url')));
+  }
+  return text;
+}
+
+/**
+ * Returns the caller that a proxy names. They may do what both the proxy's rules and `rules` allow, so neither side can
+ * widen the other's limits. `rules` is undefined in a cluster without `--access`.
+ */
+export function callerOnBehalf(text: string, rules: readonly AccessRule[] | undefined): Caller | Refusal {
+  const told = read(text);
+  if (told === undefined) return MALFORMED;
+  const { name, groups, proof, rights } = told;
+  const both = rules === undefined ? rights : rulesOf(name, groups, rules).flatMap((own) => rights.flatMap((other) => common(own, other)));
+  const granted = both.map((rule) => ({ ...rule, who: ['*'] }));
+  return new Caller(name, groups, granted, proof);
+}
+
+function common(left: Rights, right: Rights): Rights[] {
+  const may = left.may.filter((permission) => right.may.includes(permission));
+  const [processes, tenants] = [shared(left.processes, right.processes), shared(left.tenants, right.tenants)];
+  return may.length === 0 || processes?.length === 0 || tenants?.length === 0 ? [] : [{ may, processes, tenants }];
+}
+
+/** Undefined stands for all. */
+function shared(left: readonly string[] | undefined, right: readonly string[] | undefined): readonly string[] | undefined {
+  return left === undefined || right === undefined ? (left ?? right) : left.filter((one) => right.includes(one));
+}
+
+function read(text: string): Told | undefined {
+  try {
+    const told = JSON.parse(Buffer.from(text, 'base64url').toString()) as Told;
+    const isValid =
+      typeof told.name === 'string' &&
+      areTexts(told.groups) &&
+      [undefined, 'token', 'session'].includes(told.proof) &&
+      told.rights.every(({ may, processes = [], tenants = [] }) => [may, processes, tenants].every(areTexts));
+    return isValid ? told : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function areTexts(value: unknown): boolean {
+  return Array.isArray(value) && value.every((one) => typeof one === 'string');
+}

@@ -1,0 +1,173 @@
+/**
+ * Works on actions with many items. Only the broker that leads the deployment partition does. What is to be
+ * done stands in the state of that partition, so a restart or another leader goes on where the last one was.
+ */
+
+import type { BatchItems, BatchOperationRow, BatchOperations } from '../../../../core/engine/state/batch-operations.ts';
+import { wireKey } from '../../../../core/protocol/key.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { type Status, status } from '../../../../core/protocol/status.ts';
+import type { Cancel } from '../../../platform/timers.ts';
+import type { GatewayContext } from '../gateway-context.ts';
+import { changeBatchState, writeBatch } from './batch-records.ts';
+import { type BatchPlan, itemCommands } from './item-commands.ts';
+import { moveMessages } from './move-commands.ts';
+import { errorOfRepeat } from './repeated-items.ts';
+
+/** How fast a kind of operations is worked on: so many items for all of them together, at most once in `stepMs`. */
+interface Pace {
+  readonly isForMoves: boolean;
+  readonly itemsPerStep: number;
+  readonly stepMs: number;
+}
+
+/**
+ * Repairs cause work for workers, so they are slow. Moves do not, but can wait long for another cluster, which must not hold
+ * up a repair. The instances of one step are frozen together.
+ */
+const PACES: readonly Pace[] = [
+  { isForMoves: false, itemsPerStep: 25, stepMs: 500 },
+  { isForMoves: true, itemsPerStep: 100, stepMs: 50 },
+];
+/** Time between two looks for new operations, in milliseconds. */
+const LOOK_MS = 1_000;
+/** Operations that are worked on at the same time. Others wait for one of them to end. */
+const OPERATIONS_MAX = 10;
+/** An operation that has not got all its items after this time is stopped, in milliseconds: its gateway has ended. */
+const ADDING_MS_MAX = 600_000;
+
+export interface BatchRunnerParts {
+  readonly gateway: GatewayContext;
+  /** The running operations; undefined while another broker leads the deployment partition. */
+  operations(): BatchOperations | undefined;
+}
+
+type Operation = BatchOperationRow['value'];
+type BatchItem = BatchItems[number];
+
+export class BatchRunner {
+  readonly #lanes: readonly Lane[];
+
+  constructor(parts: BatchRunnerParts) {
+    this.#lanes = PACES.map((pace) => new Lane(parts, pace));
+  }
+
+  stop(): void {
+    for (const lane of this.#lanes) lane.stop();
+  }
+}
+
+/** Works on the operations of one pace. */
+class Lane {
+  readonly #pace: Pace;
+  readonly #parts: BatchRunnerParts;
+  /**
+   * For each operation, the places of items whose command may have taken effect without being noted. Undefined
+   * while another broker leads.
+   */
+  #uncertain: Map<number, Set<number>> | undefined;
+  /** When this broker started or last saw another one lead: only older operations can have been worked on. */
+  #notLeadingMs: number;
+  #isStopped = false;
+  #cancel: Cancel;
+
+  constructor(parts: BatchRunnerParts, pace: Pace) {
+    this.#pace = pace;
+    this.#parts = parts;
+    this.#notLeadingMs = parts.gateway.clock.nowMs();
+    this.#cancel = parts.gateway.timers.schedule(LOOK_MS, () => void this.#look());
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancel();
+  }
+
+  async #look(): Promise<void> {
+    const { clock, timers, log } = this.#parts.gateway;
+    const startedMs = clock.monotonicMs();
+    let isWorking = false;
+    if (this.#parts.operations() === undefined) {
+      this.#uncertain = undefined;
+      this.#notLeadingMs = clock.nowMs();
+    } else
+      try {
+        isWorking = await this.#step();
+      } catch (error) {
+        log?.error({ error: String(error) }, 'an action with many items failed by a fault of the broker; it is tried again');
+      }
+    if (this.#isStopped) return;
+    const delayMs = isWorking ? this.#pace.stepMs - (clock.monotonicMs() - startedMs) : LOOK_MS;
+    this.#cancel = timers.schedule(delayMs, () => void this.#look());
+  }
+
+  /** Works on some items of each operation. Returns whether there may be more to do. */
+  async #step(): Promise<boolean> {
+    const { gateway, operations } = this.#parts;
+    const all = [...(operations()?.table.entries() ?? [])].filter(
+      ([, { value }]) => (value.operationType === 'MOVE_PROCESS_INSTANCE') === this.#pace.isForMoves,
+    );
+    const uncertain = (this.#uncertain ??= this.#takenOver(all));
+    for (const key of uncertain.keys()) if (operations()?.table.get(key) === undefined) uncertain.delete(key);
+    const oldestMs = gateway.clock.nowMs() - ADDING_MS_MAX;
+    for (const [key, { value, createdMs }] of all)
+      if (value.state === 'CREATED' && createdMs < oldestMs) await changeBatchState(gateway, this.#wireKey(key), 'CANCELED');
+    const active = all.filter(([, { value }]) => value.state === 'ACTIVE').slice(0, OPERATIONS_MAX);
+    const count = Math.max(1, Math.floor(this.#pace.itemsPerStep / Math.max(1, active.length)));
+    for (const [key, { value }] of active) {
+      const places = uncertain.get(key) ?? new Set();
+      uncertain.set(key, places);
+      await this.#advance(key, value, count, places);
+    }
+    return active.length > 0;
+  }
+
+  /** The former leader may have given the commands of one step without noting them. */
+  #takenOver(all: readonly (readonly [number, BatchOperationRow])[]): Map<number, Set<number>> {
+    const placesOf = (key: number): number[] =>
+      (this.#parts.operations()?.openItems(key, this.#pace.itemsPerStep) ?? []).map(({ place }) => place);
+    return new Map(all.filter(([, { createdMs }]) => createdMs <= this.#notLeadingMs).map(([key]) => [key, new Set(placesOf(key))]));
+  }
+
+  /** Works on the next items of an operation. */
+  async #advance(operationKey: number, operation: Operation, count: number, uncertain: Set<number>): Promise<void> {
+    const { gateway, operations } = this.#parts;
+    const open = operations()?.openItems(operationKey, count);
+    if (open === undefined) return;
+    const key = this.#wireKey(operationKey);
+    if (open.length === 0) {
+      const isDone = !this.#pace.isForMoves || (await moveMessages(gateway, JSON.parse(operation.plan) as BatchPlan));
+      if (isDone) await changeBatchState(gateway, key, 'COMPLETED');
+      return;
+    }
+    const outcomes = await Promise.all(open.map((item) => this.#act(operationKey, operation, item, uncertain)));
+    const items = outcomes.filter((outcome) => outcome !== undefined);
+    if (items.length === 0 || isProblem(await writeBatch(gateway, 'ADVANCE', { items }, { key }))) return;
+    for (const { place } of items) uncertain.delete(place);
+  }
+
+  /**
+   * Gives the command for one item, and returns the item with its error; an empty one means that it is done.
+   * Undefined: it is tried again, because the broker could not take it.
+   */
+  async #act(operationKey: number, operation: Operation, item: BatchItem, uncertain: Set<number>): Promise<BatchItem | undefined> {
+    const { gateway } = this.#parts;
+    const plan = JSON.parse(operation.plan) as BatchPlan;
+    const actor = operation.startedBy === '' ? undefined : operation.startedBy;
+    const call = { gateway, plan, actor, operation: operationKey, jobKey: item.jobKey };
+    const refusal = await itemCommands[operation.operationType](item.itemKey, call);
+    if (refusal === undefined || UNKNOWN_OUTCOME.has(refusal.code)) uncertain.add(item.place);
+    if (refusal === undefined) return { ...item, error: '' };
+    if (UNKNOWN_OUTCOME.has(refusal.code) || refusal.code === status.RESOURCE_EXHAUSTED) return undefined;
+    if (!uncertain.has(item.place)) return { ...item, error: refusal.problem };
+    const error = await errorOfRepeat(operation.operationType, item.itemKey, refusal, call);
+    return error === undefined ? undefined : { ...item, error };
+  }
+
+  #wireKey(key: number): bigint {
+    return wireKey(this.#parts.gateway.router.deploymentNumber, key);
+  }
+}
+
+/** Refusals after which the command may still have taken effect. */
+const UNKNOWN_OUTCOME: ReadonlySet<Status> = new Set([status.UNAVAILABLE, status.DEADLINE_EXCEEDED]);

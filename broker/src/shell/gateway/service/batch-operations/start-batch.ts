@@ -1,0 +1,85 @@
+/** Starts a batch operation: says which items a caller may choose, and writes the operation with them. */
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import type { BatchOperationType } from '../../../../core/protocol/values/batch-operation.ts';
+import type { PositionToken } from '../../../downstream/read-model/questions.ts';
+import type { Caller } from '../authorization/caller.ts';
+import type { ServiceContext } from '../gateway-context.ts';
+import { type Operation, operations } from '../operations.ts';
+import { scopeOf } from '../queries.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import type { Requester } from '../submit.ts';
+import type { Batch } from './batch-records.ts';
+import type { BatchPlan } from './item-commands.ts';
+import type { BatchItem } from './items.ts';
+
+/** Items that are written with one record. */
+const ITEMS_PER_RECORD = 5_000;
+
+/** What is done with each item. */
+export interface BatchAction {
+  readonly type: BatchOperationType;
+  readonly plan: BatchPlan;
+}
+
+/** Returns where a caller may choose items. This is the only check: the commands for the items are not checked again. */
+export function batchScope(
+  type: BatchOperationType,
+  operation: Operation,
+  caller: Caller | undefined,
+): ReturnType<typeof scopeOf> | Refusal {
+  const scope = scopeOf(operation, caller);
+  // The same as for one instance: the other definition may belong to another process.
+  if (type === 'MIGRATE_PROCESS_INSTANCE' && scope.visible !== undefined)
+    return refuse(status.PERMISSION_DENIED, 'a migration is not about one process, and the rules of --access allow only some');
+  return (type === 'MOVE_PROCESS_INSTANCE' ? caller?.grant(operations.moveInstance).refusal : undefined) ?? scope;
+}
+
+/** An operation that was started or changed, and where that was written: in one place for each cluster. */
+export interface WrittenBatch {
+  readonly batchOperationKey: bigint;
+  readonly positions: readonly PositionToken[];
+}
+
+/** What an operation says about itself, besides its plan. */
+export type BatchHead = Pick<Batch, 'operationType' | 'bpmnProcessId' | 'tenantId'>;
+
+/** Writes an operation with its items. The broker begins when all of them are there. */
+export async function startBatch(
+  { type, plan }: BatchAction,
+  items: readonly BatchItem[],
+  context: ServiceContext,
+  requester: Requester,
+): Promise<WrittenBatch | Refusal> {
+  const bpmnProcessId = theOnly(items.map(({ processDefinitionId }) => processDefinitionId));
+  const tenantId = tenantOf(items, requester.caller?.grant(operations.createBatchOperation).tenantIds);
+  if (isProblem(tenantId)) return tenantId;
+  return await context.repairs.startBatch({ operationType: type, bpmnProcessId, tenantId }, plan, items, requester);
+}
+
+/** Returns items as they are written, in pieces that fit into one record each. */
+export function itemRecords(items: readonly BatchItem[]): readonly Batch['items'][] {
+  const all = items.map(({ itemKey, processInstanceKey, jobKey }, place) => ({
+    place,
+    itemKey: BigInt(itemKey),
+    processInstanceKey: BigInt(processInstanceKey),
+    error: '',
+    jobKey: BigInt(jobKey ?? -1),
+  }));
+  const length = Math.ceil(all.length / ITEMS_PER_RECORD);
+  return Array.from({ length }, (_, index) => all.slice(index * ITEMS_PER_RECORD, (index + 1) * ITEMS_PER_RECORD));
+}
+
+/** Returns the tenant to which an operation belongs. `allowed`: those of the caller, who must see it later; undefined for all. */
+function tenantOf(items: readonly BatchItem[], allowed: readonly string[] | undefined): string | Refusal {
+  const tenantId = theOnly(items.map((item) => item.tenantId));
+  if (allowed === undefined || tenantId !== '') return tenantId;
+  if (items.length === 0) return allowed[0] ?? '';
+  return refuse(status.INVALID_ARGUMENT, 'the items belong to several tenants: choose one with the filter tenantId');
+}
+
+/** Returns the text that all are; empty if they differ. */
+function theOnly(texts: readonly string[]): string {
+  const [first = '', ...others] = new Set(texts);
+  return others.length === 0 ? first : '';
+}

@@ -1,0 +1,30 @@
+/** The commands of millrace.v1.Attempts. */
+import type { HandOverJobRequest, HandOverJobResponse, SaveCheckpointRequest, SaveCheckpointResponse } from '@millrace/proto/v1/attempts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import type { CommandRpc } from '../command-rpc.ts';
+import { jobCommand } from '../jobs/job-command.ts';
+import { operations } from '../operations.ts';
+import { refuse } from '../refusal.ts';
+import { checkedVariables } from '../request-fields.ts';
+
+const NO_TOKEN = refuse(status.INVALID_ARGUMENT, 'the lease token is missing: pass the jobLeaseToken of the activated job');
+
+export const saveCheckpoint: CommandRpc<SaveCheckpointRequest, SaveCheckpointResponse> = {
+  name: 'SaveCheckpoint',
+  operation: operations.saveCheckpoint,
+  keyOf: ({ jobKey }) => jobKey,
+  prepare({ jobKey, leaseToken, variables: text }) {
+    const variables = leaseToken === '' ? NO_TOKEN : checkedVariables(text);
+    return isProblem(variables) ? variables : jobCommand({ jobKey, jobLeaseToken: leaseToken }, 'SAVE_CHECKPOINT', { variables });
+  },
+  respond: () => ({}),
+};
+
+export const handOverJob: CommandRpc<HandOverJobRequest, HandOverJobResponse> = {
+  name: 'HandOverJob',
+  operation: operations.handOverJob,
+  keyOf: ({ jobKey }) => jobKey,
+  prepare: ({ jobKey, leaseToken }) => (leaseToken === '' ? NO_TOKEN : jobCommand({ jobKey, jobLeaseToken: leaseToken }, 'HAND_OVER', {})),
+  respond: () => ({}),
+};

@@ -1,0 +1,23 @@
+/** CancelProcessInstance: terminates a running instance and everything in it. */
+
+import type { CancelProcessInstanceRequest, CancelProcessInstanceResponse } from '@millrace/proto/gateway';
+import { counterOfKey } from '../../../../core/protocol/key.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { processInstance } from '../../../../core/protocol/values/process-instance.ts';
+import type { CommandRpc } from '../command-rpc.ts';
+import { operations } from '../operations.ts';
+import { operationReferenceOf } from '../request-fields.ts';
+
+export const cancelProcessInstance: CommandRpc<CancelProcessInstanceRequest, CancelProcessInstanceResponse> = {
+  name: 'CancelProcessInstance',
+  operation: operations.cancelProcessInstance,
+  keyOf: ({ processInstanceKey }) => processInstanceKey,
+  prepare(request) {
+    const operation = operationReferenceOf(request.operationReference);
+    if (isProblem(operation)) return operation;
+    const key = counterOfKey(request.processInstanceKey);
+    const value = { ...processInstance.codec.initial, processInstanceKey: key };
+    return { valueType: 'PROCESS_INSTANCE', intent: 'CANCEL', key, value, ...operation };
+  },
+  respond: () => ({}),
+};

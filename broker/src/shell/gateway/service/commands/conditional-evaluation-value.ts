@@ -1,0 +1,24 @@
+/** Makes the value of the command that evaluates conditional start events. */
+import type { EvaluateConditionalRequest } from '@millrace/proto/gateway';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import type { Value } from '../../../../core/protocol/value-types.ts';
+import { conditionalEvaluation } from '../../../../core/protocol/values/trigger.ts';
+import type { GatewayContext } from '../gateway-context.ts';
+import { type Refusal, rejected } from '../refusal.ts';
+import { checkedTenant, checkedVariables, counterInPartition } from '../request-fields.ts';
+
+/** Returns the value or a refusal. Without a definition key, all processes are evaluated. */
+export function conditionalEvaluationValue(
+  request: EvaluateConditionalRequest,
+  context: GatewayContext,
+): Value<'CONDITIONAL_EVALUATION'> | Refusal {
+  const variables = checkedVariables(request.variables);
+  if (isProblem(variables)) return variables;
+  const tenantId = checkedTenant('EvaluateConditional', request.tenantId, context);
+  if (isProblem(tenantId)) return tenantId;
+  const key = request.processDefinitionKey ?? -1n;
+  const processDefinitionKey = counterInPartition(context.router.deploymentNumber, key);
+  if (processDefinitionKey === undefined)
+    return rejected('EVALUATE', 'NOT_FOUND', `Expected to find process definition with key '${key}', but none found`);
+  return { ...conditionalEvaluation.codec.initial, processDefinitionKey, variables, tenantId };
+}

@@ -1,0 +1,69 @@
+/** The deployment of the REST API. */
+import type { DeployResourceRequest } from '@millrace/proto/gateway';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import type { Value } from '../../../../core/protocol/value-types.ts';
+import { type CommandRpc, expectRecord } from '../command-rpc.ts';
+import type { Router } from '../router.ts';
+import { deployResource } from './deploy-resource.ts';
+
+/** DeployResource with the answer of the REST API, which also has generic resources. */
+export const createDeployment: CommandRpc<DeployResourceRequest, object> = {
+  ...deployResource,
+  respond(record, partition, context, request, position) {
+    // It logs the warnings of the deployment.
+    const response = deployResource.respond(record, partition, context, request, position);
+    if (isProblem(response)) return response;
+    const deployed = expectRecord(record, 'DEPLOYMENT');
+    if (isProblem(deployed)) return deployed;
+    return { deploymentKey: response.key, tenantId: response.tenantId, deployments: deploymentsOf(deployed.value, context.router) };
+  },
+};
+
+/** Every item has one of these members; the others are null. */
+const NONE = { processDefinition: null, decisionDefinition: null, decisionRequirements: null, form: null, resource: null };
+
+function deploymentsOf(value: Value<'DEPLOYMENT'>, router: Router): readonly object[] {
+  return [
+    ...value.processesMetadata.map(({ bpmnProcessId, version, resourceName, tenantId, processDefinitionKey }) => ({
+      ...NONE,
+      processDefinition: {
+        processDefinitionId: bpmnProcessId,
+        processDefinitionVersion: version,
+        processDefinitionKey: router.definitionKey(processDefinitionKey),
+        resourceName,
+        tenantId,
+      },
+    })),
+    ...value.decisionsMetadata.map(({ decisionId, decisionName: name, version, tenantId, ...keys }) => ({
+      ...NONE,
+      decisionDefinition: {
+        decisionDefinitionId: decisionId,
+        decisionDefinitionKey: router.definitionKey(keys.decisionKey),
+        name,
+        version,
+        decisionRequirementsId: keys.decisionRequirementsId,
+        decisionRequirementsKey: router.definitionKey(keys.decisionRequirementsKey),
+        tenantId,
+      },
+    })),
+    ...value.decisionRequirementsMetadata.map(({ decisionRequirementsVersion: version, resourceName, tenantId, ...requirements }) => ({
+      ...NONE,
+      decisionRequirements: {
+        decisionRequirementsId: requirements.decisionRequirementsId,
+        decisionRequirementsName: requirements.decisionRequirementsName,
+        decisionRequirementsKey: router.definitionKey(requirements.decisionRequirementsKey),
+        version,
+        resourceName,
+        tenantId,
+      },
+    })),
+    ...value.formMetadata.map(({ formId, version, formKey, resourceName, tenantId }) => ({
+      ...NONE,
+      form: { formId, version, formKey: router.definitionKey(formKey), resourceName, tenantId },
+    })),
+    ...value.resourceMetadata.map(({ resourceId, version, resourceKey, resourceName, tenantId }) => ({
+      ...NONE,
+      resource: { resourceId, version, resourceKey: router.definitionKey(resourceKey), resourceName, tenantId },
+    })),
+  ];
+}

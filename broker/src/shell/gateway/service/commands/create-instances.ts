@@ -1,0 +1,144 @@
+/** Creates instances: one that is safe to repeat, or many at once. */
+
+import type {
+  CreateProcessInstanceRequest,
+  CreateProcessInstanceResponse,
+  CreateProcessInstancesRequest,
+  CreateProcessInstancesResponse,
+  CreateProcessInstancesResult,
+} from '@millrace/proto/v1/commands';
+import type { PositionToken } from '@millrace/proto/v1/position';
+import { wireKey } from '../../../../core/protocol/key.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import { processInstanceCreation } from '../../../../core/protocol/values/process-instance.ts';
+import type { Partition } from '../../../partition/replica/partition.ts';
+import { turn } from '../../../platform/event-loop.ts';
+import { CommandBatch } from '../command-batch.ts';
+import type { CommandRpc } from '../command-rpc.ts';
+import type { GatewayContext, ServiceContext } from '../gateway-context.ts';
+import { operations } from '../operations.ts';
+import { positionToken } from '../position-token.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import { operationReferenceOf } from '../request-fields.ts';
+import type { Requester } from '../submit.ts';
+import { creationValue } from './creation-value.ts';
+import { isRepeat, requestIdRefusal } from './request-id.ts';
+
+/** The name in the metrics of the call that creates many instances. */
+export const CREATE_INSTANCES_NAME = 'v1.CreateProcessInstances';
+/** Why no instance is created while `Router.areAllFull`. */
+export const ALL_FULL = refuse(status.RESOURCE_EXHAUSTED, 'every partition has too much work; retry later');
+/** Most instances in one call. */
+export const ITEMS_MAX = 1000;
+/** Instances that are submitted before other work gets a turn. All of them take up to 60 ms until V8 has optimized the code. */
+const ITEMS_PER_TURN = 250;
+
+type Creation = CommandRpc<CreateProcessInstanceRequest, CreateProcessInstanceResponse>;
+
+export const createInstance: Creation = {
+  name: 'v1.CreateProcessInstance',
+  operation: operations.createProcessInstance,
+  textOf,
+  resultTimeoutOf: ({ awaitResult, requestTimeoutMs }) => (awaitResult ? requestTimeoutMs : undefined),
+  prepare,
+  respond: (record, partition, context, _request, position) => responseOf(record, partition, context, [positionToken(partition, position)]),
+};
+
+/** One of many instances. The response to the batch has the positions. */
+export const createItem: Creation = {
+  name: 'CreateProcessInstances',
+  operation: operations.createProcessInstances,
+  textOf,
+  prepare: (request, context) =>
+    request.awaitResult
+      ? refuse(status.INVALID_ARGUMENT, 'an item of a batch cannot await its result; create that instance by itself')
+      : prepare(request, context),
+  respond: (record, partition, context) => responseOf(record, partition, context, []),
+};
+
+/** Only one instance with a business id may run, and a repeated request must meet the first one. */
+function textOf({ instance, requestId }: CreateProcessInstanceRequest): string {
+  return instance?.businessId || requestId;
+}
+
+function prepare(
+  { instance, requestId, awaitResult, fetchVariables }: CreateProcessInstanceRequest,
+  context: GatewayContext,
+): AnyCommand | Refusal {
+  if (instance === undefined) return refuse(status.INVALID_ARGUMENT, 'the field "instance" is missing');
+  const tooLong = requestIdRefusal(requestId);
+  if (tooLong !== undefined) return tooLong;
+  const creation = creationValue(instance, context, 'CreateProcessInstance');
+  if (isProblem(creation)) return creation;
+  const operation = operationReferenceOf(instance.operationReference);
+  if (isProblem(operation)) return operation;
+  const value = processInstanceCreation.codec.copy(creation);
+  value.requestId = requestId;
+  value.fetchVariables = fetchVariables;
+  const intent = awaitResult ? 'CREATE_WITH_AWAITING_RESULT' : 'CREATE';
+  return { valueType: 'PROCESS_INSTANCE_CREATION', intent, key: -1, value, ...operation };
+}
+
+function responseOf(
+  record: AnyRecord,
+  partition: Partition,
+  { router }: GatewayContext,
+  positions: PositionToken[],
+): CreateProcessInstanceResponse | Refusal {
+  if (record.valueType !== 'PROCESS_INSTANCE_CREATION' && record.valueType !== 'PROCESS_INSTANCE_RESULT')
+    return refuse(status.INTERNAL, `internal error: the command was answered with a record of ${record.valueType}`);
+  const { value } = record;
+  return {
+    processDefinitionKey: router.definitionKey(value.processDefinitionKey),
+    bpmnProcessId: value.bpmnProcessId,
+    version: value.version,
+    processInstanceKey: wireKey(partition.number, value.processInstanceKey),
+    tenantId: value.tenantId,
+    variables: record.valueType === 'PROCESS_INSTANCE_RESULT' ? value.variables : '',
+    repeated: isRepeat(record),
+    positions,
+  };
+}
+
+/** Creates many instances. Each of them can fail on its own. */
+export function createInstances(
+  { items }: CreateProcessInstancesRequest,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<CreateProcessInstancesResponse | Refusal> {
+  const metrics = context.metrics.method(CREATE_INSTANCES_NAME);
+  if (items.length === 0 || items.length > ITEMS_MAX) {
+    metrics.ended(status.INVALID_ARGUMENT, 0);
+    return Promise.resolve(refuse(status.INVALID_ARGUMENT, `${items.length} items: send 1 to ${ITEMS_MAX}`));
+  }
+  const startedMs = context.clock.monotonicMs();
+  return new Promise((resolve, reject) => {
+    const batch = new CommandBatch<CreateProcessInstanceResponse>(items.length, context, requester, (results, positions) => {
+      metrics.ended(status.OK, context.clock.monotonicMs() - startedMs);
+      resolve({ results: results.map(resultOf), positions });
+    });
+    addItems(batch, items, context).catch(reject);
+  });
+}
+
+async function addItems(
+  batch: CommandBatch<CreateProcessInstanceResponse>,
+  items: readonly CreateProcessInstanceRequest[],
+  context: ServiceContext,
+): Promise<void> {
+  let added = 0;
+  for (const item of items) {
+    // Calls that get nothing more must not wait for turns: the partitions would wait behind all of them for their own.
+    if (context.isFull()) break;
+    if (added > 0 && added % ITEMS_PER_TURN === 0) await turn();
+    batch.add(createItem, item);
+    added++;
+  }
+  for (; added < items.length; added++) batch.addRefused(ALL_FULL);
+}
+
+function resultOf(result: CreateProcessInstanceResponse | Refusal): CreateProcessInstancesResult {
+  return isProblem(result) ? { code: result.code, message: result.problem } : { code: status.OK, message: '', instance: result };
+}

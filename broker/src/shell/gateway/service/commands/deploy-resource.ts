@@ -1,0 +1,73 @@
+/** DeployResource: deploys processes, decisions and forms, all or none. */
+
+import type { Deployment, DeployResourceRequest, DeployResourceResponse } from '@millrace/proto/gateway';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import type { Value } from '../../../../core/protocol/value-types.ts';
+import { type CommandRpc, expectRecord } from '../command-rpc.ts';
+import { operations } from '../operations.ts';
+import type { Router } from '../router.ts';
+import { deploymentCommand, processMetadata } from './deployment-command.ts';
+
+/**
+ * The deployment partition processes it. The response lists processes, decisions, decision
+ * requirements and forms, in this order.
+ */
+export const deployResource: CommandRpc<DeployResourceRequest, DeployResourceResponse> = {
+  name: 'DeployResource',
+  operation: operations.deployResource,
+  prepare: ({ resources, tenantId }, context) =>
+    deploymentCommand(
+      resources.map(({ name, content }) => ({ resourceName: name, resource: content })),
+      tenantId,
+      'DeployResource',
+      context,
+    ),
+  respond(record, _partition, { router, log }) {
+    const deployed = expectRecord(record, 'DEPLOYMENT');
+    if (isProblem(deployed)) return deployed;
+    const { warnings } = deployed.value;
+    for (const warning of warnings) log?.warn(warning, 'deployed, but the model asks for something that it will not get');
+    return {
+      key: router.definitionKey(deployed.key),
+      deployments: deploymentsOf(deployed.value, router),
+      tenantId: deployed.value.tenantId,
+      warnings: [...warnings],
+    };
+  },
+};
+
+function deploymentsOf(value: Value<'DEPLOYMENT'>, router: Router): Deployment[] {
+  return [
+    ...value.processesMetadata.map((metadata) => ({ process: processMetadata(metadata, router) })),
+    ...value.decisionsMetadata.map((metadata) => ({
+      decision: {
+        dmnDecisionId: metadata.decisionId,
+        dmnDecisionName: metadata.decisionName,
+        version: metadata.version,
+        decisionKey: router.definitionKey(metadata.decisionKey),
+        dmnDecisionRequirementsId: metadata.decisionRequirementsId,
+        decisionRequirementsKey: router.definitionKey(metadata.decisionRequirementsKey),
+        tenantId: metadata.tenantId,
+      },
+    })),
+    ...value.decisionRequirementsMetadata.map((metadata) => ({
+      decisionRequirements: {
+        dmnDecisionRequirementsId: metadata.decisionRequirementsId,
+        dmnDecisionRequirementsName: metadata.decisionRequirementsName,
+        version: metadata.decisionRequirementsVersion,
+        decisionRequirementsKey: router.definitionKey(metadata.decisionRequirementsKey),
+        resourceName: metadata.resourceName,
+        tenantId: metadata.tenantId,
+      },
+    })),
+    ...value.formMetadata.map((metadata) => ({
+      form: {
+        formId: metadata.formId,
+        version: metadata.version,
+        formKey: router.definitionKey(metadata.formKey),
+        resourceName: metadata.resourceName,
+        tenantId: metadata.tenantId,
+      },
+    })),
+  ];
+}

@@ -1,0 +1,25 @@
+/** Sets and removes the limit of a job type. The engine checks the values. */
+import type * as wire from '@millrace/proto/v1/limits';
+import { status } from '../../../../core/protocol/status.ts';
+import { jobLimit } from '../../../../core/protocol/values/job-limit.ts';
+import type { CommandRpc } from '../command-rpc.ts';
+import { operations } from '../operations.ts';
+import { refuse } from '../refusal.ts';
+
+export const setJobLimit: CommandRpc<wire.SetJobLimitRequest, wire.SetJobLimitResponse> = {
+  name: 'v1.SetJobLimit',
+  operation: operations.setJobLimit,
+  prepare: ({ limit }) =>
+    limit === undefined
+      ? refuse(status.INVALID_ARGUMENT, "'limit' is missing: name the job type, and a concurrency, a rate or an expression")
+      : { valueType: 'JOB_LIMIT', intent: 'SET', key: -1, value: jobLimit.codec.complete(limit) },
+  respond: () => ({}),
+};
+
+export const removeJobLimit: CommandRpc<wire.RemoveJobLimitRequest, wire.RemoveJobLimitResponse> = {
+  name: 'v1.RemoveJobLimit',
+  operation: operations.removeJobLimit,
+  prepare: ({ type }) => ({ valueType: 'JOB_LIMIT', intent: 'REMOVE', key: -1, value: jobLimit.codec.complete({ type }) }),
+  // The engine answers a command that changes nothing without a key.
+  respond: ({ key }) => ({ removed: key >= 0 }),
+};

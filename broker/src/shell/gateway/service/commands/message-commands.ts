@@ -1,0 +1,80 @@
+/** Publishes and correlates messages. The responses have the position of the command. */
+
+import type {
+  CorrelateMessageRequest,
+  CorrelateMessageResponse,
+  PublishMessageRequest,
+  PublishMessageResponse,
+} from '@millrace/proto/v1/commands';
+import { wireKey } from '../../../../core/protocol/key.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import { messageCorrelation } from '../../../../core/protocol/values/message.ts';
+import { type CommandRpc, expectRecord } from '../command-rpc.ts';
+import { operations } from '../operations.ts';
+import { positionToken } from '../position-token.ts';
+import { refuse } from '../refusal.ts';
+import { checkedTenant, checkedVariables } from '../request-fields.ts';
+import { publishMessage } from './publish-message.ts';
+import { isRepeat, requestIdRefusal, withRequestId } from './request-id.ts';
+
+/** Publishes a message like PublishMessage of the gateway. */
+export const publish: CommandRpc<PublishMessageRequest, PublishMessageResponse> = {
+  name: 'v1.PublishMessage',
+  operation: operations.publishMessage,
+  textOf: ({ message }) => message?.correlationKey ?? '',
+  prepare({ message, requestId }, context) {
+    const refusal = requestIdRefusal(requestId);
+    if (refusal !== undefined) return refusal;
+    if (message === undefined) return refuse(status.INVALID_ARGUMENT, 'the field "message" is missing');
+    const prepared = publishMessage.prepare(message, context);
+    return isProblem(prepared) ? prepared : withRequestId(prepared, requestId);
+  },
+  respond(record, partition, _context, _request, position) {
+    const published = expectRecord(record, 'MESSAGE');
+    if (isProblem(published)) return published;
+    return {
+      messageKey: wireKey(partition.number, published.key),
+      tenantId: published.value.tenantId,
+      repeated: isRepeat(record),
+      positions: [positionToken(partition, position)],
+    };
+  },
+};
+
+/** Correlates a message at once. The response names the first instance that received it. */
+export const correlate: CommandRpc<CorrelateMessageRequest, CorrelateMessageResponse> = {
+  name: 'v1.CorrelateMessage',
+  operation: operations.correlateMessage,
+  textOf: ({ correlationKey }) => correlationKey,
+  prepare(request, context) {
+    const refusal = requestIdRefusal(request.requestId);
+    if (refusal !== undefined) return refusal;
+    const tenantId = checkedTenant('CorrelateMessage', request.tenantId, context);
+    if (isProblem(tenantId)) return tenantId;
+    if (request.name === '') return refuse(status.INVALID_ARGUMENT, 'the name of the message is empty');
+    const variables = checkedVariables(request.variables);
+    if (isProblem(variables)) return variables;
+    const { name, correlationKey } = request;
+    const value = {
+      ...messageCorrelation.codec.initial,
+      name,
+      correlationKey,
+      variables,
+      tenantId,
+      requestId: request.requestId,
+    };
+    return { valueType: 'MESSAGE_CORRELATION', intent: 'CORRELATE', key: -1, value };
+  },
+  respond(record, partition, _context, _request, position) {
+    const correlated = expectRecord(record, 'MESSAGE_CORRELATION');
+    if (isProblem(correlated)) return correlated;
+    return {
+      messageKey: wireKey(partition.number, correlated.value.messageKey),
+      processInstanceKey: correlated.value.processInstanceKey,
+      tenantId: correlated.value.tenantId,
+      repeated: isRepeat(record),
+      positions: [positionToken(partition, position)],
+    };
+  },
+};

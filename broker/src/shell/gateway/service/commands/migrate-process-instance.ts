@@ -1,0 +1,37 @@
+/** MigrateProcessInstance: migrates a running instance to another process definition. */
+
+import type { MigrateProcessInstanceRequest, MigrateProcessInstanceResponse } from '@millrace/proto/gateway';
+import { counterOfKey } from '../../../../core/protocol/key.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import type { CommandRpc } from '../command-rpc.ts';
+import { operations } from '../operations.ts';
+import { rejected } from '../refusal.ts';
+import { counterInPartition, operationReferenceOf } from '../request-fields.ts';
+
+/** Stands for a missing plan. Zeebe then searches for the definition key 0 and does not find it. */
+const noPlan = { targetProcessDefinitionKey: 0n, mappingInstructions: [] };
+
+/** Migrates all active elements or none. */
+export const migrateProcessInstance: CommandRpc<MigrateProcessInstanceRequest, MigrateProcessInstanceResponse> = {
+  name: 'MigrateProcessInstance',
+  operation: operations.migrateProcessInstance,
+  keyOf: ({ processInstanceKey }) => processInstanceKey,
+  prepare(request, { router }) {
+    const plan = request.migrationPlan ?? noPlan;
+    const operation = operationReferenceOf(request.operationReference);
+    if (isProblem(operation)) return operation;
+    const partition = router.ofKey(request.processInstanceKey);
+    if (isProblem(partition)) return partition;
+    const targetProcessDefinitionKey = counterInPartition(router.deploymentNumber, plan.targetProcessDefinitionKey);
+    if (targetProcessDefinitionKey === undefined)
+      return rejected(
+        'MIGRATE',
+        'NOT_FOUND',
+        `Expected to migrate process instance to process definition but no process definition found with key '${plan.targetProcessDefinitionKey}'`,
+      );
+    const key = counterOfKey(request.processInstanceKey);
+    const value = { processInstanceKey: key, targetProcessDefinitionKey, mappingInstructions: plan.mappingInstructions };
+    return { valueType: 'PROCESS_INSTANCE_MIGRATION', intent: 'MIGRATE', key, value, ...operation };
+  },
+  respond: () => ({}),
+};

@@ -1,0 +1,37 @@
+/** PublishMessage: publishes a message. The broker keeps it for its time to live. */
+
+import type { PublishMessageRequest, PublishMessageResponse } from '@millrace/proto/gateway';
+import { wireKey } from '../../../../core/protocol/key.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { message } from '../../../../core/protocol/values/message.ts';
+import { type CommandRpc, expectRecord } from '../command-rpc.ts';
+import { operations } from '../operations.ts';
+import { checkedTenant, checkedVariables, durationMs } from '../request-fields.ts';
+
+/** The correlation key chooses the partition. An empty name is allowed, as in Zeebe. */
+export const publishMessage: CommandRpc<PublishMessageRequest, PublishMessageResponse> = {
+  name: 'PublishMessage',
+  operation: operations.publishMessage,
+  textOf: ({ correlationKey }) => correlationKey,
+  prepare(request, context) {
+    const variables = checkedVariables(request.variables);
+    if (isProblem(variables)) return variables;
+    const tenantId = checkedTenant('PublishMessage', request.tenantId, context);
+    if (isProblem(tenantId)) return tenantId;
+    const value = {
+      ...message.codec.initial,
+      name: request.name,
+      correlationKey: request.correlationKey,
+      timeToLive: durationMs(request.timeToLive),
+      variables,
+      messageId: request.messageId,
+      tenantId,
+    };
+    return { valueType: 'MESSAGE', intent: 'PUBLISH', key: -1, value };
+  },
+  respond(record, partition) {
+    const published = expectRecord(record, 'MESSAGE');
+    if (isProblem(published)) return published;
+    return { key: wireKey(partition.number, published.key), tenantId: published.value.tenantId };
+  },
+};

@@ -1,0 +1,35 @@
+/** ResolveIncident: resolves an incident, so that the failed step is tried again. */
+
+import type { ResolveIncidentRequest, ResolveIncidentResponse } from '@millrace/proto/gateway';
+import { counterOfKey } from '../../../../core/protocol/key.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { incident, NO_RETRIES_LEFT } from '../../../../core/protocol/values/incident.ts';
+import type { CommandRpc } from '../command-rpc.ts';
+import { operations } from '../operations.ts';
+import { rejected } from '../refusal.ts';
+import { operationReferenceOf } from '../request-fields.ts';
+
+/** When the job has no retries left, the status is FAILED_PRECONDITION. REST and batch operations go by that. */
+export const resolveIncident: CommandRpc<ResolveIncidentRequest, ResolveIncidentResponse> = {
+  name: 'ResolveIncident',
+  operation: operations.resolveIncident,
+  keyOf: ({ incidentKey }) => incidentKey,
+  prepare(request) {
+    const operation = operationReferenceOf(request.operationReference);
+    if (isProblem(operation)) return operation;
+    const key = counterOfKey(request.incidentKey);
+    return { valueType: 'INCIDENT', intent: 'RESOLVE', key, value: incident.codec.initial, ...operation };
+  },
+  respond: () => ({}),
+};
+
+/** The gRPC form. Zeebe 8.6 answers NOT_FOUND when the job has no retries left, although the incident exists. */
+export const resolveIncidentRpc: typeof resolveIncident = {
+  ...resolveIncident,
+  rejected: ({ intent, rejectionType, rejectionReason }) =>
+    rejected(
+      intent,
+      rejectionType === 'INVALID_STATE' && rejectionReason.includes(NO_RETRIES_LEFT) ? 'NOT_FOUND' : rejectionType,
+      rejectionReason,
+    ),
+};

@@ -1,0 +1,33 @@
+/** SetVariables: merges variables into a scope of a running instance. */
+
+import type { SetVariablesRequest, SetVariablesResponse } from '@millrace/proto/gateway';
+import { counterOfKey, wireKey } from '../../../../core/protocol/key.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { variableDocument } from '../../../../core/protocol/values/variable.ts';
+import type { CommandRpc } from '../command-rpc.ts';
+import { operations } from '../operations.ts';
+import { checkedVariables, operationReferenceOf } from '../request-fields.ts';
+
+/**
+ * With `local`, sets all variables in the given scope. Otherwise, sets each variable in the nearest
+ * scope that has it, or in the root scope.
+ */
+export const setVariables: CommandRpc<SetVariablesRequest, SetVariablesResponse> = {
+  name: 'SetVariables',
+  operation: operations.setVariables,
+  keyOf: ({ elementInstanceKey }) => elementInstanceKey,
+  prepare(request) {
+    const variables = checkedVariables(request.variables);
+    if (isProblem(variables)) return variables;
+    const operation = operationReferenceOf(request.operationReference);
+    if (isProblem(operation)) return operation;
+    const value = {
+      ...variableDocument.codec.initial,
+      scopeKey: counterOfKey(request.elementInstanceKey),
+      updateSemantics: request.local ? ('LOCAL' as const) : ('PROPAGATE' as const),
+      variables,
+    };
+    return { valueType: 'VARIABLE_DOCUMENT', intent: 'UPDATE', key: -1, value, ...operation };
+  },
+  respond: (record, partition) => ({ key: wireKey(partition.number, record.key) }),
+};

@@ -1,0 +1,100 @@
+/** Suspends and resumes a process instance, a process or a job type. */
+import type * as wire from '@millrace/proto/v1/suspensions';
+import { counterOfKey } from '../../../../core/protocol/key.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import { SUSPENSION_REASON_MAX, suspension } from '../../../../core/protocol/values/suspension.ts';
+import type { Partition } from '../../../partition/replica/partition.ts';
+import type { CommandRpc } from '../command-rpc.ts';
+import type { ServiceContext } from '../gateway-context.ts';
+import { operations } from '../operations.ts';
+import { positionToken } from '../position-token.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import { checkedTenant, operationReferenceOf } from '../request-fields.ts';
+
+/** Longest id of a process or job type, in characters. */
+const NAME_MAX = 4_096;
+
+type Intent = 'SUSPEND' | 'RESUME';
+
+function refuseReason(reason: string): Refusal | undefined {
+  if (reason.length <= SUSPENSION_REASON_MAX) return undefined;
+  return refuse(status.INVALID_ARGUMENT, `the reason has ${reason.length} characters: use at most ${SUSPENSION_REASON_MAX}`);
+}
+
+function instanceCommand(intent: Intent, request: wire.ResumeProcessInstanceRequest, reason = ''): AnyCommand | Refusal {
+  const operation = refuseReason(reason) ?? operationReferenceOf(request.operationReference);
+  if (isProblem(operation)) return operation;
+  const key = counterOfKey(request.processInstanceKey);
+  const value = suspension.codec.complete({ processInstanceKey: key, reason });
+  return { valueType: 'INSTANCE_SUSPENSION', intent, key, value, ...operation };
+}
+
+function namedCommand(
+  intent: Intent,
+  kind: 'PROCESS' | 'JOB_TYPE',
+  name: string,
+  { tenantId: given, reason = '' }: { readonly tenantId: string; readonly reason?: string },
+  context: Pick<ServiceContext, 'isMultiTenant'>,
+): AnyCommand | Refusal {
+  const what = kind === 'PROCESS' ? 'process id' : 'job type';
+  if (name.trim() === '' || name.length > NAME_MAX)
+    return refuse(status.INVALID_ARGUMENT, `the ${what} is blank or too long: use 1 to ${NAME_MAX} characters`);
+  const tenantId = refuseReason(reason) ?? checkedTenant(intent === 'SUSPEND' ? 'Suspend' : 'Resume', given, context);
+  if (isProblem(tenantId)) return tenantId;
+  return { valueType: 'SUSPENSION', intent, key: -1, value: suspension.codec.complete({ kind, name, tenantId, reason }) };
+}
+
+function respond(_record: AnyRecord, partition: Partition, _context: unknown, _request: unknown, position: number) {
+  return { positions: [positionToken(partition, position)] };
+}
+
+/** The engine answers a command that changes nothing without a key. */
+function respondChanged(record: AnyRecord, partition: Partition, _context: unknown, _request: unknown, position: number) {
+  return { positions: [positionToken(partition, position)], changed: record.key >= 0 };
+}
+
+export const suspendProcessInstance: CommandRpc<wire.SuspendProcessInstanceRequest, wire.SuspendProcessInstanceResponse> = {
+  name: 'v1.SuspendProcessInstance',
+  operation: operations.suspendProcessInstance,
+  keyOf: ({ processInstanceKey }) => processInstanceKey,
+  prepare: (request) => instanceCommand('SUSPEND', request, request.reason),
+  respond,
+};
+
+export const resumeProcessInstance: CommandRpc<wire.ResumeProcessInstanceRequest, wire.ResumeProcessInstanceResponse> = {
+  name: 'v1.ResumeProcessInstance',
+  operation: operations.resumeProcessInstance,
+  keyOf: ({ processInstanceKey }) => processInstanceKey,
+  prepare: (request) => instanceCommand('RESUME', request),
+  respond,
+};
+
+export const suspendProcess: CommandRpc<wire.SuspendProcessRequest, wire.SuspendProcessResponse> = {
+  name: 'v1.SuspendProcess',
+  operation: operations.suspendProcess,
+  prepare: (request, context) => namedCommand('SUSPEND', 'PROCESS', request.processId, request, context),
+  respond: respondChanged,
+};
+
+export const resumeProcess: CommandRpc<wire.ResumeProcessRequest, wire.ResumeProcessResponse> = {
+  name: 'v1.ResumeProcess',
+  operation: operations.resumeProcess,
+  prepare: (request, context) => namedCommand('RESUME', 'PROCESS', request.processId, request, context),
+  respond: respondChanged,
+};
+
+export const suspendJobType: CommandRpc<wire.SuspendJobTypeRequest, wire.SuspendJobTypeResponse> = {
+  name: 'v1.SuspendJobType',
+  operation: operations.suspendJobType,
+  prepare: (request, context) => namedCommand('SUSPEND', 'JOB_TYPE', request.jobType, request, context),
+  respond: respondChanged,
+};
+
+export const resumeJobType: CommandRpc<wire.ResumeJobTypeRequest, wire.ResumeJobTypeResponse> = {
+  name: 'v1.ResumeJobType',
+  operation: operations.resumeJobType,
+  prepare: (request, context) => namedCommand('RESUME', 'JOB_TYPE', request.jobType, request, context),
+  respond: respondChanged,
+};

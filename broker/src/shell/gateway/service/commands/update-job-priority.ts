@@ -1,0 +1,20 @@
+/** UpdateJobPriority: moves a job in the queue of its type. */
+import type { UpdateJobPriorityRequest, UpdateJobPriorityResponse } from '@millrace/proto/gateway';
+import { status } from '../../../../core/protocol/status.ts';
+import type { CommandRpc } from '../command-rpc.ts';
+import { jobCommand } from '../jobs/job-command.ts';
+import { operations } from '../operations.ts';
+import { refuse } from '../refusal.ts';
+
+/** Allowed in every state of the job. An activated one has the priority when it waits again. */
+export const updateJobPriority: CommandRpc<UpdateJobPriorityRequest, UpdateJobPriorityResponse> = {
+  name: 'UpdateJobPriority',
+  operation: operations.updateJobPriority,
+  keyOf: ({ jobKey }) => jobKey,
+  prepare(request) {
+    const { priority } = request;
+    if (priority === undefined) return refuse(status.INVALID_ARGUMENT, 'Expected to update the priority of a job, but none is given');
+    return jobCommand(request, 'UPDATE', { priority, changedAttributes: ['priority'] });
+  },
+  respond: () => ({}),
+};

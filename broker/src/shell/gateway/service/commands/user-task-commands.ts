@@ -1,0 +1,104 @@
+/** Commands for user tasks that the engine manages itself: complete, assign, claim and update. */
+
+import type {
+  AssignUserTaskRequest,
+  AssignUserTaskResponse,
+  ClaimUserTaskRequest,
+  ClaimUserTaskResponse,
+  CompleteUserTaskRequest,
+  CompleteUserTaskResponse,
+  UpdateUserTaskRequest,
+  UpdateUserTaskResponse,
+} from '@millrace/proto/v1/commands';
+import { counterOfKey } from '../../../../core/protocol/key.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import type { CommandOf } from '../../../../core/protocol/record.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import { userTask } from '../../../../core/protocol/values/job.ts';
+import type { Partition } from '../../../partition/replica/partition.ts';
+import type { CommandRpc } from '../command-rpc.ts';
+import { userTaskCorrections } from '../jobs/job-result.ts';
+import { operations } from '../operations.ts';
+import { positionToken } from '../position-token.ts';
+import { refuse } from '../refusal.ts';
+import { checkedVariables } from '../request-fields.ts';
+
+type UserTaskCommand = CommandOf<'USER_TASK'>;
+
+export const completeUserTask: CommandRpc<CompleteUserTaskRequest, CompleteUserTaskResponse> = {
+  name: 'v1.CompleteUserTask',
+  operation: operations.completeUserTask,
+  keyOf: ({ userTaskKey }) => userTaskKey,
+  prepare(request) {
+    const variables = checkedVariables(request.variables);
+    if (isProblem(variables)) return variables;
+    return command(request.userTaskKey, 'COMPLETE', { variables, action: request.action || 'complete' });
+  },
+  respond,
+};
+
+/**
+ * Assigns a task to a person, or to nobody when the assignee is empty. Without `allowOverride`, it
+ * claims the task.
+ */
+export const assignUserTask: CommandRpc<AssignUserTaskRequest, AssignUserTaskResponse> = {
+  name: 'v1.AssignUserTask',
+  operation: operations.assignUserTask,
+  keyOf: ({ userTaskKey }) => userTaskKey,
+  prepare({ userTaskKey, assignee, allowOverride, action }) {
+    const intent = allowOverride === false ? 'CLAIM' : 'ASSIGN';
+    return command(userTaskKey, intent, { assignee, action: action || (assignee === '' ? 'unassign' : 'assign') });
+  },
+  respond,
+};
+
+/** Assigns a task to a person, unless another person has it. */
+export const claimUserTask: CommandRpc<ClaimUserTaskRequest, ClaimUserTaskResponse> = {
+  name: 'v1.ClaimUserTask',
+  operation: operations.claimUserTask,
+  keyOf: ({ userTaskKey }) => userTaskKey,
+  prepare({ userTaskKey, assignee, action }) {
+    if (assignee === '') return refuse(status.INVALID_ARGUMENT, 'the assignee is empty');
+    return command(userTaskKey, 'CLAIM', { assignee, action: action || 'claim' });
+  },
+  respond,
+};
+
+/** Updates all attributes except the assignee. */
+export const updateUserTask: CommandRpc<UpdateUserTaskRequest, UpdateUserTaskResponse> = {
+  name: 'v1.UpdateUserTask',
+  operation: operations.updateUserTask,
+  keyOf: ({ userTaskKey }) => userTaskKey,
+  prepare({ userTaskKey, changes, action }) {
+    const { corrections, correctedAttributes } = userTaskCorrections({ corrections: changes });
+    if (correctedAttributes.includes('assignee'))
+      return refuse(status.INVALID_ARGUMENT, 'an update cannot change the assignee; use AssignUserTask');
+    if (correctedAttributes.length === 0) return refuse(status.INVALID_ARGUMENT, 'the update is empty: set at least one attribute');
+    const value = {
+      dueDate: corrections.dueDate,
+      followUpDate: corrections.followUpDate,
+      candidateGroupsList: corrections.candidateGroups,
+      candidateUsersList: corrections.candidateUsers,
+      priority: corrections.priority,
+      changedAttributes: correctedAttributes,
+      action: action || 'update',
+    };
+    return command(userTaskKey, 'UPDATE', value);
+  },
+  respond,
+};
+
+function command(userTaskKey: bigint, intent: UserTaskCommand['intent'], changes: Partial<UserTaskCommand['value']>): UserTaskCommand {
+  const key = counterOfKey(userTaskKey);
+  return { valueType: 'USER_TASK', intent, key, value: { ...userTask.codec.initial, userTaskKey: key, ...changes } };
+}
+
+function respond(
+  _record: unknown,
+  partition: Partition,
+  _context: unknown,
+  _request: unknown,
+  position: number,
+): { positions: ReturnType<typeof positionToken>[] } {
+  return { positions: [positionToken(partition, position)] };
+}

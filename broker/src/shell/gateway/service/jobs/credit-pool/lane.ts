@@ -1,0 +1,180 @@
+/** The demand of one pooled subscription at one partition, and what is known about its backlog. */
+import type { JobDemand } from '../../../../partition/replica/partition.ts';
+import type { JobSelection, JobSource, LeasedJob } from '../job-source.ts';
+
+/**
+ * What is known about the jobs that wait at the partition.
+ * - `none`: the last offer was not used up.
+ * - `likely`: the last offer was used up, or there was none yet.
+ * - `certain`: jobs were given back.
+ */
+type Backlog = 'none' | 'likely' | 'certain';
+
+/** For how many of the reserved credits the first activation had jobs, or that it did not end in time. */
+export type ProbeResult = 'all' | 'some' | 'empty' | 'silent';
+
+/** What a lane needs of its pool. */
+export interface LaneHost {
+  nowMs(): number;
+  /** Jobs have arrived, or reserved credits have come free. */
+  changed(): void;
+  /** Reserved jobs have arrived so long after they were asked for, ms. */
+  activated(tookMs: number): void;
+}
+
+/** A job is parked for this part of its lease at most. */
+const LEASE_PART_MAX = 0.1;
+
+/** The question whether the partition has jobs for all reserved credits. */
+interface Probe {
+  readonly startedMs: number;
+  missing: number;
+}
+
+/**
+ * A lane with a backlog gets credits reserved before it asks for jobs. One without a backlog keeps a
+ * standing offer that reserves nothing; jobs that it brings are parked until they get credits.
+ */
+export class Lane {
+  readonly source: JobSource;
+  readonly #selection: JobSelection;
+  readonly #host: LaneHost;
+  readonly #probed: (result: ProbeResult) => void;
+  #demand: JobDemand | undefined;
+  #probe: Probe | undefined;
+  #parked: LeasedJob[] = [];
+  /** When each parked job arrived. */
+  #arrivedAtMs: number[] = [];
+  /** When jobs were asked for that have neither come nor been denied. */
+  #askedAtMs: number | undefined;
+  backlog: Backlog = 'likely';
+  /** Jobs for which credits are set aside. */
+  reserved = 0;
+  deliveredAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(source: JobSource, selection: JobSelection, host: LaneHost, probed: (result: ProbeResult) => void) {
+    this.#probed = probed;
+    this.source = source;
+    this.#selection = selection;
+    this.#host = host;
+  }
+
+  /** Whether jobs are parked for which no credit is reserved. */
+  get hasUncovered(): boolean {
+    return this.#parked.length > this.reserved;
+  }
+
+  /** Reserved credits for which no job is parked. */
+  get lacking(): number {
+    return Math.max(0, this.reserved - this.#parked.length);
+  }
+
+  /** Whether it holds jobs or credits that {@link expire} may have to free. */
+  get isPending(): boolean {
+    return this.#parked.length > 0 || this.reserved > 0;
+  }
+
+  /** When the oldest parked job arrived. Infinity without one. */
+  get parkedAtMs(): number {
+    return this.#arrivedAtMs[0] ?? Number.POSITIVE_INFINITY;
+  }
+
+  /** When the oldest job without a reserved credit arrived. Infinity without one. */
+  get uncoveredAtMs(): number {
+    return this.#arrivedAtMs[this.reserved] ?? Number.POSITIVE_INFINITY;
+  }
+
+  /** Whether it only waits for jobs, with a standing offer. */
+  get isIdle(): boolean {
+    return this.backlog === 'none' && !this.isPending && (this.#demand?.openCredits ?? 0) > 0;
+  }
+
+  get isOpen(): boolean {
+    return this.#demand !== undefined;
+  }
+
+  /** Removes the parked jobs that have credits, oldest first. */
+  takeCovered(max: number): readonly LeasedJob[] {
+    const jobs = this.#parked.splice(0, Math.min(max, this.reserved));
+    this.#arrivedAtMs.splice(0, jobs.length);
+    this.reserved -= jobs.length;
+    return jobs;
+  }
+
+  /** Asks for as many jobs as are lacking, and finds out whether there are so many. */
+  requestReserved(): void {
+    const demand = this.offer(this.lacking);
+    if (this.backlog === 'certain') this.backlog = 'likely';
+    if (this.#probe !== undefined) return;
+    const probe = { startedMs: this.#host.nowMs(), missing: this.lacking };
+    this.#probe = probe;
+    this.#askedAtMs ??= probe.startedMs;
+    const answered = (found: boolean): void => {
+      if (this.#askedAtMs === probe.startedMs) this.#askedAtMs = undefined;
+      if (this.#probe === probe) this.#endProbe(probe.missing <= 0 ? 'all' : found ? 'some' : 'empty');
+    };
+    demand.firstDelivery().then(answered, () => answered(false));
+  }
+
+  /** Lets the partition send at least so many jobs. An offer can only grow. */
+  offer(jobs: number): JobDemand {
+    this.#demand ??= this.source.openDemand({ ...this.#selection, deliver: (arrived) => this.#park(arrived) });
+    const missing = jobs - this.#demand.openCredits;
+    if (missing > 0) this.#demand.request(missing);
+    return this.#demand;
+  }
+
+  /** Whether its parked jobs have waited as long as they may. */
+  isDue(nowMs: number, lingerMs: number): boolean {
+    return nowMs - this.parkedAtMs >= Math.min(lingerMs, this.#selection.timeoutMs * LEASE_PART_MAX);
+  }
+
+  /** Gives back jobs that have been parked, and frees credits that have been reserved, for so long. */
+  expire(nowMs: number, lingerMs: number, reservationMs: number): void {
+    if (this.isDue(nowMs, lingerMs)) void this.withdraw();
+    else if (this.#probe !== undefined && nowMs - this.#probe.startedMs >= reservationMs) this.#endProbe('silent');
+  }
+
+  /** Ends the offer and gives parked jobs back. Resolves when no activation is under way. */
+  async withdraw(): Promise<void> {
+    const demand = this.#demand;
+    this.#demand = undefined;
+    this.#askedAtMs = undefined;
+    this.#probe = undefined;
+    this.reserved = 0;
+    if (this.#parked.length > 0) {
+      this.backlog = 'certain';
+      this.#arrivedAtMs = [];
+      void this.source.giveBack(this.#parked.splice(0));
+    }
+    await demand?.close();
+  }
+
+  #park(jobs: readonly LeasedJob[]): boolean {
+    if (this.#demand === undefined) return false;
+    this.deliveredAtMs = this.#host.nowMs();
+    if (this.#askedAtMs !== undefined) this.#host.activated(this.deliveredAtMs - this.#askedAtMs);
+    this.#askedAtMs = undefined;
+    this.#arrivedAtMs = this.#arrivedAtMs.concat(jobs.map(() => this.deliveredAtMs));
+    this.#parked = this.#parked.concat(jobs);
+    if (this.#probe !== undefined) this.#probe.missing -= jobs.length;
+    // The partition counts the credits that it has not used only after this call.
+    queueMicrotask(() => {
+      if (this.#demand?.openCredits === 0) this.backlog = 'likely';
+    });
+    this.#host.changed();
+    return true;
+  }
+
+  #endProbe(result: ProbeResult): void {
+    const isExhausted = result !== 'all';
+    this.#probe = undefined;
+    const isEmpty = isExhausted && this.#demand?.openCredits !== 0;
+    this.#probed(isEmpty ? result : 'all');
+    if (isEmpty) {
+      this.backlog = 'none';
+      this.reserved -= this.lacking;
+    }
+    if (isExhausted || this.lacking > 0) this.#host.changed();
+  }
+}

@@ -1,0 +1,31 @@
+/** Makes the commands for the outcomes of jobs. */
+import { counterOfKey } from '../../../../core/protocol/key.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import type { CommandOf } from '../../../../core/protocol/record.ts';
+import { job } from '../../../../core/protocol/values/job.ts';
+import type { Refusal } from '../refusal.ts';
+import { operationReferenceOf } from '../request-fields.ts';
+
+type JobCommand = CommandOf<'JOB'>;
+
+/** Names the job of a request. Zeebe's RPCs for outcomes have no operation reference; the job stream has. */
+export interface OfJob {
+  readonly jobKey: bigint;
+  readonly jobLeaseToken?: string | undefined;
+  readonly operationReference?: bigint | undefined;
+}
+
+/** Returns the command, or a refusal if the operation reference is too large. */
+export function jobCommand(
+  { jobKey, jobLeaseToken: leaseToken, operationReference }: OfJob,
+  intent: JobCommand['intent'],
+  members: Partial<JobCommand['value']>,
+): JobCommand | Refusal {
+  // Nearly every outcome has a token, and a spread would cost more than the rest of this function.
+  const value: ReturnType<typeof job.codec.copy> = job.codec.complete(members);
+  if (leaseToken !== undefined) value.leaseToken = leaseToken;
+  const command: JobCommand = { valueType: 'JOB', intent, key: counterOfKey(jobKey), value };
+  if (operationReference === undefined) return command;
+  const reference = operationReferenceOf(operationReference);
+  return isProblem(reference) ? reference : { ...command, ...reference };
+}

@@ -1,0 +1,67 @@
+/** Does this cluster's part of a repair for a proxy, with this cluster's rules for the caller behind it. */
+
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import { BATCH_ITEMS_MAX, BATCH_OPERATION_TYPES } from '../../../../core/protocol/values/batch-operation.ts';
+import type { WriteBatchOperationRequest } from '../../../../gen/proto/millrace/fleet/v1/queries.ts';
+import { isObject } from '../../../downstream/read-model/questions/conditions.ts';
+import { type BatchRecord, changeBatchState, isBatchControl, writeBatch } from '../batch-operations/batch-records.ts';
+import { batchScope } from '../batch-operations/start-batch.ts';
+import type { GatewayContext } from '../gateway-context.ts';
+import { operations } from '../operations.ts';
+import { changeableInstance } from '../queries.ts';
+import type { InstanceRecords } from '../records/instance-records.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import { actorName } from '../repairs.ts';
+import type { Requester } from '../submit.ts';
+
+/** The proxy has found the items, or the operation that it changes, by a question to which these rules applied. */
+export async function writeBatchStep(
+  request: WriteBatchOperationRequest,
+  context: GatewayContext,
+  { caller }: Requester,
+): Promise<BatchRecord | Refusal> {
+  const { key, create, items, state } = request;
+  const denied = caller?.grant(operations.createBatchOperation).refusal;
+  if (denied !== undefined) return denied;
+  const actor = actorName({ caller, actor: request.actor === '' ? undefined : request.actor });
+  if (create !== undefined) {
+    const operationType = BATCH_OPERATION_TYPES.find((type) => type === create.type);
+    if (operationType === undefined) return wrong(`this cluster knows no batch operation '${create.type}': upgrade it`);
+    if (!isPlan(create.plan)) return wrong('the plan of the batch operation is not a JSON object');
+    const scope = batchScope(operationType, operations.createBatchOperation, caller);
+    if (isProblem(scope)) return scope;
+    const head = { operationType, plan: create.plan, bpmnProcessId: create.processId, tenantId: create.tenantId, startedBy: actor ?? '' };
+    return await writeBatch(context, 'CREATE', head, { actor });
+  }
+  if (!context.router.isDefinitionKey(key)) return wrong(`${key} is not the key of a batch operation of this cluster`);
+  if (isBatchControl(state)) return await changeBatchState(context, key, state, request.endsStart ? undefined : actor);
+  if (items.length === 0) return wrong('the request has no operation, no items and no state that can be set');
+  const stray = items.find(({ place, itemKey }) => place < 0 || place >= BATCH_ITEMS_MAX || isProblem(context.router.ofKey(itemKey)));
+  if (stray !== undefined) return wrong(`item ${stray.itemKey} is not of this cluster, or its place is not below ${BATCH_ITEMS_MAX}`);
+  return await writeBatch(context, 'ADD_ITEMS', { items: items.map((item) => ({ ...item, error: '' })) }, { key });
+}
+
+export async function recordsForProxy(
+  key: bigint,
+  context: GatewayContext,
+  requester: Requester,
+  signal: AbortSignal,
+): Promise<InstanceRecords | Refusal> {
+  const instance =
+    requester.caller?.grant(operations.instanceRecords).refusal ??
+    (await changeableInstance(key, operations.getProcessInstance, context, requester));
+  return isProblem<Refusal>(instance) ? instance : await context.repairs.recordsOf(instance, requester, signal);
+}
+
+function isPlan(json: string): boolean {
+  try {
+    return isObject(JSON.parse(json));
+  } catch {
+    return false;
+  }
+}
+
+function wrong(problem: string): Refusal {
+  return refuse(status.INVALID_ARGUMENT, problem);
+}

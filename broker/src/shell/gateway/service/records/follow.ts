@@ -1,0 +1,187 @@
+/** Follow: reads the log from outside, as fast as the reader wants. */
+
+import { type FollowRequest, type FollowResponse, RecordType, type Record as WireRecord } from '@millrace/proto/v1/records';
+import { counterOfKey, partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
+import type { AnyRecord } from '../../../../core/protocol/record.ts';
+import { type RecordOrigin, recordJson, recordOrigin } from '../../../../core/protocol/record-json.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import { valueTypes } from '../../../../core/protocol/value-types.ts';
+import type { Partition } from '../../../partition/replica/partition.ts';
+import { beginsLog, FIRST_POSITION } from '../../../partition/replica/raft/raft-entries.ts';
+import { ignoreSilence, SilentLeader } from '../../../partition/replica/silent-leader.ts';
+import { createSharedAbort } from '../../../platform/shared-abort.ts';
+import { committedRecords } from '../committed-records.ts';
+import type { GatewayContext } from '../gateway-context.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import { isNamed } from '../router.ts';
+
+/** Default and largest number of records in one message. */
+const BATCH_DEFAULT = 256;
+const BATCH_MAX = 4096;
+
+/** A reader of the log. */
+export interface FollowCall {
+  readonly request: FollowRequest;
+  /** Aborts when the reader has gone. */
+  readonly signal: AbortSignal;
+  /** Begins the messages of one partition. `progress` returns a message without records, which can be sent at any time. */
+  openOutput(progress: () => FollowResponse): FollowOutput;
+}
+
+export interface FollowOutput {
+  /** Resolves when the reader has room for more, or when `stopped` aborts. */
+  send(response: FollowResponse, stopped: AbortSignal): Promise<void>;
+  close(): void;
+}
+
+const recordTypes = {
+  COMMAND: RecordType.RECORD_TYPE_COMMAND,
+  EVENT: RecordType.RECORD_TYPE_EVENT,
+  COMMAND_REJECTION: RecordType.RECORD_TYPE_COMMAND_REJECTION,
+} as const;
+
+/** Sends records until the requested end. Resolves with a refusal if it stops earlier, unless the reader has gone. */
+export async function follow(call: FollowCall, context: GatewayContext): Promise<Refusal | undefined> {
+  const stopped = createSharedAbort();
+  const stop = (): void => stopped.abort();
+  let stopListening = (): void => {};
+  context.shuttingDown.addEventListener('abort', stop, { once: true });
+  call.signal.addEventListener('abort', stop, { once: true });
+  context.metrics.open.followers++;
+  try {
+    await Promise.all(followed(call.request, context).map((partition) => refreshStatus(call, partition)));
+    const refusal = requestRefusal(call.request, context);
+    if (refusal !== undefined) return refusal;
+    const failed: unknown[] = [];
+    if (call.request.follow && call.request.partitionIds.length === 0)
+      stopListening = context.router.partitions.onAdded((partition) => {
+        followAdded(call, partition, context, stopped.signal).catch((error: unknown) => {
+          failed.push(error);
+          stop();
+        });
+      });
+    await Promise.all(followed(call.request, context).map((partition) => followPartition(call, partition, context, stopped.signal)));
+    if (failed.length > 0) throw failed[0];
+    return context.shuttingDown.aborted ? refuse(status.UNAVAILABLE, 'the gateway is shutting down; read on at another one') : undefined;
+  } catch (error) {
+    return error instanceof SilentLeader ? refuse(status.UNAVAILABLE, error.message) : refuse(status.INTERNAL, String(error));
+  } finally {
+    // After an error of one partition, the others are still being read.
+    stop();
+    stopListening();
+    context.metrics.open.followers--;
+    context.shuttingDown.removeEventListener('abort', stop);
+  }
+}
+
+/** Who follows need not know where the log ends, and gets the other partitions while one leader is silent. */
+function refreshStatus({ request }: FollowCall, partition: Partition): Promise<void> {
+  return request.follow ? partition.refreshStatus().catch(ignoreSilence) : partition.refreshStatus();
+}
+
+/** Follows a partition that was added after the call began. */
+async function followAdded(call: FollowCall, partition: Partition, context: GatewayContext, stopped: AbortSignal): Promise<void> {
+  await refreshStatus(call, partition);
+  await followPartition(call, partition, context, stopped);
+}
+
+/** Ends without an error when the partition is removed. */
+async function followPartition(call: FollowCall, partition: Partition, context: GatewayContext, stopped: AbortSignal): Promise<void> {
+  const removed = new AbortController();
+  const stopListening = context.router.partitions.onRemoved((one) => one === partition && removed.abort());
+  try {
+    await sendRecords(call, partition, context, AbortSignal.any([stopped, removed.signal]));
+  } catch (error) {
+    if (!removed.signal.aborted) throw error;
+  } finally {
+    stopListening();
+  }
+}
+
+async function sendRecords(call: FollowCall, partition: Partition, context: GatewayContext, stopped: AbortSignal): Promise<void> {
+  const { request } = call;
+  const from = positionAfter(request, partition);
+  const batchMax = Math.min(request.batchMax === 0 ? BATCH_DEFAULT : request.batchMax, BATCH_MAX);
+  const origin = recordOrigin(context.cluster.clusterId, partition.id, context.cluster.version);
+  const wanted = recordFilter(request, partition);
+  let position = from - 1;
+  const message = (records: readonly AnyRecord[]): FollowResponse => ({
+    partitionId: partition.number,
+    records: records.filter(wanted).map((record) => wireRecord(record, origin, request.includeJson)),
+    position: BigInt(position),
+    firstPosition: BigInt(partition.status().firstPosition),
+    endPosition: BigInt(partition.status().committedPosition),
+  });
+  const output = call.openOutput(() => message([]));
+  try {
+    await output.send(message([]), stopped);
+    for await (const records of committedRecords(partition, { from, follow: request.follow, batchMax }, stopped)) {
+      position = records.at(-1)?.position ?? position;
+      await output.send(message(records), stopped);
+    }
+  } finally {
+    output.close();
+  }
+}
+
+function followed({ partitionIds }: FollowRequest, { router }: GatewayContext): readonly Partition[] {
+  return partitionIds.length === 0 ? router.all : router.all.filter((partition) => partitionIds.some((given) => isNamed(partition, given)));
+}
+
+/**
+ * Returns the first position to read: behind the token of the request, or the first one of the log.
+ */
+function positionAfter(request: FollowRequest, partition: Partition): number {
+  const token = request.after.find(({ partitionId }) => partitionId === partition.number);
+  const { firstPosition } = partition.status();
+  if (token === undefined) return firstPosition;
+  // The token may be of a deleted partition with this id.
+  return Math.max(Number(token.position) + 1, firstPosition > FIRST_POSITION && beginsLog(firstPosition) ? firstPosition : 0);
+}
+
+function requestRefusal(request: FollowRequest, context: GatewayContext): Refusal | undefined {
+  const unknown = request.partitionIds.find((given) => context.router.named(given) === undefined);
+  if (unknown !== undefined) return refuse(status.INVALID_ARGUMENT, `unknown partition ${unknown}`);
+  const type = request.valueTypes.find((name) => !(name in valueTypes));
+  if (type !== undefined) return refuse(status.INVALID_ARGUMENT, `unknown value type '${type}'`);
+  for (const partition of followed(request, context)) {
+    const { firstPosition } = partition.status();
+    const from = positionAfter(request, partition);
+    if (from < firstPosition)
+      return refuse(
+        status.OUT_OF_RANGE,
+        `position ${from} of partition ${partition.id} is no longer in the log: it begins at ${firstPosition}`,
+      );
+  }
+  return undefined;
+}
+
+function recordFilter(request: FollowRequest, partition: Partition): (record: AnyRecord) => boolean {
+  const { processInstanceKey: instance } = request;
+  const types = new Set<number>(request.recordTypes);
+  const values = new Set<string>(request.valueTypes);
+  const counter = instance !== 0n && partitionOfKey(instance) === partition.number ? counterOfKey(instance) : -1;
+  return (record) =>
+    (types.size === 0 || types.has(recordTypes[record.recordType])) &&
+    (values.size === 0 || values.has(record.valueType)) &&
+    (instance === 0n || (counter >= 0 && 'processInstanceKey' in record.value && record.value.processInstanceKey === counter));
+}
+
+function wireRecord(record: AnyRecord, origin: RecordOrigin, includeJson: boolean): WireRecord {
+  const owner = valueTypes[record.valueType].keyOwner === 'deployment' ? origin.deploymentPartition : origin.partition;
+  const rejected = record.recordType === 'COMMAND_REJECTION';
+  return {
+    partitionId: origin.partition,
+    position: BigInt(record.position),
+    sourcePosition: BigInt(record.sourcePosition),
+    key: wireKey(owner, record.key),
+    timestampMs: BigInt(record.timestampMs),
+    recordType: recordTypes[record.recordType],
+    valueType: record.valueType,
+    intent: record.intent,
+    rejectionType: rejected ? record.rejectionType : '',
+    rejectionReason: record.rejectionReason,
+    operationReference: BigInt(Math.max(0, record.operationReference)),
+    json: includeJson ? recordJson(record, origin) : '',
+  };
+}

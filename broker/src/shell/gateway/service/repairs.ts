@@ -1,0 +1,92 @@
+/** What repairs need beyond queries and the commands of clients. A broker has it from its partitions, a proxy from its clusters. */
+import { clusterOfKey } from '../../../core/protocol/key.ts';
+import { isProblem } from '../../../core/protocol/problem.ts';
+import type { Item } from '../../downstream/read-model/collections.ts';
+import type { Freshness, PositionToken, QuestionOptions, QuestionProblem, ReadModel } from '../../downstream/read-model/questions.ts';
+import {
+  type BatchControl,
+  type BatchRecord,
+  canChange,
+  changeBatchState,
+  notChangeable,
+  writeBatch,
+} from './batch-operations/batch-records.ts';
+import type { BatchPlan } from './batch-operations/item-commands.ts';
+import type { BatchItem } from './batch-operations/items.ts';
+import { type BatchHead, itemRecords, type WrittenBatch } from './batch-operations/start-batch.ts';
+import { type DeleteHistoryRequest, deleteHistory } from './commands/delete-history.ts';
+import type { GatewayContext } from './gateway-context.ts';
+import { latestPosition } from './latest-position.ts';
+import { type Locate, locateInCluster, locateInFleet } from './moved-keys.ts';
+import { type FollowCall, follow } from './records/follow.ts';
+import { type InstanceRecords, recordsOfInstance } from './records/instance-records.ts';
+import type { Refusal } from './refusal.ts';
+import { type Requester, submitCommand, type WrittenCommand } from './submit.ts';
+
+/** A wish to cancel, suspend or resume a batch operation. */
+export interface BatchChange {
+  readonly key: bigint;
+  readonly to: BatchControl;
+  /** Asks the read model about what the caller may change. It throws if there is no answer. */
+  find<T extends Freshness>(question: (readModel: ReadModel, options: QuestionOptions) => Promise<T | QuestionProblem>): Promise<T>;
+}
+
+/** The caller's permission is checked before each of these. */
+export interface Repairs {
+  /** Returns the last command that the partition of a key has processed. */
+  processedPosition(key: bigint): Promise<PositionToken | Refusal>;
+  /** Whether the history of a key is out of reach, as that of another cluster is for a broker. Default: none is. */
+  isAbroad?(key: bigint): boolean;
+  /** Asks all clusters what has become of keys. */
+  readonly locate: Locate;
+  startBatch(head: BatchHead, plan: BatchPlan, items: readonly BatchItem[], requester: Requester): Promise<WrittenBatch | Refusal>;
+  changeBatch(change: BatchChange, requester: Requester): Promise<WrittenBatch | Refusal>;
+  deleteHistory(request: DeleteHistoryRequest, requester: Requester): Promise<WrittenCommand | Refusal>;
+  recordsOf(instance: Item<'processInstances'>, requester: Requester, signal: AbortSignal): Promise<InstanceRecords | Refusal>;
+  /** Sends records until the requested end. Resolves with a refusal if it stops earlier, unless the reader has gone. */
+  follow(call: FollowCall, requester: Requester): Promise<Refusal | undefined>;
+}
+
+/** Returns the name that the log keeps with a command whose permission was checked before. */
+export function actorName({ caller, actor }: Requester): string | undefined {
+  return caller?.name ?? actor;
+}
+
+/** Returns the repairs of a member of one cluster. Its context is asked for later, because they are part of it. */
+export function clusterRepairs(context: () => GatewayContext): Repairs {
+  return {
+    async processedPosition(key) {
+      const partition = context().router.ofKey(key);
+      return isProblem(partition) ? partition : await latestPosition(partition);
+    },
+    isAbroad: (key) => clusterOfKey(key) !== context().cluster.clusterId,
+    async locate(keys) {
+      const { router, timers, link, cluster } = context();
+      const own: Locate = () => locateInCluster(router.all, timers, keys);
+      return await locateInFleet(new Map([[cluster.clusterId, own], ...((await link?.moved.others()) ?? [])]), keys);
+    },
+    async startBatch(head, plan, items, requester) {
+      const actor = actorName(requester);
+      const created = await writeBatch(context(), 'CREATE', { ...head, plan: JSON.stringify(plan), startedBy: actor ?? '' }, { actor });
+      if (isProblem<Refusal>(created)) return created;
+      const key = created.batchOperationKey;
+      for (const some of itemRecords(items)) {
+        const added = await writeBatch(context(), 'ADD_ITEMS', { items: some }, { key });
+        if (isProblem<Refusal>(added)) return added;
+      }
+      return writtenBatch(await changeBatchState(context(), key, 'ACTIVE'));
+    },
+    async changeBatch({ key, to, find }, requester) {
+      const { item } = await find((readModel, options) => readModel.get('batchOperations', String(key), options));
+      if (!canChange(item?.state, to)) return notChangeable(key, to);
+      return writtenBatch(await changeBatchState(context(), key, to, actorName(requester)));
+    },
+    deleteHistory: (request, requester) => submitCommand(deleteHistory, request, context(), { actor: actorName(requester) }),
+    recordsOf: (instance, _requester, signal) => recordsOfInstance(instance, context(), signal),
+    follow: (call) => follow(call, context()),
+  };
+}
+
+function writtenBatch(record: BatchRecord | Refusal): WrittenBatch | Refusal {
+  return isProblem<Refusal>(record) ? record : { batchOperationKey: record.batchOperationKey, positions: [record.written] };
+}

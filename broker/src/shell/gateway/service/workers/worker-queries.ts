@@ -1,0 +1,27 @@
+/** What can be asked about workers, and who may ask. A cluster and a proxy answer in their own ways. */
+import type * as wire from '@millrace/proto/v1/workers';
+import { status } from '../../../../core/protocol/status.ts';
+import { operations } from '../operations.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import type { Requester } from '../submit.ts';
+
+/** The methods of the service millrace.v1.Workers. */
+export interface WorkerQueries {
+  listWorkers(request: wire.ListWorkersRequest, requester: Requester): Promise<wire.ListWorkersResponse | Refusal>;
+  getJobBacklog(request: wire.GetJobBacklogRequest, requester: Requester): Promise<wire.GetJobBacklogResponse | Refusal>;
+  listJobDeliveries(request: wire.ListJobDeliveriesRequest, requester: Requester): Promise<wire.ListJobDeliveriesResponse | Refusal>;
+}
+
+/** Returns the tenants whose workers a caller may see; empty for all. A worker belongs to no process, so rules for processes show none. */
+export function visibleTenants({ caller }: Requester): string[] | Refusal {
+  const limits = caller?.grant(operations.listWorkers).limits;
+  if (limits === undefined) return [];
+  const tenantIds = limits.flatMap((part) => (part.processIds === undefined ? (part.tenantIds ?? []) : []));
+  if (tenantIds.length > 0) return [...new Set(tenantIds)];
+  return refuse(status.PERMISSION_DENIED, 'workers serve all processes of a tenant, and the rules of --access allow only some processes');
+}
+
+/** The oldest first. */
+export function inOrderOfTime(deliveries: readonly wire.JobDelivery[]): wire.JobDelivery[] {
+  return [...deliveries].sort((left, right) => Date.parse(left.sentAt) - Date.parse(right.sentAt));
+}

@@ -1,0 +1,44 @@
+/**
+ * How much of a disk the logs of a broker use. A log needs about three segments: the current one,
+ * the next one, and one that the stored state does not cover yet. On a large disk a segment has 16
+ * to 64 MiB. On a small disk all logs together need about a tenth of it, however many partitions there
+ * are.
+ */
+import type { DiskSpace } from '../../platform/disk.ts';
+
+/** Size of a segment on a large disk, in bytes. */
+export const SEGMENT_BYTES_DEFAULT = 64 * 1024 * 1024;
+/**
+ * The same for three or more partitions. Their logs grow at one pace, so all fill their next files with zeros at the same
+ * moment, and commits wait behind those writes.
+ */
+const SHARED_SEGMENT_BYTES = 16 * 1024 * 1024;
+const SHARED_PARTITIONS_MIN = 3;
+/**
+ * Size of a segment on a very small disk, in bytes. Smaller ones would cost a sync of the folder
+ * too often.
+ */
+const SMALL_SEGMENT_BYTES = 1024 * 1024;
+/** One segment of each partition, as a share of the disk. */
+const SEGMENTS_SHARE = 1 / 32;
+
+/** Largest reserve of a disk, in bytes. */
+const RESERVE_BYTES_MAX = 64 * 1024 * 1024;
+/** The reserve of a small disk, as a share of its size. */
+const RESERVE_SHARE = 1 / 16;
+
+/** Returns the size of a new segment, in bytes, when `partitions` logs share the disk. */
+export function segmentBytesFor({ totalBytes }: Pick<DiskSpace, 'totalBytes'>, partitions: number): number {
+  const shareBytes = Math.floor((totalBytes * SEGMENTS_SHARE) / partitions);
+  const bytesMax = partitions < SHARED_PARTITIONS_MIN ? SEGMENT_BYTES_DEFAULT : SHARED_SEGMENT_BYTES;
+  return Math.min(bytesMax, Math.max(SMALL_SEGMENT_BYTES, shareBytes));
+}
+
+/**
+ * Returns how many free bytes the logs leave on a disk. All partitions on the disk share this
+ * reserve. It is for their states: only the part of a log that is in the stored state can be
+ * deleted, so a log that took the whole disk could never become smaller again.
+ */
+export function reserveBytesFor({ totalBytes }: Pick<DiskSpace, 'totalBytes'>): number {
+  return Math.min(RESERVE_BYTES_MAX, Math.floor(totalBytes * RESERVE_SHARE));
+}

@@ -1,0 +1,126 @@
+/**
+ * Watches the free disk space of a partition. On a disk that is nearly full, it first refuses
+ * commands that create work. The rest of the log is for commands that end work, because they free
+ * space. The last part of the log is only for events of committed commands: without these events
+ * the state cannot be stored, and then nothing of the log can be deleted. It also notices a disk that hangs.
+ */
+
+import type { Clock } from '../../platform/clock.ts';
+import type { Cancel, Timers } from '../../platform/timers.ts';
+import type { Log } from '../log/log.ts';
+
+/** Time between two checks, in milliseconds. */
+const CHECK_INTERVAL_MS = 1_000;
+/** Share of the last segment that only events may use. */
+const EVENTS_SHARE = 0.25;
+/**
+ * How long there must be enough space before the disk no longer counts as full, in milliseconds.
+ * Near the limit, space comes and goes every few seconds, and the partition must not change its
+ * mind each time.
+ */
+const RECOVERY_MS = 20_000;
+
+/** A disk hangs if its syncs take so long between two checks, in milliseconds. */
+const HANG_MS_MIN = 5_000;
+
+/** What clients read. It says what to do and names no folder. */
+export const DISK_FULL_REASON = 'the disk of the broker is nearly full; retry later';
+
+/** What the monitor needs of its partition. */
+export interface DiskMonitorParts {
+  log(): Pick<Log, 'checkSpace' | 'hasNextSegment' | 'syncTimes'>;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  /** `diskFull` is set to 1 while commands that create work are refused. `syncs` and `syncMilliseconds` are sums. */
+  readonly metrics: Record<string, number>;
+  /** Called when the disk becomes nearly full, and when it no longer is. */
+  changed(isFull: boolean): void;
+  /** Called when the disk no longer tells its free space. */
+  unmeasured(problem: string): void;
+  /** Called when a sync does not end, and when such a sync has ended. If it has blocked the thread, only the latter is known. */
+  hung(forMs: number, hasEnded: boolean): void;
+}
+
+/** The monitor of one partition. It runs until {@link stop}. */
+export class DiskMonitor {
+  readonly #parts: DiskMonitorParts;
+  #cancel: Cancel = () => {};
+  #isFull = false;
+  #isMeasured = true;
+  #isHanging = false;
+  /** The syncs of the log at the last check. */
+  #checked: { readonly log: object; readonly count: number; readonly totalMs: number } | undefined;
+  /** Whether the rest of the log is only for events. */
+  #isForEvents = false;
+  /** Monotonic time since which there is enough space again; undefined while there is not. */
+  #enoughSinceMs: number | undefined;
+
+  constructor(parts: DiskMonitorParts) {
+    this.#parts = parts;
+    this.#run();
+  }
+
+  /** Whether commands that create work are refused. */
+  get isFull(): boolean {
+    return this.#isFull;
+  }
+
+  /** Whether a sync does not end, so nothing is committed. */
+  get isHanging(): boolean {
+    return this.#isHanging;
+  }
+
+  /**
+   * Returns why a command is refused; undefined when it is accepted. `exempt`: the command ends
+   * work.
+   */
+  refusal(exempt: boolean): string | undefined {
+    if (!this.#isFull && this.#parts.log().hasNextSegment) return undefined;
+    this.check();
+    return this.#isForEvents || (this.#isFull && !exempt) ? DISK_FULL_REASON : undefined;
+  }
+
+  /** Measures the free space now. */
+  check(): void {
+    const { metrics, clock } = this.#parts;
+    const log = this.#parts.log();
+    const { freeBytes, segmentShareLeft, problem } = log.checkSpace();
+    if (problem !== undefined && this.#isMeasured) this.#parts.unmeasured(problem);
+    this.#isMeasured = problem === undefined;
+    const isEnough = log.hasNextSegment && freeBytes > 0;
+    this.#isForEvents = !log.hasNextSegment && segmentShareLeft < EVENTS_SHARE;
+    const nowMs = clock.monotonicMs();
+    this.#enoughSinceMs = isEnough ? (this.#enoughSinceMs ?? nowMs) : undefined;
+    const hasRecovered = this.#enoughSinceMs !== undefined && nowMs - this.#enoughSinceMs >= RECOVERY_MS;
+    const isFull = !isEnough || (this.#isFull && !hasRecovered);
+    metrics['diskFull'] = isFull ? 1 : 0;
+    if (isFull === this.#isFull) return;
+    this.#isFull = isFull;
+    this.#parts.changed(isFull);
+  }
+
+  stop(): void {
+    this.#cancel();
+  }
+
+  #checkSyncs(): void {
+    const { metrics } = this.#parts;
+    const log = this.#parts.log();
+    const { count, totalMs, runningMs } = log.syncTimes;
+    // A snapshot of another replica brings a new log, whose sums begin at 0.
+    const before = this.#checked?.log === log ? this.#checked : { count: 0, totalMs: 0 };
+    this.#checked = { log, count, totalMs };
+    const endedMs = Math.round(totalMs) - Math.round(before.totalMs);
+    metrics['syncs'] = (metrics['syncs'] ?? 0) + count - before.count;
+    metrics['syncMilliseconds'] = (metrics['syncMilliseconds'] ?? 0) + endedMs;
+    if (endedMs >= HANG_MS_MIN) this.#parts.hung(endedMs, true);
+    if (runningMs >= HANG_MS_MIN && !this.#isHanging) this.#parts.hung(Math.round(runningMs), false);
+    this.#isHanging = runningMs >= HANG_MS_MIN;
+  }
+
+  #run(): void {
+    this.check();
+    this.#checkSyncs();
+    this.#cancel = this.#parts.timers.schedule(CHECK_INTERVAL_MS, () => this.#run());
+  }
+}

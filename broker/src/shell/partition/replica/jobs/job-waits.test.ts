@@ -1,0 +1,22 @@
+/** Which jobs count for the histogram of waits, and in which bucket. */
+import { expect, test } from 'vitest';
+import { job } from '../../../../core/protocol/values/job.ts';
+import type { ActivatedJob } from '../partition.ts';
+import { JobWaits, WAIT_TYPES_MAX } from './job-waits.ts';
+
+/** The key of a job is its age. */
+const times = { ageMs: (key: number) => key };
+const aged = (key: number, fields = {}): ActivatedJob => ({ key, value: job.codec.complete(fields) });
+
+test('a wait counts in the first bucket whose bound it does not exceed, and a retry in none', () => {
+  const waits = new JobWaits();
+  waits.add('a', [aged(0), aged(25), aged(26), aged(600_001), aged(70, { errorMessage: 'no' }), aged(70, { retryBackoff: 5 })], times);
+  expect(waits.byType.get('a')).toEqual({ counts: Float64Array.of(2, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), sumMs: 600_052 });
+});
+
+test('types beyond the limit are counted together', () => {
+  const waits = new JobWaits();
+  for (let index = 0; index < WAIT_TYPES_MAX + 3; index++) waits.add(`type-${index}`, [aged(1)], times);
+  waits.add('type-0', [aged(1)], times);
+  expect([waits.byType.size, waits.byType.get('')?.sumMs, waits.byType.get('type-0')?.sumMs]).toEqual([WAIT_TYPES_MAX + 1, 3, 2]);
+});

@@ -1,0 +1,46 @@
+/** Counts how long jobs have waited from their creation until they went to a worker. */
+import { labelText } from '../../../platform/label-text.ts';
+import type { ActivatedJob } from '../partition.ts';
+
+/** Upper bounds of the buckets, in milliseconds. Ages are up to 10 ms too high, so a lower bound would say nothing. */
+export const WAIT_BOUNDS_MS = [25, 50, 100, 250, 500, 1_000, 2_500, 10_000, 30_000, 120_000, 600_000] as const;
+/** Job types with counts of their own. Any client can make up types, so further ones are counted together. */
+export const WAIT_TYPES_MAX = 1_000;
+/** The name for those: no job has an empty type. */
+const OTHER_TYPES = '';
+
+/** The waits of one job type. */
+export interface Waits {
+  /** Jobs by bucket. The last element counts those above the last bound. */
+  readonly counts: Float64Array;
+  sumMs: number;
+}
+
+/** One for all partitions of a broker, so that no count falls when a replica moves away. */
+export class JobWaits {
+  readonly #byType = new Map<string, Waits>();
+
+  get byType(): ReadonlyMap<string, Readonly<Waits>> {
+    return this.#byType;
+  }
+
+  /** Counts jobs of one type. A retry is left out: its age includes the earlier attempts and their backoff. */
+  add(type: string, jobs: readonly ActivatedJob[], times: { ageMs(key: number): number }): void {
+    const label = labelText(type);
+    const waits = this.#waitsOf(this.#byType.size < WAIT_TYPES_MAX || this.#byType.has(label) ? label : OTHER_TYPES);
+    for (const { key, value } of jobs) {
+      if (value.errorMessage !== '' || value.retryBackoff > 0) continue;
+      const waitedMs = times.ageMs(key);
+      let bucket = 0;
+      while (waitedMs > (WAIT_BOUNDS_MS[bucket] ?? Number.POSITIVE_INFINITY)) bucket++;
+      waits.counts[bucket] = (waits.counts[bucket] ?? 0) + 1;
+      waits.sumMs += waitedMs;
+    }
+  }
+
+  #waitsOf(type: string): Waits {
+    let waits = this.#byType.get(type);
+    if (waits === undefined) this.#byType.set(type, (waits = { counts: new Float64Array(WAIT_BOUNDS_MS.length + 1), sumMs: 0 }));
+    return waits;
+  }
+}

@@ -1,0 +1,36 @@
+/** Describes the front of a job queue, so that a gateway can compare it with those of other partitions. */
+import { offeredJobs } from '../../../../core/engine/limits/job-selection.ts';
+import type { State } from '../../../../core/engine/state/state.ts';
+import type { JobRun } from '../partition.ts';
+import type { KeyTimes } from './key-times.ts';
+
+/** Jobs whose age is looked up. Those behind them count as being like the last one. */
+const DESCRIBED_JOBS_MAX = 128;
+
+/** What is asked of a queue. `taken`: so many of its first jobs go to activations that are under way. */
+interface QueueFront {
+  readonly tenantId: string;
+  readonly type: string;
+  readonly taken: number;
+}
+
+/** See `Partition.nextJobs`. */
+export function nextJobs(state: State, times: KeyTimes, { tenantId, type, taken }: QueueFront): readonly JobRun[] | undefined {
+  // Under a limit, keys take turns, and a partition borrows permits only when it is asked for jobs.
+  if (state.jobLimits.get(type) !== undefined) return undefined;
+  const count = offeredJobs(state, tenantId, type) - taken;
+  if (count <= 0) return [];
+  const known = state.jobs.queue.known(tenantId, type, taken + DESCRIBED_JOBS_MAX);
+  // Jobs that are only in the store have waited long. The next activation reads them.
+  if (known.length === 0) return [{ jobs: count, priority: 0, ageMs: times.ageMs(0) }];
+  const runs: { jobs: number; readonly priority: number; readonly ageMs: number }[] = [];
+  const described = known.slice(Math.min(taken, known.length - 1));
+  for (const [index, { key, priority }] of described.entries()) {
+    const jobs = index === described.length - 1 ? count - index : 1;
+    const ageMs = times.ageMs(key);
+    const last = runs.at(-1);
+    if (last?.priority === priority && last.ageMs === ageMs) last.jobs += jobs;
+    else runs.push({ jobs, priority, ageMs });
+  }
+  return runs;
+}

@@ -1,0 +1,101 @@
+/** Decides whether the command of a caller gets into the inbox, and answers those that never reach the log. */
+
+import { withoutDispensable } from '../../../../core/protocol/dispensable.ts';
+import type { AnyCommand } from '../../../../core/protocol/record.ts';
+import { DISK_FULL_REASON } from '../disk-monitor.ts';
+import type { Answer, SubmitOptions } from '../partition.ts';
+import { estimateBytes, LATE_REASON, type WaitingCommand } from './inbox.ts';
+import { count, type PartitionLoopParts } from './loop-parts.ts';
+import type { LoopQueues, Pacer } from './pacer.ts';
+
+/** Limit of the commands in one batch, in bytes. */
+const COMMANDS_BYTES_MAX = 1024 * 1024;
+/** Limit of one command, in bytes. Zeebe 8.6 has the same. */
+const COMMAND_BYTES_MAX = 4 * 1024 * 1024;
+
+const QUIESCENT: Answer = {
+  kind: 'unavailable',
+  reason:
+    "the cluster hands over to its standby: repeat the call there. If the standby is gone, run 'millrace admin promote --cancel ARCHIVE'",
+  written: 'no',
+};
+
+export class Admission {
+  /** The feature level of the settings that go in front of the next command. An unused partition has no level before that. */
+  comingLevel = 0;
+  readonly #parts: PartitionLoopParts;
+  readonly #queues: LoopQueues;
+  readonly #pacer: Pacer;
+
+  constructor(parts: PartitionLoopParts, queues: LoopQueues, pacer: Pacer) {
+    this.#parts = parts;
+    this.#queues = queues;
+    this.#pacer = pacer;
+  }
+
+  /** See {@link Partition.isFull}. */
+  get isFull(): boolean {
+    return this.#queues.inbox.isFull || this.#parts.pages.refusal() !== undefined;
+  }
+
+  /** See {@link Partition.submit}. */
+  submit(command: AnyCommand, options: SubmitOptions): Promise<Answer> {
+    const { engine, metrics } = this.#parts;
+    const { phase } = this.#queues;
+    if (!phase.isOpen) return Promise.resolve(phase.unavailable('no'));
+    if (engine.state.timeline.isQuiescent && command.intent !== 'QUIESCE') return Promise.resolve(QUIESCENT);
+    const bytes = estimateBytes(command);
+    if (bytes > COMMAND_BYTES_MAX) {
+      return Promise.resolve({ kind: 'tooLarge', reason: `the command is too large: it has ${bytes} bytes (limit ${COMMAND_BYTES_MAX})` });
+    }
+    const rejection = engine.refusalOf(command, this.comingLevel);
+    const plain = rejection && withoutDispensable(command);
+    if (plain !== undefined) return this.submit(plain, options);
+    if (rejection !== undefined) return Promise.resolve({ kind: 'record', record: rejection, position: 0 });
+    const exempt = options.exempt === true;
+    const reason = this.#exhaustion(bytes, exempt);
+    if (reason !== undefined) {
+      count(metrics, 'commandsRefused', 1);
+      return Promise.resolve({ kind: 'exhausted', reason });
+    }
+    return this.#enqueue(command, options, bytes);
+  }
+
+  /** Takes the commands for the next batch out of the inbox. Those that have waited too long are refused. */
+  take(nowMs: number): readonly WaitingCommand[] {
+    const { inbox } = this.#queues;
+    const late = inbox.takeLate(nowMs);
+    if (late.length > 0) {
+      count(this.#parts.metrics, 'commandsRefused', late.length);
+      this.#refuse(late, { kind: 'exhausted', reason: LATE_REASON });
+    }
+    return inbox.take(COMMANDS_BYTES_MAX, nowMs);
+  }
+
+  refuseAll(answer: Answer): void {
+    this.#refuse(this.#queues.inbox.takeAll(), answer);
+  }
+
+  #enqueue(command: AnyCommand, { signal, requestId, exempt }: SubmitOptions, bytes: number): Promise<Answer> {
+    return new Promise((resolve) => {
+      this.#queues.inbox.add({
+        command,
+        requestId: this.#parts.requests.add(resolve, signal, requestId),
+        bytes,
+        endsWork: exempt === true,
+      });
+      this.#queues.committed.forecast.waiting(command);
+      this.#pacer.wake();
+    });
+  }
+
+  #exhaustion(bytes: number, exempt: boolean): string | undefined {
+    if (this.#pacer.isPaused) return DISK_FULL_REASON;
+    const ofMemory = exempt ? undefined : this.#parts.pages.refusal();
+    return this.#parts.disk.refusal(exempt) ?? ofMemory ?? this.#queues.inbox.refusal(bytes, exempt);
+  }
+
+  #refuse(waiting: readonly WaitingCommand[], answer: Answer): void {
+    for (const { requestId } of waiting) this.#parts.requests.settle(requestId, answer);
+  }
+}

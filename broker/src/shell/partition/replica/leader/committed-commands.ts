@@ -1,0 +1,158 @@
+/** Processes the committed commands of a partition, in the order of the log. */
+import { queueName } from '../../../../core/engine/state/jobs.ts';
+import type { MissingRows } from '../../../../core/engine/state/residency.ts';
+import type { Effect, Step } from '../../../../core/engine/step.ts';
+import type { Problem } from '../../../../core/protocol/problem.ts';
+import { type AnyRecord, variablesOf } from '../../../../core/protocol/record.ts';
+import { JobForecast } from '../jobs/job-forecast.ts';
+import { proofOf, withCause } from './causes.ts';
+import type { DueCommands } from './due-commands.ts';
+import { count, type PartitionLoopParts } from './loop-parts.ts';
+import type { LoopPhase } from './loop-phase.ts';
+import type { NextBatch } from './next-batch.ts';
+import type { Outbox } from './outbox.ts';
+
+/**
+ * Processing pauses when the new events have more bytes than this. A follower applies a batch without a pause, and
+ * needs about 20 ms for so many bytes.
+ */
+const EVENTS_BYTES_MAX = 1024 * 1024;
+/**
+ * So many commands are processed without a look at the bytes, because the look encodes their events. For an instance
+ * that runs alone, these are its creation and the activation of its job: their answers can leave first.
+ */
+const UNMEASURED_COMMANDS = 2;
+
+/** A larger model takes a tenth of a second or more, in bytes. */
+const LARGE_MODEL_BYTES = 100 * 1024;
+
+/** The stages of the loop that hear of a processed command. */
+interface LaterStages {
+  /** The loop may stop while rows are read, and between two pieces. */
+  readonly phase: LoopPhase;
+  readonly due: DueCommands;
+  /** Gets events, rejections, and commands that did not fit into the step of another one. */
+  readonly next: NextBatch;
+  readonly outbox: Outbox;
+}
+
+/**
+ * The committed commands that have no events yet. Rows of process instances that wait are read from the
+ * store when a command needs them.
+ */
+export class CommittedCommands {
+  /** Foresees the jobs of commands that are not committed yet. */
+  readonly forecast: JobForecast;
+  readonly #parts: PartitionLoopParts;
+  readonly #stages: LaterStages;
+  #waiting: readonly AnyRecord[] = [];
+  /** Notices of new jobs by tenant and type. A hundred new jobs of one type need one notice. */
+  #jobNotices = new Map<string, Effect>();
+  #processedPosition: number;
+  #recordedPosition: number;
+
+  constructor(parts: PartitionLoopParts, stages: LaterStages, processedPosition: number) {
+    this.#stages = stages;
+    this.#parts = parts;
+    this.#processedPosition = processedPosition;
+    this.#recordedPosition = processedPosition;
+    this.forecast = new JobForecast(parts.engine.state.jobs.table, (type, jobs) => parts.effects.expectJobs(type, jobs));
+  }
+
+  /** The last command that was processed. */
+  get processedPosition(): number {
+    return this.#processedPosition;
+  }
+
+  /** The last processed command that has left a record. The other replicas do not know of later ones. */
+  get recordedPosition(): number {
+    return this.#recordedPosition;
+  }
+
+  get isEmpty(): boolean {
+    return this.#waiting.length === 0;
+  }
+
+  /** Whether a large model will be read. That cannot be interrupted, and takes some seconds for the largest ones. */
+  get hasLargeModel(): boolean {
+    return this.#waiting.some(
+      (command) =>
+        (command.valueType === 'FLEET_COPY' && command.value.deployment.length > LARGE_MODEL_BYTES) ||
+        (command.valueType === 'DEPLOYMENT' && command.value.resources.some(({ resource }) => resource.length > LARGE_MODEL_BYTES)),
+    );
+  }
+
+  /** Whether a caller waits for the answer to one of the commands. */
+  get isAwaited(): boolean {
+    return this.#waiting.some((command) => command.requestId > 0);
+  }
+
+  /** Adds commands behind the others. */
+  add(commands: readonly AnyRecord[]): void {
+    this.#waiting = this.isEmpty ? commands : this.#waiting.concat(commands);
+  }
+
+  /**
+   * Processes commands until none is left, or until the events fill a batch. Returns their number, or
+   * why the store cannot be read.
+   */
+  async process(): Promise<number | Problem> {
+    const { engine, pages, pieces } = this.#parts;
+    const batch = this.#stages.next.records;
+    const commands = this.#waiting;
+    let missing = engine.missingFor(commands);
+    let next = 0;
+    while (next < commands.length && (next < UNMEASURED_COMMANDS || batch.bytes < EVENTS_BYTES_MAX)) {
+      // Thousands of commands, or a few slow ones, must not hold up the heartbeats of a leader.
+      if (pieces.isOver) await pieces.next();
+      const problem = missing && (await pages.load(missing));
+      if (problem !== undefined) return problem;
+      if (this.#stages.phase.hasStopped) break;
+      missing = this.#process(commands[next] as AnyRecord);
+      if (missing === undefined) next++;
+    }
+    this.#waiting = next === commands.length ? [] : commands.slice(next);
+    this.#sendJobNotices();
+    return next;
+  }
+
+  /** Returns what the command needs before it can be processed. */
+  #process(command: AnyRecord): MissingRows | undefined {
+    const origin = this.forecast.originOf(command);
+    const step = this.#parts.engine.process(command);
+    if (step.missing !== undefined) return step.missing;
+    this.forecast.processed(origin, step.effects);
+    this.#processedPosition = command.position;
+    if (step.records.length > 0) this.#recordedPosition = command.position;
+    this.#stages.due.processed(command);
+    if (command.valueType === 'PROCESS_INSTANCE_CREATION') count(this.#parts.metrics, 'creates', 1);
+    this.#finish(step, variablesOf(command));
+    return undefined;
+  }
+
+  /**
+   * Puts the records of a step into the next batch, answers the callers, and executes the effects.
+   * `variables`: those of the command.
+   */
+  #finish(step: Step, variables: string): void {
+    const { next, outbox } = this.#stages;
+    for (const record of step.records) next.records.add(record, variables);
+    const position = this.#processedPosition;
+    for (const command of step.followUps) next.addInternal(command, position);
+    const proof = proofOf(step);
+    if (proof !== undefined) next.addInternal(proof, position);
+    for (const answer of step.answers) outbox.answer(answer.requestId, answer.record, position);
+    for (const effect of step.effects) {
+      if (effect.kind === 'jobsAvailable') this.#jobNotices.set(queueName(effect.tenantId, effect.type), effect);
+      else outbox.execute(withCause(effect, { partitionId: this.#parts.engine.config.partitionId, position }));
+    }
+  }
+
+  #sendJobNotices(): void {
+    if (this.#jobNotices.size === 0) return;
+    const notices = this.#jobNotices.values();
+    this.#jobNotices = new Map();
+    // A notice tells nobody anything: jobs leave in the answer to their activation.
+    for (const notice of notices) this.#parts.effects.execute(notice);
+  }
+}

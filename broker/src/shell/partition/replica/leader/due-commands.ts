@@ -1,0 +1,120 @@
+/**
+ * Turns due dates into commands: timers, deadlines and backoffs of jobs, times to live of messages.
+ */
+
+import type { Engine } from '../../../../core/engine/engine.ts';
+import type { FleetState } from '../../../../core/engine/state/fleet.ts';
+import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
+import type { Cancel, Timers } from '../../../platform/timers.ts';
+import type { LogClock } from './log-clock.ts';
+
+/** Limit of commands of each kind that are collected with one call. */
+const DUE_COMMANDS_MAX = 500;
+/**
+ * Longest wait before the next look at the due dates, because the system clock may jump. In
+ * milliseconds.
+ */
+const WAIT_MS_MAX = 60_000;
+
+/** What {@link DueCommands} needs of its partition. */
+export interface DueCommandsParts {
+  readonly engine: Engine;
+  readonly clock: LogClock;
+  readonly timers: Timers;
+  /** Whether timers, time-outs and expiries must wait. `repeatRequests` is called when that ends. Default: they need not. */
+  readonly holdsDueWork?: ((known: FleetState) => boolean) | undefined;
+}
+
+/**
+ * The due commands of one partition. The engine names a due command until it is processed. So the
+ * next ones are collected only when the earlier ones are processed, and no command is appended
+ * twice.
+ */
+export class DueCommands {
+  readonly #parts: DueCommandsParts;
+  readonly #wake: () => void;
+  /** Number of commands that were collected and not appended yet. */
+  #collected = 0;
+  /** Commands that were appended and not processed yet. */
+  readonly #appended = new Set<AnyRecord>();
+  #cancel: Cancel | undefined;
+  #timerAtMs = Number.POSITIVE_INFINITY;
+  /** See {@link repeatRequests}. A leader does not know what the one before it has sent. */
+  #isRepeatWanted = true;
+  /** Requests that were sent earlier may be lost, and are repeated now. Undefined: none is. */
+  #lostBeforeMs: number | undefined;
+
+  /** `wake` is called when commands may be due. */
+  constructor(parts: DueCommandsParts, wake: () => void) {
+    this.#parts = parts;
+    this.#wake = wake;
+  }
+
+  /** Returns the commands that are due now. Without any, it sets a timer for the next due date. */
+  collect(): readonly AnyCommand[] {
+    if (this.#collected > 0 || this.#appended.size > 0) return [];
+    const { engine, clock } = this.#parts;
+    const isHeld = this.#parts.holdsDueWork?.(engine.state.fleet) === true;
+    const next = engine.nextDueAtMs(isHeld);
+    if (next === undefined) {
+      // There is no request either.
+      this.#isRepeatWanted = false;
+      return [];
+    }
+    const nowMs = clock.nowMs();
+    const repeated = this.#collectLost(nowMs, isHeld);
+    if (repeated.length > 0) return repeated;
+    if (next > nowMs) {
+      this.#setTimer(next, nowMs);
+      return [];
+    }
+    const commands = engine.due(nowMs, DUE_COMMANDS_MAX, -1, isHeld);
+    this.#collected = commands.length;
+    return commands;
+  }
+
+  /**
+   * Sends all requests to other partitions again that have no answer. Must be called when another partition can be
+   * reached again: what was sent meanwhile is lost.
+   */
+  repeatRequests(): void {
+    this.#isRepeatWanted = true;
+    this.#wake();
+  }
+
+  /** Must be called with the record of each collected command when it is appended. */
+  appended(record: AnyRecord): void {
+    this.#collected--;
+    this.#appended.add(record);
+  }
+
+  /** Must be called with every processed command. */
+  processed(record: AnyRecord): void {
+    if (this.#appended.size > 0) this.#appended.delete(record);
+  }
+
+  stop(): void {
+    this.#cancel?.();
+  }
+
+  #collectLost(nowMs: number, isHeld: boolean): readonly AnyCommand[] {
+    // The last request may have the time of the newest record, which is now.
+    if (this.#isRepeatWanted) this.#lostBeforeMs = this.#parts.clock.laterMs();
+    this.#isRepeatWanted = false;
+    if (this.#lostBeforeMs === undefined) return [];
+    const commands = this.#parts.engine.due(nowMs, DUE_COMMANDS_MAX, this.#lostBeforeMs, isHeld);
+    this.#collected = commands.length;
+    if (commands.length === 0) this.#lostBeforeMs = undefined;
+    return commands;
+  }
+
+  #setTimer(dueAtMs: number, nowMs: number): void {
+    if (dueAtMs >= this.#timerAtMs) return;
+    this.#cancel?.();
+    this.#timerAtMs = dueAtMs;
+    this.#cancel = this.#parts.timers.schedule(Math.min(dueAtMs - nowMs, WAIT_MS_MAX), () => {
+      this.#timerAtMs = Number.POSITIVE_INFINITY;
+      this.#wake();
+    });
+  }
+}

@@ -1,0 +1,47 @@
+/** Carries out what the engine asks for besides records and answers. */
+import type { Effect } from '../../../../core/engine/step.ts';
+import { PARTITIONS_PER_CLUSTER } from '../../../../core/protocol/key.ts';
+import type { JobDispatch } from '../jobs/job-dispatch.ts';
+import type { OpenPartitionOptions } from '../open-options.ts';
+import type { ReplicaHealth } from '../replica-health.ts';
+import { ForwardedCommands } from './forwarded-commands.ts';
+
+/** The effects of one leader. */
+export class Effects {
+  /** They end with the leader: the senders hear of the next one, and repeat their commands. */
+  readonly forwarded: ForwardedCommands;
+  readonly #options: OpenPartitionOptions;
+  readonly #dispatch: JobDispatch;
+  readonly #health: ReplicaHealth;
+
+  constructor(options: OpenPartitionOptions, dispatch: JobDispatch, health: ReplicaHealth) {
+    this.forwarded = new ForwardedCommands(options.platform.clock, options.send);
+    this.#options = options;
+    this.#dispatch = dispatch;
+    this.#health = health;
+  }
+
+  execute(effect: Effect): void {
+    if (effect.kind === 'jobsAvailable') this.#dispatch.available(effect.type);
+    else if (effect.kind === 'jobCanceled') this.#dispatch.canceled.add(effect);
+    else if (effect.kind === 'resumed') this.#dispatch.resume();
+    else if (effect.kind === 'send') this.#send(effect);
+    else if (effect.kind === 'partitionsChanged') this.#options.partitionsChanged?.();
+    else if (effect.kind === 'fleetChanged') this.#options.fleetLink?.changed(effect.isAwaited);
+    else if (effect.kind === 'failed') this.#health.commandFailed(effect.processInstanceKey, effect.reason);
+  }
+
+  /** Activates jobs that the commands in the inbox will probably create, if workers wait. */
+  expectJobs(type: string, count: number): void {
+    this.#dispatch.available(type, count);
+  }
+
+  #send({ partitionId, command, delayMs }: Extract<Effect, { kind: 'send' }>): void {
+    const { platform, send, fleetLink, id, number } = this.#options;
+    // Ids count from the own cluster, so those of other clusters are outside of its range.
+    if (partitionId < 1 || partitionId >= PARTITIONS_PER_CLUSTER) return fleetLink?.send(id, number - id + partitionId, command);
+    if (delayMs !== undefined) return void platform.timers.schedule(delayMs, () => send(partitionId, command));
+    send(partitionId, command);
+    this.forwarded.sent(partitionId, command);
+  }
+}

@@ -1,0 +1,141 @@
+/**
+ * What exporters read of a partition on this broker: committed records as they are in the log, and
+ * the state as events. Exporters work on other threads, so nothing is decoded here.
+ */
+import type { LastRestore } from '../../../../core/engine/state/timeline.ts';
+import { BatchWriter } from '../../../../core/protocol/batch-codec.ts';
+import { isProblem, type Problem } from '../../../../core/protocol/problem.ts';
+import type { AnyRecord } from '../../../../core/protocol/record.ts';
+import { turn } from '../../../platform/event-loop.ts';
+import { type LogBatch, lastEntryOf } from '../../log/batch.ts';
+import type { Snapshot } from '../../store/snapshot.ts';
+import { CompleteBatches } from '../raft/complete-batches.ts';
+import { beginsLog } from '../raft/raft-entries.ts';
+import { type PackedRecords, packBatches } from './packed-records.ts';
+import { type CommittedLog, committedFrom, readCommitted } from './record-reader.ts';
+
+/** Bytes that are read at once: less than a millisecond of work. */
+const PIECE_BYTES = 256 * 1024;
+
+/** The committed records and the state of one partition. */
+export interface ExportSource {
+  /** The oldest position that is still in the log. */
+  readonly firstPosition: number;
+  /** Whether nothing was deleted from the log yet. */
+  readonly isWhole: boolean;
+  readonly committedPosition: number;
+  /** Position of the newest record. It may not be committed yet. */
+  readonly lastPosition: number;
+  /** Undefined if the partition was never restored. */
+  readonly lastRestore?: LastRestore | undefined;
+  /** Opens a reader that begins at a position. It must not be older than {@link firstPosition}. */
+  open(position: number): PackedReader;
+  /** The first position of the newest segments that have at most this many bytes together. */
+  firstPositionWithin(bytes: number): number;
+  /**
+   * Returns the current state as events: definitions first, then instances, then what belongs to them. Its position may
+   * not be committed yet.
+   */
+  snapshot(): Promise<Snapshot<AnyRecord>>;
+}
+
+/** Reads packed records in order. */
+export interface PackedReader {
+  /**
+   * Returns the next records; undefined when the reader has caught up: await {@link more}. A
+   * problem: the log cannot be read, or the position was deleted from it.
+   */
+  next(): Promise<PackedRecords | Problem | undefined>;
+  /** Resolves when there may be further records, or when the signal aborts. */
+  more(signal: AbortSignal): Promise<void>;
+  close(): void;
+}
+
+/** The state of a partition while it works. */
+export interface LiveState {
+  /** Position of the newest record. The state has all events up to here. */
+  lastPosition(): number;
+  lastRestore?(): LastRestore | undefined;
+  /** Returns the state as events, when it has no part of an entry. */
+  snapshot(): Promise<Snapshot<AnyRecord>>;
+}
+
+/** The export source over the log of a partition. */
+export class LogExportSource implements ExportSource {
+  readonly #committed: CommittedLog;
+  readonly #state: LiveState;
+
+  constructor(committed: CommittedLog, state: LiveState) {
+    this.#committed = committed;
+    this.#state = state;
+  }
+
+  get lastPosition(): number {
+    return this.#state.lastPosition();
+  }
+
+  snapshot(): Promise<Snapshot<AnyRecord>> {
+    return this.#state.snapshot();
+  }
+
+  get lastRestore(): LastRestore | undefined {
+    return this.#state.lastRestore?.();
+  }
+
+  get firstPosition(): number {
+    return this.#committed.log.firstPosition;
+  }
+
+  get isWhole(): boolean {
+    return beginsLog(this.firstPosition);
+  }
+
+  get committedPosition(): number {
+    return this.#committed.committedPosition;
+  }
+
+  firstPositionWithin(bytes: number): number {
+    return this.#committed.log.firstPositionWithin(bytes);
+  }
+
+  open(position: number): PackedReader {
+    const committed = this.#committed;
+    const reader = readCommitted(committed, position);
+    const complete = new CompleteBatches<LogBatch>();
+    let firstPosition = position;
+    return {
+      async next() {
+        for (;;) {
+          await turn();
+          const read = reader.next(PIECE_BYTES);
+          if (read === undefined || isProblem(read)) return read;
+          const batches = read.batches.flatMap((batch) => complete.add(batch, lastEntryOf(batch.body)));
+          if (batches.length === 0 && !complete.isWhole) continue;
+          // Some positions have no record, because only Raft needs them.
+          const lastPosition = complete.isWhole ? reader.nextPosition - 1 : (batches.at(-1)?.lastPosition ?? 0);
+          const packed = packBatches(batches, { firstPosition, lastPosition, term: read.batches.at(-1)?.term ?? 0 });
+          firstPosition = lastPosition + 1;
+          return packed;
+        }
+      },
+      more: (signal) => committedFrom(committed, reader.nextPosition, signal, true),
+      close: () => reader.close(),
+    };
+  }
+}
+
+/** Packs the records of a snapshot in pieces. All of them have the position of the snapshot. */
+export async function* packedSnapshot({ position, chunks }: Snapshot<AnyRecord>): AsyncIterable<PackedRecords> {
+  const writer = new BatchWriter();
+  const piece = (): PackedRecords => {
+    const bytes = new Uint8Array(writer.view(0, writer.length));
+    writer.reset();
+    writer.beginBatch();
+    return { firstPosition: position, lastPosition: position, term: 0, bytes, start: 0 };
+  };
+  for await (const record of chunks) {
+    writer.add(record, '');
+    if (writer.length >= PIECE_BYTES) yield piece();
+  }
+  if (writer.length > 0) yield piece();
+}

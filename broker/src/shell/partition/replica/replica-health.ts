@@ -1,0 +1,136 @@
+/** What operators hear of a replica: whether it works, and why not. */
+import type { State } from '../../../core/engine/state/state.ts';
+import type { DiskState } from '../../../core/membership/properties.ts';
+import { wireKey } from '../../../core/protocol/key.ts';
+import { measureSpace } from '../../platform/disk.ts';
+import type { Log } from '../log/log.ts';
+import { DiskMonitor } from './disk-monitor.ts';
+import type { OpenPartitionOptions } from './open-options.ts';
+import type { PartitionStatus } from './partition.ts';
+
+/** What operators read while the disk is nearly full. */
+export const DISK_FULL_WARNING =
+  'the disk is nearly full: commands that create work are refused, and commands that end work are accepted. Free space, or let workers complete jobs';
+
+/** What operators read while a replica cannot follow the others. */
+const REPLICATION_STOPPED_WARNING =
+  'the disk is full: this replica gets nothing more from the leader until there is space, and does not count as a copy. Free space';
+
+/** What operators read while a sync does not end. */
+const DISK_HANGS_WARNING = 'the disk does not answer: a sync of the log has not ended, so no command is committed here. Check the disk';
+
+/** The health of one replica. It writes each change to the log of the broker. */
+export class ReplicaHealth {
+  readonly disk: DiskMonitor;
+  readonly #options: OpenPartitionOptions;
+  #storeProblem = '';
+  #isStoreFailed = false;
+  #isReplicationStopped = false;
+
+  constructor(options: OpenPartitionOptions, log: () => Log) {
+    this.#options = options;
+    const { metrics, platform } = options;
+    const { clock, timers } = platform;
+    this.disk = new DiskMonitor({
+      log,
+      clock,
+      timers,
+      metrics,
+      changed: (isFull) => this.#diskChanged(isFull),
+      unmeasured: (problem) =>
+        options.log.warn(this.#facts, `${problem}. The partition goes on, and may notice a full disk late. Check the disk`),
+      hung: (forMs, hasEnded) =>
+        options.log.warn(
+          { ...this.#facts, forMs },
+          hasEnded ? 'the disk answers again, after a very long sync. Check the disk' : DISK_HANGS_WARNING,
+        ),
+    });
+  }
+
+  get diskState(): DiskState {
+    if (this.#isReplicationStopped) return 'replicationStopped';
+    return this.disk.isFull ? 'commandsStopped' : 'ok';
+  }
+
+  /** `failure`: why the replica has failed, if it has. */
+  status(
+    state: State,
+    failure: string | undefined,
+  ): Pick<PartitionStatus, 'health' | 'reason' | 'bannedInstances' | 'isPaused' | 'awaitedPartitions'> {
+    const bannedInstances = [...state.partition.banned.entries()].map(([key, { reason }]) => ({
+      processInstanceKey: this.#wireKey(key),
+      reason,
+    }));
+    const awaitedPartitions = Array.from(state.distributions.sent.entries(), ([id]) => id);
+    return {
+      ...this.#health(failure),
+      bannedInstances,
+      ...(awaitedPartitions.length > 0 && { awaitedPartitions }),
+      ...(state.timeline.isPaused && { isPaused: true }),
+    };
+  }
+
+  /** The replica does nothing more until a restart. */
+  failed(reason: string): void {
+    this.#options.log.error(this.#facts, reason);
+  }
+
+  /** Entries of the leader find no space on the disk, or do so again. */
+  replicationStopped(isStopped: boolean): void {
+    const { metrics, log } = this.#options;
+    this.#isReplicationStopped = isStopped;
+    metrics['replicationStopped'] = isStopped ? 1 : 0;
+    if (isStopped) log.warn(this.#facts, REPLICATION_STOPPED_WARNING);
+    else log.info(this.#facts, 'the disk has space again, and this replica follows the leader');
+  }
+
+  /** The state cannot be written to the store at present. */
+  storeDelayed(reason: string): void {
+    this.#storeProblem = reason;
+    this.#options.log.warn(this.#facts, `the state cannot be written at present, and the broker tries again: ${reason}`);
+  }
+
+  storeResumed(): void {
+    this.#storeProblem = '';
+    this.#options.log.info(this.#facts, 'the state is written again');
+  }
+
+  /**
+   * The partition continues, because the log has everything. But nothing of the log can be deleted
+   * any more.
+   */
+  storeFailed(reason: string): void {
+    this.#storeProblem = reason;
+    this.#isStoreFailed = true;
+    this.#options.log.error(this.#facts, reason);
+  }
+
+  /** The engine has failed. `processInstanceKey`: the instance that is banned for it; -1 for none. */
+  commandFailed(processInstanceKey: number, reason: string): void {
+    const banned = processInstanceKey < 0 ? {} : { bannedInstance: this.#wireKey(processInstanceKey) };
+    this.#options.log.error({ ...this.#facts, ...banned }, `a command failed because of a fault of the broker: ${reason}`);
+  }
+
+  #health(failure: string | undefined): Pick<PartitionStatus, 'health' | 'reason'> {
+    if (failure !== undefined) return { health: 'dead', reason: failure };
+    if (this.#storeProblem !== '') return { health: this.#isStoreFailed ? 'dead' : 'unhealthy', reason: this.#storeProblem };
+    if (this.disk.isHanging) return { health: 'unhealthy', reason: DISK_HANGS_WARNING };
+    if (this.#isReplicationStopped) return { health: 'unhealthy', reason: REPLICATION_STOPPED_WARNING };
+    return this.disk.isFull ? { health: 'unhealthy', reason: DISK_FULL_WARNING } : { health: 'healthy', reason: '' };
+  }
+
+  #wireKey(key: number): string {
+    return String(wireKey(this.#options.number, key));
+  }
+
+  get #facts(): { readonly partition: number } {
+    return { partition: this.#options.id };
+  }
+
+  #diskChanged(isFull: boolean): void {
+    const { log, platform, directory } = this.#options;
+    const facts = { ...this.#facts, ...measureSpace(platform.disk, directory) };
+    if (isFull) log.warn(facts, DISK_FULL_WARNING);
+    else log.info(facts, 'the disk has enough space again: all commands are accepted');
+  }
+}

@@ -1,0 +1,268 @@
+/**
+ * Tests that an engine whose process instances are in the store behaves like one that has everything in
+ * memory, while instances are written, removed from memory and read at the same time.
+ */
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { Engine } from '../../../../core/engine/engine.ts';
+import type { EngineConfig } from '../../../../core/engine/processing.ts';
+import type { RowChange } from '../../../../core/engine/state/table.ts';
+import type { Step } from '../../../../core/engine/step.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
+import { valueTypes } from '../../../../core/protocol/value-types.ts';
+import { turn } from '../../../platform/event-loop.ts';
+import { createSeededRandom } from '../../../platform/random.ts';
+import { MemoryStore } from '../../store/memory-store.ts';
+import { stateDigest } from './state-digest.ts';
+import { StateMachine } from './state-machine.ts';
+
+const config: EngineConfig = {
+  partitionId: 1,
+  partition: 1,
+  firstPartitionCount: 1,
+  deploymentPartition: 1,
+  followUpsMax: 99,
+  messageBytesMax: 4 * 1024 * 1024,
+  callDepthMax: 100,
+};
+const type = '<zeebe:taskDefinition type="work" />';
+const model = readFileSync(new URL('../../../../../../test/models/service-task.bpmn', import.meta.url), 'utf8').replace(
+  type,
+  `${type}<zeebe:jobPriorityDefinition priority="=priority" />`,
+);
+
+/** Reads late, so that other work comes in between. */
+class SlowStore extends MemoryStore {
+  /** Is done once, between the next read of a range and its answer. */
+  meanwhile: (() => Promise<void>) | undefined;
+
+  override async read(...args: Parameters<MemoryStore['read']>): ReturnType<MemoryStore['read']> {
+    await turn();
+    const rows = await super.read(...args);
+    await turn();
+    return rows;
+  }
+
+  override async readRange(...args: Parameters<MemoryStore['readRange']>): ReturnType<MemoryStore['readRange']> {
+    await turn();
+    const rows = await super.readRange(...args);
+    const { meanwhile } = this;
+    this.meanwhile = undefined;
+    await (meanwhile?.() ?? turn());
+    return rows;
+  }
+}
+
+/** An engine with everything in memory, and one with everything in a store, which get the same commands. */
+class Pair {
+  readonly #whole = new Engine(config);
+  #store = new SlowStore();
+  #machine: StateMachine | undefined;
+  #position = 0;
+  #writing: Promise<void> = Promise.resolve();
+  readonly #waitingInMemoryMax: number;
+
+  constructor(waitingInMemoryMax: number) {
+    this.#waitingInMemoryMax = waitingInMemoryMax;
+  }
+
+  /** The paging engine begins with what its store has. */
+  async restart(): Promise<void> {
+    if (this.#machine !== undefined) await this.write();
+    this.#store = new SlowStore(this.#store.crash(this.#store.unflushedCommits));
+    const machine = await StateMachine.load(config, this.#store, this.#waitingInMemoryMax);
+    if (isProblem(machine)) throw new Error(machine.problem);
+    this.#machine = machine;
+    // The first step after a start announces all lanes to the workers.
+    machine.engine.state.jobs.lanes.opened.clear();
+  }
+
+  get paging(): StateMachine {
+    if (this.#machine === undefined) throw new Error('Expected a started engine, but there is none');
+    return this.#machine;
+  }
+
+  /** Writes what has changed while the next range is read. */
+  writeWithinRead(): void {
+    this.#store.meanwhile = () => this.write();
+  }
+
+  /** Processes a command in both engines, and compares what came of it. */
+  async run(command: AnyCommand): Promise<Step> {
+    const record = {
+      ...command,
+      position: ++this.#position,
+      sourcePosition: -1,
+      timestampMs: 1_000 + this.#position,
+      recordType: 'COMMAND',
+      rejectionType: 'NULL_VAL',
+      rejectionReason: '',
+      operationReference: -1,
+      requestId: this.#position,
+      randomBytes: undefined,
+    } as AnyRecord;
+    const expected = this.#whole.process(record);
+    const { engine, pages } = this.paging;
+    for (let missing = engine.missingFor([record]); ; ) {
+      expect(missing && (await pages.load(missing))).toBeUndefined();
+      const step = engine.process(record);
+      missing = step.missing;
+      if (missing !== undefined) continue;
+      expect(step).toEqual(expected);
+      return step;
+    }
+  }
+
+  /** Writes what has changed. Commands may be processed until it is done. `lastOldKey`: see `PageStore.take`. */
+  write(lastOldKey = -1): Promise<void> {
+    this.#writing = this.#writing.then(async () => {
+      const { engine, pages } = this.paging;
+      const taken = pages.take(1_000, lastOldKey);
+      const rows: RowChange[] = [];
+      for (const table of engine.state.tables.values()) table.takeDirty(rows);
+      const position = this.#position;
+      const changes = rows.concat(await pages.changesOf(taken));
+      await turn();
+      expect(await this.#store.commit({ position, changes })).toBeUndefined();
+      await turn();
+      await pages.stored(taken);
+    });
+    return this.#writing;
+  }
+
+  async compare(): Promise<void> {
+    const { engine, pages } = this.paging;
+    expect(await stateDigest(engine.state, pages.pagedOutDigest)).toBe(await stateDigest(this.#whole.state));
+    const [definition = -1] = [...this.#whole.state.definitions.table.entries()].map(([key]) => key);
+    expect(engine.state.elements.instanceCount(definition)).toBe(this.#whole.state.elements.instanceCount(definition));
+    expect(engine.state.jobs.queue.count('<default>', 'work')).toBe(this.#whole.state.jobs.queue.count('<default>', 'work'));
+  }
+}
+
+async function start(waitingInMemoryMax = 0): Promise<Pair> {
+  const pair = new Pair(waitingInMemoryMax);
+  await pair.restart();
+  const resources = [{ resourceName: 'a.bpmn', resource: new TextEncoder().encode(model) }];
+  const value = valueTypes.DEPLOYMENT.codec.complete({ resources });
+  expect((await pair.run({ valueType: 'DEPLOYMENT', intent: 'CREATE', key: -1, value })).answers[0]?.record.rejectionReason).toBe('');
+  return pair;
+}
+
+function create(priority: number): AnyCommand {
+  const value = valueTypes.PROCESS_INSTANCE_CREATION.codec.complete({
+    bpmnProcessId: 'service-task',
+    version: -1,
+    variables: JSON.stringify({ priority }),
+  });
+  return { valueType: 'PROCESS_INSTANCE_CREATION', intent: 'CREATE', key: -1, value };
+}
+
+function activate(maxJobsToActivate: number): AnyCommand {
+  const value = valueTypes.JOB_BATCH.codec.complete({ type: 'work', worker: 'w', timeout: 60_000, maxJobsToActivate });
+  return { valueType: 'JOB_BATCH', intent: 'ACTIVATE', key: -1, value };
+}
+
+const jobsOf = ({ records }: Step): readonly number[] =>
+  records.flatMap((record) => (record.valueType === 'JOB_BATCH' ? record.value.jobKeys : []));
+
+test.each([1, 2, 3])('gives the same results as with everything in memory (seed %i)', async (seed) => {
+  const pair = await start();
+  const random = createSeededRandom(seed);
+  const held: number[] = [];
+  const seen: number[] = [];
+  for (let step = 0; step < 600; step++) {
+    const draw = random.integer(20);
+    if (draw < 8) await pair.run(create(random.integer(5) - 2));
+    else if (draw < 12) held.push(...jobsOf(await pair.run(activate(1 + random.integer(4)))));
+    else if (draw < 17) {
+      const [key = seen[0] ?? 1] = held.splice(random.integer(held.length + 1), 1);
+      seen.unshift(key);
+      const intent = draw === 12 ? 'YIELD' : 'COMPLETE';
+      await pair.run({ valueType: 'JOB', intent, key, value: valueTypes.JOB.codec.complete({ variables: '{"done":1}' }) });
+    } else if (draw < 19) void pair.write();
+    else if (random.integer(4) === 0) await pair.restart();
+  }
+  await pair.write();
+  await pair.compare();
+  await pair.restart();
+  await pair.compare();
+});
+
+test('finds the next jobs of a long queue in the store, in their order', async () => {
+  const pair = await start();
+  for (let index = 0; index < 5_000; index++) await pair.run(create(index % 3));
+  for (let round = 0; round < 6; round++) await pair.write();
+  expect(pair.paging.engine.state.elements.table.size).toBe(0);
+  await pair.restart();
+  for (let left = 5_000; left > 0; left -= 700) {
+    expect(jobsOf(await pair.run(activate(700)))).toHaveLength(Math.min(700, left));
+    await pair.run(create(1));
+    left += 1;
+    await pair.write();
+  }
+  await pair.compare();
+});
+
+test('a read that began before an instance left the memory is repeated', async () => {
+  const pair = await start();
+  for (let index = 0; index < 3; index++) await pair.run(create(0));
+  await pair.restart();
+  await pair.run(create(5));
+  pair.writeWithinRead();
+  // The job with the highest priority is in neither place while the queue is read.
+  expect(jobsOf(await pair.run(activate(1)))).toHaveLength(1);
+  expect(jobsOf(await pair.run(activate(9)))).toHaveLength(3);
+  await pair.compare();
+});
+
+test('new instances stay in memory, unless there are too many: then the newest leave it', async () => {
+  const pair = await start(1);
+  const { state } = pair.paging.engine;
+  const instances = (): readonly number[] =>
+    [...state.elements.table.entries()].flatMap(([key, row]) => (row.processInstanceKey === key ? [key] : []));
+  await pair.run(create(0));
+  const first = instances();
+  await pair.write();
+  expect(instances()).toEqual(first);
+  expect(state.pages.withoutPage).toBe(1);
+
+  // Now there are too many. 1,000 get pages, which are some of the last.
+  for (let index = 0; index < 3_400; index++) await pair.run(create(0));
+  const all = instances();
+  await pair.write();
+  const left = new Set(instances());
+  const gone = all.filter((key) => !left.has(key));
+  expect(gone).toHaveLength(1_000);
+  expect(Math.min(...gone)).toBeGreaterThan(Math.max(...all) / 2);
+
+  // Those that are not new any more get pages, too. One may stay.
+  for (let round = 0; round < 4; round++) await pair.write(state.partition.lastKey);
+  expect(instances()).toHaveLength(1);
+  await pair.compare();
+});
+
+test('other work gets a turn between the collecting of a batch and its encoding, also without pages', async () => {
+  const machine = await StateMachine.load(config, new MemoryStore());
+  if (isProblem(machine)) throw new Error(machine.problem);
+  const other = turn().then(() => 'other work');
+  expect(await Promise.race([machine.pages.changesOf([]), other])).toBe('other work');
+});
+
+test.each([0, 10])('the lanes of a limit keep their order over a restart, with %i instances in memory', async (inMemory) => {
+  const pair = await start(inMemory);
+  await pair.run({ valueType: 'PARTITION', intent: 'CONFIGURE', key: -1, value: valueTypes.PARTITION.codec.complete({ level: 2 }) });
+  const value = valueTypes.JOB_LIMIT.codec.complete({ type: 'work', concurrency: 100, by: '=priority' });
+  await pair.run({ valueType: 'JOB_LIMIT', intent: 'SET', key: -1, value });
+  for (let index = 0; index < 30; index++) await pair.run(create(index % 7));
+  await pair.write();
+  for (let index = 0; index < 6; index++) await pair.run(create(index));
+  await pair.restart();
+  expect([...pair.paging.engine.state.jobs.queue.paged.counts()]).toHaveLength(7);
+  for (let round = 0; round < 9; round++) {
+    expect(jobsOf(await pair.run(activate(4)))).toHaveLength(4);
+    await pair.restart();
+  }
+  expect([...pair.paging.engine.state.jobs.queue.paged.counts()]).toEqual([]);
+  await pair.compare();
+});

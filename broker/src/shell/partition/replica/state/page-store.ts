@@ -1,0 +1,304 @@
+/**
+ * The process instances that wait, as pages in the store. It writes the pages of changed instances,
+ * removes them from memory, and brings them back when the engine needs them.
+ */
+import type { InstancePage, PageChange, PageIndex, PageRow } from '../../../../core/engine/state/instance-pages.ts';
+import { isLane } from '../../../../core/engine/state/job-lanes.ts';
+import type { WaitingJob } from '../../../../core/engine/state/paged-jobs.ts';
+import type { MissingRows } from '../../../../core/engine/state/residency.ts';
+import type { State } from '../../../../core/engine/state/state.ts';
+import type { RowChange } from '../../../../core/engine/state/table.ts';
+import { isProblem, type Problem } from '../../../../core/protocol/problem.ts';
+import { turn } from '../../../platform/event-loop.ts';
+import type { StateStore, TableScan } from '../../store/state-store.ts';
+import { addDigests, digestOfRows, NO_ROWS } from './state-digest.ts';
+
+/** The highest table of the state. Behind it are those of the pages. */
+export const STATE_TABLE_MAX = 999;
+/** Pages by process instance. */
+const PAGES = 1_000;
+/** From the key of an element instance or a job to its process instance. */
+const PAGE_KEYS = 1_001;
+/** Jobs in pages that wait for a worker, in service order. */
+const PAGE_JOBS = 1_002;
+/** What all pages add up to. */
+const PAGE_TOTALS = 1_003;
+
+/** See {@link OpenPartitionOptions.waitingInMemoryMax}. Those that are stored later leave the memory. */
+const WAITING_IN_MEMORY_MAX = 10_000;
+/**
+ * From so many times as many new instances on, commands that begin work are refused until some have left the memory. With
+ * more of them, a collection of the whole heap stops the broker for longer.
+ */
+const REFUSED_FACTOR = 3;
+/** Pages that are written, or removed from memory, before other work gets a turn: about 10 ms. */
+const PAGES_PER_TURN = 400;
+/** Instances that are read together: some milliseconds of work. */
+const KEYS_PER_READ = 500;
+/** Jobs of a queue that are read together. */
+const JOBS_PER_READ = 1_000;
+
+/** Names in the table of totals. */
+const DIGEST = 'digest';
+const INSTANCES = 'instances ';
+const JOBS = 'jobs ';
+
+interface StoredPage {
+  /** Table, key and row of each row, one after the other. */
+  readonly rows: readonly (number | object)[];
+  readonly digest: bigint;
+}
+
+interface StoredJob extends WaitingJob {
+  readonly instance: number;
+}
+
+/** The pages of one partition. */
+export class PageStore {
+  readonly #state: State;
+  readonly #store: StateStore;
+  readonly #waitingInMemoryMax: number;
+  /** What the totals in the store are after the newest batch. */
+  readonly #totals: Map<string, number>;
+  #digest: bigint;
+  /** Digests of the pages whose instance is in memory. */
+  readonly #digests = new Map<number, bigint>();
+  #pagedOutDigest: bigint;
+  /** Instances that were ever paged out. A read that began before the last one is repeated. */
+  #pagedOut = 0;
+
+  private constructor(state: State, store: StateStore, waitingInMemoryMax: number, totals: Map<string, number>, digest: bigint) {
+    this.#state = state;
+    this.#store = store;
+    this.#waitingInMemoryMax = waitingInMemoryMax;
+    this.#totals = totals;
+    this.#digest = digest;
+    this.#pagedOutDigest = digest;
+  }
+
+  /** Reads what the store has, after the tables of the state. All its pages are paged out. */
+  static async open(state: State, store: StateStore, waitingInMemoryMax = WAITING_IN_MEMORY_MAX): Promise<PageStore | Problem> {
+    const totals = new Map<string, number>();
+    let digest = NO_ROWS;
+    const problem = await store.load(
+      (_table, key, row) => {
+        if (key === DIGEST) ({ digest } = row as { readonly digest: bigint });
+        else totals.set(String(key), (row as { readonly count: number }).count);
+      },
+      PAGE_TOTALS,
+      PAGE_TOTALS,
+    );
+    if (problem !== undefined) return problem;
+    for (const [name, count] of totals) {
+      if (name.startsWith(INSTANCES)) state.elements.countPagedOut(Number(name.slice(INSTANCES.length)), count);
+      else if (!isLane(name.slice(JOBS.length))) state.jobs.queue.paged.begin(name.slice(JOBS.length), count);
+    }
+    state.jobs.queue.beginLanes(state.jobs.lanes.rows());
+    if (totals.size > 0) state.residency.pagedOut(state.partition.lastKey);
+    return new PageStore(state, store, waitingInMemoryMax, totals, digest);
+  }
+
+  /** The digest of all rows that are paged out. */
+  get pagedOutDigest(): bigint {
+    return this.#pagedOutDigest;
+  }
+
+  /** Whether new instances come faster than they end or leave the memory. Then the newest get pages first. */
+  get hasTooManyNew(): boolean {
+    return this.#state.pages.withoutPage > this.#waitingInMemoryMax;
+  }
+
+  /** Returns why a command that begins work is refused at present; undefined if it is not. */
+  refusal(): string | undefined {
+    const { withoutPage } = this.#state.pages;
+    // Without any instances in memory, this is no measure.
+    if (this.#waitingInMemoryMax === 0 || withoutPage < REFUSED_FACTOR * this.#waitingInMemoryMax) return undefined;
+    return `${withoutPage} new process instances are in memory, and the broker writes them to the disk first; retry later`;
+  }
+
+  /**
+   * Turns instances that have changed into pages: all that had one, and at most `max` others. These are not
+   * new any more, so their keys go up to `lastKey`, or there are too many in memory.
+   */
+  take(max: number, lastKey: number): PageChange[] {
+    const { pages, partition } = this.#state;
+    const taken = this.hasTooManyNew ? pages.takeNewest(max, partition.lastKey) : pages.takeChanged(max, lastKey);
+    return taken.flatMap((instance) => pages.toPage(instance) ?? []);
+  }
+
+  /** Returns what the store must write for pages that were taken. Call it once, in the order of the batches. */
+  async changesOf(pages: readonly PageChange[]): Promise<RowChange[]> {
+    const changes: RowChange[] = [];
+    const counted = new Set<string>();
+    // The batch was collected in this turn. It may have thousands of rows, also without a page.
+    await turn();
+    for (const [index, { before, after, inTables }] of pages.entries()) {
+      if (index > 0 && index % PAGES_PER_TURN === 0) await turn();
+      for (const { table, key } of inTables) changes.push({ table, key, row: null });
+      changes.push(...linksOf(before, after?.index));
+      if (before !== undefined) this.#count(before, -1, counted);
+      if (after === undefined) {
+        if (before !== undefined) this.#removePage(before.instance, changes);
+        continue;
+      }
+      this.#count(after.index, 1, counted);
+      this.#addPage(after, changes);
+    }
+    if (pages.length === 0) return changes;
+    for (const name of counted) {
+      const count = this.#totals.get(name) ?? 0;
+      if (count === 0) this.#totals.delete(name);
+      changes.push({ table: PAGE_TOTALS, key: name, row: count === 0 ? null : { count } });
+    }
+    changes.push({ table: PAGE_TOTALS, key: DIGEST, row: { digest: this.#digest } });
+    return changes;
+  }
+
+  /** The store has these pages. Removes instances from memory if there are too many. */
+  async stored(pages: readonly PageChange[]): Promise<void> {
+    for (const [index, { before, after }] of pages.entries()) {
+      if (index % PAGES_PER_TURN === PAGES_PER_TURN - 1) await turn();
+      if (after !== undefined) this.#pageOut(after);
+      else if (before !== undefined) {
+        this.#state.pages.pageRemoved(before.instance);
+        this.#digests.delete(before.instance);
+      }
+    }
+  }
+
+  /**
+   * Brings into memory what a step lacks. Nothing may be processed meanwhile. What the store does not have
+   * either does not exist.
+   */
+  async load({ keys, queues }: MissingRows): Promise<Problem | undefined> {
+    for (let start = 0; start < keys.length; start += KEYS_PER_READ) {
+      const problem = await this.#loadPages(keys.slice(start, start + KEYS_PER_READ));
+      if (problem !== undefined) return problem;
+    }
+    return this.#loadQueues(queues);
+  }
+
+  /** Reads the pages that are paged out at the time of the call. */
+  scan(): { readonly pages: AsyncIterable<readonly PageRow[]>; close(): Promise<void> } {
+    const resident = new Set(this.#state.pages.residentInstances());
+    const scan: TableScan = this.#store.scan(PAGES);
+    const pages = async function* (): AsyncIterable<readonly PageRow[]> {
+      for await (const [instance, page] of scan) if (!resident.has(instance as number)) yield rowsOf(page as StoredPage);
+    };
+    return { pages: pages(), close: () => scan.close() };
+  }
+
+  #addPage({ index: { instance }, rows }: InstancePage, changes: RowChange[]): void {
+    const digest = digestOfRows(rows);
+    this.#digest = addDigests(this.#digest, digest, -(this.#digests.get(instance) ?? NO_ROWS));
+    this.#digests.set(instance, digest);
+    const page: StoredPage = { rows: rows.flatMap(({ table, key, row }) => [table, key, row]), digest };
+    changes.push({ table: PAGES, key: instance, row: page });
+  }
+
+  #removePage(instance: number, changes: RowChange[]): void {
+    this.#digest = addDigests(this.#digest, -(this.#digests.get(instance) ?? NO_ROWS));
+    changes.push({ table: PAGES, key: instance, row: null });
+  }
+
+  #count({ processDefinitionKey, jobs }: PageIndex, by: number, counted: Set<string>): void {
+    const names = [`${INSTANCES}${processDefinitionKey}`];
+    // A lane counts its jobs itself. A total would be one more row for each key of a limit.
+    for (const { queue } of jobs) if (!isLane(queue)) names.push(`${JOBS}${queue}`);
+    for (const name of names) {
+      this.#totals.set(name, (this.#totals.get(name) ?? 0) + by);
+      counted.add(name);
+    }
+  }
+
+  #pageOut(page: InstancePage): void {
+    const { instance } = page.index;
+    const mayStay = this.#state.pages.resident <= this.#waitingInMemoryMax && !this.hasTooManyNew;
+    if (mayStay || !this.#state.pages.pageOut(page)) return;
+    this.#pagedOut++;
+    this.#pagedOutDigest = addDigests(this.#pagedOutDigest, this.#digests.get(instance) ?? NO_ROWS);
+    this.#digests.delete(instance);
+  }
+
+  async #loadPages(keys: readonly number[]): Promise<Problem | undefined> {
+    const { pages, residency } = this.#state;
+    const before = this.#pagedOut;
+    const addresses = keys.flatMap((key) => [PAGES, PAGE_KEYS].map((table) => ({ table, key })));
+    const found = await this.#store.read(addresses);
+    if (isProblem(found)) return found;
+    const wanted = new Map<number, StoredPage | undefined>();
+    for (const [index, key] of keys.entries()) {
+      const page = found[2 * index] as StoredPage | undefined;
+      const link = found[2 * index + 1] as { readonly instance: number } | undefined;
+      const instance = page === undefined ? link?.instance : key;
+      if (instance !== undefined && !pages.isResident(instance)) wanted.set(instance, page ?? wanted.get(instance));
+    }
+    const linked = [...wanted].filter(([, page]) => page === undefined).map(([key]) => ({ table: PAGES, key }));
+    const others = linked.length === 0 ? [] : await this.#store.read(linked);
+    if (isProblem(others)) return others;
+    // What left the memory since may be newer than what was read.
+    if (this.#pagedOut !== before) return this.#loadPages(keys);
+    for (const [index, { key }] of linked.entries()) wanted.set(key, others[index] as StoredPage);
+    for (const [instance, page] of wanted) if (page !== undefined) this.#pageIn(instance, page);
+    for (const key of keys) residency.know(key);
+    return undefined;
+  }
+
+  #pageIn(instance: number, page: StoredPage): void {
+    this.#state.pages.pageIn(instance, rowsOf(page));
+    this.#digests.set(instance, page.digest);
+    this.#pagedOutDigest = addDigests(this.#pagedOutDigest, -page.digest);
+  }
+
+  async #loadQueues(names: readonly string[]): Promise<Problem | undefined> {
+    const { pages, jobs } = this.#state;
+    for (const name of names) {
+      const before = this.#pagedOut;
+      const until = jobs.queue.paged.until(name);
+      const after = orderKey(name, until);
+      const rows = await this.#store.readRange({ table: PAGE_JOBS, after, before: `${queuePrefix(name)}g`, max: JOBS_PER_READ });
+      if (isProblem(rows)) return rows;
+      if (this.#pagedOut !== before) continue;
+      const found = rows.map(([, row]) => row as StoredJob);
+      const pagedOut = found.filter(({ instance }) => !pages.isResident(instance)).map(({ key, priority }) => ({ key, priority }));
+      jobs.queue.paged.extend(name, pagedOut, found.at(-1), rows.length < JOBS_PER_READ);
+    }
+    return undefined;
+  }
+}
+
+function rowsOf({ rows }: StoredPage): PageRow[] {
+  const found: PageRow[] = [];
+  for (let at = 0; at < rows.length; at += 3)
+    found.push({ table: rows[at] as number, key: rows[at + 1] as number, row: rows[at + 2] as object });
+  return found;
+}
+
+/** Changes of the rows by which a page is found. */
+function linksOf(before: PageIndex | undefined, after: PageIndex | undefined): RowChange[] {
+  const changes = new Map<number | string, RowChange>();
+  for (const { table, key } of linkRowsOf(before)) changes.set(key, { table, key, row: null });
+  for (const link of linkRowsOf(after)) if (!changes.delete(link.key)) changes.set(link.key, link);
+  return [...changes.values()];
+}
+
+function linkRowsOf(page: PageIndex | undefined): RowChange[] {
+  if (page === undefined) return [];
+  const { instance, keys, jobs } = page;
+  const links: RowChange[] = keys.map((key) => ({ table: PAGE_KEYS, key, row: { instance } }));
+  for (const { queue, key, priority } of jobs)
+    links.push({ table: PAGE_JOBS, key: orderKey(queue, { key, priority }), row: { key, priority, instance } });
+  return links;
+}
+
+/** No queue's prefix is the beginning of another one's. */
+function queuePrefix(queue: string): string {
+  return `${queue.length}:${queue}`;
+}
+
+/** The priority comes first, the highest before the others; it is any safe integer. */
+function orderKey(queue: string, job: WaitingJob | undefined): string {
+  if (job === undefined) return queuePrefix(queue);
+  const priority = (BigInt(Number.MAX_SAFE_INTEGER) - BigInt(job.priority)).toString(16).padStart(14, '0');
+  return `${queuePrefix(queue)}${priority}${job.key.toString(16).padStart(14, '0')}`;
+}

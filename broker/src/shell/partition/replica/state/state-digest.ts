@@ -1,0 +1,41 @@
+/**
+ * Calculates the digest of a partition's state. It is the sum of the digests of all rows, so it does not
+ * depend on their order, and a row can be added or taken away.
+ */
+import type { State } from '../../../../core/engine/state/state.ts';
+import { turn } from '../../../platform/event-loop.ts';
+import { digestOfRow } from './row-digest.ts';
+
+/** Rows that are hashed before other work gets a turn: some milliseconds. */
+const ROWS_PER_TURN = 1_000;
+
+/** The digest of a state without rows. */
+export const NO_ROWS = 0n;
+
+/** Adds digests. A negative one is taken away. */
+export function addDigests(...digests: readonly bigint[]): bigint {
+  return BigInt.asUintN(
+    64,
+    digests.reduce((total, digest) => total + digest, NO_ROWS),
+  );
+}
+
+/** Returns the digest of some rows. */
+export function digestOfRows(rows: readonly { readonly table: number; readonly key: number; readonly row: object }[]): bigint {
+  return addDigests(...rows.map(({ table, key, row }) => digestOfRow(table, key, row)));
+}
+
+/**
+ * Returns the digest of all rows in hexadecimal. `pagedOut` is the digest of those that are not in memory.
+ * The state may change meanwhile.
+ */
+export async function stateDigest(state: State, pagedOut: bigint = NO_ROWS): Promise<string> {
+  // Rows are immutable, so this list keeps the state of this moment.
+  const rows = [...state.tables].flatMap(([id, table]) => [...table.entries()].map(([key, row]) => ({ id, key, row })));
+  let sum = pagedOut;
+  for (const [index, { id, key, row }] of rows.entries()) {
+    if (index % ROWS_PER_TURN === 0) await turn();
+    sum = addDigests(sum, digestOfRow(id, key, row));
+  }
+  return sum.toString(16).padStart(16, '0');
+}
