@@ -4,7 +4,7 @@ import { runs } from './bench-runs.mjs';
 
 const MARKED_TABLE = /(<!-- npm run bench suite writes this table -->\n)(?:\|.*\n)*/;
 const MARKED_DEFAULTS = /(<!-- npm run bench suite writes the table of default settings -->\n)(?:\|.*\n)*/;
-const MARKED_TARGETS = /(<!-- npm run bench suite writes the table of targets -->\n)(?:\|.*\n)*/;
+const MARKED_RATIOS = /(<!-- npm run bench suite writes the table of ratios -->\n)(?:\|.*\n)*/;
 
 /** Text, run, figure and unit of each row. `bases` takes the other side of a pair. */
 const ROWS = [
@@ -41,11 +41,11 @@ export function withHeadlineTable(page, results) {
   });
   const measured = runs.filter(({ id }) => id.startsWith('default-') && id in results);
   const defaults = measured.flatMap((run) => defaultLinesOf(run, results[run.id].figures));
-  const targets = measured.flatMap((run) => targetLinesOf(run, results[run.id].figures));
+  const ratios = measured.flatMap((run) => ratioLinesOf(run, results[run.id].figures));
   return page
     .replace(MARKED_TABLE, tableWith(['What', 'Result', 'ID'], lines))
     .replace(MARKED_DEFAULTS, tableWith(['Load', 'Instances per second', 'Server CPU', 'CPU with the client', 'p50', 'p99'], defaults))
-    .replace(MARKED_TARGETS, tableWith(['Ratio', 'Median', 'Pairs', 'Target', 'Result'], targets));
+    .replace(MARKED_RATIOS, tableWith(['Ratio', 'Median', 'Range'], ratios));
 }
 
 /** Returns what replaces a marked table. */
@@ -53,8 +53,8 @@ function tableWith(head, lines) {
   return (_all, mark) => `${mark}| ${head.join(' | ')} |\n|${'---|'.repeat(head.length)}\n${lines.join('')}`;
 }
 
-function rounded(number, digits = 2) {
-  return number.toLocaleString('en-US', { maximumSignificantDigits: digits });
+function rounded(number) {
+  return number.toLocaleString('en-US', { maximumSignificantDigits: 2 });
 }
 
 /** Our figures of a run, and below them those of BullMQ. */
@@ -66,13 +66,11 @@ function defaultLinesOf({ what, pairs }, figures) {
   return [lineOf(what, 'values'), ...(pairs === 'bullmq' ? [lineOf('The same with BullMQ', 'bases')] : [])];
 }
 
-function targetLinesOf(run, figures) {
-  return run.figures.flatMap(({ id, text, atMost, atLeast }) => {
-    if (atMost === undefined && atLeast === undefined) return [];
+/** Ratios to a peer. Those to our own commits, and all targets, are on the page of results. */
+function ratioLinesOf(run, figures) {
+  if (run.pairs !== 'bullmq') return [];
+  return run.figures.map(({ id, text }) => {
     const { ratios } = figures[id];
-    const ratio = median(ratios);
-    const [target, isMet] = atMost === undefined ? [`at least ${atLeast}`, ratio >= atLeast] : [`at most ${atMost}`, ratio <= atMost];
-    const all = ratios.map((one) => rounded(one)).join(', ');
-    return [`| ${text} | ${rounded(ratio, 3)} | ${all} | ${target} | ${isMet ? 'met' : '**missed**'} |\n`];
+    return `| ${text} | ${rounded(median(ratios))} | ${rounded(Math.min(...ratios))} to ${rounded(Math.max(...ratios))} |\n`;
   });
 }

@@ -31,12 +31,14 @@ describe('the page on performance', () => {
     expect(filesOf(results)['test/bench/results.svg']).toContain('missed: 0.26, at most 0.25');
   });
 
-  it('has the figures of default settings with those of BullMQ, and calls a missed target missed', () => {
+  it('has the figures of default settings with those of BullMQ, and leaves the targets to the page of results', () => {
     const figures = { rate: ratios(2), server: ratios(1), both: ratios(0.5, 0.7, 0.6), p50: ratios(0.1), p99: ratios(0.2) };
-    const page = filesOf({ 'default-job': { ...about, figures } })['docs/performance.md'];
+    const { 'docs/performance.md': page, 'test/bench/results.md': results } = filesOf({ 'default-job': { ...about, figures } });
     expect(page).toContain('| One job, 256 in flight | 800 | 400 µs | 240 µs | 40 ms | 80 ms |\n| The same with BullMQ | 400 |');
-    expect(page).toContain('instances per second | 2 | 2 | at least 1.8 | met |');
-    expect(page).toContain('| 0.6 | 0.5, 0.7, 0.6 | at most 0.55 | **missed** |');
+    expect(page).toContain('CPU of servers and client | 0.6 | 0.5 to 0.7 |');
+    expect(page).not.toMatch(/\*\*missed|at most 0\.55|adbfbacb/);
+    expect(results).toContain('| at least 1.8 | met | 2 |');
+    expect(results).toContain('| at most 0.55 | **missed** | 0.5, 0.7, 0.6 |');
   });
 
   it('knows bars that must be reached, and bars of 0', () => {
