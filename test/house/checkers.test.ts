@@ -7,6 +7,7 @@ import { findDeadTests, findImportsAcrossPackages } from './imports.ts';
 import { findUnkeptNames, findUnlistedPages } from './promised-names.ts';
 import { fileLinesMax, findLongFiles, findLongFunctions, functionLinesMax } from './size.ts';
 import { type Finding, inOneLine, type SourceFile } from './source-file.ts';
+import { findBrokenTables } from './tables.ts';
 import { findEmptyNames, findLeftovers, findMachinePaths } from './words.ts';
 
 type Check = (files: readonly SourceFile[]) => Finding[];
@@ -55,6 +56,12 @@ const plants: readonly (readonly [name: string, check: Check, faulty: Files, rep
   ['a term that no code uses', findUnusedTerms, glossed({ 'a.ts': 'run();' }), glossed({ 'a.ts': 'class ProcessRow {}' })],
   ['a file called util', findEmptyNames, { 'broker/src/shell/string-utils.ts': '' }, { 'broker/src/shell/padding.ts': '' }],
   ['an empty name', findEmptyNames, { 'a.ts': 'export class JobManager {}' }, { 'a.ts': 'export interface BrokerInfo {}' }],
+  [
+    'a broken table',
+    findBrokenTables,
+    { 'a.md': '| A |\n|---|\n\nText.\n| 1 |\n' },
+    { 'a.md': '| A |\n|---|\n| 1 |\n\n```\n| 2 |\n```\n' },
+  ],
   ['a leftover', findLeftovers, { 'a.ts': `// ${'TO'}DO later` }, { 'a.ts': '// Done.' }],
   ['a script that is not there', findUnkeptNames, told('`npm run soap`'), told('`npm run soak`')],
   ['a bench that is not there', findUnkeptNames, told('`npm run bench shut`'), told('`npm run bench open`, `npm run bench NAME`')],

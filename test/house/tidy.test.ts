@@ -10,6 +10,7 @@ import { findDeadTests, findImportsAcrossPackages } from './imports.ts';
 import { findUnkeptNames, findUnlistedPages } from './promised-names.ts';
 import { findLongFiles, findLongFunctions } from './size.ts';
 import { type Finding, inOneLine, isTypeScript, readRepository, type SourceFile } from './source-file.ts';
+import { findBrokenTables } from './tables.ts';
 import { findEmptyNames, findLeftovers, findMachinePaths } from './words.ts';
 
 // Long, because the first check parses every file, and the machine may be busy.
@@ -35,6 +36,7 @@ const checks: Readonly<Record<string, readonly [(files: readonly SourceFile[]) =
   'every RPC has its file and a row': [findHomelessRpcs, files],
   'every error code is explained': [findUndocumentedCodes, files],
   'every link of the docs leads somewhere': [findDeadLinks, files],
+  'every table has a head': [findBrokenTables, files],
   'what pages tell to type is there': [findUnkeptNames, files],
   'every management page is listed': [findUnlistedPages, files],
 };

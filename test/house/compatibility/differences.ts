@@ -51,7 +51,10 @@ export const differenceGroups: readonly DifferenceGroup[] = [
       ['If several conditions are true, the last one in the file counts', 'The first one counts, as Zeebe documents it'],
       ['Looks for expired messages once a minute', 'Deletes a message when its time to live ends'],
       ['A job stream gets only new jobs', 'It gets waiting jobs first, the oldest one first'],
-      ['A job that is lost on its way to a worker is locked until its timeout', 'It becomes free at once, with all its retries'],
+      [
+        'A job that is lost on its way to a worker is locked until its timeout',
+        'It becomes free at once, with all its retries. If nobody can know whether it arrived, it [waits for its lease](reference/limits.md)',
+      ],
       [
         'Each instance of a multi-instance activity writes the output collection',
         'With more than 100 instances, it is written at the end, or when an expression reads it',

@@ -2,7 +2,7 @@
  * Makes the text of the compatibility page: facts from the tables that the broker uses, remarks by
  * hand. `node scripts/compatibility.mjs` writes the page, and a test compares it.
  */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import type { Aggregator, HitPolicy } from '../../../broker/src/core/dmn/decision-model.ts';
 import { processorOf } from '../../../broker/src/core/engine/commands/index.ts';
 import { behaviorOf } from '../../../broker/src/core/engine/elements/index.ts';
@@ -19,7 +19,9 @@ const readJson = (path: string) =>
   JSON.parse(readFileSync(new URL(`../../conformance/${path}`, import.meta.url), 'utf8')) as Readonly<Record<string, string>>;
 const newerFunction = 'a newer built-in function that Zeebe 8.6 lacks';
 /** The files of our own services. */
-const ownServices = ['job_stream', 'commands', 'records', 'admin'];
+const ownServices = readdirSync(new URL('../../../proto/millrace/v1/', import.meta.url))
+  .map((file) => file.replace(/\.proto$/, ''))
+  .sort();
 
 type Row = readonly string[];
 
