@@ -23,10 +23,14 @@ export interface Timers {
   schedule(delayMs: number, run: () => void): Cancel;
 }
 
+/** Resolves after at least `delayMs` milliseconds. */
+export function sleep(timers: Timers, delayMs: number): Promise<void> {
+  return new Promise((resolve) => void timers.schedule(delayMs, resolve));
+}
+
 /** Resolves when a condition holds, or after the given time. */
 export async function until(timers: Timers, isDone: () => boolean, waitMsMax: number): Promise<void> {
-  for (let waitedMs = 0; !isDone() && waitedMs < waitMsMax; waitedMs += LOOK_MS)
-    await new Promise<void>((resolve) => void timers.schedule(LOOK_MS, resolve));
+  for (let waitedMs = 0; !isDone() && waitedMs < waitMsMax; waitedMs += LOOK_MS) await sleep(timers, LOOK_MS);
 }
 
 /**
