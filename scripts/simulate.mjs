@@ -5,10 +5,14 @@
 import { run } from './run.mjs';
 import { setUp } from './set-up.mjs';
 
+/** Threads that collect garbage cost more processor time than they save, and most objects of a seed die young. */
+const MEMORY_OPTIONS = ['--single-threaded-gc', '--min-semi-space-size=32', '--max-semi-space-size=32'];
+
 await setUp();
 const command = [
   'node',
   '--enable-source-maps',
+  ...MEMORY_OPTIONS,
   '--import',
   './scripts/typescript.mjs',
   'test/simulation/main.ts',

@@ -2,5 +2,5 @@
 import { type Chunk, runChunk } from './seed-chunks.ts';
 import { simulationOf } from './simulations.ts';
 
-const simulation = simulationOf(process.argv[2] ?? '');
-process.on('message', (chunk) => void runChunk(simulation, chunk as Chunk).then((result) => process.send?.(result)));
+const loaded = simulationOf(process.argv[2] ?? '');
+process.on('message', (chunk) => void loaded.then(async ({ run }) => process.send?.(await runChunk(run, chunk as Chunk))));

@@ -7,19 +7,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import typescript from 'typescript';
+import type { Bug } from './simulation.ts';
 
 /** A fault: a piece of source and what stands there instead. */
-export interface PlantedBug {
-  readonly name: string;
+export interface PlantedBug extends Bug {
   /** File of the folder. */
   readonly file: string;
   readonly from: string;
   readonly to: string;
-}
-
-/** A fault with the first seed that showed it. */
-export interface FoundBug extends PlantedBug {
-  readonly seed: number;
 }
 
 const compilerOptions = {
@@ -30,6 +25,7 @@ const compilerOptions = {
 };
 
 const compiled = new Map<string, string>();
+const loaded = new Map<PlantedBug, unknown>();
 
 function compile(source: string): string {
   const known = compiled.get(source);
@@ -44,6 +40,7 @@ function compile(source: string): string {
  * and the fault has no place any more.
  */
 export async function loadPlantedCore<Module>(name: 'raft' | 'membership', bug: PlantedBug): Promise<Module> {
+  if (loaded.has(bug)) return loaded.get(bug) as Module;
   const { file, from, to } = bug;
   const folder = fileURLToPath(new URL(`../../broker/src/core/${name}/`, import.meta.url));
   const target = mkdtempSync(join(tmpdir(), 'millrace-planted-'));
@@ -60,5 +57,6 @@ export async function loadPlantedCore<Module>(name: 'raft' | 'membership', bug: 
   }
   const module = (await import(/* @vite-ignore */ pathToFileURL(join(target, `${name}.js`)).href)) as Module;
   rmSync(target, { recursive: true });
+  loaded.set(bug, module);
   return module;
 }

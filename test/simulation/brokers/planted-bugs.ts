@@ -12,8 +12,9 @@ import { EarlierCommands } from '../../../broker/src/shell/cluster/routing/earli
 import { HeldJobs } from '../../../broker/src/shell/cluster/routing/held-jobs.ts';
 import type { Submission } from '../../../broker/src/shell/cluster/routing/submit-codec.ts';
 import { PartitionLoop } from '../../../broker/src/shell/partition/replica/leader/partition-loop.ts';
-import type { PlantedMember } from '../planted-member.ts';
+import { type PlantedMember, withMember } from '../planted-member.ts';
 import type { Knobs } from './faults.ts';
+import { type BrokersOutcome, runSeed } from './world.ts';
 
 export interface PlantedClusterBug {
   readonly name: string;
@@ -104,3 +105,7 @@ export const plantedBugs: readonly PlantedClusterBug[] = [
   },
   { name: 'a lost deployment is not repeated', seed: 2, member: unsent(commandDistributionCommands, 'RETRY') },
 ];
+
+export function runPlanted({ member, knobs = {} }: PlantedClusterBug, seed: number): Promise<BrokersOutcome> {
+  return withMember(member, () => runSeed(seed, { knobs }));
+}

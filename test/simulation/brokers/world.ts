@@ -77,7 +77,7 @@ export function runSeed(seed: number, { faultsMs = FAULTS_MS, knobs = {} }: RunO
 }
 
 /** Runs a seed that breaks a promise with less and less time for faults. Returns the shortest run that still breaks one. */
-export async function shortestRun(seed: number): Promise<BrokersOutcome> {
+export async function tellSeed(seed: number): Promise<BrokersOutcome> {
   let shortest = await runSeed(seed);
   let [enoughMs, tooShortMs] = [FAULTS_MS, 0];
   for (let half = 0; half < HALVES; half++) {

@@ -4,14 +4,10 @@ import { PermitLinks } from '../../../broker/src/core/engine/state/permit-links.
 import { PermitPools } from '../../../broker/src/core/engine/state/permit-pools.ts';
 import type { Holding, Pool } from '../../../broker/src/core/protocol/values/job-limit.ts';
 import { type PlantedMember, withMember } from '../planted-member.ts';
+import type { Bug } from '../simulation.ts';
 import { type LimitsOutcome, runSeed } from './world.ts';
 
-export interface PlantedLimitBug {
-  readonly name: string;
-  /** The first seed that found it. */
-  readonly seed: number;
-  /** Other failures do not count. */
-  readonly breaks: RegExp;
+export interface PlantedLimitBug extends Bug {
   readonly member: PlantedMember;
 }
 
@@ -65,7 +61,6 @@ export const plantedBugs: readonly PlantedLimitBug[] = [
   },
 ];
 
-export async function runPlanted({ member, breaks }: PlantedLimitBug, seed: number): Promise<LimitsOutcome> {
-  const outcome = await withMember(member, async () => runSeed(seed, false));
-  return breaks.test(outcome.failure) ? outcome : { ...outcome, failure: '' };
+export function runPlanted({ member }: PlantedLimitBug, seed: number): Promise<LimitsOutcome> {
+  return withMember(member, async () => runSeed(seed, false));
 }

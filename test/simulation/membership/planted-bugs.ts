@@ -2,10 +2,12 @@
  * Faults that the simulator must find, each with a seed that finds it in a small cluster. `npm run
  * simulate -- --core membership --planted` looks for the seeds anew.
  */
-import type { FoundBug } from '../planted-core.ts';
+import type { Membership } from '../../../broker/src/core/membership/membership.ts';
+import { loadPlantedCore, type PlantedBug } from '../planted-core.ts';
+import { type Outcome, runSeed } from './world.ts';
 
 /** All planted faults of core/membership. */
-export const plantedBugs: readonly FoundBug[] = [
+export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'a member does not contradict when it is suspected',
     file: 'membership.ts',
@@ -91,3 +93,7 @@ export const plantedBugs: readonly FoundBug[] = [
     seed: 2,
   },
 ];
+
+export async function runPlanted(bug: PlantedBug, seed: number): Promise<Outcome> {
+  return runSeed(seed, (await loadPlantedCore<{ readonly Membership: typeof Membership }>('membership', bug)).Membership);
+}

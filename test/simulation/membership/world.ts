@@ -3,7 +3,7 @@
  * must agree. At last one member dies, one leaves and one changes, and all others must learn it.
  */
 
-import type { Membership } from '../../../broker/src/core/membership/membership.ts';
+import { Membership } from '../../../broker/src/core/membership/membership.ts';
 import { decodePacket, encodePacket, PACKET_BYTES_MAX } from '../../../broker/src/core/membership/packet-codec.ts';
 import type { MemberState, Packet } from '../../../broker/src/core/membership/types.ts';
 import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
@@ -47,6 +47,8 @@ export interface Outcome {
   readonly crashes: number;
   /** Members that were considered dead by another one and were not. */
   readonly falseDeaths: number;
+  /** Restarts that an earlier life of a member had left pending. */
+  readonly staleRestarts: number;
   /** Ticks until all members agreed again, until all knew a death, and until all knew a change. */
   readonly healedTicks: number;
   readonly detectedTicks: number;
@@ -76,7 +78,7 @@ type Happening =
   | { readonly kind: 'run'; readonly run: () => void };
 
 /** Runs a seed against an implementation of the core. */
-export function runSeed(seed: number, MembershipClass: typeof Membership, isTold = false): Outcome {
+export function runSeed(seed: number, MembershipClass = Membership, isTold = false): Outcome {
   const world = new World(seed, MembershipClass, isTold);
   let failure = '';
   try {
@@ -85,6 +87,10 @@ export function runSeed(seed: number, MembershipClass: typeof Membership, isTold
     failure = failureOf(error);
   }
   return world.outcome(failure);
+}
+
+export function tellSeed(seed: number): Outcome {
+  return runSeed(seed, Membership, true);
 }
 
 class World {
@@ -99,7 +105,16 @@ class World {
   /** Links that are cut, as `from * 64 + to`. */
   readonly #cut = new Set<number>();
   readonly #story: string[] | undefined;
-  readonly #counts = { events: 0, packets: 0, crashes: 0, falseDeaths: 0, healedTicks: 0, detectedTicks: 0, spreadTicks: 0 };
+  readonly #counts = {
+    events: 0,
+    packets: 0,
+    crashes: 0,
+    falseDeaths: 0,
+    staleRestarts: 0,
+    healedTicks: 0,
+    detectedTicks: 0,
+    spreadTicks: 0,
+  };
   #isHealed = false;
   /** After healing nobody may suspect a member that works. */
   #isSteady = false;
@@ -315,6 +330,7 @@ class World {
     this.#later(this.#knobs.restartMs * (0.5 + this.#random.fraction()), () => {
       // Healing may have started it already, and a later check may have stopped it for good.
       if (member.life === life) this.#start(member);
+      else this.#counts.staleRestarts++;
     });
   }
 

@@ -21,16 +21,16 @@ import { runSeed } from './world.ts';
 export interface PlantedOperationBug {
   readonly name: string;
   readonly story: StoryName;
-  readonly breaks: Invariant;
+  readonly invariant: Invariant;
   /** The search begins here. */
   readonly seed: number;
   readonly member: PlantedMember;
 }
 
 /** Runs a seed with a bug. A failure counts only if it is that of the bug's invariant. */
-export async function runPlanted({ member, story, breaks }: PlantedOperationBug, seed: number): ReturnType<typeof runSeed> {
+export async function runPlanted({ member, story, invariant }: PlantedOperationBug, seed: number): ReturnType<typeof runSeed> {
   const outcome = await withMember(member, () => runSeed(seed, story));
-  return outcome.failure.startsWith(`${breaks}:`) ? outcome : { ...outcome, failure: '' };
+  return outcome.failure.startsWith(`${invariant}:`) ? outcome : { ...outcome, failure: '' };
 }
 
 /** Replaces a method. `value` gets the sound one first, bound to the object. */
@@ -70,21 +70,21 @@ export const plantedBugs: readonly PlantedOperationBug[] = [
   {
     name: 'every installation gets the same identity',
     story: 'foreignVolume',
-    breaks: 'foreign volume refused',
+    invariant: 'foreign volume refused',
     seed: 1,
     member: eachFolder((folder) => folderWith(folder, { id: 'same' })),
   },
   {
     name: 'folders of an earlier release are not compared',
     story: 'foreignVolumeAtUpgrade',
-    breaks: 'foreign volume refused',
+    invariant: 'foreign volume refused',
     seed: 1,
     member: eachFolder(withoutSamples),
   },
   {
     name: 'each folder of an earlier release draws an identity',
     story: 'upgrade',
-    breaks: 'one identity',
+    invariant: 'one identity',
     seed: 1,
     member: eachFolder(async (folder) => {
       if (isUnnamed(folder.provenance)) await folder.setProvenance({ identity: `drawn${++draws}` });
@@ -94,14 +94,14 @@ export const plantedBugs: readonly PlantedOperationBug[] = [
   {
     name: 'each founder draws an identity',
     story: 'founding',
-    breaks: 'one identity',
+    invariant: 'one identity',
     seed: 1,
     member: method(ClusterIdentity.prototype, 'adopt', (sound, { identity }) => sound({ identity: identity && `drawn${++draws}` })),
   },
   {
     name: 'only partition 1 gets the identity',
     story: 'upgrade',
-    breaks: 'identity in every log',
+    invariant: 'identity in every log',
     seed: 1,
     member: method(Replica.prototype, 'changeConfiguration', async function (sound, change) {
       return change.identity !== undefined && this.id > 1 ? undefined : sound(change);
@@ -110,7 +110,7 @@ export const plantedBugs: readonly PlantedOperationBug[] = [
   {
     name: 'a replica ignores that it has lost what it has acknowledged',
     story: 'oldSnapshot',
-    breaks: 'every replica follows',
+    invariant: 'every replica follows',
     seed: 1,
     member: method(Raft.prototype, 'step', function (sound, packet) {
       return packet.kind === 'heartbeat' && packet.commit > this.node.log.lastIndex
@@ -121,35 +121,35 @@ export const plantedBugs: readonly PlantedOperationBug[] = [
   {
     name: 'outdated data is deleted',
     story: 'oldSnapshot',
-    breaks: 'set aside is kept',
+    invariant: 'set aside is kept',
     seed: 1,
     member: eachFolder((folder) => folderWith(folder, { setPartitionAside: (id) => folder.removePartition(id).then(() => '') })),
   },
   {
     name: 'a restored cluster uses its terms again',
     story: 'restoreInTurn',
-    breaks: 'replicas equal',
+    invariant: 'replicas equal',
     seed: 8,
     member: method(RaftNode.prototype, 'becomeCandidate', (sound) => sound(1)),
   },
   {
     name: 'a candidate counts the votes of replicas whose committed entries it lacks',
     story: 'restoreWithHigherTerm',
-    breaks: 'confirmed work stays',
+    invariant: 'confirmed work stays',
     seed: 1,
     member: method(Raft.prototype, 'step', (sound, packet) => sound(ignoringCommit(packet))),
   },
   {
     name: 'a sole replica leads without asking',
     story: 'snapshotBeforeGrowth',
-    breaks: 'one leader',
+    invariant: 'one leader',
     seed: 2,
     member: method(SoleReplicas.prototype, 'outdatedReason', async () => undefined),
   },
   {
     name: 'a leader follows its clock until the next comparison',
     story: 'wrongClock',
-    breaks: 'nothing due early',
+    invariant: 'nothing due early',
     seed: 2,
     member: method(ClusterMember.prototype, 'openReplicas', function (sound) {
       const { clocks } = this;
@@ -160,28 +160,28 @@ export const plantedBugs: readonly PlantedOperationBug[] = [
   {
     name: 'the time of the log is not reset',
     story: 'logTimeAhead',
-    breaks: 'nothing due early',
+    invariant: 'nothing due early',
     seed: 1,
     member: method(LogClock.prototype, 'reset', () => undefined),
   },
   {
     name: 'history is deleted by the own clock',
     story: 'wrongClock',
-    breaks: 'nothing deleted early',
+    invariant: 'nothing deleted early',
     seed: 2,
     member: method(TrustedTime.prototype, 'set', (sound) => sound(Number.MAX_SAFE_INTEGER)),
   },
   {
     name: 'a broker with a wrong clock keeps the lead',
     story: 'wrongClock',
-    breaks: 'wrong clock does not lead',
+    invariant: 'wrong clock does not lead',
     seed: 1,
     member: method(ClockWatch.prototype, 'isOutvoted', () => false),
   },
   {
     name: 'each leader uses its own time zone',
     story: 'otherZones',
-    breaks: 'one time zone',
+    invariant: 'one time zone',
     seed: 1,
     member: [
       ClockWatch.prototype,

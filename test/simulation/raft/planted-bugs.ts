@@ -2,10 +2,12 @@
  * Lists bugs that the simulator must find, each with the seed that finds it. `npm run simulate --
  * --planted` looks for the seeds again.
  */
-import type { FoundBug } from '../planted-core.ts';
+import type { Raft } from '../../../broker/src/core/raft/raft.ts';
+import { loadPlantedCore, type PlantedBug } from '../planted-core.ts';
+import { type Outcome, runSeed } from './world.ts';
 
 /** All planted faults of core/raft. */
-export const plantedBugs: readonly FoundBug[] = [
+export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'a vote ignores how complete the log of the candidate is',
     file: 'election.ts',
@@ -168,3 +170,7 @@ export const plantedBugs: readonly FoundBug[] = [
     seed: 917,
   },
 ];
+
+export async function runPlanted(bug: PlantedBug, seed: number): Promise<Outcome> {
+  return runSeed(seed, (await loadPlantedCore<{ readonly Raft: typeof Raft }>('raft', bug)).Raft);
+}

@@ -4,7 +4,7 @@
  */
 
 import { EMPTY_CONFIGURATION, isJoint, LEAVE_JOINT, type MemberChange } from '../../../broker/src/core/raft/configuration.ts';
-import type { Raft } from '../../../broker/src/core/raft/raft.ts';
+import { Raft } from '../../../broker/src/core/raft/raft.ts';
 import type { Entry, Packet, Ready, Write } from '../../../broker/src/core/raft/types.ts';
 import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
 import { failureOf } from '../broken-promise.ts';
@@ -79,7 +79,7 @@ type Happening =
   | { readonly kind: 'run'; readonly run: () => void };
 
 /** Runs a seed against an implementation of the core. */
-export function runSeed(seed: number, RaftClass: typeof Raft, isTold = false): Outcome {
+export function runSeed(seed: number, RaftClass = Raft, isTold = false): Outcome {
   const world = new World(seed, RaftClass, isTold);
   let failure = '';
   try {
@@ -89,6 +89,10 @@ export function runSeed(seed: number, RaftClass: typeof Raft, isTold = false): O
     world.tellStates();
   }
   return world.outcome(failure);
+}
+
+export function tellSeed(seed: number): Outcome {
+  return runSeed(seed, Raft, true);
 }
 
 class World {

@@ -5,14 +5,12 @@
 import { Log } from '../../../broker/src/shell/partition/log/log.ts';
 import type { Replicate } from '../../../broker/src/shell/partition/replica/state/log-and-state.ts';
 import { StateMachine } from '../../../broker/src/shell/partition/replica/state/state-machine.ts';
-import type { PlantedMember } from '../planted-member.ts';
+import { type PlantedMember, withMember } from '../planted-member.ts';
+import type { Bug } from '../simulation.ts';
+import { type ReplicasOutcome, runSeed } from './world.ts';
 
 /** A fault, and how it is put in place. */
-export interface PlantedReplicaBug {
-  readonly name: string;
-  readonly seed: number;
-  /** The violation that this fault must cause. Any other failure proves nothing. */
-  readonly failure: RegExp;
+export interface PlantedReplicaBug extends Bug {
   readonly member?: PlantedMember;
   readonly replicate?: Replicate;
 }
@@ -22,13 +20,13 @@ export const plantedBugs: readonly PlantedReplicaBug[] = [
   {
     name: 'nobody waits for the disk',
     seed: 1,
-    failure: /has 0 open jobs, at least/,
+    breaks: /has 0 open jobs, at least/,
     member: [Log.prototype, 'sync', { value: () => Promise.resolve(undefined), configurable: true }],
   },
   {
     name: 'a new leader forgets the commands that have no events yet',
     seed: 7,
-    failure: /has 0 open jobs, at least/,
+    breaks: /has 0 open jobs, at least/,
     member: [
       StateMachine.prototype,
       'backlog',
@@ -43,7 +41,7 @@ export const plantedBugs: readonly PlantedReplicaBug[] = [
   {
     name: 'commands are answered before a majority has them',
     seed: 7,
-    failure: /was cancelled and is there|has 0 open jobs, at least/,
+    breaks: /was cancelled and is there|has 0 open jobs, at least/,
     replicate: (sound) => ({
       batchBytes: sound.batchBytes,
       isAwaited: sound.isAwaited,
@@ -56,3 +54,7 @@ export const plantedBugs: readonly PlantedReplicaBug[] = [
     }),
   },
 ];
+
+export function runPlanted({ member, replicate }: PlantedReplicaBug, seed: number): Promise<ReplicasOutcome> {
+  return withMember(member, () => runSeed(seed, replicate));
+}

@@ -5,7 +5,8 @@ import { instanceSuspensionId, Suspensions } from '../../../broker/src/core/engi
 import { fullQueueCommands } from '../../../broker/src/core/engine/suspension/full-queues.ts';
 import { isQueueFull } from '../../../broker/src/core/engine/suspension/holding.ts';
 import type { AnyRecord, RecordOf } from '../../../broker/src/core/protocol/record.ts';
-import type { PlantedMember } from '../planted-member.ts';
+import { type PlantedMember, withMember } from '../planted-member.ts';
+import { runSeed } from './world.ts';
 
 function replacing(owner: object, name: string, value: unknown): PlantedMember {
   return [owner, name, { value, configurable: true }];
@@ -30,46 +31,50 @@ function holdUnlessFull(state: State, record: RecordOf<'HELD_COMMAND'>): void {
 interface PlantedSuspensionBug {
   readonly name: string;
   /** The first seed that found it, unless that is 1. */
-  readonly firstSeed?: number;
+  readonly seed?: number;
   /** What the failure says. */
-  readonly found: RegExp;
+  readonly breaks: RegExp;
   readonly member: PlantedMember;
 }
 
 export const plantedBugs: readonly PlantedSuspensionBug[] = [
-  { name: 'a suspended process goes on', found: /was suspended/, member: replacing(Suspensions.prototype, 'ofProcess', () => undefined) },
+  { name: 'a suspended process goes on', breaks: /was suspended/, member: replacing(Suspensions.prototype, 'ofProcess', () => undefined) },
   {
     name: 'jobs of a suspended type are activated',
-    found: /its type/,
+    breaks: /its type/,
     member: replacing(Suspensions.prototype, 'hasJobType', () => false),
   },
   {
     name: 'the newest held command is released first',
-    found: /has handled/,
+    breaks: /has handled/,
     member: replacing(Suspensions.prototype, 'firstHeldOf', newestHeldOf),
   },
-  { name: 'a new partition is not told what is suspended', found: /differ/, member: replacing(Suspensions.prototype, 'named', () => []) },
+  { name: 'a new partition is not told what is suspended', breaks: /differ/, member: replacing(Suspensions.prototype, 'named', () => []) },
   {
     name: 'a job that was set aside is not put back',
-    found: /do not end/,
+    breaks: /do not end/,
     member: replacing(heldCommandEvents, 'RELEASED', (state: State, { key }: AnyRecord) => state.suspensions.held.delete(key)),
   },
   {
     name: 'the end of an instance drops its held messages',
-    firstSeed: 11,
-    found: /neither handled nor published/,
+    seed: 11,
+    breaks: /neither handled nor published/,
     member: replacing(Suspensions.prototype, 'instanceEnded', dropQueue),
   },
   {
     name: 'a full queue drops signals',
-    firstSeed: 62,
-    found: /has handled|do not end/,
+    seed: 62,
+    breaks: /has handled|do not end/,
     member: replacing(heldCommandEvents, 'HELD', holdUnlessFull),
   },
   {
     name: 'a queue with room still refuses',
-    firstSeed: 4,
-    found: /does not accept a signal/,
+    seed: 4,
+    breaks: /does not accept a signal/,
     member: replacing(fullQueueCommands, 'ASK', () => undefined),
   },
 ];
+
+export function runPlanted({ member }: PlantedSuspensionBug, seed: number): ReturnType<typeof runSeed> {
+  return withMember(member, () => runSeed(seed));
+}

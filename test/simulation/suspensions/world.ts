@@ -29,7 +29,7 @@ import { drawKnobs, Faults } from '../brokers/faults.ts';
 import { SimBrokers } from '../brokers/sim-brokers.ts';
 import { SimCall } from '../brokers/sim-call.ts';
 import { withMember } from '../planted-member.ts';
-import type { Outcome } from '../simulations.ts';
+import type { Outcome } from '../simulation.ts';
 import { SuspensionChecker } from './checker.ts';
 import { MODEL } from './model.ts';
 

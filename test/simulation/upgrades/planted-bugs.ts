@@ -9,7 +9,7 @@ import { runSeed, type UpgradeOutcome } from './world.ts';
 
 export interface PlantedUpgradeBug {
   readonly name: string;
-  readonly breaks: Invariant;
+  readonly invariant: Invariant;
   /** A seed that finds it. */
   readonly seed: number;
   readonly members: readonly PlantedMember[];
@@ -36,43 +36,48 @@ function sendAtOnce(this: Outbox, effect: Effect): void {
 export const plantedBugs: readonly PlantedUpgradeBug[] = [
   {
     name: 'no pin',
-    breaks: 'answers agree with the log',
+    invariant: 'answers agree with the log',
     seed: 1,
     members: [returning(Pin.prototype, 'wanted', ''), [Outbox.prototype, 'answersEarly', { get: () => true, configurable: true }]],
   },
   {
     name: 'early answers while open',
-    breaks: 'answers agree with the log',
+    invariant: 'answers agree with the log',
     seed: 1,
     members: [[Outbox.prototype, 'answersEarly', { get: alsoWhileOpen, configurable: true }]],
   },
   {
     name: 'a new leader processes the commands of the pinned build',
-    breaks: 'answers agree with the log',
+    invariant: 'answers agree with the log',
     seed: 8,
     members: [returning(Pin.prototype, 'successor', 'lead')],
   },
   {
     name: 'a partition is never opened',
-    breaks: 'the update goes on',
+    invariant: 'the update goes on',
     seed: 1,
     members: [returning(Pin.prototype, 'wanted', 'old')],
   },
-  { name: 'the level gates nothing', breaks: 'no record above its level', seed: 1, members: [returning(NEW.levels, 'above', undefined)] },
+  {
+    name: 'the level gates nothing',
+    invariant: 'no record above its level',
+    seed: 1,
+    members: [returning(NEW.levels, 'above', undefined)],
+  },
   {
     name: 'early commands for other partitions while open',
-    breaks: 'sent commands agree with the log',
+    invariant: 'sent commands agree with the log',
     seed: 8,
     members: [[Outbox.prototype, 'execute', { value: sendAtOnce, configurable: true }]],
   },
 ];
 
 /** Runs a seed with a bug. Only the invariant that is about the bug counts as a failure. */
-export async function runPlanted({ members, breaks }: PlantedUpgradeBug, seed: number): Promise<UpgradeOutcome> {
+export async function runPlanted({ members, invariant }: PlantedUpgradeBug, seed: number): Promise<UpgradeOutcome> {
   const run = members.reduce(
     (inner, member) => () => withMember(member, inner),
     () => runSeed(seed),
   );
   const outcome = await run();
-  return outcome.failure.startsWith(breaks) ? outcome : { ...outcome, failure: '' };
+  return outcome.failure.startsWith(invariant) ? outcome : { ...outcome, failure: '' };
 }

@@ -14,9 +14,9 @@ describe('a simulated cluster with mixed builds', () => {
     expect(answers).toBeGreaterThan(5);
   });
 
-  it.each(plantedBugs)('breaks "$breaks" with the planted bug: $name', { timeout }, async (bug) => {
+  it.each(plantedBugs)('breaks "$invariant" with the planted bug: $name', { timeout }, async (bug) => {
     let failure = '';
     for (let seed = bug.seed; failure === '' && seed < bug.seed + PLANTED_SEEDS_MAX; seed++) ({ failure } = await runPlanted(bug, seed));
-    expect(failure).toContain(bug.breaks);
+    expect(failure).toContain(bug.invariant);
   });
 });

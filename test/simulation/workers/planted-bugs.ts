@@ -9,13 +9,11 @@ import { KeyTurns } from '../../../workers/src/rx/key-turns.ts';
 import { type LeasedJob, watchKey, watchOf } from '../../../workers/src/rx/leased-job.ts';
 import { OpenJobs } from '../../../workers/src/rx/open-jobs.ts';
 import { PushLag } from '../../../workers/src/sources/push-lag.ts';
-import type { PlantedMember } from '../planted-member.ts';
+import { type PlantedMember, withMember } from '../planted-member.ts';
+import type { Bug } from '../simulation.ts';
+import { runSeed, type SeedOutcome } from './world.ts';
 
-export interface PlantedBug {
-  readonly name: string;
-  readonly seed: number;
-  /** What the checker says. */
-  readonly found: RegExp;
+export interface PlantedBug extends Bug {
   readonly member: PlantedMember;
 }
 
@@ -49,7 +47,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'a further attempt gets the job without its checkpoints',
     seed: 1,
-    found: /the last checkpoint is/,
+    breaks: /the last checkpoint is/,
     member: around(JobRun.prototype, 'readAgain', (sound, from) => {
       const job: { variables: object } = sound(from);
       return { ...job, variables: { ...job.variables, page: 0 } };
@@ -58,49 +56,49 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'the result of a handler that obeys its signal is kept',
     seed: 1,
-    found: /told to stop/,
+    breaks: /told to stop/,
     member: [JobRun.prototype, 'isWatched', { get: () => false }],
   },
   {
     name: 'finished work is dropped after the end of its lease',
     seed: 859,
-    found: /finished work/,
+    breaks: /finished work/,
     member: [JobRun.prototype, 'isWatched', { get: () => true }],
   },
   {
     name: 'interceptors take a lost job for a failure',
     seed: 1,
-    found: /counted \d+ failures/,
+    breaks: /counted \d+ failures/,
     member: [JobRun.prototype, 'lost', { get: () => undefined }],
   },
   {
     name: 'a worker that stood still reports a failure after its lease',
     seed: 263,
-    found: /told to stop \(ended\)/,
+    breaks: /told to stop \(ended\)/,
     member: [JobRun.prototype, 'checkLease', { value: () => {} }],
   },
   {
     name: 'the wait for a turn counts towards the time-out',
     seed: 5,
-    found: /a wait cost time|no attempt had/,
+    breaks: /a wait cost time|no attempt had/,
     member: [AttemptClock.prototype, 'pause', { value: () => {} }],
   },
   {
     name: 'a handler that returns at its time-out completes the job',
     seed: 4,
-    found: /time-out|timeout/,
+    breaks: /time-out|timeout/,
     member: [AttemptClock.prototype, 'verdict', { get: () => undefined, set: () => {} }],
   },
   {
     name: 'a renewal has no token',
     seed: 4,
-    found: /has no lease token/,
+    breaks: /has no lease token/,
     member: around(Cluster.prototype, 'extendLease', (sound, key, leaseMs, limits) => sound(key, leaseMs, limits)),
   },
   {
     name: 'the key is free before its handler has returned',
     seed: 7,
-    found: /two handlers of the key/,
+    breaks: /two handlers of the key/,
     member: around(KeyTurns.prototype, 'run', (sound, turn, attempt: (onReturn: () => void) => void) =>
       sound(turn, (onReturn: () => void) => (attempt(() => {}), onReturn())),
     ),
@@ -108,13 +106,13 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'settle waits for all attempts of its job',
     seed: 4,
-    found: /jobs have ended/,
+    breaks: /jobs have ended/,
     member: around(OpenJobs.prototype, 'lease', (sound, ...args) => awaitingTheJob(sound(...args))),
   },
   {
     name: 'unused credits pile up at the broker under a rate',
     seed: 9,
-    found: /at a rate of/,
+    breaks: /at a rate of/,
     member: around(CreditPool.prototype, 'addJobType', (sound, options: JobTypeOptions) =>
       sound({ ...options, demandLimits: options.demandLimits?.map(countingRequestsOnly) }),
     ),
@@ -122,13 +120,17 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'jobs wait unread in a push stream until their leases end',
     seed: 54,
-    found: /leases were lost/,
+    breaks: /leases were lost/,
     member: [PushLag.prototype, 'paused', { value: () => {} }],
   },
   {
     name: 'a settled job keeps its credit',
     seed: 1,
-    found: /a credit is still held/,
+    breaks: /a credit is still held/,
     member: [CreditCounts.prototype, 'release', { value: () => {} }],
   },
 ];
+
+export function runPlanted({ member }: PlantedBug, seed: number): Promise<SeedOutcome> {
+  return withMember(member, () => runSeed(seed));
+}

@@ -51,7 +51,10 @@ function interceptorsOf({ plan, timing, checker }: Surroundings): sdk.AnyInterce
     const end = await next(ctx);
     return end.kind === 'fail' ? next(ctx) : end;
   };
-  const onChange = (state: string) => state === 'open' && checker.sawFailure('the circuit breaker');
+  const onChange = (state: string): void => {
+    checker.tell(`the circuit is ${state}`);
+    if (state === 'open') checker.sawFailure('the circuit breaker');
+  };
   const all: Record<InterceptorName, () => sdk.AnyInterceptor> = {
     crashBarrier: () => sdk.crashBarrier({ onCrash: (_error, job) => checker.sawFailure('the crash barrier', job.key) }),
     jobMetrics: () =>

@@ -1,0 +1,72 @@
+/** The three kinds of tests of a simulator. None depends on what one certain seed draws. */
+import { randomInt } from 'node:crypto';
+import { expect, test } from 'vitest';
+import { type Bug, findBug, type Outcome, type Run, type RunPlanted, SEARCHED_SEEDS_MAX } from './simulation.ts';
+
+/** A search may run many seeds on a busy machine. */
+const timeout = 600_000;
+const STORY_LINES = 20;
+
+function expectSound({ failure, story }: Outcome, seed: number): void {
+  expect(failure, [`seed ${seed}`, story[0], '...', ...story.slice(-STORY_LINES)].join('\n')).toBe('');
+}
+
+/** Runs seeds that no run before has had, and prints the command that repeats them. `check` gets their outcomes. */
+export function testNewSeeds<Told extends Outcome>(
+  core: string,
+  seeds: number,
+  run: Run<Told>,
+  check?: (outcomes: readonly Told[], first: number) => void | Promise<void>,
+): void {
+  test('new seeds break no promise', { timeout }, async () => {
+    const first = randomInt(1, 2 ** 30);
+    console.log(`npm run simulate -- --core ${core} --from ${first} --seeds ${seeds}`);
+    const outcomes: Told[] = [];
+    for (let seed = first; seed < first + seeds; seed++) {
+      const outcome = await run(seed);
+      expectSound(outcome, seed);
+      outcomes.push(outcome);
+    }
+    await check?.(outcomes, first);
+  });
+}
+
+/** Runs seeds from `hint` on until one has the event that the test is kept for: a mark, or what a function sees. All must be sound. */
+export function testEvent<Told extends Outcome>(
+  title: string,
+  hint: number,
+  run: Run<Told>,
+  event: string | ((outcome: Told) => boolean),
+): void {
+  test(title, { timeout }, async () => {
+    for (let seed = hint; seed < hint + SEARCHED_SEEDS_MAX; seed++) {
+      const outcome = await run(seed);
+      expectSound(outcome, seed);
+      if (typeof event === 'string' ? (outcome.marks?.[event] ?? 0) > 0 : event(outcome)) return;
+    }
+    expect.fail(`None of ${SEARCHED_SEEDS_MAX} seeds from ${hint} on has the event: force it with knobs`);
+  });
+}
+
+interface SearchOptions<Planted> {
+  /** Default {@link SEARCHED_SEEDS_MAX}. Simulators with cheap seeds search more. */
+  readonly seedsMax?: number;
+  /** Gets the seed that has shown the bug, for example to run it without. */
+  readonly found?: (bug: Planted, seed: number) => void | Promise<void>;
+}
+
+/** One test for each bug: a seed from its hint on breaks the promise that the bug is about. */
+export function testPlantedBugs<Planted extends Bug>(
+  bugs: readonly Planted[],
+  run: RunPlanted<Planted>,
+  { seedsMax = SEARCHED_SEEDS_MAX, found }: SearchOptions<Planted> = {},
+): void {
+  for (const bug of bugs)
+    test(`the planted bug is found: ${bug.name}`, { timeout }, async () => {
+      const hint = bug.seed ?? 1;
+      const { seed, failure } = await findBug(bug, run, hint, seedsMax);
+      if (seed === undefined) expect.fail(`None of ${seedsMax} seeds from ${hint} on shows it: force it with knobs\n${failure}`);
+      if (seed > hint) console.log(`seed ${seed} shows it, and its hint is ${hint}`);
+      await found?.(bug, seed);
+    });
+}
