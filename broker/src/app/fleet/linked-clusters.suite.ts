@@ -56,8 +56,11 @@ export class LinkedClusters {
   segmentBytes = 64 * 1024;
   /** Whether logs are deleted as soon as the stored state covers them, so that a replica that was away needs a snapshot. */
   deletesLogs = false;
+  /** Time that a call between clusters takes in each direction, in milliseconds. */
+  linkDelayMs = 1;
   readonly #random = createSeededRandom(2);
-  readonly #network = createSimNetwork(this.scheduler, this.#random);
+  /** Between the brokers of a cluster. */
+  readonly network = createSimNetwork(this.scheduler, this.#random);
   readonly #machines = new Map<string, Machine>();
 
   /** Starts single brokers with two partitions and the ids from 0, and founds their fleet. */
@@ -80,7 +83,7 @@ export class LinkedClusters {
     if (flags !== undefined) this.#machines.set(name, { flags, disk: createSimDisk({ scheduler }), stores: new SimStores() });
     const machine = this.#machines.get(name) as Machine;
     const { stores } = machine;
-    const parts = { foundDisk: stores.withDisk(machine.disk), network: this.#network.machine(name) };
+    const parts = { foundDisk: stores.withDisk(machine.disk), network: this.network.machine(name) };
     const platform = createSimPlatform(scheduler, createSeededRandom(this.#random.uint32()), parts);
     const place = { host: name, advertiseHost: name, internalPort: '2', dataDir: '/data', access: 'everybody', timeZone: 'UTC' };
     const config = resolveConfig({ flags: { partitions: '2', ...place, ...machine.flags }, environment: {} });
@@ -110,7 +113,7 @@ export class LinkedClusters {
     const machine = this.#machines.get(name) as Machine;
     machine.running?.platform.timers.kill();
     machine.running = undefined;
-    this.#network.kill(name);
+    this.network.kill(name);
     machine.disk = machine.disk.crash({ kind: 'all' });
     machine.stores = machine.stores.crash(() => 0);
   }
@@ -221,8 +224,8 @@ export class LinkedClusters {
           timers.schedule(timeoutMs, () =>
             finish({ code: status.DEADLINE_EXCEEDED, problem: 'no answer', isUnwritten: false, isAnswer: false }),
           );
-          timers.schedule(1, () =>
-            this.#serve(from, addresses, method.path, requests, (...result) => timers.schedule(1, () => finish(...result))),
+          timers.schedule(this.linkDelayMs, () =>
+            this.#serve(from, addresses, method.path, requests, (...result) => timers.schedule(this.linkDelayMs, () => finish(...result))),
           );
         };
         const nothing = (): void => undefined;

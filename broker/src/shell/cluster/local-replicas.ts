@@ -166,6 +166,7 @@ export class LocalReplicas {
       levels: this.featureLevel.build.levels,
       firstLevel: () => this.featureLevel.common,
       fleetLink: this.fleetLink,
+      isLedHere: (partitionId) => this.leading(partitionId) !== undefined,
       jobWaits: this.jobWaits,
       metrics,
     });

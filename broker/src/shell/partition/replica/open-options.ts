@@ -138,6 +138,8 @@ export interface OpenPartitionOptions {
    * commands wait for it anyway. Default: it has others.
    */
   readonly isOnlyPartition?: (() => boolean) | undefined;
+  /** Whether this broker leads another partition, so that what is sent there arrives at once. Default: it leads none. */
+  readonly isLedHere?: ((partitionId: number) => boolean) | undefined;
   /** Called when role, term or known leader of this replica have changed. */
   roleChanged?(): void;
   /** The data of this replica is from the past of its group, or from another life of it. The replica has stopped. */

@@ -141,7 +141,7 @@ export class CommittedCommands {
     for (const command of step.followUps) next.addInternal(command, position);
     const proof = proofOf(step);
     if (proof !== undefined) next.addInternal(proof, position);
-    for (const answer of step.answers) outbox.answer(answer.requestId, answer.record, position);
+    outbox.answer(step, position);
     for (const effect of step.effects) {
       if (effect.kind === 'jobsAvailable') this.#jobNotices.set(queueName(effect.tenantId, effect.type), effect);
       else outbox.execute(withCause(effect, { partitionId: this.#parts.engine.config.partitionId, position }));

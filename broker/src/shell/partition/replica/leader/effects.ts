@@ -36,6 +36,11 @@ export class Effects {
     this.#dispatch.available(type, count);
   }
 
+  /** See {@link OpenPartitionOptions.isLedHere}. */
+  isLedHere(partitionId: number): boolean {
+    return this.#options.isLedHere?.(partitionId) === true;
+  }
+
   #send({ partitionId, command, delayMs }: Extract<Effect, { kind: 'send' }>): void {
     const { platform, send, fleetLink, id, number } = this.#options;
     // Ids count from the own cluster, so those of other clusters are outside of its range.

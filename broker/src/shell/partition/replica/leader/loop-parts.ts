@@ -29,7 +29,7 @@ export interface PartitionLoopParts {
   readonly pages: PageStore;
   readonly replication: Replication;
   readonly disk: Pick<DiskMonitor, 'refusal'>;
-  readonly effects: Pick<Effects, 'execute' | 'expectJobs'>;
+  readonly effects: Pick<Effects, 'execute' | 'expectJobs' | 'isLedHere'>;
   /** Outlives the loop, so that no request number is ever used twice. */
   readonly requests: Requests;
   readonly clock: LogClock;

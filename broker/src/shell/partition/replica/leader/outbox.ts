@@ -3,20 +3,22 @@
  * partitions. They leave at once if every possible successor would process the command alike, and otherwise when its
  * events are committed. See `pin.ts`.
  */
-import type { Effect } from '../../../../core/engine/step.ts';
-import type { AnyRecord } from '../../../../core/protocol/record.ts';
+import type { Effect, EngineAnswer, Step } from '../../../../core/engine/step.ts';
 import type { PartitionLoopParts } from './loop-parts.ts';
+import { SubscriptionWait } from './subscription-wait.ts';
 
-/** The outbox of one leader. What it holds when the leader ends is never seen. */
+/** The outbox of one leader. What waits for a commit when the leader ends is never seen. */
 export class Outbox {
   readonly #parts: PartitionLoopParts;
   /** Limited by the events of one batch. */
   #held: (() => void)[] = [];
   #committedPin: string;
+  readonly #subscriptions: SubscriptionWait;
 
   /** The state must have only committed events. */
   constructor(parts: PartitionLoopParts) {
     this.#parts = parts;
+    this.#subscriptions = new SubscriptionWait(parts);
     this.#committedPin = parts.engine.state.partition.configuration.pin;
   }
 
@@ -35,9 +37,12 @@ export class Outbox {
     return build === undefined || (this.#committedPin === build && engine.state.partition.configuration.pin === build);
   }
 
-  answer(requestId: number, record: AnyRecord, position: number): void {
-    if (this.answersEarly) this.#parts.requests.answer(requestId, record, position);
-    else this.#holdAnswer(requestId, record, position);
+  /** Must be called with every step. `position`: that of its command. */
+  answer(step: Step, position: number): void {
+    const opened = this.#subscriptions.processed(step);
+    if (step.answers.length === 0) return;
+    if (opened.length === 0 && this.answersEarly) this.#send(step.answers, position);
+    else this.#holdAnswers(step.answers, position, opened);
   }
 
   execute(effect: Effect): void {
@@ -51,9 +56,20 @@ export class Outbox {
     if (this.isWaiting) for (const release of this.#held.splice(0)) release();
   }
 
+  /** The leader ends. */
+  close(): void {
+    this.#subscriptions.close();
+  }
+
+  #send(answers: readonly EngineAnswer[], position: number): void {
+    for (const { requestId, record } of answers) this.#parts.requests.answer(requestId, record, position);
+  }
+
   // A closure in `answer` or `execute` would make each of their calls allocate its scope.
-  #holdAnswer(requestId: number, record: AnyRecord, position: number): void {
-    this.#held.push(() => this.#parts.requests.answer(requestId, record, position));
+  #holdAnswers(answers: readonly EngineAnswer[], position: number, subscriptionKeys: readonly number[]): void {
+    const release = (): void => this.#subscriptions.hold(subscriptionKeys, () => this.#send(answers, position));
+    if (this.answersEarly) release();
+    else this.#held.push(release);
   }
 
   #holdEffect(effect: Effect): void {

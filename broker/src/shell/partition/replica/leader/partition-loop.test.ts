@@ -55,7 +55,7 @@ async function openLoop(
       requests: new Requests(),
       isOnlyPartition: () => isOnlyPartition,
       disk: { refusal: () => undefined },
-      effects: { execute: () => {}, expectJobs: () => {} },
+      effects: { execute: () => {}, isLedHere: () => false, expectJobs: () => {} },
       owner: { eventsCommitted, fail: (reason) => expect.unreachable(reason) },
     },
     0,

@@ -256,6 +256,7 @@ export class PartitionLoop {
 
   /** The loop has stopped. Everybody who waits gets an answer, also those who wanted to append something. */
   #endRequests(): void {
+    this.#outbox.close();
     this.#parts.requests.settleAll(this.#phase.unavailable('unknown'));
     this.#next.abandon();
   }
