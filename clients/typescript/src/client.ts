@@ -24,7 +24,6 @@ import { createInstanceCommands, type InstanceCommands } from './instance-comman
 import { composeInterceptors } from './interceptor.ts';
 import { createJobCommands, type JobCommands } from './job-commands.ts';
 import { createJobSources, type JobSources } from './job-sources.ts';
-import { openJobStream } from './job-stream.ts';
 import type { JobStream, JobStreamOptions } from './job-stream-types.ts';
 import { checkNames, checkNamesOfCall, type NamesOf } from './known-names.ts';
 import { createLimitCommands, type LimitCommands } from './limit-commands.ts';
@@ -206,7 +205,8 @@ function clientOver(
       ...createWorkerCommands(transport),
     }),
     tenantId: transport.tenantId,
-    openJobStream: (options) => openJobStream(transport, options ?? {}),
+    // Only workers open job streams, so other programs do not load their code.
+    openJobStream: async (options) => (await import('./job-stream.ts')).openJobStream(transport, options ?? {}),
     with(defaults) {
       checkNames('options of a call', defaults, CALL_OPTION_NAMES);
       return clientOver(withCallDefaults(transport, defaults), withQuestionDefaults(rest, defaults), shared);

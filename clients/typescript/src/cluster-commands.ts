@@ -1,120 +1,21 @@
 /** Commands for the cluster: its topology, its log, and the clock of test clusters. */
 
-import { GatewayService, Partition_PartitionBrokerHealth as Health, Partition_PartitionBrokerRole as Role } from '@millrace/proto/gateway';
-import { AdminService, ReplicaHealth, ReplicaRole, type Broker as WireBroker } from '@millrace/proto/v1/admin';
+import { type ClusterState, clusterStateFromWire, type Topology, topologyFromWire } from './cluster-state.ts';
+import { type FollowRecordsRequest, type LogRecord, recordCommands } from './log-records.ts';
+import { GatewayService } from '@millrace/proto/gateway';
+import { AdminService } from '@millrace/proto/v1/admin';
 import { CommandsService } from '@millrace/proto/v1/commands';
-import { RecordsService, RecordType, type Record as WireRecord } from '@millrace/proto/v1/records';
-import { type ArchiveHealth, archiveFromWire } from './backup-commands.ts';
 import { type Duration, parseDuration } from './duration.ts';
-import { type ExporterHealth, exporterFromWire } from './exporter-health.ts';
 import { type Batches, iterateStream } from './iterate-stream.ts';
 import type { CallOptions } from './options.ts';
 import { type PositionToken, tokensFromWire, tokensToWire } from './position-token.ts';
 import { type BalanceProgress, type BalanceRequest, progressFromWire } from './replica-balance.ts';
 import type { Transport } from './transport.ts';
-import type { FinalizeUpgradeRequest, MemberBuild } from './upgrade.ts';
-
-/** The cluster as a gateway knows it. */
-export interface Topology {
-  readonly brokers: readonly {
-    readonly nodeId: number;
-    readonly host: string;
-    readonly port: number;
-    readonly version: string;
-    readonly partitions: readonly {
-      readonly partitionId: number;
-      readonly role: 'leader' | 'follower' | 'inactive';
-      readonly health: 'healthy' | 'unhealthy' | 'dead';
-    }[];
-  }[];
-  /** Number of brokers that belong to the cluster. */
-  readonly clusterSize: number;
-  readonly partitionsCount: number;
-  readonly replicationFactor: number;
-  readonly gatewayVersion: string;
-  /** Id of the cluster; '' from gateways before 8.8. */
-  readonly clusterId: string;
-}
-
-/** The copy of a partition on one broker. Positions are decimal digits. */
-export interface Replica {
-  readonly partitionId: number;
-  readonly role: 'leader' | 'follower' | 'candidate' | 'learner' | 'inactive' | 'unknown';
-  readonly health: 'healthy' | 'unhealthy' | 'dead' | 'unknown';
-  /** Why the replica is not healthy; '' when it is. */
-  readonly healthReason: string;
-  readonly term: string;
-  readonly committedPosition: string;
-  readonly processedPosition: string;
-  /** '-1' when there are no exporters. */
-  readonly exportedPosition: string;
-  readonly snapshotPosition: string;
-  readonly firstPosition: string;
-  readonly exporters: readonly { readonly name: string; readonly position: string }[];
-  /** Records of the leader's log that it has not stored; '0' for the leader. Undefined when no leader knows it. */
-  readonly behindRecords?: string | undefined;
-  /** True while the partition waits for `resumeCluster` after a restore; otherwise absent. */
-  readonly paused?: boolean;
-}
-
-/** The cluster as operators need to see it. */
-export interface ClusterState {
-  readonly clusterId: number;
-  /** Id of the broker that answered. */
-  readonly nodeId: number;
-  readonly clusterSize: number;
-  readonly partitionCount: number;
-  readonly replicationFactor: number;
-  readonly version: string;
-  /** REST API of the broker that answered, host:port; '' if it has none. */
-  readonly restAddress: string;
-  readonly brokers: readonly {
-    readonly nodeId: number;
-    readonly gatewayAddress: string;
-    readonly internalAddress: string;
-    readonly version: string;
-    readonly alive: boolean;
-    readonly replicas: readonly Replica[];
-    /** Empty when the broker does not answer. */
-    readonly exporters?: readonly ExporterHealth[];
-    /** What is wrong with its clock or time zone; '' when nothing is. */
-    readonly clockProblem?: string;
-    /** Its zone; '' when it has none. */
-    readonly zone?: string;
-    /** Whether it leads only until another broker can. */
-    readonly isWitness?: boolean;
-  }[];
-  /** Zones whose loss would stop partitions. */
-  readonly zoneRisks?: readonly {
-    readonly zone: string;
-    /** The partitions that have half of their voters or more there, counted from 1. */
-    readonly partitionIds: readonly number[];
-    /** Whether `millrace admin balance` ends the risk. If not, the cluster needs more zones or brokers. */
-    readonly isAvoidable: boolean;
-  }[];
-  /** Messages that move to partitions that were added. Undefined if there are none. */
-  readonly messageMove: MessageMove | undefined;
-  /** The archive of each partition. Empty if no broker has one. */
-  readonly archive?: readonly ArchiveHealth[];
-  /** The feature level in force; 0 from releases without levels. */
-  readonly featureLevel?: number;
-  /** The software of all brokers and gateways. */
-  readonly builds?: readonly MemberBuild[];
-}
-
-/** The way of messages to partitions that were added. */
-export interface MessageMove {
-  /** Number of partitions that have messages afterwards. */
-  readonly partitionCount: number;
-  /** How many partitions had messages before. */
-  readonly senders: number;
-  /** How many of these have sent away what moves. 0 for up to an hour if the last move was not long ago. */
-  readonly done: number;
-}
+import type { FinalizeUpgradeRequest } from './upgrade.ts';
 
 /** A partition and a broker. */
 export interface ReplicaPlace {
-  /** As in {@link Replica}. */
+  /** As in `Replica`. */
   readonly partitionId: number;
   readonly nodeId: number;
 }
@@ -138,49 +39,10 @@ export interface AddPartitionsRequest {
 
 /** A new partition. */
 export interface AddedPartition {
-  /** As in {@link Replica}. */
+  /** As in `Replica`. */
   readonly partitionId: number;
   /** The brokers that have a replica, the one that shall lead first. */
   readonly nodeIds: readonly number[];
-}
-
-/** Which records to read. */
-export interface FollowRecordsRequest {
-  /** Default: all. */
-  readonly partitionIds?: readonly number[] | undefined;
-  /** Reads the records behind these positions. Default: from the first record in the log. */
-  readonly after?: readonly PositionToken[] | undefined;
-  /** true: wait for new records. Default: false, end at the end of the log. */
-  readonly follow?: boolean | undefined;
-  /** Default: all. */
-  readonly recordTypes?: readonly ('COMMAND' | 'EVENT' | 'COMMAND_REJECTION')[] | undefined;
-  /** Value types such as 'JOB'. Default: all. */
-  readonly valueTypes?: readonly string[] | undefined;
-  /** Reads only the records of this process instance. Default: all records. */
-  readonly processInstanceKey?: string | undefined;
-  /** Whether `json` is filled. Default: true. */
-  readonly includeJson?: boolean | undefined;
-}
-
-/** A record of a log. Positions and keys are decimal digits. */
-export interface LogRecord {
-  readonly partitionId: number;
-  readonly position: string;
-  readonly sourcePosition: string;
-  readonly key: string;
-  /** ms since the epoch. */
-  readonly timestampMs: number;
-  readonly recordType: 'COMMAND' | 'EVENT' | 'COMMAND_REJECTION';
-  readonly valueType: string;
-  readonly intent: string;
-  /** '' unless the record is a rejection. */
-  readonly rejectionType: string;
-  readonly rejectionReason: string;
-  /**
-   * The record in the JSON form of Zeebe's exporters; '' when it was not requested. `parseJson`
-   * keeps all digits.
-   */
-  readonly json: string;
 }
 
 /** The clock of a cluster after a command changed it. */
@@ -307,30 +169,6 @@ export interface ClusterCommands {
   resetClock(options?: CallOptions): Promise<ClockState>;
 }
 
-const ROLES = { [Role.LEADER]: 'leader', [Role.FOLLOWER]: 'follower' } as const;
-const HEALTHS = { [Health.HEALTHY]: 'healthy', [Health.UNHEALTHY]: 'unhealthy' } as const;
-const REPLICA_ROLES: Readonly<Record<number, Replica['role']>> = {
-  [ReplicaRole.REPLICA_ROLE_LEADER]: 'leader',
-  [ReplicaRole.REPLICA_ROLE_FOLLOWER]: 'follower',
-  [ReplicaRole.REPLICA_ROLE_CANDIDATE]: 'candidate',
-  [ReplicaRole.REPLICA_ROLE_LEARNER]: 'learner',
-  [ReplicaRole.REPLICA_ROLE_INACTIVE]: 'inactive',
-};
-const REPLICA_HEALTHS: Readonly<Record<number, Replica['health']>> = {
-  [ReplicaHealth.REPLICA_HEALTH_HEALTHY]: 'healthy',
-  [ReplicaHealth.REPLICA_HEALTH_UNHEALTHY]: 'unhealthy',
-  [ReplicaHealth.REPLICA_HEALTH_DEAD]: 'dead',
-};
-const RECORD_TYPES = {
-  COMMAND: RecordType.RECORD_TYPE_COMMAND,
-  EVENT: RecordType.RECORD_TYPE_EVENT,
-  COMMAND_REJECTION: RecordType.RECORD_TYPE_COMMAND_REJECTION,
-} as const;
-const RECORD_TYPE_NAMES: Readonly<Record<number, LogRecord['recordType']>> = {
-  [RecordType.RECORD_TYPE_COMMAND]: 'COMMAND',
-  [RecordType.RECORD_TYPE_EVENT]: 'EVENT',
-  [RecordType.RECORD_TYPE_COMMAND_REJECTION]: 'COMMAND_REJECTION',
-};
 /** How long a broker waits by default until it has reached the position, ms. */
 const HASH_WAIT_DEFAULT_MS = 5_000;
 
@@ -338,30 +176,11 @@ const HASH_WAIT_DEFAULT_MS = 5_000;
 export function createClusterCommands(transport: Transport): ClusterCommands {
   return {
     async topology(options) {
-      const answer = await transport.unary(GatewayService.topology, {}, { idempotent: true }, options);
-      const brokers = answer.brokers.map(({ nodeId, host, port, version, partitions }) => ({
-        nodeId,
-        host,
-        port,
-        version,
-        partitions: partitions.map(({ partitionId, role, health }) => ({
-          partitionId,
-          role: role === Role.LEADER || role === Role.FOLLOWER ? ROLES[role] : ('inactive' as const),
-          health: health === Health.HEALTHY || health === Health.UNHEALTHY ? HEALTHS[health] : ('dead' as const),
-        })),
-      }));
-      const { clusterSize, partitionsCount, replicationFactor, gatewayVersion, clusterId } = answer;
-      return { brokers, clusterSize, partitionsCount, replicationFactor, gatewayVersion, clusterId };
+      return topologyFromWire(await transport.unary(GatewayService.topology, {}, { idempotent: true }, options));
     },
     async clusterState(request, options) {
       const message = { after: tokensToWire(request?.after ?? []) };
-      const answer = await transport.unary(AdminService.getTopology, message, { idempotent: true }, options);
-      return {
-        ...answer,
-        archive: answer.archive.map(archiveFromWire),
-        brokers: answer.brokers.map(brokerFromWire),
-        messageMove: answer.messageMove,
-      };
+      return clusterStateFromWire(await transport.unary(AdminService.getTopology, message, { idempotent: true }, options));
     },
     async stateHash({ partitionId, position, timeout }, options) {
       const waitMs = parseDuration(timeout ?? HASH_WAIT_DEFAULT_MS);
@@ -393,28 +212,6 @@ export function createClusterCommands(transport: Transport): ClusterCommands {
   };
 }
 
-function recordCommands(transport: Transport): Pick<ClusterCommands, 'followRecords'> {
-  return {
-    followRecords(request = {}, options) {
-      const message = {
-        partitionIds: [...(request.partitionIds ?? [])],
-        after: tokensToWire(request.after ?? []),
-        follow: request.follow ?? false,
-        recordTypes: (request.recordTypes ?? []).map((name) => RECORD_TYPES[name]),
-        valueTypes: [...(request.valueTypes ?? [])],
-        processInstanceKey: BigInt(request.processInstanceKey ?? 0),
-        includeJson: request.includeJson ?? true,
-        batchMax: 0,
-      };
-      return iterateStream(
-        () => transport.serverStream(RecordsService.follow, message, undefined, options),
-        (answer) => answer.records.map(recordFromWire),
-        options?.signal,
-      );
-    },
-  };
-}
-
 function clockCommands(transport: Transport): Pick<ClusterCommands, 'pinClock' | 'advanceClock' | 'resetClock'> {
   return {
     async pinClock({ time }, options) {
@@ -435,54 +232,3 @@ function clockFromWire(answer: { readonly timeMs: bigint; readonly positions: Pa
   return { timeMs: Number(answer.timeMs), positions: tokensFromWire(answer.positions) };
 }
 
-function brokerFromWire(broker: WireBroker): ClusterState['brokers'][number] {
-  return { ...broker, replicas: broker.replicas.map(replicaFromWire), exporters: broker.exporters.map(exporterFromWire) };
-}
-
-function replicaFromWire(replica: {
-  readonly partitionId: number;
-  readonly role: number;
-  readonly health: number;
-  readonly healthReason: string;
-  readonly term: bigint;
-  readonly committedPosition: bigint;
-  readonly processedPosition: bigint;
-  readonly exportedPosition: bigint;
-  readonly snapshotPosition: bigint;
-  readonly firstPosition: bigint;
-  readonly exporters: readonly { readonly name: string; readonly position: bigint }[];
-  readonly behindRecords?: bigint | undefined;
-  readonly paused: boolean;
-}): Replica {
-  return {
-    partitionId: replica.partitionId,
-    role: REPLICA_ROLES[replica.role] ?? 'unknown',
-    health: REPLICA_HEALTHS[replica.health] ?? 'unknown',
-    healthReason: replica.healthReason,
-    term: replica.term.toString(),
-    committedPosition: replica.committedPosition.toString(),
-    processedPosition: replica.processedPosition.toString(),
-    exportedPosition: replica.exportedPosition.toString(),
-    snapshotPosition: replica.snapshotPosition.toString(),
-    firstPosition: replica.firstPosition.toString(),
-    exporters: replica.exporters.map(({ name, position }) => ({ name, position: position.toString() })),
-    behindRecords: replica.behindRecords?.toString(),
-    ...(replica.paused && { paused: true }),
-  };
-}
-
-function recordFromWire(record: WireRecord): LogRecord {
-  return {
-    partitionId: record.partitionId,
-    position: record.position.toString(),
-    sourcePosition: record.sourcePosition.toString(),
-    key: record.key.toString(),
-    timestampMs: Number(record.timestampMs),
-    recordType: RECORD_TYPE_NAMES[record.recordType] ?? 'EVENT',
-    valueType: record.valueType,
-    intent: record.intent,
-    rejectionType: record.rejectionType,
-    rejectionReason: record.rejectionReason,
-    json: record.json,
-  };
-}

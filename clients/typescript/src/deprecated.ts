@@ -1,6 +1,6 @@
 /** Deprecated names of @millrace/client, as thin forms of what replaces them. */
 import type { Client } from './client.ts';
-import type { AwaitResultRequest, CompletedInstance, CreatedInstance, CreateInstanceRequest } from './instance-commands.ts';
+import type { AwaitResultRequest, CompletedInstance, CreatedInstance, CreateInstanceRequest } from './instance-creation.ts';
 import type { CallOptions } from './options.ts';
 
 /** The deprecated methods of a client. */
