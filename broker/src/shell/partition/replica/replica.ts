@@ -3,6 +3,9 @@
  * leads, it applies the log. When this broker leads, a {@link PartitionLoop} processes commands on the same state.
  */
 
+import { changeMembers } from './leader/change-members.ts';
+import { createLeader, type Leader } from './leader/leader.ts';
+import { replicaStatus } from './replica-status.ts';
 import { offeredJobs } from '../../../core/engine/limits/job-selection.ts';
 import { limitUse } from '../../../core/engine/limits/limit-use.ts';
 import type { State } from '../../../core/engine/state/state.ts';
@@ -10,20 +13,17 @@ import type { DiskState } from '../../../core/membership/properties.ts';
 import type { Problem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import type { ConfigChange } from '../../../core/raft/configuration.ts';
-import { membersOf } from '../../../core/raft/configuration.ts';
-import type { Entry, Packet, Refusal, SnapshotState } from '../../../core/raft/types.ts';
-import { Pieces, turn } from '../../platform/event-loop.ts';
+import type { Entry, Packet, SnapshotState } from '../../../core/raft/types.ts';
+import { turn } from '../../platform/event-loop.ts';
 import { until } from '../../platform/timers.ts';
 import type { Log } from '../log/log.ts';
 import type { Snapshot } from '../store/snapshot.ts';
 import { JobDispatch } from './jobs/job-dispatch.ts';
 import { KeyTimes } from './jobs/key-times.ts';
 import { nextJobs } from './jobs/next-jobs.ts';
-import { Effects } from './leader/effects.ts';
 import { LeaderTime } from './leader/leader-time.ts';
-import { LogSettings } from './leader/log-settings.ts';
 import { CLOSING_REASON } from './leader/loop-phase.ts';
-import { PartitionLoop } from './leader/partition-loop.ts';
+import type { PartitionLoop } from './leader/partition-loop.ts';
 import { Requests } from './leader/requests.ts';
 import type { LogHolds } from './log-holds.ts';
 import type { OpenPartitionOptions, OpenPartitionProblem } from './open-options.ts';
@@ -44,15 +44,6 @@ import { stateDigest } from './state/state-digest.ts';
 const KEPT_LOG_BYTES = 64 * 1024 * 1024;
 /** Longest wait for another replica to take over, in milliseconds. */
 const HAND_OVER_MS_MAX = 1_500;
-/** Longest wait for a change of the members to be committed, in milliseconds. */
-const CHANGE_MS_MAX = 10_000;
-
-/** What a replica has only while it leads. */
-interface Leader {
-  readonly loop: PartitionLoop;
-  readonly settings: LogSettings;
-  readonly effects: Effects;
-}
 
 export class Replica implements Partition, CommittedLog {
   readonly id: number;
@@ -176,29 +167,7 @@ export class Replica implements Partition, CommittedLog {
   }
 
   status(): PartitionStatus {
-    const { role, term, committedPosition } = this.consensus;
-    const { log, store, machine } = this.#contents;
-    const loop = this.#loop;
-    const pinnedAt = loop === undefined ? machine.appliedPosition : committedPosition;
-    const pin = this.#pin?.status(
-      loop?.committedPin ?? this.state.partition.configuration.pin,
-      pinnedAt,
-      membersOf(this.consensus.members.configuration),
-    );
-    return {
-      id: this.id,
-      role: role === 'leader' && (this.#state.kind !== 'leading' || loop?.isOpen !== true) ? 'follower' : role,
-      term,
-      ...this.#health.status(this.state, this.#state.failure),
-      firstPosition: log.firstPosition,
-      lastPosition: loop?.lastPosition ?? log.lastPosition,
-      committedPosition,
-      processedPosition: (loop ?? machine).donePosition(committedPosition),
-      exportedPosition: this.#exportedPosition(),
-      snapshotPosition: store.durablePosition,
-      ...(pin && { pin }),
-      inbox: { commands: loop?.inbox.commands ?? 0, bytes: loop?.inbox.bytes ?? 0 },
-    };
+    return replicaStatus(this, { contents: this.#contents, state: this.#state, pin: this.#pin, exportedPosition: this.#exportedPosition() });
   }
 
   readonly limitUse: NonNullable<Partition['limitUse']> = () => (this.#loop === undefined ? [] : limitUse(this.state));
@@ -239,32 +208,12 @@ export class Replica implements Partition, CommittedLog {
     if (this.#loop === loop) this.#stepDown(loop);
   }
 
-  /**
-   * Adds, promotes or removes one replica, or sets the identity. Resolves when the change is in force, or with the
-   * reason why it is not, or may not be. Several changes follow each other, so no joint configuration is
-   * needed (Raft thesis 4.1).
-   */
+  /** See {@link changeMembers}. */
   async changeConfiguration(change: ConfigChange): Promise<Problem | undefined> {
     const loop = this.#loop;
     if (loop === undefined) return { problem: this.#unavailable().reason };
-    const before = this.consensus.members.index;
-    const refusal = await new Promise<Refusal | null>((resolve) =>
-      loop.appendBetween(() => {
-        // Whoever asked has looked at the members before this turn came.
-        const refused: Refusal | null =
-          this.consensus.members.index === before
-            ? this.consensus.proposeChange(change)
-            : { kind: 'changePending', reason: 'the members have changed meanwhile: look at them, and repeat the change' };
-        resolve(refused);
-        return refused === null;
-      }),
-    );
-    if (refusal !== null) return { problem: refusal.reason };
-    const isChanged = (): boolean => this.consensus.members.index > before;
-    await until(this.#options.platform.timers, () => isChanged() || this.#loop !== loop, CHANGE_MS_MAX);
-    return isChanged()
-      ? undefined
-      : { problem: 'the change was proposed, and it is not known whether it is in force: look at the members, and repeat it' };
+    const { timers } = this.#options.platform;
+    return await changeMembers({ consensus: this.consensus, loop, timers, isLeading: () => this.#loop === loop }, change);
   }
 
   /** Refuses new commands, answers committed ones, stores the state, and closes all files. */
@@ -368,34 +317,23 @@ export class Replica implements Partition, CommittedLog {
   }
 
   #lead(): void {
-    const { platform, metrics, log, isOnlyPartition } = this.#options;
-    const { machine } = this.#contents;
-    const { processedPosition, unprocessed, lastTimestampMs } = machine.backlog();
-    const effects = new Effects(this.#options, this.dispatch, this.#health);
-    const loop = new PartitionLoop(
+    const { log } = this.#options;
+    const { processedPosition, unprocessed, lastTimestampMs } = this.#contents.machine.backlog();
+    const leader = createLeader(
       {
-        owner: { eventsCommitted: (position) => this.#stateCommitted(position), fail: (reason) => this.#fail(reason) },
-        engine: machine.engine,
-        pages: machine.pages,
-        replication: this.#parts.replicate(this.consensus),
-        disk: this.#health.disk,
-        effects,
+        options: this.#options,
+        parts: this.#parts,
+        contents: this.#contents,
+        consensus: this.consensus,
+        dispatch: this.dispatch,
         requests: this.#requests,
-        clock: this.#time.begin(lastTimestampMs),
-        monotonicMs: () => platform.clock.monotonicMs(),
-        random: platform.random,
-        timers: platform.timers,
-        pieces: new Pieces(platform.clock),
-        metrics,
-        build: this.#parts.group.builds?.own,
-        isOnlyPartition,
-        holdsDueWork: this.#options.fleetLink?.holdsDueWork,
+        time: this.#time,
+        owner: { eventsCommitted: (position) => this.#stateCommitted(position), fail: (reason) => this.#fail(reason) },
       },
-      this.log.lastPosition,
-      processedPosition,
+      { processedPosition, lastTimestampMs },
     );
-    const settings = new LogSettings(this.#options, loop, machine.engine, this.#time);
-    this.#move({ kind: 'lead', leader: { loop, settings, effects } });
+    const { loop, settings } = leader;
+    this.#move({ kind: 'lead', leader });
     if (this.#loop !== loop) return;
     const { term } = this.consensus;
     log.info({ partition: this.id, term, processedPosition, unprocessed: unprocessed.length }, 'this broker leads the partition');

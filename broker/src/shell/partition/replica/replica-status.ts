@@ -1,0 +1,45 @@
+/** The role and the positions of a replica, as its broker reports them. */
+import { membersOf } from '../../../core/raft/configuration.ts';
+import type { Leader } from './leader/leader.ts';
+import type { PartitionStatus } from './partition.ts';
+import type { Pin } from './pin.ts';
+import type { Consensus } from './raft/consensus.ts';
+import type { ReplicaState } from './replica-state.ts';
+import type { ReplicaContents } from './state/replica-contents.ts';
+
+interface StatusSources {
+  readonly contents: ReplicaContents;
+  readonly state: ReplicaState<Leader>;
+  readonly pin: Pin | undefined;
+  readonly exportedPosition: number;
+}
+
+/** A replica that Raft has elected counts as a follower until it takes commands. */
+export function replicaStatus(
+  { id, consensus }: { readonly id: number; readonly consensus: Consensus },
+  { contents, state, pin, exportedPosition }: StatusSources,
+): PartitionStatus {
+    const { role, term, committedPosition } = consensus;
+    const { log, store, machine } = contents;
+    const loop = state.leader?.loop;
+    const pinnedAt = loop === undefined ? machine.appliedPosition : committedPosition;
+    const pinStatus = pin?.status(
+      loop?.committedPin ?? machine.engine.state.partition.configuration.pin,
+      pinnedAt,
+      membersOf(consensus.members.configuration),
+    );
+    return {
+      id,
+      role: role === 'leader' && (state.kind !== 'leading' || loop?.isOpen !== true) ? 'follower' : role,
+      term,
+      ...contents.health.status(machine.engine.state, state.failure),
+      firstPosition: log.firstPosition,
+      lastPosition: loop?.lastPosition ?? log.lastPosition,
+      committedPosition,
+      processedPosition: (loop ?? machine).donePosition(committedPosition),
+      exportedPosition,
+      snapshotPosition: store.durablePosition,
+      ...(pinStatus && { pin: pinStatus }),
+      inbox: { commands: loop?.inbox.commands ?? 0, bytes: loop?.inbox.bytes ?? 0 },
+    };
+}
