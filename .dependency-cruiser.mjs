@@ -5,6 +5,7 @@
 
 const core = '^broker/src/core/';
 const shell = '^broker/src/shell/';
+const summaries = '^broker/src/summaries/';
 const elements = `${core}engine/elements/`;
 
 /** One border: modules below `from` (but not `except`) must not import modules below `to` (but not `unless`). */
@@ -19,17 +20,73 @@ function border(name, comment, [from, except], [to, unless]) {
 }
 
 /**
- * One layer of the shell: of the other folders there, it may import only those in `below`. A new folder is therefore
- * forbidden until it is named.
+ * The folders of the shell from the bottom, each with those that it may import besides `platform`. The name of a subject
+ * stands for all of its folders that are listed earlier, and `subject/*` for the files that lie directly in it.
  */
-function layer(folder, below, except) {
-  return border(
-    `${folder}-imports-lower-layers-only`,
-    `${folder} stands on: ${below.join(', ') || 'nothing'}`,
-    [`${shell}${folder}/`, except],
-    [`${shell}[^/]+/`, `${shell}(${[folder, ...below].join('|')})/`],
-  );
+const layers = {
+  platform: [],
+
+  'partition/log': [],
+  'partition/store': [],
+  'partition/replica': ['partition'],
+
+  'cluster/peers': ['partition/replica'],
+  'cluster/plan': ['partition/replica'],
+  'cluster/view': ['partition/replica', 'cluster'],
+  'cluster/upgrade': ['partition/replica', 'cluster'],
+  'cluster/clocks': ['partition/replica', 'cluster/peers'],
+  'cluster/routing': ['partition/replica', 'cluster/peers'],
+  'cluster/replicas': ['partition', 'cluster'],
+  'cluster/groups': ['partition/replica', 'cluster'],
+  'cluster/placement': ['partition/replica', 'cluster'],
+  'cluster/*': ['partition', 'cluster'],
+
+  'downstream/exporters': ['partition', 'cluster'],
+  'downstream/read-model': ['partition', 'cluster/peers', 'downstream'],
+  'downstream/archive': ['partition', 'cluster', 'downstream'],
+  'downstream/restore': ['partition', 'cluster', 'downstream'],
+  'downstream/standby': ['partition/replica', 'cluster/replicas', 'downstream/read-model', 'downstream/archive', 'downstream/restore'],
+  'downstream/*': ['partition/replica', 'cluster', 'downstream/exporters', 'downstream/read-model'],
+
+  'gateway/service': ['partition/replica', 'cluster', 'downstream/exporters', 'downstream/read-model', 'downstream/archive'],
+  'gateway/fleet': ['gateway/service'],
+  'gateway/link': ['cluster/routing', 'cluster/replicas', 'cluster/*', 'downstream/restore', 'gateway'],
+  'gateway/proxy': ['partition/replica', 'downstream/read-model', 'gateway/service', 'gateway/fleet'],
+
+  'api/wire': [],
+  'api/access': ['cluster/peers', 'gateway/service', 'api'],
+  'api/http': ['gateway', 'api'],
+  'api/management': ['partition/replica', 'cluster', 'downstream', 'gateway', 'api'],
+  'api/grpc': ['gateway', 'api/wire', 'api/access', 'api/http'],
+  'api/zeebe': ['gateway', 'api/wire', 'api/grpc'],
+  'api/fleet': ['partition/replica', 'downstream/read-model', 'gateway', 'api/wire', 'api/grpc'],
+  'api/v1': ['partition/replica', 'downstream/read-model', 'gateway', 'api/wire', 'api/grpc', 'api/zeebe', 'api/fleet'],
+  'api/rest': ['partition/replica', 'downstream/read-model', 'gateway', 'api/wire', 'api/access', 'api/http', 'api/zeebe'],
+  'api/server': ['gateway', 'api'],
+  'api/proxy': ['gateway', 'api'],
+  'api/testing': ['partition/replica', 'gateway', 'api'],
+};
+
+/** Matches the files of the given layers. */
+function filesOf(names) {
+  return `${shell}(${names.map((name) => (name.endsWith('/*') ? `${name.slice(0, -1)}[^/]+$` : `${name}/`)).join('|')})`;
 }
+
+/** One rule for each layer. It can only allow earlier ones, so no import runs up. */
+const layerBorders = Object.entries(layers).map(([name, allowed], index) => {
+  const earlier = Object.keys(layers).slice(0, index);
+  const below = allowed.flatMap((one) => {
+    const found = earlier.filter((other) => other === one || other.startsWith(`${one}/`));
+    if (found.length === 0) throw new Error(`Expected ${name} to stand on earlier layers, but ${one} is none`);
+    return found;
+  });
+  return border(
+    `${name}-imports-lower-layers-only`,
+    `${name} stands on: ${['platform', ...below].join(', ')}`,
+    [filesOf([name])],
+    [shell, filesOf([name, 'platform', ...below])],
+  );
+});
 
 /** One package that only some folders may use. */
 function only(packageName, folders) {
@@ -144,56 +201,30 @@ export default {
     border('shell-knows-no-root', 'app/ and cli/ compose the shell; nothing imports back up', [shell], ['^broker/src/(app/|cli/|[^/]+$)']),
     border('app-knows-no-cli', 'a broker also runs inside other programs', ['^broker/src/app/'], ['^broker/src/cli/']),
 
-    // The layers of the shell, from the bottom.
-    layer('platform', []),
-    layer('log', ['platform']),
-    layer('store', ['platform']),
-    layer('wire', ['platform']),
-    layer('replica', ['platform', 'log', 'store']),
-    layer('peers', ['platform'], `${shell}peers/requests\\.ts`),
+    border('summaries-stand-on-core', 'they also run in a browser', [summaries], ['.', `${summaries}|${core}protocol/`]),
+    border(
+      'page-knows-no-root',
+      'what it shares with the command is in summaries/',
+      ['^page/'],
+      ['^broker/', `${core}|${shell}|${summaries}`],
+    ),
     {
-      name: 'request-table-imports-types-only',
-      comment: 'the table names what the layers above it exchange, and runs none of their code',
+      name: 'page-imports-types-of-the-shell-only',
+      comment: 'it knows the JSON that the API answers, and runs no code of the shell',
       severity: 'error',
-      from: { path: `${shell}peers/requests\\.ts` },
-      to: { dependencyTypesNot: ['type-only'] },
+      from: { path: '^page/' },
+      to: { path: shell, dependencyTypesNot: ['type-only'] },
     },
-    layer('cluster', ['platform', 'log', 'store', 'replica', 'peers']),
-    layer('read-model', ['platform', 'log', 'store', 'replica', 'peers', 'exporters']),
-    layer('exporters', ['platform', 'log', 'store', 'replica', 'peers', 'cluster', 'read-model']),
-    layer('archive', ['platform', 'log', 'store', 'replica', 'peers', 'cluster', 'read-model', 'exporters']),
-    layer('restore', ['platform', 'log', 'store', 'replica', 'peers', 'cluster', 'read-model', 'exporters', 'archive']),
-    layer('standby', ['platform', 'replica', 'cluster', 'read-model', 'archive', 'restore']),
-    // The context holds what every transport needs, also of a fleet.
-    layer(
-      'service',
-      ['platform', 'replica', 'peers', 'cluster', 'read-model', 'exporters', 'archive'],
-      `${shell}service/gateway-context\\.ts`,
-    ),
-    border(
-      'context-imports-lower-layers-and-fleet-only',
-      'it names the types of the fleet and the link',
-      [`${shell}service/gateway-context\\.ts`],
-      [`${shell}[^/]+/`, `${shell}(service|platform|replica|peers|cluster|read-model|exporters|archive|fleet|link)/`],
-    ),
-    layer('fleet', ['platform', 'service']),
-    layer('link', ['platform', 'cluster', 'restore', 'service', 'fleet']),
-    layer('proxy', ['platform', 'replica', 'read-model', 'service', 'fleet'], `${shell}proxy/.*/testing/`),
-    layer('access', ['platform', 'wire', 'peers', 'service']),
-    border('api-knows-no-disk', 'partitions are used through their interface', [`${shell}api/`], [`${shell}(log|store)/`]),
-    border('service-uses-no-server', 'operations know no transport', [`${shell}service/`], ['^(node:)?(net|tls|https?|http2)$']),
-    border(
-      'management-knows-no-other-api',
-      'what HTTP servers share is in api/http',
-      [`${shell}api/management/`],
-      [`${shell}api/(rest|grpc|zeebe|v1)/`],
-    ),
+
+    ...layerBorders,
+    border('shell-has-named-layers-only', 'name a new folder in `layers`', [shell, filesOf(Object.keys(layers))], ['.']),
+    border('service-uses-no-server', 'operations know no transport', [`${shell}gateway/service/`], ['^(node:)?(net|tls|https?|http2)$']),
 
     only('ai', '^agent/'),
     only('rxjs', '^workers/'),
-    only('@grpc', `^(proto|clients)/|^workers/src/testing/|^broker/src/gen/|${shell}(api|wire)/`),
-    only('rocksdb-native', `${shell}store/`),
-    only('libsql', `${shell}read-model/`),
+    only('@grpc', `^(proto|clients)/|^workers/src/testing/|^broker/src/gen/|${shell}api/`),
+    only('rocksdb-native', `${shell}partition/store/`),
+    only('libsql', `${shell}downstream/read-model/`),
   ],
   options: {
     tsPreCompilationDeps: true,

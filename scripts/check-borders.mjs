@@ -15,8 +15,9 @@ const folders = [
   'conformance/src',
   'http-tasks/src',
   'mcp/src',
+  'page/src',
 ];
-const expected = listFiles(folders, (path) => path.endsWith('.ts') && !/\.(test|suite|d)\.ts$/.test(path));
+const expected = listFiles(folders, (path) => /\.tsx?$/.test(path) && !/\.(test|suite|d)\.ts$/.test(path));
 if (expected.length === 0) {
   console.log('Expected source files to check, but found none.');
   process.exit(1);

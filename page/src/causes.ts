@@ -1,5 +1,5 @@
 /** Why instances stand still: incidents, grouped by their error, or by element when one outage has several texts. */
-import { acrossVersions, together } from '../../broker/src/cli/questions/error-groups.ts';
+import { acrossVersions, together } from '../../broker/src/summaries/error-groups.ts';
 import { link, type Query } from './address.ts';
 import type { Filter, Statistics } from './api.ts';
 import { headOf } from './trace-in-message.ts';

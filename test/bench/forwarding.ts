@@ -5,6 +5,8 @@
  *
  * Flags: `--in-flight 1,16` (commands at the same time), `--seconds 3`.
  */
+import { readdirSync } from 'node:fs';
+import { basename } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import type { AnyCommand, AnyRecord } from '../../broker/src/core/protocol/record.ts';
@@ -22,13 +24,13 @@ const HOST = '127.0.0.1';
 /** The compiled code of this build, or of the one that `--against` names. */
 const program = process.env['OTHER_BUILD'];
 const dist = program === undefined ? new URL('../../broker/dist/', import.meta.url) : new URL('.', pathToFileURL(program));
-const load = async <Module>(path: string): Promise<Module> => (await import(new URL(path, dist).href)) as Module;
-const { systemPlatform } = await load<typeof import('../../broker/src/shell/platform/platform.ts')>('shell/platform/platform.js');
-const { openPeers } =
-  await load<typeof import('../../broker/src/shell/cluster/peers/connected-peers.ts')>('shell/cluster/connected-peers.js');
-const proxies = await load<typeof import('../../broker/src/shell/cluster/routing/partition-proxies.ts')>(
-  'shell/cluster/partition-proxies.js',
-);
+const files = readdirSync(dist, { recursive: true, encoding: 'utf8' }).filter((path) => path.startsWith('shell'));
+/** By the name of the file, because builds group their folders differently. */
+const load = async <Module>(name: string): Promise<Module> =>
+  (await import(new URL(files.find((path) => basename(path) === name) ?? name, dist).href)) as Module;
+const { systemPlatform } = await load<typeof import('../../broker/src/shell/platform/platform.ts')>('platform.js');
+const { openPeers } = await load<typeof import('../../broker/src/shell/cluster/peers/connected-peers.ts')>('connected-peers.js');
+const proxies = await load<typeof import('../../broker/src/shell/cluster/routing/partition-proxies.ts')>('partition-proxies.js');
 
 const variables = JSON.stringify({ fill: 'x'.repeat(440) });
 const create: AnyCommand = {

@@ -4,7 +4,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { top } from './source-file.ts';
 
@@ -23,7 +23,7 @@ const faults: readonly (readonly [border: string, path: string, target: string])
   ['broker-loads-add-ons-on-demand', 'broker/src/cli/b.ts', '../../../mcp/src/index.ts'],
   ['broker-loads-add-ons-on-demand', 'broker/src/cli/c.ts', '../../../http-tasks/src/index.ts'],
   ['broker-knows-no-worker', 'broker/src/a.ts', '../../workers/src/index.ts'],
-  ['core-imports-core-only', 'broker/src/core/engine/a.ts', '../../shell/log/log.ts'],
+  ['core-imports-core-only', 'broker/src/core/engine/a.ts', '../../shell/partition/log/target.ts'],
   ['core-uses-no-node', 'broker/src/core/engine/b.ts', 'node:fs'],
   ['core-packages-allow-list', 'broker/src/core/engine/c.ts', 'rxjs'],
   ['protocol-is-the-floor', 'broker/src/core/protocol/a.ts', '../engine/state/jobs.ts'],
@@ -38,36 +38,56 @@ const faults: readonly (readonly [border: string, path: string, target: string])
   ['app-knows-no-cli', 'broker/src/app/a.ts', '../cli/program.ts'],
   ['only-cli-speaks-through-the-client', 'broker/src/app/b.ts', '../../../clients/typescript/src/index.ts'],
   ['only-cli-speaks-through-the-client', 'broker/src/shell/api/rest/a.ts', '../../../../../clients/typescript/src/index.ts'],
-  ['platform-imports-lower-layers-only', 'broker/src/shell/platform/layer1.ts', '../log/log.ts'],
-  ['log-imports-lower-layers-only', 'broker/src/shell/log/layer1.ts', '../api/grpc/gateway.ts'],
-  ['store-imports-lower-layers-only', 'broker/src/shell/store/layer1.ts', '../log/log.ts'],
-  ['wire-imports-lower-layers-only', 'broker/src/shell/wire/layer1.ts', '../api/grpc/gateway.ts'],
-  ['replica-imports-lower-layers-only', 'broker/src/shell/replica/layer1.ts', '../peers/peers.ts'],
-  ['peers-imports-lower-layers-only', 'broker/src/shell/peers/layer1.ts', '../cluster/member.ts'],
-  ['cluster-imports-lower-layers-only', 'broker/src/shell/cluster/layer1.ts', '../service/router.ts'],
-  ['read-model-imports-lower-layers-only', 'broker/src/shell/read-model/layer1.ts', '../cluster/member.ts'],
-  ['exporters-imports-lower-layers-only', 'broker/src/shell/exporters/layer1.ts', '../service/router.ts'],
-  ['archive-imports-lower-layers-only', 'broker/src/shell/archive/layer1.ts', '../service/router.ts'],
-  ['restore-imports-lower-layers-only', 'broker/src/shell/restore/layer1.ts', '../service/router.ts'],
-  ['service-imports-lower-layers-only', 'broker/src/shell/service/layer1.ts', '../api/grpc/gateway.ts'],
-  ['service-imports-lower-layers-only', 'broker/src/shell/service/layer2.ts', '../wire/listener.ts'],
-  ['service-imports-lower-layers-only', 'broker/src/shell/service/layer3.ts', '../log/log.ts'],
-  ['fleet-imports-lower-layers-only', 'broker/src/shell/fleet/layer1.ts', '../cluster/member.ts'],
-  ['link-imports-lower-layers-only', 'broker/src/shell/link/layer1.ts', '../proxy/clusters.ts'],
-  ['proxy-imports-lower-layers-only', 'broker/src/shell/proxy/layer1.ts', '../link/clusters.ts'],
-  ['access-imports-lower-layers-only', 'broker/src/shell/access/layer1.ts', '../api/grpc/gateway.ts'],
-  ['request-table-imports-types-only', 'broker/src/shell/peers/requests.ts', '../cluster/member.ts'],
-  ['api-knows-no-disk', 'broker/src/shell/api/d.ts', '../log/log.ts'],
-  ['service-uses-no-server', 'broker/src/shell/service/b.ts', 'node:http'],
-  ['management-knows-no-other-api', 'broker/src/shell/api/management/a.ts', '../rest/rest.ts'],
-  ['@grpc-only-where-allowed', 'broker/src/shell/service/c.ts', '@grpc/grpc-js'],
+  ['shell-has-named-layers-only', 'broker/src/shell/gateway/unnamed/a.ts', '../service/target.ts'],
+  ['summaries-stand-on-core', 'broker/src/summaries/a.ts', '../shell/platform/target.ts'],
+  ['summaries-stand-on-core', 'broker/src/summaries/b.ts', 'node:fs'],
+  ['page-knows-no-root', 'page/src/a.ts', '../../broker/src/cli/program.ts'],
+  ['page-imports-types-of-the-shell-only', 'page/src/b.ts', '../../broker/src/shell/platform/target.ts'],
+  ['service-uses-no-server', 'broker/src/shell/gateway/service/b.ts', 'node:http'],
+  ['@grpc-only-where-allowed', 'broker/src/shell/gateway/service/c.ts', '@grpc/grpc-js'],
   ['rxjs-only-where-allowed', 'clients/typescript/src/b.ts', 'rxjs'],
-  ['@grpc-only-where-allowed', 'broker/src/shell/log/b.ts', '@grpc/grpc-js'],
-  ['rocksdb-native-only-where-allowed', 'broker/src/shell/log/c.ts', 'rocksdb-native'],
+  ['@grpc-only-where-allowed', 'broker/src/shell/partition/log/b.ts', '@grpc/grpc-js'],
+  ['rocksdb-native-only-where-allowed', 'broker/src/shell/partition/log/c.ts', 'rocksdb-native'],
   ['resolvable', 'workers/src/b.ts', './nowhere.ts'],
 ];
 
+/** The layers of the shell from the bottom. `*` stands for the files directly in a subject. */
+const layers = [
+  'platform',
+  ...Object.entries({
+    partition: 'log store replica',
+    cluster: 'peers plan view upgrade clocks routing replicas groups placement *',
+    downstream: 'exporters read-model archive restore standby *',
+    gateway: 'service fleet link proxy',
+    api: 'wire access http management grpc zeebe fleet v1 rest server proxy testing',
+  }).flatMap(([subject, folders]) => folders.split(' ').map((name) => `${subject}/${name}`)),
+];
+
+/** Imports that run down, and are forbidden all the same. */
+const strangers = [
+  ['partition/store', 'partition/log'],
+  ['cluster/peers', 'partition/log'],
+  ['downstream/read-model', 'cluster/*'],
+  ['gateway/service', 'partition/log'],
+  ['gateway/fleet', 'cluster/*'],
+  ['gateway/proxy', 'gateway/link'],
+  ['api/wire', 'gateway/service'],
+  ['api/rest', 'partition/log'],
+  ['api/management', 'partition/store'],
+] as const;
+
+const fileIn = (layer: string, name: string): string => `broker/src/shell/${layer.replace('/*', '')}/${name}.ts`;
+
+/** Every import that runs up, and those between strangers. */
+const layerFaults = [...layers.flatMap((from, at) => layers.slice(at + 1).map((to) => [from, to] as const)), ...strangers].map(
+  ([from, to]) => {
+    const path = fileIn(from, `to-${layers.indexOf(to)}`);
+    return [`${from}-imports-lower-layers-only`, path, `./${relative(dirname(path), fileIn(to, 'target'))}`] as const;
+  },
+);
+
 const innocent = [
+  ...layers.map((layer) => fileIn(layer, 'target')),
   'proto/src/index.ts',
   'broker/src/index.ts',
   'clients/typescript/src/index.ts',
@@ -78,15 +98,6 @@ const innocent = [
   'agent/src/index.ts',
   'mcp/src/index.ts',
   'http-tasks/src/index.ts',
-  'broker/src/shell/log/log.ts',
-  'broker/src/shell/wire/listener.ts',
-  'broker/src/shell/peers/peers.ts',
-  'broker/src/shell/cluster/member.ts',
-  'broker/src/shell/service/router.ts',
-  'broker/src/shell/link/clusters.ts',
-  'broker/src/shell/proxy/clusters.ts',
-  'broker/src/shell/api/rest/rest.ts',
-  'broker/src/shell/api/grpc/gateway.ts',
   'broker/src/core/protocol/record.ts',
   'broker/src/core/engine/state/jobs.ts',
   'broker/src/core/engine/commands/job.ts',
@@ -103,13 +114,14 @@ function put(path: string, text: string): void {
 /** What the gate says, as "border path". */
 function judge(): readonly string[] {
   const program = join(top, 'node_modules/dependency-cruiser/bin/dependency-cruise.mjs');
-  const folders = ['proto', 'broker', 'clients', 'workers', 'agent'];
+  const folders = ['proto', 'broker', 'clients', 'workers', 'agent', 'page'];
   const output = execFileSync(
     process.execPath,
     [program, '--config', join(folder, '.dependency-cruiser.mjs'), '--output-type', 'json', ...folders],
     {
       cwd: folder,
       encoding: 'utf8',
+      maxBuffer: 64 * 1024 * 1024,
     },
   );
   const report = JSON.parse(output) as { summary: { violations: { rule: { name: string }; from: string }[] } };
@@ -125,6 +137,7 @@ beforeAll(() => {
   }
   for (const path of innocent) put(path, 'export const nothing = 0;\n');
   put('broker/src/cli/add-on.ts', "export const load = () => import('../../../mcp/src/index.ts');\n");
+  put('page/src/api.ts', "import type { Nothing } from '../../broker/src/shell/platform/target.ts';\nexport type Used = Nothing;\n");
   put('workers/src/two.ts', "export * from './one.ts';\n");
 });
 
@@ -134,8 +147,9 @@ describe('the import borders', () => {
   it('let an innocent house pass, and name every fault of a guilty one', () => {
     expect(judge()).toEqual([]);
     for (const [, path, target] of faults) put(path, `export * from '${target}';\nexport type * from '${target}';\n`);
+    for (const [, path, target] of layerFaults) put(path, `export type * from '${target}';\n`);
     const found = judge();
-    expect(faults.map(([border, path]) => `${border} ${path}`).filter((fault) => !found.includes(fault))).toEqual([]);
+    expect([...faults, ...layerFaults].map(([border, path]) => `${border} ${path}`).filter((fault) => !found.includes(fault))).toEqual([]);
   });
 
   it('fail when the gate sees no file', () => {

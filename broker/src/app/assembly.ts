@@ -2,15 +2,15 @@
 
 import type { FileAccess } from '../shell/api/access/file-access.ts';
 import type { SecurityFiles } from '../shell/api/access/security-files.ts';
-import type { Gateway } from '../shell/api/grpc/gateway.ts';
 import type { Management } from '../shell/api/management/management.ts';
 import type { Rest } from '../shell/api/rest/rest.ts';
+import type { Gateway } from '../shell/api/server/gateway.ts';
 import type { ClusterConnection } from '../shell/cluster/cluster-connection.ts';
 import type { Member } from '../shell/cluster/member.ts';
 import type { MemberCredentials } from '../shell/cluster/peers/member-credentials.ts';
 import type { ClusterArchive } from '../shell/downstream/archive/cluster-archive.ts';
 import type { Archiver } from '../shell/downstream/archive/writing/archiver.ts';
-import type { Exporting } from '../shell/downstream/exporters/exporting.ts';
+import type { Exporting } from '../shell/downstream/exporting.ts';
 import type { ReadModel } from '../shell/downstream/read-model/questions.ts';
 import type { Standby } from '../shell/downstream/standby/standby.ts';
 import type { OpenChannel } from '../shell/gateway/fleet/channel.ts';

@@ -1,6 +1,6 @@
 /** The lines of `millrace status` on builds and the feature level. */
 import type { ClusterState } from '@millrace/client';
-import { upgradeState } from '../shell/gateway/service/admin/upgrade-state.ts';
+import { upgradeState } from '../summaries/upgrade-state.ts';
 
 /** Empty for a broker without feature levels. */
 export function describeBuilds(state: ClusterState | undefined): string {

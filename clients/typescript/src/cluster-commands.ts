@@ -1,12 +1,12 @@
 /** Commands for the cluster: its topology, its log, and the clock of test clusters. */
 
-import { type ClusterState, clusterStateFromWire, type Topology, topologyFromWire } from './cluster-state.ts';
-import { type FollowRecordsRequest, type LogRecord, recordCommands } from './log-records.ts';
 import { GatewayService } from '@millrace/proto/gateway';
 import { AdminService } from '@millrace/proto/v1/admin';
 import { CommandsService } from '@millrace/proto/v1/commands';
+import { type ClusterState, clusterStateFromWire, type Topology, topologyFromWire } from './cluster-state.ts';
 import { type Duration, parseDuration } from './duration.ts';
 import { type Batches, iterateStream } from './iterate-stream.ts';
+import { type FollowRecordsRequest, type LogRecord, recordCommands } from './log-records.ts';
 import type { CallOptions } from './options.ts';
 import { type PositionToken, tokensFromWire, tokensToWire } from './position-token.ts';
 import { type BalanceProgress, type BalanceRequest, progressFromWire } from './replica-balance.ts';
@@ -231,4 +231,3 @@ function clockCommands(transport: Transport): Pick<ClusterCommands, 'pinClock' |
 function clockFromWire(answer: { readonly timeMs: bigint; readonly positions: Parameters<typeof tokensFromWire>[0] }): ClockState {
   return { timeMs: Number(answer.timeMs), positions: tokensFromWire(answer.positions) };
 }
-

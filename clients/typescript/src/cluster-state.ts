@@ -1,6 +1,16 @@
 /** The cluster as `topology` and `clusterState` show it. */
-import { Partition_PartitionBrokerHealth as Health, Partition_PartitionBrokerRole as Role, type TopologyResponse } from '@millrace/proto/gateway';
-import { ReplicaHealth, ReplicaRole, type Broker as WireBroker, type ExporterHealth as WireExporterHealth, type GetTopologyResponse } from '@millrace/proto/v1/admin';
+import {
+  Partition_PartitionBrokerHealth as Health,
+  Partition_PartitionBrokerRole as Role,
+  type TopologyResponse,
+} from '@millrace/proto/gateway';
+import {
+  type GetTopologyResponse,
+  ReplicaHealth,
+  ReplicaRole,
+  type Broker as WireBroker,
+  type ExporterHealth as WireExporterHealth,
+} from '@millrace/proto/v1/admin';
 import { type ArchiveHealth, archiveFromWire } from './backup-commands.ts';
 import type { MemberBuild } from './upgrade.ts';
 
@@ -131,28 +141,28 @@ const REPLICA_HEALTHS: Readonly<Record<number, Replica['health']>> = {
 };
 
 export function topologyFromWire(answer: TopologyResponse): Topology {
-      const brokers = answer.brokers.map(({ nodeId, host, port, version, partitions }) => ({
-        nodeId,
-        host,
-        port,
-        version,
-        partitions: partitions.map(({ partitionId, role, health }) => ({
-          partitionId,
-          role: role === Role.LEADER || role === Role.FOLLOWER ? ROLES[role] : ('inactive' as const),
-          health: health === Health.HEALTHY || health === Health.UNHEALTHY ? HEALTHS[health] : ('dead' as const),
-        })),
-      }));
-      const { clusterSize, partitionsCount, replicationFactor, gatewayVersion, clusterId } = answer;
-      return { brokers, clusterSize, partitionsCount, replicationFactor, gatewayVersion, clusterId };
+  const brokers = answer.brokers.map(({ nodeId, host, port, version, partitions }) => ({
+    nodeId,
+    host,
+    port,
+    version,
+    partitions: partitions.map(({ partitionId, role, health }) => ({
+      partitionId,
+      role: role === Role.LEADER || role === Role.FOLLOWER ? ROLES[role] : ('inactive' as const),
+      health: health === Health.HEALTHY || health === Health.UNHEALTHY ? HEALTHS[health] : ('dead' as const),
+    })),
+  }));
+  const { clusterSize, partitionsCount, replicationFactor, gatewayVersion, clusterId } = answer;
+  return { brokers, clusterSize, partitionsCount, replicationFactor, gatewayVersion, clusterId };
 }
 
 export function clusterStateFromWire(answer: GetTopologyResponse): ClusterState {
-      return {
-        ...answer,
-        archive: answer.archive.map(archiveFromWire),
-        brokers: answer.brokers.map(brokerFromWire),
-        messageMove: answer.messageMove,
-      };
+  return {
+    ...answer,
+    archive: answer.archive.map(archiveFromWire),
+    brokers: answer.brokers.map(brokerFromWire),
+    messageMove: answer.messageMove,
+  };
 }
 
 function brokerFromWire(broker: WireBroker): ClusterState['brokers'][number] {

@@ -4,18 +4,16 @@ export type { AuthOptions } from './auth.ts';
 export type { ArchiveHealth, Backup, BackupCommands } from './backup-commands.ts';
 export { type Client, createClient } from './client.ts';
 export type { ClockState, ClusterCommands } from './cluster-commands.ts';
-export type { FollowRecordsRequest, LogRecord } from './log-records.ts';
-export type { ClusterState, Replica, Topology } from './cluster-state.ts';
+export type { ClusterState, ExporterHealth, Replica, Topology } from './cluster-state.ts';
 export { type CommandSpan, type CommandTraceApi, type CommandTracingOptions, commandTracing } from './command-tracing.ts';
 export type { AwaitStep, Command, CommandName, CommandOf, CommandSettings } from './deprecated.ts';
 export { type Duration, parseDuration } from './duration.ts';
 export { type ErrorCode, type ErrorDetails, MillraceError } from './errors.ts';
-export type { ExporterHealth } from './cluster-state.ts';
 export { failureBackoff } from './failure-backoff.ts';
 export type { AddClusterRequest, ClusterRequest, FleetCluster, FleetClusterReport, FleetCommands, FleetState } from './fleet-commands.ts';
 export type { InstanceCommands, MigrateInstanceRequest, SetVariablesRequest } from './instance-commands.ts';
-export type { ModifyInstanceRequest, ModifyVariables } from './instance-modification.ts';
 export type { AwaitResultRequest, CompletedInstance, CreatedInstance, CreateInstanceRequest } from './instance-creation.ts';
+export type { ModifyInstanceRequest, ModifyVariables } from './instance-modification.ts';
 export type { Call, Interceptor } from './interceptor.ts';
 export type { Batches } from './iterate-stream.ts';
 export type { Job, JobKind, JobUserTask, ListenerEvent } from './job.ts';
@@ -60,6 +58,7 @@ export {
 } from './keys.ts';
 export { checkNames, checkNamesOfCall, type NamesOf } from './known-names.ts';
 export type { JobLimit, JobLimitUse, JobRate, LimitCommands } from './limit-commands.ts';
+export type { FollowRecordsRequest, LogRecord } from './log-records.ts';
 export type {
   BroadcastSignalRequest,
   CorrelateMessageRequest,

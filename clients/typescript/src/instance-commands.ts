@@ -1,9 +1,16 @@
 /** Commands for process instances. */
-import { type AwaitResultRequest, type CompletedInstance, type CreatedInstance, type CreateInstanceRequest, creationCommands } from './instance-creation.ts';
-import { type ModifyInstanceRequest, modifyToWire } from './instance-modification.ts';
+
 import { GatewayService } from '@millrace/proto/gateway';
 import { CommandsService } from '@millrace/proto/v1/commands';
 import type { MillraceError } from './errors.ts';
+import {
+  type AwaitResultRequest,
+  type CompletedInstance,
+  type CreatedInstance,
+  type CreateInstanceRequest,
+  creationCommands,
+} from './instance-creation.ts';
+import { type ModifyInstanceRequest, modifyToWire } from './instance-modification.ts';
 import { type KeyInput, keyToWire } from './keys.ts';
 import type { CallOptions } from './options.ts';
 import { type Written, writtenFromWire } from './position-token.ts';
@@ -162,4 +169,3 @@ export function createInstanceCommands(transport: Transport): InstanceCommands {
     },
   };
 }
-

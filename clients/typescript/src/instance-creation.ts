@@ -3,6 +3,7 @@ import { GatewayService, type CreateProcessInstanceRequest as WireCreate } from 
 import { CommandsService } from '@millrace/proto/v1/commands';
 import { type Duration, parseDuration } from './duration.ts';
 import { codeOf, invalidArgument, MillraceError, withHint } from './errors.ts';
+import type { InstanceCommands } from './instance-commands.ts';
 import { JoinedCreations } from './joined-creations.ts';
 import { type KeyInput, keyFromWire, keyToWire, type ProcessDefinitionKey, type ProcessInstanceKey } from './keys.ts';
 import type { CallOptions } from './options.ts';
@@ -11,7 +12,6 @@ import type { Schema } from './standard-schema.ts';
 import type { Transport } from './transport.ts';
 import { decodeVariables, encodeVariables, type Variables, validateVariables } from './variables.ts';
 import { write } from './write.ts';
-import type { InstanceCommands } from './instance-commands.ts';
 
 /**
  * Which process to start: the latest or a given version of a process id, or the definition with a
@@ -237,4 +237,3 @@ function itemError(method: string, number: number, reason: string): MillraceErro
   const details = { method, reason };
   return new MillraceError(code, `${method} ${code}: ${reason}`, { retryable: code === 'RESOURCE_EXHAUSTED', details });
 }
-

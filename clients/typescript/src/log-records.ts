@@ -1,9 +1,9 @@
 /** Reads the records of the partitions' logs. */
 import { RecordsService, RecordType, type Record as WireRecord } from '@millrace/proto/v1/records';
+import type { ClusterCommands } from './cluster-commands.ts';
 import { iterateStream } from './iterate-stream.ts';
 import { type PositionToken, tokensToWire } from './position-token.ts';
 import type { Transport } from './transport.ts';
-import type { ClusterCommands } from './cluster-commands.ts';
 
 /** Which records to read. */
 export interface FollowRecordsRequest {

@@ -1,7 +1,7 @@
 /** Suspensions on the page: the button that suspends or resumes an instance, a process or a job type, and what is suspended. */
 
 import type { JSX } from 'preact';
-import { distinctSuspensions } from '../../../broker/src/shell/downstream/read-model/distinct-suspensions.ts';
+import { distinctSuspensions } from '../../../broker/src/summaries/distinct-suspensions.ts';
 import { link } from '../address.ts';
 import { command, type Filter, type Item, ownCommand, search } from '../api.ts';
 import { person } from '../person.ts';

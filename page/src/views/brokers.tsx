@@ -1,6 +1,6 @@
 /** The brokers of the cluster, and how far each replica of each partition is. */
 import type { JSX } from 'preact';
-import { upgradeState } from '../../../broker/src/shell/gateway/service/admin/upgrade-state.ts';
+import { upgradeState } from '../../../broker/src/summaries/upgrade-state.ts';
 import { type ClusterState, clusterOf } from '../api.ts';
 import { connection } from '../connection.ts';
 import { SameCommand } from '../parts/command.tsx';

@@ -2,7 +2,7 @@
 
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import { acrossVersions } from '../../../broker/src/cli/questions/error-groups.ts';
+import { acrossVersions } from '../../../broker/src/summaries/error-groups.ts';
 import { link } from '../address.ts';
 import { type Statistics, search, statistics } from '../api.ts';
 import { causeAddress, type ErrorGroup, errorText } from '../causes.ts';

@@ -6,7 +6,7 @@ import { connect, type TLSSocket } from 'node:tls';
 import { credentials } from '@grpc/grpc-js';
 import { GatewayClient, TopologyRequest } from '@millrace/proto/gateway';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import type { Transport } from '../../../broker/src/shell/api/grpc/gateway.ts';
+import type { Transport } from '../../../broker/src/shell/api/server/gateway.ts';
 import { type FakeGateway, failure, openFakeGateway, unary } from '../../../broker/src/shell/api/testing/fake-gateway.ts';
 import { RELOAD_INTERVAL_MS } from '../../../broker/src/shell/platform/reloaded-files.ts';
 import { systemTimers } from '../../../broker/src/shell/platform/timers.ts';

@@ -5,7 +5,7 @@
 
 import { inspect } from 'node:util';
 import { partitionOfKey } from '../../../broker/src/core/protocol/key.ts';
-import type { LocalReplica } from '../../../broker/src/shell/cluster/local-replicas.ts';
+import type { LocalReplica } from '../../../broker/src/shell/cluster/replicas/local-replicas.ts';
 import type { Ask, Clients } from './clients.ts';
 import type { Instance } from './logs.ts';
 import { TICKS } from './models.ts';

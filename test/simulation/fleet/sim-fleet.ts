@@ -1,6 +1,6 @@
 /** The processes of a simulated fleet in two sites, and how clients reach them. */
 
-import type { LocalReplica } from '../../../broker/src/shell/cluster/local-replicas.ts';
+import type { LocalReplica } from '../../../broker/src/shell/cluster/replicas/local-replicas.ts';
 import type { CallFailure, Channel, ChannelMethod } from '../../../broker/src/shell/gateway/fleet/channel.ts';
 import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
 import { createSimClock } from '../../../broker/src/shell/platform/simulated/sim-clock.ts';

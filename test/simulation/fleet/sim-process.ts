@@ -6,9 +6,9 @@ import { dataFolder, replicas, singleUpgrade, storage } from '../../../broker/sr
 import { fleetLink, fleetServices } from '../../../broker/src/app/parts/fleet.ts';
 import { brokerMember, clusterView } from '../../../broker/src/app/parts/member.ts';
 import { knownClusters, proxyService } from '../../../broker/src/app/parts/proxy.ts';
-import { addServices } from '../../../broker/src/shell/api/grpc/gateway.ts';
 import { addProxyServices } from '../../../broker/src/shell/api/proxy/proxy-services.ts';
-import type { LocalReplica } from '../../../broker/src/shell/cluster/local-replicas.ts';
+import { addServices } from '../../../broker/src/shell/api/server/gateway.ts';
+import type { LocalReplica } from '../../../broker/src/shell/cluster/replicas/local-replicas.ts';
 import { createGatewayContext } from '../../../broker/src/shell/gateway/service/create-context.ts';
 import type { GatewayContext } from '../../../broker/src/shell/gateway/service/gateway-context.ts';
 import { openPartition } from '../../../broker/src/shell/partition/replica/open-partition.ts';

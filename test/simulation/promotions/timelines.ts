@@ -2,7 +2,7 @@
 import { BatchReader } from '../../../broker/src/core/protocol/batch-codec.ts';
 import { counterOfKey, partitionOfKey } from '../../../broker/src/core/protocol/key.ts';
 import type { AnyRecord } from '../../../broker/src/core/protocol/record.ts';
-import type { LocalReplica } from '../../../broker/src/shell/cluster/local-replicas.ts';
+import type { LocalReplica } from '../../../broker/src/shell/cluster/replicas/local-replicas.ts';
 import { SimArchiveStore } from '../../../broker/src/shell/downstream/archive/testing/sim-store.ts';
 import { archiveSource } from '../../../broker/src/shell/downstream/restore/archive-source.ts';
 import { appendedBatches } from '../../../broker/src/shell/downstream/restore/source-log.ts';

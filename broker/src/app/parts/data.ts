@@ -1,6 +1,6 @@
 /** The parts of a broker that keep data: its folder and its replicas. */
 import { isProblem } from '../../core/protocol/problem.ts';
-import { raiseAlone } from '../../shell/cluster/upgrade/raise-level.ts';
+import { raiseAlone } from '../../shell/cluster/replicas/raise-level.ts';
 import { BatchRunner } from '../../shell/gateway/service/batch-operations/batch-runner.ts';
 import { explainSqliteFailure } from '../../shell/platform/system-requirements.ts';
 import { engineVersion } from '../../shell/platform/version.ts';

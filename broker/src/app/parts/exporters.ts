@@ -1,5 +1,5 @@
 /** The parts that read the log for others: the exporters, and the read model that the first of them writes. */
-import { Exporting } from '../../shell/downstream/exporters/exporting.ts';
+import { Exporting } from '../../shell/downstream/exporting.ts';
 import { RemoteHistory } from '../../shell/downstream/read-model/copy/remote-history.ts';
 import { MergedReadModel } from '../../shell/downstream/read-model/merged-read-model.ts';
 import { PartitionAnswers } from '../../shell/downstream/read-model/partition-answers.ts';

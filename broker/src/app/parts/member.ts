@@ -3,10 +3,10 @@
 import { EVERYBODY } from '../../shell/api/access/permissions.ts';
 import { provenanceInMemory } from '../../shell/cluster/cluster-identity.ts';
 import { ClusterMember } from '../../shell/cluster/cluster-member.ts';
-import { LocalReplicas, type ReplicaFolder } from '../../shell/cluster/local-replicas.ts';
 import { openPeers } from '../../shell/cluster/peers/connected-peers.ts';
 import { FIRST_PARTITIONS } from '../../shell/cluster/peers/hello.ts';
 import { MemberCredentials } from '../../shell/cluster/peers/member-credentials.ts';
+import { LocalReplicas, type ReplicaFolder } from '../../shell/cluster/replicas/local-replicas.ts';
 import { SingleBroker } from '../../shell/cluster/single-broker.ts';
 import { clusterHealth } from '../../shell/gateway/service/admin/cluster-health.ts';
 import { LocalClusterView } from '../../shell/gateway/service/admin/local-cluster-view.ts';

@@ -1,8 +1,9 @@
 /** The parts that serve clients and operators: gRPC, REST and the management port. */
-import { type Gateway, openGateway, type PortOptions } from '../../shell/api/grpc/gateway.ts';
+
 import { type Management, type ManagementOptions, openManagement } from '../../shell/api/management/management.ts';
 import type { ManagementView, ProcessView } from '../../shell/api/management/page-request.ts';
 import { openRest, type Rest } from '../../shell/api/rest/rest.ts';
+import { type Gateway, openGateway, type PortOptions } from '../../shell/api/server/gateway.ts';
 import type { ServiceContext } from '../../shell/gateway/service/gateway-context.ts';
 import type { Assembly } from '../assembly.ts';
 import { portOf } from '../config/config.ts';

@@ -1,8 +1,9 @@
 /** The parts of a proxy. */
-import { serveGrpc } from '../../shell/api/grpc/gateway.ts';
+
 import { servePages } from '../../shell/api/management/management.ts';
 import { proxyPages } from '../../shell/api/management/proxy-pages.ts';
 import { addProxyServices } from '../../shell/api/proxy/proxy-services.ts';
+import { serveGrpc } from '../../shell/api/server/gateway.ts';
 import type { FleetClusters } from '../../shell/gateway/proxy/fleet-clusters.ts';
 import { openProxyService } from '../../shell/gateway/proxy/proxy-context.ts';
 import { seedOf } from '../../shell/gateway/proxy/seeds.ts';

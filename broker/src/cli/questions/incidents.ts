@@ -2,13 +2,13 @@
 
 import type { Client, Statistics } from '@millrace/client';
 import { ERROR_TYPES } from '../../core/protocol/values/incident.ts';
+import { acrossVersions } from '../../summaries/error-groups.ts';
 import { wholeNumber } from '../arguments.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
 import { print, printResult } from '../output.ts';
 import type { CommandOptions } from '../rpc-command.ts';
 import { printable, shellWord } from '../terminal.ts';
 import { messagesWith } from './error-filter.ts';
-import { acrossVersions } from './error-groups.ts';
 import { elementFilter } from './known-elements.ts';
 import { checkProcess } from './known-processes.ts';
 import { ofOwnTenant } from './own-tenant.ts';

@@ -7,18 +7,19 @@ import type { Logger } from '../platform/logger.ts';
 import type { Platform } from '../platform/platform.ts';
 import { brokerVersion } from '../platform/version.ts';
 import { ClockWatch } from './clocks/clock-watch.ts';
-import { ClusterIdentity, type ProvenanceStore } from './cluster-identity.ts';
-import { ClusterPartitions, type PartitionCounts } from './cluster-partitions.ts';
+import { ClusterIdentity } from './cluster-identity.ts';
 import { GroupClient } from './groups/group-client.ts';
-import { KnownBrokers } from './known-brokers.ts';
-import type { LocalReplicas } from './local-replicas.ts';
 import type { ClientAddresses } from './member.ts';
 import type { ConnectedPeers } from './peers/connected-peers.ts';
 import { PROTOCOL_VERSIONS } from './peers/hello.ts';
 import { PeerRequests } from './peers/peer-requests.ts';
+import type { ProvenanceStore } from './peers/provenance.ts';
+import type { LocalReplicas } from './replicas/local-replicas.ts';
 import { PartitionProxies } from './routing/partition-proxies.ts';
-import { Topology } from './topology.ts';
 import { MemberBuilds } from './upgrade/member-builds.ts';
+import { ClusterPartitions, type PartitionCounts } from './view/cluster-partitions.ts';
+import { KnownBrokers } from './view/known-brokers.ts';
+import { Topology } from './view/topology.ts';
 
 /** The options of a member that concern its cluster. The names are those of `Config`. */
 export interface ClusterSettings {

@@ -9,7 +9,7 @@ import type { Logger } from '../platform/logger.ts';
 import type { Platform } from '../platform/platform.ts';
 import type { ConnectedPeers } from './peers/connected-peers.ts';
 import type { PeerRequests } from './peers/peer-requests.ts';
-import { isUnnamed, type Provenance, UPGRADED } from './peers/provenance.ts';
+import { isUnnamed, type Provenance, type ProvenanceStore, UPGRADED } from './peers/provenance.ts';
 import type { ResponseOf } from './peers/requests.ts';
 
 /** Time between two looks while the identity is not known, and when it is. In milliseconds. */
@@ -21,13 +21,6 @@ const ANSWER_MS_MAX = 1_000;
 const MAJORITY_TIMEOUT_MS = 2_000;
 /** Random bytes of an identity. */
 const IDENTITY_BYTES = 8;
-
-/** Where a member keeps its provenance: the data folder, or the memory of a gateway. */
-export interface ProvenanceStore {
-  readonly provenance: Provenance;
-  /** {@link provenance} changes at once. Resolves when it is durable. */
-  setProvenance(provenance: Provenance): Promise<void>;
-}
 
 /** The store of a gateway, which has no data. */
 export function provenanceInMemory(): ProvenanceStore {

@@ -1,18 +1,18 @@
 /** One of several members of a cluster: a broker, or a gateway without replicas. */
 import { isProblem, type Problem } from '../../core/protocol/problem.ts';
 import type { PartitionList } from '../partition/replica/partition-list.ts';
-import type { BrokerView } from './broker-view.ts';
 import type { ClockWatch } from './clocks/clock-watch.ts';
 import { ClusterConnection, type ConnectionOptions } from './cluster-connection.ts';
 import type { GroupClient } from './groups/group-client.ts';
 import { GroupWatch } from './groups/group-watch.ts';
-import { Replication } from './groups/replication.ts';
-import { BROKER_ANSWER_MS_MAX } from './known-brokers.ts';
-import type { LocalReplicas } from './local-replicas.ts';
 import { type ClientAddresses, LEADERLESS_MS, type Member } from './member.ts';
 import type { PeerRequests } from './peers/peer-requests.ts';
 import { PartitionAdditions } from './placement/partition-additions.ts';
 import { Placement } from './placement/placement.ts';
+import type { LocalReplicas } from './replicas/local-replicas.ts';
+import { Replication } from './replication.ts';
+import type { BrokerView } from './view/broker-view.ts';
+import { BROKER_ANSWER_MS_MAX } from './view/known-brokers.ts';
 
 /** Longest wait of a gateway until it knows the leaders, and the time between polls, in milliseconds. */
 const LEADERS_WAIT_MS = 10_000;

@@ -1,13 +1,13 @@
 /** One process as a member of its cluster. The rest of a broker sees a single broker and one of many through this. */
 import type { Problem } from '../../core/protocol/problem.ts';
 import type { PartitionList } from '../partition/replica/partition-list.ts';
-import type { BrokerView } from './broker-view.ts';
 import type { ClockWatch } from './clocks/clock-watch.ts';
 import type { GroupClient } from './groups/group-client.ts';
 import type { GroupWatch } from './groups/group-watch.ts';
-import type { LocalReplicas } from './local-replicas.ts';
 import type { PeerRequests } from './peers/peer-requests.ts';
 import type { PartitionAdditions } from './placement/partition-additions.ts';
+import type { LocalReplicas } from './replicas/local-replicas.ts';
+import type { BrokerView } from './view/broker-view.ts';
 
 /** A partition without a leader for so long is reported. An election takes less. Milliseconds. */
 export const LEADERLESS_MS = 5_000;

@@ -3,13 +3,13 @@ import { NO_LOCATION } from '../../core/membership/properties.ts';
 import type { Problem } from '../../core/protocol/problem.ts';
 import type { PartitionList } from '../partition/replica/partition-list.ts';
 import type { Timers } from '../platform/timers.ts';
-import type { BrokerView } from './broker-view.ts';
-import { ClusterPartitions, idsBetween } from './cluster-partitions.ts';
-import type { LocalReplicas, ReplicaLinks } from './local-replicas.ts';
 import type { ClientAddresses, Member } from './member.ts';
 import { PeerRequests } from './peers/peer-requests.ts';
 import { PartitionAdditions } from './placement/partition-additions.ts';
-import { type PartitionPlan, planOf } from './placement/partition-plan.ts';
+import { type PartitionPlan, planOf } from './plan/partition-plan.ts';
+import type { LocalReplicas, ReplicaLinks } from './replicas/local-replicas.ts';
+import type { BrokerView } from './view/broker-view.ts';
+import { ClusterPartitions, idsBetween } from './view/cluster-partitions.ts';
 
 export class SingleBroker implements Member {
   readonly nodeId: number;

@@ -8,6 +8,7 @@ import { feedMethod } from '../../gateway/fleet/feed-method.ts';
 import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
 import { jobSubscription } from '../../gateway/service/jobs/job-request.ts';
 import type { JobSource, LeasedJob } from '../../gateway/service/jobs/job-source.ts';
+import { CREDITS_MAX } from '../../gateway/service/jobs/job-source.ts';
 import { SharedDemand } from '../../gateway/service/jobs/shared-demand.ts';
 import { formKeyOf } from '../../gateway/service/jobs/user-task-properties.ts';
 import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
@@ -17,7 +18,6 @@ import { TransientMap } from '../../platform/transient-map.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
 import { callerOf } from '../grpc/guarded-services.ts';
 import { StreamKeepalive } from '../grpc/stream-keepalive.ts';
-import { CREDITS_MAX } from '../v1/job-stream-subscription.ts';
 import type { DuplexCall, ServiceHost } from '../wire/calls.ts';
 
 /** Most offers on one stream. */

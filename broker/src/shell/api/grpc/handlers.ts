@@ -5,7 +5,7 @@ import type { CommandRpc } from '../../gateway/service/command-rpc.ts';
 import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
 import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
 import type { Requester, WrittenCommand } from '../../gateway/service/submit.ts';
-import { POSITION_HEADER, positionText } from '../position-header.ts';
+import { POSITION_HEADER, positionText } from '../http/position-header.ts';
 import type { Trailer, UnaryHandler } from '../wire/calls.ts';
 import { PING_INTERVAL_MS } from '../wire/keepalive.ts';
 import { grpcError } from './grpc-error.ts';

@@ -7,8 +7,8 @@ import { Client, credentials, Metadata, type MethodDefinition, makeGenericClient
 import { CreateProcessInstanceRequest, TopologyRequest, TopologyResponse } from '@millrace/proto/gateway';
 import { afterEach, expect, test } from 'vitest';
 import { event } from '../../gateway/service/testing/fake-partition.ts';
+import type { Transport } from '../server/gateway.ts';
 import { type FakeGateway, openFakeGateway } from '../testing/fake-gateway.ts';
-import type { Transport } from './gateway.ts';
 import { healthService } from './health.ts';
 
 const transports: readonly Transport[] = ['millrace', 'grpc-js'];

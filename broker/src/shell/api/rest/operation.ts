@@ -7,8 +7,8 @@ import type { CommandRpc } from '../../gateway/service/command-rpc.ts';
 import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
 import { type OperationName, operations, type Operation as ServiceOperation } from '../../gateway/service/operations.ts';
 import type { Requester, WrittenCommand } from '../../gateway/service/submit.ts';
+import { POSITION_HEADER, positionText } from '../http/position-header.ts';
 import { refusedRequest } from '../http/problem-document.ts';
-import { POSITION_HEADER, positionText } from '../position-header.ts';
 import type { Schema, Shape } from './shape.ts';
 
 /** What all operations work with. */

@@ -6,7 +6,7 @@ import { FakePartition } from '../../gateway/service/testing/fake-partition.ts';
 import type { Partition } from '../../partition/replica/partition.ts';
 import { PartitionList } from '../../partition/replica/partition-list.ts';
 import { systemPlatform } from '../../platform/platform.ts';
-import { type Gateway, type GatewayOptions, openGateway } from '../grpc/gateway.ts';
+import { type Gateway, type GatewayOptions, openGateway } from '../server/gateway.ts';
 
 /** A running gateway with its client and partitions. */
 export interface FakeGateway {

@@ -1,6 +1,6 @@
 /** The service millrace.v1.Fleet, of a broker or a proxy. */
 import { FleetService as definition } from '@millrace/proto/v1/fleet';
-import type { FleetService } from '../../gateway/fleet/fleet-service.ts';
+import type { FleetService } from '../../gateway/service/admin/fleet-service.ts';
 import { unaryHandler } from '../grpc/handlers.ts';
 import type { ServiceHost } from '../wire/calls.ts';
 

@@ -2,9 +2,9 @@
 import type { PoolMembership } from '@millrace/proto/v1/job_stream';
 import { status } from '../../../core/protocol/status.ts';
 import type { Membership } from '../../gateway/service/jobs/credit-pool/member.ts';
+import { CREDITS_MAX } from '../../gateway/service/jobs/job-source.ts';
 import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
 import type { WorkerDemand } from '../../gateway/service/workers/local-workers.ts';
-import { CREDITS_MAX } from './job-stream-subscription.ts';
 
 /** Shares are held within these bounds, so that sums of their reciprocals stay exact enough. */
 const SHARE_MIN = 0.001;

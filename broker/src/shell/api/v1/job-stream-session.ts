@@ -16,6 +16,7 @@ import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
 import { CreditPool } from '../../gateway/service/jobs/credit-pool/credit-pool.ts';
 import { jobSubscription } from '../../gateway/service/jobs/job-request.ts';
 import type { JobSource, LeasedJob } from '../../gateway/service/jobs/job-source.ts';
+import { CREDITS_MAX } from '../../gateway/service/jobs/job-source.ts';
 import { OUTCOMES_MAX, settleOutcomes } from '../../gateway/service/jobs/outcomes.ts';
 import { SharedDemand, type SharedSubscription } from '../../gateway/service/jobs/shared-demand.ts';
 import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
@@ -26,7 +27,7 @@ import type { DuplexCall } from '../wire/calls.ts';
 import { JobStreamCancellations } from './job-stream-cancellations.ts';
 import { readMembership, slotsOf } from './job-stream-membership.ts';
 import { jobStreamMessage } from './job-stream-messages.ts';
-import { ackTimeoutOf, CREDITS_MAX, JobStreamSubscription, type SubscriptionStream } from './job-stream-subscription.ts';
+import { ackTimeoutOf, JobStreamSubscription, type SubscriptionStream } from './job-stream-subscription.ts';
 
 /** The number by which messages address the pool in place of a subscription. */
 const POOL = 0;

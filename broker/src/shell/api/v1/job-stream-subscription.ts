@@ -5,6 +5,7 @@
 
 import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
 import type { JobSource, LeasedJob } from '../../gateway/service/jobs/job-source.ts';
+import { CREDITS_MAX } from '../../gateway/service/jobs/job-source.ts';
 import type { SharedDemand, SharedSubscription } from '../../gateway/service/jobs/shared-demand.ts';
 import type { Registration } from '../../gateway/service/workers/local-workers.ts';
 import { type Cancel, scheduleAnswerTimeout } from '../../platform/timers.ts';
@@ -19,8 +20,6 @@ const ACK_TIMEOUT_MS = 10_000;
 /** With a short lease it is this part of the lease, whose end would count against the jobs; but not less than so many ms. */
 const ACK_LEASE_PART = 0.9;
 const ACK_TIMEOUT_MS_MIN = 1_000;
-/** Most credits of one subscription. */
-export const CREDITS_MAX = 10_000;
 /** Space that a message needs besides its jobs, bytes. */
 const MESSAGE_RESERVE_BYTES = 1024;
 

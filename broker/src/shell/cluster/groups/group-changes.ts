@@ -11,7 +11,7 @@ import type { Members } from '../../partition/replica/raft/raft-file.ts';
 import { nodeIdOf } from '../../partition/replica/raft/replica-id.ts';
 import type { PeerRequests } from '../peers/peer-requests.ts';
 import type { ResponseOf } from '../peers/requests.ts';
-import { type PartitionPlan, planOf } from '../placement/partition-plan.ts';
+import { type PartitionPlan, planOf } from '../plan/partition-plan.ts';
 
 /** A replica gets a vote when it lacks no more records than this. */
 const LAG_RECORDS_MAX = 10_000;
@@ -126,4 +126,13 @@ async function leaveStep(leader: LeadingReplica, { partitionId, id: nodeId, stay
   if (leaving !== undefined) return (await leader.changeMember({ kind: 'remove', id: leaving.id })) ?? more;
   await leader.handOver();
   return more;
+}
+
+declare module '../peers/requests.ts' {
+  interface Exchanges {
+    group: Exchange<GroupRequest, Group>;
+    join: Exchange<GroupRequest, Step>;
+    leave: Exchange<GroupRequest, Step>;
+    historyIsCopied: Exchange<OfPartition, Step>;
+  }
 }

@@ -2,11 +2,11 @@
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
 import { nodeIdOf } from '../../partition/replica/raft/replica-id.ts';
 import type { Platform } from '../../platform/platform.ts';
-import type { KnownBrokers } from '../known-brokers.ts';
 import type { PeerRequests } from '../peers/peer-requests.ts';
 import type { ResponseOf } from '../peers/requests.ts';
-import type { PartitionGroup } from '../placement/partition-additions.ts';
+import type { PartitionGroup } from '../plan/partition-plan.ts';
 import type { Leaders } from '../routing/leaders.ts';
+import type { KnownBrokers } from '../view/known-brokers.ts';
 import type { GroupRequestName, Step } from './group-changes.ts';
 
 /** Time between two steps while a replica joins or leaves, in milliseconds. */

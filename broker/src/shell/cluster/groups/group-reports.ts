@@ -94,3 +94,15 @@ export class LocalReports {
     return { ...report, leader: own.nodeId, members: [own, ...others] };
   }
 }
+
+interface GroupReports {
+  readonly groups: readonly GroupReport[];
+  /** Why replicas of the broker are not ready, by partition id. */
+  readonly problems: readonly (readonly [number, string])[];
+}
+
+declare module '../peers/requests.ts' {
+  interface Exchanges {
+    groupReports: Exchange<Empty, GroupReports>;
+  }
+}

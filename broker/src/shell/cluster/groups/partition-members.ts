@@ -1,6 +1,6 @@
 /** Corrects what gossip says about brokers by the members of each partition, so that operators see who has a vote. */
 
-import type { BrokerView, ReplicaView } from '../broker-view.ts';
+import type { BrokerView, ReplicaView } from '../view/broker-view.ts';
 import type { GroupMember, GroupReport } from './group-reports.ts';
 import { LOST_REPLICA, notFollowing } from './replica-readiness.ts';
 

@@ -69,3 +69,10 @@ function areForeign(one: Provenance, other: Provenance): boolean {
   const theirs = new Map(Object.entries(other.samples ?? {}));
   return Object.entries(one.samples ?? {}).some(([place, checksum]) => (theirs.get(place) ?? checksum) !== checksum);
 }
+
+/** Where a member keeps its provenance: the data folder, or the memory of a gateway. */
+export interface ProvenanceStore {
+  readonly provenance: Provenance;
+  /** {@link provenance} changes at once. Resolves when it is durable. */
+  setProvenance(provenance: Provenance): Promise<void>;
+}

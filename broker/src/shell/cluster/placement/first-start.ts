@@ -10,7 +10,7 @@ import type { Logger } from '../../platform/logger.ts';
 import type { Timers } from '../../platform/timers.ts';
 import type { PeerRequests } from '../peers/peer-requests.ts';
 import type { ResponseOf } from '../peers/requests.ts';
-import { type ClusterShape, replicasOf, zonedReplicasOf } from './distribution.ts';
+import { type ClusterShape, replicasOf, zonedReplicasOf } from '../plan/distribution.ts';
 
 /** Pause between two rounds of questions, in milliseconds. */
 const PAUSE_MS = 200;
@@ -135,5 +135,27 @@ export class FirstStart {
     const exists = !this.#founders.has(folderId) && (this.#begun.has(partitionId) || doesExist(partitionId));
     const nodeIds = this.#begun.get(partitionId) ?? storedNodes(partitionId);
     return { exists, folderId: own, shape: this.#shapeText(), identity: identity(), proposal, location, nodeIds };
+  }
+}
+
+/** What a broker knows about the founding of a partition. */
+interface Founding {
+  /** The size of the cluster and the number of replicas that the broker was started with. */
+  readonly shape: string;
+  /** Whether the group of the partition existed before the data folder of the broker that asks. */
+  readonly exists: boolean;
+  readonly folderId: string;
+  /** The identity of the cluster, if the broker has it. */
+  readonly identity: string | undefined;
+  /** The identity for a new cluster. Only broker 0 proposes one. */
+  readonly proposal: string | undefined;
+  readonly location: Location;
+  /** The brokers with which the broker has begun the partition, if it has. */
+  readonly nodeIds: readonly number[] | undefined;
+}
+
+declare module '../peers/requests.ts' {
+  interface Exchanges {
+    firstStart: Exchange<OfPartition & { readonly folderId: string }, Founding>;
   }
 }

@@ -6,8 +6,8 @@ import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { event, FakePartition, rejection } from '../../gateway/service/testing/fake-partition.ts';
 import { PartitionList } from '../../partition/replica/partition-list.ts';
 import type { Timers } from '../../platform/timers.ts';
+import { type PartitionPlan, type PlannedBroker, placeNewPartitions } from '../plan/partition-plan.ts';
 import { PartitionAdditions } from './partition-additions.ts';
-import { type PartitionPlan, type PlannedBroker, placeNewPartitions } from './partition-plan.ts';
 
 /** Every wait ends at once. */
 const timers: Timers = {

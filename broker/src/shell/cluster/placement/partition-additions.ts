@@ -3,27 +3,21 @@
  * waits until clients can use the new partitions. The change itself is in the log of partition 1, so it
  * goes on without the caller.
  */
+
 import { type Location } from '../../../core/membership/properties.ts';
 import { PARTITIONS_PER_CLUSTER } from '../../../core/protocol/key.ts';
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
 import type { AddedPartition, MessageMove, PartitionList } from '../../partition/replica/partition-list.ts';
 import type { Timers } from '../../platform/timers.ts';
-import { type FirstReplicas, type PartitionPlan, type PlannedBroker, placeNewPartitions } from './partition-plan.ts';
+import type { PartitionGroup } from '../plan/partition-plan.ts';
+import { type FirstReplicas, type PartitionPlan, type PlannedBroker, placeNewPartitions } from '../plan/partition-plan.ts';
 
 /** Longest wait for the new partitions, and the time between two looks, in milliseconds. */
 const ADD_MS_MAX = 60_000;
 const LOOK_MS = 100;
 /** Longest wait for what the first partition says about messages that move, in milliseconds. */
 const MOVE_MS_MAX = 1_000;
-
-/** What the leader of a partition says about it. */
-export interface PartitionGroup {
-  /** The brokers that have a replica, the leader first. */
-  readonly nodeIds: readonly number[];
-  /** How partitions were added last. Only partition 1 knows it; undefined if none was. */
-  readonly plan: PartitionPlan | undefined;
-}
 
 export interface PartitionAdditionsParts {
   /** The partitions that clients can use. */

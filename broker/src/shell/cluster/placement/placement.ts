@@ -13,10 +13,10 @@ import type { Logger } from '../../platform/logger.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { Group } from '../groups/group-changes.ts';
 import { type GroupClient, STEP_MS } from '../groups/group-client.ts';
-import type { KnownBrokers } from '../known-brokers.ts';
 import type { PeerRequests } from '../peers/peer-requests.ts';
+import { forEvenShare, type HandOver, type Leadership, orderOf, toBetterRanks } from '../plan/leader-balance.ts';
 import type { Leaders } from '../routing/leaders.ts';
-import { forEvenShare, type HandOver, type Leadership, orderOf, toBetterRanks } from './leader-balance.ts';
+import type { KnownBrokers } from '../view/known-brokers.ts';
 
 /** Time between two polls of the groups, in milliseconds. */
 const POLL_MS = 5_000;

@@ -30,7 +30,7 @@ const restore = reachPartitionsBy(async (partitions) => {
 // Other test files run in this process afterwards.
 afterAll(restore);
 
-await import('../../api/grpc/gateway.test.ts');
+await import('../../api/server/gateway.test.ts');
 await import('../../api/grpc/jobs.test.ts');
 await import('../../api/v1/job-stream.test.ts');
 await import('../../api/v1/services.test.ts');

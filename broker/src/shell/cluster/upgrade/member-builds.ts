@@ -1,7 +1,7 @@
 /** The builds of the other members, from their hellos and from gossip. */
 import type { BuildProperties } from '../../../core/membership/properties.ts';
 import type { ConnectedPeers } from '../peers/connected-peers.ts';
-import type { Topology } from '../topology.ts';
+import type { Topology } from '../view/topology.ts';
 import type { MemberBuild } from './feature-level.ts';
 
 export class MemberBuilds {

@@ -175,3 +175,16 @@ function notArchived(partitionId: number): LeaderStatus {
   const problem = 'it has no leader that answers, or its leader runs without --archive';
   return { partitionId, nodeId: -1, isLeader: false, ageMs: 0, isRestorable: false, baseMs: 0, gaps: 0, problem };
 }
+
+declare module '../../cluster/peers/requests.ts' {
+  interface Exchanges {
+    archiveStatus: Exchange<
+      Empty,
+      { readonly isOn: boolean; readonly partitions: readonly ArchiveStatus[]; readonly quietMs?: number | undefined }
+    >;
+    takeBase: Exchange<OfPartition, TakenBase>;
+    archiveUpTo: Exchange<OfPartition & { readonly timeMs: number; readonly partitionCount?: number }, Empty>;
+    archiveTakeover: Exchange<Empty, { readonly refusal?: string | undefined }>;
+    archiveBarrier: Exchange<OfPartition, Empty>;
+  }
+}

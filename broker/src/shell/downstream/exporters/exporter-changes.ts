@@ -47,3 +47,9 @@ export class ExporterChanges {
     return { isKnown };
   }
 }
+
+declare module '../../cluster/peers/requests.ts' {
+  interface Exchanges {
+    exporter: Exchange<ExporterChange, { readonly isKnown: boolean }>;
+  }
+}

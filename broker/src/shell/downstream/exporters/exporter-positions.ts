@@ -21,3 +21,9 @@ export async function positionsOfOthers(member: Member, name: string, partitionI
   );
   return answers.flatMap((answer) => (isProblem(answer) ? [] : (answer.position ?? [])));
 }
+
+declare module '../../cluster/peers/requests.ts' {
+  interface Exchanges {
+    exporterPosition: Exchange<OfPartition & { readonly name: string }, { readonly position?: number | undefined }>;
+  }
+}

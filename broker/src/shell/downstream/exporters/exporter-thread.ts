@@ -4,7 +4,6 @@ import type { Problem } from '../../../core/protocol/problem.ts';
 import type { ExportSource } from '../../partition/replica/records/export-source.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Platform } from '../../platform/platform.ts';
-import { threadFile } from '../../platform/thread-file.ts';
 import type { CatchUp } from './collection-delay.ts';
 import { deadLetterPath } from './dead-letters.ts';
 import { errorText } from './error-text.ts';
@@ -41,6 +40,8 @@ export interface ExporterStatus extends Failure {
 
 /** What the exporters need of the broker. */
 export interface ExporterParts {
+  /** The program of the thread. */
+  readonly program: URL;
   readonly platform: Pick<Platform, 'clock' | 'timers'>;
   readonly log: Logger;
   /** Records of a partition were exported. */
@@ -99,7 +100,7 @@ export class ExporterThread {
   /** Starts the thread. Resolves when the exporter was created, or with the reason why it cannot be. */
   start(): Promise<Problem | undefined> {
     return new Promise((resolve) => {
-      const worker = new Worker(threadFile(import.meta.url, 'exporter-worker'), {
+      const worker = new Worker(this.#parts.program, {
         workerData: this.settings,
         name: this.name,
         resourceLimits: this.settings.spec.module === READ_MODEL ? HISTORY_LIMITS : {},
@@ -428,5 +429,11 @@ export class ExporterThread {
     this.#parts.platform.timers.schedule(RESTART_MS, () => {
       if (this.#state === 'starting') void this.start();
     });
+  }
+}
+
+declare module '../../cluster/peers/requests.ts' {
+  interface Exchanges {
+    exporterStates: Exchange<Empty, readonly ExporterStatus[]>;
   }
 }

@@ -1,11 +1,12 @@
 /** Queries about partitions that another broker has, as JSON between brokers. */
+
 import { partitionNumber } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { PeerRequests } from '../../cluster/peers/peer-requests.ts';
-import type { LocalAnswers } from './local-answers.ts';
+import type { LocalAnswers, PartialAnswer } from './local-answers.ts';
 import type { AskOther } from './partition-answers.ts';
-import type { Answers } from './questions/thread-messages.ts';
-import type { QuestionProblem } from './questions.ts';
+import type { Answers, Question } from './questions/thread-messages.ts';
+import type { QuestionOptions, QuestionProblem } from './questions.ts';
 
 /** Longest wait for an answer, in milliseconds, besides the wait for a position. */
 const ANSWER_MS_MAX = 10_000;
@@ -68,4 +69,25 @@ export function fromJson(json: unknown): Answer {
 
 function isFile(answer: Answer | null): answer is File {
   return typeof answer === 'object' && answer !== null && 'content' in answer && 'resourceName' in answer;
+}
+
+interface Query {
+  /** The number in the upper bits of the partition's keys. */
+  readonly number: number;
+  readonly question: Question;
+  readonly visible: QuestionOptions['visible'];
+  readonly timeoutMs: number | undefined;
+  /** Positions in decimal digits. */
+  readonly after: readonly { readonly partitionId: number; readonly position: string }[];
+}
+
+/** The content of files is in base64. `isAbsent`: the broker does not keep this history. */
+type QueryResult =
+  | (Omit<PartialAnswer, 'answers'> & { readonly answers: readonly unknown[] })
+  | { readonly refusal: QuestionProblem; readonly isAbsent?: boolean };
+
+declare module '../../cluster/peers/requests.ts' {
+  interface Exchanges {
+    query: Exchange<Query, QueryResult>;
+  }
 }

@@ -1,7 +1,7 @@
 /** The part of a promotion that the brokers of the followed cluster play: they stop taking commands, or stop for good. */
 import type { Quiescence } from '../../../core/engine/state/timeline.ts';
 import { timeline as timelineValue } from '../../../core/protocol/values/timeline.ts';
-import type { LocalReplica, LocalReplicas } from '../../cluster/local-replicas.ts';
+import type { LocalReplica, LocalReplicas } from '../../cluster/replicas/local-replicas.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Cancel, Timers } from '../../platform/timers.ts';
 import { getPromotion, type Promotion, putPromotion } from '../archive/format/promotions.ts';

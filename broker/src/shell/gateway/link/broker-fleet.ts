@@ -10,14 +10,15 @@ import { jumpFrom } from '../../downstream/restore/jump.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { replacementOf } from '../fleet/cures.ts';
 import { listMessage } from '../fleet/fleet-list.ts';
-import type { FleetService, ListAfterwards } from '../fleet/fleet-service.ts';
+import type { FleetService, ListAfterwards } from '../service/admin/fleet-service.ts';
+import type { Fleet, MemberCluster } from '../service/cluster-link.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
 import { refuseCopy, refuseForce, refuseRemoval } from './change-checks.ts';
 import type { Clusters } from './clusters.ts';
 import { found, foundAlone } from './founding.ts';
 import { candidateOf, refuseSameId, refuseSpec, refuseWeight } from './joining.ts';
 import { joinProblem, nameOf } from './member-checks.ts';
-import { adoptCommand, changeCommand, type Fleet, fleetCommand, type MemberCluster } from './member-cluster.ts';
+import { adoptCommand, changeCommand, fleetCommand } from './member-cluster.ts';
 import { Survey } from './survey.ts';
 
 /** A change is tried again for so long while the list or its home changes. Milliseconds. */

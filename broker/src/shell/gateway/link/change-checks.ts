@@ -3,10 +3,10 @@ import type { ClusterRemainder } from '@millrace/proto/v1/fleet';
 import { entryOf, type FleetEntry } from '../../../core/protocol/fleet-list.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
+import type { Inspection } from '../service/cluster-link.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
 import type { Clusters } from './clusters.ts';
 import { nameOf } from './member-checks.ts';
-import type { Inspection } from './member-cluster.ts';
 import type { Survey } from './survey.ts';
 
 const REMAINDERS: Readonly<Record<Exclude<keyof ClusterRemainder, 'startTimers'>, string>> = {

@@ -1,7 +1,7 @@
 /** Finds the way to each cluster of a list. */
 import type { FleetEntry, FleetList } from '../../../core/protocol/fleet-list.ts';
 import type { OpenChannel } from '../fleet/channel.ts';
-import type { MemberCluster } from './member-cluster.ts';
+import type { MemberCluster } from '../service/cluster-link.ts';
 import type { OwnCluster } from './own-cluster.ts';
 import { RemoteCluster } from './remote-cluster.ts';
 

@@ -9,8 +9,8 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import type { Value } from '../../../core/protocol/value-types.ts';
 import { deployment } from '../../../core/protocol/values/deployment.ts';
 import { fleetCopy } from '../../../core/protocol/values/fleet.ts';
+import type { MemberCluster } from '../service/cluster-link.ts';
 import type { Refusal } from '../service/refusal.ts';
-import type { MemberCluster } from './member-cluster.ts';
 
 type Step = Partial<Value<'FLEET_COPY'>>;
 

@@ -11,12 +11,13 @@ import { jumpFrom } from '../../downstream/restore/jump.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { until } from '../../platform/timers.ts';
+import type { Fleet, Inspection, LinkStatus } from '../service/cluster-link.ts';
 import type { Clusters } from './clusters.ts';
 import { copyDefinitions } from './copy-definitions.ts';
 import { nextChange } from './home-decisions.ts';
 import { joinCommand } from './joining.ts';
 import { joinProblem, memberProblem, nameOf } from './member-checks.ts';
-import { adoptCommand, type Fleet, fleetCommand, type Inspection, type LeaderReport, type LinkStatus } from './member-cluster.ts';
+import { adoptCommand, fleetCommand, type LeaderReport } from './member-cluster.ts';
 import { mustRejoin, rejoin } from './rejoining.ts';
 
 /** Pause between two looks at a cluster, in milliseconds. */

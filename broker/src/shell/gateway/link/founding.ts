@@ -9,11 +9,11 @@ import { status } from '../../../core/protocol/status.ts';
 import { withEra } from '../../../core/protocol/text-owner.ts';
 import { clusterEntry, clusterList, fleet } from '../../../core/protocol/values/fleet.ts';
 import type { Random } from '../../platform/random.ts';
+import type { Fleet, Inspection } from '../service/cluster-link.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
 import type { Clusters } from './clusters.ts';
 import { type Candidate, candidateOf, joinCommand, randomId, refuseSameId, refuseSpec } from './joining.ts';
 import { fleetIdOf, joinProblem, nameOf, otherFleetProblem } from './member-checks.ts';
-import type { Fleet, Inspection } from './member-cluster.ts';
 import type { OwnCluster } from './own-cluster.ts';
 
 type Member = Candidate & { readonly seen: Inspection };

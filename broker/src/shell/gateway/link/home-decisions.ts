@@ -1,7 +1,8 @@
 /** What the home changes in the list by itself, from what the clusters report. */
 import { type FleetEntry, isLinked } from '../../../core/protocol/fleet-list.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
-import { changeCommand, type Fleet, type Inspection } from './member-cluster.ts';
+import type { Fleet, Inspection } from '../service/cluster-link.ts';
+import { changeCommand } from './member-cluster.ts';
 
 /** Returns the next change; undefined if none is due. `seen` has the clusters that answer and are what the list means. */
 export function nextChange({ list, revision }: Fleet, seen: ReadonlyMap<number, Inspection>): AnyCommand | undefined {

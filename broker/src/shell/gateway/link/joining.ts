@@ -8,9 +8,10 @@ import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { status } from '../../../core/protocol/status.ts';
 import { clusterEntry } from '../../../core/protocol/values/fleet.ts';
 import type { Random } from '../../platform/random.ts';
+import type { Fleet, Inspection } from '../service/cluster-link.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
 import type { Clusters } from './clusters.ts';
-import { type Fleet, fleetCommand, type Inspection } from './member-cluster.ts';
+import { fleetCommand } from './member-cluster.ts';
 import type { RemoteCluster } from './remote-cluster.ts';
 
 const WEIGHT_MAX = 1_000_000;

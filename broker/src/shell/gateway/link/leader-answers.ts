@@ -2,12 +2,13 @@
 import { isLinked } from '../../../core/protocol/fleet-list.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
-import type { LocalReplica } from '../../cluster/local-replicas.ts';
 import type { Member } from '../../cluster/member.ts';
+import type { LocalReplica } from '../../cluster/replicas/local-replicas.ts';
 import type { Clock } from '../../platform/clock.ts';
+import type { Fleet, LinkAddress } from '../service/cluster-link.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
 import { decodeCommands } from './link-codec.ts';
-import type { Fleet, LeaderReport, LinkAddress } from './member-cluster.ts';
+import type { LeaderReport } from './member-cluster.ts';
 
 /** A partition takes no commands of other clusters while so many of its records are not processed. */
 const UNPROCESSED_RECORDS_MAX = 100_000;

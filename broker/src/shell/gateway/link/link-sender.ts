@@ -8,9 +8,9 @@ import { PARTITIONS_PER_CLUSTER } from '../../../core/protocol/key.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Platform } from '../../platform/platform.ts';
+import type { Fleet, LinkAddress, LinkStatus } from '../service/cluster-link.ts';
 import type { Refusal } from '../service/refusal.ts';
 import { encodeCommand } from './link-codec.ts';
-import type { Fleet, LinkAddress, LinkStatus } from './member-cluster.ts';
 
 /** Commands that wait for one cluster, in bytes. Further ones are dropped. */
 const QUEUE_BYTES_MAX = 16 * 1024 * 1024;

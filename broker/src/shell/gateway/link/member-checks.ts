@@ -3,7 +3,7 @@ import { entryOf, type FleetEntry, type FleetList } from '../../../core/protocol
 import { partitionNumber, wireKey } from '../../../core/protocol/key.ts';
 import { FLEET_LEVEL } from '../../../core/protocol/values/fleet.ts';
 import { FORMER_TIMELINE, replacementOf } from '../fleet/cures.ts';
-import type { Inspection } from './member-cluster.ts';
+import type { Inspection } from '../service/cluster-link.ts';
 
 /** So many conflicting definitions are named. */
 const NAMED_MAX = 3;

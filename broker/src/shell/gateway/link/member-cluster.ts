@@ -1,40 +1,13 @@
-/** A cluster as the work on a fleet uses it, whether it is the own one or another. */
-import type { ClusterReport, ClusterUtilization } from '@millrace/proto/v1/fleet';
+/** What the brokers of a cluster tell each other about their fleet, and the commands that change its list. */
+
+import type { ClusterUtilization } from '@millrace/proto/v1/fleet';
 import type { PartitionReport, ReportDetails } from '../../../core/engine/fleet/report.ts';
 import type { CommandIntent } from '../../../core/protocol/command-intents.ts';
 import { type FleetEntry, type FleetList, isNewerList } from '../../../core/protocol/fleet-list.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import type { Status } from '../../../core/protocol/status.ts';
-import type { Value } from '../../../core/protocol/value-types.ts';
 import { clusterEntry, fleet } from '../../../core/protocol/values/fleet.ts';
-import type { Refusal } from '../service/refusal.ts';
-
-export type Fleet = Value<'FLEET'>;
-
-/** See `InspectMemberResponse` in `link.proto`. */
-export interface Inspection
-  extends Pick<PartitionReport, 'fleet' | 'keys' | 'definitions' | 'digest' | 'startEvents' | 'searchedEra' | 'heldHashes'> {
-  readonly report: ClusterReport;
-  readonly origin: string;
-  readonly addresses: readonly string[];
-  readonly leaders: string;
-  readonly owedClusters: readonly number[];
-}
-
-export interface MemberCluster {
-  inspect(details?: Partial<ReportDetails>): Promise<Inspection | Refusal>;
-  /** Processes a FLEET or FLEET_COPY command on its deployment partition. Resolves with what that knows afterwards. */
-  submit(command: AnyCommand): Promise<Fleet | Refusal>;
-}
-
-/** Who sends commands to whom. See `CarryCommandsRequest` in `link.proto`. */
-export interface LinkAddress {
-  readonly fleetId: string;
-  readonly fromIdentity: string;
-  readonly fromTimeline: number;
-  readonly toIdentity: string;
-  readonly partitionId: number;
-}
+import type { Fleet, LinkAddress } from '../service/cluster-link.ts';
 
 /** What the leader of a partition answers its own cluster. */
 export interface LeaderReport extends PartitionReport {
@@ -51,17 +24,6 @@ export interface LeaderReport extends PartitionReport {
 /** A problem would lose its status between brokers. */
 export interface Carried {
   readonly refusal?: { readonly code: Status; readonly text: string };
-}
-
-/** The link to one other cluster. `link-metrics.ts` describes the members. */
-export interface LinkStatus {
-  readonly clusterId: number;
-  readonly sent?: number;
-  readonly dropped?: number;
-  readonly failures?: number;
-  readonly queuedBytes?: number;
-  readonly up?: boolean;
-  readonly behind?: boolean | undefined;
 }
 
 /** Of what several partitions know, returns that with the newest list. */
@@ -81,4 +43,12 @@ export function changeCommand(intent: CommandIntent<'FLEET'>, list: FleetList, c
 
 export function adoptCommand({ list, succession }: Fleet): AnyCommand {
   return fleetCommand('ADOPT', { list, succession });
+}
+
+declare module '../../cluster/peers/requests.ts' {
+  interface Exchanges {
+    fleetReports: Exchange<ReportDetails, readonly LeaderReport[]>;
+    linkCommands: Exchange<{ readonly address: LinkAddress; readonly commands: string }, Carried>;
+    linkReturned: Exchange<Empty, Empty>;
+  }
 }

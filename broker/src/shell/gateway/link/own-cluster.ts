@@ -9,9 +9,10 @@ import { HELD_HASHES_MAX } from '../../../core/protocol/text-owner.ts';
 import type { Member } from '../../cluster/member.ts';
 import type { Timers } from '../../platform/timers.ts';
 import { pausedProblem } from '../fleet/cures.ts';
+import type { Fleet, Inspection, LinkAddress, MemberCluster } from '../service/cluster-link.ts';
 import { type Located, locateInCluster } from '../service/moved-keys.ts';
 import { type Refusal, recordOrRefusal, refuse } from '../service/refusal.ts';
-import { type Fleet, type Inspection, type LeaderReport, type LinkAddress, type MemberCluster, newestOf } from './member-cluster.ts';
+import { type LeaderReport, newestOf } from './member-cluster.ts';
 import { NO_LEADERS } from './remote-cluster.ts';
 import { highestOf } from './utilization.ts';
 

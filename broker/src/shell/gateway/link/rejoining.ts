@@ -3,8 +3,9 @@ import type { State } from '../../../core/engine/state/state.ts';
 import { entryOf, isLinked } from '../../../core/protocol/fleet-list.ts';
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
 import { jumpFrom } from '../../downstream/restore/jump.ts';
+import type { Fleet } from '../service/cluster-link.ts';
 import type { Clusters } from './clusters.ts';
-import { adoptCommand, type Fleet, fleetCommand } from './member-cluster.ts';
+import { adoptCommand, fleetCommand } from './member-cluster.ts';
 import { Survey } from './survey.ts';
 
 /** Whether the cluster of this deployment partition is a promoted standby that the list does not name yet. */

@@ -6,9 +6,9 @@ import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { status } from '../../../core/protocol/status.ts';
 import { LinkService } from '../../../gen/proto/millrace/fleet/v1/link.ts';
 import type { CallFailure, Channel, ChannelMethod } from '../fleet/channel.ts';
+import type { Fleet, Inspection, LinkAddress, MemberCluster } from '../service/cluster-link.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
 import { decodeFleet, encodeCommand, inspectionOf } from './link-codec.ts';
-import type { Fleet, Inspection, LinkAddress, MemberCluster } from './member-cluster.ts';
 
 /** Well below the limit of a gRPC message, in bytes. */
 const PIECE_BYTES = 1024 * 1024;

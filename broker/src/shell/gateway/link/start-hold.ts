@@ -7,8 +7,8 @@ import { entryOf, isLinked } from '../../../core/protocol/fleet-list.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Cancel, Timers } from '../../platform/timers.ts';
+import type { Fleet, Inspection } from '../service/cluster-link.ts';
 import type { Clusters } from './clusters.ts';
-import type { Fleet, Inspection } from './member-cluster.ts';
 
 /** Longest wait for a cluster that does not answer, and for what one that answers has not sent yet. Milliseconds. */
 const SILENT_MS_MAX = 5_000;

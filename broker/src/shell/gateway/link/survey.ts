@@ -2,10 +2,10 @@
 import { type FleetEntry, isNewerList } from '../../../core/protocol/fleet-list.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
+import type { Fleet, Inspection } from '../service/cluster-link.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
 import type { Clusters } from './clusters.ts';
 import { identityProblem, memberProblem, nameOf } from './member-checks.ts';
-import type { Fleet, Inspection } from './member-cluster.ts';
 
 export class Survey {
   /** What the cluster with the newest list knows. */

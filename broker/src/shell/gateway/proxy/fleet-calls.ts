@@ -4,7 +4,7 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { CallFailure, ChannelMethod } from '../fleet/channel.ts';
 import { listMessage, listOfMessage } from '../fleet/fleet-list.ts';
-import type { FleetService } from '../fleet/fleet-service.ts';
+import type { FleetService } from '../service/admin/fleet-service.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
 import type { Requester } from '../service/submit.ts';
 import type { FleetClusters } from './fleet-clusters.ts';

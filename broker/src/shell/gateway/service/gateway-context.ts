@@ -3,8 +3,8 @@
 import type { PinClockResponse } from '@millrace/proto/v1/commands';
 import type { ListJobLimitsRequest, ListJobLimitsResponse } from '@millrace/proto/v1/limits';
 import type { Problem } from '../../../core/protocol/problem.ts';
-import type { BrokerView } from '../../cluster/broker-view.ts';
 import type { MemberBuild } from '../../cluster/upgrade/feature-level.ts';
+import type { BrokerView } from '../../cluster/view/broker-view.ts';
 import type { ClusterArchive } from '../../downstream/archive/cluster-archive.ts';
 import type { ReadModel } from '../../downstream/read-model/questions.ts';
 import type { AddedPartition, MessageMove } from '../../partition/replica/partition-list.ts';
@@ -12,11 +12,11 @@ import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { SameDelay } from '../../platform/same-delay.ts';
 import type { Timers } from '../../platform/timers.ts';
-import type { FleetService } from '../fleet/fleet-service.ts';
-import type { FleetLink } from '../link/fleet-link.ts';
 import type { ClockMove } from './admin/clock-move.ts';
+import type { FleetService } from './admin/fleet-service.ts';
 import type { RemovalAnswer, RemovalOrder } from './admin/removal/removal-progress.ts';
 import type { PostRefresh } from './authorization/refresh-board.ts';
+import type { ClusterLink } from './cluster-link.ts';
 import type { GatewayMetrics } from './gateway-metrics.ts';
 import type { CanceledJobs } from './jobs/canceled-jobs.ts';
 import type { JobSources } from './jobs/job-source.ts';
@@ -27,7 +27,7 @@ import type { Requester, Submit } from './submit.ts';
 import type { LocalWorkers } from './workers/local-workers.ts';
 import type { WorkerQueries } from './workers/worker-queries.ts';
 
-export type { BrokerView, ExporterView, ReplicaView } from '../../cluster/broker-view.ts';
+export type { BrokerView, ExporterView, ReplicaView } from '../../cluster/view/broker-view.ts';
 
 /**
  * What every call needs, in a broker and in a proxy. One object is created with the gateway and passed to all
@@ -81,7 +81,7 @@ export interface GatewayContext extends ServiceContext {
   /** Moves the clock. Undefined unless the broker was started with a controlled clock. */
   readonly clockControl?: ClockControl | undefined;
   /** Serves the other clusters of a fleet. Undefined in tests. */
-  readonly link?: Pick<FleetLink, 'own' | 'status' | 'moved'> | undefined;
+  readonly link?: ClusterLink | undefined;
   /** The archive of all partitions. Undefined in tests. */
   readonly archive?: Pick<ClusterArchive, 'status' | 'backUp' | 'takeOver'> | undefined;
 }

@@ -2,7 +2,8 @@
 
 import { type ListSuspensionsRequest, type ListSuspensionsResponse, type Suspension, SuspensionKind } from '@millrace/proto/v1/suspensions';
 import { isProblem } from '../../../core/protocol/problem.ts';
-import { type DistinctSuspension, distinctSuspensions } from '../../downstream/read-model/distinct-suspensions.ts';
+import { type DistinctSuspension, distinctSuspensions } from '../../../summaries/distinct-suspensions.ts';
+import type { Item } from '../../downstream/read-model/collections.ts';
 import { ITEMS_MAX } from '../../downstream/read-model/questions/partition-questions.ts';
 import type { Page, QuestionOptions, QuestionProblem, Search } from '../../downstream/read-model/questions.ts';
 import type { ServiceContext } from './gateway-context.ts';
@@ -62,7 +63,7 @@ function isCut({ hasMoreTotalItems, totalItems, items }: Page<'suspensions'>): b
 }
 
 /** `comparedIds`: the clusters of which all copies are known. */
-function toWire(item: DistinctSuspension, comparedIds: readonly number[]): Suspension {
+function toWire(item: DistinctSuspension<Item<'suspensions'>>, comparedIds: readonly number[]): Suspension {
   return {
     kind: KINDS[item.kind],
     name: item.name,

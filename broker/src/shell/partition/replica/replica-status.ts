@@ -19,27 +19,27 @@ export function replicaStatus(
   { id, consensus }: { readonly id: number; readonly consensus: Consensus },
   { contents, state, pin, exportedPosition }: StatusSources,
 ): PartitionStatus {
-    const { role, term, committedPosition } = consensus;
-    const { log, store, machine } = contents;
-    const loop = state.leader?.loop;
-    const pinnedAt = loop === undefined ? machine.appliedPosition : committedPosition;
-    const pinStatus = pin?.status(
-      loop?.committedPin ?? machine.engine.state.partition.configuration.pin,
-      pinnedAt,
-      membersOf(consensus.members.configuration),
-    );
-    return {
-      id,
-      role: role === 'leader' && (state.kind !== 'leading' || loop?.isOpen !== true) ? 'follower' : role,
-      term,
-      ...contents.health.status(machine.engine.state, state.failure),
-      firstPosition: log.firstPosition,
-      lastPosition: loop?.lastPosition ?? log.lastPosition,
-      committedPosition,
-      processedPosition: (loop ?? machine).donePosition(committedPosition),
-      exportedPosition,
-      snapshotPosition: store.durablePosition,
-      ...(pinStatus && { pin: pinStatus }),
-      inbox: { commands: loop?.inbox.commands ?? 0, bytes: loop?.inbox.bytes ?? 0 },
-    };
+  const { role, term, committedPosition } = consensus;
+  const { log, store, machine } = contents;
+  const loop = state.leader?.loop;
+  const pinnedAt = loop === undefined ? machine.appliedPosition : committedPosition;
+  const pinStatus = pin?.status(
+    loop?.committedPin ?? machine.engine.state.partition.configuration.pin,
+    pinnedAt,
+    membersOf(consensus.members.configuration),
+  );
+  return {
+    id,
+    role: role === 'leader' && (state.kind !== 'leading' || loop?.isOpen !== true) ? 'follower' : role,
+    term,
+    ...contents.health.status(machine.engine.state, state.failure),
+    firstPosition: log.firstPosition,
+    lastPosition: loop?.lastPosition ?? log.lastPosition,
+    committedPosition,
+    processedPosition: (loop ?? machine).donePosition(committedPosition),
+    exportedPosition,
+    snapshotPosition: store.durablePosition,
+    ...(pinStatus && { pin: pinStatus }),
+    inbox: { commands: loop?.inbox.commands ?? 0, bytes: loop?.inbox.bytes ?? 0 },
+  };
 }

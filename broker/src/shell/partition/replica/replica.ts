@@ -3,9 +3,6 @@
  * leads, it applies the log. When this broker leads, a {@link PartitionLoop} processes commands on the same state.
  */
 
-import { changeMembers } from './leader/change-members.ts';
-import { createLeader, type Leader } from './leader/leader.ts';
-import { replicaStatus } from './replica-status.ts';
 import { offeredJobs } from '../../../core/engine/limits/job-selection.ts';
 import { limitUse } from '../../../core/engine/limits/limit-use.ts';
 import type { State } from '../../../core/engine/state/state.ts';
@@ -21,6 +18,8 @@ import type { Snapshot } from '../store/snapshot.ts';
 import { JobDispatch } from './jobs/job-dispatch.ts';
 import { KeyTimes } from './jobs/key-times.ts';
 import { nextJobs } from './jobs/next-jobs.ts';
+import { changeMembers } from './leader/change-members.ts';
+import { createLeader, type Leader } from './leader/leader.ts';
 import { LeaderTime } from './leader/leader-time.ts';
 import { CLOSING_REASON } from './leader/loop-phase.ts';
 import type { PartitionLoop } from './leader/partition-loop.ts';
@@ -34,6 +33,7 @@ import { type ExportSource, LogExportSource } from './records/export-source.ts';
 import { type CommittedLog, LogRecordReader } from './records/record-reader.ts';
 import type { ReplicaHealth } from './replica-health.ts';
 import { type ReplicaEvent, type ReplicaState, standingOf, transition } from './replica-state.ts';
+import { replicaStatus } from './replica-status.ts';
 import { SnapshotReceiver } from './snapshot/snapshot-receiver.ts';
 import { SnapshotSender } from './snapshot/snapshot-transfer.ts';
 import type { ReplicaParts } from './state/log-and-state.ts';
@@ -167,7 +167,12 @@ export class Replica implements Partition, CommittedLog {
   }
 
   status(): PartitionStatus {
-    return replicaStatus(this, { contents: this.#contents, state: this.#state, pin: this.#pin, exportedPosition: this.#exportedPosition() });
+    return replicaStatus(this, {
+      contents: this.#contents,
+      state: this.#state,
+      pin: this.#pin,
+      exportedPosition: this.#exportedPosition(),
+    });
   }
 
   readonly limitUse: NonNullable<Partition['limitUse']> = () => (this.#loop === undefined ? [] : limitUse(this.state));

@@ -9,8 +9,8 @@ import { type BatchAction, batchScope, startBatch, type WrittenBatch } from '../
 import { type OperationName, operations } from '../../../gateway/service/operations.ts';
 import { changeableInstance, scopeOf } from '../../../gateway/service/queries.ts';
 import type { BatchChange } from '../../../gateway/service/repairs.ts';
+import { POSITION_HEADER } from '../../http/position-header.ts';
 import { accepted, invalidRequest } from '../../http/problem-document.ts';
-import { POSITION_HEADER } from '../../position-header.ts';
 import {
   type Described,
   type Operation,

@@ -4,8 +4,8 @@ import type { ClockMove } from '../../../gateway/service/admin/clock-move.ts';
 import type { ServiceContext } from '../../../gateway/service/gateway-context.ts';
 import { operations } from '../../../gateway/service/operations.ts';
 import { DEFAULT_TENANT } from '../../../gateway/service/request-fields.ts';
+import { POSITION_HEADER } from '../../http/position-header.ts';
 import { accepted, RequestError } from '../../http/problem-document.ts';
-import { POSITION_HEADER } from '../../position-header.ts';
 import { actorOf, type Operation, type RestReply, type RestRequest, readBody, requesterOf, writeJson } from '../operation.ts';
 import { document, flag, integer, list, nullable, object, text, word } from '../shape.ts';
 

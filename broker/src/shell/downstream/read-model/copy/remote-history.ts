@@ -6,7 +6,7 @@ import type { ConnectedPeers } from '../../../cluster/peers/connected-peers.ts';
 import type { PeerRequests } from '../../../cluster/peers/peer-requests.ts';
 import type { ResponseOf } from '../../../cluster/peers/requests.ts';
 import type { LocalAnswers } from '../local-answers.ts';
-import type { CopyRequest } from './copied-pages.ts';
+import type { CopyRequest, GivenHistory } from './copied-pages.ts';
 import type { OtherReplicas } from './copy-receiver.ts';
 import type { CopySender } from './copy-sender.ts';
 
@@ -82,4 +82,10 @@ export function isCopied(own: ToldHistory | Problem, others: readonly (ToldHisto
   const known = others.filter((history): history is ToldHistory => !isProblem(history));
   if (known.some(({ position, completeSinceMs }) => position > 0 && completeSinceMs <= own.completeSinceMs)) return true;
   return known.length > 0 && known.length === others.length && !known.some(({ isKept }) => isKept);
+}
+
+declare module '../../../cluster/peers/requests.ts' {
+  interface Exchanges {
+    history: Exchange<OfPartition, GivenHistory & { readonly isKept: boolean }>;
+  }
 }

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { status } from '../../../../core/protocol/status.ts';
 import { clusterOfKey } from '../foreign/foreign-keys.ts';
 import { ANSWER_TIMEOUT_MS, ANSWER_TIMEOUT_MS_MAX } from './cluster-lane.ts';
-import { openJobFleet } from './testing/job-fleet.ts';
+import { openJobFleet } from './job-fleet.suite.ts';
 
 type Fleet = ReturnType<typeof openJobFleet>;
 

@@ -1,7 +1,7 @@
 /** The health of a member's replicas and of its cluster, and what of it the member needs to be ready. */
 
-import type { BrokerView } from '../../../cluster/broker-view.ts';
 import type { Member } from '../../../cluster/member.ts';
+import type { BrokerView } from '../../../cluster/view/broker-view.ts';
 import { DISK_FULL_WARNING } from '../../../partition/replica/replica-health.ts';
 import type { HealthComponent } from '../../../platform/health-component.ts';
 import type { LocalClusterView } from './local-cluster-view.ts';

@@ -3,8 +3,8 @@ import type { FinalizeUpgradeRequest, FinalizeUpgradeResponse } from '@millrace/
 import { rangeText } from '../../../../core/protocol/levels.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
+import { raiseLevelCommand } from '../../../cluster/replicas/raise-level.ts';
 import type { MemberBuild } from '../../../cluster/upgrade/feature-level.ts';
-import { raiseLevelCommand } from '../../../cluster/upgrade/raise-level.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import type { GatewayContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';

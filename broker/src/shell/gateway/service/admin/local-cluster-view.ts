@@ -2,12 +2,12 @@
 
 import { type Location } from '../../../../core/membership/properties.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import type { BrokerView, ExporterView } from '../../../cluster/broker-view.ts';
 import type { GroupReport } from '../../../cluster/groups/group-reports.ts';
 import type { GroupWatch } from '../../../cluster/groups/group-watch.ts';
 import { withMembers, withProblems } from '../../../cluster/groups/partition-members.ts';
-import { BROKER_ANSWER_MS_MAX } from '../../../cluster/known-brokers.ts';
 import type { Member } from '../../../cluster/member.ts';
+import type { BrokerView, ExporterView } from '../../../cluster/view/broker-view.ts';
+import { BROKER_ANSWER_MS_MAX } from '../../../cluster/view/known-brokers.ts';
 import { brokerVersion } from '../../../platform/version.ts';
 import type { ClusterView } from '../gateway-context.ts';
 import { countBrokers, wantedReplicas } from './wanted-replicas.ts';

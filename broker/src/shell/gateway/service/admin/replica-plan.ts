@@ -1,6 +1,6 @@
 /** Plans which brokers shall have the replicas of which partitions. */
 import type { Location } from '../../../../core/membership/properties.ts';
-import { fitsBeside, replicasPerZoneMax } from '../../../cluster/placement/zones.ts';
+import { fitsBeside, replicasPerZoneMax } from '../../../cluster/plan/zones.ts';
 
 /** A broker that may have replicas. */
 export interface LocatedBroker extends Location {

@@ -1,6 +1,7 @@
 /** Tells operators which partitions would not survive the loss of a zone, and what to do about it. */
-import type { BrokerView } from '../../../cluster/broker-view.ts';
-import { criticalZones, replicasPerZoneMax, type ZonedBroker } from '../../../cluster/placement/zones.ts';
+
+import { criticalZones, replicasPerZoneMax, type ZonedBroker } from '../../../cluster/plan/zones.ts';
+import type { BrokerView } from '../../../cluster/view/broker-view.ts';
 
 /** A zone that partitions cannot do without. */
 export interface ZoneRisk {

@@ -47,3 +47,9 @@ export class RefreshBoard {
     return { isGranted: known === undefined && result === undefined, result: known?.result ?? result };
   }
 }
+
+declare module '../../../cluster/peers/requests.ts' {
+  interface Exchanges {
+    postRefresh: Exchange<RefreshNote, RefreshState>;
+  }
+}

@@ -69,3 +69,6 @@ export interface JobSources {
   /** Returns a function that removes the listener. */
   onAdded(listener: (source: JobSource) => void): () => void;
 }
+
+/** Most credits of one subscription. */
+export const CREDITS_MAX = 10_000;

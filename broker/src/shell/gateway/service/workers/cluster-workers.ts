@@ -1,8 +1,9 @@
 /** Answers questions about workers for a whole cluster, by asking each of its brokers and gateways. */
+import type { ConnectedWorker, JobDelivery } from '@millrace/proto/v1/workers';
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import { BROKER_ANSWER_MS_MAX } from '../../../cluster/known-brokers.ts';
 import type { PeerRequests } from '../../../cluster/peers/peer-requests.ts';
 import { REQUESTS, type RequestOf, type ResponseOf } from '../../../cluster/peers/requests.ts';
+import { BROKER_ANSWER_MS_MAX } from '../../../cluster/view/known-brokers.ts';
 import type { GatewayContext } from '../gateway-context.ts';
 import type { Refusal } from '../refusal.ts';
 import { countJobs, getJobBacklog } from './job-backlog.ts';
@@ -66,4 +67,14 @@ export function clusterWorkers(context: () => GatewayContext, requests: PeerRequ
 /** A broker is known by its node id, and a gateway by a name such as `gateway-1f2e`. */
 function labelOf(member: string): string {
   return /^\d+$/.test(member) ? `broker ${member}` : member;
+}
+
+declare module '../../../cluster/peers/requests.ts' {
+  interface Exchanges {
+    workers: Exchange<
+      { readonly type: string; readonly tenantIds: readonly string[] },
+      { readonly workers: readonly ConnectedWorker[]; readonly gaps: readonly string[] }
+    >;
+    jobDeliveries: Exchange<{ readonly jobKey: string }, { readonly deliveries: readonly JobDelivery[] }>;
+  }
 }

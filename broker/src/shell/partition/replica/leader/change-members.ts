@@ -22,23 +22,26 @@ interface GroupLeader {
  * reason why it is not, or may not be. Several changes follow each other, so no joint configuration is
  * needed (Raft thesis 4.1).
  */
-export async function changeMembers({ consensus, loop, timers, isLeading }: GroupLeader, change: ConfigChange): Promise<Problem | undefined> {
-    const before = consensus.members.index;
-    const refusal = await new Promise<Refusal | null>((resolve) =>
-      loop.appendBetween(() => {
-        // Whoever asked has looked at the members before this turn came.
-        const refused: Refusal | null =
-          consensus.members.index === before
-            ? consensus.proposeChange(change)
-            : { kind: 'changePending', reason: 'the members have changed meanwhile: look at them, and repeat the change' };
-        resolve(refused);
-        return refused === null;
-      }),
-    );
-    if (refusal !== null) return { problem: refusal.reason };
-    const isChanged = (): boolean => consensus.members.index > before;
-    await until(timers, () => isChanged() || !isLeading(), CHANGE_MS_MAX);
-    return isChanged()
-      ? undefined
-      : { problem: 'the change was proposed, and it is not known whether it is in force: look at the members, and repeat it' };
+export async function changeMembers(
+  { consensus, loop, timers, isLeading }: GroupLeader,
+  change: ConfigChange,
+): Promise<Problem | undefined> {
+  const before = consensus.members.index;
+  const refusal = await new Promise<Refusal | null>((resolve) =>
+    loop.appendBetween(() => {
+      // Whoever asked has looked at the members before this turn came.
+      const refused: Refusal | null =
+        consensus.members.index === before
+          ? consensus.proposeChange(change)
+          : { kind: 'changePending', reason: 'the members have changed meanwhile: look at them, and repeat the change' };
+      resolve(refused);
+      return refused === null;
+    }),
+  );
+  if (refusal !== null) return { problem: refusal.reason };
+  const isChanged = (): boolean => consensus.members.index > before;
+  await until(timers, () => isChanged() || !isLeading(), CHANGE_MS_MAX);
+  return isChanged()
+    ? undefined
+    : { problem: 'the change was proposed, and it is not known whether it is in force: look at the members, and repeat it' };
 }

@@ -38,29 +38,29 @@ export function createLeader(
 ): Leader {
   const { platform, metrics, isOnlyPartition } = options;
   const { machine } = contents;
-    const effects = new Effects(options, dispatch, contents.health);
-    const loop = new PartitionLoop(
-      {
-        owner,
-        engine: machine.engine,
-        pages: machine.pages,
-        replication: parts.replicate(consensus),
-        disk: contents.health.disk,
-        effects,
-        requests,
-        clock: time.begin(lastTimestampMs),
-        monotonicMs: () => platform.clock.monotonicMs(),
-        random: platform.random,
-        timers: platform.timers,
-        pieces: new Pieces(platform.clock),
-        metrics,
-        build: parts.group.builds?.own,
-        isOnlyPartition,
-        holdsDueWork: options.fleetLink?.holdsDueWork,
-      },
-      contents.log.lastPosition,
-      processedPosition,
-    );
-    const settings = new LogSettings(options, loop, machine.engine, time);
+  const effects = new Effects(options, dispatch, contents.health);
+  const loop = new PartitionLoop(
+    {
+      owner,
+      engine: machine.engine,
+      pages: machine.pages,
+      replication: parts.replicate(consensus),
+      disk: contents.health.disk,
+      effects,
+      requests,
+      clock: time.begin(lastTimestampMs),
+      monotonicMs: () => platform.clock.monotonicMs(),
+      random: platform.random,
+      timers: platform.timers,
+      pieces: new Pieces(platform.clock),
+      metrics,
+      build: parts.group.builds?.own,
+      isOnlyPartition,
+      holdsDueWork: options.fleetLink?.holdsDueWork,
+    },
+    contents.log.lastPosition,
+    processedPosition,
+  );
+  const settings = new LogSettings(options, loop, machine.engine, time);
   return { loop, settings, effects };
 }

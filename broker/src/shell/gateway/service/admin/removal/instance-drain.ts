@@ -4,7 +4,7 @@ import { instanceCount } from '../../../../../core/engine/removal-report.ts';
 import { wireKey } from '../../../../../core/protocol/key.ts';
 import { partitionOfMessage } from '../../../../../core/protocol/partition-of-message.ts';
 import { isProblem } from '../../../../../core/protocol/problem.ts';
-import type { LocalReplica } from '../../../../cluster/local-replicas.ts';
+import type { LocalReplica } from '../../../../cluster/replicas/local-replicas.ts';
 import { moveInstance } from '../../commands/move-instance.ts';
 import type { GatewayContext } from '../../gateway-context.ts';
 import { submitCommand } from '../../submit.ts';

@@ -103,3 +103,10 @@ function deletionWaits(all: readonly LeaderRemovalReport[], removed: readonly Le
     ),
   ];
 }
+
+declare module '../../../../cluster/peers/requests.ts' {
+  interface Exchanges {
+    partitionRemoval: Exchange<{ readonly order: RemovalOrder | undefined }, RemovalAnswer>;
+    removalReports: Exchange<Empty, readonly LeaderRemovalReport[]>;
+  }
+}

@@ -8,9 +8,9 @@ import type { CommandIntent } from '../../../../../core/protocol/command-intents
 import { partitionNumber } from '../../../../../core/protocol/key.ts';
 import { isProblem, type Problem } from '../../../../../core/protocol/problem.ts';
 import { type Value, valueTypes } from '../../../../../core/protocol/value-types.ts';
-import { idsBetween } from '../../../../cluster/cluster-partitions.ts';
-import type { LocalReplica } from '../../../../cluster/local-replicas.ts';
 import type { Member } from '../../../../cluster/member.ts';
+import type { LocalReplica } from '../../../../cluster/replicas/local-replicas.ts';
+import { idsBetween } from '../../../../cluster/view/cluster-partitions.ts';
 import type { Answer } from '../../../../partition/replica/partition.ts';
 import { firstPositionAbove } from '../../../../partition/replica/raft/raft-entries.ts';
 import type { Cancel } from '../../../../platform/timers.ts';

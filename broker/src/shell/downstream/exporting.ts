@@ -1,23 +1,25 @@
 /** The exporters of a broker, the read model among them. */
+
 import { join } from 'node:path';
-import { partitionNumber } from '../../../core/protocol/key.ts';
-import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
-import type { LocalReplica } from '../../cluster/local-replicas.ts';
-import type { Member } from '../../cluster/member.ts';
-import type { HealthComponent } from '../../platform/health-component.ts';
-import type { Logger } from '../../platform/logger.ts';
-import type { Platform } from '../../platform/platform.ts';
-import { brokerVersion } from '../../platform/version.ts';
-import { CopyReceiver, type OtherReplicas } from '../read-model/copy/copy-receiver.ts';
-import { CopySender } from '../read-model/copy/copy-sender.ts';
-import { LocalAnswers } from '../read-model/local-answers.ts';
-import type { Retention } from '../read-model/retention.ts';
-import type { ReplicaFate } from './exporter.ts';
-import { ExporterChanges } from './exporter-changes.ts';
-import { answerPositions, positionsOfOthers } from './exporter-positions.ts';
-import { CLOSE_MS_DEFAULT, type ExporterSpec, HOLD_BYTES_DEFAULT, READ_MODEL, readExporterSpec } from './exporter-spec.ts';
-import type { ExporterStatus } from './exporter-thread.ts';
-import { Exporters } from './exporters.ts';
+import { partitionNumber } from '../../core/protocol/key.ts';
+import { isProblem, type Problem } from '../../core/protocol/problem.ts';
+import type { Member } from '../cluster/member.ts';
+import type { LocalReplica } from '../cluster/replicas/local-replicas.ts';
+import type { HealthComponent } from '../platform/health-component.ts';
+import type { Logger } from '../platform/logger.ts';
+import type { Platform } from '../platform/platform.ts';
+import { threadFile } from '../platform/thread-file.ts';
+import { brokerVersion } from '../platform/version.ts';
+import type { ReplicaFate } from './exporters/exporter.ts';
+import { ExporterChanges } from './exporters/exporter-changes.ts';
+import { answerPositions, positionsOfOthers } from './exporters/exporter-positions.ts';
+import { CLOSE_MS_DEFAULT, type ExporterSpec, HOLD_BYTES_DEFAULT, READ_MODEL, readExporterSpec } from './exporters/exporter-spec.ts';
+import type { ExporterStatus } from './exporters/exporter-thread.ts';
+import { Exporters } from './exporters/exporters.ts';
+import { CopyReceiver, type OtherReplicas } from './read-model/copy/copy-receiver.ts';
+import { CopySender } from './read-model/copy/copy-sender.ts';
+import { LocalAnswers } from './read-model/local-answers.ts';
+import type { Retention } from './read-model/retention.ts';
 
 /**
  * Longest wait for a thread that uses SQLite when it closes, in milliseconds. If the thread is ended within a statement, libsql
@@ -65,6 +67,7 @@ export class Exporting {
     this.#clusterId = settings.clusterId;
     this.exporters = new Exporters({
       specs: specsOf(settings),
+      program: threadFile(import.meta.url, 'exporter-worker'),
       folder: join(settings.dataDir, 'exporters'),
       clusterId: settings.clusterId,
       brokerVersion,

@@ -1,6 +1,6 @@
 /** A broker, its replicas and its exporters, as other members and operators see them. */
-import { type Location } from '../../core/membership/properties.ts';
-import type { PartitionStatus } from '../partition/replica/partition.ts';
+import { type Location } from '../../../core/membership/properties.ts';
+import type { PartitionStatus } from '../../partition/replica/partition.ts';
 
 /** A replica of a partition. Positions are missing if only gossip is known. */
 export type ReplicaView = Pick<PartitionStatus, 'id' | 'role' | 'term' | 'health' | 'reason'> &

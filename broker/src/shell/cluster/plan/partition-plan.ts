@@ -88,3 +88,11 @@ export function placeNewPartitions(
     return chosen.map(({ nodeId, folderId }) => ({ partitionId, nodeId, folderId }));
   });
 }
+
+/** What the leader of a partition says about it. */
+export interface PartitionGroup {
+  /** The brokers that have a replica, the leader first. */
+  readonly nodeIds: readonly number[];
+  /** How partitions were added last. Only partition 1 knows it; undefined if none was. */
+  readonly plan: PartitionPlan | undefined;
+}

@@ -1,8 +1,8 @@
 /** Which partitions the cluster has, as far as this member knows. */
-import type { MemberProperties } from '../../core/membership/properties.ts';
-import type { Partition } from '../partition/replica/partition.ts';
-import { type AddedPartition, PartitionList } from '../partition/replica/partition-list.ts';
-import type { PartitionPlan } from './placement/partition-plan.ts';
+import type { MemberProperties } from '../../../core/membership/properties.ts';
+import type { Partition } from '../../partition/replica/partition.ts';
+import { type AddedPartition, PartitionList } from '../../partition/replica/partition-list.ts';
+import type { PartitionPlan } from '../plan/partition-plan.ts';
 
 /** What members tell each other. */
 export type PartitionCounts = Pick<MemberProperties, 'partitionCount' | 'routedCount' | 'removal'>;

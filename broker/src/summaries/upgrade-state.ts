@@ -1,5 +1,12 @@
 /** How far an upgrade is. `millrace status` and the web page say the same. */
-import type { MemberBuild } from '../../../cluster/upgrade/feature-level.ts';
+
+/** The software of a broker or gateway. */
+interface MemberBuild {
+  readonly member: string;
+  readonly build: string;
+  readonly levelMax: number;
+  readonly alive: boolean;
+}
 
 export interface UpgradeState {
   /** The members of each build, by its id. */
@@ -8,7 +15,7 @@ export interface UpgradeState {
   readonly nextLevel: number | undefined;
 }
 
-export function upgradeState(level: number, builds: readonly Pick<MemberBuild, 'member' | 'build' | 'levelMax' | 'alive'>[]): UpgradeState {
+export function upgradeState(level: number, builds: readonly MemberBuild[]): UpgradeState {
   const membersOf = new Map<string, string[]>();
   for (const { build, member } of builds) membersOf.set(build, [...(membersOf.get(build) ?? []), member]);
   const highest = Math.max(level, ...builds.map(({ levelMax }) => levelMax));

@@ -2,7 +2,7 @@
 import type { Problem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { partition } from '../../../core/protocol/values/partition.ts';
-import type { LocalReplica } from '../local-replicas.ts';
+import type { LocalReplica } from './local-replicas.ts';
 
 /** For the deployment partition, which tells the others. */
 export function raiseLevelCommand(level: number): AnyCommand {

@@ -2,20 +2,20 @@
  * Makes the replicas of this broker members of their Raft groups: decides how each one begins, and connects it with the
  * other replicas and the other partitions. `Placement` says when one comes or goes.
  */
-import type { Problem } from '../../../core/protocol/problem.ts';
-import type { AnyCommand } from '../../../core/protocol/record.ts';
-import { hasOthers, hasVoted, readRecord } from '../../partition/replica/raft/raft-file.ts';
-import { DISKS_MAX, nodeIdOf, replicaIdOf } from '../../partition/replica/raft/replica-id.ts';
-import type { ClusterConnection } from '../cluster-connection.ts';
-import { idsBetween } from '../cluster-partitions.ts';
-import type { LocalReplica, LocalReplicas, ReplicaFolder, ReplicaLinks } from '../local-replicas.ts';
-import type { ClusterShape } from '../placement/distribution.ts';
-import { FirstStart } from '../placement/first-start.ts';
-import type { ReplicaHost } from '../placement/placement.ts';
-import { decodeSubmission, encodeSubmission } from '../routing/submit-codec.ts';
-import { answerGroupChanges, type Group } from './group-changes.ts';
-import { RaftPackets } from './raft-packets.ts';
-import { SoleReplicas } from './sole-replicas.ts';
+import type { Problem } from '../../core/protocol/problem.ts';
+import type { AnyCommand } from '../../core/protocol/record.ts';
+import { hasOthers, hasVoted, readRecord } from '../partition/replica/raft/raft-file.ts';
+import { DISKS_MAX, nodeIdOf, replicaIdOf } from '../partition/replica/raft/replica-id.ts';
+import type { ClusterConnection } from './cluster-connection.ts';
+import { answerGroupChanges, type Group } from './groups/group-changes.ts';
+import { RaftPackets } from './groups/raft-packets.ts';
+import { SoleReplicas } from './groups/sole-replicas.ts';
+import { FirstStart } from './placement/first-start.ts';
+import type { ReplicaHost } from './placement/placement.ts';
+import type { ClusterShape } from './plan/distribution.ts';
+import type { LocalReplica, LocalReplicas, ReplicaFolder, ReplicaLinks } from './replicas/local-replicas.ts';
+import { decodeSubmission, encodeSubmission } from './routing/submit-codec.ts';
+import { idsBetween } from './view/cluster-partitions.ts';
 
 /** What a submission says about a command whose answer nobody awaits. */
 const COMMAND_OF_PARTITION = { requestId: -1, exempt: true, isCancellable: false, isRepeated: false, knownPosition: 0 };

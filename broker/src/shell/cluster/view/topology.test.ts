@@ -1,20 +1,20 @@
 /** Members find each other through one contact point and agree on the leaders of partitions. */
 
 import { describe, expect, it } from 'vitest';
-import { encodePacket } from '../../core/membership/packet-codec.ts';
+import { encodePacket } from '../../../core/membership/packet-codec.ts';
 import {
   encodeProperties,
   type MemberProperties,
   NO_LOCATION,
   type PartitionHealth,
   type PartitionRole,
-} from '../../core/membership/properties.ts';
-import type { Logger } from '../platform/logger.ts';
-import { createSeededRandom } from '../platform/random.ts';
-import { createSimNetwork, type SimNetwork } from '../platform/simulated/sim-network.ts';
-import { createSimPlatform, type SimPlatform } from '../platform/simulated/sim-platform.ts';
-import { createSimScheduler, type SimScheduler } from '../platform/simulated/sim-scheduler.ts';
-import { type ConnectedPeers, openPeers } from './peers/connected-peers.ts';
+} from '../../../core/membership/properties.ts';
+import type { Logger } from '../../platform/logger.ts';
+import { createSeededRandom } from '../../platform/random.ts';
+import { createSimNetwork, type SimNetwork } from '../../platform/simulated/sim-network.ts';
+import { createSimPlatform, type SimPlatform } from '../../platform/simulated/sim-platform.ts';
+import { createSimScheduler, type SimScheduler } from '../../platform/simulated/sim-scheduler.ts';
+import { type ConnectedPeers, openPeers } from '../peers/connected-peers.ts';
 import { Topology } from './topology.ts';
 
 const errors: string[] = [];

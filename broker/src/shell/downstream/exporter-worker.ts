@@ -2,24 +2,24 @@
 import { mkdirSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { parentPort, workerData } from 'node:worker_threads';
-import { systemPlatform } from '../../platform/platform.ts';
-import { trustedNowMs } from '../../platform/trusted-time.ts';
-import type { Exporter, ExporterModule } from './exporter.ts';
-import { BUILT_IN_OPTIONS } from './exporter-spec.ts';
-import { batchSizeOf, PartitionExport } from './partition-export.ts';
-import type { FromExport, FromThread, ThreadSettings, ToThread } from './thread-messages.ts';
+import { systemPlatform } from '../platform/platform.ts';
+import { trustedNowMs } from '../platform/trusted-time.ts';
+import type { Exporter, ExporterModule } from './exporters/exporter.ts';
+import { BUILT_IN_OPTIONS } from './exporters/exporter-spec.ts';
+import { batchSizeOf, PartitionExport } from './exporters/partition-export.ts';
+import type { FromExport, FromThread, ThreadSettings, ToThread } from './exporters/thread-messages.ts';
 
 /** Longest time to load a module and create its exporter, in milliseconds. The start of the broker waits for it. */
 const CREATE_MS_MAX = 120_000;
 
 /** The exporters of the broker itself. */
 const builtIns: Readonly<Record<string, () => Promise<ExporterModule>>> = {
-  'read-model': () => import('../read-model/read-model-exporter.ts'),
-  'json-lines': () => import('./targets/json-lines.ts'),
-  postgres: () => import('./targets/postgres.ts'),
-  opensearch: () => import('./targets/opensearch.ts'),
-  elasticsearch: () => import('./targets/opensearch.ts'),
-  kafka: () => import('./targets/kafka.ts'),
+  'read-model': () => import('./read-model/read-model-exporter.ts'),
+  'json-lines': () => import('./exporters/targets/json-lines.ts'),
+  postgres: () => import('./exporters/targets/postgres.ts'),
+  opensearch: () => import('./exporters/targets/opensearch.ts'),
+  elasticsearch: () => import('./exporters/targets/opensearch.ts'),
+  kafka: () => import('./exporters/targets/kafka.ts'),
 } satisfies Record<keyof typeof BUILT_IN_OPTIONS | 'read-model', unknown>;
 
 const port = parentPort;

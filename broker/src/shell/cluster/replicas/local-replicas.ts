@@ -3,19 +3,19 @@
  * which replicas there shall be; whoever reads them is told through a `ReplicaObserver`.
  */
 
-import type { DiskState } from '../../core/membership/properties.ts';
-import { PARTITIONS_PER_CLUSTER, partitionNumber } from '../../core/protocol/key.ts';
-import { isProblem } from '../../core/protocol/problem.ts';
-import { JobWaits } from '../partition/replica/jobs/job-waits.ts';
-import type { OpenedPartition, OpenPartition, OpenPartitionOptions, OpenPartitionProblem } from '../partition/replica/open-options.ts';
-import type { Partition } from '../partition/replica/partition.ts';
-import { hasReplica } from '../partition/replica/raft/raft-file.ts';
-import type { Logger } from '../platform/logger.ts';
-import type { ProvenanceStore } from './cluster-identity.ts';
-import { idsBetween } from './cluster-partitions.ts';
-import type { PartitionPlan } from './placement/partition-plan.ts';
-import { FeatureLevel, type LevelStore } from './upgrade/feature-level.ts';
-import { ownBuild } from './upgrade/own-build.ts';
+import type { DiskState } from '../../../core/membership/properties.ts';
+import { PARTITIONS_PER_CLUSTER, partitionNumber } from '../../../core/protocol/key.ts';
+import { isProblem } from '../../../core/protocol/problem.ts';
+import { JobWaits } from '../../partition/replica/jobs/job-waits.ts';
+import type { OpenedPartition, OpenPartition, OpenPartitionOptions, OpenPartitionProblem } from '../../partition/replica/open-options.ts';
+import type { Partition } from '../../partition/replica/partition.ts';
+import { hasReplica } from '../../partition/replica/raft/raft-file.ts';
+import type { Logger } from '../../platform/logger.ts';
+import type { ProvenanceStore } from '../peers/provenance.ts';
+import type { PartitionPlan } from '../plan/partition-plan.ts';
+import { FeatureLevel, type LevelStore } from '../upgrade/feature-level.ts';
+import { ownBuild } from '../upgrade/own-build.ts';
+import { idsBetween } from '../view/cluster-partitions.ts';
 
 /** An open replica. */
 export type LocalReplica = Extract<OpenedPartition, { readonly partition: Partition }>;

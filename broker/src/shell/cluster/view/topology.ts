@@ -3,16 +3,16 @@
  * is a hint for routing: the leader that is named may just have lost its role.
  */
 
-import { Membership } from '../../core/membership/membership.ts';
-import { decodePacket, encodePacket } from '../../core/membership/packet-codec.ts';
-import { decodeProperties, encodeProperties, findLeader, type MemberProperties } from '../../core/membership/properties.ts';
-import type { MemberState, MemberStatus } from '../../core/membership/types.ts';
-import { isProblem } from '../../core/protocol/problem.ts';
-import type { Logger } from '../platform/logger.ts';
-import type { Platform } from '../platform/platform.ts';
+import { Membership } from '../../../core/membership/membership.ts';
+import { decodePacket, encodePacket } from '../../../core/membership/packet-codec.ts';
+import { decodeProperties, encodeProperties, findLeader, type MemberProperties } from '../../../core/membership/properties.ts';
+import type { MemberState, MemberStatus } from '../../../core/membership/types.ts';
+import { isProblem } from '../../../core/protocol/problem.ts';
+import type { Logger } from '../../platform/logger.ts';
+import type { Platform } from '../../platform/platform.ts';
+import type { ConnectedPeers } from '../peers/connected-peers.ts';
 import type { PartitionCounts } from './cluster-partitions.ts';
-import { RivalLeaders } from './groups/rival-leaders.ts';
-import type { ConnectedPeers } from './peers/connected-peers.ts';
+import { RivalLeaders } from './rival-leaders.ts';
 
 /** Time between two ticks of the membership. Its default settings are made for this. */
 const TICK_MS = 100;

@@ -6,6 +6,10 @@ import type { GatewayMetrics } from '../../gateway/service/gateway-metrics.ts';
 import { listen } from '../../platform/listen.ts';
 import { createSharedAbort } from '../../platform/shared-abort.ts';
 import { addForwarding } from '../fleet/forwarding.ts';
+import { type GuardOptions, guardedServices } from '../grpc/guarded-services.ts';
+import { healthHandlers, healthService } from '../grpc/health.ts';
+import { addReflection } from '../grpc/reflection.ts';
+import { refusalsOfWork } from '../grpc/work-refusal.ts';
 import { CommandStreams } from '../v1/command-stream.ts';
 import { addMillraceServices } from '../v1/millrace-services.ts';
 import type { HandlersOf, ServiceHost } from '../wire/calls.ts';
@@ -13,10 +17,6 @@ import { type ConnectionServer, GrpcServer, type GrpcServerOptions } from '../wi
 import { createListener, type TlsFiles } from '../wire/listener.ts';
 import { gatewayService } from '../zeebe/gateway-service.ts';
 import { rpcs } from '../zeebe/rpc/rpcs.ts';
-import { type GuardOptions, guardedServices } from './guarded-services.ts';
-import { healthHandlers, healthService } from './health.ts';
-import { addReflection } from './reflection.ts';
-import { refusalsOfWork } from './work-refusal.ts';
 
 /**
  * Extra time before the connections are closed by force, ms. Calls that end exactly at the end of
@@ -98,7 +98,7 @@ export async function serveGrpc<Context extends ServiceContext>(
 
 async function createServer(options: PortOptions, context: ServiceContext): Promise<ConnectionServer> {
   if (options.transport !== 'grpc-js') return new GrpcServer({ ...options, refusalOf: refusalsOfWork(context) });
-  const { GrpcJsServer } = await import('./grpc-js-server.ts');
+  const { GrpcJsServer } = await import('../grpc/grpc-js-server.ts');
   return new GrpcJsServer(options.timers);
 }
 

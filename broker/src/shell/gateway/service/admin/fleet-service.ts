@@ -13,8 +13,8 @@ import type {
   RemoveClusterRequest,
   SetClusterWeightRequest,
 } from '@millrace/proto/v1/fleet';
-import type { Caller } from '../service/authorization/caller.ts';
-import type { Refusal } from '../service/refusal.ts';
+import type { Caller } from '../authorization/caller.ts';
+import type { Refusal } from '../refusal.ts';
 
 /** The response of most changes. */
 export interface ListAfterwards {

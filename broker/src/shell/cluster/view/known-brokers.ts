@@ -1,11 +1,11 @@
 /** The other brokers of the cluster, as this member knows them by gossip. */
-import { type Location, NO_LOCATION } from '../../core/membership/properties.ts';
-import { isProblem } from '../../core/protocol/problem.ts';
-import { parseAddress } from '../platform/network.ts';
+import { type Location, NO_LOCATION } from '../../../core/membership/properties.ts';
+import { isProblem } from '../../../core/protocol/problem.ts';
+import { parseAddress } from '../../platform/network.ts';
+import type { ConnectedPeers } from '../peers/connected-peers.ts';
+import type { PeerRequests } from '../peers/peer-requests.ts';
 import type { BrokerView, ReplicaView } from './broker-view.ts';
 import { idsBetween } from './cluster-partitions.ts';
-import type { ConnectedPeers } from './peers/connected-peers.ts';
-import type { PeerRequests } from './peers/peer-requests.ts';
 import type { KnownMember, Topology } from './topology.ts';
 
 /** How long to wait for what other brokers say about themselves, in milliseconds. */

@@ -1,19 +1,30 @@
 /** Behind a proxy, each cluster lists the suspension of a process or job type. People want to see it once. */
-import { clusterOfKey } from '../../../core/protocol/key.ts';
-import type { Item } from './collections.ts';
+import { clusterOfKey } from '../core/protocol/key.ts';
 
 /** The clocks of two clusters can differ by this time, ms. */
 const CLOCK_SPREAD_MS = 5_000;
 
-export type DistinctSuspension = Item<'suspensions'> & { readonly clusterIds: number[] };
+/** A suspension as the history of one cluster lists it. */
+interface ListedSuspension {
+  readonly suspensionKey: string;
+  readonly kind: string;
+  readonly name: string | null;
+  readonly tenantId: string | null;
+  readonly processInstanceKey: string | null;
+  readonly startDate: string;
+  readonly endDate: string | null;
+  readonly resumedBy: string | null;
+}
+
+export type DistinctSuspension<Item> = Item & { readonly clusterIds: number[] };
 
 /**
  * Merges the copies of each suspension, and returns the newest first. It lasts from the earliest start to the latest end.
  * Copies have no common id, so ended ones belong together if their times overlap.
  */
-export function distinctSuspensions(items: readonly Item<'suspensions'>[]): readonly DistinctSuspension[] {
-  const distinct: DistinctSuspension[] = [];
-  const candidates = new Map<string, DistinctSuspension[]>();
+export function distinctSuspensions<Item extends ListedSuspension>(items: readonly Item[]): readonly DistinctSuspension<Item>[] {
+  const distinct: DistinctSuspension<Item>[] = [];
+  const candidates = new Map<string, DistinctSuspension<Item>[]>();
   // Items come newest first, and those of the same millisecond keep their order.
   for (const item of items.toReversed().sort((a, b) => Date.parse(a.startDate) - Date.parse(b.startDate))) {
     const { kind, name, tenantId, processInstanceKey, startDate, endDate, resumedBy } = item;
@@ -33,6 +44,6 @@ export function distinctSuspensions(items: readonly Item<'suspensions'>[]): read
   return distinct.reverse();
 }
 
-function endMsOf({ endDate }: Item<'suspensions'>): number {
+function endMsOf({ endDate }: ListedSuspension): number {
   return endDate === null ? Number.POSITIVE_INFINITY : Date.parse(endDate);
 }

@@ -1,0 +1,68 @@
+/** What the operations of a broker need of the link to the other clusters of its fleet. `link/` implements it. */
+import type { ClusterReport } from '@millrace/proto/v1/fleet';
+import type { PartitionReport, ReportDetails } from '../../../core/engine/fleet/report.ts';
+import type { AnyCommand } from '../../../core/protocol/record.ts';
+import type { Value } from '../../../core/protocol/value-types.ts';
+import type { CommandRpc } from './command-rpc.ts';
+import type { Locate, Located } from './moved-keys.ts';
+import type { Refusal } from './refusal.ts';
+import type { Requester, WrittenCommand } from './submit.ts';
+
+export interface ClusterLink {
+  /** This cluster, as it serves the others. */
+  readonly own: MemberCluster & {
+    readonly id: number;
+    locate(keys: readonly bigint[]): Promise<Located | Refusal>;
+    carry(address: LinkAddress, commands: Buffer): Promise<object | Refusal>;
+  };
+  /** Reaches the instances that have moved to other clusters. */
+  readonly moved: {
+    others(): Promise<readonly (readonly [number, Locate])[]>;
+    forward<Request, Response>(
+      clusterId: number,
+      rpc: CommandRpc<Request, Response>,
+      request: Request,
+      requester: Requester,
+    ): Promise<readonly [result: Response | Refusal, written?: WrittenCommand | undefined]>;
+  };
+  status(): readonly LinkStatus[];
+}
+
+export type Fleet = Value<'FLEET'>;
+
+/** See `InspectMemberResponse` in `link.proto`. */
+export interface Inspection
+  extends Pick<PartitionReport, 'fleet' | 'keys' | 'definitions' | 'digest' | 'startEvents' | 'searchedEra' | 'heldHashes'> {
+  readonly report: ClusterReport;
+  readonly origin: string;
+  readonly addresses: readonly string[];
+  readonly leaders: string;
+  readonly owedClusters: readonly number[];
+}
+
+/** A cluster as the work on a fleet uses it, whether it is the own one or another. */
+export interface MemberCluster {
+  inspect(details?: Partial<ReportDetails>): Promise<Inspection | Refusal>;
+  /** Processes a FLEET or FLEET_COPY command on its deployment partition. Resolves with what that knows afterwards. */
+  submit(command: AnyCommand): Promise<Fleet | Refusal>;
+}
+
+/** Who sends commands to whom. See `CarryCommandsRequest` in `link.proto`. */
+export interface LinkAddress {
+  readonly fleetId: string;
+  readonly fromIdentity: string;
+  readonly fromTimeline: number;
+  readonly toIdentity: string;
+  readonly partitionId: number;
+}
+
+/** The link to one other cluster. `link-metrics.ts` describes the members. */
+export interface LinkStatus {
+  readonly clusterId: number;
+  readonly sent?: number;
+  readonly dropped?: number;
+  readonly failures?: number;
+  readonly queuedBytes?: number;
+  readonly up?: boolean;
+  readonly behind?: boolean | undefined;
+}
