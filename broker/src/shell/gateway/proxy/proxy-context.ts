@@ -13,7 +13,9 @@ import type { ClockControl, ServiceContext } from '../service/gateway-context.ts
 import { GatewayMetrics } from '../service/gateway-metrics.ts';
 import { CanceledJobs } from '../service/jobs/canceled-jobs.ts';
 import { mergeJobLimits } from '../service/list-job-limits.ts';
+import { operations } from '../service/operations.ts';
 import type { Refusal } from '../service/refusal.ts';
+import type { Repairs } from '../service/repairs.ts';
 import type { Requester, Submit } from '../service/submit.ts';
 import { LocalWorkers } from '../service/workers/local-workers.ts';
 import type { ProxyParts } from './cluster-route.ts';
@@ -63,14 +65,21 @@ export function openProxyService(options: ProxyOptions): ProxyService {
   // Expressions that the proxy evaluates itself see the moves that it has passed on.
   const ownClock = createControlledClock(clock);
   const workers = new LocalWorkers(ownClock);
-  const submit: Submit = (rpc, request, caller, index) => new ProxySubmission(rpc, context, request, caller, index).start();
+  const submit: Submit = (rpc, request, caller, index) => {
+    if (rpc.operation === operations.resolveIncident) jobs.endIdleOffers();
+    new ProxySubmission(rpc, context, request, caller, index).start();
+  };
+  const startBatch: Repairs['startBatch'] = (head, ...rest) => {
+    if (head.operationType === 'RESOLVE_INCIDENT') jobs.endIdleOffers();
+    return repairs.startBatch(head, ...rest);
+  };
   const context: ProxyContext = {
     clusters,
     cluster: topology,
     submit: withForeignClusters(submit, { clusters, timers, clock, metrics }),
     jobSources: jobs,
     canceledJobs: new CanceledJobs(fleetCancelFeed(clusters, timers), clock),
-    repairs,
+    repairs: { ...repairs, startBatch },
     workers,
     workerQueries: fleetWorkers(clusters, workers),
     fleet: proxyFleet(clusters),

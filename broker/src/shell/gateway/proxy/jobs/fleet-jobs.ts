@@ -76,6 +76,14 @@ export class FleetJobs implements JobSources, JobSource<RelayedJob> {
     return Promise.resolve();
   }
 
+  /**
+   * Ends the offers that no worker waits behind. Call it before incidents are resolved: such an offer may ask for all variables,
+   * and a job that is too large for it would get its incident again.
+   */
+  endIdleOffers(): void {
+    for (const siblings of this.#kinds.values()) for (const kind of siblings.values()) kind.release();
+  }
+
   /** Must be awaited after the last poll and stream have ended, and before the channels close. */
   close(): Promise<void> {
     this.#stopListening();
