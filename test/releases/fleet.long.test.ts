@@ -2,6 +2,7 @@
 import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as wait } from 'node:timers/promises';
 import { type Client, createClient } from '@millrace/client';
 import { FleetService } from '@millrace/proto/v1/fleet';
 import { expect, onTestFinished, test } from 'vitest';
@@ -39,7 +40,7 @@ test('a new cluster gets the deployments of one with data of the last release, a
   const { waiting } = unpackFixture(fixtureFile(releases.at(-1) as Release), place('old'));
   const [old, fresh] = await Promise.all([
     fleet.addCluster({ dataDir: place('old'), partitions: '2', clock: 'controlled' }),
-    fleet.addCluster(),
+    fleet.addCluster({ clock: 'controlled' }),
   ]);
   const { client, channel } = connect(await fleet.addProxy());
   const definitions = async ({ restAddress }: typeof old): Promise<string[]> => {
@@ -146,4 +147,40 @@ test('a restored home decides nothing until another one is forced, and then has 
   await client.cancelInstance({ processInstanceKey: kept.processInstanceKey });
   await deploy(3);
   await expect.poll(() => direct.createInstance({ processId: 'service-task' }), { timeout }).toMatchObject({ version: 1003 });
+}, 180_000);
+
+test('ids count once while a restored cluster is activated, also after a change of the list since its backup', async () => {
+  const { fleet, place } = setUp();
+  const flags = { readModel: 'off' };
+  const [, second] = await Promise.all([
+    fleet.addCluster(flags),
+    fleet.addCluster({ ...flags, dataDir: place('1'), archive: place('archive') }),
+  ]);
+  const { client } = connect(await fleet.addProxy());
+  await expect.poll(() => client.deploy(SERVICE_TASK), { timeout }).toBeDefined();
+  await expect.poll(() => client.listClusters(), { timeout }).toMatchObject({ clusters: [{ state: 'active' }, { state: 'active' }] });
+  /** Repeats the call until it has a definite answer. Undefined: the id is in use. */
+  const create = async (id: string): Promise<string | undefined> => {
+    for (;;) {
+      const named = id.startsWith('order') ? { businessId: id } : { requestId: id };
+      const result = await client.createInstance({ processId: 'service-task', ...named }).catch(String);
+      if (typeof result !== 'string') return result.processInstanceKey;
+      if (result.includes('ALREADY_EXISTS')) return undefined;
+      await wait(20);
+    }
+  };
+  const ids = Array.from({ length: 24 }, (_, index) => `${index % 2 === 0 ? 'order' : 'request'}-${index}`);
+  const keys = await Promise.all(ids.map(create));
+  expect(keys.some((key) => BigInt(key ?? 0) >> 57n === 1n)).toBe(true);
+  await connect(second).client.takeBackup();
+  await client.addCluster({ addresses: [(await fleet.addCluster(flags)).gatewayAddress] });
+  await second.stop();
+  rmSync(place('1'), { recursive: true });
+  await restore({ locations: [place('archive')], mode: 'restore', dataDir: place('1') });
+  await connect(await fleet.startCluster(1)).client.resumeCluster();
+  const repeats = Promise.all(ids.map(create));
+  await expect.poll(() => client.activateCluster({ clusterId: 1 }).then(() => true), { timeout }).toBe(true);
+  const isFirst = (key: string | undefined, index: number): boolean => key === undefined || key === keys[index];
+  expect((await repeats).every(isFirst)).toBe(true);
+  expect((await Promise.all(ids.map(create))).every(isFirst)).toBe(true);
 }, 180_000);

@@ -1,7 +1,8 @@
 /** The commands that make one RPC each. They use the same client as applications. */
 
-import type { AwaitResultRequest, CreateInstanceRequest, Duration, Written } from '@millrace/client';
+import type { AwaitResultRequest, Client, CreateInstanceRequest, Deployed, Duration, Written } from '@millrace/client';
 import { jsonObject, keyOf, pair, positiveNumber, wholeNumber } from './arguments.ts';
+import { warnOfFiles } from './clusters/foreign-models.ts';
 import { deployableFiles } from './deployable-files.ts';
 import { UsageError } from './exit.ts';
 import { keyOfInstance } from './questions/instances.ts';
@@ -145,19 +146,26 @@ const instanceCommands: readonly RpcCommand[] = [
   },
 ];
 
+async function deploy(client: Client, paths: readonly string[]): Promise<Deployed> {
+  const files = deployableFiles(paths);
+  const deployed = await client.deploy(files);
+  await warnOfFiles(client, files);
+  return deployed;
+}
+
 const resourceCommands: readonly RpcCommand[] = [
   {
     name: 'deploy-resource',
     alias: 'deploy',
     description: 'deploy processes, decisions and forms, all or none; takes files and folders',
     arguments: '<files...>',
-    run: (client, files) => client.deploy(deployableFiles(files)),
+    run: deploy,
   },
   {
     name: 'deploy-process',
     description: 'deploy files; the older name of deploy-resource',
     arguments: '<files...>',
-    run: (client, files) => client.deploy(deployableFiles(files)),
+    run: deploy,
   },
   {
     name: 'delete-resource',

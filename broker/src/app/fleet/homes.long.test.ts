@@ -1,24 +1,9 @@
 /** Draining and removing clusters, and the ways in which a fleet gets another home. */
 import { expect, test } from 'vitest';
 import { isNoCreates } from '../../core/protocol/fleet-refusals.ts';
-import { LinkedClusters, model, problemOf, spec } from './linked-clusters.suite.ts';
+import { LinkedClusters, model, problemOf, running, spec, timed } from './linked-clusters.suite.ts';
 
 const version = (count: number) => model('service-task.bpmn', (text) => `${text}<!-- ${count} -->`);
-/** Its instances wait for a job, so they can be counted. */
-const timed = (timer: string) =>
-  model('service-task.bpmn', (text) =>
-    text
-      .replaceAll('"service-task"', '"timed"')
-      .replace(
-        /<bpmn:startEvent id="(\w+)"[^>]*?(\/>|>.*?<\/bpmn:startEvent>)/s,
-        `<bpmn:startEvent id="$1"><bpmn:timerEventDefinition>${timer}</bpmn:timerEventDefinition></bpmn:startEvent>`,
-      ),
-  );
-
-function started(clusters: LinkedClusters, name: string): number {
-  const { definitions, elements } = clusters.state(name);
-  return elements.instanceCount(definitions.latest('<default>', 'timed')?.value.processDefinitionKey ?? -1);
-}
 
 test('a draining cluster refuses creates, counts down, and is removed only when it is empty', async () => {
   const clusters = await LinkedClusters.founded('a', 'b');
@@ -80,7 +65,7 @@ test('a draining home hands over: each due date fires once, and versions and key
   await clusters.until(() => clusters.list('c').homeId === 2);
   expect([...clusters.state('c').timers.table.entries()].map(([, { value }]) => value)).toEqual([before]);
   await clusters.scheduler.runFor(5_000);
-  expect(['a', 'b', 'c'].map((name) => started(clusters, name))).toEqual([2, 0, 3]);
+  expect(['a', 'b', 'c'].map((name) => running(clusters, name, 'timed'))).toEqual([2, 0, 3]);
   const [third] = (await clusters.deploy('c', version(3))).value.processesMetadata;
   expect(third?.version).toBe(3);
   expect(third?.processDefinitionKey).toBeGreaterThan(resourceKey);

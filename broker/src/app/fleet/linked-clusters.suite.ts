@@ -43,6 +43,22 @@ export function model(name: string, change: (text: string) => string = (text) =>
   return { resourceName: name, resource: new TextEncoder().encode(change(text)) };
 }
 
+/** The process `timed`. Its instances wait for a job, so they can be counted. */
+export const timed = (timer: string): ReturnType<typeof model> =>
+  model('service-task.bpmn', (text) =>
+    text
+      .replaceAll('"service-task"', '"timed"')
+      .replace(
+        /<bpmn:startEvent id="(\w+)"[^>]*?(\/>|>.*?<\/bpmn:startEvent>)/s,
+        `<bpmn:startEvent id="$1"><bpmn:timerEventDefinition>${timer}</bpmn:timerEventDefinition></bpmn:startEvent>`,
+      ),
+  );
+
+export function running(clusters: LinkedClusters, name: string, processId: string, partitionId = 1): number {
+  const { definitions, elements } = clusters.state(name, partitionId);
+  return elements.instanceCount(definitions.latest('<default>', processId)?.value.processDefinitionKey ?? -1);
+}
+
 export function spec(name: string, fields: Partial<ClusterSpec> = {}): ClusterSpec {
   return ClusterSpec.create({ addresses: [`${name}:1`], ...fields });
 }
@@ -52,6 +68,8 @@ export class LinkedClusters {
   readonly scheduler = createSimScheduler(createSeededRandom(1));
   /** Machines that reach no other cluster, and that none reaches. */
   readonly cutOff = new Set<string>();
+  /** Machines that reach no other cluster, but that the others reach. */
+  readonly unheard = new Set<string>();
   /** Small segments make a simulated disk fast. */
   segmentBytes = 64 * 1024;
   /** Whether logs are deleted as soon as the stored state covers them, so that a replica that was away needs a snapshot. */
@@ -116,6 +134,14 @@ export class LinkedClusters {
     this.network.kill(name);
     machine.disk = machine.disk.crash({ kind: 'all' });
     machine.stores = machine.stores.crash(() => 0);
+  }
+
+  /** Kills a broker, and starts it with its data and further flags. */
+  restart(name: string, flags: ConfigSources['flags']): Promise<void> {
+    this.kill(name);
+    const machine = this.#machines.get(name) as Machine;
+    this.#machines.set(name, { ...machine, flags: { ...machine.flags, ...flags } });
+    return this.start(name);
   }
 
   /** Gives the data of a dead machine to one with another address. */
@@ -248,7 +274,7 @@ export class LinkedClusters {
   ): void {
     const name = addresses.map((address) => address.slice(0, -2)).find((one) => this.#machines.get(one)?.running !== undefined);
     if (name === undefined) return finish({ code: status.UNAVAILABLE, problem: 'connection refused', isUnwritten: true, isAnswer: false });
-    if (name !== from && (this.cutOff.has(from) || this.cutOff.has(name))) return;
+    if (name !== from && (this.unheard.has(from) || this.cutOff.has(from) || this.cutOff.has(name))) return;
     const fail = ({ code, details }: Failure): void => finish({ code, problem: details, isUnwritten: false, isAnswer: true });
     const [definition, handler] = this.broker(name).methods.get(path) ?? [];
     if (definition === undefined || handler === undefined) return fail({ code: status.UNIMPLEMENTED, details: path });

@@ -1,7 +1,7 @@
 /** A cluster that restarts hears from the others before it does its overdue work. */
 import { expect, test } from 'vitest';
 import { extended, file, message, path, referring, tag } from '../../core/model/testing/bpmn-xml.ts';
-import { LinkedClusters, model, problemOf, spec } from './linked-clusters.suite.ts';
+import { LinkedClusters, model, problemOf, running, spec } from './linked-clusters.suite.ts';
 
 const TIMER = '<bpmn:timerEventDefinition><bpmn:timeDuration>PT3S</bpmn:timeDuration></bpmn:timerEventDefinition>';
 
@@ -27,11 +27,6 @@ const TIMED = model('service-task.bpmn', (text) =>
     '<bpmn:startEvent id="$1"><bpmn:timerEventDefinition><bpmn:timeCycle>R1/PT3S</bpmn:timeCycle></bpmn:timerEventDefinition></bpmn:startEvent>',
   ),
 );
-
-function running(clusters: LinkedClusters, name: string, processId: string, partitionId = 1): number {
-  const { definitions, elements } = clusters.state(name, partitionId);
-  return elements.instanceCount(definitions.latest('<default>', processId)?.value.processDefinitionKey ?? -1);
-}
 
 test('a message that an overdue timer throws reaches an instance that began to wait during the outage', async () => {
   const clusters = await LinkedClusters.founded('a', 'b');

@@ -8,7 +8,17 @@ export function fleetLink(assembly: Assembly): void {
   const { config, platform, log, openChannel } = assembly.environment;
   const { clusterId, dataDir, advertiseHost } = config;
   const barrier = assembly.find('archiver') && (() => assembly.get('archive').barrier());
-  const link = new FleetLink({ clusterId, dataDir, advertiseHost, barrier, member: assembly.get('member'), platform, log, openChannel });
+  const link = new FleetLink({
+    clusterId,
+    dataDir,
+    advertiseHost,
+    options: config,
+    barrier,
+    member: assembly.get('member'),
+    platform,
+    log,
+    openChannel,
+  });
   assembly.provide('fleetLink', link);
   assembly.onStop(() => link.close());
 }

@@ -6,7 +6,9 @@ import { isConfirmed } from '../confirmation.ts';
 import { UsageError } from '../exit.ts';
 import { print, printError, printResult } from '../output.ts';
 import { NO_FLEET, printClusters, printFaults } from './cluster-table.ts';
+import { costOfForce, costOfLoss, costOfParting } from './consequences.ts';
 import { drain } from './drain.ts';
+import { warnOfDeployed } from './foreign-models.ts';
 import { ALLOW_SIGNALS } from './move-run.ts';
 import { planCommand } from './plan-command.ts';
 import { isProxy } from './proxy-status.ts';
@@ -48,6 +50,7 @@ const commands: readonly ClientCommand[] = [
       });
       // A cluster that is in the list already keeps its weight in the first call.
       if (weight !== undefined) await client.setClusterWeight({ clusterId: added.clusterId, weight });
+      if (added.foreign) await warnOfDeployed(client, added.clusterId);
       const joining = added.state === 'joining' ? ": it becomes active when it has all deployments, see 'millrace clusters'" : '';
       return done(json, `${added.foreign ? 'foreign ' : ''}cluster ${added.clusterId} is ${added.state}${joining}`, added);
     },
@@ -101,22 +104,14 @@ const commands: readonly ClientCommand[] = [
   },
   {
     name: 'lost',
-    description: 'stop waiting for a cluster that does not come back; ids that it holds can then be used twice; says what that means first',
+    description:
+      'stop waiting for a cluster that is down, until you activate or remove it; ids that it holds can then be used twice; says what that means first',
     arguments: '<id>',
     options: [YES],
     async run(call) {
-      const { clusterId, reachable } = listed(await call.client.listClusters(), idOf(call));
-      const lines = [
-        ...(reachable === true
-          ? [`Cluster ${clusterId} still answers. 'millrace clusters drain ${clusterId}' retires it without any loss.`]
-          : []),
-        `If you declare cluster ${clusterId} lost, you accept this:`,
-        '- Request, business and message ids that it holds can be used a second time, so a repeated call can start a second instance.',
-        '- Its instances, and the messages that it has accepted, are out of reach. Searches leave it out.',
-        '- Signals that wait for it are dropped. Messages for its instances wait for it only within their time to live.',
-        `Its data is not deleted. If it returns, 'millrace clusters activate ${clusterId}' takes it back.`,
-      ];
-      if (!(await isAccepted(call, lines, 'Declare it lost?'))) return false;
+      const cluster = listed(await call.client.listClusters(), idOf(call));
+      const { clusterId } = cluster;
+      if (!(await isAccepted(call, costOfLoss(cluster), 'Declare it lost?'))) return false;
       await call.client.declareClusterLost({ clusterId });
       return done(call.json, `cluster ${clusterId} is lost: calls with ids no longer wait for it`, { clusterId });
     },
@@ -132,18 +127,9 @@ const commands: readonly ClientCommand[] = [
 
 async function forceHome(call: CommandCall): Promise<boolean> {
   const fleet = await call.client.listClusters();
-  const { clusterId } = listed(fleet, idOf(call));
-  // A home that was restored from a backup is forced in its own place.
-  const isOther = clusterId !== fleet.homeId;
-  const lines = [
-    `If cluster ${clusterId} becomes the home ${isOther ? `in place of cluster ${fleet.homeId}` : 'again after a restore'}, you accept this:`,
-    `- Deployments that cluster ${clusterId} does not have are deleted everywhere: deploy them again.`,
-    '- The next version of each process, decision and form is 1,000 higher.',
-    isOther
-      ? `- A timer start event can fire twice, if cluster ${fleet.homeId} is only cut off.`
-      : 'If it works as the home, nothing changes.',
-  ];
-  if (!(await isAccepted(call, lines, 'Force it?'))) return false;
+  const cluster = listed(fleet, idOf(call));
+  const { clusterId } = cluster;
+  if (!(await isAccepted(call, costOfForce(cluster, fleet.homeId), 'Force it?'))) return false;
   await call.client.forceHome({ clusterId });
   return done(call.json, `cluster ${clusterId} is the home`, { clusterId });
 }
@@ -151,10 +137,7 @@ async function forceHome(call: CommandCall): Promise<boolean> {
 async function standAlone(call: CommandCall): Promise<boolean> {
   const clusterId = idOf(call);
   if (await isProxy(call.client)) throw new UsageError(`--alone is not for a proxy: name a broker of cluster ${clusterId} with --address`);
-  const lines = [
-    `Cluster ${clusterId} will take new instances and deployments by itself. It no longer gets the messages of its former fleet.`,
-  ];
-  if (!(await isAccepted(call, lines, 'Part it from the fleet?'))) return false;
+  if (!(await isAccepted(call, costOfParting(clusterId), 'Part it from the fleet?'))) return false;
   await call.client.forceHome({ clusterId, alone: true });
   return done(call.json, `cluster ${clusterId} is the only cluster of a new fleet`, { clusterId });
 }

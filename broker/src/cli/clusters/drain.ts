@@ -6,6 +6,7 @@ import { UsageError } from '../exit.ts';
 import { print, printError, printResult } from '../output.ts';
 import { describeLeft, drainedText } from './cluster-table.ts';
 import { evacuate } from './evacuation.ts';
+import { warnOfDeployed } from './foreign-models.ts';
 import { isComplete, moveRequest, printOutcome } from './move-run.ts';
 import { unlessPassing } from './passing-errors.ts';
 
@@ -51,7 +52,7 @@ async function countDown({ client, json }: CommandCall, clusterId: number, waits
     if (cluster !== null && cluster.state !== 'draining')
       return failed(`cluster ${clusterId} is ${cluster.state}: somebody has ended the drain`);
     if (left === 'nothing') return said(json, drainedText(clusterId), cluster);
-    if (cluster?.foreign === true) return said(json, foreign, cluster);
+    if (cluster?.foreign === true) return await warnOfDeployed(client, clusterId).then(() => said(json, foreign, cluster));
     const line =
       left === undefined
         ? 'left: unknown, because the cluster does not answer'

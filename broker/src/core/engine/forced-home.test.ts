@@ -1,6 +1,10 @@
-/** The list that a forced home decides, when the standby of the former one asks for it. */
+/** The list and the keys after a forced home, a promotion or a restore. */
 import { expect, test } from 'vitest';
-import { clusterEntry } from '../protocol/values/fleet.ts';
+import type { FleetEntry } from '../protocol/fleet-list.ts';
+import { formerOwnersOf, ownerOf, settled, withEra } from '../protocol/text-owner.ts';
+import { clusterEntry, fleet as fleetType } from '../protocol/values/fleet.ts';
+import { timeline } from '../protocol/values/timeline.ts';
+import { activated } from './fleet/list-changes.ts';
 import { EngineFleet } from './testing/engine-fleet.suite.ts';
 
 function force(identity: string) {
@@ -18,4 +22,34 @@ test('the standby replaces its former site in the same list, so the two never sh
 
 test('the copy of another cluster is refused, and forces nothing', () => {
   expect(force('other')).toMatchObject({ answer: { recordType: 'COMMAND_REJECTION' }, list: { epoch: 1 } });
+});
+
+test('a promoted cluster keeps clear of the keys of its former site, which a forced home has moved on', () => {
+  const firstKey = 2 ** 45;
+  const [former, promoted] = [false, true].map((isPromoted) => {
+    const fleet = new EngineFleet([1, 1], []);
+    fleet.change({ 0: 'active', 1: 'active' });
+    const { state } = fleet.engine(1);
+    if (isPromoted) state.timeline.restored(7, timeline.codec.complete({ promotion: 'FORCED' }));
+    const list = { ...fleet.list, epoch: 2, homeId: 0 };
+    fleet.submit(1, 'FLEET', 'ADOPT', { list, succession: { ...fleetType.codec.initial.succession, firstKey } });
+    fleet.submit(1, 'FLEET_COPY', 'APPLY', { fleetId: list.fleetId, epoch: 2, homeId: 0, revision: firstKey });
+    return state.partition.lastKey;
+  });
+  expect(former).toBe(firstKey);
+  expect(promoted).toBeGreaterThan(firstKey + 2 ** 35);
+});
+
+test('a restored cluster is asked about the ids that it has owned at the time of its backup', () => {
+  const fleet = new EngineFleet([1, 1, 1], []);
+  fleet.change({ 0: 'active', 1: 'active' });
+  const ids = Array.from({ length: 40 }, (_, index) => `order-${index}`).filter((id) => ownerOf(fleet.list, id) === 1);
+  fleet.change({ 2: 'active' });
+  const before = settled(fleet.list, 1, fleet.list.era);
+  expect(ids.some((id) => ownerOf(before, id) === 2)).toBe(true);
+  const clusters = before.clusters.map((entry) =>
+    entry.id === 1 ? (activated(entry, { ...entry, timeline: 7 }, before) as FleetEntry) : entry,
+  );
+  const after = withEra(before, { ...before, clusters });
+  expect(ids.filter((id) => !formerOwnersOf(after, id).includes(1))).toEqual([]);
 });

@@ -91,6 +91,8 @@ export const commandIntents = {
     'REMOVE',
     'FORCE',
     'RELOCATE',
+    'SCHEDULE',
+    'KEEP_ZONE',
     'UPDATE',
     'PROMOTE',
     'SETTLE',

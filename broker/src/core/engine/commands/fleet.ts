@@ -7,9 +7,11 @@ import { fleet } from '../../protocol/values/fleet.ts';
 import { definitionsDigest } from '../deployment/stored-deployments.ts';
 import { changeFleet, storeFleet } from '../fleet/change.ts';
 import { activated, drained, type EntryChange, lost, promoted, refuseRemoval, relocated, updated, weighed } from '../fleet/list-changes.ts';
-import { clusterIdOf, FORCED_SKIP, isHome, refuseDecision, timelineOf } from '../fleet/membership.ts';
+import { clusterIdOf, FORCED_SKIP, isHome, partKeys, refuseDecision, timelineOf } from '../fleet/membership.ts';
+import { furthestOf, keepSchedule, scheduleOf } from '../fleet/schedule-copy.ts';
 import { giveUpHome, takeHome } from '../fleet/succession.ts';
 import { acknowledge, answerWhenDistributed, isProcessedDistribution, releaseCallers } from '../lifecycle/distribution.ts';
+import { rememberReleased } from '../move/released.ts';
 import type { Processing, Processor, Processors } from '../processing.ts';
 
 type Command = RecordOf<'FLEET'>;
@@ -22,6 +24,8 @@ export const fleetCommands: Processors<'FLEET'> = {
   ADOPT: asMember(adopt),
   FORCE: asMember(force),
   RELOCATE: asMember(relocate),
+  SCHEDULE: asMember(schedule),
+  KEEP_ZONE: asMember((p, known, { keptZone }) => void (keptZone === known.keptZone || changeFleet(p, { keptZone }))),
   ADD: asHome(add),
   WEIGH: asHome(changing(weighed)),
   DRAIN: asHome(changing(drained)),
@@ -99,8 +103,16 @@ function join(p: Processing, { value: { list, succession, identity, digest, keyF
   return answer(p);
 }
 
-function adopt(p: Processing, known: Fleet, { list, succession }: Fleet): undefined {
+function schedule(p: Processing, { list }: Fleet, asked: Fleet): Rejection | undefined {
+  if (isHome(p) || asked.list.epoch !== list.epoch || asked.list.homeId !== list.homeId)
+    return rejection('INVALID_STATE', `Expected timers from the home of the fleet, but they are from cluster ${asked.list.homeId}`);
+  keepSchedule(p, asked.schedule);
+  return undefined;
+}
+
+function adopt(p: Processing, known: Fleet, { list, succession, knownRevision }: Fleet): undefined {
   if (!isNewerList(list, known.list)) return;
+  partKeys(p, list, Math.max(knownRevision, succession.firstKey));
   const wasHome = isHome(p);
   const becomesHome = list.homeId === clusterIdOf(p.config);
   if (wasHome && !becomesHome) giveUpHome(p);
@@ -128,8 +140,10 @@ function force(p: Processing, known: Fleet, asked: Fleet): Rejection | undefined
   if (list === known.list && refuseDecision(p) === undefined) return undefined;
   const firstKey = Math.max(asked.revision, p.nextKey());
   p.state.partition.useKey(firstKey);
-  if (isHome(p) && succession.hasTimers) giveUpHome(p);
-  const taken = isHome(p) && !succession.hasTimers ? succession : takeHome(p, succession);
+  const keepsTimers = isHome(p) && !succession.hasTimers && asked.schedule.length === 0;
+  if (asked.schedule.length > 0) keepSchedule(p, furthestOf(isHome(p) ? scheduleOf(p.state) : p.state.fleet.schedule, asked.schedule));
+  if (isHome(p) && !keepsTimers) giveUpHome(p);
+  const taken = keepsTimers ? succession : takeHome(p, succession);
   const skipped = { ...list, version: list.version + FORCED_SKIP, era: list.era + FORCED_SKIP };
   const former = asked.cluster.identity === '' ? undefined : entryOf(list, asked.cluster.id);
   const standby = former && relocated(former, asked.cluster, skipped, asked.timeline);
@@ -188,9 +202,10 @@ function changing(change: EntryChange): MemberProcessor {
   };
 }
 
-function remove(p: Processing, { list }: Fleet, { cluster }: Fleet): Rejection | undefined {
+function remove(p: Processing, { list }: Fleet, { cluster, releasedMoves }: Fleet): Rejection | undefined {
   const entry = entryOf(list, cluster.id);
   if (entry === undefined) return undefined;
+  rememberReleased(p, releasedMoves);
   return refuseRemoval(entry, list) ?? decide(p, list, { ...list, clusters: list.clusters.filter((one) => one !== entry) });
 }
 
@@ -199,6 +214,7 @@ function handOver(p: Processing, { list, succession, revision }: Fleet, asked: F
   const entry = entryOf(list, asked.cluster.id);
   if (entry?.state !== 'active' || entry.isForeign || entry.id === list.homeId || asked.revision !== revision)
     return rejection('INVALID_STATE', `Expected cluster ${asked.cluster.id} to be active and to have all deployments, but it is not so`);
+  keepSchedule(p, scheduleOf(p.state));
   const handed = { ...succession, ...giveUpHome(p) };
   changeFleet(p, { list: { ...list, version: list.version + 1, homeId: entry.id }, succession: handed });
   return undefined;

@@ -33,6 +33,8 @@ function startByTimer(p: Processing, command: RecordOf<'TIMER'>, timer: RecordOf
   p.emit('TIMER', 'TRIGGERED', command.key, timer);
   startByEvent(p, definition, timer.targetElementId, '{}');
   repeatTimer(p, timer, -1);
+  // The other clusters get the next due date at once.
+  if (p.state.fleet.list !== undefined) p.effects.push({ kind: 'fleetChanged', isAwaited: false });
   return undefined;
 }
 

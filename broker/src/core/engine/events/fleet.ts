@@ -14,4 +14,8 @@ export const fleetEvents: Appliers<'FLEET'> = {
     for (const { name, highest } of value.succession.deletedVersions)
       if (highest > (versions.get(name)?.highest ?? 0)) versions.put(name, { highest });
   },
+  SCHEDULED: (state, { value }) => state.fleet.scheduled(value),
+  MOVES_RELEASED(state, { value, timestampMs }) {
+    for (const moveKey of value.releasedMoves) state.moves.released.put(moveKey, { sinceMs: timestampMs });
+  },
 };

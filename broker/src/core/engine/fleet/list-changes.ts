@@ -20,7 +20,9 @@ export const activated: EntryChange = (entry, { timeline }, list) => {
   if (entry.state !== 'lost' && timeline === entry.timeline) return entry.state === 'draining' ? { ...entry, state: 'active' } : entry;
   // Somebody must own the ids.
   const state = isLastOwner(entry, list) ? 'active' : 'joining';
-  return { ...entry, state, timeline, joinedAt: list.version + 1 };
+  // A backup may be older than any change of the owners, so the cluster is asked about all ids until it has looked at its own.
+  const formerSets = timeline === entry.timeline ? entry.formerSets : [1 << entry.id];
+  return { ...entry, state, timeline, formerSets, joinedAt: list.version + 1 };
 };
 
 /**
@@ -32,7 +34,7 @@ export function relocated(entry: FleetEntry, asked: FleetEntry, list: FleetList,
   if (identity !== entry.identity || timeline < entry.timeline) return refused(entry, 'relocate', 'another copy of it has taken its place');
   if (timeline === entry.timeline) return entry;
   if (entry.state !== 'lost' && completeSince <= entry.timeline) return { ...entry, timeline, addresses };
-  const rejoined = { ...(activated(entry, asked, list) as FleetEntry), addresses };
+  const rejoined = { ...(activated(entry, asked, list) as FleetEntry), addresses, formerSets: entry.formerSets };
   return entry.state === 'draining' ? { ...rejoined, state: 'draining' } : rejoined;
 }
 

@@ -1,5 +1,5 @@
 /** The place of this cluster in its fleet, as processors ask for it. */
-import { entryOf } from '../../protocol/fleet-list.ts';
+import { entryOf, type FleetList } from '../../protocol/fleet-list.ts';
 import { noCreates, notHome, restoredHome } from '../../protocol/fleet-refusals.ts';
 import { PARTITIONS_PER_CLUSTER } from '../../protocol/key.ts';
 import type { Rejection } from '../../protocol/record.ts';
@@ -8,6 +8,9 @@ import type { State } from '../state/state.ts';
 
 /** What a forced home adds to versions of definitions, to the version of the list and to the era. */
 export const FORCED_SKIP = 1_000;
+
+/** More keys than a partition uses in days. */
+const KEY_DISTANCE = 2 ** 36;
 
 export function clusterIdOf({ partition }: EngineConfig): number {
   return Math.floor(partition / PARTITIONS_PER_CLUSTER);
@@ -43,6 +46,18 @@ export function refuseDecision(p: Processing): Rejection | undefined {
 /** The timeline of a cluster, from the state of its deployment partition. */
 export function timelineOf(state: State): number {
   return state.timeline.lastRestore?.position ?? 0;
+}
+
+/**
+ * On the deployment partition, before it adopts a list. The keys of a member go on above each revision that it gets. While a list
+ * names the former timeline of this cluster, that site may get revisions up to `highest`, so this one goes on far from there.
+ */
+export function partKeys(p: Processing, next: FleetList, highest: number): void {
+  const timeline = timelineOf(p.state);
+  const namesFormer = (list: FleetList | undefined): boolean =>
+    ((list && entryOf(list, clusterIdOf(p.config))?.timeline) ?? timeline) < timeline;
+  if (highest > p.state.partition.lastKey && (namesFormer(p.state.fleet.list) || namesFormer(next)))
+    p.state.partition.useKey(highest + KEY_DISTANCE + (timeline % KEY_DISTANCE));
 }
 
 /**

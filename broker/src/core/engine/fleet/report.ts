@@ -3,6 +3,7 @@
 import type { Value } from '../../protocol/value-types.ts';
 import { definitionKeys, definitionsDigest } from '../deployment/stored-deployments.ts';
 import { MessagesLeft, type MessagesReport } from '../messages-left.ts';
+import { type Arrival, arrivalsOf, releasedMovesOf } from '../move/released.ts';
 import type { EngineConfig } from '../processing.ts';
 import { instanceCount } from '../removal-report.ts';
 import type { State } from '../state/state.ts';
@@ -17,7 +18,7 @@ interface Definition {
   readonly checksum: string;
 }
 
-/** What only the deployment partition adds, on request. */
+/** What is added on request. See `InspectMemberRequest` in `link.proto`. */
 export interface ReportDetails {
   readonly withKeys: boolean;
   readonly withDefinitions: boolean;
@@ -41,6 +42,9 @@ export interface PartitionReport extends MessagesReport {
   readonly definitions: readonly Definition[];
   readonly digest: string;
   readonly startEvents: StartEvent[];
+  /** A broker of an earlier release reports neither. */
+  readonly releasedMoves?: readonly string[];
+  readonly arrivals?: readonly Arrival[];
 }
 
 /** Each goes on with its search from one report to the next. */
@@ -51,9 +55,10 @@ export function partitionReport(state: State, config: EngineConfig, nowMs: numbe
   const messages = searches.get(state) ?? new MessagesLeft({ state, config });
   searches.set(state, messages);
   const withDefinitions = asked.withDefinitions && state.ownsDefinitions;
+  const { value, schedule } = state.fleet;
   return {
     ...messages.report(nowMs),
-    fleet: state.fleet.value,
+    fleet: value && asked.withKeys ? { ...value, schedule } : value,
     level: state.partition.level,
     isUsed: state.partition.isUsed,
     timeline: timelineOf(state),
@@ -66,6 +71,7 @@ export function partitionReport(state: State, config: EngineConfig, nowMs: numbe
     definitions: withDefinitions ? definitionsOf(state) : [],
     digest: withDefinitions ? definitionsDigest(state) : '',
     startEvents: asked.withStartEvents === true && state.ownsDefinitions ? startEventsOf(state) : [],
+    ...(asked.withKeys && { releasedMoves: releasedMovesOf(state, config), arrivals: arrivalsOf(state, config) }),
   };
 }
 

@@ -1,14 +1,17 @@
 /** What goes from one home to the next: the timer start events, and the version numbers that must not be used again. */
 import type { Value } from '../../protocol/value-types.ts';
-import { openTimer } from '../lifecycle/process-definition.ts';
+import { continueTimer, openTimer } from '../lifecycle/process-definition.ts';
+import { formerTimers } from '../lifecycle/start-schedule.ts';
 import type { Processing } from '../processing.ts';
+import type { ProcessRow } from '../state/definitions.ts';
 import type { State } from '../state/state.ts';
 import { tenantNames } from '../state/tenant-names.ts';
+import { keptTimers, latestProcesses, timerEventsOf } from './schedule-copy.ts';
 
 type Succession = Value<'FLEET'>['succession'];
 
 /**
- * A home that got no timers cannot know which have fired. It takes a date that is older than this for one that has.
+ * A home that has no copy of a timer cannot know whether it has fired. It takes a date that is older than this for one that has.
  * Milliseconds.
  */
 const MISSED_DATE_MS_MAX = 24 * 3_600_000;
@@ -45,12 +48,18 @@ export function takeHome(p: Processing, { firstKey, hasTimers, timers }: Success
     const definition = definitions.get(timer.processDefinitionKey);
     if (definition?.state === 'ACTIVE') p.emit('TIMER', 'CREATED', p.nextKey(), { ...timer, tenantId: definition.value.tenantId });
   }
-  if (!hasTimers) {
-    for (const [key, row] of [...definitions.table.entries()].sort(([left], [right]) => left - right)) {
-      if (definitions.latest(row.value.tenantId, row.value.bpmnProcessId)?.value.processDefinitionKey !== key) continue;
-      for (const event of p.models.process(key).root.startEvents)
-        if (event.trigger?.kind === 'timer') openTimer(p, row, event, p.nowMs - MISSED_DATE_MS_MAX);
-    }
-  }
+  if (!hasTimers) for (const row of latestProcesses(p.state)) resumeTimers(p, row);
   return { firstKey, hasTimers: false, timers: [], deletedVersions: [] };
+}
+
+/** Opens the timer start events of a process where the copy of the former home's schedule has them. */
+function resumeTimers(p: Processing, row: ProcessRow): void {
+  const events = timerEventsOf(p, row.value.processDefinitionKey);
+  if (events.length === 0) return;
+  const kept = formerTimers(events, keptTimers(p, row));
+  for (const event of events) {
+    const former = kept.get(event.id);
+    if (former === undefined) openTimer(p, row, event, p.nowMs - MISSED_DATE_MS_MAX);
+    else continueTimer(p, row, event, former);
+  }
 }

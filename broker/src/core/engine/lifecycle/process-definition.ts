@@ -138,7 +138,7 @@ export function openTimer(
 }
 
 /** Opens a timer start event where its former one has stopped. Otherwise daily deployments would keep a daily timer from firing. */
-function continueTimer(p: Processing, definition: ProcessRow, event: ExecutableElement, { next }: StartTimer): Failure | undefined {
+export function continueTimer(p: Processing, definition: ProcessRow, event: ExecutableElement, { next }: StartTimer): Failure | undefined {
   // An expression can give a further date after the one that has fired.
   if (next === undefined)
     return event.trigger?.kind === 'timer' && event.trigger.timer === 'date' ? openTimer(p, definition, event, p.nowMs + 1) : undefined;

@@ -75,4 +75,6 @@ export const MOVED_TABLES: Readonly<Record<TableName, keyof InstanceRows | 'stay
   departures: 'stays',
   'move-verdicts': 'stays',
   'settled-moves': 'stays',
+  'released-moves': 'stays',
+  'start-schedule': 'stays',
 };

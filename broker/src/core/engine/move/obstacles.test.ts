@@ -1,7 +1,7 @@
 /** Tests what keeps an instance where it is, and how ids, leases, limits and suspensions go with one that moves. */
 import { expect, test } from 'vitest';
 import { between, extended, file, tag } from '../../model/testing/bpmn-xml.ts';
-import { clusterOfKey, counterOfKey, partitionOfKey } from '../../protocol/key.ts';
+import { clusterOfKey, counterOfKey, partitionOfKey, wireKey } from '../../protocol/key.ts';
 import { ownerOf } from '../../protocol/text-owner.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { instanceRows } from '../../protocol/values/instance-rows.ts';
@@ -165,4 +165,17 @@ test('a suspended instance stays suspended, and gets what was held after its res
   expect(completed.map(({ value }) => value.elementId)).toEqual(['news', 'newsEnd', 'task', 'end', NEWS]);
   expect(fleet.keysIn('suspensions')).toEqual([]);
   fleet.checkReplay();
+});
+
+test('a dry run names a deleted version', () => {
+  const fleet = new MovingFleet([2, 1], [NEWS]);
+  const created = fleet.submit(0, 'PROCESS_INSTANCE_CREATION', 'CREATE', { bpmnProcessId: NEWS, variables: '{"orderId":"a"}' }, 2);
+  const { processDefinitionKey, processInstanceKey } = created?.value as Value<'PROCESS_INSTANCE_CREATION'>;
+  const { fleetId, epoch, homeId } = fleet.list;
+  const step = { fleetId, epoch, homeId, deletedKey: processDefinitionKey };
+  for (const clusterId of [0, 1]) fleet.submit(clusterId, 'FLEET_COPY', 'APPLY', step);
+  fleet.pass(1);
+  const key = wireKey(2, processInstanceKey);
+  expect(fleet.to(key, 'INSTANCE_MOVE', 'CHECK')).toMatchObject({ intent: 'REFUSED', value: { obstacle: 'NO_DEFINITION' } });
+  expect(fleet.move(key, {})?.obstacle).toBe('NO_DEFINITION');
 });

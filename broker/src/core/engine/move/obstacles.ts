@@ -54,6 +54,16 @@ export function sourceObstacle(p: Processing, move: Move): Obstacle | undefined 
   );
 }
 
+/** For a dry run. A target keeps a deleted version only while it has instances of its own, so the move itself asks it. */
+export function deletionObstacle(p: Processing, { rows }: Move): Obstacle | undefined {
+  const process = rows.elements.find(({ processDefinitionKey }) => p.state.definitions.get(processDefinitionKey)?.state === 'DELETING');
+  if (process === undefined) return undefined;
+  return obstacle(
+    'NO_DEFINITION',
+    `version ${process.version} of process '${process.bpmnProcessId}' was deleted: migrate the instance to a deployed version, or let it end here`,
+  );
+}
+
 /** What usually ends soon. */
 export function passingObstacle(p: Processing, { rows, bytes, clusterId }: Move): Obstacle | undefined {
   const { processMessageSubscriptions: subscriptions, jobLimits, linkedClusters, moves } = p.state;

@@ -1,5 +1,4 @@
 /** A move at its source: the instance is frozen and sent, and then ends here or runs again. */
-import { entryOf } from '../../protocol/fleet-list.ts';
 import { counterOfKey, wireKey } from '../../protocol/key.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { FLEET_LEVEL } from '../../protocol/values/fleet.ts';
@@ -18,6 +17,7 @@ import {
   busy,
   CANCELED,
   callerObstacle,
+  deletionObstacle,
   needsOf,
   type Obstacle,
   obstacle,
@@ -26,6 +26,7 @@ import {
   TOO_LARGE,
 } from './obstacles.ts';
 import { offerJobs } from './offer-jobs.ts';
+import { rememberReleased, targetState } from './released.ts';
 import { returnJobs, returnsForTarget } from './returned-jobs.ts';
 import { closeFormerAddresses, reopenSubscriptions } from './subscriptions.ts';
 
@@ -53,7 +54,8 @@ export function checkMove(p: Processing, command: Command): Rejection | undefine
   if (known !== undefined) return answer(p, hasLeft(known) ? 'MOVED' : 'CHECKED', known.value);
   const planned = plan(p, command);
   if (planned === undefined) return notFound(p, command);
-  const move = planned.obstacle === 'NONE' ? { ...pack(p, planned), ...callerObstacle(p.awaited.get(command.key), p.nowMs) } : planned;
+  const packed = planned.obstacle === 'NONE' ? pack(p, planned) : undefined;
+  const move = packed ? { ...packed, ...deletionObstacle(p, packed), ...callerObstacle(p.awaited.get(command.key), p.nowMs) } : planned;
   return answer(p, move.obstacle === 'NONE' ? 'CHECKED' : 'REFUSED', move);
 }
 
@@ -64,7 +66,8 @@ export function cancelMove(p: Processing, { key }: Command): Rejection | undefin
     return rejection('NOT_FOUND', `Expected to call off the move of instance ${wireKey(p.config.partition, key)}, but it has none`);
   awaitEnd(p, known);
   if (hasLeft(known)) return undefined;
-  if (known.phase === 'WAITING' || targetState(p, known.value) === 'lost') return refuse(p, known, CANCELED);
+  if (known.phase === 'WAITING') return refuse(p, known, CANCELED);
+  if (targetState(p, known.value) === 'lost') return release(p, known, CANCELED);
   p.emit('INSTANCE_MOVE', 'CANCELING', keyOf(known.value), CANCELED);
   return askTarget(p, known.value, false);
 }
@@ -81,7 +84,7 @@ export function continueMove(p: Processing, { key, value: due }: Command): undef
     p.emit('INSTANCE_MOVE', 'REPEATED', key, {});
     askTarget(p, value, phase === 'SEALED' && value.obstacle === 'NONE');
   } else if (phase === 'MOVED') settle(p, value, false);
-  else refuse(p, row, obstacle('NO_TARGET', `cluster ${value.clusterId} was removed from the fleet: choose another one`));
+  else release(p, row, obstacle('NO_TARGET', `cluster ${value.clusterId} was removed from the fleet: choose another one`));
 }
 
 /** Processes the verdict of the target. It may come twice or late. */
@@ -200,12 +203,10 @@ function leave(p: Processing, { value, sinceMs }: DepartureRow, { keys }: Move):
   for (const { key } of value.needs.definitions) deleteProcessWhenUnused(p, key);
 }
 
-/** A cluster that is lost may return with the instance. One that was removed never does. */
-function targetState(p: Processing, { clusterId, needs }: Move): string {
-  if (clusterId === clusterIdOf(p.config)) return 'active';
-  const { list } = p.state.fleet;
-  const entry = list && entryOf(list, clusterId);
-  return entry?.identity === needs.identity ? entry.state : 'removed';
+/** Lets a sealed instance run here again although its target may have it. */
+function release(p: Processing, row: DepartureRow, refusal: Obstacle): undefined {
+  rememberReleased(p, [String(row.value.moveKey)]);
+  return refuse(p, row, refusal);
 }
 
 function moveOfRoot(p: Processing, key: number): DepartureRow | undefined {

@@ -1,6 +1,7 @@
 /** What a partition knows of the fleet that its cluster belongs to. */
 import type { FleetList } from '../../protocol/fleet-list.ts';
 import type { Value } from '../../protocol/value-types.ts';
+import type { PartitionState } from './partition-state.ts';
 import { Table } from './table.ts';
 import type { Timeline } from './timeline.ts';
 import type { UndoLog } from './undo-log.ts';
@@ -17,14 +18,18 @@ interface FleetRow {
 /** See the value type FLEET. */
 export class FleetState {
   readonly #table: Table<number, FleetRow>;
+  readonly #schedule: Table<number, Pick<FleetRow, 'value'>>;
   readonly #timeline: Timeline;
   #row: FleetRow | undefined;
 
-  constructor(undoLog: UndoLog, timeline: Timeline) {
+  constructor(undoLog: UndoLog, timeline: Timeline, partition: PartitionState) {
     this.#table = new Table('fleet', undoLog);
+    this.#schedule = new Table('start-schedule', undoLog);
     this.#timeline = timeline;
     this.#table.watch((_key, _before, after) => {
       this.#row = after;
+      const value = after?.value;
+      partition.fleetTimeZone = value?.list.clusters.some(({ identity }) => identity === value.identity) ? value.keptZone : '';
     });
   }
 
@@ -51,6 +56,15 @@ export class FleetState {
     if (this.#row === undefined || this.#row.restorePosition !== this.#restorePosition) return false;
     const { value } = this.#row;
     return value.list.clusters.some(({ identity, timeline }) => identity === value.identity && timeline > value.timeline);
+  }
+
+  /** On the deployment partition: the copy of the home's timer start events. */
+  get schedule(): Value<'FLEET'>['schedule'] {
+    return this.#schedule.get(FLEET)?.value.schedule ?? [];
+  }
+
+  scheduled(value: Value<'FLEET'>): void {
+    this.#schedule.put(FLEET, { value });
   }
 
   change(value: Value<'FLEET'>): void {

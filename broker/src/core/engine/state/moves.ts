@@ -48,6 +48,8 @@ export class Moves {
   readonly due: DueIndex<DepartureRow>;
   /** By root instance. A row stays while the instance lives here, or while its keys are forwarded. */
   readonly formerKeys: Table<number, FormerKeysRow>;
+  /** By the wire key of the move. See `move/released.ts`. */
+  readonly released: Table<string, { readonly sinceMs: number }>;
   /** ARRIVED without its rows, or DECLINED, by the wire key of the move. */
   readonly #verdicts: Table<string, { readonly value: Move }>;
   /** By the number of the source. One counter stands for all verdicts before it. */
@@ -64,6 +66,7 @@ export class Moves {
   constructor(undoLog: UndoLog, partition: PartitionState, elements: ElementInstances) {
     this.departures = new Table('departures', undoLog);
     this.formerKeys = new Table('former-keys', undoLog);
+    this.released = new Table('released-moves', undoLog);
     this.#verdicts = new Table('move-verdicts', undoLog);
     this.#firstUnsettled = new Table('settled-moves', undoLog);
     this.#partition = partition;
@@ -147,6 +150,11 @@ export class Moves {
   formerKeysOfJob(jobKey: number): readonly bigint[] {
     const pairs = this.formerKeys.get(this.#byLeasedJob.first(jobKey) ?? -1)?.pairs ?? [];
     return pairs.filter(({ key }) => key === jobKey).map(({ otherKey }) => otherKey);
+  }
+
+  /** Those that their sources may still need. */
+  verdicts(): readonly Move[] {
+    return [...this.#verdicts.entries()].map(([, { value }]) => value);
   }
 
   verdictOn(moveKey: bigint): Move | undefined {

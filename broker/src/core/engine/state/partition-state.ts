@@ -34,6 +34,8 @@ export interface PartitionAdditionRow {
 export class PartitionState {
   readonly counters: Table<string, CounterRow>;
   readonly banned: Table<number, BannedRow>;
+  /** Follows the row of the fleet. Unless it is empty, it counts in place of the zone of the brokers. */
+  fleetTimeZone = '';
   readonly #configuration: Table<string, Value<'PARTITION'>>;
   readonly #additions: Table<string, PartitionAdditionRow>;
   /** Ahead of {@link #committedKey} while a step is under way, see {@link commitKeys}. */
@@ -62,7 +64,7 @@ export class PartitionState {
 
   /** IANA zone of `now()`, `today()`, cron expressions and calendar durations. */
   get timeZone(): string {
-    return this.#settings.timeZone;
+    return this.fleetTimeZone || this.#settings.timeZone;
   }
 
   /** The feature level in force. A log without one counts as one of the first level. */

@@ -105,7 +105,7 @@ export class State {
   readonly decisions = new Decisions(this.undoLog);
   readonly batchOperations = new BatchOperations(this.undoLog);
   readonly timeline = new Timeline(this.undoLog);
-  readonly fleet = new FleetState(this.undoLog, this.timeline);
+  readonly fleet = new FleetState(this.undoLog, this.timeline, this.partition);
   /** The requests to other partitions that are repeated at a time. */
   readonly repeatIndexes: readonly { next(): number | undefined }[] = [
     this.messageSubscriptions.offers,

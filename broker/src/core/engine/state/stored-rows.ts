@@ -136,6 +136,8 @@ const COMPLETIONS: Readonly<Record<TableName, Complete | undefined>> = {
   'permit-pools': undefined,
   'permit-links': undefined,
   fleet: keeping('FLEET'),
+  'start-schedule': keeping('FLEET'),
+  'released-moves': undefined,
 };
 
 /** Returns a row of the store with all members that this release expects. Whoever reads stored rows calls it. */

@@ -1,12 +1,14 @@
 /** Records of a cluster in a fleet: the list of clusters, and the definitions that the home sends. */
 
-import { bytes, definitionKey, flag, int, list, shape, text, word } from '../field.ts';
+import { bytes, definitionKey, flag, int, list, shape, since, text, word } from '../field.ts';
 import { valueType } from '../value-type.ts';
 import { limitFields } from './job-limit.ts';
 import { suspensionFields } from './suspension.ts';
 
 /** The feature level from which a cluster can be a member of a fleet. */
 export const FLEET_LEVEL = 2;
+/** The feature level from which it keeps the home's due dates, its released moves, and the fleet's time zone. */
+export const FLEET_MEMORY_LEVEL = 3;
 
 /** See `ClusterEntry` in `fleet.proto`. */
 export const clusterEntry = shape({
@@ -49,6 +51,12 @@ const succession = shape({
   deletedVersions: list(shape({ name: text(), highest: int() })),
 });
 
+/** The latest version of a process, with its open timer start events. The others have fired for the last time. */
+const scheduledProcess = shape({
+  processDefinitionKey: definitionKey(),
+  timers: list(shape({ targetElementId: text(), dueDate: int(), repetitions: int() })),
+});
+
 /**
  * FLEET: what a partition knows of its fleet. CHANGED has all of it: `list` and `succession`, which the home decides;
  * the `identity` and `timeline` of the own cluster; the `revision` of the home's definitions that the cluster has, and the highest one
@@ -61,6 +69,9 @@ const succession = shape({
  * - UPDATE, PROMOTE, SETTLE and HAND_OVER are what the home does by itself when the other clusters are ready for it.
  *   These and REMOVE name the `listVersion` for which that was seen.
  * - RELEASE answers the deployments up to `revision`. DISTRIBUTE brings a change to the other partitions.
+ * - SCHEDULE brings another cluster the `schedule` of the home. FORCE has the furthest one that the caller has found.
+ * - MOVES_RELEASED names the `releasedMoves` of a partition by their wire keys. REMOVE hands those of its cluster to the home.
+ * - KEEP_ZONE sets the `keptZone`, the time zone that the own cluster uses in place of that of its brokers.
  */
 export const fleet = valueType({
   number: 221,
@@ -84,7 +95,12 @@ export const fleet = valueType({
     DISTRIBUTE: 14,
     CHANGED: 15,
     RELOCATE: 16,
+    SCHEDULE: 17,
+    SCHEDULED: 18,
+    MOVES_RELEASED: 19,
+    KEEP_ZONE: 20,
   },
+  intentLevels: { SCHEDULE: 3, SCHEDULED: 3, MOVES_RELEASED: 3, KEEP_ZONE: 3 },
   fields: {
     list: clusterList,
     succession,
@@ -97,6 +113,9 @@ export const fleet = valueType({
     digest: text(),
     timeline: int(),
     keyFloor: int(),
+    schedule: since(3, list(scheduledProcess)),
+    releasedMoves: since(3, list(text())),
+    keptZone: since(3, text()),
   },
 });
 

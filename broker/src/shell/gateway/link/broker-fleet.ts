@@ -1,17 +1,19 @@
 /** The service Fleet of a broker or gateway. Any cluster serves all changes: it asks the others, and sends the command to the home. */
 import type { AddClusterResponse, ClusterSpec, ListClustersResponse } from '@millrace/proto/v1/fleet';
+import { furthestOf } from '../../../core/engine/fleet/schedule-copy.ts';
 import type { CommandIntent } from '../../../core/protocol/command-intents.ts';
 import { entryOf, type FleetEntry, type FleetList } from '../../../core/protocol/fleet-list.ts';
 import { isNotHome } from '../../../core/protocol/fleet-refusals.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { status } from '../../../core/protocol/status.ts';
+import { FLEET_MEMORY_LEVEL } from '../../../core/protocol/values/fleet.ts';
 import { jumpFrom } from '../../downstream/restore/jump.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { replacementOf } from '../fleet/cures.ts';
 import { listMessage } from '../fleet/fleet-list.ts';
 import type { FleetService, ListAfterwards } from '../service/admin/fleet-service.ts';
-import type { Fleet, MemberCluster } from '../service/cluster-link.ts';
+import type { Fleet, Inspection, MemberCluster } from '../service/cluster-link.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
 import { refuseCopy, refuseForce, refuseRemoval } from './change-checks.ts';
 import type { Clusters } from './clusters.ts';
@@ -19,6 +21,7 @@ import { found, foundAlone } from './founding.ts';
 import { candidateOf, refuseSameId, refuseSpec, refuseWeight } from './joining.ts';
 import { joinProblem, nameOf } from './member-checks.ts';
 import { adoptCommand, changeCommand, fleetCommand } from './member-cluster.ts';
+import { refuseReturn } from './returning-copies.ts';
 import { Survey } from './survey.ts';
 
 /** A change is tried again for so long while the list or its home changes. Milliseconds. */
@@ -75,16 +78,23 @@ export class BrokerFleet implements FleetService {
       const seen = survey.identified(entry);
       if (isProblem(seen)) return seen;
       const timeline = Number(seen.report.timeline);
-      return (await refuseCopy(this.#clusters, entry, timeline)) ?? changeCommand('ACTIVATE', list, { id, timeline });
+      const copies = entry.state === 'lost' ? await refuseReturn(this.#clusters, survey, entry) : undefined;
+      return copies ?? (await refuseCopy(this.#clusters, entry, timeline)) ?? changeCommand('ACTIVATE', list, { id, timeline });
     });
     return isProblem(changed) ? changed : { list: listMessage(await this.#whenActive(changed.list, [id])) };
   };
 
   removeCluster: FleetService['removeCluster'] = async ({ clusterId: id, confirmEmpty }, requester) => {
-    const changed = await this.#change(requester, (survey) => {
+    const changed = await this.#change(requester, async (survey) => {
       const { list } = survey.fleet;
       const entry = entryOf(list, id);
-      return entry && (refuseRemoval(survey, entry, confirmEmpty) ?? changeCommand('REMOVE', list, { id }));
+      const refusal = entry && refuseRemoval(survey, entry, confirmEmpty);
+      if (entry === undefined || refusal !== undefined) return refusal;
+      // The instances of a drained cluster may run on in others, so the home remembers its released moves.
+      const home = survey.members().find((one) => one.entry.id === list.homeId);
+      const inherits = entry.state === 'draining' && (home?.seen.report.level ?? 0) >= FLEET_MEMORY_LEVEL;
+      const [seen] = inherits ? await this.#details(survey, [entry]) : [];
+      return changeCommand('REMOVE', list, { id }, { releasedMoves: seen?.releasedMoves ?? [] });
     });
     return afterwards(changed);
   };
@@ -103,7 +113,10 @@ export class BrokerFleet implements FleetService {
     // The former home has given out keys that nobody else has seen, as a cluster has before its restore.
     const nowMs = this.#platform.clock.nowMs();
     const highest = Math.max(knownRevision, ...survey.members().map((member) => member.seen.fleet?.knownRevision ?? 0));
-    const command = fleetCommand('FORCE', { list, succession, revision: jumpFrom(highest, { nowMs, newestMs: nowMs }) });
+    // The new home may have missed a copy of the due dates that another cluster has got.
+    const others = seen.report.level < FLEET_MEMORY_LEVEL ? [] : list.clusters.filter((one) => one !== entry);
+    const schedule = furthestOf(...(await this.#details(survey, others)).map(({ fleet }) => fleet?.schedule ?? []));
+    const command = fleetCommand('FORCE', { list, succession, schedule, revision: jumpFrom(highest, { nowMs, newestMs: nowMs }) });
     const forced = await this.#clusters.of(entry).submit({ ...command, actor: caller?.name });
     if (!isProblem(forced)) await this.#spread(survey, forced);
     return afterwards(forced);
@@ -128,10 +141,19 @@ export class BrokerFleet implements FleetService {
         const problem = isProblem(atHome) ? undefined : joinProblem(entry, candidate.seen, atHome);
         if (isProblem(atHome)) return homeFailure(home, atHome);
         if (problem !== undefined) return refuse(status.FAILED_PRECONDITION, problem);
+        const copies = candidate.seen.fleet === undefined ? undefined : await refuseReturn(this.#clusters, survey, entry);
+        if (copies !== undefined) return copies;
       }
       return changeCommand('ADD', list, { ...entry, site: entry.site || (known?.site ?? '') });
     });
     return isProblem(changed) ? changed : { list: listMessage(await this.#whenActive(changed.list, [entry.id])), clusterId: entry.id };
+  }
+
+  /** Asks those of the clusters that have answered again, with keys. */
+  async #details(survey: Survey, entries: readonly FleetEntry[]): Promise<readonly Inspection[]> {
+    const answering = entries.filter((entry) => !isProblem(survey.member(entry)));
+    const answers = await Promise.all(answering.map((entry) => this.#clusters.of(entry).inspect({ withKeys: true })));
+    return answers.flatMap((seen) => (isProblem(seen) ? [] : seen));
   }
 
   async #simpleChange(

@@ -4,9 +4,11 @@
  * It keeps nothing that the next leader could not find out again.
  */
 
+import { scheduleOf } from '../../../core/engine/fleet/schedule-copy.ts';
 import type { State } from '../../../core/engine/state/state.ts';
 import { entryOf, type FleetEntry, isLinked, isNewerList } from '../../../core/protocol/fleet-list.ts';
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
+import { FLEET_MEMORY_LEVEL } from '../../../core/protocol/values/fleet.ts';
 import { jumpFrom } from '../../downstream/restore/jump.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Platform } from '../../platform/platform.ts';
@@ -19,6 +21,7 @@ import { joinCommand } from './joining.ts';
 import { joinProblem, memberProblem, nameOf } from './member-checks.ts';
 import { adoptCommand, fleetCommand, type LeaderReport } from './member-cluster.ts';
 import { mustRejoin, rejoin } from './rejoining.ts';
+import { agreedZone, memberSettingsProblem } from './shared-settings.ts';
 
 /** Pause between two looks at a cluster, in milliseconds. */
 const LOOK_MS = 1_000;
@@ -45,6 +48,8 @@ interface Watch {
   revision: number;
   /** Whether it has had the present revision, and has answered ever since. If not, it may have missed calls of the proxies. */
   isInStep: boolean;
+  /** The schedule that it has got from this leader, as JSON. */
+  schedule?: string | undefined;
   quickLooks: number;
   isWoken: boolean;
   endPause?: (() => void) | undefined;
@@ -56,6 +61,7 @@ export class FleetKeeper {
   /** Callers wait for the other clusters, and those up to `#released` have been answered. */
   #isAwaited = false;
   #released = 0;
+  #settingsProblem: string | undefined;
   #isDeciding = false;
   #isClosed = false;
 
@@ -83,7 +89,9 @@ export class FleetKeeper {
 
   /** Why this cluster cannot work with others. */
   problems(): LeaderReport['problems'] {
-    return [...this.#watches].flatMap(([clusterId, { problem }]) => (problem === undefined ? [] : { clusterId, text: problem }));
+    const found = [...this.#watches].map(([clusterId, { problem }]) => [clusterId, problem] as const);
+    if (found.length > 0) found.push([this.#parts.clusters.own.id, this.#settingsProblem]);
+    return found.flatMap(([clusterId, text]) => (text === undefined ? [] : { clusterId, text }));
   }
 
   status(): readonly LinkStatus[] {
@@ -122,6 +130,7 @@ export class FleetKeeper {
     for (let entry = this.#entry(id); entry !== undefined; entry = this.#entry(id)) {
       watch.isWoken = false;
       this.#note(entry, watch, await this.#look(entry, watch).catch((error: unknown) => ({ problem: String(error) })));
+      if (id === this.#parts.clusters.own.id) await this.#compareSettings();
       await this.#decide();
       if (!watch.isWoken && !this.#isClosed) await this.#pause(entry, watch);
     }
@@ -151,6 +160,7 @@ export class FleetKeeper {
   #note(entry: FleetEntry, watch: Watch, found: Problem | undefined): void {
     const problem = found?.problem;
     watch.isInStep &&= problem === undefined;
+    if (problem !== undefined || !this.#isHome) watch.schedule = undefined;
     if (this.#isClosed || problem === watch.problem) return;
     if (problem === undefined) this.#parts.log.info({ cluster: entry.id }, 'a cluster of the fleet works again');
     else if (watch.problem === undefined) this.#parts.log.warn({ cluster: entry.id }, problem);
@@ -213,7 +223,39 @@ export class FleetKeeper {
       watch.isWoken ||= revision !== known.revision;
     }
     watch.isInStep ||= known !== undefined && watch.revision >= fleet.revision;
+    const keepsSchedule = known !== undefined && seen.report.level >= FLEET_MEMORY_LEVEL;
+    return keepsSchedule ? await this.#copySchedule(entry, watch) : undefined;
+  }
+
+  /** A cluster keeps only the timers of versions that it has, so it needs the present revision. */
+  async #copySchedule(entry: FleetEntry, watch: Watch): Promise<Problem | undefined> {
+    const [state, fleet] = [this.#parts.state(), this.#fleet];
+    if (state === undefined || !this.#isHome || watch.revision !== fleet?.revision) return undefined;
+    const schedule = scheduleOf(state);
+    const text = JSON.stringify(schedule);
+    if (text === watch.schedule) return undefined;
+    const list = { ...fleet.list, clusters: [] };
+    const answer = await this.#parts.clusters.of(entry).submit(fleetCommand('SCHEDULE', { list, schedule }));
+    if (isProblem(answer)) return answer;
+    watch.schedule = text;
     return undefined;
+  }
+
+  async #compareSettings(): Promise<void> {
+    const { clusters, log } = this.#parts;
+    const [fleet, seen] = [this.#fleet, this.#seen];
+    const own = seen.get(clusters.own.id);
+    if (fleet === undefined || own === undefined) return;
+    const keptZone = agreedZone(fleet, clusters.own.id, seen);
+    if (keptZone !== undefined) return void (await clusters.own.submit(fleetCommand('KEEP_ZONE', { list: fleet.list, keptZone })));
+    const problem = memberSettingsProblem(own, seen.get(fleet.list.homeId));
+    if (problem !== undefined && problem !== this.#settingsProblem) log.warn({ cluster: clusters.own.id }, problem);
+    this.#settingsProblem = problem;
+  }
+
+  /** The clusters that answer, and are what the list means. */
+  get #seen(): ReadonlyMap<number, Inspection> {
+    return new Map([...this.#watches].flatMap(([id, watch]) => (watch.seen === undefined ? [] : [[id, watch.seen] as const])));
   }
 
   async #join(entry: FleetEntry, fleet: Fleet): Promise<Fleet | Problem> {
@@ -240,8 +282,7 @@ export class FleetKeeper {
       [this.#isAwaited, this.#released] = [revision < fleet.revision, revision];
       void own.submit(fleetCommand('RELEASE', { revision }));
     }
-    const seen = new Map([...this.#watches].flatMap(([id, watch]) => (watch.seen === undefined ? [] : [[id, watch.seen] as const])));
-    const command = this.#isDeciding ? undefined : nextChange(fleet, seen);
+    const command = this.#isDeciding ? undefined : nextChange(fleet, this.#seen);
     if (command === undefined) return;
     this.#isDeciding = true;
     const changed = await own.submit(command);

@@ -9,7 +9,7 @@ import { addressText } from '../../platform/network.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { OpenChannel } from '../fleet/channel.ts';
 import type { FleetService } from '../service/admin/fleet-service.ts';
-import type { Fleet, LinkStatus } from '../service/cluster-link.ts';
+import type { Fleet, LinkStatus, Settings } from '../service/cluster-link.ts';
 import { BrokerFleet } from './broker-fleet.ts';
 import { Clusters } from './clusters.ts';
 import { FleetKeeper } from './fleet-keeper.ts';
@@ -19,6 +19,7 @@ import { newestOf } from './member-cluster.ts';
 import { MovedCommands } from './moved-commands.ts';
 import { OutputCommit } from './output-commit.ts';
 import { OwnCluster } from './own-cluster.ts';
+import { type SharedOptions, settingsOf } from './shared-settings.ts';
 import { StartHold } from './start-hold.ts';
 import { utilizationMeter } from './utilization.ts';
 
@@ -32,6 +33,7 @@ export interface FleetLinkParts {
   readonly openChannel: OpenChannel;
   /** The name under which others reach this member. */
   readonly advertiseHost: string;
+  readonly options: SharedOptions;
   /** See `ClusterArchive.barrier`. Undefined without an archive. */
   readonly barrier: (() => Promise<Problem | undefined>) | undefined;
 }
@@ -51,7 +53,7 @@ export class FleetLink {
   /** Who was linked with whom at the last change. */
   #links = '';
 
-  constructor({ clusterId, member, platform, dataDir, log, openChannel, advertiseHost, barrier }: FleetLinkParts) {
+  constructor({ clusterId, member, platform, dataDir, log, openChannel, advertiseHost, options, barrier }: FleetLinkParts) {
     const { replicas, requests } = member;
     this.#member = member;
     this.own = new OwnCluster(clusterId, member, platform.timers);
@@ -74,7 +76,8 @@ export class FleetLink {
       carry: (entry, address, commands) => clusters.remote(entry).carry(address, commands),
       returned: () => replicas.repeatRequests(),
     });
-    answerAsLeader(member, platform.clock, () => this.#keeper.problems(), utilizationMeter(platform, dataDir));
+    const settings = (): Settings => settingsOf({ ...options, timeZone: member.clocks?.timeZone ?? options.timeZone });
+    answerAsLeader(member, platform.clock, () => this.#keeper.problems(), utilizationMeter(platform, dataDir), settings);
     requests.answer('linkReturned', async () => {
       replicas.repeatRequests();
       return {};

@@ -25,7 +25,7 @@ export function nextChange({ list, revision }: Fleet, seen: ReadonlyMap<number, 
   if (joined !== undefined) return changeCommand('PROMOTE', list, { id: joined.id });
   const isLeaving = list.clusters.some(({ id, state }) => id === list.homeId && state === 'draining');
   const successor = isLeaving ? complete.find(({ state }) => state === 'active') : undefined;
-  if (successor !== undefined) return changeCommand('HAND_OVER', list, { id: successor.id }, revision);
+  if (successor !== undefined) return changeCommand('HAND_OVER', list, { id: successor.id }, { revision });
   const settled = whole.find(({ entry, searchedEra, heldHashes }) => searchedEra === list.era && isNarrower(heldHashes, entry));
   return settled && changeCommand('SETTLE', list, { id: settled.entry.id, heldHashes: settled.heldHashes });
 }

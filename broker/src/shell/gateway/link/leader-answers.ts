@@ -5,7 +5,7 @@ import { status } from '../../../core/protocol/status.ts';
 import type { Member } from '../../cluster/member.ts';
 import type { LocalReplica } from '../../cluster/replicas/local-replicas.ts';
 import type { Clock } from '../../platform/clock.ts';
-import type { Fleet, LinkAddress } from '../service/cluster-link.ts';
+import type { Fleet, LinkAddress, Settings } from '../service/cluster-link.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
 import { decodeCommands } from './link-codec.ts';
 import type { LeaderReport } from './member-cluster.ts';
@@ -21,6 +21,7 @@ export function answerAsLeader(
   clock: Clock,
   problems: () => LeaderReport['problems'],
   measure: () => LeaderReport['utilization'],
+  settings: () => Settings,
 ): void {
   const loads = new Map<number, { readonly atMs: number; readonly creates: number; readonly perSecond: number }>();
   const loadOf = (partitionId: number): number => {
@@ -38,7 +39,7 @@ export function answerAsLeader(
       const { term, inbox } = replica.partition.status();
       const found = partitionId === 1 ? problems() : [];
       const load = { backlog: inbox.commands, instancesPerSecond: loadOf(partitionId), utilization: measure() };
-      return { ...report, ...load, partitionId, term, problems: found };
+      return { ...report, ...load, partitionId, term, problems: found, settings: settings() };
     }),
   );
   requests.answer('linkCommands', async (_, { address, commands }) => {

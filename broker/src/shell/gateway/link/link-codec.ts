@@ -59,6 +59,8 @@ export function inspectionMessage({ addresses, owedClusters, heldHashes, keys, d
     addresses: [...addresses],
     owedClusters: [...owedClusters],
     heldHashes: [...heldHashes],
+    releasedMoves: [...rest.releasedMoves],
+    arrivals: [...rest.arrivals],
     keys: keys.map(BigInt),
     definitions: definitions.map((definition) => ({ ...definition, key: BigInt(definition.key) })),
   };

@@ -4,6 +4,7 @@ import { partitionNumber, wireKey } from '../../../core/protocol/key.ts';
 import { FLEET_LEVEL } from '../../../core/protocol/values/fleet.ts';
 import { FORMER_TIMELINE, replacementOf } from '../fleet/cures.ts';
 import type { Inspection } from '../service/cluster-link.ts';
+import { settingsProblem } from './shared-settings.ts';
 
 /** So many conflicting definitions are named. */
 const NAMED_MAX = 3;
@@ -50,6 +51,8 @@ export function otherFleetProblem(place: Place): string {
 export function joinProblem(place: Place, seen: Inspection, home: Inspection): string | undefined {
   if (seen.report.level < FLEET_LEVEL)
     return `${nameOf(place)} is at feature level ${seen.report.level}, and a fleet needs ${FLEET_LEVEL}: run 'millrace admin finalize' there, or add it with --foreign`;
+  const unlike = settingsProblem(seen, home);
+  if (unlike !== undefined) return unlike;
   // What a former member has is from this fleet. The home deletes what is left over.
   if (seen.fleet !== undefined && seen.fleet.list.fleetId === home.fleet?.list.fleetId) return undefined;
   if (fleetIdOf(seen) !== undefined) return otherFleetProblem(place);

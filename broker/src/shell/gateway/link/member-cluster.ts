@@ -7,7 +7,7 @@ import { type FleetEntry, type FleetList, isNewerList } from '../../../core/prot
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import type { Status } from '../../../core/protocol/status.ts';
 import { clusterEntry, fleet } from '../../../core/protocol/values/fleet.ts';
-import type { Fleet, LinkAddress } from '../service/cluster-link.ts';
+import type { Fleet, LinkAddress, Settings } from '../service/cluster-link.ts';
 
 /** What the leader of a partition answers its own cluster. */
 export interface LeaderReport extends PartitionReport {
@@ -19,6 +19,8 @@ export interface LeaderReport extends PartitionReport {
   readonly utilization: ClusterUtilization;
   /** Of the deployment partition: see `ClusterReport` in `fleet.proto`. */
   readonly problems: readonly { readonly clusterId: number; readonly text: string }[];
+  /** Those of its broker. One of an earlier release reports none. */
+  readonly settings?: Settings;
 }
 
 /** A problem would lose its status between brokers. */
@@ -36,13 +38,18 @@ export function fleetCommand(intent: CommandIntent<'FLEET'>, value: Partial<Flee
 }
 
 /** Returns a command for the home about one cluster. `list` is the one that the caller knows. */
-export function changeCommand(intent: CommandIntent<'FLEET'>, list: FleetList, cluster: Partial<FleetEntry>, revision = 0): AnyCommand {
+export function changeCommand(
+  intent: CommandIntent<'FLEET'>,
+  list: FleetList,
+  cluster: Partial<FleetEntry>,
+  more: Partial<Fleet> = {},
+): AnyCommand {
   const named = { ...fleet.codec.initial.list, fleetId: list.fleetId };
-  return fleetCommand(intent, { list: named, listVersion: list.version, cluster: clusterEntry.complete(cluster), revision });
+  return fleetCommand(intent, { list: named, listVersion: list.version, cluster: clusterEntry.complete(cluster), ...more });
 }
 
-export function adoptCommand({ list, succession }: Fleet): AnyCommand {
-  return fleetCommand('ADOPT', { list, succession });
+export function adoptCommand({ list, succession, knownRevision }: Fleet): AnyCommand {
+  return fleetCommand('ADOPT', { list, succession, knownRevision });
 }
 
 declare module '../../cluster/peers/requests.ts' {

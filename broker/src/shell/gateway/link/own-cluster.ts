@@ -6,6 +6,7 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { status } from '../../../core/protocol/status.ts';
 import { HELD_HASHES_MAX } from '../../../core/protocol/text-owner.ts';
+import { fleet as fleetType } from '../../../core/protocol/values/fleet.ts';
 import type { Member } from '../../cluster/member.ts';
 import type { Timers } from '../../platform/timers.ts';
 import { pausedProblem } from '../fleet/cures.ts';
@@ -57,7 +58,9 @@ export class OwnCluster implements MemberCluster {
     const all = answers.flatMap((answer) => (isProblem(answer) ? [] : answer)).sort((left, right) => right.term - left.term);
     const reports = ids.flatMap((id) => all.find(({ partitionId }) => partitionId === id) ?? []);
     const first = reports.find(({ partitionId }) => partitionId === 1);
-    const fleet = first === undefined ? newestOf(reports.map((report) => report.fleet)) : first.fleet;
+    const known = first === undefined ? newestOf(reports.map((report) => report.fleet)) : first.fleet;
+    // A leader of an earlier release knows fewer fields.
+    const fleet = known && fleetType.codec.complete(known);
     if (reports.length === 0) return refuse(status.UNAVAILABLE, NO_LEADERS);
     if (first === undefined && (isDetailed || fleet === undefined))
       return refuse(status.UNAVAILABLE, 'partition 1 has no leader that answers');
@@ -72,6 +75,9 @@ export class OwnCluster implements MemberCluster {
       addresses: others.length === 0 ? [] : [addresses.gateway, ...others].filter((address) => address !== ''),
       leaders: reports.map(({ partitionId, term }) => `${partitionId}:${term}`).join(),
       owedClusters: [...new Set(reports.flatMap(({ owed }) => owed))],
+      settings: first?.settings ?? {},
+      releasedMoves: reports.flatMap(({ releasedMoves = [] }) => releasedMoves),
+      arrivals: reports.flatMap(({ arrivals = [] }) => arrivals),
       keys,
       definitions,
       digest,

@@ -1,6 +1,7 @@
 /** What the operations of a broker need of the link to the other clusters of its fleet. `link/` implements it. */
 import type { ClusterReport } from '@millrace/proto/v1/fleet';
 import type { PartitionReport, ReportDetails } from '../../../core/engine/fleet/report.ts';
+import type { Arrival } from '../../../core/engine/move/released.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import type { Value } from '../../../core/protocol/value-types.ts';
 import type { CommandRpc } from './command-rpc.ts';
@@ -30,6 +31,9 @@ export interface ClusterLink {
 
 export type Fleet = Value<'FLEET'>;
 
+/** Values by flag. See `link/shared-settings.ts`. */
+export type Settings = Readonly<Record<string, string>>;
+
 /** See `InspectMemberResponse` in `link.proto`. */
 export interface Inspection
   extends Pick<PartitionReport, 'fleet' | 'keys' | 'definitions' | 'digest' | 'startEvents' | 'searchedEra' | 'heldHashes'> {
@@ -38,6 +42,9 @@ export interface Inspection
   readonly addresses: readonly string[];
   readonly leaders: string;
   readonly owedClusters: readonly number[];
+  readonly settings: Settings;
+  readonly releasedMoves: readonly string[];
+  readonly arrivals: readonly Arrival[];
 }
 
 /** A cluster as the work on a fleet uses it, whether it is the own one or another. */

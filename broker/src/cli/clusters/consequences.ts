@@ -1,0 +1,50 @@
+/** What an operator accepts with the commands that can lose work, or do it twice. */
+import type { FleetCluster } from '@millrace/client';
+import { FLEET_MEMORY_LEVEL } from '../../core/protocol/values/fleet.ts';
+
+export function costOfLoss({ clusterId: id, reachable, foreign }: FleetCluster): readonly string[] {
+  const answers = reachable === true ? [`Cluster ${id} still answers. 'millrace clusters drain ${id}' retires it without any loss.`] : [];
+  const heading = `If you declare cluster ${id} lost, you accept this:`;
+  const undo = `Its data is not deleted. If it returns, 'millrace clusters activate ${id}' takes it back.`;
+  if (foreign)
+    return [...answers, heading, '- It gets no messages, signals or deployments, also not later. Its instances miss them.', undo];
+  return [
+    ...answers,
+    `If cluster ${id} has a standby, promote that instead with 'millrace admin promote --force'. That needs no 'lost', and keeps its ids.`,
+    heading,
+    '- Request, business and message ids that it holds can be used a second time, so a repeated call can start a second instance.',
+    '- Its instances, and the messages that it has accepted, are out of reach. Searches leave it out.',
+    '- Signals that wait for it are dropped. Messages for its instances wait for it only within their time to live.',
+    '- If it is only cut off, its instances, timers and workers go on there.',
+    `- Instances that were moving to it stay frozen until you activate it, or run 'millrace clusters remove ${id}'.`,
+    undo,
+  ];
+}
+
+export function costOfForce({ clusterId: id, report }: FleetCluster, homeId: number | undefined): readonly string[] {
+  // A home that was restored from a backup is forced in its own place.
+  const isOther = id !== homeId;
+  const timers =
+    (report?.level ?? FLEET_MEMORY_LEVEL) < FLEET_MEMORY_LEVEL
+      ? `- Below feature level ${FLEET_MEMORY_LEVEL}, cycles of timer start events begin again, and dates of the last 24 hours fire again.`
+      : '- Timer start events go on from the due dates that the home has copied to the others. One that has fired since then fires again.';
+  const ofOther = [
+    timers,
+    `- If cluster ${homeId} is only cut off, it fires them too, and takes deployments that are deleted later. Stop it if you can.`,
+    `- Suspensions and job limits are those that cluster ${id} has.`,
+    `Calls with ids of cluster ${homeId} stay refused until it returns, its standby is promoted, or you run 'millrace clusters lost ${homeId}'.`,
+  ];
+  return [
+    `If cluster ${id} becomes the home ${isOther ? `in place of cluster ${homeId}` : 'again after a restore'}, you accept this:`,
+    `- Deployments that cluster ${id} does not have are deleted everywhere: deploy them again.`,
+    '- The next version of each process, decision and form is 1,000 higher.',
+    ...(isOther ? ofOther : [`Cluster ${id} is the home already. If it works as the home, nothing changes.`]),
+  ];
+}
+
+export function costOfParting(id: number): readonly string[] {
+  return [
+    `Cluster ${id} will take new instances and deployments by itself. It no longer gets the messages of its former fleet.`,
+    'Its timer start events fire beside those of that fleet. Instances that were moving from or to it can run in both.',
+  ];
+}

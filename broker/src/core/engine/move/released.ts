@@ -1,0 +1,54 @@
+/**
+ * Moves that their source has ended without a verdict, because the target was given up. The instance runs on at the source, so a
+ * target that has taken it must not return with its copy.
+ */
+import { entryOf } from '../../protocol/fleet-list.ts';
+import { wireKey } from '../../protocol/key.ts';
+import { FLEET_MEMORY_LEVEL } from '../../protocol/values/fleet.ts';
+import { clusterIdOf } from '../fleet/membership.ts';
+import type { EngineConfig, Processing } from '../processing.ts';
+import type { Move } from '../state/moves.ts';
+import type { State } from '../state/state.ts';
+
+/** Most released moves that a partition remembers. One failure releases up to 100 of each batch operation. */
+const RELEASED_MAX = 50_000;
+
+/** A running instance whose source may not know that it has arrived. Both are wire keys. */
+export interface Arrival {
+  readonly moveKey: string;
+  readonly instanceKey: string;
+}
+
+/** A cluster that is lost may return with the instance. One that was removed is let in again only without it. */
+export function targetState({ state, config }: Pick<Processing, 'state' | 'config'>, { clusterId, needs }: Move): string {
+  if (clusterId === clusterIdOf(config)) return 'active';
+  const { list } = state.fleet;
+  const entry = list && entryOf(list, clusterId);
+  return entry?.identity === needs.identity ? entry.state : 'removed';
+}
+
+/** `moveKeys`: wire keys. */
+export function rememberReleased(p: Processing, moveKeys: readonly string[]): void {
+  const { released } = p.state.moves;
+  const releasedMoves = moveKeys.filter((key) => !released.has(key)).slice(0, RELEASED_MAX - released.size);
+  if (releasedMoves.length > 0 && p.state.partition.level >= FLEET_MEMORY_LEVEL) p.emit('FLEET', 'MOVES_RELEASED', -1, { releasedMoves });
+}
+
+/** The wire keys of the moves that are released, or will be when they are due. */
+export function releasedMovesOf(state: State, config: EngineConfig): readonly string[] {
+  const { released, departures } = state.moves;
+  const doomed = [...departures.entries()].filter(
+    ([, { phase, value }]) => phase === 'SEALED' && targetState({ state, config }, value) === 'removed',
+  );
+  return [...[...released.entries()].map(([key]) => key), ...doomed.map(([, { value }]) => String(value.moveKey))];
+}
+
+export function arrivalsOf({ moves, elements }: State, config: EngineConfig): readonly Arrival[] {
+  return moves
+    .verdicts()
+    .filter(({ obstacle, processInstanceKey }) => obstacle === 'NONE' && elements.get(processInstanceKey) !== undefined)
+    .map(({ moveKey, processInstanceKey }) => ({
+      moveKey: String(moveKey),
+      instanceKey: String(wireKey(config.partition, processInstanceKey)),
+    }));
+}
