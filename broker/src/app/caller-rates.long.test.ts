@@ -70,7 +70,10 @@ test.each(['broker', 'proxy'])('a %s refuses a caller who is too fast, and names
   const headers = { 'content-type': 'application/json', authorization: `Basic ${btoa('slow:secret')}` };
   const body = JSON.stringify({ processDefinitionId: 'process' });
   const response = await fetch(`http://${restAddress}/v2/process-instances`, { method: 'POST', headers, body });
-  expect([response.status, await response.json()]).toMatchObject([429, { title: 'RESOURCE_EXHAUSTED' }]);
+  expect([response.status, await response.json()]).toMatchObject([
+    429,
+    { title: 'RESOURCE_EXHAUSTED', reason: 'RATE_LIMITED', metadata: { retryAfterMs: expect.stringMatching(/^\d+$/) } },
+  ]);
   expect(Number(response.headers.get('retry-after'))).toBeGreaterThan(1);
 });
 

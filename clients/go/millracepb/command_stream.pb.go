@@ -273,7 +273,10 @@ type StreamedAnswer struct {
 	// Name of the trailer that the call would have, such as `millrace-position`; empty for none.
 	TrailerName string `protobuf:"bytes,5,opt,name=trailer_name,json=trailerName,proto3" json:"trailer_name,omitempty"`
 	// Value of that trailer.
-	TrailerValue  string `protobuf:"bytes,6,opt,name=trailer_value,json=trailerValue,proto3" json:"trailer_value,omitempty"`
+	TrailerValue string `protobuf:"bytes,6,opt,name=trailer_value,json=trailerValue,proto3" json:"trailer_value,omitempty"`
+	// The typed reason of the refusal: an encoded google.rpc.Status, as in the trailer
+	// `grpc-status-details-bin`. Its message may be empty. Absent if the code says all.
+	StatusDetails []byte `protobuf:"bytes,7,opt,name=status_details,json=statusDetails,proto3,oneof" json:"status_details,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -350,6 +353,13 @@ func (x *StreamedAnswer) GetTrailerValue() string {
 	return ""
 }
 
+func (x *StreamedAnswer) GetStatusDetails() []byte {
+	if x != nil {
+		return x.StatusDetails
+	}
+	return nil
+}
+
 var File_millrace_v1_command_stream_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_command_stream_proto_rawDesc = "" +
@@ -363,14 +373,16 @@ const file_millrace_v1_command_stream_proto_rawDesc = "" +
 	"\x0fStreamedCommand\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x123\n" +
 	"\x06method\x18\x02 \x01(\x0e2\x1b.millrace.v1.StreamedMethodR\x06method\x12\x18\n" +
-	"\arequest\x18\x03 \x01(\fR\arequest\"\xb2\x01\n" +
+	"\arequest\x18\x03 \x01(\fR\arequest\"\xf1\x01\n" +
 	"\x0eStreamedAnswer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\x05R\x04code\x12\x18\n" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12\x1a\n" +
 	"\bresponse\x18\x04 \x01(\fR\bresponse\x12!\n" +
 	"\ftrailer_name\x18\x05 \x01(\tR\vtrailerName\x12#\n" +
-	"\rtrailer_value\x18\x06 \x01(\tR\ftrailerValue*\xae\x02\n" +
+	"\rtrailer_value\x18\x06 \x01(\tR\ftrailerValue\x12*\n" +
+	"\x0estatus_details\x18\a \x01(\fH\x00R\rstatusDetails\x88\x01\x01B\x11\n" +
+	"\x0f_status_details*\xae\x02\n" +
 	"\x0eStreamedMethod\x12\x1f\n" +
 	"\x1bSTREAMED_METHOD_UNSPECIFIED\x10\x00\x12+\n" +
 	"'STREAMED_METHOD_CREATE_PROCESS_INSTANCE\x10\x01\x12#\n" +
@@ -422,6 +434,7 @@ func file_millrace_v1_command_stream_proto_init() {
 	if File_millrace_v1_command_stream_proto != nil {
 		return
 	}
+	file_millrace_v1_command_stream_proto_msgTypes[3].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: registry.Types,

@@ -340,7 +340,10 @@ type CreateProcessInstancesResult struct {
 	// Why the instance was not started; empty when it was.
 	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
 	// The instance; absent when it was not started. Its `positions` are empty.
-	Instance      *CreateProcessInstanceResponse `protobuf:"bytes,3,opt,name=instance,proto3,oneof" json:"instance,omitempty"`
+	Instance *CreateProcessInstanceResponse `protobuf:"bytes,3,opt,name=instance,proto3,oneof" json:"instance,omitempty"`
+	// The typed reason of the refusal: an encoded google.rpc.Status, as in the trailer
+	// `grpc-status-details-bin`. Its message may be empty. Absent if the code says all.
+	StatusDetails []byte `protobuf:"bytes,4,opt,name=status_details,json=statusDetails,proto3,oneof" json:"status_details,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -392,6 +395,13 @@ func (x *CreateProcessInstancesResult) GetMessage() string {
 func (x *CreateProcessInstancesResult) GetInstance() *CreateProcessInstanceResponse {
 	if x != nil {
 		return x.Instance
+	}
+	return nil
+}
+
+func (x *CreateProcessInstancesResult) GetStatusDetails() []byte {
+	if x != nil {
+		return x.StatusDetails
 	}
 	return nil
 }
@@ -1906,12 +1916,14 @@ const file_millrace_v1_commands_proto_rawDesc = "" +
 	"\x05items\x18\x01 \x03(\v2).millrace.v1.CreateProcessInstanceRequestR\x05items\"\x9f\x01\n" +
 	"\x1eCreateProcessInstancesResponse\x12C\n" +
 	"\aresults\x18\x01 \x03(\v2).millrace.v1.CreateProcessInstancesResultR\aresults\x128\n" +
-	"\tpositions\x18\x02 \x03(\v2\x1a.millrace.v1.PositionTokenR\tpositions\"\xa6\x01\n" +
+	"\tpositions\x18\x02 \x03(\v2\x1a.millrace.v1.PositionTokenR\tpositions\"\xe5\x01\n" +
 	"\x1cCreateProcessInstancesResult\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\x05R\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12K\n" +
-	"\binstance\x18\x03 \x01(\v2*.millrace.v1.CreateProcessInstanceResponseH\x00R\binstance\x88\x01\x01B\v\n" +
-	"\t_instance\"y\n" +
+	"\binstance\x18\x03 \x01(\v2*.millrace.v1.CreateProcessInstanceResponseH\x00R\binstance\x88\x01\x01\x12*\n" +
+	"\x0estatus_details\x18\x04 \x01(\fH\x01R\rstatusDetails\x88\x01\x01B\v\n" +
+	"\t_instanceB\x11\n" +
+	"\x0f_status_details\"y\n" +
 	"\x15PublishMessageRequest\x12A\n" +
 	"\amessage\x18\x01 \x01(\v2'.gateway_protocol.PublishMessageRequestR\amessage\x12\x1d\n" +
 	"\n" +

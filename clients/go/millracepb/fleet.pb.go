@@ -691,7 +691,9 @@ type ClusterProblem struct {
 	// The cluster.
 	ClusterId int32 `protobuf:"varint,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
 	// Cause and cure.
-	Text          string `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	Text string `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	// The typed reason, such as PAUSED. Absent for most problems.
+	Reason        *string `protobuf:"bytes,3,opt,name=reason,proto3,oneof" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -736,6 +738,13 @@ func (x *ClusterProblem) GetClusterId() int32 {
 func (x *ClusterProblem) GetText() string {
 	if x != nil {
 		return x.Text
+	}
+	return ""
+}
+
+func (x *ClusterProblem) GetReason() string {
+	if x != nil && x.Reason != nil {
+		return *x.Reason
 	}
 	return ""
 }
@@ -1850,11 +1859,13 @@ const file_millrace_v1_fleet_proto_rawDesc = "" +
 	"deliveries\x18\x04 \x01(\x03R\n" +
 	"deliveries\x12!\n" +
 	"\fstart_timers\x18\x05 \x01(\x03R\vstartTimers\x12)\n" +
-	"\x10batch_operations\x18\x06 \x01(\x03R\x0fbatchOperations\"C\n" +
+	"\x10batch_operations\x18\x06 \x01(\x03R\x0fbatchOperations\"k\n" +
 	"\x0eClusterProblem\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\x05R\tclusterId\x12\x12\n" +
-	"\x04text\x18\x02 \x01(\tR\x04text\"\x8b\x01\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\x12\x1b\n" +
+	"\x06reason\x18\x03 \x01(\tH\x00R\x06reason\x88\x01\x01B\t\n" +
+	"\a_reason\"\x8b\x01\n" +
 	"\rClusterHealth\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\x05R\tclusterId\x12\x1c\n" +
@@ -2037,6 +2048,7 @@ func file_millrace_v1_fleet_proto_init() {
 	if File_millrace_v1_fleet_proto != nil {
 		return
 	}
+	file_millrace_v1_fleet_proto_msgTypes[5].OneofWrappers = []any{}
 	file_millrace_v1_fleet_proto_msgTypes[6].OneofWrappers = []any{}
 	file_millrace_v1_fleet_proto_msgTypes[7].OneofWrappers = []any{}
 	file_millrace_v1_fleet_proto_msgTypes[24].OneofWrappers = []any{}

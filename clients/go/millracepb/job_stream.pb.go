@@ -1557,7 +1557,10 @@ type OutcomeResult struct {
 	// Why the outcome was refused; empty when it was written.
 	Message string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
 	// New end of an extended lease by the clock of the broker, ms since the epoch; otherwise 0.
-	DeadlineMs    int64 `protobuf:"varint,4,opt,name=deadline_ms,json=deadlineMs,proto3" json:"deadline_ms,omitempty"`
+	DeadlineMs int64 `protobuf:"varint,4,opt,name=deadline_ms,json=deadlineMs,proto3" json:"deadline_ms,omitempty"`
+	// The typed reason of the refusal: an encoded google.rpc.Status, as in the trailer
+	// `grpc-status-details-bin`. Its message may be empty. Absent if the code says all.
+	StatusDetails []byte `protobuf:"bytes,5,opt,name=status_details,json=statusDetails,proto3,oneof" json:"status_details,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1618,6 +1621,13 @@ func (x *OutcomeResult) GetDeadlineMs() int64 {
 		return x.DeadlineMs
 	}
 	return 0
+}
+
+func (x *OutcomeResult) GetStatusDetails() []byte {
+	if x != nil {
+		return x.StatusDetails
+	}
+	return nil
 }
 
 // Credits that the server gave back.
@@ -1895,13 +1905,15 @@ const file_millrace_v1_job_stream_proto_rawDesc = "" +
 	"\vResultBatch\x12\x14\n" +
 	"\x05batch\x18\x01 \x01(\x04R\x05batch\x124\n" +
 	"\aresults\x18\x02 \x03(\v2\x1a.millrace.v1.OutcomeResultR\aresults\x128\n" +
-	"\tpositions\x18\x03 \x03(\v2\x1a.millrace.v1.PositionTokenR\tpositions\"w\n" +
+	"\tpositions\x18\x03 \x03(\v2\x1a.millrace.v1.PositionTokenR\tpositions\"\xb6\x01\n" +
 	"\rOutcomeResult\x12\x17\n" +
 	"\ajob_key\x18\x01 \x01(\x03R\x06jobKey\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\x05R\x04code\x12\x18\n" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12\x1f\n" +
 	"\vdeadline_ms\x18\x04 \x01(\x03R\n" +
-	"deadlineMs\"J\n" +
+	"deadlineMs\x12*\n" +
+	"\x0estatus_details\x18\x05 \x01(\fH\x00R\rstatusDetails\x88\x01\x01B\x11\n" +
+	"\x0f_status_details\"J\n" +
 	"\x0eCreditReturned\x12\"\n" +
 	"\fsubscription\x18\x01 \x01(\rR\fsubscription\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\rR\x05count\"\xcb\x01\n" +
@@ -2030,6 +2042,7 @@ func file_millrace_v1_job_stream_proto_init() {
 	file_millrace_v1_job_stream_proto_msgTypes[9].OneofWrappers = []any{}
 	file_millrace_v1_job_stream_proto_msgTypes[10].OneofWrappers = []any{}
 	file_millrace_v1_job_stream_proto_msgTypes[15].OneofWrappers = []any{}
+	file_millrace_v1_job_stream_proto_msgTypes[18].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: registry.Types,

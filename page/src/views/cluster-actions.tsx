@@ -106,10 +106,8 @@ const askToForceHome: Ask = ({ clusterId: id }) =>
 
 /** The buttons for what is possible with one cluster. */
 export function ClusterActions({ cluster, fleet }: { readonly cluster: FleetCluster; readonly fleet: Fleet }): JSX.Element {
-  const { clusterId, state, reachable, foreign, problems } = cluster;
+  const { clusterId, state, reachable, foreign, restored: isRestored } = cluster;
   const isHome = clusterId === fleet.homeId;
-  // Such a cluster stays active in the list, and is refused until somebody accepts it.
-  const isRestored = problems.some((problem) => problem.includes('restored from a backup'));
   const isHomeDown = fleet.clusters.some((one) => one.clusterId === fleet.homeId && one.reachable === false);
   const actions = [
     ['Weight…', askForWeight, state === 'active' || state === 'joining'],

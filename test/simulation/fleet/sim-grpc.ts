@@ -11,6 +11,7 @@ import {
   type StreamListener,
   unaryCall,
 } from '../../../broker/src/shell/gateway/fleet/channel.ts';
+import { receivedRefusal } from '../../../broker/src/shell/gateway/service/status-details.ts';
 import type { Cancel } from '../../../broker/src/shell/platform/timers.ts';
 import { type Endpoint, type Lines, Pipe } from './sim-lines.ts';
 
@@ -208,8 +209,11 @@ class Call implements ChannelStream<unknown> {
     session.calls.add(this);
     const served = new ServedCall(session, this.#method.path, {
       message: (bytes) => this.#isOver || this.#listener.message(this.#method.responseDeserialize(bytes)),
-      ended: (code, problem) => {
-        if (this.#finish()) this.#listener.ended(code === status.OK ? undefined : { code, problem, isUnwritten: false, isAnswer: true });
+      ended: (code, problem, statusDetails) => {
+        if (this.#finish())
+          this.#listener.ended(
+            code === status.OK ? undefined : { ...receivedRefusal(code, problem, statusDetails), isUnwritten: false, isAnswer: true },
+          );
       },
     });
     this.#begun = { session, served };
@@ -264,7 +268,7 @@ class Call implements ChannelStream<unknown> {
 
 interface Responses {
   message(bytes: Buffer): unknown;
-  ended(code: Status, problem: string): void;
+  ended(code: Status, problem: string, statusDetails: Buffer | undefined): void;
 }
 
 /** A call as its server has it. */
@@ -304,7 +308,7 @@ class ServedCall {
     if (responseStream) return this.#startStream(requestDeserialize(bytes));
     this.#handler({ request: requestDeserialize(bytes), credentials: CREDENTIALS, sendHeaders: () => undefined }, (failure, response) => {
       if (failure === null) this.sendMessage(response);
-      this.finish(failure?.code ?? status.OK, failure?.details ?? '');
+      this.finish(failure?.code ?? status.OK, failure?.details ?? '', failure?.statusDetails);
     });
   }
 
@@ -327,8 +331,8 @@ class ServedCall {
     return true;
   }
 
-  finish(code: Status, details: string): void {
-    if (!this.#isOver) this.#session.down.send(() => this.#responses.ended(code, details));
+  finish(code: Status, details: string, statusDetails?: Buffer): void {
+    if (!this.#isOver) this.#session.down.send(() => this.#responses.ended(code, details, statusDetails));
     this.cancel();
   }
 

@@ -1,6 +1,6 @@
 /** Deployments and deletions reach all clusters of a fleet. */
 import { expect, test } from 'vitest';
-import { isNotHome } from '../../core/protocol/fleet-refusals.ts';
+import { reasonOfText } from '../../core/protocol/legacy-texts.ts';
 import { LinkedClusters, model, spec } from './linked-clusters.suite.ts';
 
 const script = (text: string) => ({ resourceName: 'robot.rpa', resource: new TextEncoder().encode(JSON.stringify({ id: 'robot', text })) });
@@ -56,7 +56,7 @@ test('a cluster that is not the home refuses deployments and deletions, and name
   const refused = [await clusters.deploy('b', version(2)), await clusters.submit('b', 1, 'RESOURCE_DELETION', 'DELETE', { resourceKey })];
   for (const { rejectionReason } of refused) {
     expect(rejectionReason).toMatch(/cluster 0 at a:1/);
-    expect(isNotHome(rejectionReason)).toBe(true);
+    expect(reasonOfText(rejectionReason)?.name).toBe('NOT_HOME');
   }
 });
 

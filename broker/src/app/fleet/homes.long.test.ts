@@ -1,6 +1,6 @@
 /** Draining and removing clusters, and the ways in which a fleet gets another home. */
 import { expect, test } from 'vitest';
-import { isNoCreates } from '../../core/protocol/fleet-refusals.ts';
+import { reasonOfRecord } from '../../core/protocol/legacy-texts.ts';
 import { LinkedClusters, model, problemOf, running, spec, timed } from './linked-clusters.suite.ts';
 
 const version = (count: number) => model('service-task.bpmn', (text) => `${text}<!-- ${count} -->`);
@@ -14,7 +14,7 @@ test('a draining cluster refuses creates, counts down, and is removed only when 
   await clusters.submit('b', 1, 'MESSAGE', 'PUBLISH', { name: 'paid', timeToLive: 3_000 });
   expect(problemOf(await remove())).toMatch(/it is active: run 'millrace clusters drain 1'/);
   await clusters.ok(fleet.drainCluster({ clusterId: 1 }, {}));
-  expect(isNoCreates((await clusters.create('b', 'service-task')).rejectionReason)).toBe(true);
+  expect(reasonOfRecord(await clusters.create('b', 'service-task'))?.name).toBe('NO_NEW_INSTANCES');
   expect(problemOf(await clusters.run(fleet.drainCluster({ clusterId: 0 }, {})))).toMatch(/the last active cluster/);
   expect(problemOf(await remove())).toMatch(/not empty \(running process instances: 1, buffered messages: 1/);
   await clusters.submit('b', 2, 'PROCESS_INSTANCE', 'CANCEL', {}, value.processInstanceKey);

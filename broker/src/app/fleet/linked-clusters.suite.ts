@@ -15,6 +15,7 @@ import type { Member } from '../../shell/cluster/member.ts';
 import { type CallFailure, type Channel, unaryCall } from '../../shell/gateway/fleet/channel.ts';
 import type { FleetLink } from '../../shell/gateway/link/fleet-link.ts';
 import type { FleetService } from '../../shell/gateway/service/admin/fleet-service.ts';
+import { receivedRefusal } from '../../shell/gateway/service/status-details.ts';
 import { openPartition } from '../../shell/partition/replica/open-partition.ts';
 import { SimStores } from '../../shell/partition/replica/testing/sim-stores.ts';
 import { createSeededRandom } from '../../shell/platform/random.ts';
@@ -275,7 +276,8 @@ export class LinkedClusters {
     const name = addresses.map((address) => address.slice(0, -2)).find((one) => this.#machines.get(one)?.running !== undefined);
     if (name === undefined) return finish({ code: status.UNAVAILABLE, problem: 'connection refused', isUnwritten: true, isAnswer: false });
     if (name !== from && (this.unheard.has(from) || this.cutOff.has(from) || this.cutOff.has(name))) return;
-    const fail = ({ code, details }: Failure): void => finish({ code, problem: details, isUnwritten: false, isAnswer: true });
+    const fail = ({ code, details, statusDetails }: Failure): void =>
+      finish({ ...receivedRefusal(code, details, statusDetails), isUnwritten: false, isAnswer: true });
     const [definition, handler] = this.broker(name).methods.get(path) ?? [];
     if (definition === undefined || handler === undefined) return fail({ code: status.UNIMPLEMENTED, details: path });
     if (requests.some(({ length }) => length > 4 * 1024 * 1024)) return fail({ code: status.RESOURCE_EXHAUSTED, details: 'too large' });

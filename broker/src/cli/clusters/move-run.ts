@@ -2,7 +2,8 @@
 import { userInfo } from 'node:os';
 import { setTimeout as wait } from 'node:timers/promises';
 import type { BatchOperation, BatchRequest, Client, Key } from '@millrace/client';
-import { BATCH_ITEMS_MAX, ENDED_BEFORE_MOVE } from '../../core/protocol/values/batch-operation.ts';
+import { saysEndedBeforeMove, saysWaitsForSignal } from '../../core/protocol/legacy-texts.ts';
+import { BATCH_ITEMS_MAX } from '../../core/protocol/values/batch-operation.ts';
 import { errorPattern } from '../../shell/downstream/read-model/error-pattern.ts';
 import type { CommandCall } from '../client-command.ts';
 import { print } from '../output.ts';
@@ -95,7 +96,7 @@ async function outcomeOf(client: Client, batchOperationKey: Key): Promise<MoveOu
   if (endDate !== null && failedCount > 0)
     for await (const item of client.batchOperations.items({ filter: { batchOperationKey, state: 'FAILED' }, pageSize: PAGE_SIZE }))
       failed.push({ processInstanceKey: item.processInstanceKey, reason: item.errorMessage ?? '' });
-  const refused = failed.filter(({ reason }) => reason !== ENDED_BEFORE_MOVE);
+  const refused = failed.filter(({ reason }) => !saysEndedBeforeMove(reason));
   return { batchOperationKey, state, moved, ended: failed.length - refused.length, pending: total - moved - failedCount, refused };
 }
 
@@ -121,7 +122,7 @@ export function printOutcome({ batchOperationKey, state, moved, ended, pending, 
     else unnamed++;
   }
   if (unnamed > 0) print(`${unnamed.toLocaleString('en-US')} more: 'millrace move --dry-run --json' lists all`);
-  if (refused.some(({ reason }) => reason.includes('allow signals'))) print('To allow signals, add --allow-signals.');
+  if (refused.some(({ reason }) => saysWaitsForSignal(reason))) print('To allow signals, add --allow-signals.');
   if (state === 'CANCELED') print('The move was stopped.');
   else if (state !== 'COMPLETED')
     print(`The move has not ended, and goes on when it can. To stop it: millrace move --stop ${batchOperationKey}`);

@@ -1,7 +1,7 @@
 /** `millrace trace-job`: what the log and the gateways know of one job. */
 import { type Client, type LogRecord, MillraceError } from '@millrace/client';
 import { partitionOfKey } from '../../core/protocol/key.ts';
-import { withoutMoveRemark } from '../../core/protocol/moved-keys.ts';
+import { reasonOfText } from '../../core/protocol/legacy-texts.ts';
 import { keyOf } from '../arguments.ts';
 import type { CommandCall } from '../client-command.ts';
 import { print, printResult } from '../output.ts';
@@ -48,7 +48,8 @@ function newKeyIn(json: string, job: string): string | undefined {
 function stepOf({ recordType, intent, json }: LogRecord, job: string, rejectionReason: string): string | undefined {
   if (intent === 'MOVED') return `moved with its instance. From here on: millrace trace-job ${newKeyIn(json, job)}`;
   const step = STEPS[`${recordType} ${intent}`];
-  const isPassedOn = step !== undefined && withoutMoveRemark(rejectionReason) !== undefined;
+  // The JSON of a record is Zeebe's, and has only the text.
+  const isPassedOn = step !== undefined && reasonOfText(rejectionReason)?.name === 'MAY_HAVE_MOVED';
   return isPassedOn ? 'the job is no longer here: the report counts only if it has moved and is still open' : step;
 }
 
@@ -59,7 +60,7 @@ async function* recordsAround(client: Client, job: string): AsyncIterable<LogRec
     yield* client.followRecords({ partitionIds, valueTypes: ['JOB', 'JOB_BATCH', 'HELD_COMMAND', 'INSTANCE_MOVE'] });
   } catch (error) {
     if (!MillraceError.is(error) || error.code !== 'INVALID_ARGUMENT') throw error;
-    if (error.message.includes('unknown partition'))
+    if (reasonOfText(error.details.reason ?? '')?.name === 'UNKNOWN_PARTITION')
       throw new Error(
         `there is no log of job ${job}: the key is wrong, or its partition or cluster was removed. If its instance has moved, 'millrace show INSTANCE --json' has the job's new key`,
       );

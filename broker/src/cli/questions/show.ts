@@ -2,7 +2,7 @@
 
 import type { Client, ElementInstance, Incident, JobFailures, JobState, ProcessInstance, Variable } from '@millrace/client';
 import { clusterOfKey, PARTITIONS_PER_CLUSTER, partitionOfKey } from '../../core/protocol/key.ts';
-import { LOST_ITS_LEASE } from '../../core/protocol/values/incident.ts';
+import { saysLostLease } from '../../core/protocol/legacy-texts.ts';
 import { keyOf } from '../arguments.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
 import { print, printResult } from '../output.ts';
@@ -96,7 +96,7 @@ async function explain(
   }
   const failed = failures.find(({ jobKey }) => jobKey === incident.jobKey)?.failureCount ?? 0;
   const tries = failed === 0 ? '' : `failed ${count(failed, 'time')} and `;
-  const isExhausted = incident.errorType.endsWith('NO_RETRIES') && !incident.errorMessage.startsWith(LOST_ITS_LEASE);
+  const isExhausted = incident.errorType.endsWith('NO_RETRIES') && !saysLostLease(incident.errorMessage);
   const reason = isExhausted ? ` The job ${tries}has no retries left.` : '';
   const lines = [`Stopped ${place}.${reason}`, ...`Last error: ${incident.errorMessage}`.trimEnd().split(/\r?\n/).map(indentedAfterFirst)];
   const counts = await ownItems(client.statistics('elements', { processDefinitionKey: instance.processDefinitionKey }));

@@ -11,7 +11,7 @@ import { announcePermits } from './limits/job-selection.ts';
 import { Models } from './models.ts';
 import { postponeMoves } from './move/follow-ups.ts';
 import { callerObstacle } from './move/obstacles.ts';
-import { withMoveRemark } from './move/old-keys.ts';
+import { markedIfMoved } from './move/old-keys.ts';
 import { missingRowsOf } from './paging.ts';
 import { type EngineConfig, OversizedRecord, Processing, RecordAboveLevel } from './processing.ts';
 import type { MissingRows } from './state/residency.ts';
@@ -157,7 +157,7 @@ export class Engine {
       p.records.length = 0;
       p.answers.length = 0;
       p.effects.length = 0;
-      p.reject(withMoveRemark(this.state, p.command, refusal));
+      p.reject(markedIfMoved(this.state, p.command, refusal));
       return [];
     }
     let budget = this.config.followUpsMax;

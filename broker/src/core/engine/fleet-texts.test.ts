@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { between, extended, file, message, path, referring, tag } from '../model/testing/bpmn-xml.ts';
 import { type Claim, verdictOf } from '../protocol/claim.ts';
 import type { FleetList } from '../protocol/fleet-list.ts';
+import { reasonOfRecord } from '../protocol/legacy-texts.ts';
 import type { AnyRecord } from '../protocol/record.ts';
 import { formerOwnersOf, HELD_HASHES_MAX, hashOf, ownerOf, settled } from '../protocol/text-owner.ts';
 import { MessagesLeft } from './messages-left.ts';
@@ -48,7 +49,7 @@ function fleetOf(models: readonly string[], partitionCounts = [2, 1, 1]): Engine
 type Send = (clusterId: number, claim: Claim) => AnyRecord | undefined;
 
 function outcomeOf(answer: AnyRecord | undefined): string {
-  return answer?.recordType === 'COMMAND_REJECTION' ? (verdictOf(answer.rejectionReason) ?? answer.rejectionType) : (answer?.intent ?? '');
+  return answer?.recordType === 'COMMAND_REJECTION' ? (verdictOf(reasonOfRecord(answer)) ?? answer.rejectionType) : (answer?.intent ?? '');
 }
 
 /** A call of a proxy with this list. It pauses before each cluster. */

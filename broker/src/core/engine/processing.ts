@@ -4,6 +4,7 @@ import { Budget } from '../feel/run.ts';
 import type { CommandIntent, EventIntent } from '../protocol/command-intents.ts';
 import { partitionOfKey } from '../protocol/key.ts';
 import { type FeatureLevels, LEVELS, levelProblem } from '../protocol/levels.ts';
+import { REASONS_LEVEL } from '../protocol/reasons.ts';
 import type { AnyCommand, AnyRecord, CommandCaller, RecordOf, Rejection } from '../protocol/record.ts';
 import { type Value, type ValueTypeName, valueTypes } from '../protocol/value-types.ts';
 import { applyEvent } from './events/index.ts';
@@ -80,7 +81,7 @@ export class Processing {
    * V8 gives all records the hidden class of this one. Where a member has only ever held numbers, and one was large, each record
    * gets a copy of its number on the heap. After a value of another type, the records of a step share theirs.
    */
-  static readonly recordForm: Readonly<Record<Exclude<keyof AnyRecord, keyof CommandCaller>, null>> = {
+  static readonly recordForm: Readonly<Record<Exclude<keyof AnyRecord, keyof CommandCaller | 'typedReason'>, null>> = {
     position: null,
     sourcePosition: null,
     key: null,
@@ -257,6 +258,7 @@ export class Processing {
       recordType: 'COMMAND_REJECTION',
       rejectionType: refusal.type,
       rejectionReason: refusal.problem,
+      ...(refusal.reason !== undefined && this.state.partition.level >= REASONS_LEVEL && { typedReason: refusal.reason }),
       requestId: 0,
       randomBytes: undefined,
     } as AnyRecord;

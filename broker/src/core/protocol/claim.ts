@@ -1,5 +1,6 @@
 /** What a proxy tells a cluster about the text of a command, and the rejections that send the proxy on. See `text-owner.ts`. */
 
+import type { Reason } from './reasons.ts';
 import { type AnyCommand, type Rejection, rejection } from './record.ts';
 import { CLAIMS } from './values/claim-fields.ts';
 
@@ -16,27 +17,30 @@ export function withClaim(command: AnyCommand, { era, claim }: Claim): AnyComman
   return { ...command, value: { ...command.value, era, claim } } as AnyCommand;
 }
 
-/** Proxies of other builds read these texts. */
+/** The reason and the text of each verdict. */
 const VERDICTS = {
-  notHeld: 'Expected an id that this cluster holds, but it does not',
-  locked: 'Expected an id that this cluster holds, but it only has a start lock for the correlation key',
-  needsOwner: 'Expected a message that any cluster can take, but it starts a process',
-  oldEra: 'Expected a call of the current era of the fleet, but the proxy has an older list',
-  newEra: 'Expected a call of the current era of the fleet, but this partition has an older list',
-  undecided: 'Expected to know which process the message starts, but another cluster has a start lock for its correlation key',
+  notHeld: ['NOT_HELD', 'Expected an id that this cluster holds, but it does not'],
+  locked: ['START_LOCKED', 'Expected an id that this cluster holds, but it only has a start lock for the correlation key'],
+  needsOwner: ['NEEDS_OWNER', 'Expected a message that any cluster can take, but it starts a process'],
+  oldEra: ['OLD_EPOCH', 'Expected a call of the current era of the fleet, but the proxy has an older list'],
+  newEra: ['NEW_EPOCH', 'Expected a call of the current era of the fleet, but this partition has an older list'],
+  undecided: [
+    'START_UNDECIDED',
+    'Expected to know which process the message starts, but another cluster has a start lock for its correlation key',
+  ],
 } as const;
 
 /** Why a command with a claim has changed nothing. */
 export type Verdict = keyof typeof VERDICTS;
 
-export function verdict(name: Verdict): Rejection {
-  return rejection('INVALID_STATE', VERDICTS[name]);
+/** `epoch`: the era of the partition, if that of the claim is another one. */
+export function verdict(which: Verdict, epoch?: number): Rejection {
+  const [name, text] = VERDICTS[which];
+  return rejection('INVALID_STATE', text, epoch === undefined ? { name } : ({ name, epoch } as Reason));
 }
 
-const BY_TEXT = new Map<string, Verdict>(Object.entries(VERDICTS).map(([name, text]) => [text, name as Verdict]));
-const REJECTED = /^Command '\w+' rejected with code 'INVALID_STATE': /;
+const BY_REASON = new Map<string | undefined, Verdict>(Object.entries(VERDICTS).map(([which, [name]]) => [name, which as Verdict]));
 
-/** Reads the message of a refusal. Only the whole text counts, because other messages quote what users have sent. */
-export function verdictOf(problem: string): Verdict | undefined {
-  return BY_TEXT.get(problem.replace(REJECTED, ''));
+export function verdictOf(reason: Reason | undefined): Verdict | undefined {
+  return BY_REASON.get(reason?.name);
 }

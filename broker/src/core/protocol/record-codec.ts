@@ -5,6 +5,7 @@
 import { ByteReader, ByteWriter } from './bytes.ts';
 import { compileLookup } from './compile-lookup.ts';
 import type { Field } from './field.ts';
+import type { Reason } from './reasons.ts';
 import { type AnyRecord, type CommandCaller, RANDOM_BYTES, RECORD_TYPES, REJECTION_TYPES, withCaller } from './record.ts';
 import { type Intent, type ValueTypeName, valueTypeByNumber, valueTypes } from './value-types.ts';
 
@@ -42,6 +43,8 @@ const BITS_AT = 1;
 const RECORD_TYPE_AT = 2;
 const EVENT = 0;
 const NO_REJECTION = REJECTION_TYPES.indexOf('NULL_VAL');
+/** A bit beside the type of a rejection: its typed reason follows its text, as JSON. */
+const HAS_TYPED_REASON = 128;
 
 /** An earlier record of the same batch, of the same value type, and where it begins. */
 export interface BaseRecord {
@@ -101,15 +104,18 @@ function write(out: ByteWriter, record: AnyRecord, form: number, kind: RecordKin
     out.varint(record.position - base.record.position);
     out.signed(record.key - base.record.key);
   }
-  if (flags & HAS_REJECTION) {
-    out.byte(REJECTION_TYPES.indexOf(record.rejectionType));
-    out.text(record.rejectionReason);
-  }
+  if (flags & HAS_REJECTION) writeRejection(out, record);
   if (flags & HAS_OPERATION) out.varint(record.operationReference);
   if (flags & HAS_REQUEST) out.varint(record.requestId);
   if (flags & HAS_RANDOM_BYTES) out.raw(record.randomBytes as Uint8Array);
   if (flags & HAS_CALLER) out.text(callerText(record) as string);
   kind.writeValue(out, record.value, base?.record.value);
+}
+
+function writeRejection(out: ByteWriter, { rejectionType, rejectionReason, typedReason }: AnyRecord): void {
+  out.byte(REJECTION_TYPES.indexOf(rejectionType) | (typedReason === undefined ? 0 : HAS_TYPED_REASON));
+  out.text(rejectionReason);
+  if (typedReason !== undefined) out.text(JSON.stringify(typedReason));
 }
 
 function flagsOf(record: AnyRecord, base: unknown): number {
@@ -229,15 +235,16 @@ export function readRecord(input: ByteReader, baseAt?: BaseAt, reused?: AnyRecor
     key = input.varint() - 1;
     timestampMs = input.varint();
   } else [position, sourcePosition, key, timestampMs] = [input.u64(), input.u64() - 1, input.u64() - 1, input.u64()];
-  const rejected = (flags & HAS_REJECTION) !== 0;
-  const rejectionType = REJECTION_TYPES[rejected ? input.byte() : NO_REJECTION] ?? 'NULL_VAL';
-  const rejectionReason = rejected ? input.text() : '';
+  const rejection = flags & HAS_REJECTION ? input.byte() : NO_REJECTION;
+  const rejectionType = REJECTION_TYPES[rejection & ~HAS_TYPED_REASON] ?? 'NULL_VAL';
+  const rejectionReason = flags & HAS_REJECTION ? input.text() : '';
+  const typedReason = rejection & HAS_TYPED_REASON ? (JSON.parse(input.text()) as Reason) : undefined;
   const operationReference = flags & HAS_OPERATION ? input.varint() : -1;
   const requestId = flags & HAS_REQUEST ? input.varint() : 0;
   const randomBytes = flags & HAS_RANDOM_BYTES ? input.raw(RANDOM_BYTES) : base?.randomBytes;
   const caller = flags & HAS_CALLER ? callerOf(input.text()) : undefined;
   const value = type.codec.read(input, base?.value, reused?.value);
-  if (reused !== undefined) {
+  if (reused !== undefined && typedReason === reused.typedReason) {
     const target: Partial<Record<keyof AnyRecord, unknown>> = reused;
     target.position = position;
     target.sourcePosition = sourcePosition;
@@ -268,7 +275,11 @@ export function readRecord(input: ByteReader, baseAt?: BaseAt, reused?: AnyRecor
     randomBytes,
     value,
   } as AnyRecord;
-  return caller === undefined ? record : withCaller(record, caller);
+  return caller === undefined && typedReason === undefined ? record : withRareMembers(record, caller, typedReason);
+}
+
+function withRareMembers(record: AnyRecord, caller: CommandCaller | undefined, typedReason: Reason | undefined): AnyRecord {
+  return withCaller(typedReason === undefined ? record : { ...record, typedReason }, caller ?? {});
 }
 
 /** Stands for all tenants. No id has this character. */

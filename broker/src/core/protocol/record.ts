@@ -1,5 +1,6 @@
 /** The record: what the log consists of, and what exporters read. */
 import type { Problem } from './problem.ts';
+import type { Reason } from './reasons.ts';
 import type { Intent, Value, ValueTypeName } from './value-types.ts';
 
 /** Zeebe's record types; the order is the number in the log. */
@@ -28,11 +29,12 @@ export type RejectionType = (typeof REJECTION_TYPES)[number];
  */
 export interface Rejection extends Problem {
   readonly type: RejectionType;
+  readonly reason?: Reason | undefined;
 }
 
 /** Makes a {@link Rejection}. */
-export function rejection(type: RejectionType, problem: string): Rejection {
-  return { type, problem };
+export function rejection(type: RejectionType, problem: string, reason?: Reason): Rejection {
+  return reason === undefined ? { type, problem } : { type, problem, reason };
 }
 
 /** Random bytes of a batch of commands, see {@link RecordOf.randomBytes}. */
@@ -69,6 +71,8 @@ export interface RecordOf<T extends ValueTypeName> {
   readonly intent: Intent<T>;
   readonly rejectionType: RejectionType;
   readonly rejectionReason: string;
+  /** Only some rejections have this member, from feature level 3 on. */
+  readonly typedReason?: Reason | undefined;
   /** A number the client gave to recognise what its command caused; -1 for none. */
   readonly operationReference: number;
   /**

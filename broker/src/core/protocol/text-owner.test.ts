@@ -1,6 +1,7 @@
 /** Tests who owns a text, and who is asked before. */
 import { expect, test } from 'vitest';
 import { verdict, verdictOf } from './claim.ts';
+import { reasonOfText } from './legacy-texts.ts';
 import { formerOwnersOf, hashOf, ownerOf, settled, type TextHolders, withEra } from './text-owner.ts';
 
 const TEXTS = Array.from({ length: 4_000 }, (_, index) => `order-${index}`);
@@ -79,6 +80,6 @@ test('after many changes, a cluster is still asked about what it owned first', (
 
 test('a verdict that a refusal only quotes is none', () => {
   const { problem } = verdict('notHeld');
-  expect(verdictOf(`Command 'CREATE' rejected with code 'INVALID_STATE': ${problem}`)).toBe('notHeld');
-  expect(verdictOf(`Command 'CREATE' rejected with code 'INVALID_STATE': Expected process '${problem}'`)).toBeUndefined();
+  expect(verdictOf(reasonOfText(`Command 'CREATE' rejected with code 'INVALID_STATE': ${problem}`))).toBe('notHeld');
+  expect(verdictOf(reasonOfText(`Command 'CREATE' rejected with code 'INVALID_STATE': Expected process '${problem}'`))).toBeUndefined();
 });

@@ -7,6 +7,7 @@ import { fromJson } from '../../feel/json.ts';
 import { verdict } from '../../protocol/claim.ts';
 import { documentEntries } from '../../protocol/document.ts';
 import { wireKey } from '../../protocol/key.ts';
+import { DEFINITION_NOT_FOUND } from '../../protocol/reasons.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { refuseCreate } from '../fleet/membership.ts';
 import { answerRepeat } from '../lifecycle/answers.ts';
@@ -34,7 +35,7 @@ function evaluate(p: Processing, command: RecordOf<'CONDITIONAL_EVALUATION'>): R
   const subscriptions = p.state.conditionalSubscriptions;
   if (processDefinitionKey >= 0 && p.state.definitions.get(processDefinitionKey)?.state !== 'ACTIVE') {
     const name = wireKey(p.config.deploymentPartition, processDefinitionKey);
-    return rejection('NOT_FOUND', `Expected to find process definition with key '${name}', but none found`);
+    return rejection('NOT_FOUND', `Expected to find process definition with key '${name}', but none found`, DEFINITION_NOT_FOUND);
   }
   const key = p.nextKey();
   const values = new Map([...documentEntries(variables)].map(([name, value]) => [name, fromJson(value)] as const));

@@ -7,6 +7,7 @@ import type { Scope } from '../../feel/expression.ts';
 import { fromJson } from '../../feel/json.ts';
 import { documentEntries } from '../../protocol/document.ts';
 import { wireKey } from '../../protocol/key.ts';
+import { DEFINITION_NOT_FOUND } from '../../protocol/reasons.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { recordEvaluation } from '../lifecycle/decision.ts';
 import { redirectNewWork } from '../lifecycle/routing.ts';
@@ -25,6 +26,7 @@ function evaluate(p: Processing, command: RecordOf<'DECISION_EVALUATION'>): Reje
     return rejection(
       'INVALID_ARGUMENT',
       `Expected to evaluate decision '${name}', but no decision found for ${byId ? 'id' : 'key'} '${name}'`,
+      DEFINITION_NOT_FOUND,
     );
   }
   const event = recordEvaluation(p, row, scopeOf(variables), {});

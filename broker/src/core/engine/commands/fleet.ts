@@ -69,6 +69,7 @@ function atSameList(processor: MemberProcessor): MemberProcessor {
       : rejection(
           'INVALID_STATE',
           `Expected version ${asked.listVersion} of the list of clusters, but it has changed meanwhile: try again`,
+          { name: 'FLEET_CHANGED' },
         );
 }
 
@@ -89,6 +90,7 @@ function join(p: Processing, { value: { list, succession, identity, digest, keyF
     return rejection(
       'INVALID_STATE',
       `Expected the definitions of cluster ${clusterId} to stay as they were, but they have changed: try again`,
+      { name: 'FLEET_CHANGED' },
     );
   if (list.homeId === clusterId) {
     const own = { ...entry, identity, timeline: timelineOf(p.state) };

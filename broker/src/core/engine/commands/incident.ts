@@ -3,7 +3,6 @@
  */
 import { wireKey } from '../../protocol/key.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
-import { NO_RETRIES_LEFT } from '../../protocol/values/incident.ts';
 import { retryAdHocJob } from '../lifecycle/ad-hoc.ts';
 import { contextOf } from '../lifecycle/element-context.ts';
 import { announceJob } from '../lifecycle/jobs.ts';
@@ -21,7 +20,8 @@ function resolveIncident(p: Processing, command: RecordOf<'INCIDENT'>): Rejectio
     const jobName = wireKey(p.config.partition, row.value.jobKey);
     return rejection(
       'INVALID_STATE',
-      `Expected to resolve incident with key '${name}', but job with key '${jobName}' ${NO_RETRIES_LEFT}. Please update the job retries first and try again.`,
+      `Expected to resolve incident with key '${name}', but job with key '${jobName}' has no retries left. Please update the job retries first and try again.`,
+      { name: 'NO_RETRIES_LEFT' },
     );
   }
   p.answer(p.emit('INCIDENT', 'RESOLVED', command.key, row.value));

@@ -128,5 +128,6 @@ function unsupported(_p: unknown, command: { readonly valueType: string; readonl
   return rejection(
     'INVALID_STATE',
     `Expected a command that this version supports, but '${command.valueType} ${command.intent}' is not among them`,
+    { name: 'UNSUPPORTED_COMMAND' },
   );
 }

@@ -1,6 +1,7 @@
 /** Processors of JOB: the commands of workers and operators, and those that time causes. */
 
 import { wireKey } from '../../protocol/key.ts';
+import { saysGivenBack } from '../../protocol/legacy-texts.ts';
 import { levelProblem } from '../../protocol/levels.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
@@ -29,9 +30,6 @@ type Command = RecordOf<'JOB'>;
 
 /** Longest error message that is kept, in characters. The rest is cut off. */
 const ERROR_MESSAGE_MAX = 10_000;
-
-/** Zeebe's protocol cannot give a job back, so our workers send a failure with this message when they have no job stream. */
-const GIVEN_BACK = 'given back by the worker';
 
 export const jobCommands: Processors<'JOB'> = {
   COMPLETE: completeJob,
@@ -138,7 +136,7 @@ function failJob(p: Processing, command: Command): Rejection | undefined {
 
 /** As a failure, it would use up a start of the rate and reset the count of lost leases. */
 function isGivenBack({ errorMessage, retries, retryBackoff }: Command['value'], { state, value }: JobRow): boolean {
-  return errorMessage === GIVEN_BACK && state === 'ACTIVATED' && value.lostLeasesMax >= 0 && retries === value.retries && retryBackoff <= 0;
+  return saysGivenBack(errorMessage) && state === 'ACTIVATED' && value.lostLeasesMax >= 0 && retries === value.retries && retryBackoff <= 0;
 }
 
 function timeOutJob(p: Processing, command: Command): Rejection | undefined {

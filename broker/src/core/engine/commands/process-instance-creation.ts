@@ -7,6 +7,7 @@ import type { ExecutableElement, ExecutableProcess } from '../../model/executabl
 import { verdict } from '../../protocol/claim.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
+import { DEFINITION_NOT_FOUND } from '../../protocol/reasons.ts';
 import { PROCESS_REQUESTS_MAX, type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { processInstanceCreation } from '../../protocol/values/process-instance.ts';
 import { refuseCreate } from '../fleet/membership.ts';
@@ -116,12 +117,12 @@ function findDefinition(p: Processing, value: Command['value']): ProcessRow | Re
     const row = definitions.get(processDefinitionKey);
     if (row?.state === 'ACTIVE' && row.value.tenantId === tenantId) return row;
     const key = wireKey(p.config.deploymentPartition, processDefinitionKey);
-    return rejection('NOT_FOUND', `Expected to find process definition with key '${key}', but none found`);
+    return rejection('NOT_FOUND', `Expected to find process definition with key '${key}', but none found`, DEFINITION_NOT_FOUND);
   }
   const row = version < 0 ? definitions.latest(tenantId, bpmnProcessId) : definitions.version(tenantId, bpmnProcessId, version);
   if (row !== undefined) return row;
   const what = version < 0 ? `process ID '${bpmnProcessId}'` : `process ID '${bpmnProcessId}' and version '${version}'`;
-  return rejection('NOT_FOUND', `Expected to find process definition with ${what}, but none found`);
+  return rejection('NOT_FOUND', `Expected to find process definition with ${what}, but none found`, DEFINITION_NOT_FOUND);
 }
 
 function refuse(p: Processing, value: Command['value'], model: ExecutableProcess): Rejection | undefined {

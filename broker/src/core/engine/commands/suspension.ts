@@ -1,6 +1,7 @@
 /** Processors that suspend and resume: INSTANCE_SUSPENSION for one instance, SUSPENSION for a process or a job type. */
 
 import { wireKey } from '../../protocol/key.ts';
+import { DEFINITION_NOT_FOUND } from '../../protocol/reasons.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { definitionsChanged } from '../fleet/definitions.ts';
@@ -69,7 +70,11 @@ function decide(p: Processing, command: RecordOf<'SUSPENSION'>): Rejection | und
   const suspends = command.intent === 'SUSPEND';
   const isSuspended = suspensions.table.has(suspensionId(value));
   if (value.kind === 'PROCESS' && !isSuspended && definitions.latest(value.tenantId, value.name) === undefined)
-    return rejection('NOT_FOUND', `Expected to find process definition with process ID '${value.name}', but none found`);
+    return rejection(
+      'NOT_FOUND',
+      `Expected to find process definition with process ID '${value.name}', but none found`,
+      DEFINITION_NOT_FOUND,
+    );
   if (suspends === isSuspended) {
     answerWhenDistributed(p, p.compose('SUSPENSION', suspends ? 'SUSPENDED' : 'RESUMED', -1, value));
     return undefined;

@@ -32,7 +32,7 @@ export function sharedList(p: Processing): FleetList | undefined {
 export function refuseEra(p: Processing, { era, claim }: Claim): Rejection | undefined {
   if (claim === 'NONE' || claim === 'IF_FREE' || claim === 'THROWN') return undefined;
   const ownEra = p.state.fleet.list?.era ?? 0;
-  return era === ownEra ? undefined : verdict(era < ownEra ? 'oldEra' : 'newEra');
+  return era === ownEra ? undefined : verdict(era < ownEra ? 'oldEra' : 'newEra', ownEra);
 }
 
 /** Returns why a message whose id this partition does not have must not be published here. */

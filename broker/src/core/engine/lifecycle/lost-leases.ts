@@ -2,8 +2,9 @@
  * Lost leases. A job that kills its worker sends no failure, so its leases that end without an outcome are counted. The other jobs
  * of that worker lose theirs too, and must not reach the limit with it: it is enough that they miss one of its crashes.
  */
+
+import { LOST_ITS_LEASE } from '../../protocol/legacy-texts.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { LOST_ITS_LEASE } from '../../protocol/values/incident.ts';
 import type { Processing } from '../processing.ts';
 import { randomNumbersOf } from '../random-numbers.ts';
 import type { JobRow } from '../state/jobs.ts';

@@ -1,7 +1,7 @@
 /** What a partition says about the keys of instances that have moved. */
 import { counterOfKey, partitionOfKey, wireKey } from '../../protocol/key.ts';
-import { mayHaveMoved } from '../../protocol/moved-keys.ts';
-import type { AnyRecord, Rejection } from '../../protocol/record.ts';
+import { withMoveRemark } from '../../protocol/legacy-texts.ts';
+import { type AnyRecord, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import type { Processing, Processors } from '../processing.ts';
 import type { State } from '../state/state.ts';
@@ -29,10 +29,14 @@ function locate({ state, config: { partition } }: Processing, asked: readonly bi
   return { keys: keys.map((key) => there.get(key) ?? key), place: 'LEFT' };
 }
 
-/** Marks the rejection of a command that has not found its key, if that may have left. Processors need not know of moves. */
-export function withMoveRemark(state: State, command: AnyRecord, refusal: Rejection): Rejection {
+/**
+ * Marks the rejection of a command that has not found its key, if that may have left. The gateway then looks for the key (KEY_LOOKUP).
+ * Processors need not know of moves.
+ */
+export function markedIfMoved(state: State, command: AnyRecord, refusal: Rejection): Rejection {
   const key = refusal.type === 'NOT_FOUND' ? subjectOf(command) : -1;
-  return key >= 0 && key <= state.moves.lastMovedKey && !exists(state, key) ? mayHaveMoved(refusal) : refusal;
+  if (key < 0 || key > state.moves.lastMovedKey || exists(state, key)) return refusal;
+  return rejection('NOT_FOUND', withMoveRemark(refusal.problem), { name: 'MAY_HAVE_MOVED' });
 }
 
 function subjectOf(command: AnyRecord): number {

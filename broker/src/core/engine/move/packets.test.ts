@@ -2,7 +2,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { clusterOfKey } from '../../protocol/key.ts';
-import { withoutMoveRemark } from '../../protocol/moved-keys.ts';
 import { partitionOfMessage } from '../../protocol/partition-of-message.ts';
 import { MessagesLeft } from '../messages-left.ts';
 import { FORWARDING_MS } from '../state/moves.ts';
@@ -82,7 +81,9 @@ test.each(['moves', 'is called off'])('messages without a time to live reach a f
 
 test('a frozen instance takes no command, and keeps both clusters in the fleet', () => {
   const { fleet, key } = frozen('IMPORT');
-  expect(withoutMoveRemark(fleet.to(key, 'PROCESS_INSTANCE', 'CANCEL')?.rejectionReason ?? '')).toContain('no such process');
+  expect(fleet.to(key, 'PROCESS_INSTANCE', 'CANCEL')?.rejectionReason).toMatch(
+    /no such process.* \(its process instance may have moved\)$/,
+  );
   expect(fleet.to(key, 'KEY_LOOKUP', 'LOCATE', { keys: [key] })?.value).toEqual({ keys: [key], place: 'FROZEN' });
   expect(new MessagesLeft(fleet.engine(0)).report(fleet.nowMs)).toMatchObject({ deliveries: 1, owed: [1] });
 });

@@ -1,5 +1,6 @@
 /** A move at its source: the instance is frozen and sent, and then ends here or runs again. */
 import { counterOfKey, wireKey } from '../../protocol/key.ts';
+import { saysCalledOff } from '../../protocol/legacy-texts.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { FLEET_LEVEL } from '../../protocol/values/fleet.ts';
 import { instanceMove } from '../../protocol/values/instance-move.ts';
@@ -170,9 +171,8 @@ function mayBeTooNew(p: Processing, move: Move): boolean {
   return p.levels.above(FLEET_LEVEL, { valueType: 'INSTANCE_MOVE', intent: 'IMPORT', value: move }) !== undefined;
 }
 
-/** A target that cannot read the rows answers as if the move had been called off. */
 function obstacleOf(p: Processing, move: Move, verdict: Move): Obstacle {
-  if (move.obstacle !== 'NONE' || verdict.reason !== CANCELED.reason || !mayBeTooNew(p, move))
+  if (move.obstacle !== 'NONE' || !saysCalledOff(verdict.reason) || !mayBeTooNew(p, move))
     return obstacle(verdict.obstacle, verdict.reason);
   return obstacle(
     'NO_TARGET',

@@ -21,9 +21,6 @@ export type BatchOperationType = (typeof BATCH_OPERATION_TYPES)[number];
 export const BATCH_OPERATION_STATES = ['CREATED', 'ACTIVE', 'SUSPENDED', 'CANCELED', 'COMPLETED'] as const;
 export type BatchOperationState = (typeof BATCH_OPERATION_STATES)[number];
 
-/** The error of an item of a move that needs none any more. */
-export const ENDED_BEFORE_MOVE = 'it has ended or left before its turn';
-
 /** Most items of one operation. */
 export const BATCH_ITEMS_MAX = 100_000;
 

@@ -70,9 +70,3 @@ export const error = valueType({
   intents: { CREATED: 0 },
   fields: { exceptionMessage: text(), stacktrace: text(), errorEventPosition: int(-1), processInstanceKey: key() },
 });
-
-/** Part of the rejection of an incident whose job needs retries first. */
-export const NO_RETRIES_LEFT = 'has no retries left';
-
-/** Begins the message of the incident after lost leases. It has the type of a job without retries, but the job keeps them. */
-export const LOST_ITS_LEASE = 'The job lost its lease';

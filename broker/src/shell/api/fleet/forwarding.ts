@@ -11,6 +11,7 @@ import { callerOnBehalf } from '../../gateway/service/authorization/on-behalf-of
 import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
 import { type Operation, operations } from '../../gateway/service/operations.ts';
 import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
+import { statusDetails } from '../../gateway/service/status-details.ts';
 import type { WrittenCommand } from '../../gateway/service/submit.ts';
 import { callerOf, rulesAt } from '../grpc/guarded-services.ts';
 import type { DuplexCall, ServiceHost } from '../wire/calls.ts';
@@ -126,6 +127,7 @@ class ForwardSession {
       id,
       code: refusal?.code ?? status.OK,
       problem: refusal?.problem ?? '',
+      statusDetails: refusal && statusDetails(refusal),
       response,
       isUnwritten: refusal?.isUnwritten === true,
       partitionNumber: written?.partitionNumber ?? 0,

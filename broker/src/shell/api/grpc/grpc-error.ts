@@ -1,28 +1,34 @@
 /** Turns refusals into the failures of gRPC calls. */
 
-import type { Status } from '../../../core/protocol/status.ts';
 import { wellFormed } from '../../../core/protocol/text-encoding.ts';
 import type { Refusal } from '../../gateway/service/refusal.ts';
+import { statusDetails } from '../../gateway/service/status-details.ts';
+import type { Failure } from '../wire/calls.ts';
 
 /**
  * Longest status text as it is sent, percent-encoded, in bytes. Clients limit all headers together to 8 KiB, and beyond
  * that report RESOURCE_EXHAUSTED in place of the status.
  */
 const ENCODED_DETAILS_BYTES_MAX = 6144;
+/** The status details repeat the text, in base64. */
+const ENCODED_WITH_REASON_BYTES_MAX = 2560;
 
 /** A refusal in the form that grpc-js takes. A text that is too long for a header is cut. */
-export function grpcError({ code, problem }: Refusal): { readonly code: Status; readonly details: string } {
-  return { code, details: withinHeader(wellFormed(problem)) };
+export function grpcError(refusal: Refusal): Failure {
+  const { code, problem, reason } = refusal;
+  if (reason === undefined) return { code, details: withinHeader(wellFormed(problem), ENCODED_DETAILS_BYTES_MAX) };
+  const details = withinHeader(wellFormed(problem), ENCODED_WITH_REASON_BYTES_MAX);
+  return { code, details, statusDetails: statusDetails(refusal, details) };
 }
 
 /** `encodeURI` is what grpc-js sends, and no shorter than the encoding of our own server. */
-function withinHeader(text: string): string {
-  if (encodeURI(text).length <= ENCODED_DETAILS_BYTES_MAX) return text;
+function withinHeader(text: string, bytesMax: number): string {
+  if (encodeURI(text).length <= bytesMax) return text;
   let kept = '';
   let bytes = '...'.length;
   for (const character of text) {
     bytes += encodeURI(character).length;
-    if (bytes > ENCODED_DETAILS_BYTES_MAX) break;
+    if (bytes > bytesMax) break;
     kept += character;
   }
   return `${kept}...`;

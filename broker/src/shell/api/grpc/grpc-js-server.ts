@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net';
 import { Metadata, Server, ServerCredentials, type ServiceDefinition } from '@grpc/grpc-js';
 import { ON_BEHALF_OF_HEADER } from '../../gateway/service/authorization/on-behalf-of.ts';
+import { STATUS_DETAILS_HEADER } from '../../gateway/service/status-details.ts';
 import type { Timers } from '../../platform/timers.ts';
 import { type Failure, type HandlersOf, LOST_LEASES_HEADER, type Trailer } from '../wire/calls.ts';
 import type { ConnectionServer } from '../wire/grpc-server.ts';
@@ -16,6 +17,7 @@ type Handler = (call: { sendHeaders(): void }, respond: Respond<Trailer>) => voi
 interface GrpcJsCall {
   readonly metadata: Metadata;
   sendMetadata(metadata: Metadata): void;
+  emit(event: string, ...values: unknown[]): boolean;
 }
 
 export class GrpcJsServer implements ConnectionServer {
@@ -60,16 +62,30 @@ export class GrpcJsServer implements ConnectionServer {
 
 /** Our handlers do not know the metadata of grpc-js. */
 function adapted(handler: Handler): (call: GrpcJsCall, respond?: Respond<Metadata>) => void {
-  return (call, respond) =>
+  return (call, respond) => {
+    const emit = call.emit.bind(call);
     handler(
       Object.assign(call, {
         sendHeaders: () => call.sendMetadata(new Metadata()),
+        emit: (event: string, ...values: unknown[]) =>
+          event === 'error' && (values[0] as Failure).statusDetails !== undefined
+            ? emit(event, { ...(values[0] as Failure), metadata: trailersOf(values[0] as Failure) })
+            : emit(event, ...values),
         credentials: {
           onBehalfOf: call.metadata.get(ON_BEHALF_OF_HEADER)[0]?.toString(),
           userAgent: call.metadata.get('user-agent')[0]?.toString(),
           lostLeasesMax: call.metadata.get(LOST_LEASES_HEADER)[0]?.toString(),
         },
       }),
-      (failure, response, trailer) => respond?.(failure, response, trailer && Metadata.fromHttp2Headers({ [trailer.name]: trailer.value })),
+      (failure, response, trailer) => respond?.(failure, response, trailersOf(failure, trailer)),
     );
+  };
+}
+
+function trailersOf(failure: Failure | null, trailer?: Trailer): Metadata | undefined {
+  if (trailer === undefined && failure?.statusDetails === undefined) return undefined;
+  const metadata = new Metadata();
+  if (trailer !== undefined) metadata.set(trailer.name, trailer.value);
+  if (failure?.statusDetails !== undefined) metadata.set(STATUS_DETAILS_HEADER, failure.statusDetails);
+  return metadata;
 }

@@ -3,7 +3,7 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { CommandRpc } from '../../gateway/service/command-rpc.ts';
 import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
-import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
+import { type Refusal, refuse, retryAfterMsOf } from '../../gateway/service/refusal.ts';
 import type { Requester, WrittenCommand } from '../../gateway/service/submit.ts';
 import { POSITION_HEADER, positionText } from '../http/position-header.ts';
 import type { Trailer, UnaryHandler } from '../wire/calls.ts';
@@ -36,7 +36,8 @@ export function commandHandler<Request, Response>(
 }
 
 /** The retry policies of gRPC libraries wait as long as this trailer says (gRFC A6). */
-function pushbackOf({ retryAfterMs }: Refusal): Trailer | undefined {
+function pushbackOf(refusal: Refusal): Trailer | undefined {
+  const retryAfterMs = retryAfterMsOf(refusal);
   return retryAfterMs === undefined ? undefined : { name: 'grpc-retry-pushback-ms', value: String(retryAfterMs) };
 }
 

@@ -1,8 +1,10 @@
 /** Refused requests and their answers: problem documents of RFC 9457. */
 
 import { isProblem } from '../../../core/protocol/problem.ts';
+import type { Reason } from '../../../core/protocol/reasons.ts';
 import { statusName } from '../../../core/protocol/status.ts';
-import type { Refusal } from '../../gateway/service/refusal.ts';
+import { type Refusal, retryAfterMsOf } from '../../gateway/service/refusal.ts';
+import { metadataOf } from '../../gateway/service/status-details.ts';
 
 /** Ends a request with a problem document. The server catches it. */
 export class RequestError extends Error {
@@ -12,10 +14,12 @@ export class RequestError extends Error {
   readonly title: string;
   /** For the header Retry-After. */
   readonly retryAfterMs: number | undefined;
+  readonly reason: Reason | undefined;
 
-  constructor(httpStatus: number, title: string, detail: string, retryAfterMs?: number) {
+  constructor(httpStatus: number, title: string, detail: string, refusal?: Refusal) {
     super(detail);
-    this.retryAfterMs = retryAfterMs;
+    this.retryAfterMs = refusal && retryAfterMsOf(refusal);
+    this.reason = refusal?.reason;
     this.httpStatus = httpStatus;
     this.title = title;
   }
@@ -42,11 +46,12 @@ const BY_CODE: Readonly<Record<string, readonly [httpStatus: number, title: stri
 };
 
 /** Returns the error for a refusal of the gateway. */
-export function refusedRequest({ code, problem, retryAfterMs }: Refusal): RequestError {
+export function refusedRequest(refusal: Refusal): RequestError {
+  const { code, problem, reason } = refusal;
   const name = statusName(code);
-  if (retryAfterMs !== undefined) return new RequestError(429, name, problem, retryAfterMs);
+  if (reason?.name === 'RATE_LIMITED') return new RequestError(429, name, problem, refusal);
   const [httpStatus, title] = BY_CODE[name] ?? [500, name];
-  return new RequestError(httpStatus, title, problem);
+  return new RequestError(httpStatus, title, problem, refusal);
 }
 
 /** Returns the result of an operation of the service. Throws a RequestError if it is a refusal. */
@@ -56,6 +61,7 @@ export function accepted<Result>(result: Result | Refusal): Result {
 }
 
 /** The text of a problem document. `instance` is the path of the request. */
-export function problemDocument({ httpStatus, title, message }: RequestError, instance: string): string {
-  return JSON.stringify({ type: 'about:blank', title, status: httpStatus, detail: message, instance });
+export function problemDocument({ httpStatus, title, message, reason }: RequestError, instance: string): string {
+  const extensions = reason && { reason: reason.name, metadata: metadataOf(reason) };
+  return JSON.stringify({ type: 'about:blank', title, status: httpStatus, detail: message, instance, ...extensions });
 }

@@ -16,6 +16,8 @@ const SCHEMAS: Readonly<Record<string, Schema>> = {
       status: { type: 'integer' },
       detail: { type: 'string', description: 'The cause, and the cure where there is one.' },
       instance: { type: 'string', description: 'The path of the request.' },
+      reason: { type: 'string', description: 'The typed reason, such as RATE_LIMITED. Absent if the title says all.' },
+      metadata: { type: 'object', additionalProperties: { type: 'string' }, description: 'The data of the reason.' },
     },
     required: ['type', 'title', 'status', 'detail', 'instance'],
   },

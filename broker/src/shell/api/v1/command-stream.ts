@@ -161,8 +161,17 @@ class CommandSession {
     if (this.#answers.length === 0) queueMicrotask(this.#flush);
     const message = failure?.details ?? '';
     const code = failure?.code ?? status.OK;
-    this.#answers.push({ id, code, message, response, trailerName: trailer?.name ?? '', trailerValue: trailer?.value ?? '' });
-    this.#answerBytes += response.length + message.length;
+    const statusDetails = failure?.statusDetails;
+    this.#answers.push({
+      id,
+      code,
+      message,
+      statusDetails,
+      response,
+      trailerName: trailer?.name ?? '',
+      trailerValue: trailer?.value ?? '',
+    });
+    this.#answerBytes += response.length + message.length + (statusDetails?.length ?? 0);
     if (this.#answerBytes >= MESSAGE_BYTES) this.#flush();
   }
 

@@ -1,6 +1,7 @@
 /** One stream of HTTP/2 with the gRPC call on it. */
 import { gunzip } from 'node:zlib';
 import { type Status, status } from '../../../core/protocol/status.ts';
+import { statusDetails } from '../../gateway/service/status-details.ts';
 import type { ByteBudget } from './byte-budget.ts';
 import type { Credentials, Failure, Trailer, UnaryCall } from './calls.ts';
 import type { Sent } from './frame-writer.ts';
@@ -153,7 +154,7 @@ export class CallStream implements CallOutput, SendOwner, UnaryCall<unknown> {
   endRequests(): void {
     if (this.#hasEnded) return;
     if (this.#head.refusal !== undefined) return this.#refuseRequest(this.#head.refusal);
-    if (this.#refused !== undefined) return this.finish(this.#refused.code, this.#refused.details);
+    if (this.#refused !== undefined) return this.finish(this.#refused.code, this.#refused.details, this.#refused.statusDetails);
     this.#hasAllRequests = true;
     if (this.#reader?.isWithinMessage === true) return this.finish(status.INTERNAL, 'the request ended within a message');
     if (this.#held === undefined && !this.isPaused) return this.#finishRequests();
@@ -182,10 +183,10 @@ export class CallStream implements CallOutput, SendOwner, UnaryCall<unknown> {
   }
 
   /** Sends the status behind all responses. A call that has ended stays as it is. */
-  finish(code: Status, details: string): void {
+  finish(code: Status, details: string, encoded?: Buffer): void {
     if (this.#hasEnded) return;
     this.#end();
-    if (code !== status.OK) this.#failure = { code, details };
+    if (code !== status.OK) this.#failure = { code, details, statusDetails: encoded };
     if (this.output.waitingBytes === 0) this.#sendStatus();
   }
 
@@ -246,12 +247,14 @@ export class CallStream implements CallOutput, SendOwner, UnaryCall<unknown> {
   }
 
   #refuse({ kind, bytes }: ReadFault): void {
-    const text =
-      kind === 'tooLarge'
-        ? // The text of grpc-java. By it, clients know that they must not retry.
-          `gRPC message exceeds maximum size ${REQUEST_BYTES_MAX}: ${bytes}`
-        : 'too many large requests at the same time; retry later';
-    this.finish(status.RESOURCE_EXHAUSTED, text);
+    if (kind === 'tooLarge') this.#refuseSize(`: ${bytes}`);
+    else this.finish(status.RESOURCE_EXHAUSTED, 'too many large requests at the same time; retry later');
+  }
+
+  #refuseSize(remark: string): void {
+    // The text of grpc-java. By it, Zeebe's clients know that they must not retry.
+    const [code, problem] = [status.RESOURCE_EXHAUSTED, `gRPC message exceeds maximum size ${REQUEST_BYTES_MAX}${remark}`];
+    this.finish(code, problem, statusDetails({ code, problem, reason: { name: 'MESSAGE_TOO_LARGE' } }, problem));
   }
 
   #take(message: Buffer, flag: number): void {
@@ -287,8 +290,7 @@ export class CallStream implements CallOutput, SendOwner, UnaryCall<unknown> {
       this.#isUnpacking = false;
       if (this.#hasEnded) return;
       if (error === null) this.#deliver(message);
-      else if ('code' in error && error.code === 'ERR_BUFFER_TOO_LARGE')
-        this.finish(status.RESOURCE_EXHAUSTED, `gRPC message exceeds maximum size ${REQUEST_BYTES_MAX} after it was unpacked`);
+      else if ('code' in error && error.code === 'ERR_BUFFER_TOO_LARGE') this.#refuseSize(' after it was unpacked');
       else this.finish(status.INTERNAL, `the message cannot be unpacked with gzip: ${error.message}`);
       this.#release();
     });
@@ -317,7 +319,7 @@ export class CallStream implements CallOutput, SendOwner, UnaryCall<unknown> {
     if (hasManyRequests) return this.#run(() => this.#call?.emit('end'));
     if (this.requestBytes === undefined) return this.finish(status.UNIMPLEMENTED, 'this method takes one request, but there was none');
     const refused = refusal?.();
-    if (refused !== undefined) return this.finish(refused.code, refused.details);
+    if (refused !== undefined) return this.finish(refused.code, refused.details, refused.statusDetails);
     if (!this.#read(this.requestBytes)) return;
     if (hasManyResponses) {
       this.#call = new StreamingCall(this, this.request);
@@ -328,7 +330,7 @@ export class CallStream implements CallOutput, SendOwner, UnaryCall<unknown> {
 
   readonly #respond = (failure: Failure | null, response?: unknown, trailer?: Trailer): void => {
     this.#trailer = trailer;
-    if (failure !== null) return this.finish(failure.code, failure.details);
+    if (failure !== null) return this.finish(failure.code, failure.details, failure.statusDetails);
     this.sendMessage(response);
     this.finish(status.OK, '');
   };

@@ -11,6 +11,8 @@ export interface Failure {
   readonly code: Status;
   /** Text for the client. Any characters are allowed. */
   readonly details: string;
+  /** An encoded `google.rpc.Status`, for the trailer `grpc-status-details-bin`. */
+  readonly statusDetails?: Buffer | undefined;
 }
 
 /** With this header, a poll or a push stream asks for fenced attempts. */

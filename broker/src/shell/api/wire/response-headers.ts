@@ -1,6 +1,7 @@
 /** Header blocks of responses. */
 
 import { status } from '../../../core/protocol/status.ts';
+import { STATUS_DETAILS_HEADER } from '../../gateway/service/status-details.ts';
 import type { Failure } from './calls.ts';
 import { HeaderEncoder, type OutgoingField } from './header-encoder.ts';
 import type { HttpRefusal } from './request-head.ts';
@@ -34,6 +35,9 @@ export class ResponseHeaders {
       ...(isWhole ? HEAD : []),
       { name: 'grpc-status', value: String(failure.code), isRepeated: true },
       ...(failure.details === '' ? [] : [{ name: 'grpc-message', value: percentEncoded(failure.details) }]),
+      ...(failure.statusDetails === undefined
+        ? []
+        : [{ name: STATUS_DETAILS_HEADER, value: failure.statusDetails.toString('base64').replace(/=+$/, '') }]),
       ...(failure.code === status.UNIMPLEMENTED ? [ENCODINGS] : []),
     ]);
   }

@@ -10,7 +10,7 @@ export interface CallOutput {
   sendHeaders(): void;
   sendMessage(message: unknown, sent?: Sent): boolean;
   whenRead?(read: () => void): boolean;
-  finish(code: Status, details: string): void;
+  finish(code: Status, details: string, statusDetails?: Buffer): void;
   /** Says whether the handler takes requests now. */
   setPaused(isPaused: boolean): void;
 }
@@ -59,7 +59,7 @@ export class StreamingCall extends EventEmitter implements ServerStreamingCall<u
   override emit(event: string | symbol, ...details: unknown[]): boolean {
     if (event !== 'error') return super.emit(event, ...details);
     const failure = details[0] as Failure;
-    this.#output.finish(failure.code, failure.details);
+    this.#output.finish(failure.code, failure.details, failure.statusDetails);
     return this.listenerCount('error') > 0 && super.emit(event, failure);
   }
 

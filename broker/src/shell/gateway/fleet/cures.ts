@@ -1,16 +1,15 @@
 /** What brokers and proxies both tell an operator about a cluster that was restored or has lost its data. */
-
-const PAUSED = 'it is paused after a restore';
+import { reasonOfText } from '../../../core/protocol/legacy-texts.ts';
 
 /** A restored cluster accepts new instances, but does not move them on. */
 export function pausedProblem(address: string): string {
   const resume = `millrace admin resume --address ${address}`;
-  return `${PAUSED}, so no timer fires and no job is given out: check its data, then run '${resume}'`;
+  return `it is paused after a restore, so no timer fires and no job is given out: check its data, then run '${resume}'`;
 }
 
 /** Whether a problem in a report is that of {@link pausedProblem}. */
-export function isPausedProblem({ text }: { readonly text: string }): boolean {
-  return text.startsWith(PAUSED);
+export function isPausedProblem({ text, reason }: { readonly text: string; readonly reason?: string | undefined }): boolean {
+  return (reason ?? reasonOfText(text)?.name) === 'PAUSED';
 }
 
 /** The commands that replace a cluster whose data is gone. Only the home changes the list, so it must be replaced first. */

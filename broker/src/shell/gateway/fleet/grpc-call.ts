@@ -3,6 +3,7 @@ import type { ClientHttp2Stream, IncomingHttpHeaders } from 'node:http2';
 import { type Status, status } from '../../../core/protocol/status.ts';
 import type { Cancel, Timers } from '../../platform/timers.ts';
 import { ON_BEHALF_OF_HEADER, onBehalfOfText } from '../service/authorization/on-behalf-of.ts';
+import { receivedRefusal, STATUS_DETAILS_HEADER } from '../service/status-details.ts';
 import type { CallFailure, CallOptions, ChannelMethod, ChannelStream, StreamListener } from './channel.ts';
 import type { Dialed } from './grpc-dial.ts';
 
@@ -138,7 +139,8 @@ export class GrpcCall implements ChannelStream<unknown> {
     const ended = (): void => {
       const code = Number(last['grpc-status']) as Status;
       if (code === status.OK) return this.#finish(undefined);
-      if (!Number.isNaN(code)) return this.#finish({ code, problem: messageOf(last), isUnwritten: false, isAnswer: true });
+      if (!Number.isNaN(code))
+        return this.#finish({ ...receivedRefusal(code, messageOf(last), detailsOf(last)), isUnwritten: false, isAnswer: true });
       const httpStatus = String(last[':status'] ?? 200);
       const problem =
         httpStatus === '200' ? `the connection to ${address} was lost${cause}` : `${address} answered with HTTP ${httpStatus}`;
@@ -185,6 +187,11 @@ export class GrpcCall implements ChannelStream<unknown> {
     }
     this.#listener.message(response);
   }
+}
+
+function detailsOf(headers: IncomingHttpHeaders): Buffer | undefined {
+  const encoded = headers[STATUS_DETAILS_HEADER];
+  return typeof encoded === 'string' ? Buffer.from(encoded, 'base64') : undefined;
 }
 
 function messageOf(headers: IncomingHttpHeaders): string {

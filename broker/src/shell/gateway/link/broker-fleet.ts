@@ -3,7 +3,6 @@ import type { AddClusterResponse, ClusterSpec, ListClustersResponse } from '@mil
 import { furthestOf } from '../../../core/engine/fleet/schedule-copy.ts';
 import type { CommandIntent } from '../../../core/protocol/command-intents.ts';
 import { entryOf, type FleetEntry, type FleetList } from '../../../core/protocol/fleet-list.ts';
-import { isNotHome } from '../../../core/protocol/fleet-refusals.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { status } from '../../../core/protocol/status.ts';
@@ -175,7 +174,7 @@ export class BrokerFleet implements FleetService {
     for (;;) {
       const result = await this.#tryChange(requester, plan);
       if (!isProblem(result) || result.code !== status.ABORTED) return result;
-      if (this.#platform.clock.monotonicMs() >= endMs) return refuse(status.FAILED_PRECONDITION, result.problem);
+      if (this.#platform.clock.monotonicMs() >= endMs) return { ...result, code: status.FAILED_PRECONDITION };
       await this.#pause(4 * PAUSE_MS);
     }
   }
@@ -192,7 +191,8 @@ export class BrokerFleet implements FleetService {
     if (isProblem(seen)) return homeFailure(home, seen);
     const changed = await this.#clusters.of(home).submit({ ...command, actor: caller?.name });
     if (!isProblem(changed)) return await this.#spread(survey, changed);
-    return isNotHome(changed.problem) || changed.problem.endsWith('try again') ? refuse(status.ABORTED, changed.problem) : changed;
+    const name = changed.reason?.name;
+    return name === 'NOT_HOME' || name === 'FLEET_CHANGED' ? { ...changed, code: status.ABORTED } : changed;
   }
 
   /** Brings a list to the clusters that answer, so that it is in force when the caller hears of it. The others fetch it later. */

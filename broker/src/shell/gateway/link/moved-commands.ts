@@ -2,7 +2,7 @@
 import { entryOf, type FleetList, isLinked } from '../../../core/protocol/fleet-list.ts';
 import { counterOfKey, partitionNumber, partitionOfKey, wireKey } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
-import { type Status, status } from '../../../core/protocol/status.ts';
+import { status } from '../../../core/protocol/status.ts';
 import { ForwardedCommand } from '../../../gen/proto/millrace/fleet/v1/forward.ts';
 import { forwardMethod } from '../fleet/forward-method.ts';
 import { forwardedRpc } from '../fleet/forwarded-commands.ts';
@@ -12,6 +12,7 @@ import type { CommandRpc } from '../service/command-rpc.ts';
 import type { OfJob } from '../service/jobs/job-command.ts';
 import type { Locate } from '../service/moved-keys.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
+import { receivedRefusal } from '../service/status-details.ts';
 import type { Requester, WrittenCommand } from '../service/submit.ts';
 import { withKeys } from '../service/with-keys.ts';
 import type { Clusters } from './clusters.ts';
@@ -62,8 +63,9 @@ export class MovedCommands {
       const cause = isProblem(response) ? response.problem : 'its broker is stopping';
       return [refuse(status.UNAVAILABLE, `cluster ${clusterId}, which has the instance now: ${cause}; the command may still take effect`)];
     }
-    const { code, problem, isUnwritten, partitionNumber: number, position } = answer;
-    const result = code === status.OK ? forwarded.response.read(answer.response) : { code: code as Status, problem, isUnwritten };
+    const { code, problem, statusDetails, isUnwritten, partitionNumber: number, position } = answer;
+    const result =
+      code === status.OK ? forwarded.response.read(answer.response) : { ...receivedRefusal(code, problem, statusDetails), isUnwritten };
     return [result, number === 0 ? undefined : { partitionNumber: number, position }];
   }
 }

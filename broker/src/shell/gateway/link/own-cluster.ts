@@ -14,7 +14,6 @@ import type { Fleet, Inspection, LinkAddress, MemberCluster } from '../service/c
 import { type Located, locateInCluster } from '../service/moved-keys.ts';
 import { type Refusal, recordOrRefusal, refuse } from '../service/refusal.ts';
 import { type LeaderReport, newestOf } from './member-cluster.ts';
-import { NO_LEADERS } from './remote-cluster.ts';
 import { highestOf } from './utilization.ts';
 
 /** A leader that is slower is left out of a report, so that the cluster does not seem silent. Milliseconds. */
@@ -61,7 +60,8 @@ export class OwnCluster implements MemberCluster {
     const known = first === undefined ? newestOf(reports.map((report) => report.fleet)) : first.fleet;
     // A leader of an earlier release knows fewer fields.
     const fleet = known && fleetType.codec.complete(known);
-    if (reports.length === 0) return refuse(status.UNAVAILABLE, NO_LEADERS);
+    if (reports.length === 0)
+      return refuse(status.UNAVAILABLE, 'no partition of the cluster has a leader that answers', { name: 'NO_LEADERS' });
     if (first === undefined && (isDetailed || fleet === undefined))
       return refuse(status.UNAVAILABLE, 'partition 1 has no leader that answers');
     const { keys, definitions, digest, startEvents } = first ?? NO_DETAILS;
@@ -95,7 +95,7 @@ export class OwnCluster implements MemberCluster {
         cancel();
         const record = recordOrRefusal(answer);
         if (!isProblem(record)) resolve(record.value as Fleet);
-        else resolve(answer.kind === 'record' ? refuse(record.code, answer.record.rejectionReason) : record);
+        else resolve(answer.kind === 'record' ? refuse(record.code, answer.record.rejectionReason, record.reason) : record);
       });
     });
   }
@@ -148,7 +148,7 @@ export class OwnCluster implements MemberCluster {
     const lowest = (read: (report: LeaderReport) => number | undefined): number => Math.min(...reports.map((report) => read(report) ?? 0));
     const silentPartitions = ids.filter((id) => !reports.some(({ partitionId }) => partitionId === id));
     const address = (fleet && entryOf(fleet.list, this.id)?.addresses[0]) ?? this.address;
-    const paused = reports.some(({ isPaused }) => isPaused) ? [{ clusterId: this.id, text: pausedProblem(address) }] : [];
+    const paused = reports.some(({ isPaused }) => isPaused) ? [{ clusterId: this.id, text: pausedProblem(address), reason: 'PAUSED' }] : [];
     return {
       clusterId: this.id,
       identity: fleet?.identity ?? '',

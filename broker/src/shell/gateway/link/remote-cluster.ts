@@ -68,14 +68,11 @@ export class RemoteCluster implements MemberCluster {
     });
   }
 
-  #failed({ code, problem, isAnswer }: CallFailure): Refusal {
+  #failed({ code, problem, reason, isAnswer }: CallFailure): Refusal {
     // A broker that stands still keeps its connection, and one that is cut off from its cluster answers for ever.
-    if (isAnswer ? code === status.UNAVAILABLE && problem === NO_LEADERS : code === status.DEADLINE_EXCEEDED) this.channel.reset(problem);
-    if (code !== status.PERMISSION_DENIED && code !== status.UNAUTHENTICATED) return refuse(code, problem);
+    if (isAnswer ? reason?.name === 'NO_LEADERS' : code === status.DEADLINE_EXCEEDED) this.channel.reset(problem);
+    if (code !== status.PERMISSION_DENIED && code !== status.UNAUTHENTICATED) return refuse(code, problem, reason);
     const cure = "start the brokers with --fleet-credentials-file or --fleet-tls-certificate of a user who may 'forward' there";
     return refuse(status.FAILED_PRECONDITION, `it refuses the brokers of other clusters (${problem}): ${cure}`);
   }
 }
-
-/** What a member answers that reaches none of its partitions. */
-export const NO_LEADERS = 'no partition of the cluster has a leader that answers';

@@ -1,14 +1,10 @@
 /** Runs a command that any cluster can take. It goes to a second one only if the first has certainly written nothing. */
-import { isNoCreates } from '../../../core/protocol/fleet-refusals.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { CommandRpc } from '../service/command-rpc.ts';
 import type { Refusal } from '../service/refusal.ts';
 import type { Answered, Clusters, ForwardOptions, ProxiedCluster } from './clusters.ts';
 import { isPlainCreate } from './foreign/plain-create.ts';
-
-/** The rejections of a definition that is not deployed. */
-const NO_DEFINITION = /^Command '\w+' rejected with code '\w+': Expected to (find process definition|evaluate decision)/;
 
 /** Each cluster is tried at most once. If the list names none that takes the command, a newer list is asked for, once. */
 export function sendAnywhere<Request, Response>(
@@ -32,7 +28,7 @@ export function sendAnywhere<Request, Response>(
     cluster.forward(rpc, request, options, (result, written) => {
       if (!isProblem<Refusal>(result)) return answered(result, written);
       const all = [...tried, cluster];
-      const isClosed = result.code === status.FAILED_PRECONDITION && isNoCreates(result.problem);
+      const isClosed = result.reason?.name === 'NO_NEW_INSTANCES';
       const isBusy = result.isUnwritten === true && (result.code === status.UNAVAILABLE || result.code === status.RESOURCE_EXHAUSTED);
       const next = isClosed || isBusy ? clusters.pick(all, mayBeForeign) : otherIfMissing(clusters, result, all, mayBeForeign);
       if (next === undefined || options.isOver === true)
@@ -50,12 +46,12 @@ export function sendAnywhere<Request, Response>(
 /** A cluster that was cut off may not know yet that it lacks a deployment. A foreign one has definitions of its own. */
 function otherIfMissing(
   clusters: Clusters,
-  { problem }: Refusal,
+  { reason }: Refusal,
   tried: readonly ProxiedCluster[],
   mayBeForeign: boolean,
 ): ProxiedCluster | undefined {
   const home = clusters.home();
-  if (!NO_DEFINITION.test(problem) || isProblem<Refusal>(home)) return undefined;
+  if (reason?.name !== 'DEFINITION_NOT_FOUND' || isProblem<Refusal>(home)) return undefined;
   const others = [home, ...clusters.all.filter(({ entry }) => mayBeForeign && entry.isForeign)];
   return others.find((other) => other.health === 'up' && other.entry.state === 'active' && !tried.includes(other));
 }

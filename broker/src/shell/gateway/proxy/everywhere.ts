@@ -21,7 +21,7 @@ export async function inEveryCluster<Response>(
   const refusal = results[failed];
   if (!isProblem<Refusal>(refusal)) return results as Response[];
   const done = asked.filter((_cluster, index) => !isProblem(results[index])).map(({ id }) => id);
-  if (done.length === 0) return refuse(refusal.code, refusal.problem);
+  if (done.length === 0) return refuse(refusal.code, refusal.problem, refusal.reason);
   const remark = withoutHome === undefined || done.some((id) => id === clusters.list?.homeId) ? '' : `. ${withoutHome}`;
   return refuse(
     refusal.code,

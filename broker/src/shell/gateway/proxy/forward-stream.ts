@@ -1,7 +1,7 @@
 /** One stream of commands to one broker: it makes batches, and matches the answers to the commands. */
 
 import { CLAIMS } from '../../../core/protocol/claim.ts';
-import { type Status, status } from '../../../core/protocol/status.ts';
+import { status } from '../../../core/protocol/status.ts';
 import type { ForwardedAnswer, ForwardedCommand, ForwardRequest, ForwardResponse } from '../../../gen/proto/millrace/fleet/v1/forward.ts';
 import { atEndOfRound } from '../../platform/event-loop.ts';
 import { TransientMap } from '../../platform/transient-map.ts';
@@ -9,6 +9,7 @@ import type { CallFailure, Channel, ChannelStream } from '../fleet/channel.ts';
 import { BATCH_BYTES, forwardMethod } from '../fleet/forward-method.ts';
 import { onBehalfOfText } from '../service/authorization/on-behalf-of.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
+import { receivedRefusal } from '../service/status-details.ts';
 import type { Answered, ForwardOptions } from './clusters.ts';
 
 /** Bytes of a command in a batch beside its request, its actor and its caller, at most. */
@@ -80,7 +81,7 @@ export class ForwardStream {
     const bytes = request.length + ENVELOPE_BYTES + actor.length * 3 + (callerText?.length ?? 0);
     if (bytes > MESSAGE_BYTES_MAX) {
       const problem = `the request is too large for cluster ${this.#clusterId}: ${bytes} bytes with its envelope (limit ${MESSAGE_BYTES_MAX})`;
-      return outgoing.answered(refuse(status.INVALID_ARGUMENT, problem), undefined);
+      return outgoing.answered(refuse(status.INVALID_ARGUMENT, problem, { name: 'MESSAGE_TOO_LARGE' }), undefined);
     }
     if (this.#batchBytes + bytes > BATCH_BYTES) this.#flush();
     const { commands, operations, callers } = this.#batch;
@@ -115,10 +116,10 @@ export class ForwardStream {
     this.#stream.write(batch);
   }
 
-  #receive({ id, code, problem, response, isUnwritten, partitionNumber, position }: ForwardedAnswer): void {
+  #receive({ id, code, problem, statusDetails, response, isUnwritten, partitionNumber, position }: ForwardedAnswer): void {
     const answered = this.#open.get(id);
     this.#open.delete(id);
-    const result: Buffer | Refusal = code === status.OK ? response : { code: code as Status, problem, isUnwritten };
+    const result: Buffer | Refusal = code === status.OK ? response : { ...receivedRefusal(code, problem, statusDetails), isUnwritten };
     answered?.(result, partitionNumber === 0 ? undefined : { partitionNumber, position });
   }
 }

@@ -1,6 +1,5 @@
 /** The way of a command through a proxy: routing, time-out and counting. The cluster checks the request and the caller's limits. */
 
-import { isNotHome } from '../../../core/protocol/fleet-refusals.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { Cancel } from '../../platform/timers.ts';
@@ -88,7 +87,7 @@ export class ProxySubmission<Request, Response> implements ForwardOptions {
     if (cluster.entry.state !== 'active' && cluster.unavailable !== undefined && this.#rpc.keyOf !== undefined)
       return void this.#follow(cluster.unavailable);
     cluster.forward(this.#rpc, this.#request, this, (result, written) => {
-      const isMoved = isProblem<Refusal>(result) && result.code === status.FAILED_PRECONDITION && isNotHome(result.problem);
+      const isMoved = isProblem<Refusal>(result) && result.reason?.name === 'NOT_HOME';
       if (!isMoved) this.#end(this.#withCure(result, cluster), written);
       else if (isListNew) this.#end(refuse(status.UNAVAILABLE, 'the home of the fleet is changing; repeat the call'), undefined);
       else void clusters.refresh().then(() => this.isOver || this.#sendTo(find, true));

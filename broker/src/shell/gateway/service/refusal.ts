@@ -1,6 +1,8 @@
 /** Converts rejections and other answers of a partition to status codes. No other file does this. */
 
+import { reasonOfRecord } from '../../../core/protocol/legacy-texts.ts';
 import type { Problem } from '../../../core/protocol/problem.ts';
+import type { Reason } from '../../../core/protocol/reasons.ts';
 import type { AnyRecord, RejectionType } from '../../../core/protocol/record.ts';
 import { type Status, status } from '../../../core/protocol/status.ts';
 import type { Answer } from '../../partition/replica/partition.ts';
@@ -14,15 +16,21 @@ const LONE_SURROGATE = /\p{Surrogate}/gu;
 /** Why a call is refused: the status that it ends with. */
 export interface Refusal extends Problem {
   readonly code: Status;
-  /** The caller is too fast, and may try again after so many milliseconds. */
-  readonly retryAfterMs?: number | undefined;
+  /** Branch on this or on the code, never on the text. Whoever words a refusal anew passes it on. */
+  readonly reason?: Reason | undefined;
   /** The command has certainly changed nothing and never will, so it may go to another cluster. */
   readonly isUnwritten?: boolean;
 }
 
 /** Creates a {@link Refusal}. A text that is too long is cut. */
-export function refuse(code: Status, problem: string): Refusal {
-  return { code, problem: problem.length <= DETAILS_MAX ? problem : `${problem.slice(0, DETAILS_MAX).replace(LONE_SURROGATE, '')}...` };
+export function refuse(code: Status, text: string, reason?: Reason): Refusal {
+  const problem = text.length <= DETAILS_MAX ? text : `${text.slice(0, DETAILS_MAX).replace(LONE_SURROGATE, '')}...`;
+  return reason === undefined ? { code, problem } : { code, problem, reason };
+}
+
+/** The time after which a caller that is too fast may try again, in milliseconds. */
+export function retryAfterMsOf({ reason }: Refusal): number | undefined {
+  return reason?.name === 'RATE_LIMITED' ? reason.retryAfterMs : undefined;
 }
 
 const codes: Readonly<Record<RejectionType, Status>> = {
@@ -37,15 +45,12 @@ const codes: Readonly<Record<RejectionType, Status>> = {
   NULL_VAL: status.UNKNOWN,
 };
 
-/** Start of the text with which the engine rejects a command that it does not support. */
-const UNSUPPORTED = 'Expected a command that this version supports';
-
 /**
  * Returns the refusal for a rejection. Its text is the same as that of Zeebe, because some clients
  * parse it.
  */
-export function rejected(intent: string, type: RejectionType, reason: string): Refusal {
-  return refuse(codes[type], `Command '${intent}' rejected with code '${type}': ${reason}`);
+export function rejected(intent: string, type: RejectionType, text: string, reason?: Reason): Refusal {
+  return refuse(codes[type], `Command '${intent}' rejected with code '${type}': ${text}`, reason);
 }
 
 /**
@@ -57,13 +62,14 @@ export function recordOrRefusal(answer: Answer): AnyRecord | Refusal {
     case 'record': {
       const { record } = answer;
       if (record.recordType !== 'COMMAND_REJECTION') return record;
-      if (record.rejectionReason.startsWith(UNSUPPORTED)) return refuse(status.UNIMPLEMENTED, record.rejectionReason);
-      return rejected(record.intent, record.rejectionType, record.rejectionReason);
+      const reason = reasonOfRecord(record);
+      if (reason?.name === 'UNSUPPORTED_COMMAND') return refuse(status.UNIMPLEMENTED, record.rejectionReason, reason);
+      return rejected(record.intent, record.rejectionType, record.rejectionReason, reason);
     }
     case 'exhausted':
       return refuse(status.RESOURCE_EXHAUSTED, answer.reason);
     case 'tooLarge':
-      return refuse(status.INVALID_ARGUMENT, answer.reason);
+      return refuse(status.INVALID_ARGUMENT, answer.reason, { name: 'MESSAGE_TOO_LARGE' });
     case 'unavailable':
       return refuse(status.UNAVAILABLE, answer.reason);
   }

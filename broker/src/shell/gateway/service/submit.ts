@@ -5,7 +5,7 @@
 
 import { type Claim, withClaim } from '../../../core/protocol/claim.ts';
 import { clusterOfKey, partitionOfKey } from '../../../core/protocol/key.ts';
-import { withoutMoveRemark } from '../../../core/protocol/moved-keys.ts';
+import { reasonOfRecord, withoutMoveRemark } from '../../../core/protocol/legacy-texts.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { status } from '../../../core/protocol/status.ts';
@@ -305,8 +305,9 @@ export class Submission<Request, Response> {
 /** Of a rejection which says that the instance may have moved: the same without that remark. */
 function withoutRemark(answer: Answer): Answer | undefined {
   if (answer.kind !== 'record' || answer.record.rejectionType !== 'NOT_FOUND') return undefined;
-  const rejectionReason = withoutMoveRemark(answer.record.rejectionReason);
-  return rejectionReason === undefined ? undefined : { ...answer, record: { ...answer.record, rejectionReason } };
+  const { record } = answer;
+  if (reasonOfRecord(record)?.name !== 'MAY_HAVE_MOVED') return undefined;
+  return { ...answer, record: { ...record, rejectionReason: withoutMoveRemark(record.rejectionReason), typedReason: undefined } };
 }
 
 function withActor(command: AnyCommand, actor: string | undefined): AnyCommand {

@@ -25,6 +25,7 @@ const fleet: Shape<FleetJson> = object({
       state: word(['joining', 'active', 'draining', 'lost']),
       foreign: flag,
       reachable: nullable(flag),
+      restored: flag,
       problems: list(text),
       share: nullable(decimal),
       report: nullable(
@@ -53,7 +54,7 @@ const fleet: Shape<FleetJson> = object({
 function fleetJson({ list: message, reports, health, fromProxy }: ListClustersResponse): FleetJson {
   const known = message && listOfMessage(message);
   const others = reports.flatMap(({ problems }) => problems);
-  const clusters = (known?.clusters ?? []).map(({ id, addresses, site, weight, state, isForeign }) => {
+  const clusters = (known?.clusters ?? []).map(({ id, addresses, site, weight, state, isForeign, identity, timeline }) => {
     const isOwn = ({ clusterId }: { readonly clusterId: number }): boolean => clusterId === id;
     const [seen, report] = [health.find(isOwn), reports.find(isOwn)];
     return {
@@ -64,6 +65,7 @@ function fleetJson({ list: message, reports, health, fromProxy }: ListClustersRe
       state,
       foreign: isForeign,
       reachable: seen?.reachable ?? null,
+      restored: identity !== '' && report?.identity === identity && Number(report.timeline) > timeline,
       problems:
         seen?.reachable === false
           ? [seen.problem]

@@ -58,7 +58,7 @@ export class ForeignGateway {
     if (!isProblem<CallFailure>(response)) return this.#toFleet.of(response);
     // Zeebe's back pressure refuses a command before it is written.
     const isUnwritten = response.isUnwritten || (response.isAnswer && response.code === status.RESOURCE_EXHAUSTED);
-    return { ...refuse(response.code, response.problem), isUnwritten };
+    return { ...refuse(response.code, response.problem, response.reason), isUnwritten };
   }
 
   /** Makes one poll. Nothing is called after it was cancelled. */

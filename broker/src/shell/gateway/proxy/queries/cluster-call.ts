@@ -24,5 +24,5 @@ export async function callCluster<Request, Response extends object>(
   const refusal = refusalOfCluster(cluster);
   if (refusal !== undefined) return refusal;
   const result = await cluster.channel.call(method, request, { caller });
-  return isProblem<CallFailure>(result) ? refuse(result.code, naming(cluster, result.problem)) : result;
+  return isProblem<CallFailure>(result) ? refuse(result.code, naming(cluster, result.problem), result.reason) : result;
 }

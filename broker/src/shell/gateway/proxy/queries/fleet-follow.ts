@@ -74,6 +74,7 @@ export class FleetFollow {
         return refuse(
           status.INVALID_ARGUMENT,
           `unknown partition ${partition}: at a proxy, use its number, which is 64 * cluster id + partition id`,
+          { name: 'UNKNOWN_PARTITION' },
         );
       if (uncovered(cluster) !== undefined) return refusalOfCluster(cluster);
     }
@@ -145,7 +146,7 @@ export class FleetFollow {
   #ended(cluster: ProxiedCluster, failure: CallFailure | undefined): void {
     if (this.#call.request.follow && (failure === undefined || failure.code === status.UNAVAILABLE)) return this.#readLater(cluster);
     this.#open.delete(cluster);
-    if (failure !== undefined) this.#end(refuse(failure.code, naming(cluster, failure.problem)));
+    if (failure !== undefined) this.#end(refuse(failure.code, naming(cluster, failure.problem), failure.reason));
     else if (this.#open.size === 0) this.#end(undefined);
   }
 }

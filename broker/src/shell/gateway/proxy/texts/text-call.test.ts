@@ -25,7 +25,8 @@ const DRAINED = [{ state: 'draining', formerSets: [0b11] }, {}] as const;
 const UNWRITTEN = { code: status.UNAVAILABLE, isUnwritten: true };
 
 function saying(name: Verdict): Refusal {
-  return rejected('CREATE', 'INVALID_STATE', verdict(name).problem);
+  const { type, problem, reason } = verdict(name);
+  return rejected('CREATE', type, problem, reason);
 }
 
 /** Clusters that answer as a test tells them. */

@@ -4,7 +4,6 @@
  */
 import { type Claim, type Verdict, verdictOf } from '../../../../core/protocol/claim.ts';
 import type { FleetList } from '../../../../core/protocol/fleet-list.ts';
-import { isNoCreates } from '../../../../core/protocol/fleet-refusals.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { formerOwnersOf, ownerOf } from '../../../../core/protocol/text-owner.ts';
@@ -158,8 +157,8 @@ export class TextCall<Request, Response> {
   }
 
   #refused(cluster: ProxiedCluster, refusal: Refusal, written: WrittenCommand | undefined): Outcome<Response> {
-    const { code, problem } = refusal;
-    const verdict = code === status.FAILED_PRECONDITION ? verdictOf(problem) : undefined;
+    const { code, problem, reason } = refusal;
+    const verdict = verdictOf(reason);
     if (verdict === 'oldEra' || verdict === 'newEra')
       return early(`the list of clusters is changing, and cluster ${cluster.id} has another one`);
     if (verdict === 'undecided')
@@ -168,7 +167,7 @@ export class TextCall<Request, Response> {
         verdict,
       };
     if (verdict !== undefined) return { result: unavailable(problem), verdict };
-    if (code === status.FAILED_PRECONDITION && isNoCreates(problem)) return early(`cluster ${cluster.id} takes no new work at the moment`);
+    if (reason?.name === 'NO_NEW_INSTANCES') return early(`cluster ${cluster.id} takes no new work at the moment`);
     const isUnmet = code === status.NOT_FOUND && this.#subject.kind === 'correlation';
     const doubt = isUnmet ? doubtOf(this.#parts.clusters, cluster, this.#subject) : undefined;
     return doubt === undefined

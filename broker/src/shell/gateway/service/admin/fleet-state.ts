@@ -11,6 +11,8 @@ export interface FleetJson {
     readonly state: 'joining' | 'active' | 'draining' | 'lost';
     readonly foreign: boolean;
     readonly reachable: boolean | null;
+    /** It was restored from a backup, and the fleet has not accepted that yet. */
+    readonly restored: boolean;
     readonly problems: readonly string[];
     readonly share: number | null;
     readonly report: ReportJson | null;

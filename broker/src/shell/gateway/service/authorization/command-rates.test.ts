@@ -22,7 +22,8 @@ function gateway(rules: readonly RateRule[]) {
 test.each([0.5, 3, 50])('%d commands a second: a burst of one second, then exactly after the time that is named', (commandsPerSecond) => {
   const { time, send, burst } = gateway([{ who: ['*'], commandsPerSecond }]);
   expect(burst('ada')).toBe(Math.max(1, commandsPerSecond));
-  const { retryAfterMs = 0, problem } = send('ada') ?? {};
+  const { reason, problem } = send('ada') ?? {};
+  const retryAfterMs = reason?.name === 'RATE_LIMITED' ? reason.retryAfterMs : 0;
   expect([retryAfterMs, problem]).toEqual([Math.ceil(1000 / commandsPerSecond), expect.stringContaining(`retry after ${retryAfterMs} ms`)]);
   time.ms += retryAfterMs - 1;
   expect(burst('ada')).toBe(0);

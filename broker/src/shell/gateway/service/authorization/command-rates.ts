@@ -89,5 +89,5 @@ function tenantOf(caller: Caller, operation: Operation, request: OfTenant | unde
 /** The SDKs read the time from the end of the text, which also the items of a batch have. */
 function tooFast({ name, commandsPerSecond }: Spender, retryAfterMs: number): Refusal {
   const problem = `${name} may give ${commandsPerSecond} commands a second ('rates' of --access); retry after ${retryAfterMs} ms`;
-  return { ...refuse(status.RESOURCE_EXHAUSTED, problem), retryAfterMs };
+  return refuse(status.RESOURCE_EXHAUSTED, problem, { name: 'RATE_LIMITED', retryAfterMs });
 }

@@ -1,7 +1,8 @@
 /** The commands of a batch operation that moves instances, and then messages, to other clusters. */
+
+import { ENDED_BEFORE_MOVE } from '../../../../core/protocol/legacy-texts.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { ENDED_BEFORE_MOVE } from '../../../../core/protocol/values/batch-operation.ts';
 import { fleetDelivery } from '../../../../core/protocol/values/linked-cluster.ts';
 import { submitAll } from '../command-batch.ts';
 import type { CommandRpc } from '../command-rpc.ts';

@@ -1,6 +1,7 @@
 /** Makes the value of the command that evaluates conditional start events. */
 import type { EvaluateConditionalRequest } from '@millrace/proto/gateway';
 import { isProblem } from '../../../../core/protocol/problem.ts';
+import { DEFINITION_NOT_FOUND } from '../../../../core/protocol/reasons.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
 import { conditionalEvaluation } from '../../../../core/protocol/values/trigger.ts';
 import type { GatewayContext } from '../gateway-context.ts';
@@ -19,6 +20,6 @@ export function conditionalEvaluationValue(
   const key = request.processDefinitionKey ?? -1n;
   const processDefinitionKey = counterInPartition(context.router.deploymentNumber, key);
   if (processDefinitionKey === undefined)
-    return rejected('EVALUATE', 'NOT_FOUND', `Expected to find process definition with key '${key}', but none found`);
+    return rejected('EVALUATE', 'NOT_FOUND', `Expected to find process definition with key '${key}', but none found`, DEFINITION_NOT_FOUND);
   return { ...conditionalEvaluation.codec.initial, processDefinitionKey, variables, tenantId };
 }

@@ -22,6 +22,7 @@ import { operations } from '../operations.ts';
 import { positionToken } from '../position-token.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { operationReferenceOf } from '../request-fields.ts';
+import { itemDetails } from '../status-details.ts';
 import type { Requester } from '../submit.ts';
 import { creationValue } from './creation-value.ts';
 import { isRepeat, requestIdRefusal } from './request-id.ts';
@@ -140,5 +141,7 @@ async function addItems(
 }
 
 function resultOf(result: CreateProcessInstanceResponse | Refusal): CreateProcessInstancesResult {
-  return isProblem(result) ? { code: result.code, message: result.problem } : { code: status.OK, message: '', instance: result };
+  return isProblem(result)
+    ? { code: result.code, message: result.problem, ...itemDetails(result) }
+    : { code: status.OK, message: '', instance: result };
 }

@@ -4,6 +4,7 @@
  */
 import type { CreateProcessInstanceRequest } from '@millrace/proto/gateway';
 import { isProblem } from '../../../../core/protocol/problem.ts';
+import { DEFINITION_NOT_FOUND } from '../../../../core/protocol/reasons.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
 import { processInstanceCreation } from '../../../../core/protocol/values/process-instance.ts';
 import type { GatewayContext } from '../gateway-context.ts';
@@ -47,5 +48,5 @@ function definitionCounter(key: bigint, router: Router): number | undefined {
 
 /** The refusal for a key that belongs to no process. */
 export function processNotFound(key: bigint): Refusal {
-  return rejected('CREATE', 'NOT_FOUND', `Expected to find process definition with key '${key}', but none found`);
+  return rejected('CREATE', 'NOT_FOUND', `Expected to find process definition with key '${key}', but none found`, DEFINITION_NOT_FOUND);
 }

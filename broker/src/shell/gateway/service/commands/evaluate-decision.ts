@@ -3,6 +3,7 @@
 import type { EvaluateDecisionRequest, EvaluateDecisionResponse, EvaluatedDecision } from '@millrace/proto/gateway';
 import { wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
+import { DEFINITION_NOT_FOUND } from '../../../../core/protocol/reasons.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
 import { decisionEvaluation } from '../../../../core/protocol/values/decision.ts';
@@ -31,6 +32,7 @@ export const evaluateDecision: CommandRpc<EvaluateDecisionRequest, EvaluateDecis
         'EVALUATE',
         'INVALID_ARGUMENT',
         `Expected to evaluate decision with key '${request.decisionKey}', but no decision found for key '${request.decisionKey}'`,
+        DEFINITION_NOT_FOUND,
       );
     const value = { ...decisionEvaluation.codec.initial, decisionKey, decisionId: request.decisionId, variables, tenantId };
     return { valueType: 'DECISION_EVALUATION', intent: 'EVALUATE', key: -1, value };

@@ -2,8 +2,9 @@
 
 import type { ResolveIncidentRequest, ResolveIncidentResponse } from '@millrace/proto/gateway';
 import { counterOfKey } from '../../../../core/protocol/key.ts';
+import { reasonOfRecord } from '../../../../core/protocol/legacy-texts.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import { incident, NO_RETRIES_LEFT } from '../../../../core/protocol/values/incident.ts';
+import { incident } from '../../../../core/protocol/values/incident.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import { operations } from '../operations.ts';
 import { rejected } from '../refusal.ts';
@@ -26,10 +27,8 @@ export const resolveIncident: CommandRpc<ResolveIncidentRequest, ResolveIncident
 /** The gRPC form. Zeebe 8.6 answers NOT_FOUND when the job has no retries left, although the incident exists. */
 export const resolveIncidentRpc: typeof resolveIncident = {
   ...resolveIncident,
-  rejected: ({ intent, rejectionType, rejectionReason }) =>
-    rejected(
-      intent,
-      rejectionType === 'INVALID_STATE' && rejectionReason.includes(NO_RETRIES_LEFT) ? 'NOT_FOUND' : rejectionType,
-      rejectionReason,
-    ),
+  rejected(record) {
+    const reason = reasonOfRecord(record);
+    return rejected(record.intent, reason?.name === 'NO_RETRIES_LEFT' ? 'NOT_FOUND' : record.rejectionType, record.rejectionReason, reason);
+  },
 };

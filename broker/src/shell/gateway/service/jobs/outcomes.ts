@@ -11,6 +11,7 @@ import { updateJobTimeout } from '../commands/update-job-timeout.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
+import { itemDetails } from '../status-details.ts';
 import type { Requester } from '../submit.ts';
 import { giveBackJob } from './give-back.ts';
 import type { OfJob } from './job-command.ts';
@@ -74,5 +75,5 @@ function resultOf({ jobKey, giveBack }: Outcome, result: Settled | Refusal): Out
   if (!isProblem<Refusal>(result)) return { jobKey, code: status.OK, message: '', deadlineMs: result.deadlineMs ?? 0n };
   // The worker wants the job to be free, and it is.
   if (giveBack !== undefined && result.code === status.FAILED_PRECONDITION) return { jobKey, code: status.OK, message: '', deadlineMs: 0n };
-  return { jobKey, code: result.code, message: result.problem, deadlineMs: 0n };
+  return { jobKey, code: result.code, message: result.problem, deadlineMs: 0n, ...itemDetails(result) };
 }

@@ -141,7 +141,7 @@ function positionAfter(request: FollowRequest, partition: Partition): number {
 
 function requestRefusal(request: FollowRequest, context: GatewayContext): Refusal | undefined {
   const unknown = request.partitionIds.find((given) => context.router.named(given) === undefined);
-  if (unknown !== undefined) return refuse(status.INVALID_ARGUMENT, `unknown partition ${unknown}`);
+  if (unknown !== undefined) return refuse(status.INVALID_ARGUMENT, `unknown partition ${unknown}`, { name: 'UNKNOWN_PARTITION' });
   const type = request.valueTypes.find((name) => !(name in valueTypes));
   if (type !== undefined) return refuse(status.INVALID_ARGUMENT, `unknown value type '${type}'`);
   for (const partition of followed(request, context)) {

@@ -619,6 +619,10 @@ pub struct StreamedAnswer {
     /// Value of that trailer.
     #[prost(string, tag="6")]
     pub trailer_value: ::prost::alloc::string::String,
+    /// The typed reason of the refusal: an encoded google.rpc.Status, as in the trailer
+    /// `grpc-status-details-bin`. Its message may be empty. Absent if the code says all.
+    #[prost(bytes="vec", optional, tag="7")]
+    pub status_details: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
 }
 /// The methods that the stream carries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
@@ -747,6 +751,10 @@ pub struct CreateProcessInstancesResult {
     /// The instance; absent when it was not started. Its `positions` are empty.
     #[prost(message, optional, tag="3")]
     pub instance: ::core::option::Option<CreateProcessInstanceResponse>,
+    /// The typed reason of the refusal: an encoded google.rpc.Status, as in the trailer
+    /// `grpc-status-details-bin`. Its message may be empty. Absent if the code says all.
+    #[prost(bytes="vec", optional, tag="4")]
+    pub status_details: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
 }
 /// A message for process instances.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -1204,6 +1212,9 @@ pub struct ClusterProblem {
     /// Cause and cure.
     #[prost(string, tag="2")]
     pub text: ::prost::alloc::string::String,
+    /// The typed reason, such as PAUSED. Absent for most problems.
+    #[prost(string, optional, tag="3")]
+    pub reason: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// A cluster as one broker or proxy sees it.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -1774,6 +1785,10 @@ pub struct OutcomeResult {
     /// New end of an extended lease by the clock of the broker, ms since the epoch; otherwise 0.
     #[prost(int64, tag="4")]
     pub deadline_ms: i64,
+    /// The typed reason of the refusal: an encoded google.rpc.Status, as in the trailer
+    /// `grpc-status-details-bin`. Its message may be empty. Absent if the code says all.
+    #[prost(bytes="vec", optional, tag="5")]
+    pub status_details: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
 }
 /// Credits that the server gave back.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

@@ -48,17 +48,19 @@ class StreamedCommand(_message.Message):
     def __init__(self, id: _Optional[int] = ..., method: _Optional[_Union[StreamedMethod, str]] = ..., request: _Optional[bytes] = ...) -> None: ...
 
 class StreamedAnswer(_message.Message):
-    __slots__ = ("id", "code", "message", "response", "trailer_name", "trailer_value")
+    __slots__ = ("id", "code", "message", "response", "trailer_name", "trailer_value", "status_details")
     ID_FIELD_NUMBER: _ClassVar[int]
     CODE_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_FIELD_NUMBER: _ClassVar[int]
     RESPONSE_FIELD_NUMBER: _ClassVar[int]
     TRAILER_NAME_FIELD_NUMBER: _ClassVar[int]
     TRAILER_VALUE_FIELD_NUMBER: _ClassVar[int]
+    STATUS_DETAILS_FIELD_NUMBER: _ClassVar[int]
     id: int
     code: int
     message: str
     response: bytes
     trailer_name: str
     trailer_value: str
-    def __init__(self, id: _Optional[int] = ..., code: _Optional[int] = ..., message: _Optional[str] = ..., response: _Optional[bytes] = ..., trailer_name: _Optional[str] = ..., trailer_value: _Optional[str] = ...) -> None: ...
+    status_details: bytes
+    def __init__(self, id: _Optional[int] = ..., code: _Optional[int] = ..., message: _Optional[str] = ..., response: _Optional[bytes] = ..., trailer_name: _Optional[str] = ..., trailer_value: _Optional[str] = ..., status_details: _Optional[bytes] = ...) -> None: ...

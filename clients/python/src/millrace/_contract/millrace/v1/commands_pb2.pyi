@@ -56,14 +56,16 @@ class CreateProcessInstancesResponse(_message.Message):
     def __init__(self, results: _Optional[_Iterable[_Union[CreateProcessInstancesResult, _Mapping]]] = ..., positions: _Optional[_Iterable[_Union[_position_pb2.PositionToken, _Mapping]]] = ...) -> None: ...
 
 class CreateProcessInstancesResult(_message.Message):
-    __slots__ = ("code", "message", "instance")
+    __slots__ = ("code", "message", "instance", "status_details")
     CODE_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_FIELD_NUMBER: _ClassVar[int]
     INSTANCE_FIELD_NUMBER: _ClassVar[int]
+    STATUS_DETAILS_FIELD_NUMBER: _ClassVar[int]
     code: int
     message: str
     instance: CreateProcessInstanceResponse
-    def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., instance: _Optional[_Union[CreateProcessInstanceResponse, _Mapping]] = ...) -> None: ...
+    status_details: bytes
+    def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., instance: _Optional[_Union[CreateProcessInstanceResponse, _Mapping]] = ..., status_details: _Optional[bytes] = ...) -> None: ...
 
 class PublishMessageRequest(_message.Message):
     __slots__ = ("message", "request_id")

@@ -132,12 +132,14 @@ class ClusterRemainder(_message.Message):
     def __init__(self, instances: _Optional[int] = ..., messages: _Optional[int] = ..., ids: _Optional[int] = ..., deliveries: _Optional[int] = ..., start_timers: _Optional[int] = ..., batch_operations: _Optional[int] = ...) -> None: ...
 
 class ClusterProblem(_message.Message):
-    __slots__ = ("cluster_id", "text")
+    __slots__ = ("cluster_id", "text", "reason")
     CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
     TEXT_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
     cluster_id: int
     text: str
-    def __init__(self, cluster_id: _Optional[int] = ..., text: _Optional[str] = ...) -> None: ...
+    reason: str
+    def __init__(self, cluster_id: _Optional[int] = ..., text: _Optional[str] = ..., reason: _Optional[str] = ...) -> None: ...
 
 class ClusterHealth(_message.Message):
     __slots__ = ("cluster_id", "reachable", "problem", "share")

@@ -213,16 +213,18 @@ class ResultBatch(_message.Message):
     def __init__(self, batch: _Optional[int] = ..., results: _Optional[_Iterable[_Union[OutcomeResult, _Mapping]]] = ..., positions: _Optional[_Iterable[_Union[_position_pb2.PositionToken, _Mapping]]] = ...) -> None: ...
 
 class OutcomeResult(_message.Message):
-    __slots__ = ("job_key", "code", "message", "deadline_ms")
+    __slots__ = ("job_key", "code", "message", "deadline_ms", "status_details")
     JOB_KEY_FIELD_NUMBER: _ClassVar[int]
     CODE_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_FIELD_NUMBER: _ClassVar[int]
     DEADLINE_MS_FIELD_NUMBER: _ClassVar[int]
+    STATUS_DETAILS_FIELD_NUMBER: _ClassVar[int]
     job_key: int
     code: int
     message: str
     deadline_ms: int
-    def __init__(self, job_key: _Optional[int] = ..., code: _Optional[int] = ..., message: _Optional[str] = ..., deadline_ms: _Optional[int] = ...) -> None: ...
+    status_details: bytes
+    def __init__(self, job_key: _Optional[int] = ..., code: _Optional[int] = ..., message: _Optional[str] = ..., deadline_ms: _Optional[int] = ..., status_details: _Optional[bytes] = ...) -> None: ...
 
 class CreditReturned(_message.Message):
     __slots__ = ("subscription", "count")

@@ -387,6 +387,10 @@ pub struct OutcomeResult {
     /// New end of an extended lease by the clock of the broker, ms since the epoch; otherwise 0.
     #[prost(int64, tag="4")]
     pub deadline_ms: i64,
+    /// The typed reason of the refusal: an encoded google.rpc.Status, as in the trailer
+    /// `grpc-status-details-bin`. Its message may be empty. Absent if the code says all.
+    #[prost(bytes="vec", optional, tag="5")]
+    pub status_details: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
 }
 /// Credits that the server gave back.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
