@@ -6,8 +6,9 @@ import { EventEmitter } from 'node:events';
 import { type Metadata, type ServiceDefinition, type ServiceError, status } from '@grpc/grpc-js';
 import { type GatewayClient, GatewayService } from '@millrace/proto/gateway';
 import type { CommandsClient } from '@millrace/proto/v1/commands';
-import { addCommands } from '../../../broker/src/shell/api/v1/commands.ts';
-import { rpcs } from '../../../broker/src/shell/api/zeebe/rpc/rpcs.ts';
+import { handlersOf } from '../../../broker/src/shell/api/grpc/service.ts';
+import { zeebeService } from '../../../broker/src/shell/api/server/services.ts';
+import { commandsService } from '../../../broker/src/shell/api/v1/commands.ts';
 import type { GatewayContext } from '../../../broker/src/shell/gateway/service/gateway-context.ts';
 
 type Callback = (error: Partial<ServiceError> | null, answer?: unknown) => void;
@@ -16,20 +17,12 @@ type Method = (request: unknown, metadata?: Metadata, options?: unknown, callbac
 
 /** The client of the Zeebe-compatible gateway. */
 export function localGateway(context: GatewayContext): GatewayClient {
-  const handlers = Object.fromEntries(Object.entries(rpcs).map(([method, make]) => [method, make(context)]));
-  return clientOf(GatewayService, handlers) as GatewayClient;
+  return clientOf(GatewayService, handlersOf(zeebeService, context)) as GatewayClient;
 }
 
 /** The client of our own commands. */
 export function localCommands(context: GatewayContext): CommandsClient {
-  let client: unknown;
-  const server = {
-    addService(definition: ServiceDefinition, handlers: object) {
-      client = clientOf(definition, handlers);
-    },
-  };
-  addCommands(server, context);
-  return client as CommandsClient;
+  return clientOf(commandsService.definition, handlersOf(commandsService, context)) as CommandsClient;
 }
 
 function clientOf(definition: ServiceDefinition, handlers: object): unknown {

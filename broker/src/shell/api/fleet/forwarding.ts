@@ -5,15 +5,17 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { ForwardedAnswer, ForwardedCommand, ForwardRequest, ForwardResponse } from '../../../gen/proto/millrace/fleet/v1/forward.ts';
 import { BATCH_BYTES, forwardMethod } from '../../gateway/fleet/forward-method.ts';
-import { type ForwardedRpc, forwardedRpcNamed } from '../../gateway/fleet/forwarded-commands.ts';
 import type { AccessRule, Caller } from '../../gateway/service/authorization/caller.ts';
 import { callerOnBehalf } from '../../gateway/service/authorization/on-behalf-of.ts';
+import type { CommandCodec } from '../../gateway/service/command-codec.ts';
+import type { CommandRpc } from '../../gateway/service/command-rpc.ts';
 import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
 import { type Operation, operations } from '../../gateway/service/operations.ts';
 import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
 import { statusDetails } from '../../gateway/service/status-details.ts';
 import type { WrittenCommand } from '../../gateway/service/submit.ts';
 import { callerOf, rulesAt } from '../grpc/guarded-services.ts';
+import type { AnyCommandRpc } from '../grpc/service.ts';
 import type { DuplexCall, ServiceHost } from '../wire/calls.ts';
 
 /** Most callers that one stream remembers. */
@@ -22,8 +24,11 @@ const NO_BYTES = Buffer.alloc(0);
 
 type Call = DuplexCall<ForwardRequest, ForwardResponse>;
 
-export function addForwarding(server: ServiceHost, context: ServiceContext): void {
-  server.addService({ forward: forwardMethod }, { forward: (call: Call) => new ForwardSession(call, context).start() });
+/** Returns the command that crosses under a name. */
+type CommandNamed = (name: string) => AnyCommandRpc | undefined;
+
+export function addForwarding(server: ServiceHost, context: ServiceContext, commandNamed: CommandNamed): void {
+  server.addService({ forward: forwardMethod }, { forward: (call: Call) => new ForwardSession(call, context, commandNamed).start() });
 }
 
 /** A member of the fleet may give back a job that it could not deliver. It names the deadline, which no client of a proxy can. */
@@ -34,6 +39,7 @@ function isUndelivered(operation: Operation, request: { readonly deadline?: numb
 class ForwardSession {
   readonly #call: Call;
   readonly #context: ServiceContext;
+  readonly #commandNamed: CommandNamed;
   readonly #callers = new Map<string, Caller | Refusal>();
   /** The rules by which `#callers` were made. */
   #rules: readonly AccessRule[] | undefined;
@@ -42,9 +48,10 @@ class ForwardSession {
   #unanswered = 0;
   #hasAllRequests = false;
 
-  constructor(call: Call, context: ServiceContext) {
+  constructor(call: Call, context: ServiceContext, commandNamed: CommandNamed) {
     this.#call = call;
     this.#context = context;
+    this.#commandNamed = commandNamed;
   }
 
   start(): void {
@@ -69,25 +76,29 @@ class ForwardSession {
         .some(({ alive, partitions }) => alive && partitions.some(({ role, health }) => role === 'leader' && health !== 'dead'));
       return this.#write({ answers: [], clusterId: cluster.clusterId, isLeaderless: !hasLeader });
     }
-    const rpcs = names.map(forwardedRpcNamed);
+    const rpcs = names.map(this.#commandNamed) as (CommandRpc<object, unknown> | undefined)[];
     const callers = texts.map((text) => this.#callerOf(text));
     this.#unanswered += commands.length;
     for (const command of commands) {
-      const forwarded = rpcs[command.operation];
+      const rpc = rpcs[command.operation];
       const refusal =
-        forwarded === undefined
+        rpc?.codec === undefined
           ? refuse(
               status.UNIMPLEMENTED,
               `the cluster does not know the command '${names[command.operation]}': upgrade it before its proxies`,
             )
-          : this.#submit(command, forwarded, callers);
+          : this.#submit(command, rpc, rpc.codec, callers);
       if (refusal !== undefined) this.#answer(command.id, { ...refusal, isUnwritten: true }, undefined);
     }
   }
 
-  #submit(command: ForwardedCommand, forwarded: ForwardedRpc, callers: readonly (Caller | Refusal)[]): Refusal | undefined {
+  #submit(
+    command: ForwardedCommand,
+    rpc: CommandRpc<object, unknown>,
+    codec: CommandCodec<object, unknown>,
+    callers: readonly (Caller | Refusal)[],
+  ): Refusal | undefined {
     const { id, operationReference, era } = command;
-    const { rpc } = forwarded;
     const claim = CLAIMS[command.claim];
     const named = callers[command.caller - 1];
     if (claim === undefined || (named === undefined && command.caller !== 0))
@@ -95,15 +106,15 @@ class ForwardSession {
     if (isProblem<Refusal>(named)) return named;
     let request: object;
     try {
-      request = forwarded.request.read(command.request) as object;
+      request = codec.request.read(command.request);
     } catch (error) {
-      return refuse(status.INVALID_ARGUMENT, `the request of ${forwarded.name} cannot be read: ${String(error)}`);
+      return refuse(status.INVALID_ARGUMENT, `the request of ${codec.name ?? rpc.name} cannot be read: ${String(error)}`);
     }
     this.#context.submit(rpc, operationReference === undefined ? request : { ...request, operationReference }, {
       caller: named ?? (isUndelivered(rpc.operation, request) ? undefined : callerOf(this.#call)),
       actor: command.actor === '' ? undefined : command.actor,
       claim: claim === 'NONE' ? undefined : { era, claim },
-      answer: (result, written) => this.#answer(id, isProblem<Refusal>(result) ? result : forwarded.response.write(result), written),
+      answer: (result, written) => this.#answer(id, isProblem<Refusal>(result) ? result : codec.response.write(result), written),
     });
     return undefined;
   }

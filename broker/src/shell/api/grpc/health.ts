@@ -8,15 +8,6 @@ import { refuse } from '../../gateway/service/refusal.ts';
 import type { HandlersOf } from '../wire/calls.ts';
 import { grpcError } from './grpc-error.ts';
 
-/** Names of the services that can be checked. The empty name is the whole server. */
-const SERVICES: ReadonlySet<string> = new Set([
-  '',
-  'gateway_protocol.Gateway',
-  'millrace.v1.JobStream',
-  'millrace.v1.Commands',
-  'millrace.v1.Records',
-  'millrace.v1.Admin',
-]);
 /** Values of `ServingStatus` in the health protocol. */
 const SERVING = 1;
 const NOT_SERVING = 2;
@@ -58,18 +49,20 @@ export const healthService = {
   watch: { ...method, path: '/grpc.health.v1.Health/Watch', responseStream: true },
 } satisfies ServiceDefinition;
 
-/** Returns the handlers. `shuttingDown` aborts when the gateway starts to shut down. */
-export function healthHandlers(shuttingDown: AbortSignal): HandlersOf<typeof healthService> {
+/** `services`: the full names of those that can be checked. `shuttingDown` aborts when the gateway starts to shut down. */
+export function healthHandlers(services: readonly string[], shuttingDown: AbortSignal): HandlersOf<typeof healthService> {
+  // The empty name is the whole server.
+  const known = new Set(['', ...services]);
   const serving = (): number => (shuttingDown.aborted ? NOT_SERVING : SERVING);
   return {
     check(call, respond) {
-      if (SERVICES.has(call.request.service)) respond(null, serving());
+      if (known.has(call.request.service)) respond(null, serving());
       else respond(grpcError(refuse(status.NOT_FOUND, `unknown service '${call.request.service}'`)));
     },
     watch(call) {
-      call.write(SERVICES.has(call.request.service) ? serving() : SERVICE_UNKNOWN);
+      call.write(known.has(call.request.service) ? serving() : SERVICE_UNKNOWN);
       const onShutdown = (): void => {
-        if (SERVICES.has(call.request.service)) call.write(NOT_SERVING);
+        if (known.has(call.request.service)) call.write(NOT_SERVING);
         call.emit('error', grpcError(refuse(status.UNAVAILABLE, 'the gateway is shutting down')));
       };
       shuttingDown.addEventListener('abort', onShutdown, { once: true });

@@ -9,24 +9,18 @@ import { status } from '../../../core/protocol/status.ts';
 import type { DuplexCall, ServiceHost } from '../wire/calls.ts';
 
 const VERSIONS = ['v1', 'v1alpha'] as const;
-const FILES = [
-  'gateway/gateway.proto',
-  ...['admin', 'command_stream', 'commands', 'fleet', 'job_stream', 'limits', 'records', 'suspensions', 'workers'].map(
-    (name) => `millrace/v1/${name}.proto`,
-  ),
-];
 
 type RawStream = DuplexCall<Buffer, Buffer>;
 const asIs = (bytes: Buffer): Buffer => bytes;
 
-/** Adds both versions to a server that has not been started. */
-export function addReflection(server: ServiceHost): void {
+/** Adds both versions to a server that has not been started. `services`: the full names of those that it describes. */
+export function addReflection(server: ServiceHost, services: readonly string[]): void {
   let loading: Promise<ReadonlyMap<string, LoadedMethod>> | undefined;
   for (const version of VERSIONS) {
     const path = `/grpc.reflection.${version}.ServerReflection/ServerReflectionInfo`;
     const serverReflectionInfo = (call: RawStream): void => {
       // Requests wait in the stream until a listener for them is added.
-      loading ??= loadMethods();
+      loading ??= loadMethods(services.map(fileOf));
       loading.then(
         (methods) => serve(call, methods.get(path)),
         (error: unknown) =>
@@ -56,10 +50,19 @@ interface LoadedMethod {
   readonly handle: (call: unknown) => void;
 }
 
-async function loadMethods(): Promise<ReadonlyMap<string, LoadedMethod>> {
+/** The service millrace.v1.JobStream is in millrace/v1/job_stream.proto. */
+function fileOf(service: string): string {
+  if (service === 'gateway_protocol.Gateway') return 'gateway/gateway.proto';
+  return `${service
+    .replace(/(?<=[a-z])[A-Z]/g, '_$&')
+    .replaceAll('.', '/')
+    .toLowerCase()}.proto`;
+}
+
+async function loadMethods(files: string[]): Promise<ReadonlyMap<string, LoadedMethod>> {
   const [{ ReflectionService }, { loadSync }] = await Promise.all([import('@grpc/reflection'), import('@grpc/proto-loader')]);
   const root = join(dirname(createRequire(import.meta.url).resolve('@millrace/proto/gateway.proto')), '..');
-  const service = new ReflectionService(loadSync(FILES, { includeDirs: [root] }));
+  const service = new ReflectionService(loadSync(files, { includeDirs: [root] }));
   const methods = new Map<string, LoadedMethod>();
   // The package can only add itself to a server. This object has the same method and stores what it
   // gets.

@@ -172,7 +172,8 @@ test.each(transports)('%s: reflection lists the services and finds their files, 
         call.once('error', reject);
         call.write(request);
       });
-    expect(JSON.stringify(await answer({ listServices: '' }))).toContain('gateway_protocol.Gateway');
+    const listed = JSON.stringify(await answer({ listServices: '' }));
+    for (const name of ['gateway_protocol.Gateway', 'v1.JobStream', 'v1.CommandStream', 'v1.Partitions']) expect(listed).toContain(name);
     const found = JSON.stringify(await answer({ fileContainingSymbol: 'gateway_protocol.ActivatedJob' }));
     expect(found).toContain('fileDescriptorProto');
     expect(found).not.toContain('errorCode');

@@ -5,18 +5,18 @@ import type { GatewayContext, ServiceContext } from '../../gateway/service/gatew
 import type { GatewayMetrics } from '../../gateway/service/gateway-metrics.ts';
 import { listen } from '../../platform/listen.ts';
 import { createSharedAbort } from '../../platform/shared-abort.ts';
+import { addCanceledJobFeed } from '../fleet/canceled-job-feed.ts';
 import { addForwarding } from '../fleet/forwarding.ts';
+import { addJobFeed } from '../fleet/job-feed.ts';
+import { addFleetQueries } from '../fleet/queries.ts';
 import { type GuardOptions, guardedServices } from '../grpc/guarded-services.ts';
-import { healthHandlers, healthService } from '../grpc/health.ts';
-import { addReflection } from '../grpc/reflection.ts';
 import { refusalsOfWork } from '../grpc/work-refusal.ts';
 import { CommandStreams } from '../v1/command-stream.ts';
-import { addMillraceServices } from '../v1/millrace-services.ts';
-import type { HandlersOf, ServiceHost } from '../wire/calls.ts';
+import { addLink } from '../v1/link.ts';
+import type { ServiceHost } from '../wire/calls.ts';
 import { type ConnectionServer, GrpcServer, type GrpcServerOptions } from '../wire/grpc-server.ts';
 import { createListener, type TlsFiles } from '../wire/listener.ts';
-import { gatewayService } from '../zeebe/gateway-service.ts';
-import { rpcs } from '../zeebe/rpc/rpcs.ts';
+import { addClientServices, carriedCommand } from './services.ts';
 
 /**
  * Extra time before the connections are closed by force, ms. Calls that end exactly at the end of
@@ -102,17 +102,9 @@ async function createServer(options: PortOptions, context: ServiceContext): Prom
   return new GrpcJsServer(options.timers);
 }
 
-/** Adds all services of a broker. */
+/** Adds all services of a broker: those for clients, and those that only proxies and other clusters call. */
 export function addServices(server: ServiceHost, context: GatewayContext): void {
-  addGatewayServices(server, context);
-  addMillraceServices(server, context);
-  addForwarding(server, context);
-}
-
-/** Adds Zeebe's service, health and reflection. */
-export function addGatewayServices(server: ServiceHost, context: ServiceContext): void {
-  const handlers = Object.fromEntries(Object.entries(rpcs).map(([method, make]) => [method, make(context)]));
-  server.addService(gatewayService, handlers as HandlersOf<typeof gatewayService>);
-  server.addService(healthService, healthHandlers(context.shuttingDown));
-  addReflection(server);
+  addClientServices(server, context);
+  addForwarding(server, context, carriedCommand);
+  for (const add of [addJobFeed, addCanceledJobFeed, addFleetQueries, addLink]) add(server, context);
 }

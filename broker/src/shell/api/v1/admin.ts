@@ -4,7 +4,7 @@ import {
   AdminService,
   type Broker,
   ExporterState,
-  type GetTopologyResponse,
+  GetTopologyResponse,
   type PartitionReplica,
   ReplicaHealth,
   ReplicaRole,
@@ -16,9 +16,9 @@ import { finalizeUpgrade } from '../../gateway/service/admin/finalize-upgrade.ts
 import { addPartitions, addReplica, removeReplica } from '../../gateway/service/admin/replicas.ts';
 import { resumeCluster } from '../../gateway/service/admin/resume-cluster.ts';
 import { getStateHash } from '../../gateway/service/admin/state-hash.ts';
-import type { BrokerView, ClusterView, ExporterView, GatewayContext, ReplicaView } from '../../gateway/service/gateway-context.ts';
+import type { BrokerView, ClusterView, ExporterView, ReplicaView, TopologyView } from '../../gateway/service/gateway-context.ts';
 import { unaryHandler } from '../grpc/handlers.ts';
-import type { ServiceHost } from '../wire/calls.ts';
+import { service, unary } from '../grpc/service.ts';
 import { streamBalance } from './balance-stream.ts';
 
 const roles = {
@@ -39,21 +39,30 @@ const exporterStates = {
   paused: ExporterState.EXPORTER_STATE_PAUSED,
 } as const;
 
-export function addAdmin(server: ServiceHost, context: GatewayContext): void {
-  server.addService(AdminService, {
-    getTopology: unaryHandler(async () => {
+export const adminService = service(AdminService, {
+  getTopology: {
+    inBroker: unary(async (_request, context) => {
       const [state, archive] = await Promise.all([clusterState(context.cluster), archiveHealth(context)]);
       return { ...topologyOf(state, context.cluster), archive };
     }),
-    takeBackup: unaryHandler(() => takeBackup(context)),
-    getStateHash: unaryHandler((request) => getStateHash(request, context)),
-    resumeCluster: unaryHandler((_request, requester) => resumeCluster(context, requester)),
-    addReplica: unaryHandler((request) => addReplica(request, context)),
-    removeReplica: unaryHandler((request) => removeReplica(request, context)),
-    addPartitions: unaryHandler((request) => addPartitions(request, context)),
-    balanceReplicas: (call) => streamBalance(call, context),
-    finalizeUpgrade: unaryHandler((request, requester) => finalizeUpgrade(request, context, requester)),
-  });
+    inProxy: ({ cluster }, restAddress) => unaryHandler(() => topologyOfFleet(cluster, restAddress())),
+  },
+  takeBackup: unary((_request, context) => takeBackup(context)),
+  getStateHash: unary(getStateHash),
+  resumeCluster: unary((_request, context, requester) => resumeCluster(context, requester)),
+  addReplica: unary(addReplica),
+  removeReplica: unary(removeReplica),
+  addPartitions: unary(addPartitions),
+  balanceReplicas: (context) => (call) => streamBalance(call, context),
+  finalizeUpgrade: unary(finalizeUpgrade),
+});
+
+async function topologyOfFleet(cluster: TopologyView, restAddress: string): Promise<GetTopologyResponse> {
+  const { clusterId, nodeId, clusterSize, partitionCount, replicationFactor, version } = cluster;
+  // The partitions have their numbers already.
+  const brokers = (await cluster.askBrokers()).map((broker) => brokerOf(broker, { clusterId: 0 }));
+  const sizes = { clusterSize, partitionCount, replicationFactor };
+  return GetTopologyResponse.fromPartial({ ...sizes, clusterId, nodeId, version, brokers, restAddress });
 }
 
 function topologyOf(state: ClusterState, cluster: ClusterView): Omit<GetTopologyResponse, 'archive'> {
@@ -61,7 +70,7 @@ function topologyOf(state: ClusterState, cluster: ClusterView): Omit<GetTopology
   return { ...state, zoneRisks, brokers: state.brokers.map((broker) => brokerOf(broker, cluster)), restAddress: cluster.restAddress() };
 }
 
-export function brokerOf(broker: BrokerView, cluster: Pick<ClusterView, 'clusterId'>): Broker {
+function brokerOf(broker: BrokerView, cluster: Pick<ClusterView, 'clusterId'>): Broker {
   const { exporters = [] } = broker;
   return {
     nodeId: broker.nodeId,

@@ -1,20 +1,20 @@
 /** The service millrace.v1.Fleet, of a broker or a proxy. */
-import { FleetService as definition } from '@millrace/proto/v1/fleet';
-import type { FleetService } from '../../gateway/service/admin/fleet-service.ts';
-import { unaryHandler } from '../grpc/handlers.ts';
-import type { ServiceHost } from '../wire/calls.ts';
 
-export function addFleet(server: ServiceHost, { fleet }: { readonly fleet?: FleetService | undefined }): void {
-  if (fleet === undefined) return;
-  server.addService(definition, {
-    listClusters: unaryHandler((request, requester) => fleet.listClusters(request, requester)),
-    foundFleet: unaryHandler((request, requester) => fleet.foundFleet(request, requester)),
-    addCluster: unaryHandler((request, requester) => fleet.addCluster(request, requester)),
-    setClusterWeight: unaryHandler((request, requester) => fleet.setClusterWeight(request, requester)),
-    drainCluster: unaryHandler((request, requester) => fleet.drainCluster(request, requester)),
-    activateCluster: unaryHandler((request, requester) => fleet.activateCluster(request, requester)),
-    removeCluster: unaryHandler((request, requester) => fleet.removeCluster(request, requester)),
-    declareClusterLost: unaryHandler((request, requester) => fleet.declareClusterLost(request, requester)),
-    forceHome: unaryHandler((request, requester) => fleet.forceHome(request, requester)),
-  });
-}
+import { FleetService as definition } from '@millrace/proto/v1/fleet';
+import { status } from '../../../core/protocol/status.ts';
+import { refuse } from '../../gateway/service/refusal.ts';
+import { service, unary } from '../grpc/service.ts';
+
+const NO_FLEET = refuse(status.UNIMPLEMENTED, 'this gateway belongs to no cluster that can be in a fleet');
+
+export const fleetService = service(definition, {
+  listClusters: unary(async (request, { fleet }, requester) => (await fleet?.listClusters(request, requester)) ?? NO_FLEET),
+  foundFleet: unary(async (request, { fleet }, requester) => (await fleet?.foundFleet(request, requester)) ?? NO_FLEET),
+  addCluster: unary(async (request, { fleet }, requester) => (await fleet?.addCluster(request, requester)) ?? NO_FLEET),
+  setClusterWeight: unary(async (request, { fleet }, requester) => (await fleet?.setClusterWeight(request, requester)) ?? NO_FLEET),
+  drainCluster: unary(async (request, { fleet }, requester) => (await fleet?.drainCluster(request, requester)) ?? NO_FLEET),
+  activateCluster: unary(async (request, { fleet }, requester) => (await fleet?.activateCluster(request, requester)) ?? NO_FLEET),
+  removeCluster: unary(async (request, { fleet }, requester) => (await fleet?.removeCluster(request, requester)) ?? NO_FLEET),
+  declareClusterLost: unary(async (request, { fleet }, requester) => (await fleet?.declareClusterLost(request, requester)) ?? NO_FLEET),
+  forceHome: unary(async (request, { fleet }, requester) => (await fleet?.forceHome(request, requester)) ?? NO_FLEET),
+});

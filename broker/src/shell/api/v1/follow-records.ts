@@ -1,18 +1,18 @@
 /** The service millrace.v1.Records. */
+
 import { once } from 'node:events';
 import { type FollowRequest, type FollowResponse, RecordsService } from '@millrace/proto/v1/records';
 import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
 import type { FollowOutput } from '../../gateway/service/records/follow.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
 import { callerOf } from '../grpc/guarded-services.ts';
+import { service } from '../grpc/service.ts';
 import { StreamKeepalive } from '../grpc/stream-keepalive.ts';
-import type { ServerStreamingCall, ServiceHost } from '../wire/calls.ts';
+import type { ServerStreamingCall } from '../wire/calls.ts';
 
 type Call = ServerStreamingCall<FollowRequest, FollowResponse>;
 
-export function addRecords(server: ServiceHost, context: ServiceContext): void {
-  server.addService(RecordsService, { follow: (call: Call) => void serve(call, context) });
-}
+export const recordsService = service(RecordsService, { follow: (context) => (call) => void serve(call, context) });
 
 async function serve(call: Call, context: ServiceContext): Promise<void> {
   const gone = new AbortController();

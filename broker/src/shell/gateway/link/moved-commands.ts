@@ -5,7 +5,6 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import { ForwardedCommand } from '../../../gen/proto/millrace/fleet/v1/forward.ts';
 import { forwardMethod } from '../fleet/forward-method.ts';
-import { forwardedRpc } from '../fleet/forwarded-commands.ts';
 import { locateAt, locateAtLost } from '../fleet/locate-keys.ts';
 import { onBehalfOfText } from '../service/authorization/on-behalf-of.ts';
 import type { CommandRpc } from '../service/command-rpc.ts';
@@ -45,7 +44,7 @@ export class MovedCommands {
     { caller, actor = '' }: Requester,
   ): Promise<readonly [result: Response | Refusal, written?: WrittenCommand | undefined]> {
     const list = await this.#list();
-    const [entry, forwarded] = [list && entryOf(list, clusterId), forwardedRpc(rpc)];
+    const [entry, forwarded] = [list && entryOf(list, clusterId), rpc.codec];
     if (entry === undefined || forwarded === undefined)
       return [refuse(status.UNAVAILABLE, `the process instance has moved to cluster ${clusterId}: send the call there`)];
     const [own, other] = [partitionNumber(this.#clusters.own.id, 1), partitionNumber(clusterId, 1)];
@@ -57,7 +56,7 @@ export class MovedCommands {
       operationReference: forwarded.isOutcome === true ? (request as OfJob).operationReference : undefined,
     };
     const { channel } = this.#clusters.remote(entry);
-    const response = await channel.call(forwardMethod, { commands: [command], operations: [forwarded.name], callers });
+    const response = await channel.call(forwardMethod, { commands: [command], operations: [forwarded.name ?? rpc.name], callers });
     const answer = isProblem(response) ? undefined : response.answers[0];
     if (answer === undefined) {
       const cause = isProblem(response) ? response.problem : 'its broker is stopping';

@@ -1,8 +1,9 @@
 /** The cluster of this broker or gateway, as its fleet sees it. It asks the leaders of the partitions, wherever they are. */
+
 import type { ClusterReport } from '@millrace/proto/v1/fleet';
 import type { ReportDetails } from '../../../core/engine/fleet/report.ts';
 import { entryOf } from '../../../core/protocol/fleet-list.ts';
-import { isProblem } from '../../../core/protocol/problem.ts';
+import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { status } from '../../../core/protocol/status.ts';
 import { HELD_HASHES_MAX } from '../../../core/protocol/text-owner.ts';
@@ -13,6 +14,7 @@ import { pausedProblem } from '../fleet/cures.ts';
 import type { Fleet, Inspection, LinkAddress, MemberCluster } from '../service/cluster-link.ts';
 import { type Located, locateInCluster } from '../service/moved-keys.ts';
 import { type Refusal, recordOrRefusal, refuse } from '../service/refusal.ts';
+import { answersOf, scatter } from '../service/scatter.ts';
 import { type LeaderReport, newestOf } from './member-cluster.ts';
 import { highestOf } from './utilization.ts';
 
@@ -48,13 +50,13 @@ export class OwnCluster implements MemberCluster {
     const isDetailed = withKeys || withDefinitions;
     const ids = usable.all.map(({ id }) => id);
     const leaders = new Set(ids.flatMap((id) => this.#leaderOf(id) ?? []));
-    const answers = await Promise.all(
-      [...leaders].map((leader) =>
-        requests.ask(leader, 'fleetReports', { withKeys, withDefinitions, withStartEvents }, isDetailed ? ANSWER_MS : REPORT_MS),
-      ),
+    const replies = await scatter<string, readonly LeaderReport[], Problem>([...leaders], (leader) =>
+      requests.ask(leader, 'fleetReports', { withKeys, withDefinitions, withStartEvents }, isDetailed ? ANSWER_MS : REPORT_MS),
     );
     // A former leader may not know of its successor yet.
-    const all = answers.flatMap((answer) => (isProblem(answer) ? [] : answer)).sort((left, right) => right.term - left.term);
+    const all = answersOf(replies)
+      .flat()
+      .sort((left, right) => right.term - left.term);
     const reports = ids.flatMap((id) => all.find(({ partitionId }) => partitionId === id) ?? []);
     const first = reports.find(({ partitionId }) => partitionId === 1);
     const known = first === undefined ? newestOf(reports.map((report) => report.fleet)) : first.fleet;

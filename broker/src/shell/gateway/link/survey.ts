@@ -1,9 +1,11 @@
 /** Asks all clusters of a fleet at once, and finds the newest list among their answers. */
+
 import { type FleetEntry, isNewerList } from '../../../core/protocol/fleet-list.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { Fleet, Inspection } from '../service/cluster-link.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
+import { scatter } from '../service/scatter.ts';
 import type { Clusters } from './clusters.ts';
 import { identityProblem, memberProblem, nameOf } from './member-checks.ts';
 
@@ -24,13 +26,12 @@ export class Survey {
     const unasked = (): FleetEntry[] => fleet.list.clusters.filter(({ id, isForeign }) => !isForeign && !answers.has(id));
     // A newer list may have further clusters.
     for (let entries = unasked(); entries.length > 0; entries = unasked()) {
-      const ask = async (entry: FleetEntry): Promise<void> => {
-        const seen = await clusters.of(entry).inspect();
-        answers.set(entry.id, seen);
-        if (!isProblem(seen) && seen.fleet?.list.fleetId === fleet.list.fleetId && isNewerList(seen.fleet.list, fleet.list))
-          fleet = seen.fleet;
-      };
-      await Promise.all(entries.map(ask));
+      const replies = await scatter<FleetEntry, Inspection>(entries, (entry) => clusters.of(entry).inspect());
+      for (const { target, failure } of replies.failures) answers.set(target.id, failure);
+      for (const { target, answer: seen } of replies.answers) {
+        answers.set(target.id, seen);
+        if (seen.fleet?.list.fleetId === fleet.list.fleetId && isNewerList(seen.fleet.list, fleet.list)) fleet = seen.fleet;
+      }
     }
     return new Survey(fleet, answers);
   }

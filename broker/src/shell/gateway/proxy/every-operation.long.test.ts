@@ -34,10 +34,6 @@ const REFUSED: ReadonlySet<string> = new Set([
 const PART_OF: Readonly<Record<string, string>> = {
   giveBackJob: 'work',
   extendLease: 'work',
-  feed: 'work',
-  watchCanceledJobs: 'work',
-  moveInstance: 'createBatchOperation',
-  moveMessages: 'createBatchOperation',
   moveReplicas: 'balanceReplicas',
   processMetrics: 'metrics',
   updateJobPriority: 'updateJob',
@@ -216,10 +212,7 @@ async function checkTheRest(): Promise<void> {
     ...routes.map((route) => servedBy(route).name),
     ...pages.map(({ name }) => name),
   ]);
-  // Clients do not call what needs `forward`.
-  const left = Object.values(operations).filter(
-    ({ name, permission }) => !tried.has(PART_OF[name] ?? name) && !permission.includes('forward'),
-  );
+  const left = Object.values(operations).filter(({ name, askedBy }) => askedBy === 'client' && !tried.has(PART_OF[name] ?? name));
   expect(left.map(({ name }) => name)).toEqual([]);
 }
 

@@ -4,7 +4,6 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { ForwardResponse } from '../../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { CallFailure, Channel } from '../fleet/channel.ts';
-import { forwardedRpc } from '../fleet/forwarded-commands.ts';
 import type { CommandRpc } from '../service/command-rpc.ts';
 import type { OfJob } from '../service/jobs/job-command.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
@@ -70,7 +69,7 @@ export class OwnBackend implements ClusterBackend {
     options: ForwardOptions,
     answered: Answered<Response>,
   ): void {
-    const forwarded = forwardedRpc(rpc);
+    const forwarded = rpc.codec;
     if (forwarded === undefined)
       return answered(refuse(status.UNIMPLEMENTED, `a proxy does not carry ${rpc.name}: call the cluster at its own address`), undefined);
     if (this.#isOverloaded) {
@@ -92,7 +91,7 @@ export class OwnBackend implements ClusterBackend {
       return names === undefined ? response : withKeys(response, names, keys.toFleet);
     };
     this.#send({
-      name: forwarded.name,
+      name: forwarded.name ?? rpc.name,
       request: bytes,
       operationReference: forwarded.isOutcome === true ? (request as OfJob).operationReference : undefined,
       options,

@@ -1,7 +1,6 @@
 /** Builds the service layer of a proxy on the clusters of its fleet. */
 
 import { CommandsService, type PinClockResponse } from '@millrace/proto/v1/commands';
-import { LimitsService } from '@millrace/proto/v1/limits';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { ReadModel } from '../../downstream/read-model/questions.ts';
 import { createControlledClock } from '../../platform/controlled-clock.ts';
@@ -12,15 +11,14 @@ import { COMMAND_TIMEOUT_MS, SHUTDOWN_GRACE_MS } from '../service/create-context
 import type { ClockControl, ServiceContext } from '../service/gateway-context.ts';
 import { GatewayMetrics } from '../service/gateway-metrics.ts';
 import { CanceledJobs } from '../service/jobs/canceled-jobs.ts';
-import { mergeJobLimits } from '../service/list-job-limits.ts';
 import { operations } from '../service/operations.ts';
 import type { Refusal } from '../service/refusal.ts';
 import type { Repairs } from '../service/repairs.ts';
 import type { Requester, Submit } from '../service/submit.ts';
 import { LocalWorkers } from '../service/workers/local-workers.ts';
+import { changeEveryCluster, queryFleet } from './cluster-calls.ts';
 import type { ProxyParts } from './cluster-route.ts';
 import type { Clusters } from './clusters.ts';
-import { askEverywhere } from './everywhere.ts';
 import { proxyFleet } from './fleet-calls.ts';
 import { fleetCancelFeed } from './fleet-cancel-feed.ts';
 import { FleetClusters } from './fleet-clusters.ts';
@@ -28,7 +26,6 @@ import { fleetRefreshBoard } from './fleet-refresh-board.ts';
 import { FleetTopology } from './fleet-topology.ts';
 import { fleetWorkers } from './fleet-workers.ts';
 import { withForeignClusters } from './foreign/foreign-routing.ts';
-import { gather, isDenial } from './gather.ts';
 import { FleetJobs } from './jobs/fleet-jobs.ts';
 import { ProxySubmission } from './proxy-submission.ts';
 import { fleetQueries } from './queries/fleet-queries.ts';
@@ -86,13 +83,7 @@ export function openProxyService(options: ProxyOptions): ProxyService {
     postRefresh: fleetRefreshBoard(clusters),
     readModel: () => readModel,
     moveClock: (move, requester) => moveClocks(clusters, ownClock, move, requester),
-    async listJobLimits(request, requester) {
-      const ours = clusters.all.filter(({ entry }) => !entry.isForeign);
-      const { answers, gaps, failures } = await gather(ours, LimitsService.listJobLimits, request, requester);
-      if (answers.length === 0) return failures[0] ?? clusters.noneAvailable();
-      const lists = answers.map(({ answer }) => answer);
-      return failures.find(isDenial) ?? mergeJobLimits(lists, gaps);
-    },
+    query: (rpc, request, requester) => queryFleet(rpc, request, clusters, requester),
     // Each cluster refuses for itself.
     isFull: () => false,
     timers,
@@ -123,11 +114,11 @@ async function moveClocks(
   move: ClockMove,
   { caller }: Requester,
 ): Promise<PinClockResponse | Refusal> {
-  const moved = await (move.kind === 'PIN'
-    ? askEverywhere(clusters, CommandsService.pinClock, { timeMs: BigInt(move.atMs) }, caller)
-    : move.kind === 'ADVANCE'
-      ? askEverywhere(clusters, CommandsService.advanceClock, { durationMs: BigInt(move.byMs) }, caller)
-      : askEverywhere(clusters, CommandsService.resetClock, {}, caller));
+  const moved = await changeEveryCluster<PinClockResponse>(clusters, ({ channel }) => {
+    if (move.kind === 'PIN') return channel.call(CommandsService.pinClock, { timeMs: BigInt(move.atMs) }, { caller });
+    if (move.kind === 'ADVANCE') return channel.call(CommandsService.advanceClock, { durationMs: BigInt(move.byMs) }, { caller });
+    return channel.call(CommandsService.resetClock, {}, { caller });
+  });
   if (isProblem<Refusal>(moved)) return moved;
   applyMove(own, move);
   return { timeMs: moved[0]?.timeMs ?? 0n, positions: moved.flatMap(({ positions }) => positions) };

@@ -3,18 +3,18 @@
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { Cancel } from '../../platform/timers.ts';
-import { forwardedRpc } from '../fleet/forwarded-commands.ts';
 import type { Caller } from '../service/authorization/caller.ts';
 import type { CommandRpc } from '../service/command-rpc.ts';
 import type { ServiceContext } from '../service/gateway-context.ts';
+import type { Merge } from '../service/merge.ts';
 import { followKeys, followsMoves } from '../service/moved-keys.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
 import { durationMs } from '../service/request-fields.ts';
 import type { CommandCaller, WrittenCommand } from '../service/submit.ts';
 import { tooFast } from '../service/submit.ts';
 import { sendAnywhere } from './anywhere.ts';
+import { changeEveryCluster } from './cluster-calls.ts';
 import type { Clusters, ForwardOptions, ProxiedCluster } from './clusters.ts';
-import { inEveryCluster } from './everywhere.ts';
 import { subjectOf } from './texts/subject.ts';
 import { TextCall } from './texts/text-call.ts';
 
@@ -67,8 +67,7 @@ export class ProxySubmission<Request, Response> implements ForwardOptions {
     const refusal = tooFast(rpc, request, this);
     if (refusal !== undefined) return this.#end(refusal, undefined);
     if (rpc.keyOf !== undefined) return this.#sendTo(() => clusters.ofKey(rpc.keyOf(this.#request)));
-    const merge = forwardedRpc(rpc)?.everywhere;
-    if (merge !== undefined) return void this.#sendEverywhere(merge);
+    if (rpc.operation.fleet === 'all') return void this.#sendEverywhere(rpc.operation.merge as Merge<Response>);
     if (rpc.operation.routing === 'home') return this.#sendTo(() => clusters.home());
     const subject = subjectOf(rpc, request);
     if (subject === undefined) sendAnywhere(clusters, rpc, request, this, this.#end);
@@ -114,13 +113,16 @@ export class ProxySubmission<Request, Response> implements ForwardOptions {
     return { ...result, problem: `${result.problem}. It is the home, which decides on deployments: ${cure}` };
   }
 
-  async #sendEverywhere(merge: (responses: readonly Response[]) => Response): Promise<void> {
-    const responses = await inEveryCluster<Response>(
+  async #sendEverywhere(merge: Merge<Response>): Promise<void> {
+    const responses = await changeEveryCluster<Response>(
       this.#context.clusters,
       (cluster) => new Promise((resolve) => cluster.forward(this.#rpc, this.#request, this, resolve)),
       "The home can undo the change when it returns or its standby is promoted: repeat the call then, or keep the change with 'millrace clusters force-home ID' now",
     );
-    this.#end(isProblem<Refusal>(responses) ? responses : merge(responses), undefined);
+    this.#end(
+      isProblem<Refusal>(responses) ? responses : merge(responses, { targets: 'clusters', answered: responses.length, gaps: [] }),
+      undefined,
+    );
   }
 
   #startTimeout(): void {

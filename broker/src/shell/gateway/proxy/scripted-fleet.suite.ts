@@ -1,4 +1,5 @@
 /** A proxy on simulated time, whose clusters answer as a test tells them. For tests. */
+
 import { EventEmitter } from 'node:events';
 import type { ServiceDefinition } from '@grpc/grpc-js';
 import {
@@ -13,6 +14,7 @@ import { partitionNumber, wireKey } from '../../../core/protocol/key.ts';
 import { status } from '../../../core/protocol/status.ts';
 import { clusterEntry, clusterList } from '../../../core/protocol/values/fleet.ts';
 import { addForwarding } from '../../api/fleet/forwarding.ts';
+import { carriedCommand } from '../../api/server/services.ts';
 import { createSeededRandom } from '../../platform/random.ts';
 import { createSimPlatform } from '../../platform/simulated/sim-platform.ts';
 import { createSimScheduler } from '../../platform/simulated/sim-scheduler.ts';
@@ -196,6 +198,6 @@ export class ScriptedFleet {
         }),
       );
     const addService = (_service: ServiceDefinition, handlers: object): void => (handlers as { forward(call: object): void }).forward(call);
-    addForwarding({ addService }, cluster.context);
+    addForwarding({ addService }, cluster.context, carriedCommand);
   }
 }

@@ -1,11 +1,14 @@
 /** Submits many commands with one time-out. None waits for another, so they share batches of the log. */
+
 import type { PositionToken } from '@millrace/proto/v1/position';
 import { status } from '../../../core/protocol/status.ts';
+import type { Partition } from '../../partition/replica/partition.ts';
 import type { Cancel } from '../../platform/timers.ts';
 import type { Caller } from './authorization/caller.ts';
 import type { CommandRpc } from './command-rpc.ts';
 import type { GatewayContext, ServiceContext } from './gateway-context.ts';
 import { type Refusal, refuse } from './refusal.ts';
+import { type Replies, scatter } from './scatter.ts';
 import type { CommandCaller, Requester, WrittenCommand } from './submit.ts';
 
 const TIMED_OUT = refuse(status.DEADLINE_EXCEEDED, 'the command was not answered in time; it may still take effect');
@@ -65,16 +68,17 @@ export class CommandBatch<Response> implements CommandCaller<Response> {
   }
 }
 
-/** Submits a command with the routing `all` to each partition. The results are ordered by partition. */
+/** Submits a command with the routing `all` to each partition, with one time-out for all. */
 export function submitAll<Request, Response>(
   rpc: CommandRpc<Request, Response>,
   request: Request,
   context: GatewayContext,
   requester: Requester = {},
-): Promise<readonly (Response | Refusal)[]> {
-  return new Promise((resolve) => {
-    const { length } = context.router.all;
-    const batch = new CommandBatch<Response>(length, context, requester, resolve);
-    for (let count = 0; count < length; count++) batch.add(rpc, request);
+): Promise<Replies<Partition, Response>> {
+  const { all } = context.router;
+  const results = new Promise<readonly (Response | Refusal)[]>((resolve) => {
+    const batch = new CommandBatch<Response>(all.length, context, requester, resolve);
+    for (let count = 0; count < all.length; count++) batch.add(rpc, request);
   });
+  return scatter<Partition, Response>(all, async (partition) => (await results)[all.indexOf(partition)] as Response | Refusal);
 }

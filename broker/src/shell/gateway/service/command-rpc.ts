@@ -1,21 +1,41 @@
 /** The shape of an operation that is one command. The files in `commands/` say what differs for each. */
+
 import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { Partition } from '../../partition/replica/partition.ts';
+import type { CommandCodec } from './command-codec.ts';
 import type { GatewayContext } from './gateway-context.ts';
-import type { Operation } from './operations.ts';
+import type { CarriedRouting, FleetRouting, Operation } from './operations.ts';
 import { type Refusal, refuse } from './refusal.ts';
 
-/** An operation, and what its routing reads from a request. The compiler checks that both fit. */
-export type Routed<Request> =
-  | { readonly operation: Operation<'key'>; readonly keyOf: (request: Request) => bigint; readonly textOf?: undefined }
-  | { readonly operation: Operation<'text'>; readonly keyOf?: undefined; readonly textOf: (request: Request) => string }
-  // A text that is not empty binds the command to the partition that owns the text.
-  | { readonly operation: Operation<'anywhere'>; readonly keyOf?: undefined; readonly textOf?: (request: Request) => string }
-  | { readonly operation: Operation<'home' | 'all'>; readonly keyOf?: undefined; readonly textOf?: undefined };
+type NotCarried = Exclude<FleetRouting, CarriedRouting>;
 
-/** An operation that is one command: where it goes, how to make the command, and how to make the response. */
-export type CommandRpc<Request, Response> = Routed<Request> & {
+type Keyed<Request> = { readonly keyOf: (request: Request) => bigint; readonly textOf?: undefined };
+type Unkeyed = { readonly keyOf?: undefined; readonly textOf?: undefined };
+
+/** An operation that a proxy carries, and what its routing reads from a request. */
+type Carried<Request> =
+  | ({ readonly operation: Operation<'key', 'key'> } & Keyed<Request>)
+  | { readonly operation: Operation<'text', 'text'>; readonly keyOf?: undefined; readonly textOf: (request: Request) => string }
+  // A text that is not empty binds the command to the partition that owns the text.
+  | { readonly operation: Operation<'anywhere', 'anywhere'>; readonly keyOf?: undefined; readonly textOf?: (request: Request) => string }
+  | ({ readonly operation: Operation<'home', 'home' | 'all'> } & Unkeyed);
+
+/** An operation whose commands are made in the cluster that runs them. */
+type Local<Request> =
+  | ({ readonly operation: Operation<'key', NotCarried> } & Keyed<Request>)
+  | ({ readonly operation: Operation<'home', NotCarried> | Operation<'all'> } & Unkeyed);
+
+/** The compiler checks that the row, `keyOf`, `textOf` and `codec` fit. */
+type Routed<Request, Response> =
+  | (Carried<Request> & { readonly codec: CommandCodec<Request, Response> })
+  | (Local<Request> & { readonly codec?: undefined });
+
+/** The handler of an operation that is one command: where it goes, how to make the command, and how to make the response. */
+export type CommandRpc<Request, Response> = Routed<Request, Response> & CommandSteps<Request, Response>;
+
+/** How a request becomes a command, and its answer a response. */
+export interface CommandSteps<Request, Response> {
   /** Name of the method in metrics and messages. */
   readonly name: string;
   /** The operation whose permission a request needs, if that depends on the request. */
@@ -34,7 +54,7 @@ export type CommandRpc<Request, Response> = Routed<Request> & {
   respond(record: AnyRecord, partition: Partition, context: GatewayContext, request: Request, position: number): Response | Refusal;
   /** Makes the refusal from a rejection. Default: the status that belongs to the type of the rejection. */
   rejected?(record: AnyRecord): Refusal;
-};
+}
 
 /**
  * Narrows a record to its value type. The engine answers a command with no other type, so a refusal

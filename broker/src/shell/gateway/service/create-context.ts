@@ -11,7 +11,7 @@ import type { ClockControl, ClusterView, GatewayContext } from './gateway-contex
 import { GatewayMetrics } from './gateway-metrics.ts';
 import { CanceledJobs, partitionCancelFeed } from './jobs/canceled-jobs.ts';
 import { partitionSources } from './jobs/partition-sources.ts';
-import { listJobLimits } from './list-job-limits.ts';
+import { queryCluster } from './query-rpc.ts';
 import { clusterRepairs } from './repairs.ts';
 import { Router } from './router.ts';
 import { Submission } from './submit.ts';
@@ -58,7 +58,7 @@ export function createGatewayContext(options: ContextOptions, shuttingDown: Abor
     canceledJobs: new CanceledJobs(partitionCancelFeed(options.partitions), options.clock),
     repairs: clusterRepairs(() => context),
     router: new Router(options.cluster.clusterId, options.firstPartitionCount, options.partitions),
-    listJobLimits: (request, requester) => listJobLimits(request, context, requester),
+    query: (rpc, request, requester) => queryCluster(rpc, request, context, requester),
     moveClock: (move, requester) => moveClock(move, context, requester),
     isFull: () => context.router.areAllFull,
     timers: options.timers,

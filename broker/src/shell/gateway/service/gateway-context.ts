@@ -1,7 +1,6 @@
 /** Types that describe the gateway and the cluster to the handlers of calls. */
 
 import type { PinClockResponse } from '@millrace/proto/v1/commands';
-import type { ListJobLimitsRequest, ListJobLimitsResponse } from '@millrace/proto/v1/limits';
 import type { Problem } from '../../../core/protocol/problem.ts';
 import type { MemberBuild } from '../../cluster/upgrade/feature-level.ts';
 import type { BrokerView } from '../../cluster/view/broker-view.ts';
@@ -20,6 +19,7 @@ import type { ClusterLink } from './cluster-link.ts';
 import type { GatewayMetrics } from './gateway-metrics.ts';
 import type { CanceledJobs } from './jobs/canceled-jobs.ts';
 import type { JobSources } from './jobs/job-source.ts';
+import type { Query } from './query-rpc.ts';
 import type { Refusal } from './refusal.ts';
 import type { Repairs } from './repairs.ts';
 import type { Router } from './router.ts';
@@ -36,6 +36,8 @@ export type { BrokerView, ExporterView, ReplicaView } from '../../cluster/view/b
 export interface ServiceContext {
   /** Runs every command. */
   readonly submit: Submit;
+  /** Runs every query that the partitions or clusters answer in parts. */
+  readonly query: Query;
   /** Where workers get their jobs. */
   readonly jobSources: JobSources;
   /** Where job streams hear of canceled jobs. */
@@ -48,7 +50,6 @@ export interface ServiceContext {
   /** The workers that are connected to this process. */
   readonly workers: LocalWorkers;
   readonly workerQueries: WorkerQueries;
-  listJobLimits(request: ListJobLimitsRequest, requester: Requester): Promise<ListJobLimitsResponse | Refusal>;
   /** Moves the controlled clock of every partition. */
   moveClock(move: ClockMove, requester: Requester): Promise<PinClockResponse | Refusal>;
   /** Whether no partition takes commands that begin work. Such calls are then refused unread. */

@@ -74,3 +74,8 @@ export function recordOrRefusal(answer: Answer): AnyRecord | Refusal {
       return refuse(status.UNAVAILABLE, answer.reason);
   }
 }
+
+/** Whether the rules refuse the caller, so that no other target would answer either. */
+export function isDenial({ code }: Refusal): boolean {
+  return code === status.PERMISSION_DENIED || code === status.UNAUTHENTICATED;
+}

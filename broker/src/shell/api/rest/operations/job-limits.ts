@@ -1,5 +1,7 @@
 /** Sets, removes and lists the limits of job types. A job type can be any text, so it is in no path. */
+
 import { removeJobLimit, setJobLimit } from '../../../gateway/service/commands/job-limit-commands.ts';
+import { listJobLimits } from '../../../gateway/service/list-job-limits.ts';
 import { accepted } from '../../http/problem-document.ts';
 import { command, type Operation, requesterOf, writeJson } from '../operation.ts';
 import { flag, integer, list, object, optional, text } from '../shape.ts';
@@ -28,7 +30,7 @@ export const jobLimitOperations: readonly Operation[] = [
     answer: object({ items: list(limitUse), isIncomplete: flag, gaps: list(text) }).schema,
     async run(request, _body, { gateway }) {
       const { limits, isIncomplete, gaps } = accepted(
-        await gateway.listJobLimits({ type: request.query.get('type') ?? '' }, requesterOf(request)),
+        await gateway.query(listJobLimits, { type: request.query.get('type') ?? '' }, requesterOf(request)),
       );
       return { body: writeJson({ items: limits.map(({ limit, ...use }) => ({ ...limit, ...use })), isIncomplete, gaps }) };
     },

@@ -1,4 +1,5 @@
 /** Lists workers, and counts the backlog of job types. A job type can be any text, so it is in no path. */
+import { getJobBacklog } from '../../../gateway/service/workers/job-backlog.ts';
 import { accepted } from '../../http/problem-document.ts';
 import { type Operation, requesterOf, writeJson } from '../operation.ts';
 import { flag, integer, list, nullable, object, text } from '../shape.ts';
@@ -55,7 +56,7 @@ export const workerOperations: readonly Operation[] = [
     answer: object({ backlog: integer, ...counts, gaps: texts }).schema,
     async run(request, _body, { gateway }) {
       const wanted = { types: request.query.getAll('type'), tenantId: request.query.get('tenantId') ?? '' };
-      return { body: writeJson(accepted(await gateway.workerQueries.getJobBacklog(wanted, requesterOf(request)))) };
+      return { body: writeJson(accepted(await gateway.query(getJobBacklog, wanted, requesterOf(request)))) };
     },
   },
   {

@@ -3,7 +3,6 @@
  * missing.
  */
 
-import type { CommandRpc } from '../../../gateway/service/command-rpc.ts';
 import { broadcastSignal } from '../../../gateway/service/commands/broadcast-signal.ts';
 import { cancelProcessInstance } from '../../../gateway/service/commands/cancel-process-instance.ts';
 import { completeJob } from '../../../gateway/service/commands/complete-job.ts';
@@ -24,44 +23,34 @@ import { throwError } from '../../../gateway/service/commands/throw-error.ts';
 import { updateJobPriority } from '../../../gateway/service/commands/update-job-priority.ts';
 import { updateJobRetries } from '../../../gateway/service/commands/update-job-retries.ts';
 import { updateJobTimeout } from '../../../gateway/service/commands/update-job-timeout.ts';
-import type { ServiceContext } from '../../../gateway/service/gateway-context.ts';
-import { commandHandler } from '../../grpc/handlers.ts';
-import type { HandlersOf } from '../../wire/calls.ts';
+import type { Bindings } from '../../grpc/service.ts';
 import type { gatewayService } from '../gateway-service.ts';
 import { activateJobs } from './activate-jobs.ts';
 import { streamActivatedJobs } from './stream-activated-jobs.ts';
 import { topology } from './topology.ts';
 
-type GatewayHandlers = HandlersOf<typeof gatewayService>;
-
-const command =
-  <Request, Response>(rpc: CommandRpc<Request, Response>) =>
-  (context: ServiceContext) =>
-    commandHandler(rpc, context, { tellsPosition: true });
-
-/** Creates the handler of each method. */
-export const rpcs: { readonly [Method in keyof GatewayHandlers]: (context: ServiceContext) => GatewayHandlers[Method] } = {
+export const rpcs: Bindings<typeof gatewayService> = {
   activateJobs,
-  broadcastSignal: command(broadcastSignal),
-  cancelProcessInstance: command(cancelProcessInstance),
-  completeJob: command(completeJob),
-  createProcessInstance: command(createProcessInstance),
-  createProcessInstanceWithResult: command(createProcessInstanceWithResult),
-  deleteResource: command(deleteResource),
-  deployProcess: command(deployProcess),
-  deployResource: command(deployResource),
-  evaluateConditional: command(evaluateConditional),
-  evaluateDecision: command(evaluateDecision),
-  failJob: command(failJob),
-  migrateProcessInstance: command(migrateProcessInstance),
-  modifyProcessInstance: command(modifyProcessInstance),
-  publishMessage: command(publishMessage),
-  resolveIncident: command(resolveIncidentRpc),
-  setVariables: command(setVariables),
+  broadcastSignal,
+  cancelProcessInstance,
+  completeJob,
+  createProcessInstance,
+  createProcessInstanceWithResult,
+  deleteResource,
+  deployProcess,
+  deployResource,
+  evaluateConditional,
+  evaluateDecision,
+  failJob,
+  migrateProcessInstance,
+  modifyProcessInstance,
+  publishMessage,
+  resolveIncident: resolveIncidentRpc,
+  setVariables,
   streamActivatedJobs,
-  throwError: command(throwError),
+  throwError,
   topology,
-  updateJobPriority: command(updateJobPriority),
-  updateJobRetries: command(updateJobRetries),
-  updateJobTimeout: command(updateJobTimeout),
+  updateJobPriority,
+  updateJobRetries,
+  updateJobTimeout,
 };

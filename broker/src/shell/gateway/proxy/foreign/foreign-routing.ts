@@ -30,7 +30,7 @@ type Result<Response> = readonly [result: Response | Refusal, written?: WrittenC
 
 /** What foreign clusters get of a command. */
 interface Copy {
-  readonly rpc: CommandRpc<never, unknown>;
+  readonly rpc: CommandRpc<unknown, unknown>;
   readonly request: unknown;
   /** Undefined for a deployment. */
   readonly event?: StartEvent;
@@ -92,7 +92,7 @@ function sendToOwner<Request, Response>(
 }
 
 function copyOf<Request>(rpc: CommandRpc<Request, unknown>, request: Request): Copy | undefined {
-  const copy = { rpc: rpc as CommandRpc<never, unknown>, request, isRepeatable: false };
+  const copy = { rpc: rpc as Copy['rpc'], request, isRepeatable: false };
   switch (rpc.name) {
     case 'DeployResource':
     case 'DeployProcess':
@@ -115,7 +115,12 @@ function copyOf<Request>(rpc: CommandRpc<Request, unknown>, request: Request): C
 
 function messageCopy(request: PublishMessageRequest): Copy {
   const event = { kind: 'message', name: request.name, tenantId: request.tenantId || DEFAULT_TENANT };
-  return { rpc: publishMessage, request, event, isRepeatable: request.messageId !== '' && request.timeToLive >= REPEATABLE_TTL_MS };
+  return {
+    rpc: publishMessage as Copy['rpc'],
+    request,
+    event,
+    isRepeatable: request.messageId !== '' && request.timeToLive >= REPEATABLE_TTL_MS,
+  };
 }
 
 /** Our clusters come first, because they check the request and the rights of its caller. */

@@ -11,6 +11,7 @@ import type { Freshness, MissingCluster, QuestionOptions, QuestionProblem } from
 import { fromJson } from '../../../downstream/read-model/remote-queries.ts';
 import { Caller } from '../../service/authorization/caller.ts';
 import type { Refusal } from '../../service/refusal.ts';
+import { answersOf, scatter } from '../../service/scatter.ts';
 import type { Clusters, ProxiedCluster } from '../clusters.ts';
 import { type ChangeNotices, oldestOf } from './change-notices.ts';
 import { clusterOfPartition, lookUpAll, missingNow, naming, onlyClusterOf, uncovered } from './coverage.ts';
@@ -20,8 +21,6 @@ import { patternProblem, questionFor, translateAnswers } from './translated-keys
 /** Longest wait for a position if the question names none, and for the answer after that, ms. */
 const WAIT_MS_DEFAULT = 10_000;
 const ANSWER_MS_MAX = 15_000;
-
-const NOTHING: Gathered = { answers: [], freshness: oldestOf([], []) };
 
 type Sent = { readonly refusal: QuestionProblem } | { readonly answers: readonly unknown[]; readonly freshness: Freshness };
 
@@ -48,21 +47,21 @@ export class ClusterAnswers implements AnswerSource {
     // Otherwise the cluster that causes the doubt is asked, and the answer names it.
     if (doubt !== undefined && named !== undefined) return { kind: 'unavailable', problem: doubt.problem };
     const needed = this.#clusters.all.filter(({ id }) => (named?.includes(id) ?? true) && of(id) !== undefined);
-    const results = await Promise.all(needed.map((cluster) => this.#askOne(cluster, of(cluster.id) ?? question, options)));
-    const gathered: Gathered[] = [];
+    const replies = await scatter<ProxiedCluster, Gathered, QuestionProblem>(needed, (cluster) =>
+      this.#askOne(cluster, of(cluster.id) ?? question, options),
+    );
+    const gathered = answersOf(replies);
     const missing: MissingCluster[] = [];
-    for (const [index, cluster] of needed.entries()) {
-      const result = results[index] ?? NOTHING;
-      if (!isProblem<QuestionProblem>(result)) gathered.push(result);
+    for (const { target: cluster, failure } of replies.failures) {
       // Without the one cluster that can have an answer, "nothing found" would be wrong.
-      else if (result.kind !== 'unavailable' || named !== undefined) return result;
-      else if (options.isPartial !== true && uncovered(cluster) === undefined) return withCure(result);
-      else missing.push(uncovered(cluster) ?? { clusterId: cluster.id, cause: 'unavailable', reason: result.problem });
+      if (failure.kind !== 'unavailable' || named !== undefined) return failure;
+      if (options.isPartial !== true && uncovered(cluster) === undefined) return withCure(failure);
+      missing.push(uncovered(cluster) ?? { clusterId: cluster.id, cause: 'unavailable', reason: failure.problem });
     }
     const absent = missing.find(({ cause }) => cause === 'unavailable');
     if (gathered.length === 0 && absent !== undefined) return { kind: 'unavailable', problem: absent.reason };
     if (missing.length > 0) options.onMissing?.(missing);
-    options.onAnswered?.(needed.flatMap(({ id }) => (missing.some(({ clusterId }) => clusterId === id) ? [] : id)));
+    options.onAnswered?.(replies.answers.map(({ target }) => target.id));
     const freshnesses = gathered.map(({ freshness }) => freshness);
     return { answers: gathered.flatMap(({ answers }) => answers), freshness: oldestOf(freshnesses, missing) };
   }

@@ -2,7 +2,11 @@
 
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { RepairsService, WriteBatchOperationRequest } from '../../../../gen/proto/millrace/fleet/v1/queries.ts';
+import {
+  RepairsService,
+  WriteBatchOperationRequest,
+  type WriteBatchOperationResponse,
+} from '../../../../gen/proto/millrace/fleet/v1/queries.ts';
 import type { PositionToken, QuestionProblem, ReadModel } from '../../../downstream/read-model/questions.ts';
 import { canChange, notChangeable } from '../../service/batch-operations/batch-records.ts';
 import type { BatchPlan } from '../../service/batch-operations/item-commands.ts';
@@ -10,11 +14,12 @@ import type { BatchItem } from '../../service/batch-operations/items.ts';
 import { type BatchHead, itemRecords, type WrittenBatch } from '../../service/batch-operations/start-batch.ts';
 import { type Refusal, refuse } from '../../service/refusal.ts';
 import type { BatchChange } from '../../service/repairs.ts';
+import { scatter } from '../../service/scatter.ts';
 import type { Requester } from '../../service/submit.ts';
+import { callCluster } from '../cluster-calls.ts';
 import type { Clusters, ProxiedCluster } from '../clusters.ts';
 import { absentClusters, filtersOf, findParts, operationKeyOf, planOfPart } from './batch-parts.ts';
 import { oldestOf } from './change-notices.ts';
-import { callCluster } from './cluster-call.ts';
 import { clusterOfKey } from './coverage.ts';
 
 /** One part, in its cluster. */
@@ -119,11 +124,10 @@ async function setState(
   change: Pick<WriteBatchOperationRequest, 'state' | 'endsStart'>,
   requester: Requester,
 ): Promise<{ readonly positions: readonly PositionToken[]; readonly failures: readonly string[] }> {
-  const results = await Promise.all(parts.map(({ cluster, key }) => write(cluster, { key, ...change }, requester)));
-  return {
-    positions: results.flatMap((result) => (isProblem(result) ? [] : (result.position ?? []))),
-    failures: results.flatMap((result) => (isProblem(result) ? [result.problem] : [])),
-  };
+  const { answers, failures } = await scatter<Placed, WriteBatchOperationResponse>(parts, ({ cluster, key }) =>
+    write(cluster, { key, ...change }, requester),
+  );
+  return { positions: answers.flatMap(({ answer }) => answer.position ?? []), failures: failures.map(({ failure }) => failure.problem) };
 }
 
 function write(cluster: ProxiedCluster, step: Partial<WriteBatchOperationRequest>, { caller, actor = '' }: Requester) {

@@ -8,16 +8,17 @@ import { MergedReadModel } from '../../../downstream/read-model/merged-read-mode
 import type { PositionToken, ReadModel } from '../../../downstream/read-model/questions.ts';
 import { locateAt, locateAtLost } from '../../fleet/locate-keys.ts';
 import { type Locate, locateInFleet } from '../../service/moved-keys.ts';
+import type { FollowContext } from '../../service/records/follow-targets.ts';
 import type { InstanceRecords } from '../../service/records/instance-records.ts';
 import { type Refusal, refuse } from '../../service/refusal.ts';
 import type { Repairs } from '../../service/repairs.ts';
+import { callCluster, refusalOfCluster } from '../cluster-calls.ts';
 import type { Clusters, ProxiedCluster } from '../clusters.ts';
 import { BatchAnswers } from './batch-answers.ts';
 import { ChangeNotices } from './change-notices.ts';
 import { ClusterAnswers } from './cluster-answers.ts';
-import { callCluster, refusalOfCluster } from './cluster-call.ts';
 import { changeParts, startParts } from './fleet-batches.ts';
-import { FleetFollow, type FollowContext } from './fleet-follow.ts';
+import { FleetFollow } from './fleet-follow.ts';
 import { callForJson } from './pieces.ts';
 
 /** Longest wait for the records of an instance, ms. The cluster reads up to 500,000 to find them. */

@@ -1,7 +1,8 @@
 /** Moves the clock of a broker that was started with `--clock controlled`. */
+
 import type { PinClockResponse } from '@millrace/proto/v1/commands';
 import type { PositionToken } from '@millrace/proto/v1/position';
-import { isProblem, type Problem } from '../../../../core/protocol/problem.ts';
+import type { Problem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { submitAll } from '../command-batch.ts';
 import type { CommandRpc } from '../command-rpc.ts';
@@ -9,6 +10,7 @@ import type { ClockControl, GatewayContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
 import { positionToken } from '../position-token.ts';
 import { type Refusal, refuse } from '../refusal.ts';
+import { answersOf } from '../scatter.ts';
 import type { Requester } from '../submit.ts';
 
 /** One move of the controlled clock. */
@@ -38,8 +40,8 @@ export async function moveClock(move: ClockMove, context: GatewayContext, reques
     prepare: (time) => ({ valueType: 'CLOCK', intent: move.kind, key: -1, value: { time } }),
     respond: (_record, partition, _context, _time, position) => positionToken(partition, position),
   };
-  const results = await submitAll(recordMove, clock.nowMs(), context, requester);
-  return { timeMs: BigInt(clock.nowMs()), positions: results.flatMap((result) => (isProblem(result) ? [] : result)) };
+  const replies = await submitAll(recordMove, clock.nowMs(), context, requester);
+  return { timeMs: BigInt(clock.nowMs()), positions: answersOf(replies) };
 }
 
 export function applyMove(control: ClockControl, move: ClockMove): Problem | undefined {

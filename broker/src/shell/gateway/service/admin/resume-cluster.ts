@@ -1,6 +1,5 @@
 /** Ends the pause that a cluster is in after a restore, and makes its timeline the one that counts in the archive. */
 import type { ResumeClusterResponse } from '@millrace/proto/v1/admin';
-import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { timeline } from '../../../../core/protocol/values/timeline.ts';
 import { submitAll } from '../command-batch.ts';
@@ -23,9 +22,8 @@ export async function resumeCluster(context: GatewayContext, requester: Requeste
   const isAllowed = requester.caller?.grant(operations.resumeCluster).refusal === undefined;
   const rival = isAllowed ? await context.archive?.takeOver() : undefined;
   if (rival !== undefined) return refuse(status.FAILED_PRECONDITION, rival.problem);
-  const results = await submitAll(resumePartition, undefined, context, requester);
-  const index = results.findIndex((result) => isProblem(result));
-  if (index < 0) return {};
-  const { code, problem } = results[index] as Refusal;
-  return refuse(code, `partition ${index + 1} may still be paused (${problem}): resume the cluster again`);
+  const [failed] = (await submitAll(resumePartition, undefined, context, requester)).failures;
+  if (failed === undefined) return {};
+  const { code, problem } = failed.failure;
+  return refuse(code, `partition ${failed.target.id} may still be paused (${problem}): resume the cluster again`);
 }

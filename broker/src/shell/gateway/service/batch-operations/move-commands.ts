@@ -57,8 +57,8 @@ const moveBuffer: CommandRpc<object, object> = {
 /** Lets each partition send some of its buffered messages. Resolves with true when none has any left, or the drain has ended. */
 export async function moveMessages(gateway: GatewayContext, { withMessages, isDryRun }: MovePlan): Promise<boolean> {
   if (withMessages !== true || isDryRun === true) return true;
-  const answers = await submitAll(moveBuffer, {}, gateway);
-  return answers.every(
-    (answer) => isProblem<Refusal>(answer) && (answer.code === status.NOT_FOUND || answer.code === status.FAILED_PRECONDITION),
+  const { answers, failures } = await submitAll(moveBuffer, {}, gateway);
+  return (
+    answers.length === 0 && failures.every(({ failure: { code } }) => code === status.NOT_FOUND || code === status.FAILED_PRECONDITION)
   );
 }

@@ -1,7 +1,9 @@
 /** The commands of millrace.v1.Attempts. */
-import type { HandOverJobRequest, HandOverJobResponse, SaveCheckpointRequest, SaveCheckpointResponse } from '@millrace/proto/v1/attempts';
+
+import { HandOverJobRequest, HandOverJobResponse, SaveCheckpointRequest, SaveCheckpointResponse } from '@millrace/proto/v1/attempts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
+import { commandCodec } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import { jobCommand } from '../jobs/job-command.ts';
 import { operations } from '../operations.ts';
@@ -13,6 +15,7 @@ const NO_TOKEN = refuse(status.INVALID_ARGUMENT, 'the lease token is missing: pa
 export const saveCheckpoint: CommandRpc<SaveCheckpointRequest, SaveCheckpointResponse> = {
   name: 'SaveCheckpoint',
   operation: operations.saveCheckpoint,
+  codec: commandCodec(SaveCheckpointRequest, SaveCheckpointResponse),
   keyOf: ({ jobKey }) => jobKey,
   prepare({ jobKey, leaseToken, variables: text }) {
     const variables = leaseToken === '' ? NO_TOKEN : checkedVariables(text);
@@ -24,6 +27,7 @@ export const saveCheckpoint: CommandRpc<SaveCheckpointRequest, SaveCheckpointRes
 export const handOverJob: CommandRpc<HandOverJobRequest, HandOverJobResponse> = {
   name: 'HandOverJob',
   operation: operations.handOverJob,
+  codec: commandCodec(HandOverJobRequest, HandOverJobResponse),
   keyOf: ({ jobKey }) => jobKey,
   prepare: ({ jobKey, leaseToken }) => (leaseToken === '' ? NO_TOKEN : jobCommand({ jobKey, jobLeaseToken: leaseToken }, 'HAND_OVER', {})),
   respond: () => ({}),

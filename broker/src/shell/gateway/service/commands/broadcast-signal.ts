@@ -1,9 +1,10 @@
 /** BroadcastSignal: triggers every event that waits for a signal, on all partitions. */
 
-import type { BroadcastSignalRequest, BroadcastSignalResponse } from '@millrace/proto/gateway';
+import { BroadcastSignalRequest, BroadcastSignalResponse } from '@millrace/proto/gateway';
 import { wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { signal } from '../../../../core/protocol/values/trigger.ts';
+import { commandCodec } from '../command-codec.ts';
 import { type CommandRpc, expectRecord } from '../command-rpc.ts';
 import { operations } from '../operations.ts';
 import { checkedTenant, checkedVariables } from '../request-fields.ts';
@@ -15,6 +16,7 @@ import { checkedTenant, checkedVariables } from '../request-fields.ts';
 export const broadcastSignal: CommandRpc<BroadcastSignalRequest, BroadcastSignalResponse> = {
   name: 'BroadcastSignal',
   operation: operations.broadcastSignal,
+  codec: commandCodec(BroadcastSignalRequest, BroadcastSignalResponse),
   prepare(request, context) {
     const variables = checkedVariables(request.variables);
     if (isProblem(variables)) return variables;

@@ -1,9 +1,10 @@
 /** CancelProcessInstance: terminates a running instance and everything in it. */
 
-import type { CancelProcessInstanceRequest, CancelProcessInstanceResponse } from '@millrace/proto/gateway';
+import { CancelProcessInstanceRequest, CancelProcessInstanceResponse } from '@millrace/proto/gateway';
 import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { processInstance } from '../../../../core/protocol/values/process-instance.ts';
+import { commandCodec } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import { operations } from '../operations.ts';
 import { operationReferenceOf } from '../request-fields.ts';
@@ -11,6 +12,7 @@ import { operationReferenceOf } from '../request-fields.ts';
 export const cancelProcessInstance: CommandRpc<CancelProcessInstanceRequest, CancelProcessInstanceResponse> = {
   name: 'CancelProcessInstance',
   operation: operations.cancelProcessInstance,
+  codec: commandCodec(CancelProcessInstanceRequest, CancelProcessInstanceResponse),
   keyOf: ({ processInstanceKey }) => processInstanceKey,
   prepare(request) {
     const operation = operationReferenceOf(request.operationReference);

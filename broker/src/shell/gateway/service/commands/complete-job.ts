@@ -1,18 +1,24 @@
 /** CompleteJob: completes a job with variables. */
 
-import type { CompleteJobRequest, CompleteJobResponse } from '@millrace/proto/gateway';
+import { CompleteJobRequest, type CompleteJobResponse } from '@millrace/proto/gateway';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { job } from '../../../../core/protocol/values/job.ts';
+import { type Codec, commandCodec, OUTCOME } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import { jobCommand, type OfJob } from '../jobs/job-command.ts';
 import { jobResult } from '../jobs/job-result.ts';
 import { operations } from '../operations.ts';
 import { checkedVariables } from '../request-fields.ts';
 
+const NO_BYTES = Buffer.alloc(0);
+/** To make a reader and a buffer for no bytes takes as long as for a small message. */
+const NO_FIELDS: Codec<CompleteJobResponse> = { write: () => NO_BYTES, read: () => ({}) };
+
 /** Checks the variables before the key, as Zeebe does. */
 export const completeJob: CommandRpc<CompleteJobRequest & OfJob, CompleteJobResponse> = {
   name: 'CompleteJob',
   operation: operations.completeJob,
+  codec: commandCodec(CompleteJobRequest, NO_FIELDS, OUTCOME),
   keyOf: ({ jobKey }) => jobKey,
   prepare(request) {
     const variables = checkedVariables(request.variables);

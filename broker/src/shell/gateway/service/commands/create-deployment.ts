@@ -1,14 +1,26 @@
 /** The deployment of the REST API. */
-import type { DeployResourceRequest } from '@millrace/proto/gateway';
+
+import { DeployResourceRequest } from '@millrace/proto/gateway';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
+import { type Codec, commandCodec, OF_DEPLOYMENT } from '../command-codec.ts';
 import { type CommandRpc, expectRecord } from '../command-rpc.ts';
+import { operations } from '../operations.ts';
 import type { Router } from '../router.ts';
 import { deployResource } from './deploy-resource.ts';
 
+/** Only REST has this answer, and it shows keys as digits in any case. */
+const AS_JSON: Codec<object> = {
+  write: (value) => Buffer.from(JSON.stringify(value, (_name, part: unknown) => (typeof part === 'bigint' ? String(part) : part))),
+  read: (bytes) => JSON.parse(Buffer.from(bytes).toString()) as object,
+};
+
 /** DeployResource with the answer of the REST API, which also has generic resources. */
 export const createDeployment: CommandRpc<DeployResourceRequest, object> = {
-  ...deployResource,
+  name: deployResource.name,
+  operation: operations.deployResource,
+  prepare: (request, context) => deployResource.prepare(request, context),
+  codec: commandCodec(DeployResourceRequest, AS_JSON, { ...OF_DEPLOYMENT, name: 'rest.CreateDeployment' }),
   respond(record, partition, context, request, position) {
     // It logs the warnings of the deployment.
     const response = deployResource.respond(record, partition, context, request, position);

@@ -1,11 +1,11 @@
 /** Creates instances: one that is safe to repeat, or many at once. */
 
-import type {
+import {
   CreateProcessInstanceRequest,
   CreateProcessInstanceResponse,
-  CreateProcessInstancesRequest,
-  CreateProcessInstancesResponse,
-  CreateProcessInstancesResult,
+  type CreateProcessInstancesRequest,
+  type CreateProcessInstancesResponse,
+  type CreateProcessInstancesResult,
 } from '@millrace/proto/v1/commands';
 import type { PositionToken } from '@millrace/proto/v1/position';
 import { wireKey } from '../../../../core/protocol/key.ts';
@@ -16,6 +16,7 @@ import { processInstanceCreation } from '../../../../core/protocol/values/proces
 import type { Partition } from '../../../partition/replica/partition.ts';
 import { turn } from '../../../platform/event-loop.ts';
 import { CommandBatch } from '../command-batch.ts';
+import { commandCodec, OF_DEFINITIONS } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import type { GatewayContext, ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
@@ -41,6 +42,7 @@ type Creation = CommandRpc<CreateProcessInstanceRequest, CreateProcessInstanceRe
 export const createInstance: Creation = {
   name: 'v1.CreateProcessInstance',
   operation: operations.createProcessInstance,
+  codec: commandCodec(CreateProcessInstanceRequest, CreateProcessInstanceResponse, OF_DEFINITIONS),
   textOf,
   resultTimeoutOf: ({ awaitResult, requestTimeoutMs }) => (awaitResult ? requestTimeoutMs : undefined),
   prepare,
@@ -51,6 +53,7 @@ export const createInstance: Creation = {
 export const createItem: Creation = {
   name: 'CreateProcessInstances',
   operation: operations.createProcessInstances,
+  codec: commandCodec(CreateProcessInstanceRequest, CreateProcessInstanceResponse, OF_DEFINITIONS),
   textOf,
   prepare: (request, context) =>
     request.awaitResult

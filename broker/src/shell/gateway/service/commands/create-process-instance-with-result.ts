@@ -3,9 +3,10 @@
  * completed.
  */
 
-import type { CreateProcessInstanceWithResultRequest, CreateProcessInstanceWithResultResponse } from '@millrace/proto/gateway';
+import { CreateProcessInstanceWithResultRequest, CreateProcessInstanceWithResultResponse } from '@millrace/proto/gateway';
 import { wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
+import { commandCodec, OF_DEFINITIONS } from '../command-codec.ts';
 import { type CommandRpc, expectRecord } from '../command-rpc.ts';
 import { operations } from '../operations.ts';
 import { operationReferenceOf } from '../request-fields.ts';
@@ -20,6 +21,7 @@ export const createProcessInstanceWithResult: CommandRpc<CreateProcessInstanceWi
   {
     name: 'CreateProcessInstanceWithResult',
     operation: operations.createProcessInstanceWithResult,
+    codec: commandCodec(CreateProcessInstanceWithResultRequest, CreateProcessInstanceWithResultResponse, OF_DEFINITIONS),
     textOf: ({ request }) => request?.businessId ?? '',
     resultTimeoutOf: ({ requestTimeout }) => requestTimeout,
     prepare(request, context) {

@@ -1,8 +1,9 @@
 /** CreateProcessInstance: creates an instance, and answers when it has started. */
 
-import type { CreateProcessInstanceRequest, CreateProcessInstanceResponse } from '@millrace/proto/gateway';
+import { CreateProcessInstanceRequest, CreateProcessInstanceResponse } from '@millrace/proto/gateway';
 import { wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
+import { commandCodec, OF_DEFINITIONS } from '../command-codec.ts';
 import { type CommandRpc, expectRecord } from '../command-rpc.ts';
 import { operations } from '../operations.ts';
 import { operationReferenceOf } from '../request-fields.ts';
@@ -12,6 +13,7 @@ import { creationValue } from './creation-value.ts';
 export const createProcessInstance: CommandRpc<CreateProcessInstanceRequest, CreateProcessInstanceResponse> = {
   name: 'CreateProcessInstance',
   operation: operations.createProcessInstance,
+  codec: commandCodec(CreateProcessInstanceRequest, CreateProcessInstanceResponse, OF_DEFINITIONS),
   textOf: ({ businessId }) => businessId ?? '',
   prepare(request, context) {
     const value = creationValue(request, context, 'CreateProcessInstance');

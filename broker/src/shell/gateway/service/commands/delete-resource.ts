@@ -1,9 +1,10 @@
 /** DeleteResource: deletes a process, a decision requirements graph or a form. */
 
-import type { DeleteResourceRequest, DeleteResourceResponse } from '@millrace/proto/gateway';
+import { DeleteResourceRequest, DeleteResourceResponse } from '@millrace/proto/gateway';
 import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { resourceDeletion } from '../../../../core/protocol/values/deployment.ts';
+import { commandCodec, OF_DEFINITIONS } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import { operations } from '../operations.ts';
 import { rejected } from '../refusal.ts';
@@ -16,6 +17,7 @@ import { operationReferenceOf } from '../request-fields.ts';
 export const deleteResource: CommandRpc<DeleteResourceRequest, DeleteResourceResponse> = {
   name: 'DeleteResource',
   operation: operations.deleteResource,
+  codec: commandCodec(DeleteResourceRequest, DeleteResourceResponse, OF_DEFINITIONS),
   prepare(request, { router }) {
     const operation = operationReferenceOf(request.operationReference);
     if (isProblem(operation)) return operation;

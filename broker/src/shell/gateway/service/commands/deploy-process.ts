@@ -1,7 +1,8 @@
 /** DeployProcess: the older RPC, for processes only. zeebe-node still uses it. */
 
-import type { DeployProcessRequest, DeployProcessResponse } from '@millrace/proto/gateway';
+import { DeployProcessRequest, DeployProcessResponse } from '@millrace/proto/gateway';
 import { isProblem } from '../../../../core/protocol/problem.ts';
+import { commandCodec, OF_DEPLOYMENT } from '../command-codec.ts';
 import { type CommandRpc, expectRecord } from '../command-rpc.ts';
 import { operations } from '../operations.ts';
 import { deploymentCommand, processMetadata } from './deployment-command.ts';
@@ -10,6 +11,7 @@ import { deploymentCommand, processMetadata } from './deployment-command.ts';
 export const deployProcess: CommandRpc<DeployProcessRequest, DeployProcessResponse> = {
   name: 'DeployProcess',
   operation: operations.deployProcess,
+  codec: commandCodec(DeployProcessRequest, DeployProcessResponse, OF_DEPLOYMENT),
   prepare: ({ processes }, context) =>
     deploymentCommand(
       processes.map(({ name, definition }) => ({ resourceName: name, resource: definition })),

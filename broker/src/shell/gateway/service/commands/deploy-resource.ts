@@ -1,8 +1,9 @@
 /** DeployResource: deploys processes, decisions and forms, all or none. */
 
-import type { Deployment, DeployResourceRequest, DeployResourceResponse } from '@millrace/proto/gateway';
+import { type Deployment, DeployResourceRequest, DeployResourceResponse } from '@millrace/proto/gateway';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
+import { commandCodec, OF_DEPLOYMENT } from '../command-codec.ts';
 import { type CommandRpc, expectRecord } from '../command-rpc.ts';
 import { operations } from '../operations.ts';
 import type { Router } from '../router.ts';
@@ -15,6 +16,7 @@ import { deploymentCommand, processMetadata } from './deployment-command.ts';
 export const deployResource: CommandRpc<DeployResourceRequest, DeployResourceResponse> = {
   name: 'DeployResource',
   operation: operations.deployResource,
+  codec: commandCodec(DeployResourceRequest, DeployResourceResponse, OF_DEPLOYMENT),
   prepare: ({ resources, tenantId }, context) =>
     deploymentCommand(
       resources.map(({ name, content }) => ({ resourceName: name, resource: content })),

@@ -3,7 +3,7 @@
  * not have.
  */
 
-import type {
+import {
   ActivateAdHocElementsRequest,
   ActivateAdHocElementsResponse,
   EvaluateConditionalRequest,
@@ -15,6 +15,7 @@ import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { job } from '../../../../core/protocol/values/job.ts';
+import { commandCodec, OF_DEFINITIONS } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import { operations } from '../operations.ts';
 import { positionToken } from '../position-token.ts';
@@ -27,6 +28,7 @@ import { isRepeat, requestIdRefusal, withRequestId } from './request-id.ts';
 export const updateJob: CommandRpc<UpdateJobRequest, UpdateJobResponse> = {
   name: 'v1.UpdateJob',
   operation: operations.updateJob,
+  codec: commandCodec(UpdateJobRequest, UpdateJobResponse),
   keyOf: ({ jobKey }) => jobKey,
   // A worker may update the lease of a job, and nothing else of it.
   permissionOf: ({ retries, priority, endBackoff }) =>
@@ -59,6 +61,7 @@ export const updateJob: CommandRpc<UpdateJobRequest, UpdateJobResponse> = {
 export const activateAdHocElements: CommandRpc<ActivateAdHocElementsRequest, ActivateAdHocElementsResponse> = {
   name: 'v1.ActivateAdHocElements',
   operation: operations.activateAdHocElements,
+  codec: commandCodec(ActivateAdHocElementsRequest, ActivateAdHocElementsResponse),
   keyOf: ({ adHocSubProcessInstanceKey }) => adHocSubProcessInstanceKey,
   prepare(request) {
     if (request.elements.length === 0) return refuse(status.INVALID_ARGUMENT, 'the list of elements to activate is empty');
@@ -84,6 +87,7 @@ export const activateAdHocElements: CommandRpc<ActivateAdHocElementsRequest, Act
 export const evaluateConditionals: CommandRpc<EvaluateConditionalRequest, EvaluateConditionalResponse> = {
   name: 'v1.EvaluateConditional',
   operation: operations.evaluateConditional,
+  codec: commandCodec(EvaluateConditionalRequest, EvaluateConditionalResponse, OF_DEFINITIONS),
   // A repeated command must reach the partition of the first one.
   textOf: ({ requestId }) => requestId,
   prepare({ evaluation, requestId }, context) {

@@ -3,9 +3,10 @@
  * for the given variables.
  */
 
-import type { EvaluateConditionalRequest, EvaluateConditionalResponse } from '@millrace/proto/gateway';
+import { EvaluateConditionalRequest, EvaluateConditionalResponse } from '@millrace/proto/gateway';
 import { wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
+import { commandCodec, OF_DEFINITIONS } from '../command-codec.ts';
 import { type CommandRpc, expectRecord } from '../command-rpc.ts';
 import { operations } from '../operations.ts';
 import { conditionalEvaluationValue } from './conditional-evaluation-value.ts';
@@ -14,6 +15,7 @@ import { conditionalEvaluationValue } from './conditional-evaluation-value.ts';
 export const evaluateConditional: CommandRpc<EvaluateConditionalRequest, EvaluateConditionalResponse> = {
   name: 'EvaluateConditional',
   operation: operations.evaluateConditional,
+  codec: commandCodec(EvaluateConditionalRequest, EvaluateConditionalResponse, OF_DEFINITIONS),
   prepare(request, context) {
     const value = conditionalEvaluationValue(request, context);
     if (isProblem(value)) return value;

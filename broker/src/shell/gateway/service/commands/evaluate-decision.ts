@@ -1,12 +1,13 @@
 /** EvaluateDecision: evaluates a deployed decision and all decisions that it requires. */
 
-import type { EvaluateDecisionRequest, EvaluateDecisionResponse, EvaluatedDecision } from '@millrace/proto/gateway';
+import { EvaluateDecisionRequest, EvaluateDecisionResponse, type EvaluatedDecision } from '@millrace/proto/gateway';
 import { wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { DEFINITION_NOT_FOUND } from '../../../../core/protocol/reasons.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
 import { decisionEvaluation } from '../../../../core/protocol/values/decision.ts';
+import { commandCodec, OF_DEFINITIONS } from '../command-codec.ts';
 import { type CommandRpc, expectRecord } from '../command-rpc.ts';
 import { operations } from '../operations.ts';
 import { refuse, rejected } from '../refusal.ts';
@@ -20,6 +21,7 @@ import type { Router } from '../router.ts';
 export const evaluateDecision: CommandRpc<EvaluateDecisionRequest, EvaluateDecisionResponse> = {
   name: 'EvaluateDecision',
   operation: operations.evaluateDecision,
+  codec: commandCodec(EvaluateDecisionRequest, EvaluateDecisionResponse, OF_DEFINITIONS),
   prepare(request, context) {
     const { router } = context;
     const variables = checkedVariables(request.variables);

@@ -1,7 +1,9 @@
 /** Sets and removes the limit of a job type. The engine checks the values. */
-import type * as wire from '@millrace/proto/v1/limits';
+
+import * as wire from '@millrace/proto/v1/limits';
 import { status } from '../../../../core/protocol/status.ts';
 import { jobLimit } from '../../../../core/protocol/values/job-limit.ts';
+import { commandCodec } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import { operations } from '../operations.ts';
 import { refuse } from '../refusal.ts';
@@ -9,6 +11,7 @@ import { refuse } from '../refusal.ts';
 export const setJobLimit: CommandRpc<wire.SetJobLimitRequest, wire.SetJobLimitResponse> = {
   name: 'v1.SetJobLimit',
   operation: operations.setJobLimit,
+  codec: commandCodec(wire.SetJobLimitRequest, wire.SetJobLimitResponse),
   prepare: ({ limit }) =>
     limit === undefined
       ? refuse(status.INVALID_ARGUMENT, "'limit' is missing: name the job type, and a concurrency, a rate or an expression")
@@ -19,6 +22,7 @@ export const setJobLimit: CommandRpc<wire.SetJobLimitRequest, wire.SetJobLimitRe
 export const removeJobLimit: CommandRpc<wire.RemoveJobLimitRequest, wire.RemoveJobLimitResponse> = {
   name: 'v1.RemoveJobLimit',
   operation: operations.removeJobLimit,
+  codec: commandCodec(wire.RemoveJobLimitRequest, wire.RemoveJobLimitResponse),
   prepare: ({ type }) => ({ valueType: 'JOB_LIMIT', intent: 'REMOVE', key: -1, value: jobLimit.codec.complete({ type }) }),
   // The engine answers a command that changes nothing without a key.
   respond: ({ key }) => ({ removed: key >= 0 }),

@@ -1,6 +1,6 @@
 /** Publishes and correlates messages. The responses have the position of the command. */
 
-import type {
+import {
   CorrelateMessageRequest,
   CorrelateMessageResponse,
   PublishMessageRequest,
@@ -10,6 +10,7 @@ import { wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { messageCorrelation } from '../../../../core/protocol/values/message.ts';
+import { commandCodec } from '../command-codec.ts';
 import { type CommandRpc, expectRecord } from '../command-rpc.ts';
 import { operations } from '../operations.ts';
 import { positionToken } from '../position-token.ts';
@@ -22,6 +23,7 @@ import { isRepeat, requestIdRefusal, withRequestId } from './request-id.ts';
 export const publish: CommandRpc<PublishMessageRequest, PublishMessageResponse> = {
   name: 'v1.PublishMessage',
   operation: operations.publishMessage,
+  codec: commandCodec(PublishMessageRequest, PublishMessageResponse),
   textOf: ({ message }) => message?.correlationKey ?? '',
   prepare({ message, requestId }, context) {
     const refusal = requestIdRefusal(requestId);
@@ -46,6 +48,7 @@ export const publish: CommandRpc<PublishMessageRequest, PublishMessageResponse> 
 export const correlate: CommandRpc<CorrelateMessageRequest, CorrelateMessageResponse> = {
   name: 'v1.CorrelateMessage',
   operation: operations.correlateMessage,
+  codec: commandCodec(CorrelateMessageRequest, CorrelateMessageResponse),
   textOf: ({ correlationKey }) => correlationKey,
   prepare(request, context) {
     const refusal = requestIdRefusal(request.requestId);

@@ -1,8 +1,9 @@
 /** MigrateProcessInstance: migrates a running instance to another process definition. */
 
-import type { MigrateProcessInstanceRequest, MigrateProcessInstanceResponse } from '@millrace/proto/gateway';
+import { MigrateProcessInstanceRequest, MigrateProcessInstanceResponse } from '@millrace/proto/gateway';
 import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
+import { commandCodec, OF_DEFINITIONS } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import { operations } from '../operations.ts';
 import { rejected } from '../refusal.ts';
@@ -15,6 +16,7 @@ const noPlan = { targetProcessDefinitionKey: 0n, mappingInstructions: [] };
 export const migrateProcessInstance: CommandRpc<MigrateProcessInstanceRequest, MigrateProcessInstanceResponse> = {
   name: 'MigrateProcessInstance',
   operation: operations.migrateProcessInstance,
+  codec: commandCodec(MigrateProcessInstanceRequest, MigrateProcessInstanceResponse, OF_DEFINITIONS),
   keyOf: ({ processInstanceKey }) => processInstanceKey,
   prepare(request, { router }) {
     const plan = request.migrationPlan ?? noPlan;

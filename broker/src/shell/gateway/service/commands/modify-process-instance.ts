@@ -1,14 +1,15 @@
 /** ModifyProcessInstance: activates, terminates and moves elements of a running instance. */
 
-import type {
+import {
   ModifyProcessInstanceRequest,
-  ModifyProcessInstanceRequest_VariableInstruction,
+  type ModifyProcessInstanceRequest_VariableInstruction,
   ModifyProcessInstanceResponse,
 } from '@millrace/proto/gateway';
 import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
 import { processInstanceModification } from '../../../../core/protocol/values/process-instance.ts';
+import { commandCodec } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import { operations } from '../operations.ts';
 import { type Refusal, rejected } from '../refusal.ts';
@@ -23,6 +24,7 @@ type Modification = Value<'PROCESS_INSTANCE_MODIFICATION'>;
 export const modifyProcessInstance: CommandRpc<ModifyProcessInstanceRequest, ModifyProcessInstanceResponse> = {
   name: 'ModifyProcessInstance',
   operation: operations.modifyProcessInstance,
+  codec: commandCodec(ModifyProcessInstanceRequest, ModifyProcessInstanceResponse),
   keyOf: ({ processInstanceKey }) => processInstanceKey,
   prepare(request, { router }) {
     const documents = variablesRefusal(request);

@@ -1,9 +1,10 @@
 /** PublishMessage: publishes a message. The broker keeps it for its time to live. */
 
-import type { PublishMessageRequest, PublishMessageResponse } from '@millrace/proto/gateway';
+import { PublishMessageRequest, PublishMessageResponse } from '@millrace/proto/gateway';
 import { wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { message } from '../../../../core/protocol/values/message.ts';
+import { commandCodec } from '../command-codec.ts';
 import { type CommandRpc, expectRecord } from '../command-rpc.ts';
 import { operations } from '../operations.ts';
 import { checkedTenant, checkedVariables, durationMs } from '../request-fields.ts';
@@ -12,6 +13,7 @@ import { checkedTenant, checkedVariables, durationMs } from '../request-fields.t
 export const publishMessage: CommandRpc<PublishMessageRequest, PublishMessageResponse> = {
   name: 'PublishMessage',
   operation: operations.publishMessage,
+  codec: commandCodec(PublishMessageRequest, PublishMessageResponse),
   textOf: ({ correlationKey }) => correlationKey,
   prepare(request, context) {
     const variables = checkedVariables(request.variables);

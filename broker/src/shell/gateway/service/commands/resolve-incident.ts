@@ -1,10 +1,11 @@
 /** ResolveIncident: resolves an incident, so that the failed step is tried again. */
 
-import type { ResolveIncidentRequest, ResolveIncidentResponse } from '@millrace/proto/gateway';
+import { ResolveIncidentRequest, ResolveIncidentResponse } from '@millrace/proto/gateway';
 import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { reasonOfRecord } from '../../../../core/protocol/legacy-texts.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { incident } from '../../../../core/protocol/values/incident.ts';
+import { commandCodec } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import { operations } from '../operations.ts';
 import { rejected } from '../refusal.ts';
@@ -14,6 +15,7 @@ import { operationReferenceOf } from '../request-fields.ts';
 export const resolveIncident: CommandRpc<ResolveIncidentRequest, ResolveIncidentResponse> = {
   name: 'ResolveIncident',
   operation: operations.resolveIncident,
+  codec: commandCodec(ResolveIncidentRequest, ResolveIncidentResponse, { name: 'rest.ResolveIncident' }),
   keyOf: ({ incidentKey }) => incidentKey,
   prepare(request) {
     const operation = operationReferenceOf(request.operationReference);
@@ -27,6 +29,7 @@ export const resolveIncident: CommandRpc<ResolveIncidentRequest, ResolveIncident
 /** The gRPC form. Zeebe 8.6 answers NOT_FOUND when the job has no retries left, although the incident exists. */
 export const resolveIncidentRpc: typeof resolveIncident = {
   ...resolveIncident,
+  codec: commandCodec(ResolveIncidentRequest, ResolveIncidentResponse),
   rejected(record) {
     const reason = reasonOfRecord(record);
     return rejected(record.intent, reason?.name === 'NO_RETRIES_LEFT' ? 'NOT_FOUND' : record.rejectionType, record.rejectionReason, reason);

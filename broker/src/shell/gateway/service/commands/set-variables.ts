@@ -1,9 +1,10 @@
 /** SetVariables: merges variables into a scope of a running instance. */
 
-import type { SetVariablesRequest, SetVariablesResponse } from '@millrace/proto/gateway';
+import { SetVariablesRequest, SetVariablesResponse } from '@millrace/proto/gateway';
 import { counterOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { variableDocument } from '../../../../core/protocol/values/variable.ts';
+import { commandCodec } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import { operations } from '../operations.ts';
 import { checkedVariables, operationReferenceOf } from '../request-fields.ts';
@@ -15,6 +16,7 @@ import { checkedVariables, operationReferenceOf } from '../request-fields.ts';
 export const setVariables: CommandRpc<SetVariablesRequest, SetVariablesResponse> = {
   name: 'SetVariables',
   operation: operations.setVariables,
+  codec: commandCodec(SetVariablesRequest, SetVariablesResponse),
   keyOf: ({ elementInstanceKey }) => elementInstanceKey,
   prepare(request) {
     const variables = checkedVariables(request.variables);

@@ -1,11 +1,13 @@
 /** Suspends and resumes a process instance, a process or a job type. */
-import type * as wire from '@millrace/proto/v1/suspensions';
+
+import * as wire from '@millrace/proto/v1/suspensions';
 import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { SUSPENSION_REASON_MAX, suspension } from '../../../../core/protocol/values/suspension.ts';
 import type { Partition } from '../../../partition/replica/partition.ts';
+import { commandCodec } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
@@ -58,6 +60,7 @@ function respondChanged(record: AnyRecord, partition: Partition, _context: unkno
 export const suspendProcessInstance: CommandRpc<wire.SuspendProcessInstanceRequest, wire.SuspendProcessInstanceResponse> = {
   name: 'v1.SuspendProcessInstance',
   operation: operations.suspendProcessInstance,
+  codec: commandCodec(wire.SuspendProcessInstanceRequest, wire.SuspendProcessInstanceResponse),
   keyOf: ({ processInstanceKey }) => processInstanceKey,
   prepare: (request) => instanceCommand('SUSPEND', request, request.reason),
   respond,
@@ -66,6 +69,7 @@ export const suspendProcessInstance: CommandRpc<wire.SuspendProcessInstanceReque
 export const resumeProcessInstance: CommandRpc<wire.ResumeProcessInstanceRequest, wire.ResumeProcessInstanceResponse> = {
   name: 'v1.ResumeProcessInstance',
   operation: operations.resumeProcessInstance,
+  codec: commandCodec(wire.ResumeProcessInstanceRequest, wire.ResumeProcessInstanceResponse),
   keyOf: ({ processInstanceKey }) => processInstanceKey,
   prepare: (request) => instanceCommand('RESUME', request),
   respond,
@@ -74,6 +78,7 @@ export const resumeProcessInstance: CommandRpc<wire.ResumeProcessInstanceRequest
 export const suspendProcess: CommandRpc<wire.SuspendProcessRequest, wire.SuspendProcessResponse> = {
   name: 'v1.SuspendProcess',
   operation: operations.suspendProcess,
+  codec: commandCodec(wire.SuspendProcessRequest, wire.SuspendProcessResponse),
   prepare: (request, context) => namedCommand('SUSPEND', 'PROCESS', request.processId, request, context),
   respond: respondChanged,
 };
@@ -81,6 +86,7 @@ export const suspendProcess: CommandRpc<wire.SuspendProcessRequest, wire.Suspend
 export const resumeProcess: CommandRpc<wire.ResumeProcessRequest, wire.ResumeProcessResponse> = {
   name: 'v1.ResumeProcess',
   operation: operations.resumeProcess,
+  codec: commandCodec(wire.ResumeProcessRequest, wire.ResumeProcessResponse),
   prepare: (request, context) => namedCommand('RESUME', 'PROCESS', request.processId, request, context),
   respond: respondChanged,
 };
@@ -88,6 +94,7 @@ export const resumeProcess: CommandRpc<wire.ResumeProcessRequest, wire.ResumePro
 export const suspendJobType: CommandRpc<wire.SuspendJobTypeRequest, wire.SuspendJobTypeResponse> = {
   name: 'v1.SuspendJobType',
   operation: operations.suspendJobType,
+  codec: commandCodec(wire.SuspendJobTypeRequest, wire.SuspendJobTypeResponse),
   prepare: (request, context) => namedCommand('SUSPEND', 'JOB_TYPE', request.jobType, request, context),
   respond: respondChanged,
 };
@@ -95,6 +102,7 @@ export const suspendJobType: CommandRpc<wire.SuspendJobTypeRequest, wire.Suspend
 export const resumeJobType: CommandRpc<wire.ResumeJobTypeRequest, wire.ResumeJobTypeResponse> = {
   name: 'v1.ResumeJobType',
   operation: operations.resumeJobType,
+  codec: commandCodec(wire.ResumeJobTypeRequest, wire.ResumeJobTypeResponse),
   prepare: (request, context) => namedCommand('RESUME', 'JOB_TYPE', request.jobType, request, context),
   respond: respondChanged,
 };

@@ -1,7 +1,8 @@
 /** ThrowError: throws a BPMN error at the element of a job. */
 
-import type { ThrowErrorRequest, ThrowErrorResponse } from '@millrace/proto/gateway';
+import { ThrowErrorRequest, ThrowErrorResponse } from '@millrace/proto/gateway';
 import { isProblem } from '../../../../core/protocol/problem.ts';
+import { commandCodec, OUTCOME } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import { jobCommand, type OfJob } from '../jobs/job-command.ts';
 import { operations } from '../operations.ts';
@@ -10,6 +11,7 @@ import { checkedVariables } from '../request-fields.ts';
 export const throwError: CommandRpc<ThrowErrorRequest & OfJob, ThrowErrorResponse> = {
   name: 'ThrowError',
   operation: operations.throwError,
+  codec: commandCodec(ThrowErrorRequest, ThrowErrorResponse, OUTCOME),
   keyOf: ({ jobKey }) => jobKey,
   prepare(request) {
     const variables = checkedVariables(request.variables);

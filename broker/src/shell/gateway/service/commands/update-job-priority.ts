@@ -1,6 +1,8 @@
 /** UpdateJobPriority: moves a job in the queue of its type. */
-import type { UpdateJobPriorityRequest, UpdateJobPriorityResponse } from '@millrace/proto/gateway';
+
+import { UpdateJobPriorityRequest, UpdateJobPriorityResponse } from '@millrace/proto/gateway';
 import { status } from '../../../../core/protocol/status.ts';
+import { commandCodec } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import { jobCommand } from '../jobs/job-command.ts';
 import { operations } from '../operations.ts';
@@ -10,6 +12,7 @@ import { refuse } from '../refusal.ts';
 export const updateJobPriority: CommandRpc<UpdateJobPriorityRequest, UpdateJobPriorityResponse> = {
   name: 'UpdateJobPriority',
   operation: operations.updateJobPriority,
+  codec: commandCodec(UpdateJobPriorityRequest, UpdateJobPriorityResponse),
   keyOf: ({ jobKey }) => jobKey,
   prepare(request) {
     const { priority } = request;

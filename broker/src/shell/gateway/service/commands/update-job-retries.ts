@@ -1,6 +1,7 @@
 /** UpdateJobRetries: sets the retries of a job. */
 
-import type { UpdateJobRetriesRequest, UpdateJobRetriesResponse } from '@millrace/proto/gateway';
+import { UpdateJobRetriesRequest, UpdateJobRetriesResponse } from '@millrace/proto/gateway';
+import { commandCodec } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import { jobCommand } from '../jobs/job-command.ts';
 import { operations } from '../operations.ts';
@@ -9,6 +10,7 @@ import { operations } from '../operations.ts';
 export const updateJobRetries: CommandRpc<UpdateJobRetriesRequest, UpdateJobRetriesResponse> = {
   name: 'UpdateJobRetries',
   operation: operations.updateJobRetries,
+  codec: commandCodec(UpdateJobRetriesRequest, UpdateJobRetriesResponse),
   keyOf: ({ jobKey }) => jobKey,
   prepare(request) {
     return jobCommand(request, 'UPDATE_RETRIES', { retries: request.retries });

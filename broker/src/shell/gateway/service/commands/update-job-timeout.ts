@@ -1,6 +1,7 @@
 /** UpdateJobTimeout: sets the time-out of an activated job, counted from now. */
 
-import type { UpdateJobTimeoutRequest, UpdateJobTimeoutResponse } from '@millrace/proto/gateway';
+import { UpdateJobTimeoutRequest, UpdateJobTimeoutResponse } from '@millrace/proto/gateway';
+import { commandCodec } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import { jobCommand } from '../jobs/job-command.ts';
 import { operations } from '../operations.ts';
@@ -10,6 +11,7 @@ import { durationMs } from '../request-fields.ts';
 export const updateJobTimeout: CommandRpc<UpdateJobTimeoutRequest, UpdateJobTimeoutResponse> = {
   name: 'UpdateJobTimeout',
   operation: operations.updateJobTimeout,
+  codec: commandCodec(UpdateJobTimeoutRequest, UpdateJobTimeoutResponse),
   keyOf: ({ jobKey }) => jobKey,
   prepare(request) {
     return jobCommand(request, 'UPDATE_TIMEOUT', { timeout: durationMs(request.timeout) });

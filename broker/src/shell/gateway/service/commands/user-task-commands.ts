@@ -1,6 +1,6 @@
 /** Commands for user tasks that the engine manages itself: complete, assign, claim and update. */
 
-import type {
+import {
   AssignUserTaskRequest,
   AssignUserTaskResponse,
   ClaimUserTaskRequest,
@@ -16,6 +16,7 @@ import type { CommandOf } from '../../../../core/protocol/record.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { userTask } from '../../../../core/protocol/values/job.ts';
 import type { Partition } from '../../../partition/replica/partition.ts';
+import { commandCodec } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import { userTaskCorrections } from '../jobs/job-result.ts';
 import { operations } from '../operations.ts';
@@ -28,6 +29,7 @@ type UserTaskCommand = CommandOf<'USER_TASK'>;
 export const completeUserTask: CommandRpc<CompleteUserTaskRequest, CompleteUserTaskResponse> = {
   name: 'v1.CompleteUserTask',
   operation: operations.completeUserTask,
+  codec: commandCodec(CompleteUserTaskRequest, CompleteUserTaskResponse),
   keyOf: ({ userTaskKey }) => userTaskKey,
   prepare(request) {
     const variables = checkedVariables(request.variables);
@@ -44,6 +46,7 @@ export const completeUserTask: CommandRpc<CompleteUserTaskRequest, CompleteUserT
 export const assignUserTask: CommandRpc<AssignUserTaskRequest, AssignUserTaskResponse> = {
   name: 'v1.AssignUserTask',
   operation: operations.assignUserTask,
+  codec: commandCodec(AssignUserTaskRequest, AssignUserTaskResponse),
   keyOf: ({ userTaskKey }) => userTaskKey,
   prepare({ userTaskKey, assignee, allowOverride, action }) {
     const intent = allowOverride === false ? 'CLAIM' : 'ASSIGN';
@@ -56,6 +59,7 @@ export const assignUserTask: CommandRpc<AssignUserTaskRequest, AssignUserTaskRes
 export const claimUserTask: CommandRpc<ClaimUserTaskRequest, ClaimUserTaskResponse> = {
   name: 'v1.ClaimUserTask',
   operation: operations.claimUserTask,
+  codec: commandCodec(ClaimUserTaskRequest, ClaimUserTaskResponse),
   keyOf: ({ userTaskKey }) => userTaskKey,
   prepare({ userTaskKey, assignee, action }) {
     if (assignee === '') return refuse(status.INVALID_ARGUMENT, 'the assignee is empty');
@@ -68,6 +72,7 @@ export const claimUserTask: CommandRpc<ClaimUserTaskRequest, ClaimUserTaskRespon
 export const updateUserTask: CommandRpc<UpdateUserTaskRequest, UpdateUserTaskResponse> = {
   name: 'v1.UpdateUserTask',
   operation: operations.updateUserTask,
+  codec: commandCodec(UpdateUserTaskRequest, UpdateUserTaskResponse),
   keyOf: ({ userTaskKey }) => userTaskKey,
   prepare({ userTaskKey, changes, action }) {
     const { corrections, correctedAttributes } = userTaskCorrections({ corrections: changes });

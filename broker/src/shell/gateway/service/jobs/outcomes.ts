@@ -1,8 +1,11 @@
 /** Submits the outcomes of jobs that a worker sends together. Each outcome gets its own result. */
+
 import type { Outcome, OutcomeBatch, OutcomeResult, ResultBatch } from '@millrace/proto/v1/job_stream';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
+import { ChangedLease, LeaseChange } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import { CommandBatch } from '../command-batch.ts';
+import { commandCodec, type Message, OUTCOME } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import { completeJob } from '../commands/complete-job.ts';
 import { failJob } from '../commands/fail-job.ts';
@@ -29,6 +32,7 @@ interface Settled {
 export const extendLease: CommandRpc<OfJob & { readonly timeout: bigint }, Settled> = {
   name: 'ExtendLease',
   operation: operations.extendLease,
+  codec: commandCodec(LeaseChange as Message<OfJob & { readonly timeout: bigint }>, ChangedLease as Message<Settled>, OUTCOME),
   keyOf: ({ jobKey }) => jobKey,
   prepare: (request, context) =>
     request.timeout >= 1n

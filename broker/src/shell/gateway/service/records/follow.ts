@@ -9,11 +9,12 @@ import { valueTypes } from '../../../../core/protocol/value-types.ts';
 import type { Partition } from '../../../partition/replica/partition.ts';
 import { beginsLog, FIRST_POSITION } from '../../../partition/replica/raft/raft-entries.ts';
 import { ignoreSilence, SilentLeader } from '../../../partition/replica/silent-leader.ts';
-import { createSharedAbort } from '../../../platform/shared-abort.ts';
 import { committedRecords } from '../committed-records.ts';
 import type { GatewayContext } from '../gateway-context.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { isNamed } from '../router.ts';
+import { scatter } from '../scatter.ts';
+import { type FollowTargets, followTargets } from './follow-targets.ts';
 
 /** Default and largest number of records in one message. */
 const BATCH_DEFAULT = 256;
@@ -42,60 +43,43 @@ const recordTypes = {
 
 /** Sends records until the requested end. Resolves with a refusal if it stops earlier, unless the reader has gone. */
 export async function follow(call: FollowCall, context: GatewayContext): Promise<Refusal | undefined> {
-  const stopped = createSharedAbort();
-  const stop = (): void => stopped.abort();
-  let stopListening = (): void => {};
-  context.shuttingDown.addEventListener('abort', stop, { once: true });
-  call.signal.addEventListener('abort', stop, { once: true });
-  context.metrics.open.followers++;
-  try {
-    await Promise.all(followed(call.request, context).map((partition) => refreshStatus(call, partition)));
-    const refusal = requestRefusal(call.request, context);
-    if (refusal !== undefined) return refusal;
-    const failed: unknown[] = [];
-    if (call.request.follow && call.request.partitionIds.length === 0)
-      stopListening = context.router.partitions.onAdded((partition) => {
-        followAdded(call, partition, context, stopped.signal).catch((error: unknown) => {
-          failed.push(error);
-          stop();
-        });
-      });
-    await Promise.all(followed(call.request, context).map((partition) => followPartition(call, partition, context, stopped.signal)));
-    if (failed.length > 0) throw failed[0];
-    return context.shuttingDown.aborted ? refuse(status.UNAVAILABLE, 'the gateway is shutting down; read on at another one') : undefined;
-  } catch (error) {
-    return error instanceof SilentLeader ? refuse(status.UNAVAILABLE, error.message) : refuse(status.INTERNAL, String(error));
-  } finally {
-    // After an error of one partition, the others are still being read.
-    stop();
-    stopListening();
-    context.metrics.open.followers--;
-    context.shuttingDown.removeEventListener('abort', stop);
-  }
+  const { request } = call;
+  const first = followed(request, context);
+  const refreshed = await scatter<Partition, void>(first, (partition) => refreshStatus(call, partition).catch(refusalOfError));
+  const refusal = refreshed.failures[0]?.failure ?? requestRefusal(request, context);
+  if (refusal !== undefined) return refusal;
+  const { partitions } = context.router;
+  const takesAdded = request.follow && request.partitionIds.length === 0;
+  const fresh = new Set(first);
+  const targets: FollowTargets<Partition> = {
+    name: 'gateway',
+    wanted: () => followed(request, context).filter((partition) => takesAdded || first.includes(partition)),
+    onChange(changed) {
+      const stops = [partitions.onAdded(changed), partitions.onRemoved(changed)];
+      return () => {
+        for (const stop of stops) stop();
+      };
+    },
+    async read(partition, stopped) {
+      try {
+        if (!fresh.delete(partition)) await refreshStatus(call, partition);
+        if (!stopped.aborted) await sendRecords(call, partition, context, stopped);
+        return undefined;
+      } catch (error) {
+        return refusalOfError(error);
+      }
+    },
+  };
+  return await followTargets(targets, call.signal, context);
+}
+
+function refusalOfError(error: unknown): Refusal {
+  return error instanceof SilentLeader ? refuse(status.UNAVAILABLE, error.message) : refuse(status.INTERNAL, String(error));
 }
 
 /** Who follows need not know where the log ends, and gets the other partitions while one leader is silent. */
 function refreshStatus({ request }: FollowCall, partition: Partition): Promise<void> {
   return request.follow ? partition.refreshStatus().catch(ignoreSilence) : partition.refreshStatus();
-}
-
-/** Follows a partition that was added after the call began. */
-async function followAdded(call: FollowCall, partition: Partition, context: GatewayContext, stopped: AbortSignal): Promise<void> {
-  await refreshStatus(call, partition);
-  await followPartition(call, partition, context, stopped);
-}
-
-/** Ends without an error when the partition is removed. */
-async function followPartition(call: FollowCall, partition: Partition, context: GatewayContext, stopped: AbortSignal): Promise<void> {
-  const removed = new AbortController();
-  const stopListening = context.router.partitions.onRemoved((one) => one === partition && removed.abort());
-  try {
-    await sendRecords(call, partition, context, AbortSignal.any([stopped, removed.signal]));
-  } catch (error) {
-    if (!removed.signal.aborted) throw error;
-  } finally {
-    stopListening();
-  }
 }
 
 async function sendRecords(call: FollowCall, partition: Partition, context: GatewayContext, stopped: AbortSignal): Promise<void> {

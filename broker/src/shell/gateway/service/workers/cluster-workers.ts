@@ -1,16 +1,19 @@
 /** Answers questions about workers for a whole cluster, by asking each of its brokers and gateways. */
 import type { ConnectedWorker, JobDelivery } from '@millrace/proto/v1/workers';
-import { isProblem } from '../../../../core/protocol/problem.ts';
+import { isProblem, type Problem } from '../../../../core/protocol/problem.ts';
 import type { PeerRequests } from '../../../cluster/peers/peer-requests.ts';
 import { REQUESTS, type RequestOf, type ResponseOf } from '../../../cluster/peers/requests.ts';
+import type { MemberBuild } from '../../../cluster/upgrade/feature-level.ts';
 import { BROKER_ANSWER_MS_MAX } from '../../../cluster/view/known-brokers.ts';
 import type { GatewayContext } from '../gateway-context.ts';
 import type { Refusal } from '../refusal.ts';
-import { countJobs, getJobBacklog } from './job-backlog.ts';
+import { gapsOf, type Replies, scatter } from '../scatter.ts';
+import { countJobs } from './job-backlog.ts';
 import { localWorkers, mergeWorkers, openJobTypes, shortened } from './worker-list.ts';
 import { inOrderOfTime, visibleTenants, type WorkerQueries } from './worker-queries.ts';
 
 type Name = 'workers' | 'jobDeliveries';
+type Member = Pick<MemberBuild, 'member' | 'alive' | 'levelMax'>;
 
 /** `context` is a function, because the queries are a part of what it returns. Without `requests`, only this member is asked. */
 export function clusterWorkers(context: () => GatewayContext, requests: PeerRequests | undefined): WorkerQueries {
@@ -21,52 +24,50 @@ export function clusterWorkers(context: () => GatewayContext, requests: PeerRequ
   requests?.answer('workers', async (_from, request) => own.workers(request));
   requests?.answer('jobDeliveries', async (_from, request) => own.jobDeliveries(request));
 
-  async function askAll<N extends Name>(name: N, request: RequestOf<N>) {
+  function askAll<N extends Name>(name: N, request: RequestOf<N>): Promise<Replies<Member, ResponseOf<N>, Problem>> {
     const { nodeId, upgrade } = context().cluster;
-    const [self, ...others] = upgrade?.builds() ?? [];
-    const answers = [{ gateway: labelOf(self?.member ?? String(nodeId)), answer: own[name](request) }];
-    const gaps: string[] = [];
-    const asking = others.map(async ({ member, alive, levelMax }) => {
-      const gateway = labelOf(member);
-      if (!alive || requests === undefined) return void gaps.push(`${gateway} did not answer: it is down or cut off`);
-      if (levelMax < REQUESTS[name].level) return void gaps.push(`${gateway} runs an older build, which does not tell of its workers`);
-      const answer = await requests.ask(member, name, request, BROKER_ANSWER_MS_MAX);
-      if (isProblem(answer)) gaps.push(`${gateway} did not answer: ${answer.problem}`);
-      else answers.push({ gateway, answer });
-    });
-    await Promise.all(asking);
-    return { answers, gaps: gaps.sort() };
+    const [self = { member: String(nodeId), alive: true, levelMax: 0 }, ...others] = upgrade?.builds() ?? [];
+    const failed = (member: Member, why: string): Problem => ({ problem: `${labelOf(member)} ${why}` });
+    const ask = async (member: Member): Promise<ResponseOf<N> | Problem> => {
+      if (member === self) return own[name](request);
+      if (!member.alive || requests === undefined) return failed(member, 'did not answer: it is down or cut off');
+      if (member.levelMax < REQUESTS[name].level) return failed(member, 'runs an older build, which does not tell of its workers');
+      const answer = await requests.ask(member.member, name, request, BROKER_ANSWER_MS_MAX);
+      return isProblem(answer) ? failed(member, `did not answer: ${answer.problem}`) : answer;
+    };
+    return scatter<Member, ResponseOf<N>, Problem>([self, ...others], ask);
   }
 
   return {
     async listWorkers({ type }, requester) {
       const tenantIds = visibleTenants(requester);
       if (isProblem<Refusal>(tenantIds)) return tenantIds;
-      const [{ answers, gaps }, counts] = await Promise.all([
+      const [replies, counts] = await Promise.all([
         askAll('workers', { type, tenantIds }),
         countJobs(context().readModel?.(), type, { visible: tenantIds.length === 0 ? undefined : [{ tenantIds }] }),
       ]);
       const workers = mergeWorkers(
-        answers.flatMap(({ gateway, answer }) => answer.workers.map((one) => ({ ...one, gateways: [gateway] }))),
+        replies.answers.flatMap(({ target, answer }) => answer.workers.map((one) => ({ ...one, gateways: [labelOf(target)] }))),
       );
-      gaps.push(...answers.flatMap(({ gateway, answer }) => answer.gaps.map((gap) => `${gateway}: ${gap}`)));
+      const gaps = gapsOf(replies, naming);
       if (isProblem<Refusal>(counts)) gaps.push(`open jobs are not counted: ${counts.problem}`);
       return { ...shortened({ workers, gaps }), jobTypes: isProblem<Refusal>(counts) ? [] : openJobTypes(counts, workers), tenantIds };
     },
-    getJobBacklog: (request, requester) => getJobBacklog(request, context(), requester),
     async listJobDeliveries({ jobKey }) {
-      const { answers, gaps } = await askAll('jobDeliveries', { jobKey: String(jobKey) });
-      return {
-        deliveries: inOrderOfTime(answers.flatMap(({ gateway, answer }) => answer.deliveries.map((one) => ({ ...one, gateway })))),
-        gaps,
-      };
+      const replies = await askAll('jobDeliveries', { jobKey: String(jobKey) });
+      const found = replies.answers.flatMap(({ target, answer }) => answer.deliveries.map((one) => ({ ...one, gateway: labelOf(target) })));
+      return { deliveries: inOrderOfTime(found), gaps: gapsOf(replies, naming) };
     },
   };
 }
 
 /** A broker is known by its node id, and a gateway by a name such as `gateway-1f2e`. */
-function labelOf(member: string): string {
+function labelOf({ member }: Member): string {
   return /^\d+$/.test(member) ? `broker ${member}` : member;
+}
+
+function naming(member: Member, gap: string): string {
+  return `${labelOf(member)}: ${gap}`;
 }
 
 declare module '../../../cluster/peers/requests.ts' {

@@ -1,12 +1,15 @@
 /** Counts open jobs by what they wait for, and tells how many of them workers could have now. */
+
 import type { JobLimitUse } from '@millrace/proto/v1/limits';
-import type { GetJobBacklogRequest, GetJobBacklogResponse } from '@millrace/proto/v1/workers';
+import { type GetJobBacklogRequest, type GetJobBacklogResponse, WorkersService } from '@millrace/proto/v1/workers';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { QuestionOptions, QuestionProblem, ReadModel } from '../../../downstream/read-model/questions.ts';
 import type { ServiceContext } from '../gateway-context.ts';
+import { listJobLimits } from '../list-job-limits.ts';
 import { operations } from '../operations.ts';
 import { NO_HISTORY, refusalOfQuery, scopeOf } from '../queries.ts';
+import type { QueryRpc } from '../query-rpc.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import type { Requester } from '../submit.ts';
 import type { JobCounts } from './worker-list.ts';
@@ -30,19 +33,22 @@ export async function countJobs(readModel: ReadModel | undefined, type: string, 
   return counts.filter(({ waiting, running, suspended }) => waiting + running + suspended > 0);
 }
 
-export function refusalOfBacklog({ types }: GetJobBacklogRequest): Refusal | undefined {
-  if (types.length > 0 && types.length <= TYPES_MAX && !types.includes('')) return undefined;
-  return refuse(status.INVALID_ARGUMENT, `name from 1 to ${TYPES_MAX} job types, none of them empty, such as type=charge-card`);
-}
+export const getJobBacklog: QueryRpc<GetJobBacklogRequest, GetJobBacklogResponse> = {
+  operation: operations.getJobBacklog,
+  method: WorkersService.getJobBacklog,
+  check: ({ types }) =>
+    types.length > 0 && types.length <= TYPES_MAX && !types.includes('')
+      ? undefined
+      : refuse(status.INVALID_ARGUMENT, `name from 1 to ${TYPES_MAX} job types, none of them empty, such as type=charge-card`),
+  answer: backlogOfCluster,
+};
 
-/** The backlog of one cluster. It fails rather than count too little, so that no worker is stopped by mistake. */
-export async function getJobBacklog(
+/** It fails rather than count too little, so that no worker is stopped by mistake. */
+async function backlogOfCluster(
   request: GetJobBacklogRequest,
-  context: Pick<ServiceContext, 'readModel' | 'listJobLimits'>,
+  context: Pick<ServiceContext, 'readModel' | 'query'>,
   { caller }: Requester,
 ): Promise<GetJobBacklogResponse | Refusal> {
-  const refusal = refusalOfBacklog(request);
-  if (refusal !== undefined) return refusal;
   const parts: GetJobBacklogResponse[] = [];
   for (const type of new Set(request.types)) {
     const counts = await countJobs(context.readModel?.(), type, scopeOf(operations.getJobBacklog, caller));
@@ -50,7 +56,7 @@ export async function getJobBacklog(
     const wanted = counts.filter(({ tenantId }) => request.tenantId === '' || tenantId === request.tenantId);
     const all = addBacklogs(wanted.map((one) => ({ ...one, backlog: one.waiting + one.running, gaps: [] })));
     // Below feature level 2 there are no limits, and without an answer none is applied.
-    const listed = all.waiting === 0 ? undefined : await context.listJobLimits({ type }, {});
+    const listed = all.waiting === 0 ? undefined : await context.query(listJobLimits, { type }, {});
     const use = listed === undefined || isProblem<Refusal>(listed) || listed.isIncomplete ? undefined : listed.limits[0];
     parts.push(use === undefined ? all : { ...all, backlog: Math.max(all.running, Math.min(all.backlog, allowedBy(use))) });
   }
@@ -68,8 +74,7 @@ export function allowedBy({ limit, keys, ...total }: JobLimitUse): number {
   return total.running + total.waiting - heldBack;
 }
 
-export function addBacklogs(parts: readonly GetJobBacklogResponse[]): GetJobBacklogResponse {
+function addBacklogs(parts: readonly GetJobBacklogResponse[]): GetJobBacklogResponse {
   const total = (field: Exclude<keyof GetJobBacklogResponse, 'gaps'>): number => parts.reduce((sum, part) => sum + part[field], 0);
-  const gaps = parts.flatMap((part) => part.gaps);
-  return { backlog: total('backlog'), waiting: total('waiting'), running: total('running'), suspended: total('suspended'), gaps };
+  return { backlog: total('backlog'), waiting: total('waiting'), running: total('running'), suspended: total('suspended'), gaps: [] };
 }

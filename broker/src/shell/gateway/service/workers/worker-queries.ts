@@ -5,10 +5,9 @@ import { operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import type { Requester } from '../submit.ts';
 
-/** The methods of the service millrace.v1.Workers. */
+/** The queries to which each broker, gateway and proxy adds its own workers. */
 export interface WorkerQueries {
   listWorkers(request: wire.ListWorkersRequest, requester: Requester): Promise<wire.ListWorkersResponse | Refusal>;
-  getJobBacklog(request: wire.GetJobBacklogRequest, requester: Requester): Promise<wire.GetJobBacklogResponse | Refusal>;
   listJobDeliveries(request: wire.ListJobDeliveriesRequest, requester: Requester): Promise<wire.ListJobDeliveriesResponse | Refusal>;
 }
 

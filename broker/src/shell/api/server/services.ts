@@ -1,0 +1,88 @@
+/** The one list of the gRPC services for clients. A broker, a proxy, and the stream of commands between them serve what is in it. */
+
+import { AttemptsService } from '@millrace/proto/v1/attempts';
+import { CommandStreamService } from '@millrace/proto/v1/command_stream';
+import { LimitsService } from '@millrace/proto/v1/limits';
+import { PartitionsService } from '@millrace/proto/v1/partitions';
+import { SuspensionsService } from '@millrace/proto/v1/suspensions';
+import { WorkersService } from '@millrace/proto/v1/workers';
+import { removePartitions } from '../../gateway/service/admin/removal/remove-partitions.ts';
+import { handOverJob, saveCheckpoint } from '../../gateway/service/commands/attempt-commands.ts';
+import { createDeployment } from '../../gateway/service/commands/create-deployment.ts';
+import { removeJobLimit, setJobLimit } from '../../gateway/service/commands/job-limit-commands.ts';
+import { resolveIncident } from '../../gateway/service/commands/resolve-incident.ts';
+import * as suspensions from '../../gateway/service/commands/suspension-commands.ts';
+import type { GatewayContext, ServiceContext } from '../../gateway/service/gateway-context.ts';
+import { giveBackJob } from '../../gateway/service/jobs/give-back.ts';
+import { extendLease } from '../../gateway/service/jobs/outcomes.ts';
+import { listJobLimits } from '../../gateway/service/list-job-limits.ts';
+import { listSuspensions } from '../../gateway/service/list-suspensions.ts';
+import type { CarriedRouting, NameWith } from '../../gateway/service/operations.ts';
+import { getJobBacklog } from '../../gateway/service/workers/job-backlog.ts';
+import { healthHandlers, healthService } from '../grpc/health.ts';
+import { addReflection } from '../grpc/reflection.ts';
+import { type AnyCommandRpc, commandsOf, handlersOf, type ProxyParts, type Service, service, unary } from '../grpc/service.ts';
+import { adminService } from '../v1/admin.ts';
+import { commandsService } from '../v1/commands.ts';
+import { fleetService } from '../v1/fleet.ts';
+import { recordsService } from '../v1/follow-records.ts';
+import { jobStreamService } from '../v1/job-stream.ts';
+import type { ServiceHost } from '../wire/calls.ts';
+import { gatewayService } from '../zeebe/gateway-service.ts';
+import { rpcs } from '../zeebe/rpc/rpcs.ts';
+
+export const zeebeService = service(gatewayService, rpcs, { tellsPosition: true });
+
+const services = [
+  zeebeService,
+  jobStreamService,
+  commandsService,
+  recordsService,
+  adminService,
+  fleetService,
+  service(AttemptsService, { saveCheckpoint, handOverJob }),
+  service(LimitsService, { setJobLimit, removeJobLimit, listJobLimits }),
+  service(SuspensionsService, { ...suspensions, listSuspensions: unary(listSuspensions) }),
+  service(WorkersService, {
+    listWorkers: unary((request, { workerQueries }, requester) => workerQueries.listWorkers(request, requester)),
+    getJobBacklog,
+    listJobDeliveries: unary((request, { workerQueries }, requester) => workerQueries.listJobDeliveries(request, requester)),
+  }),
+  service(PartitionsService, {
+    removePartitions: unary(removePartitions),
+    getPartitionRemoval: unary((_request, context, requester) => removePartitions(undefined, context, requester)),
+  }),
+] as const;
+
+type MethodOf<Listed> = Listed extends Service<infer Definition> ? keyof Definition : never;
+
+/** A row that a proxy carries does not compile until a service or this has its handler. */
+export type WithoutMethod = Record<Exclude<NameWith<CarriedRouting>, MethodOf<(typeof services)[number]>>, AnyCommandRpc>;
+
+const outcomes: WithoutMethod = { giveBackJob, extendLease };
+/** The forms that only REST has of operations with a method. */
+const restForms: readonly AnyCommandRpc[] = [resolveIncident, createDeployment];
+
+const carried = new Map<string, AnyCommandRpc>();
+for (const rpc of [...services.flatMap(commandsOf), ...Object.values(outcomes), ...restForms]) {
+  const name = rpc.codec?.name ?? rpc.name;
+  if (carried.has(name)) throw new Error(`two commands cross to a cluster as '${name}': give the codec of one a name`);
+  carried.set(name, rpc);
+}
+
+/** Returns the command that a proxy or another cluster sends under this name. */
+export function carriedCommand(name: string): AnyCommandRpc | undefined {
+  return carried.get(name);
+}
+
+/** The full names of the services. The stream of commands is added around the others, because it runs their handlers. */
+const names = [...services.map(({ definition }): object => definition), CommandStreamService].map(
+  (definition) => (Object.values(definition) as { readonly path: string }[])[0]?.path.split('/')[1] ?? '',
+);
+
+/** Adds the services for clients, with health and reflection: those of a broker, or with `ProxyParts` those of a proxy. */
+export function addClientServices(server: ServiceHost, ...served: [GatewayContext] | [ServiceContext, ProxyParts]): void {
+  for (const listed of services as readonly Service[]) server.addService(listed.definition, handlersOf(listed, ...served));
+  server.addService(healthService, healthHandlers(names, served[0].shuttingDown));
+  addReflection(server, names);
+}
