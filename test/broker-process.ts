@@ -6,9 +6,9 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { cpuMicros, residentBytes } from './process-usage.ts';
 
-const ownProgram = fileURLToPath(new URL('../broker/dist/main.js', import.meta.url));
+export const OWN_PROGRAM = fileURLToPath(new URL('../broker/dist/main.js', import.meta.url));
 /** The program of another build, for `npm run bench NAME -- --against COMMIT`. */
-const otherProgram = process.env['OTHER_BUILD'];
+export const OTHER_PROGRAM = process.env['OTHER_BUILD'];
 /**
  * Longest wait for the line that says it is ready. Milliseconds; generous, since the machine may be
  * busy.
@@ -43,7 +43,7 @@ export function startBrokerProcess(
   dataDir: string,
   flags: readonly string[] = [],
   nodeFlags: readonly string[] = [],
-  program = otherProgram,
+  program = OTHER_PROGRAM,
 ): Promise<BrokerProcess> {
   return startServer(['broker', '--data-dir', dataDir, ...flags], nodeFlags, program);
 }
@@ -53,24 +53,15 @@ export function startStandbyProcess(flags: readonly string[]): Promise<BrokerPro
   return startServer(['restore', '--follow', ...flags], [], undefined);
 }
 
-/** Starts a gateway that runs alone. */
-export function startGatewayProcess(flags: readonly string[]): Promise<BrokerProcess> {
-  return startServer(['gateway', ...flags], [], otherProgram);
-}
-
-/** Starts a proxy in front of clusters. */
-export function startProxyProcess(flags: readonly string[], nodeFlags: readonly string[] = []): Promise<BrokerProcess> {
-  return startServer(['proxy', ...flags], nodeFlags, undefined);
-}
-
-async function startServer(
+/** Starts a command of `millrace` that serves, with its flags. */
+export async function startServer(
   [command = '', ...flags]: readonly string[],
   nodeFlags: readonly string[],
   program: string | undefined,
 ): Promise<BrokerProcess> {
   const ports = ['--port', '0', '--management-port', '0', ...(command === 'proxy' ? [] : ['--internal-port', '0']), '--log-level', 'info'];
   const startedAtMs = performance.now();
-  const child = spawn(process.execPath, [...nodeFlags, program ?? ownProgram, command, ...known(command, [...ports, ...flags], program)], {
+  const child = spawn(process.execPath, [...nodeFlags, program ?? OWN_PROGRAM, command, ...known(command, [...ports, ...flags], program)], {
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   // Kills the broker if this process crashes.
@@ -100,7 +91,7 @@ async function startServer(
 
 /** Whether the broker that is started has this flag. That of an older build may lack it. */
 export function hasFlag(flag: string): boolean {
-  return known('broker', [flag, ''], otherProgram).length > 0;
+  return known('broker', [flag, ''], OTHER_PROGRAM).length > 0;
 }
 
 /** Leaves out the flags that an older build does not have. Each flag has a value. */

@@ -1,11 +1,13 @@
 /**
  * Runs the program `millrace` as people and scripts do. Needs the build, which `npm test` makes.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, expect, test, vi } from 'vitest';
 
@@ -56,7 +58,7 @@ async function startBroker(data: string, ...flags: string[]): Promise<RunningBro
       return { gateway, management, child, ended };
     }
     if (child.exitCode !== null) throw new Error((await ended).errors);
-    await new Promise((resolve) => setTimeout(resolve, 10));
+    await sleep(10);
   }
   throw new Error('Expected the broker to be ready within 20 s');
 }

@@ -1,14 +1,16 @@
 /** Restores a cluster of three from copies that were taken in turn, and goes on with a history in PostgreSQL. */
+
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createClient } from '@millrace/client';
 import { expect, onTestFinished, test } from 'vitest';
 import { resolveConfig } from '../../broker/src/app/config/config.ts';
-import { LocalCluster } from '../../broker/src/app/local-cluster.suite.ts';
 import { create, history, SERVICE_TASK, takeJobs, temporaryPlaces, withBroker } from '../../broker/src/app/restore/restore.suite.ts';
 import { restore } from '../../broker/src/app/restore/restore.ts';
 import { startStandby } from '../../broker/src/app/standby.ts';
+import { startCluster } from '../cluster/cluster.ts';
+import { connect } from '../cluster/connect.ts';
+import { inProcess } from '../cluster/in-process.ts';
 import { ask, postgresPrograms, startPostgres } from '../postgres-server.ts';
 import { millrace, succeeds } from './program.ts';
 
@@ -18,36 +20,34 @@ const place = temporaryPlaces();
 test('empty brokers join a restored one and get replicas, and a broker of the former timeline is refused', { timeout }, async () => {
   const refusals: string[] = [];
   const note = (facts: object, text: string): void => void refusals.push(`${text} ${JSON.stringify(facts)}`);
-  const cluster = await LocalCluster.start(3, { partitions: '2' }, { log: { info: () => undefined, warn: note, error: note } });
+  const cluster = await startCluster(inProcess({ log: { info: () => undefined, warn: note, error: note } }), {
+    brokers: 3,
+    flags: { partitions: '2' },
+  });
   onTestFinished(() => cluster.stop());
-  const connect = () => {
-    const client = createClient({ address: cluster.brokers[0]?.gatewayAddress ?? '', env: {}, deadline: '1m' });
-    onTestFinished(() => client.close());
-    return client;
-  };
-  const before = connect();
+  const before = connect(cluster.brokers[0], { deadline: '1m' });
   await expect.poll(() => before.deploy(SERVICE_TASK), { timeout }).toBeDefined();
   const keys = [await create(before, 'first')];
   // Broker 0 stops first, so its copy lacks the second instance.
-  await cluster.brokers.shift()?.stop();
-  const survivor = connect();
+  await cluster.stopBroker(0);
+  const survivor = connect(cluster.brokers[0], { deadline: '1m' });
   await expect.poll(async () => keys.push(await create(survivor, 'second')), { timeout }).toBe(2);
-  await Promise.all(cluster.brokers.splice(0).map((broker) => broker.stop()));
+  await cluster.stopAll();
   const copies = [0, 1, 2].map((node) => place(`copy-${node}`));
-  for (const [node, copy] of copies.entries()) cpSync(cluster.dataFolder(node), copy, { recursive: true });
-  for (const node of [0, 1]) rmSync(cluster.dataFolder(node), { recursive: true });
-  expect(await succeeds('restore', '--archive', ...copies, '--data-dir', cluster.dataFolder(0))).toContain('--partitions 2');
+  for (const [node, copy] of copies.entries()) cpSync(cluster.dataDir(node), copy, { recursive: true });
+  for (const node of [0, 1]) rmSync(cluster.dataDir(node), { recursive: true });
+  expect(await succeeds('restore', '--archive', ...copies, '--data-dir', cluster.dataDir(0))).toContain('--partitions 2');
   await cluster.startAll();
   await expect.poll(() => refusals.join('\n'), { timeout }).toContain('belongs to another cluster');
-  await cluster.restart(2);
-  const client = connect();
+  await cluster.restartAll(2);
+  const client = connect(cluster.brokers[0], { deadline: '1m' });
   const address = ['--address', cluster.brokers[0]?.gatewayAddress ?? ''];
   await expect.poll(async () => (await client.clusterState()).brokers.filter(({ alive }) => alive), { timeout }).toHaveLength(3);
   await succeeds('admin', 'balance', ...address);
   expect((await client.clusterState()).brokers.map(({ replicas }) => replicas.length)).toEqual([2, 2, 2]);
   // The pause and the history are replicated like all else.
-  await cluster.brokers.shift()?.stop();
-  const after = connect();
+  await cluster.stopBroker(0);
+  const after = connect(cluster.brokers[0], { deadline: '1m' });
   await expect.poll(() => history(after), { timeout }).toEqual(Object.fromEntries(keys.map((key) => [key, 'ACTIVE'])));
   expect(await takeJobs(after)).toEqual([]);
   await expect.poll(() => succeeds('admin', 'resume', '--address', cluster.brokers[0]?.gatewayAddress ?? ''), { timeout }).toBeDefined();

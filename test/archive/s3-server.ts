@@ -4,9 +4,9 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { CreateBucketCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { freePorts } from '../../broker/src/shell/platform/free-ports.ts';
-import { pause } from '../faults/cluster.ts';
 
 const WEED = process.env['WEED'] ?? 'weed';
 const HOST = '127.0.0.1';

@@ -1,11 +1,12 @@
 /** A standby as an operator meets it: real processes, commands and messages. */
+
 import { cpSync, readFileSync, renameSync, symlinkSync } from 'node:fs';
-import { type Client, createClient } from '@millrace/client';
 import { afterAll, expect, test } from 'vitest';
 import { create, history, SERVICE_TASK, takeJobs, temporaryPlaces } from '../../broker/src/app/restore/restore.suite.ts';
 import { putPromotion } from '../../broker/src/shell/downstream/archive/format/promotions.ts';
 import { openArchiveStore } from '../../broker/src/shell/downstream/archive/stores/open-store.ts';
 import { startBrokerProcess } from '../broker-process.ts';
+import { connect } from '../cluster/connect.ts';
 import { StandbySite } from '../faults/standby-site.ts';
 import { millrace, succeeds } from './program.ts';
 
@@ -15,12 +16,6 @@ const PORTS = ['--port', '0', '--management-port', '0', '--rest-port', '0'];
 const WAIT = { timeout: 60_000 };
 const ends: (() => Promise<unknown>)[] = [];
 afterAll(() => Promise.all(ends.map((end) => end())));
-
-function connect(address: string): Client {
-  const client = createClient({ address, env: {}, deadline: '1m' });
-  ends.push(() => client.close());
-  return client;
-}
 
 async function refusal(...words: readonly string[]): Promise<string> {
   const { code, stderr } = await millrace(words);
@@ -32,7 +27,7 @@ test('a fail-over lists what it has lost and fences the former site, and the fai
   const brokerFlags = ['--partitions', '2', '--archive', archive, ...PORTS];
   const [broker] = await Promise.all([startBrokerProcess(east.dataDir, brokerFlags), west.start()]);
   ends.push(...[broker, east, west].map((one) => () => one.kill()));
-  const first = connect(broker.gateway);
+  const first = connect(broker.gateway, { deadline: '1m' });
   await first.deploy(SERVICE_TASK);
   const finished = await create(first, 'finished');
   for (const { key } of await takeJobs(first, 1)) await first.completeJob({ jobKey: key });
@@ -55,7 +50,7 @@ test('a fail-over lists what it has lost and fences the former site, and the fai
   await expect(west.promote('--force')).rejects.toThrow('confirm with --yes');
   await expect(west.promote('--force', '--yes')).rejects.toThrow('add --as-is');
   expect(await west.promote('--force', '--yes', '--as-is')).toContain('It has all work up to');
-  const second = connect(west.gateway);
+  const second = connect(west.gateway, { deadline: '1m' });
   const jobs = await takeJobs(second, 1);
   expect(jobs.map(({ processInstanceKey }) => processInstanceKey)).toEqual([running]);
 
@@ -67,7 +62,7 @@ test('a fail-over lists what it has lost and fences the former site, and the fai
   await east.caughtUp();
   const last = await create(second, 'last');
   expect(await east.promote()).toContain('Nothing was lost');
-  const third = connect(east.gateway);
+  const third = connect(east.gateway, { deadline: '1m' });
   for (const { key } of jobs) await third.completeJob({ jobKey: key });
   await expect.poll(() => history(third), WAIT).toEqual({ [finished]: 'COMPLETED', [running]: 'COMPLETED', [last]: 'ACTIVE' });
   expect(last).not.toBe(lost);
@@ -79,7 +74,7 @@ test('a request without a standby is canceled, and the second of two promoted si
   const [north, south] = [await StandbySite.at(place('north'), shared), await StandbySite.at(place('south'), copied)];
   const [broker] = await Promise.all([startBrokerProcess(place('first'), ['--archive', shared, ...PORTS]), north.start()]);
   ends.push(...[broker, north, south].map((one) => () => one.kill()));
-  const first = connect(broker.gateway);
+  const first = connect(broker.gateway, { deadline: '1m' });
   await first.deploy(SERVICE_TASK);
   await north.caughtUp();
 
@@ -97,7 +92,7 @@ test('a request without a standby is canceled, and the second of two promoted si
   cpSync(shared, copied, { recursive: true });
   await south.start();
   await Promise.all([north, south].map((site) => site.promote('--force', '--yes')));
-  await create(connect(south.gateway), 'lost');
+  await create(connect(south.gateway, { deadline: '1m' }), 'lost');
   await south.kill();
   renameSync(copied, place('unused'));
   symlinkSync(shared, copied);

@@ -8,13 +8,15 @@
  *
  * Flags: `--count 300` cancellations, one at a time, after `--warm-up 30`.
  */
+
 import { EventEmitter, once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { createClient } from '@millrace/client';
-import { startProxyProcess } from '../broker-process.ts';
+import { asProcesses } from '../cluster/as-processes.ts';
+import { Fleet } from '../cluster/fleet.ts';
 import { TestCluster } from '../faults/cluster.ts';
 import { Histogram } from './load/histogram.ts';
 import { startProgram } from './worker/client-program.ts';
@@ -74,18 +76,14 @@ async function measureAll(via: string, address: string): Promise<void> {
 }
 
 const cluster = await TestCluster.start({ brokers: 3, partitions: 3, replicationFactor: 3 });
+const fleet = new Fleet(asProcesses(), [cluster]);
 try {
   const deployer = cluster.connect();
   await deployer.deploy({ name: 'service-task.bpmn', content: readFileSync(new URL('../models/service-task.bpmn', import.meta.url)) });
   await deployer.close();
   const [first = ''] = cluster.addresses;
   await measureAll('broker', first);
-  const proxy = await startProxyProcess(['--rest-port', '0', '--silence-timeout-ms', '10000', '--clusters', first]);
-  try {
-    await measureAll('proxy', proxy.gateway);
-  } finally {
-    await proxy.kill();
-  }
+  await measureAll('proxy', (await fleet.addProxy({ silenceTimeoutMs: 10_000 })).gateway);
 } finally {
-  await cluster.stop();
+  await fleet.stop();
 }

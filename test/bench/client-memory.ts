@@ -6,8 +6,10 @@
  *
  * Flags: `--minutes 10`, `--rate 100` (jobs per second of each program), `--max 32`.
  */
+
+import { setTimeout as wait } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { startClient, wait } from './worker/client-program.ts';
+import { startClient } from './worker/client-program.ts';
 
 const SAMPLE_MS = 15_000;
 const SAMPLES_PER_LINE = 4;

@@ -7,8 +7,10 @@
  * Flags: `--seconds 5`, `--rounds 4`, `--max 32`, and `--warm-up 2`: seconds before the measurement. A
  * virtual machine for Java compiles for half a minute when it shares its processors.
  */
+
+import { setTimeout as wait } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { startClient, wait } from './worker/client-program.ts';
+import { startClient } from './worker/client-program.ts';
 
 const { values: flags } = parseArgs({
   options: {

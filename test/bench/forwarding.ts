@@ -5,8 +5,10 @@
  *
  * Flags: `--in-flight 1,16` (commands at the same time), `--seconds 3`.
  */
+
 import { readdirSync } from 'node:fs';
 import { basename } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import type { AnyCommand, AnyRecord } from '../../broker/src/core/protocol/record.ts';
@@ -81,9 +83,9 @@ for (const inFlight of flags['in-flight'].split(',').map(Number)) {
       if (answer.kind !== 'record') throw new Error(`Expected an answer, but got ${JSON.stringify(answer)}`);
     }
   });
-  await new Promise((resolve) => setTimeout(resolve, WARM_UP_MS));
+  await sleep(WARM_UP_MS);
   const [before, cpuBefore] = [answers, process.cpuUsage()];
-  await new Promise((resolve) => setTimeout(resolve, Number(flags.seconds) * 1_000));
+  await sleep(Number(flags.seconds) * 1_000);
   const { user, system } = process.cpuUsage(cpuBefore);
   console.log(JSON.stringify({ inFlight, cpuMicrosPerCommand: Number(((user + system) / (answers - before)).toFixed(1)) }));
   isRunning = false;

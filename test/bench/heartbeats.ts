@@ -8,9 +8,10 @@
  */
 import { once } from 'node:events';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import type { Client, CreateInstanceRequest } from '@millrace/client';
-import { pause, TestCluster } from '../faults/cluster.ts';
+import { TestCluster } from '../faults/cluster.ts';
 
 const { values: flags } = parseArgs({
   options: { only: { type: 'string' }, timers: { type: 'string', default: '100000' } },

@@ -7,9 +7,11 @@
  * `--build DIR` (measures the build in another folder of this repository, to compare with it),
  * `--node-flags "..."`, `--broker-flags "..."`.
  */
+
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { ActivateJobsRequest, ActivateJobsResponse } from '@millrace/proto/gateway';
 import type { AnyCommand } from '../../broker/src/core/protocol/record.ts';
@@ -84,7 +86,7 @@ async function fill(dataDir: string, instances: number): Promise<void> {
     if (failed !== undefined) throw new Error(`Expected instances, but ${JSON.stringify(failed)}`);
     const accepted = answers.filter(({ kind }) => kind === 'record').length;
     made += accepted;
-    if (accepted < answers.length) await new Promise((done) => setTimeout(done, REPEAT_MS));
+    if (accepted < answers.length) await sleep(REPEAT_MS);
   }
   if (instances > 0) await untilAtRest();
   await broker.stop();
@@ -94,7 +96,7 @@ async function fill(dataDir: string, instances: number): Promise<void> {
 async function untilAtRest(): Promise<void> {
   for (let used = REST_CPU_MICROS; used >= REST_CPU_MICROS; ) {
     const before = process.cpuUsage();
-    await new Promise((done) => setTimeout(done, REST_MS));
+    await sleep(REST_MS);
     used = process.cpuUsage(before).user;
   }
 }
@@ -141,7 +143,7 @@ async function startAndKill(dataDir: string, instances: number) {
   const job = await takeJob(broker.gateway);
   if ((job === undefined) !== (instances === 0)) throw new Error(`Expected a job of ${instances} instances, but got ${String(job)}`);
   const first = { firstJobMs: performance.now() - before.atMs, firstJobCpuMs: broker.cpuMicros() / 1000 };
-  await new Promise((done) => setTimeout(done, IDLE_MS));
+  await sleep(IDLE_MS);
   const idle = { longestStopMs: await longestStopMs(broker), residentMb: broker.residentBytes() / 2 ** 20 };
   const { user, system } = process.cpuUsage(before.own);
   const othersMicros = machineMicros() - before.machine - broker.cpuMicros() - user - system;

@@ -13,14 +13,14 @@
  * `cpu` and `latency`), `--in-flight 128`, `--rounds 5` (pairs), `--seconds 4`, `--warm-up 15` (seconds for each cluster),
  * `--read-model off`, `--profile DIR` (writes a CPU profile of the proxy).
  */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+
 import { setTimeout as wait } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { CreateProcessInstanceRequest, PublishMessageRequest } from '@millrace/proto/gateway';
 import { FleetService, ListClustersResponse } from '@millrace/proto/v1/fleet';
-import { type BrokerProcess, startBrokerProcess, startProxyProcess } from '../broker-process.ts';
+import type { BrokerProcess } from '../broker-process.ts';
+import { asProcesses } from '../cluster/as-processes.ts';
+import { Fleet } from '../cluster/fleet.ts';
 import { type BareConnection, connectBare } from './load/bare-grpc.ts';
 import { ClosedLoop, type LoopFigures } from './load/closed-loop.ts';
 import { type Driver, deploy, drivers, gatewayPath } from './load/one-task-drivers.ts';
@@ -89,17 +89,12 @@ interface Side {
 
 /** `clusters` 0: one broker without a proxy. */
 async function startSide(clusters: number, driver: Driver, inFlight: number): Promise<Side> {
-  const folder = mkdtempSync(join(tmpdir(), 'millrace-bench-'));
-  const options = ['--read-model', flags['read-model'], '--partitions', '1', '--rest-port', '0'];
-  const brokers = await Promise.all(
-    Array.from({ length: clusters || 1 }, (_, id) =>
-      startBrokerProcess(join(folder, String(id)), [...options, '--cluster-id', String(id)]),
-    ),
-  );
+  const fleet = new Fleet(asProcesses());
+  const options = { readModel: flags['read-model'], partitions: 1, restPort: 0 };
+  const brokers = await Promise.all(Array.from({ length: clusters || 1 }, () => fleet.addCluster(options)));
   const profile = flags.profile === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${flags.profile}`];
   // All processes share a few processors, so a cluster may be late without being at fault.
-  const proxyFlags = ['--rest-port', '0', '--silence-timeout-ms', '10000', '--clusters', brokers.map(({ gateway }) => gateway).join()];
-  const proxy = clusters === 0 ? undefined : await startProxyProcess(proxyFlags, profile);
+  const proxy = clusters === 0 ? undefined : await fleet.addProxy({ silenceTimeoutMs: 10_000 }, asProcesses({ nodeFlags: profile }));
   const all = proxy === undefined ? brokers : [proxy, ...brokers];
   const { gateway } = all[0] as BrokerProcess;
   const connections = [connectBare(gateway), connectBare(gateway)];
@@ -123,7 +118,7 @@ async function startSide(clusters: number, driver: Driver, inFlight: number): Pr
       await close?.();
       for (const connection of connections) connection.close();
       for (const one of all) await one.stop();
-      rmSync(folder, { recursive: true, force: true });
+      await fleet.stop();
     },
   };
 }

@@ -7,11 +7,13 @@
  * that are created first, for `broker`), `--node-flags=--max-semi-space-size=64` (for the worker),
  * `--broker-node-flags` (for the broker), `--profile DIR` (writes CPU profiles there).
  */
+
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as wait } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { CreateProcessInstanceRequest, DeployResourceRequest } from '@millrace/proto/gateway';
@@ -64,8 +66,6 @@ async function figuresOf(program: ChildProcess): Promise<Figures> {
   const [figures] = (await once(program, 'message')) as [Figures];
   return figures;
 }
-
-const wait = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** Runs the worker against a gateway, and prints what was seen. `jobs` is how many there are. */
 async function measure(name: string, address: string, max: string, gateway: ChildProcess, jobs: number): Promise<void> {

@@ -7,9 +7,10 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Document, visit } from 'yaml';
-import { pause, TestCluster } from '../faults/cluster.ts';
+import { TestCluster } from '../faults/cluster.ts';
 import { type AlertFault, alertFaults, flagsFor, type Scene } from './alert-faults.ts';
 
 /** Time for brokers to notice a fault or its end, in milliseconds. */

@@ -3,7 +3,8 @@ import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { resolveConfig } from '../../broker/src/app/config/config.ts';
-import { LocalFleet } from '../../broker/src/app/local-fleet.suite.ts';
+import { Fleet } from '../cluster/fleet.ts';
+import { inProcess } from '../cluster/in-process.ts';
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
 
@@ -24,7 +25,7 @@ test('in Compose, each proxy names both clusters and prefers another one, and Pr
 });
 
 test('a proxy answers its probes, and has the metrics that alerts, dashboard and reference name', async () => {
-  const fleet = await LocalFleet.start(1, { readModel: 'off' });
+  const fleet = await Fleet.start(inProcess(), 1, { readModel: 'off' });
   onTestFinished(() => fleet.stop());
   const url = `http://${fleet.proxy.managementAddress}`;
 

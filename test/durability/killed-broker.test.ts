@@ -1,7 +1,9 @@
 /** Kills a real broker at random moments while a client uses it. ROUNDS=50 does it fifty times. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { type Client, createClient, type Job, MillraceError } from '@millrace/client';
 import { afterAll, expect, it } from 'vitest';
@@ -96,7 +98,7 @@ async function live(round: number): Promise<void> {
     ...Array.from({ length: CREATORS }, () => createUntil(client, end.signal)),
     ...Array.from({ length: WORKERS }, () => workUntil(client, end.signal)),
   ];
-  await new Promise((resolve) => setTimeout(resolve, LIFE_MS.least + Math.random() * (LIFE_MS.most - LIFE_MS.least)));
+  await sleep(LIFE_MS.least + Math.random() * (LIFE_MS.most - LIFE_MS.least));
   await broker.kill();
   end.abort();
   await Promise.all(load);
@@ -123,7 +125,7 @@ async function workUntil(client: Client, signal: AbortSignal): Promise<void> {
     const jobs = await activate(client, 8).catch(() => []);
     // One job is not completed, so that it has a lease when the broker is killed.
     for (const job of jobs.slice(jobs.length > 4 ? 1 : 0)) if ((await complete(client, job)) === 'unknown') return;
-    if (jobs.length === 0) await new Promise((resolve) => setTimeout(resolve, 5));
+    if (jobs.length === 0) await sleep(5);
   }
 }
 
@@ -194,7 +196,7 @@ async function collectOpen(client: Client): Promise<SeenJob[]> {
     open.push(...more);
     if (more.length > 0) continue;
     if (promises.violations(open).length === 0 || performance.now() > untilMs) return open;
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    await sleep(50);
   }
 }
 

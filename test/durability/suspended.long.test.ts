@@ -1,46 +1,24 @@
 /** A real broker is killed, and then restored, while an instance and a process are suspended. The command `millrace` drives it. */
 
-import { execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { createClient, type Job } from '@millrace/client';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { firstPage } from '../../broker/src/cli/questions/first-page.ts';
 import { file, message, referring, withBoundary } from '../../broker/src/core/model/testing/bpmn-xml.ts';
-import { freePorts } from '../../broker/src/shell/platform/free-ports.ts';
+import { asProcesses, runCommand } from '../cluster/as-processes.ts';
+import { startCluster } from '../cluster/cluster.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../bin/millrace.js', import.meta.url));
 const WAIT = { timeout: 60_000, interval: 200 };
 const MODEL = file(withBoundary(referring('message', 'm'), { cancelActivity: 'false' }), message('m', 'note', '=id'));
 
-/** Resolves with a function that kills the broker, once that is ready. */
-async function startBroker(dataDir: string, port: number): Promise<() => Promise<unknown>> {
-  const flags = ['--data-dir', dataDir, '--port', String(port), '--management-port', '0', '--rest-port', '0', '--partitions', '2'];
-  const child = spawn(process.execPath, [PROGRAM, 'broker', ...flags], { stdio: ['ignore', 'pipe', 'pipe'] });
-  const ended = once(child, 'close');
-  const kill = (): Promise<unknown> => {
-    child.kill('SIGKILL');
-    return ended;
-  };
-  onTestFinished(async () => void (await kill()));
-  let output = '';
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (part: Buffer) => (output += part.toString()));
-  await vi.waitFor(() => expect(output).toContain('ready'), WAIT);
-  return kill;
-}
-
 test('suspensions, and what was held, outlast a kill and a restore', { timeout: 300_000 }, async () => {
-  const dataDir = mkdtempSync(join(tmpdir(), 'millrace-suspended-'));
-  onTestFinished(() => rmSync(dataDir, { recursive: true, force: true }));
-  const [port = 0] = await freePorts(1);
-  const address = `127.0.0.1:${port}`;
-  const millrace = async (...argv: string[]): Promise<string> =>
-    (await promisify(execFile)(process.execPath, [PROGRAM, ...argv, '--address', address])).stdout;
-  const kill = await startBroker(dataDir, port);
+  const cluster = await startCluster(asProcesses(), { flags: { restPort: 0, partitions: 2 } });
+  onTestFinished(() => cluster.stop());
+  const address = cluster.broker(0).gateway;
+  const millrace = (...argv: string[]): Promise<string> => runCommand([address], argv);
   const before = createClient({ address, env: {} });
   await before.deploy([{ name: 'process.bpmn', content: MODEL }]);
   const { processInstanceKey } = await before.createInstance({ processId: 'process', variables: { id: 'a' }, businessId: 'A' });
@@ -53,9 +31,9 @@ test('suspensions, and what was held, outlast a kill and a restore', { timeout: 
   await before.suspend({ processId: 'process' });
   await before.createInstance({ processId: 'process', variables: { id: 'b' }, businessId: 'B' });
   await before.close();
-  await kill();
+  await cluster.broker(0).kill();
 
-  const killAgain = await startBroker(dataDir, port);
+  await cluster.startBroker(0);
   const after = createClient({ address, env: {} });
   onTestFinished(() => after.close());
   const states = async (): Promise<readonly string[]> => {
@@ -64,9 +42,9 @@ test('suspensions, and what was held, outlast a kill and a restore', { timeout: 
   };
   await vi.waitFor(async () => expect(await states()).toEqual(['SUSPENDED', 'SUSPENDED']), WAIT);
   expect(await millrace('suspended')).toMatch(/process +process .*\ninstance +\d+ \(process\) .*wrong address/);
-  await killAgain();
-  await promisify(execFile)(process.execPath, [PROGRAM, 'restore', '--data-dir', dataDir]);
-  await startBroker(dataDir, port);
+  await cluster.broker(0).kill();
+  await promisify(execFile)(process.execPath, [PROGRAM, 'restore', '--data-dir', cluster.dataDir(0)]);
+  await cluster.startBroker(0);
   await vi.waitFor(() => after.resumeCluster(), WAIT);
   await vi.waitFor(async () => expect(await states()).toEqual(['SUSPENDED', 'SUSPENDED']), WAIT);
   expect(await millrace('resume', '--process', 'process')).toContain('Process process is resumed');

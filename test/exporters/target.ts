@@ -1,7 +1,9 @@
 /** What a run against a real target needs: the server, and the ids of the records in it. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 /** A server that records are exported to. */
 export interface Target {
@@ -56,7 +58,7 @@ export async function eventually<T>(look: () => Promise<T>, what: string): Promi
       return await look();
     } catch (error) {
       if (performance.now() > endMs) throw new Error(`${what}: ${String(error)}`);
-      await new Promise((resolve) => setTimeout(resolve, 200));
+      await sleep(200);
     }
   }
 }

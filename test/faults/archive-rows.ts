@@ -2,9 +2,10 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { succeeds } from '../archive/program.ts';
 import { hasS3Server, NO_S3_SERVER, startS3Server } from '../archive/s3-server.ts';
-import { pause, TestCluster } from './cluster.ts';
+import { TestCluster } from './cluster.ts';
 import { DisasterLoad } from './disaster.ts';
 import type { Result } from './load.ts';
 import { type StandaloneRow, THREE } from './row.ts';

@@ -1,6 +1,8 @@
 /** Brokers that are killed, stand still, or lose their data. */
+
+import { setTimeout as pause } from 'node:timers/promises';
 import { createClient, MillraceError } from '@millrace/client';
-import { pause, type TestCluster } from './cluster.ts';
+import type { TestCluster } from './cluster.ts';
 import { nextLeader, nextPartition, othersThan, type Row, type Running, THREE } from './row.ts';
 
 const FIVE = { brokers: 5, partitions: 3, replicationFactor: 5 };

@@ -3,10 +3,12 @@
  * stops for good. Afterwards the others restart one after the other. Nothing that was acknowledged is lost, and
  * who waits for a result gets it.
  */
+
+import { setTimeout as pause } from 'node:timers/promises';
 import { type Client, createClient, MillraceError } from '@millrace/client';
 import { afterAll, expect, it } from 'vitest';
 import type { BrokerProcess } from '../broker-process.ts';
-import { pause, TestCluster } from './cluster.ts';
+import { TestCluster } from './cluster.ts';
 
 const PARTITIONS = 3;
 /** Pause between two instances of one client, in milliseconds. */

@@ -1,13 +1,12 @@
-/** Starts a cluster of real brokers on this machine, and kills, stops and restarts them. */
-import { execFile } from 'node:child_process';
-import { createWriteStream, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+/** A cluster of broker processes, with the faults that tests cause and the changes that operators make. */
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
+import { setTimeout as pause } from 'node:timers/promises';
 import { type Client, createClient, type Duration, MillraceError } from '@millrace/client';
-import { freePorts } from '../../broker/src/shell/platform/free-ports.ts';
-import { type BrokerProcess, startBrokerProcess, startGatewayProcess } from '../broker-process.ts';
+import { asProcesses, runCommand, type ServerProcess } from '../cluster/as-processes.ts';
+import { mergeFlags } from '../cluster/backend.ts';
+import { Cluster } from '../cluster/cluster.ts';
+import { until } from '../cluster/until.ts';
 import { Links } from './links.ts';
 
 /** Longest wait until every partition has a leader and all its replicas, in milliseconds. */
@@ -15,15 +14,11 @@ const WHOLE_MS_MAX = 60_000;
 const POLL_MS = 50;
 /** Longest wait until a broker under load has used its faulty disk, in milliseconds. */
 const FAULT_MS_MAX = 10_000;
-/** Gateway, connections of other brokers, management. */
-const PORTS_OF_BROKER = 3;
 /**
  * Where brokers reach each other when their connections can fail. They listen on 127.0.0.1. Linux has
  * this address; on macOS, `sudo ifconfig lo0 alias 127.0.0.2` adds it.
  */
 const LINKS_HOST = '127.0.0.2';
-
-const program = fileURLToPath(new URL('../../broker/dist/main.js', import.meta.url));
 
 /** What a cluster is started with. */
 export interface ClusterOptions {
@@ -57,39 +52,36 @@ export interface MachineFaults {
   readonly clockDrift?: number;
 }
 
-/** A cluster of broker processes. */
-export class TestCluster {
+/** A cluster of broker processes, without a read model unless the flags ask for one. */
+export class TestCluster extends Cluster<ServerProcess> {
   readonly links = new Links();
   readonly #options: ClusterOptions;
-  /** Has the data of all brokers, and what they log. */
-  readonly folder = mkdtempSync(join(tmpdir(), 'millrace-cluster-'));
-  #ports: readonly number[];
-  readonly #brokers = new Map<number, BrokerProcess>();
   /** The brokers that have changed their program. Undefined: that of this build. */
   readonly #programs = new Map<number, string | undefined>();
-  /** Brokers that were added to the first ones. */
-  #added = 0;
   #retired = 0;
   /** Number of partitions, with those that were added. */
   #partitionCount: number;
 
-  private constructor(options: ClusterOptions, ports: readonly number[]) {
+  private constructor(options: ClusterOptions) {
+    const { brokers, partitions, replicationFactor, flags, flagsOf, faulty } = options;
+    super(asProcesses(), {
+      brokers,
+      flags: { partitions, replicationFactor },
+      flagsOf: (node) => mergeFlags({ readModel: 'off' }, flags, flagsOf?.(node)),
+      peerHost: faulty === 'links' ? LINKS_HOST : undefined,
+    });
     this.#options = options;
-    this.#ports = ports;
-    this.#partitionCount = options.partitions;
+    this.#partitionCount = partitions;
   }
 
   /** Starts all brokers, and resolves when every partition has all its replicas. */
   static async start(options: ClusterOptions): Promise<TestCluster> {
-    const cluster = new TestCluster(options, await freePorts(options.brokers * PORTS_OF_BROKER));
+    const cluster = new TestCluster(options);
+    await cluster.reservePorts();
     if (options.faulty === 'links') await cluster.#openLinks();
-    await Promise.all(cluster.nodes.map((node) => cluster.startBroker(node)));
+    await cluster.startAll();
     await cluster.whole();
     return cluster;
-  }
-
-  get nodes(): readonly number[] {
-    return Array.from({ length: this.#options.brokers + this.#added }, (_, node) => node);
   }
 
   /** See {@link ClusterOptions.program}. */
@@ -99,30 +91,19 @@ export class TestCluster {
 
   /** The gateways of all brokers, also of those that are down. */
   get addresses(): readonly string[] {
-    return this.nodes.map((node) => `127.0.0.1:${this.#ports[node * PORTS_OF_BROKER]}`);
+    return this.nodes.map((node) => `127.0.0.1:${this.fixedPort(node, 'port')}`);
   }
 
   connect(deadline: Duration = '20s'): Client {
     return createClient({ addresses: this.addresses, deadline, env: {} });
   }
 
-  async startBroker(node: number): Promise<void> {
-    const [port, internalPort, managementPort] = this.#ports.slice(node * PORTS_OF_BROKER);
-    const ports = { port, 'internal-port': internalPort, 'management-port': managementPort };
-    const { faulty, flags: further, nodeFlags = [] } = this.#options;
-    const flags = { ...this.#commonFlags, 'node-id': node, ...ports, 'read-model': 'off', ...further, ...this.#options.flagsOf?.(node) };
+  override startBroker(node: number): Promise<ServerProcess> {
+    const { faulty, nodeFlags = [] } = this.#options;
     const shim = `${new URL('faulty-machine.mjs', import.meta.url)}?faults=${encodeURIComponent(this.#faultsFile(node))}`;
     const imports = faulty === 'machines' ? ['--import', shim] : [];
-    const build = this.#programs.has(node) ? this.#programs.get(node) : this.#options.program;
-    const broker = await startBrokerProcess(this.dataDir(node), textOf(flags), [...nodeFlags, ...imports], build);
-    const log = createWriteStream(join(this.folder, `broker-${node}.log`), { flags: 'a' });
-    for (const output of [broker.child.stdout, broker.child.stderr]) output?.pipe(log, { end: false });
-    broker.child.once('close', () => log.end());
-    this.#brokers.set(node, broker);
-  }
-
-  dataDir(node: number): string {
-    return join(this.folder, String(node));
+    const program = this.#programs.has(node) ? this.#programs.get(node) : this.#options.program;
+    return super.startBroker(node, asProcesses({ nodeFlags: [...nodeFlags, ...imports], program }));
   }
 
   /** Replaces the faults of a machine. They end when its broker is started again. */
@@ -134,11 +115,7 @@ export class TestCluster {
 
   /** Resolves when a disk has failed as it was told. Otherwise a row would prove nothing. */
   async machineHasFailed(node: number): Promise<void> {
-    for (let waitedMs = 0; !existsSync(`${this.#faultsFile(node)}.caused`); waitedMs += POLL_MS) {
-      if (waitedMs > FAULT_MS_MAX)
-        throw new Error(`Expected that the disk of broker ${node} fails, but the broker did not use it for ${FAULT_MS_MAX} ms`);
-      await pause(POLL_MS);
-    }
+    await until(() => existsSync(`${this.#faultsFile(node)}.caused`), FAULT_MS_MAX, `that broker ${node} uses its faulty disk`);
   }
 
   #faultsFile(node: number): string {
@@ -146,35 +123,8 @@ export class TestCluster {
   }
 
   async #openLinks(): Promise<void> {
-    const ports = this.nodes.map((node) => this.#ports[node * PORTS_OF_BROKER + 1] ?? 0);
+    const ports = this.nodes.map((node) => this.fixedPort(node, 'internal-port'));
     await Promise.all(ports.map((port, node) => this.links.forward(String(node), { host: LINKS_HOST, port }, { host: '127.0.0.1', port })));
-  }
-
-  /** Starts a gateway that runs alone. Whoever starts it must kill it. */
-  startGateway(): Promise<BrokerProcess> {
-    return startGatewayProcess(textOf(this.#commonFlags));
-  }
-
-  get #commonFlags(): Readonly<Record<string, string | number>> {
-    const { partitions, replicationFactor, faulty } = this.#options;
-    const host = faulty === 'links' ? LINKS_HOST : '127.0.0.1';
-    const contactPoints = this.nodes.map((node) => `${host}:${this.#ports[node * PORTS_OF_BROKER + 1]}`).join(',');
-    return {
-      'cluster-size': this.nodes.length,
-      partitions,
-      'replication-factor': replicationFactor,
-      'contact-points': contactPoints,
-      'advertise-host': host,
-    };
-  }
-
-  /** Starts one more broker. It has no replicas until it gets some. Resolves with its node id. */
-  async addBroker(): Promise<number> {
-    const node = this.nodes.length;
-    this.#ports = [...this.#ports, ...(await freePorts(PORTS_OF_BROKER))];
-    this.#added++;
-    await this.startBroker(node);
-    return node;
   }
 
   /** Adds partitions, and resolves when clients can use them. */
@@ -191,9 +141,8 @@ export class TestCluster {
   }
 
   /** Runs `millrace` as an operator does, and resolves with what it prints. */
-  async command(...words: readonly string[]): Promise<string> {
-    const { stdout } = await promisify(execFile)(process.execPath, [program, ...words, '--address', this.addresses.join(',')]);
-    return stdout;
+  command(...words: readonly string[]): Promise<string> {
+    return runCommand(this.addresses, words);
   }
 
   /** Spreads the replicas over all brokers. An operator repeats the command when brokers fail. */
@@ -230,19 +179,13 @@ export class TestCluster {
   /** Resolves when no messages are on their way to partitions that were added. */
   async messagesMoved(): Promise<void> {
     const client = this.connect();
-    const isMoving = async (): Promise<boolean> => (await client.clusterState()).messageMove !== undefined;
-    for (let waitedMs = 0; await isMoving(); waitedMs += POLL_MS) {
-      if (waitedMs > WHOLE_MS_MAX)
-        throw new Error(`Expected all messages on their new partitions, but they still move after ${WHOLE_MS_MAX} ms`);
-      await pause(POLL_MS);
-    }
+    await until(async () => (await client.clusterState()).messageMove === undefined, WHOLE_MS_MAX, 'all messages on their new partitions');
     await client.close();
   }
 
   /** Stops a broker for good, as an operator does. */
   async retire(node: number): Promise<void> {
-    await this.broker(node).stop();
-    this.#brokers.delete(node);
+    await this.stopBroker(node);
     this.#retired++;
   }
 
@@ -265,23 +208,18 @@ export class TestCluster {
   }
 
   async ready(node: number): Promise<void> {
-    for (const untilMs = performance.now() + WHOLE_MS_MAX; ; await pause(POLL_MS)) {
+    let text = '';
+    const isReady = async (): Promise<boolean> => {
       const answer = await fetch(`http://${this.broker(node).management}/health/ready`);
-      const text = await answer.text();
-      if (answer.ok) return;
-      if (performance.now() > untilMs) throw new Error(`Expected broker ${node} to become ready, but it says: ${text}`);
-    }
-  }
-
-  broker(node: number): BrokerProcess {
-    const broker = this.#brokers.get(node);
-    if (broker === undefined) throw new Error(`Expected broker ${node} to run`);
-    return broker;
+      text = await answer.text();
+      return answer.ok;
+    };
+    await until(isReady, WHOLE_MS_MAX, () => `broker ${node} to be ready, but it says: ${text}`);
   }
 
   async kill(node: number): Promise<void> {
     const broker = this.broker(node);
-    this.#brokers.delete(node);
+    this.forget(node);
     await broker.kill();
   }
 
@@ -303,7 +241,7 @@ export class TestCluster {
 
   /** The broker that leads a partition, as the brokers that run see it; undefined if none does. */
   async leaderOf(partition: number): Promise<number | undefined> {
-    for (const { management } of this.#brokers.values()) {
+    for (const { management } of this.brokers) {
       const view = await viewOf(management);
       const leader = view?.brokers.find(
         ({ partitions, alive }) => alive && partitions.some(({ id, role }) => id === partition && role === 'leader'),
@@ -315,14 +253,14 @@ export class TestCluster {
 
   /** The highest term of a partition that a broker knows. Each election begins a new one. */
   async termOf(partition: number): Promise<number> {
-    const views = await Promise.all([...this.#brokers.values()].map(({ management }) => viewOf(management)));
+    const views = await Promise.all(this.brokers.map(({ management }) => viewOf(management)));
     const replicas = views.flatMap((view) => view?.brokers ?? []).flatMap(({ partitions }) => partitions);
     return Math.max(0, ...replicas.filter(({ id }) => id === partition).map(({ term }) => term));
   }
 
   /** The brokers that have a replica of a partition, as the brokers that run see it. */
   async replicasOf(partition: number): Promise<readonly number[]> {
-    const views = await Promise.all([...this.#brokers.values()].map(({ management }) => viewOf(management)));
+    const views = await Promise.all(this.brokers.map(({ management }) => viewOf(management)));
     const brokers = views.find((view) => view !== undefined)?.brokers ?? [];
     return brokers.filter(({ partitions }) => partitions.some(({ id }) => id === partition)).map(({ nodeId }) => nodeId);
   }
@@ -331,27 +269,24 @@ export class TestCluster {
   async whole(): Promise<void> {
     const { replicationFactor } = this.#options;
     const partitions = this.#partitionCount;
-    const untilMs = performance.now() + WHOLE_MS_MAX;
-    for (;;) {
-      const views = await Promise.all([...this.#brokers.values()].map(({ management }) => viewOf(management)));
-      const isWhole = (view: View | undefined): boolean => {
-        const replicas = view?.brokers.filter(({ alive }) => alive).flatMap((broker) => broker.partitions) ?? [];
-        const leaders = new Set(replicas.flatMap(({ id, role }) => (role === 'leader' ? [id] : [])));
-        // A learner has no vote yet, and an inactive member has lost its data: both count as a broker that is down.
-        const voters = replicas.filter(({ role }) => role !== 'learner' && role !== 'inactive');
-        return leaders.size === partitions && voters.length === partitions * replicationFactor;
-      };
-      if (views.length === this.nodes.length - this.#retired && views.every(isWhole)) return;
-      if (performance.now() > untilMs) throw new Error(`Expected a whole cluster, but it is: ${JSON.stringify(views)}`);
-      await pause(POLL_MS);
-    }
+    const isWhole = (view: View | undefined): boolean => {
+      const replicas = view?.brokers.filter(({ alive }) => alive).flatMap((broker) => broker.partitions) ?? [];
+      const leaders = new Set(replicas.flatMap(({ id, role }) => (role === 'leader' ? [id] : [])));
+      // A learner has no vote yet, and an inactive member has lost its data: both count as a broker that is down.
+      const voters = replicas.filter(({ role }) => role !== 'learner' && role !== 'inactive');
+      return leaders.size === partitions && voters.length === partitions * replicationFactor;
+    };
+    let views: readonly (View | undefined)[] = [];
+    const areWhole = async (): Promise<boolean> => {
+      views = await Promise.all(this.brokers.map(({ management }) => viewOf(management)));
+      return views.length === this.nodes.length - this.#retired && views.every(isWhole);
+    };
+    await until(areWhole, WHOLE_MS_MAX, () => `a whole cluster, but it is: ${JSON.stringify(views)}`);
   }
 
-  /** Ends all processes. Their data is removed, unless somebody wants to look at it. */
-  async stop({ keepsData = false } = {}): Promise<void> {
-    await Promise.all([...this.#brokers.values()].map((broker) => broker.kill()));
+  override async stop(options?: { readonly keepsData?: boolean }): Promise<void> {
+    await super.stop(options);
     await this.links.close();
-    if (!keepsData) rmSync(this.folder, { recursive: true, force: true });
   }
 }
 
@@ -371,12 +306,4 @@ async function viewOf(management: string): Promise<View | undefined> {
   } catch {
     return undefined;
   }
-}
-
-export function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
-}
-
-function textOf(flags: Readonly<Record<string, string | number | readonly string[] | undefined>>): string[] {
-  return Object.entries(flags).flatMap(([name, value]) => [value].flat().flatMap((one) => [`--${name}`, String(one)]));
 }

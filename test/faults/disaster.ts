@@ -2,8 +2,9 @@
  * Clients of a cluster that loses all its disks, and what must be true after its restore. Each instance waits for a message,
  * mostly of another partition, and then has a job.
  */
+
+import { setTimeout as pause } from 'node:timers/promises';
 import { type Client, type Job, MillraceError } from '@millrace/client';
-import { pause } from './cluster.ts';
 import type { Result } from './load.ts';
 import { outcomeOf } from './outcome.ts';
 

@@ -1,8 +1,9 @@
 /** Exporters whose target is down. */
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { pause, type TestCluster } from './cluster.ts';
+import type { TestCluster } from './cluster.ts';
 import { nextLeader, type Row, THREE } from './row.ts';
 
 /** How long the target is down, in milliseconds. */

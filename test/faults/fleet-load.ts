@@ -2,9 +2,10 @@
  * Clients and workers of a fleet. Instances are created at a fixed rate, whether or not earlier calls have an answer, as
  * independent users do. Half of them wait for a message, which mostly goes to another cluster than theirs.
  */
+
+import { setTimeout as pause } from 'node:timers/promises';
 import { type Client, type Duration, type Job, MillraceError } from '@millrace/client';
 import type { Outcome } from '../durability/promises.ts';
-import { pause } from './cluster.ts';
 import { type JobSource, jobSources, type LoadVariables } from './job-sources.ts';
 import { Ledger } from './ledger.ts';
 import { outcomeOf } from './outcome.ts';

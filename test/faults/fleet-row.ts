@@ -1,6 +1,7 @@
 /** Runs a fleet under load, and checks at the end that every instance has ended once. */
+
+import { setTimeout as pause } from 'node:timers/promises';
 import type { Client } from '@millrace/client';
-import { pause } from './cluster.ts';
 import { type FleetOptions, TestFleet } from './fleet.ts';
 import { FleetLoad, type FleetLoadOptions } from './fleet-load.ts';
 import type { RowResult } from './row.ts';

@@ -1,5 +1,5 @@
 /** Sites and proxies of a fleet that fail, and a cluster that is replaced. README.md says how clients reach the survivor. */
-import { pause } from './cluster.ts';
+import { setTimeout as pause } from 'node:timers/promises';
 import type { TestFleet } from './fleet.ts';
 import { rateOf, recoveryMs } from './fleet-outage.ts';
 import { allWork, type Findings, type RunningFleet, runInFleet, until } from './fleet-row.ts';

@@ -1,34 +1,29 @@
 /** Starts a fleet of real processes on this machine. Each site has a single broker with its history, and a proxy. */
-import { execFile } from 'node:child_process';
-import { createWriteStream, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { type Client, createClient } from '@millrace/client';
 import { freePorts } from '../../broker/src/shell/platform/free-ports.ts';
-import { type BrokerProcess, startProxyProcess } from '../broker-process.ts';
+import type { BrokerProcess } from '../broker-process.ts';
+import { asProcesses, runCommand, type ServerProcess } from '../cluster/as-processes.ts';
+import type { Flags } from '../cluster/backend.ts';
+import { Fleet } from '../cluster/fleet.ts';
 import { type ClusterOptions, TestCluster } from './cluster.ts';
-
-const program = fileURLToPath(new URL('../../broker/dist/main.js', import.meta.url));
 
 export interface FleetOptions {
   /** One for each site. Its index is the number of the site and the id of its cluster, unless its flags name another id. */
   readonly clusters: readonly Partial<ClusterOptions>[];
   /** Further flags of all proxies. */
-  readonly proxyFlags?: readonly string[];
+  readonly proxyFlags?: Flags;
 }
 
 export class TestFleet {
+  readonly #fleet: Fleet<ServerProcess>;
   readonly #clusters: readonly TestCluster[];
-  readonly #proxyFlags: readonly string[];
+  readonly #proxyFlags: Flags;
   /** By site. A proxy keeps its port when it starts again. */
   readonly #proxyPorts: readonly number[];
   readonly #proxies = new Map<number, BrokerProcess>();
-  /** Has what the proxies log. */
-  readonly #folder = mkdtempSync(join(tmpdir(), 'millrace-proxies-'));
 
-  private constructor(clusters: readonly TestCluster[], proxyPorts: readonly number[], proxyFlags: readonly string[]) {
+  private constructor(clusters: readonly TestCluster[], proxyPorts: readonly number[], proxyFlags: Flags) {
+    this.#fleet = new Fleet(asProcesses(), clusters);
     this.#clusters = clusters;
     this.#proxyPorts = proxyPorts;
     this.#proxyFlags = proxyFlags;
@@ -44,7 +39,7 @@ export class TestFleet {
       const own = { 'cluster-id': String(site), 'read-model': 'sqlite', 'rest-port': '0', ...flags };
       clusters.push(await TestCluster.start({ brokers: 1, partitions: 1, replicationFactor: 1, ...rest, flags: own }));
     }
-    const fleet = new TestFleet(clusters, await freePorts(clusters.length), options.proxyFlags ?? []);
+    const fleet = new TestFleet(clusters, await freePorts(clusters.length), options.proxyFlags ?? {});
     let keepsData = true;
     try {
       const result = await run(fleet);
@@ -83,12 +78,7 @@ export class TestFleet {
   /** The first proxy founds the fleet with the clusters of the sites `known`. The first of them becomes the home. */
   async startProxy(site: number, known = this.sites): Promise<void> {
     const clusters = known.flatMap((other) => this.cluster(other).addresses).join(',');
-    const own = ['--port', String(this.#proxyPorts[site]), '--rest-port', '0', '--clusters', clusters];
-    const proxy = await startProxyProcess([...own, ...this.#proxyFlags]);
-    const log = createWriteStream(join(this.#folder, `proxy-${site}.log`), { flags: 'a' });
-    for (const output of [proxy.child.stdout, proxy.child.stderr]) output?.pipe(log, { end: false });
-    proxy.child.once('close', () => log.end());
-    this.#proxies.set(site, proxy);
+    this.#proxies.set(site, await this.#fleet.addProxy({ port: this.#proxyPorts[site], clusters, ...this.#proxyFlags }));
   }
 
   async killProxy(site: number): Promise<void> {
@@ -114,15 +104,12 @@ export class TestFleet {
   }
 
   /** Runs `millrace` against the proxies as an operator does, and resolves with what it prints. */
-  async command(...words: readonly string[]): Promise<string> {
-    const { stdout } = await promisify(execFile)(process.execPath, [program, ...words, '--address', this.#proxyAddresses.join(',')]);
-    return stdout;
+  command(...words: readonly string[]): Promise<string> {
+    return runCommand(this.#proxyAddresses, words);
   }
 
   async #stop(keepsData: boolean): Promise<void> {
-    await Promise.all([...this.#proxies.values()].map((proxy) => proxy.kill()));
-    await Promise.all(this.#clusters.map((cluster) => cluster.stop({ keepsData })));
-    if (keepsData) console.log(`The data and the logs are in ${[this.#folder, ...this.#clusters.map(({ folder }) => folder)].join(', ')}`);
-    else rmSync(this.#folder, { recursive: true });
+    await this.#fleet.stop({ keepsData });
+    if (keepsData) console.log(`The data and the logs are in ${[this.#fleet, ...this.#clusters].map(({ folder }) => folder).join(', ')}`);
   }
 }

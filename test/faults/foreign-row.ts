@@ -15,7 +15,7 @@ const IN_FLIGHT = 5;
 /** Above a minute, so that a job that is leased to nobody counts as lost. */
 const LEASE_MS = 600_000;
 /** No cluster fails in this row, and on a busy machine a broker can stand still for over a second. */
-const PATIENT = ['--silence-timeout-ms', '5000'];
+const PATIENT = { 'silence-timeout-ms': 5_000 };
 
 /** Takes jobs at the old cluster's own address. Resolves with a function that completes them, with the same keys, elsewhere. */
 async function takeJobs({ ledger }: FleetLoad, direct: Client): Promise<(later: Client) => Promise<void>> {

@@ -3,9 +3,9 @@
  * and a program in Go says whether the answers fit one order of the commands; see histories/.
  */
 import { spawn, spawnSync } from 'node:child_process';
+import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { type Client, MillraceError } from '@millrace/client';
-import { pause } from './cluster.ts';
 import type { Result, Workload } from './load.ts';
 import { outcomeOf } from './outcome.ts';
 

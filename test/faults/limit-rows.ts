@@ -1,8 +1,10 @@
 /** Limits of a job type in a real cluster, as the handlers of two workers see them. */
+
+import { setTimeout as pause } from 'node:timers/promises';
 import type { Client } from '@millrace/client';
 import { worker } from '@millrace/worker';
 import { straightProcess } from '../bench/load/straight-process.ts';
-import { pause, TestCluster } from './cluster.ts';
+import { TestCluster } from './cluster.ts';
 import { until } from './fleet-row.ts';
 import { type FleetRow, type RowResult, THREE } from './row.ts';
 

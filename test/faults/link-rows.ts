@@ -1,5 +1,6 @@
 /** Connections between brokers that are cut, slow or reset. */
-import { type ClusterOptions, pause, type TestCluster } from './cluster.ts';
+import { setTimeout as pause } from 'node:timers/promises';
+import type { ClusterOptions, TestCluster } from './cluster.ts';
 import { nextLeader, othersThan, type Row, type Running, THREE, withFewTerms } from './row.ts';
 
 const LINKS: ClusterOptions = { ...THREE, faulty: 'links' };

@@ -4,8 +4,8 @@
  */
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { setTimeout as pause } from 'node:timers/promises';
 import { type Client, type Job, MillraceError } from '@millrace/client';
-import { pause } from './cluster.ts';
 import { type JobSource, jobSources, type LoadVariables } from './job-sources.ts';
 import { type LabelledJob, Ledger } from './ledger.ts';
 import { outcomeOf } from './outcome.ts';

@@ -1,5 +1,6 @@
 /** Disks that fail, wait or are full, and clocks that jump. */
-import { type ClusterOptions, type MachineFaults, pause } from './cluster.ts';
+import { setTimeout as pause } from 'node:timers/promises';
+import type { ClusterOptions, MachineFaults } from './cluster.ts';
 import { nextLeader, nextPartition, type Row, THREE, withFewTerms } from './row.ts';
 
 const MACHINES: ClusterOptions = { ...THREE, faulty: 'machines' };

@@ -1,8 +1,9 @@
 /** Instances that move to another cluster while processes are killed, and while a worker of others holds their jobs. */
+
+import { setTimeout as pause } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Client } from '@millrace/client';
 import { ZBClient } from 'zeebe-node';
-import { pause } from './cluster.ts';
 import { TestFleet } from './fleet.ts';
 import { FleetLoad } from './fleet-load.ts';
 import { lastingProblem, longestPauseMs, until } from './fleet-row.ts';

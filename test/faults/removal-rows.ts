@@ -1,10 +1,12 @@
 /** A cluster is scaled in, and out again. */
+
 import assert from 'node:assert/strict';
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import type { Client, PartitionRemoval } from '@millrace/client';
 import { partitionFolder } from '../../broker/src/app/data-folder.ts';
-import { pause } from './cluster.ts';
+import { until } from '../cluster/until.ts';
 import { gotTheSame, TWO_EXPORTERS } from './exporter-rows.ts';
 import { partitionOf } from './load.ts';
 import { type Row, type Running, THREE } from './row.ts';
@@ -18,7 +20,6 @@ const LEFT_AT_KILL = 0.8;
 /** Longer than a change of the routing takes to settle, in milliseconds. */
 const JUMP_MS = 62 * 60_000;
 const STEP_MS_MAX = 90_000;
-const LOOK_MS = 20;
 
 export const removalRows: readonly Row[] = [
   {
@@ -53,14 +54,14 @@ async function drain({ cluster, round, works }: Running, client: Client): Promis
   const before = (await client.removePartitions({ partitionCount: REMOVED - 1, dryRun: true }))?.instances ?? 0;
   await cluster.removePartition();
   if (hitsInstances)
-    await until(client, 'instances move', (removal) => {
+    await awaitRemoval(client, 'instances move', (removal) => {
       assert(removal?.drained === false, 'Expected to kill a leader while instances move, but they were too fast');
       return removal.instances < LEFT_AT_KILL * before;
     });
   await cluster.kill(leader);
   await works();
   await cluster.startBroker(leader);
-  await until(client, 'all work has moved', (removal) => removal?.drained === true);
+  await awaitRemoval(client, 'all work has moved', (removal) => removal?.drained === true);
   assert.match(await cluster.command('admin', 'remove-partitions', String(REMOVED - 1)), /all work has moved/);
   await Promise.all(cluster.nodes.map((node) => cluster.ready(node)));
 }
@@ -71,7 +72,7 @@ async function deleteWithoutOne(running: Running, client: Client): Promise<void>
   const switches = cluster.nodes.map((node) => join(cluster.dataDir(node), 'exporters', 'unsteady', 'down'));
   for (const path of switches) writeFileSync(path, '');
   for (const node of cluster.nodes) cluster.setMachineFaults(node, { clockOffsetMs: JUMP_MS });
-  await until(
+  await awaitRemoval(
     client,
     'only the exporter is late',
     (removal) => removal?.waits.join() === `exporter unsteady lacks records of partition ${REMOVED}`,
@@ -80,30 +81,31 @@ async function deleteWithoutOne(running: Running, client: Client): Promise<void>
   await cluster.kill(absent);
   await running.works();
   for (const path of switches) rmSync(path);
-  await until(client, 'the partition is deleted', (removal) => removal === undefined);
+  await awaitRemoval(client, 'the partition is deleted', (removal) => removal === undefined);
   await gotTheSame(cluster, REMOVED);
   await cluster.startBroker(absent);
   cluster.setMachineFaults(absent, { clockOffsetMs: JUMP_MS });
-  await until(client, 'its folders are gone', () =>
+  await awaitRemoval(client, 'its folders are gone', () =>
     cluster.nodes.every((node) => !existsSync(partitionFolder(cluster.dataDir(node), REMOVED))),
   );
   await cluster.whole();
   await cluster.ready(absent);
 }
 
-async function until(client: Client, what: string, isReached: (removal: PartitionRemoval | undefined) => boolean): Promise<void> {
-  for (const endMs = performance.now() + STEP_MS_MAX; ; await pause(LOOK_MS)) {
-    const removal = await client.partitionRemoval().catch(String);
-    if (typeof removal !== 'string' && isReached(removal)) return;
-    assert(performance.now() < endMs, `Expected that ${what}, but the removal is: ${JSON.stringify(removal)}`);
-  }
+async function awaitRemoval(client: Client, what: string, isReached: (removal: PartitionRemoval | undefined) => boolean): Promise<void> {
+  let removal: PartitionRemoval | string | undefined;
+  const check = async (): Promise<boolean> => {
+    removal = await client.partitionRemoval().catch(String);
+    return typeof removal !== 'string' && isReached(removal);
+  };
+  await until(check, STEP_MS_MAX, () => `that ${what}, but the removal is: ${JSON.stringify(removal)}`);
 }
 
 /** Signals go to the partitions in turn, and leave nothing behind. */
-async function keyOfRemoved(client: Client): Promise<bigint> {
-  for (const endMs = performance.now() + STEP_MS_MAX; ; await pause(LOOK_MS)) {
+function keyOfRemoved(client: Client): Promise<bigint> {
+  const probe = async (): Promise<bigint | false> => {
     const { signalKey: key } = await client.broadcastSignal({ signalName: 'probe' });
-    if (partitionOf(key) === REMOVED) return BigInt(key);
-    assert(performance.now() < endMs, `Expected that partition ${REMOVED} gets work`);
-  }
+    return partitionOf(key) === REMOVED && BigInt(key);
+  };
+  return until(probe, STEP_MS_MAX, `that partition ${REMOVED} gets work`);
 }

@@ -1,6 +1,8 @@
 /** A row of the table of faults, and how it is run. */
+
+import { setTimeout as pause } from 'node:timers/promises';
 import { createClient } from '@millrace/client';
-import { type ClusterOptions, pause, TestCluster } from './cluster.ts';
+import { type ClusterOptions, TestCluster } from './cluster.ts';
 import { History } from './history.ts';
 import { Load, type LoadOptions, type Result, type Workload } from './load.ts';
 

@@ -2,11 +2,12 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { type Client, createClient } from '@millrace/client';
 import { freePorts } from '../../broker/src/shell/platform/free-ports.ts';
 import { succeeds } from '../archive/program.ts';
 import { startBrokerProcess } from '../broker-process.ts';
-import { pause, TestCluster } from './cluster.ts';
+import { TestCluster } from './cluster.ts';
 import { DisasterLoad } from './disaster.ts';
 import { TestFleet } from './fleet.ts';
 import { allWork, runInFleet, until } from './fleet-row.ts';

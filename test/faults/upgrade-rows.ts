@@ -3,12 +3,13 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { LEVELS } from '../../broker/src/core/protocol/levels.ts';
 import { buildCommit, commitId, programIn } from '../../scripts/built-commit.mjs';
+import { until } from '../cluster/until.ts';
 import { releases } from '../releases/releases.ts';
-import { until } from '../releases/stages.ts';
 import type { TestCluster } from './cluster.ts';
 import type { Result } from './load.ts';
 import { nextLeader, nextPartition, type Row, type Running, THREE } from './row.ts';
 
+const WAIT_MS_MAX = 30_000;
 const PAGE_ITEMS = 1_000;
 
 /**
@@ -39,7 +40,7 @@ async function upgrade(running: Running, mixed: (running: Running) => Promise<vo
         await mixed(running);
       }
     await cluster.command('admin', 'finalize');
-    await until(`level ${LEVELS.max}`, async () => (await client.clusterState()).featureLevel === LEVELS.max || undefined);
+    await until(async () => (await client.clusterState()).featureLevel === LEVELS.max, WAIT_MS_MAX, `level ${LEVELS.max}`);
   } finally {
     await client.close();
   }
@@ -60,7 +61,7 @@ async function check(cluster: TestCluster, { acknowledged }: Result): Promise<vo
   if (status.match(/all replicas are equal/g)?.length !== THREE.partitions) throw new Error(`Expected equal replicas, but: ${status}`);
   for (const node of cluster.nodes) {
     const isWhole = async (): Promise<true | undefined> => (await countFinished(cluster.broker(node).rest)) === acknowledged || undefined;
-    await until(`${acknowledged} finished instances in the history of broker ${node}`, isWhole);
+    await until(isWhole, WAIT_MS_MAX, `${acknowledged} finished instances in the history of broker ${node}`);
   }
 }
 

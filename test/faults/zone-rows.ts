@@ -1,5 +1,6 @@
 /** Zones and sites that are lost with all their brokers. */
-import { type ClusterOptions, pause, type TestCluster } from './cluster.ts';
+import { setTimeout as pause } from 'node:timers/promises';
+import type { ClusterOptions, TestCluster } from './cluster.ts';
 import type { Row, Running } from './row.ts';
 
 /** Longest wait for leaders to move, and the time between polls, in milliseconds. */

@@ -3,13 +3,15 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { LocalCluster } from '../../broker/src/app/local-cluster.suite.ts';
+import type { Broker } from '../../broker/src/app/broker.ts';
 import { hashPassword } from '../../broker/src/shell/api/access/password.ts';
+import { type Cluster, startCluster } from '../cluster/cluster.ts';
+import { inProcess } from '../cluster/in-process.ts';
 import { call, serviceTask, straight } from './models.ts';
 import { RestCaller } from './rest-caller.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'millrace-deletion-'));
-let cluster: LocalCluster;
+let cluster: Cluster<Broker>;
 const addressOf = (node: number) => (): string => cluster.brokers[node]?.restAddress ?? '';
 const anybody = new RestCaller(addressOf(0));
 const as = (name: string, node = 0): RestCaller => anybody.with({ authorization: `Basic ${btoa(`${name}:secret`)}` }, addressOf(node));
@@ -26,11 +28,14 @@ beforeAll(async () => {
   ];
   const users = ['red', 'blue', 'reader', 'clerk'].map((name) => `${name}: "${hash}"`);
   writeFileSync(join(folder, 'access.yaml'), `users: { ${users.join(', ')} }\nrules: [${rules.join(', ')}]`);
-  cluster = await LocalCluster.start(3, {
-    replicationFactor: '3',
-    partitions: '1',
-    multiTenancy: 'on',
-    access: join(folder, 'access.yaml'),
+  cluster = await startCluster(inProcess(), {
+    brokers: 3,
+    flags: {
+      replicationFactor: '3',
+      partitions: '1',
+      multiTenancy: 'on',
+      access: join(folder, 'access.yaml'),
+    },
   });
 }, 120_000);
 
@@ -75,8 +80,8 @@ test('only who may operate an instance deletes it; it is gone on all replicas, a
   };
   for (const node of [0, 1, 2]) await expect.poll(() => rootsAt(node), patient).toEqual([kept]);
   // The third one builds its history anew.
-  await Promise.all(cluster.brokers.splice(0).map((broker) => broker.stop()));
-  rmSync(join(cluster.dataFolder(2), 'exporters'), { recursive: true });
+  await cluster.stopAll();
+  rmSync(join(cluster.dataDir(2), 'exporters'), { recursive: true });
   await cluster.startAll();
   for (const node of [0, 1, 2]) await expect.poll(() => rootsAt(node), patient).toEqual([kept]);
 });

@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { afterAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeEach, describe, expect, test } from 'vitest';
 import { LEVELS } from '../../broker/src/core/protocol/levels.ts';
 import { isProblem } from '../../broker/src/core/protocol/problem.ts';
 import { type CollectionName, collections } from '../../broker/src/shell/downstream/read-model/collections.ts';
@@ -115,46 +115,48 @@ async function wrongOrders(readModel: ReadModel, world: World, collection: Colle
   return wrong;
 }
 
-describe.each([['SQLite', sqlite] as const, ...(server === undefined ? [] : [['PostgreSQL', testDatabase()] as const])])(
-  '%s',
-  (_name, kind) => {
-    test.each(seeds)('seed %i', { timeout: 600_000 }, async (seed) => {
-      const readModel = directReadModel(await filled(kind, seed));
-      const world = await worldOf(readModel);
-      const wrong: string[] = [];
-      for (const name of NAMES)
-        wrong.push(...(await wrongFilters(readModel, world, seed, name)), ...(await wrongOrders(readModel, world, name)));
-      expect(wrong).toEqual([]);
-    });
+describe.each([
+  ['SQLite', sqlite, true],
+  ['PostgreSQL', testDatabase(), server !== undefined],
+] as const)('%s', (database, kind, isInstalled) => {
+  beforeEach(({ skip }) => skip(!isInstalled, `${database} is not installed`));
 
-    test('the largest filters are answered, and larger ones refused', async () => {
-      const readModel = directReadModel(await filled(kind, 1));
-      const many = <T>(length: number, one: (index: number) => T): T[] => Array.from({ length }, (_, index) => one(index));
-      const keys = many(10_000, (index) => String(2n ** 51n + 12n + BigInt(index)));
-      const variable = (index: number) => ({ name: 'a', value: { $neq: String(index + 1_000) } });
-      const outcome = async (search: object): Promise<unknown> => {
-        const found = await readModel.search('processInstances', search);
-        return isProblem(found) ? found.kind : found.totalItems;
-      };
-      const lists = { processInstanceKey: { $notIn: keys }, businessId: { $notIn: keys }, processDefinitionId: { $notIn: keys } };
-      expect(await outcome({ filter: lists })).toBe(10);
-      expect(await outcome({ filter: { $or: many(2_000, (index) => ({ processInstanceKey: keys[index] })) } })).toBe(6);
-      expect(await outcome({ filter: { $or: many(300, (index) => ({ variables: [{ name: 'b', value: String(index) }] })) } })).toBe(0);
-      expect(await outcome({ filter: { variables: many(50, variable) } })).toBe(await outcome({ filter: { variables: [variable(0)] } }));
-      expect(await outcome({ filter: { businessId: { $like: '['.repeat(10_000) } } })).toBe(0);
-      const tooLarge = [
-        { ...lists, tenantId: { $in: keys } },
-        { $or: many(2_001, () => ({ state: 'ACTIVE' })) },
-        { tags: keys },
-        { variables: many(51, variable) },
-        { businessId: { $like: 'a'.repeat(10_001) } },
-        many(100_000, String).reduce<object>((inner) => ({ $or: [inner] }), {}),
-      ];
-      for (const filter of tooLarge) expect(await outcome({ filter })).toBe('invalid');
-      expect(await outcome({ sort: many(33, () => ({ field: 'state' })) })).toBe('invalid');
-    });
-  },
-);
+  test.each(seeds)('seed %i', { timeout: 600_000 }, async (seed) => {
+    const readModel = directReadModel(await filled(kind, seed));
+    const world = await worldOf(readModel);
+    const wrong: string[] = [];
+    for (const name of NAMES)
+      wrong.push(...(await wrongFilters(readModel, world, seed, name)), ...(await wrongOrders(readModel, world, name)));
+    expect(wrong).toEqual([]);
+  });
+
+  test('the largest filters are answered, and larger ones refused', async () => {
+    const readModel = directReadModel(await filled(kind, 1));
+    const many = <T>(length: number, one: (index: number) => T): T[] => Array.from({ length }, (_, index) => one(index));
+    const keys = many(10_000, (index) => String(2n ** 51n + 12n + BigInt(index)));
+    const variable = (index: number) => ({ name: 'a', value: { $neq: String(index + 1_000) } });
+    const outcome = async (search: object): Promise<unknown> => {
+      const found = await readModel.search('processInstances', search);
+      return isProblem(found) ? found.kind : found.totalItems;
+    };
+    const lists = { processInstanceKey: { $notIn: keys }, businessId: { $notIn: keys }, processDefinitionId: { $notIn: keys } };
+    expect(await outcome({ filter: lists })).toBe(10);
+    expect(await outcome({ filter: { $or: many(2_000, (index) => ({ processInstanceKey: keys[index] })) } })).toBe(6);
+    expect(await outcome({ filter: { $or: many(300, (index) => ({ variables: [{ name: 'b', value: String(index) }] })) } })).toBe(0);
+    expect(await outcome({ filter: { variables: many(50, variable) } })).toBe(await outcome({ filter: { variables: [variable(0)] } }));
+    expect(await outcome({ filter: { businessId: { $like: '['.repeat(10_000) } } })).toBe(0);
+    const tooLarge = [
+      { ...lists, tenantId: { $in: keys } },
+      { $or: many(2_001, () => ({ state: 'ACTIVE' })) },
+      { tags: keys },
+      { variables: many(51, variable) },
+      { businessId: { $like: 'a'.repeat(10_001) } },
+      many(100_000, String).reduce<object>((inner) => ({ $or: [inner] }), {}),
+    ];
+    for (const filter of tooLarge) expect(await outcome({ filter })).toBe('invalid');
+    expect(await outcome({ sort: many(33, () => ({ field: 'state' })) })).toBe('invalid');
+  });
+});
 
 test.runIf(server !== undefined)('both databases give the same statistics', async () => {
   const time = { from: '2026-01-01', to: '2027-01-01' };

@@ -1,13 +1,15 @@
 /** The page of a proxy: it shows and changes the clusters, and says on each view when one is missing. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { LocalFleet } from '../../broker/src/app/local-fleet.suite.ts';
+import type { Broker } from '../../broker/src/app/broker.ts';
+import { Fleet } from '../cluster/fleet.ts';
+import { inProcess } from '../cluster/in-process.ts';
 import { findBarriers, type Operator, startOperator } from './operator.ts';
 
-let fleet: LocalFleet;
+let fleet: Fleet<Broker>;
 let operator: Operator;
 
 beforeAll(async () => {
-  fleet = await LocalFleet.start(2);
+  fleet = await Fleet.start(inProcess(), 2);
   const { gatewayAddress, restAddress } = fleet.proxy;
   operator = await startOperator({ gatewayAddress, restAddress, stop: () => fleet.stop() });
   await operator.deploy();

@@ -6,11 +6,13 @@ import { createClient } from '@millrace/client';
 import { expect, onTestFinished, test } from 'vitest';
 import { succeeds } from '../archive/program.ts';
 import { startBrokerProcess } from '../broker-process.ts';
+import { until } from '../cluster/until.ts';
 import { unpackFixture } from './fixture.ts';
 import { fixtureFile, releases } from './releases.ts';
-import { Stages, until } from './stages.ts';
+import { Stages } from './stages.ts';
 import { FLAGS, stories, WAITED } from './stories.ts';
 
+const WAIT_MS_MAX = 30_000;
 const cases = releases.flatMap((release) => ['opens', 'is restored'].map((how) => ({ ...release, how })));
 
 test.each(cases)('the data of release $commit $how, and all its instances run to their end', async ({ how, ...release }) => {
@@ -36,7 +38,7 @@ test.each(cases)('the data of release $commit $how, and all its instances run to
   const stages = new Stages(client);
   for (const { story, key, orderId } of waiting) {
     const keyIn = (collection: string, member: string): Promise<string> =>
-      until(`${collection} of ${orderId}`, async () => (await search(collection, { processInstanceKey: key }))[0]?.[member]);
+      until(async () => (await search(collection, { processInstanceKey: key }))[0]?.[member], WAIT_MS_MAX, `${collection} of ${orderId}`);
     await stories[story]?.end?.({ ...stages.of(key, orderId), keyIn });
   }
   const all = [...finished, ...waiting.map(({ key }) => key)];

@@ -6,18 +6,20 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { type Client, createClient } from '@millrace/client';
 import { FleetService } from '@millrace/proto/v1/fleet';
 import { expect, onTestFinished, test } from 'vitest';
-import { LocalFleet } from '../../broker/src/app/local-fleet.suite.ts';
+import type { Broker } from '../../broker/src/app/broker.ts';
 import { SERVICE_TASK } from '../../broker/src/app/restore/restore.suite.ts';
 import { restore } from '../../broker/src/app/restore/restore.ts';
 import { grpcChannels } from '../../broker/src/shell/gateway/fleet/grpc-channel.ts';
 import { systemTimers } from '../../broker/src/shell/platform/timers.ts';
+import { Fleet } from '../cluster/fleet.ts';
+import { inProcess } from '../cluster/in-process.ts';
 import { unpackFixture } from './fixture.ts';
 import { fixtureFile, type Release, releases } from './releases.ts';
 
 const timeout = 60_000;
 
-function setUp(): { fleet: LocalFleet; place: (name: string) => string } {
-  const [fleet, folder] = [new LocalFleet(), mkdtempSync(join(tmpdir(), 'millrace-fleet-'))];
+function setUp(): { fleet: Fleet<Broker>; place: (name: string) => string } {
+  const [fleet, folder] = [new Fleet(inProcess()), mkdtempSync(join(tmpdir(), 'millrace-fleet-'))];
   onTestFinished(async () => {
     await fleet.stop();
     rmSync(folder, { recursive: true });

@@ -1,22 +1,12 @@
 /** Gives the stories of a broker their jobs. */
+
 import assert from 'node:assert/strict';
-import { setTimeout as pause } from 'node:timers/promises';
 import type { Client, Job } from '@millrace/client';
+import { until } from '../cluster/until.ts';
 import { PAYLOAD, type Stage } from './stories.ts';
 
-/** Longest wait for something that is due, in milliseconds. The machine may be busy. */
 const WAIT_MS_MAX = 30_000;
-const POLL_MS = 20;
 const JOBS_MAX = 100;
-
-/** Resolves with the first result of `look` that is defined. */
-export async function until<T>(what: string, look: () => Promise<T | undefined>): Promise<T> {
-  for (const endMs = performance.now() + WAIT_MS_MAX; performance.now() < endMs; await pause(POLL_MS)) {
-    const found = await look();
-    if (found !== undefined) return found;
-  }
-  throw new Error(`Expected ${what}, but there was none for ${WAIT_MS_MAX} ms`);
-}
 
 /** Stories share types of jobs. So one may activate the job of another, which finds it here. */
 export class Stages {
@@ -29,7 +19,7 @@ export class Stages {
 
   of(key: string, orderId: string): Stage {
     const client = this.#client;
-    const job = (type: string): Promise<Job> => until(`a job '${type}' of ${orderId}`, () => this.#take(type, orderId));
+    const job = (type: string): Promise<Job> => until(() => this.#take(type, orderId), WAIT_MS_MAX, `a job '${type}' of ${orderId}`);
     return { client, key, orderId, job, work: async (type) => void (await client.completeJob({ jobKey: (await job(type)).key })) };
   }
 

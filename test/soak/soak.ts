@@ -2,7 +2,9 @@
  * Runs a worker of each source with one broker for a long time, kills the broker and drains the
  * workers on the way, and measures the memory.
  */
+
 import { randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { createClient } from '@millrace/client';
@@ -58,7 +60,6 @@ const restMsMax = 3 * leaseMs;
 
 setFlagsFromString('--expose-gc');
 const collectGarbage = runInNewContext('gc') as () => void;
-const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** Runs it. Rejects only if the broker or the client has a fault. */
 export async function soak(options: SoakOptions): Promise<SoakResult> {

@@ -1,16 +1,18 @@
 /** A broker that is added to a cluster leaves the partitions to those that have them. */
 import { createClient } from '@millrace/client';
 import { afterAll, expect, test, vi } from 'vitest';
+import { type Cluster, startCluster } from '../../../test/cluster/cluster.ts';
+import { inProcess } from '../../../test/cluster/in-process.ts';
 import { printStatus } from '../cli/status-command.ts';
-import { LocalCluster } from './local-cluster.suite.ts';
+import type { Broker } from './broker.ts';
 
-let cluster: LocalCluster | undefined;
+let cluster: Cluster<Broker> | undefined;
 afterAll(() => cluster?.stop());
 
 test('an added broker begins no partition that another one has, also without further replicas', { timeout: 60_000 }, async () => {
   // In a cluster of three, the new broker would begin with partition 3.
-  cluster = await LocalCluster.start(2, { replicationFactor: '1', partitions: '3', readModel: 'off' });
-  await cluster.addOne();
+  cluster = await startCluster(inProcess(), { brokers: 2, flags: { replicationFactor: '1', partitions: '3', readModel: 'off' } });
+  await cluster.addBroker();
   expect(cluster.brokers.map(({ partitions }) => partitions.map(({ id }) => id))).toEqual([[1, 3], [2], []]);
 });
 
@@ -25,7 +27,7 @@ test('a broker without replicas is shown while it runs, and not missed afterward
   output.mockRestore();
   expect(printed).toMatch(/^2 .* no replicas/m);
 
-  await cluster?.brokers.pop()?.stop();
+  await cluster?.stopBroker(2);
   await expect.poll(size, { timeout: 10_000 }).toBe(2);
   expect(await (await fetch(`http://${first?.managementAddress}/health/ready`)).text()).not.toContain('broker 2');
   await client.close();

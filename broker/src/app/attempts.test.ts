@@ -9,19 +9,21 @@ import { createClient } from '@millrace/client';
 import { type ActivatedJob, GatewayService } from '@millrace/proto/gateway';
 import { AttemptsService } from '@millrace/proto/v1/attempts';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { type Cluster, startCluster } from '../../../test/cluster/cluster.ts';
+import { Fleet } from '../../../test/cluster/fleet.ts';
+import { inProcess } from '../../../test/cluster/in-process.ts';
 import { between, file, serviceTask } from '../core/model/testing/bpmn-xml.ts';
 import { featureLevels } from '../core/protocol/levels.ts';
 import { hashPassword } from '../shell/api/access/password.ts';
 import { systemPlatform } from '../shell/platform/platform.ts';
 import { firstOf, ProtocolWorker, SOURCES, WAIT } from './attempts.suite.ts';
-import { LocalCluster } from './local-cluster.suite.ts';
-import { LocalFleet } from './local-fleet.suite.ts';
+import type { Broker } from './broker.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../../bin/millrace.js', import.meta.url));
 const MODEL = { name: 'p.bpmn', content: file(between('work', serviceTask('work'))) };
 const timeout = 60_000;
-const fleet = new LocalFleet();
-let cluster: LocalCluster | undefined;
+const fleet = new Fleet(inProcess());
+let cluster: Cluster<Broker> | undefined;
 const addresses = new Map<string, string>();
 let lastType = 0;
 
@@ -29,7 +31,7 @@ beforeAll(async () => {
   addresses.set('a broker', (await fleet.addCluster({ readModel: 'off' })).gatewayAddress);
   addresses.set('a proxy', (await fleet.addProxy()).gatewayAddress);
   addresses.set('grpc-js', (await fleet.addCluster({ readModel: 'off', transport: 'grpc-js' })).gatewayAddress);
-  cluster = await LocalCluster.start(2, { readModel: 'off', partitions: '1', replicationFactor: '1' });
+  cluster = await startCluster(inProcess(), { brokers: 2, flags: { readModel: 'off', partitions: '1', replicationFactor: '1' } });
   addresses.set('another member', (await cluster.startGateway()).gatewayAddress);
 }, timeout);
 
@@ -85,10 +87,10 @@ test('a header that is no count, a checkpoint that is no object, and a missing t
 
 test('below level 3 a job has no token, through another member and a proxy', { timeout }, async () => {
   const parts = { platform: { ...systemPlatform, build: { id: 'old', levels: featureLevels({ min: 1, max: 2 }) } } };
-  const old = await LocalCluster.start(2, { readModel: 'off', partitions: '1', replicationFactor: '1' }, parts);
-  const proxies = new LocalFleet();
+  const old = await startCluster(inProcess(parts), { brokers: 2, flags: { readModel: 'off', partitions: '1', replicationFactor: '1' } });
+  const proxies = new Fleet(inProcess());
   onTestFinished(() => proxies.stop().then(() => old.stop()));
-  const { gatewayAddress } = await old.startGateway(parts);
+  const { gatewayAddress } = await old.startGateway(inProcess(parts));
   // A new cluster raises its level a moment after its start, and a fleet needs level 2.
   const client = createClient({ address: gatewayAddress, env: {} });
   await expect.poll(async () => (await client.clusterState()).featureLevel, WAIT).toBe(2);
@@ -102,7 +104,7 @@ test('below level 3 a job has no token, through another member and a proxy', { t
 });
 
 test("the count of lost leases outlasts a restart, and 'millrace retry' cures the incident", { timeout }, async () => {
-  const own = new LocalFleet();
+  const own = new Fleet(inProcess());
   onTestFinished(() => own.stop());
   const broker = await own.addCluster();
   const address = broker.gatewayAddress;
@@ -131,7 +133,7 @@ test("the count of lost leases outlasts a restart, and 'millrace retry' cures th
 });
 
 test("a checkpoint and a hand-over need the permission 'work' for the tenant of the job", { timeout }, async () => {
-  const [own, folder, hash] = [new LocalFleet(), mkdtempSync(join(tmpdir(), 'millrace-attempts-')), await hashPassword('secret')];
+  const [own, folder, hash] = [new Fleet(inProcess()), mkdtempSync(join(tmpdir(), 'millrace-attempts-')), await hashPassword('secret')];
   onTestFinished(() => own.stop().then(() => rmSync(folder, { recursive: true })));
   const rules = [
     { who: ['admin'], may: ['deploy', 'operate'] },

@@ -4,17 +4,19 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client, credentials, Metadata, type ServiceError } from '@grpc/grpc-js';
-import { type ClientOptions, createClient, type MillraceError } from '@millrace/client';
+import type { ClientOptions, MillraceError } from '@millrace/client';
 import { CreateProcessInstanceRequest, GatewayService } from '@millrace/proto/gateway';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { connect } from '../../../test/cluster/connect.ts';
+import { Fleet } from '../../../test/cluster/fleet.ts';
+import { inProcess } from '../../../test/cluster/in-process.ts';
 import { between, file, serviceTask } from '../core/model/testing/bpmn-xml.ts';
 import { readAccessFile } from '../shell/api/access/access-file.ts';
 import { hashPassword } from '../shell/api/access/password.ts';
-import { LocalFleet } from './local-fleet.suite.ts';
 
 const timeout = 120_000;
 const folder = mkdtempSync(join(tmpdir(), 'millrace-rates-'));
-const fleet = new LocalFleet();
+const fleet = new Fleet(inProcess());
 let access = '';
 
 function accessFile(name: string, content: object): string {
@@ -36,22 +38,20 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 }, timeout);
 
-function connect(address: string, username: string, options: ClientOptions = {}) {
-  const client = createClient({ address, env: {}, auth: { kind: 'basic', username, password: 'secret' }, ...options });
-  onTestFinished(() => client.close());
-  return client;
+function connectAs(address: string, username: string, options: ClientOptions = {}) {
+  return connect(address, { auth: { kind: 'basic', username, password: 'secret' }, ...options });
 }
 
 test.each(['broker', 'proxy'])('a %s refuses a caller who is too fast, and names the time to wait', { timeout }, async (kind) => {
-  const own = kind === 'broker' ? new LocalFleet() : fleet;
+  const own = kind === 'broker' ? new Fleet(inProcess()) : fleet;
   if (own !== fleet) onTestFinished(() => own.stop());
   const broker = await own.addCluster({ readModel: 'off', ...(kind === 'broker' ? { access } : {}) });
   const { gatewayAddress, restAddress } = kind === 'broker' ? broker : await own.addProxy({ access });
-  const fast = connect(gatewayAddress, 'fast', { retry: { attemptsMax: 2, backoffMax: '50ms' } });
-  await connect(broker.gatewayAddress, 'fast').deploy([{ name: 'p.bpmn', content: file(between('work', serviceTask('work'))) }]);
+  const fast = connectAs(gatewayAddress, 'fast', { retry: { attemptsMax: 2, backoffMax: '50ms' } });
+  await connectAs(broker.gatewayAddress, 'fast').deploy([{ name: 'p.bpmn', content: file(between('work', serviceTask('work'))) }]);
   expect(await Promise.all(Array.from({ length: 15 }, () => fast.createInstance({ processId: 'process' })))).toHaveLength(15);
 
-  const slow = connect(gatewayAddress, 'slow');
+  const slow = connectAs(gatewayAddress, 'slow');
   await slow.createInstance({ processId: 'process' });
   const error = (await slow.createInstance({ processId: 'process' }).catch((thrown: unknown) => thrown)) as MillraceError;
   expect(error).toMatchObject({ code: 'RESOURCE_EXHAUSTED', retryable: true, message: expect.stringContaining("the caller 'slow' may") });

@@ -3,25 +3,27 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createClient } from '@millrace/client';
 import { afterAll, expect, test } from 'vitest';
-import { LocalCluster } from './local-cluster.suite.ts';
+import { type Cluster, startCluster } from '../../../test/cluster/cluster.ts';
+import { inProcess } from '../../../test/cluster/in-process.ts';
+import type { Broker } from './broker.ts';
 
 const TIMEOUT_MS = 60_000;
-let cluster: LocalCluster | undefined;
+let cluster: Cluster<Broker> | undefined;
 afterAll(() => cluster?.stop());
 
 test('the only copy of a partition stays where it is, and the broker says what is damaged', { timeout: 2 * TIMEOUT_MS }, async () => {
-  cluster = await LocalCluster.start(2, { replicationFactor: '2', partitions: '1' });
+  cluster = await startCluster(inProcess(), { brokers: 2, flags: { replicationFactor: '2', partitions: '1' } });
   const client = createClient({ address: cluster.brokers[0]?.gatewayAddress, env: {}, deadline: '1m' });
   await client.removeReplica({ partitionId: 1, nodeId: 1 });
   await client.close();
-  await Promise.all(cluster.brokers.splice(0).map((broker) => broker.stop()));
-  const partitions = join(cluster.dataFolder(0), 'partitions');
+  await cluster.stopAll();
+  const partitions = join(cluster.dataDir(0), 'partitions');
   const log = join(partitions, '1', 'log');
   for (const name of readdirSync(log).filter((found) => found.endsWith('.log'))) {
     const bytes = readFileSync(join(log, name));
     bytes[100] = (bytes[100] ?? 0) ^ 1;
     writeFileSync(join(log, name), bytes);
   }
-  await expect(cluster.startOne(0)).rejects.toThrow(/damaged|checksum/);
+  await expect(cluster.startBroker(0)).rejects.toThrow(/damaged|checksum/);
   expect(existsSync(log)).toBe(true);
 });

@@ -5,18 +5,20 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { type Client, createClient } from '@millrace/client';
 import { GatewayService } from '@millrace/proto/gateway';
 import { afterAll, beforeAll, describe, type TestContext, test, vi } from 'vitest';
+import { Fleet } from '../../../test/cluster/fleet.ts';
+import { inProcess } from '../../../test/cluster/in-process.ts';
 import { between, definitions, serviceTask, tag } from '../core/model/testing/bpmn-xml.ts';
 import { firstOf, ProtocolWorker, WAIT } from './attempts.suite.ts';
-import { LocalFleet } from './local-fleet.suite.ts';
+import type { Broker } from './broker.ts';
 
 const timeout = 120_000;
 const WAYS = ['a broker', 'a proxy'] as const;
-let fleet: LocalFleet;
+let fleet: Fleet<Broker>;
 let client: Client;
 let lastType = 0;
 
 beforeAll(async () => {
-  fleet = await LocalFleet.start(1);
+  fleet = await Fleet.start(inProcess(), 1);
   client = createClient({ address: addressOf('a broker'), env: {} });
 }, timeout);
 

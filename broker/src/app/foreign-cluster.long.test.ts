@@ -1,4 +1,5 @@
 /** A cluster that speaks only Zeebe's protocol stands behind a proxy. It is a broker of this build behind a relay for that service. */
+
 import {
   credentials,
   Client as GrpcClient,
@@ -10,19 +11,21 @@ import {
 import { type Client, createClient, type Job } from '@millrace/client';
 import { GatewayService } from '@millrace/proto/gateway';
 import { FleetClient } from '@millrace/proto/v1/fleet';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { Fleet } from '../../../test/cluster/fleet.ts';
+import { inProcess } from '../../../test/cluster/in-process.ts';
 import { after, between, file, message, referring, serviceTask, tag } from '../core/model/testing/bpmn-xml.ts';
 import { unary } from '../shell/api/testing/fake-gateway.ts';
 import { clusterOfKey } from '../shell/gateway/proxy/foreign/foreign-keys.ts';
-import { LocalFleet } from './local-fleet.suite.ts';
+import type { Broker } from './broker.ts';
 
 const FOREIGN = 5;
 const WAIT = { timeout: 10_000 };
 const asIs = (bytes: Buffer): Buffer => bytes;
-const fleet = new LocalFleet();
-const relay = new Server();
 /** The methods that the foreign cluster was called with, without the probes. */
 const calls: string[] = [];
+let fleet: Fleet<Broker>;
+let relay: Server;
 let upstream: GrpcClient;
 let admin: FleetClient;
 let direct: Client;
@@ -65,9 +68,12 @@ async function jobsOf(type: string): Promise<Job[]> {
 const origin = (key: string): number => clusterOfKey(BigInt(key));
 const create = (id: string) => client.createInstance({ processId: `${id}-process` });
 
-beforeAll(async () => {
+// Each test has a fleet of its own, because some drain or lose the foreign cluster.
+beforeEach(async () => {
+  [fleet, relay] = [new Fleet(inProcess()), new Server()];
+  calls.length = 0;
   // Both have the id 0, so the keys of the foreign one must be translated.
-  const [own, old] = await Promise.all([fleet.addCluster(), fleet.addCluster({ clusterId: '0' })]);
+  const [own, old] = await Promise.all([fleet.addCluster({ readModel: 'off' }), fleet.addCluster({ readModel: 'off', clusterId: '0' })]);
   direct = createClient({ address: old.gatewayAddress, env: {}, retry: false });
   const proxy = await fleet.addProxy({ clusters: [own.gatewayAddress] });
   client = createClient({ address: proxy.gatewayAddress, env: {}, retry: false });
@@ -79,7 +85,7 @@ beforeAll(async () => {
   await vi.waitFor(() => create('old'), WAIT);
 });
 
-afterAll(async () => {
+afterEach(async () => {
   await Promise.all([client?.close(), direct?.close()]);
   await fleet.stop();
   relay.forceShutdown();
@@ -103,7 +109,6 @@ test('a job comes with translated keys, and keeps the lease that its worker aske
 });
 
 test('the job stream extends and completes jobs of the foreign cluster', async () => {
-  // A type of its own: the proxy may still hold the job of a cancelled instance, since a foreign cluster does not revoke it.
   await direct.deploy(model('streamed'));
   const stream = await client.openJobStream();
   const got: Job[] = [];
@@ -146,6 +151,7 @@ test('a draining one gets messages and signals, and neither instances nor deploy
     model('rung', wait('signal'), tag('bpmn:signal', { id: 'ref', name: 'ring' })),
   ]);
   for (const id of ['paid', 'rung']) await direct.createInstance({ processId: `${id}-process`, variables: { id: 'a' } });
+  await client.deploy(model('both'));
   await unary(admin, admin.drainCluster, { clusterId: FOREIGN });
   calls.length = 0;
   await client.deploy(model('late'));
@@ -157,6 +163,9 @@ test('a draining one gets messages and signals, and neither instances nor deploy
 });
 
 test('while it is down, messages are refused until it is declared lost, and the jobs of others come', async () => {
+  await client.deploy(model('both'));
+  await unary(admin, admin.drainCluster, { clusterId: FOREIGN });
+  await create('both');
   relay.forceShutdown();
   const publish = () => client.publishMessage({ name: 'paid', correlationKey: 'b' });
   await vi.waitFor(() => expect(publish()).rejects.toThrow(/cannot catch up later.*clusters lost 5/), WAIT);

@@ -2,8 +2,10 @@
 import { readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { type Cluster, startCluster } from '../../../test/cluster/cluster.ts';
+import { inProcess } from '../../../test/cluster/in-process.ts';
 import { RECORD_FORMAT } from '../core/protocol/record-codec.ts';
-import { LocalCluster } from './local-cluster.suite.ts';
+import type { Broker } from './broker.ts';
 
 /** Size and time of the last change of each file, without the lock. */
 function filesOf(folder: string): readonly string[] {
@@ -12,11 +14,14 @@ function filesOf(folder: string): readonly string[] {
 }
 
 /** Founds a cluster of two brokers, and stops them. */
-async function stoppedCluster(warnings: string[] = []): Promise<LocalCluster> {
+async function stoppedCluster(warnings: string[] = []): Promise<Cluster<Broker>> {
   const log = { info: () => undefined, warn: (_facts: object, message: string) => void warnings.push(message), error: () => undefined };
-  const cluster = await LocalCluster.start(2, { partitions: '1', replicationFactor: '2', readModel: 'off' }, { log });
+  const cluster = await startCluster(inProcess({ log }), {
+    brokers: 2,
+    flags: { partitions: '1', replicationFactor: '2', readModel: 'off' },
+  });
   onTestFinished(() => cluster.stop());
-  await Promise.all(cluster.brokers.splice(0).map((broker) => broker.stop()));
+  await cluster.stopAll();
   return cluster;
 }
 
@@ -24,23 +29,23 @@ test('a folder of an earlier release is not changed while the cluster refuses it
   const warnings: string[] = [];
   const [cluster, other] = await Promise.all([stoppedCluster(warnings), stoppedCluster()]);
   const mountFolderOfOther = (node: number): void => {
-    rmSync(cluster.dataFolder(node), { recursive: true });
-    renameSync(other.dataFolder(node), cluster.dataFolder(node));
+    rmSync(cluster.dataDir(node), { recursive: true });
+    renameSync(other.dataDir(node), cluster.dataDir(node));
   };
   mountFolderOfOther(1);
-  const markFile = join(cluster.dataFolder(1), 'broker.json');
+  const markFile = join(cluster.dataDir(1), 'broker.json');
   const mark = JSON.parse(readFileSync(markFile, 'utf8')) as object;
   writeFileSync(markFile, JSON.stringify({ ...mark, recordFormat: RECORD_FORMAT - 1, version: 'earlier' }));
-  const files = filesOf(cluster.dataFolder(1));
+  const files = filesOf(cluster.dataDir(1));
 
-  await cluster.startOne(0);
-  const started = cluster.startOne(1);
+  await cluster.startBroker(0);
+  const started = cluster.startBroker(1);
   const refusals = (): number => warnings.filter((text) => text.includes('belongs to another cluster')).length;
   await expect.poll(refusals, { timeout: 20_000 }).toBeGreaterThan(1);
-  await cluster.brokers.pop()?.stop();
-  expect(filesOf(cluster.dataFolder(1))).toEqual(files);
+  await cluster.stopBroker(0);
+  expect(filesOf(cluster.dataDir(1))).toEqual(files);
 
   mountFolderOfOther(0);
-  await Promise.all([cluster.startOne(0), started]);
+  await Promise.all([cluster.startBroker(0), started]);
   expect(JSON.parse(readFileSync(markFile, 'utf8'))).toMatchObject(mark);
 }, 40_000);

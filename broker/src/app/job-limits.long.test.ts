@@ -1,36 +1,30 @@
 /** Limits of job types in real brokers and a proxy: by the client, REST and the commands, with metrics, and across a restart. */
+
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { type Client, createClient, type Job } from '@millrace/client';
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { connect } from '../../../test/cluster/connect.ts';
+import { Fleet } from '../../../test/cluster/fleet.ts';
+import { inProcess } from '../../../test/cluster/in-process.ts';
 import { between, file, serviceTask } from '../core/model/testing/bpmn-xml.ts';
 import type { Broker } from './broker.ts';
-import { LocalFleet } from './local-fleet.suite.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../../bin/millrace.js', import.meta.url));
 const WAIT = { timeout: 30_000, interval: 50 };
 const timeout = 120_000;
-const fleet = new LocalFleet();
+const fleet = new Fleet(inProcess());
 let broker: Broker;
 
 beforeAll(async () => {
   broker = await fleet.addCluster({ partitions: '2', readModel: 'off' });
-  await connect(broker.gatewayAddress, false).deploy([{ name: 'p.bpmn', content: file(between('work', serviceTask('work'))) }]);
+  const client = createClient({ address: broker.gatewayAddress, env: {} });
+  await client.deploy([{ name: 'p.bpmn', content: file(between('work', serviceTask('work'))) }]);
+  await client.close();
 }, timeout);
 
-const clients: Client[] = [];
-afterAll(async () => {
-  await Promise.all(clients.map((client) => client.close()));
-  await fleet.stop();
-}, timeout);
-
-function connect(address: string, isOfTest = true): Client {
-  const client = createClient({ address, env: {} });
-  if (isOfTest) onTestFinished(() => client.close());
-  else clients.push(client);
-  return client;
-}
+afterAll(() => fleet.stop(), timeout);
 
 async function millrace(...argv: string[]): Promise<string> {
   return (await promisify(execFile)(process.execPath, [PROGRAM, ...argv, '--address', broker.gatewayAddress])).stdout;
@@ -72,7 +66,9 @@ test('a limit holds for jobs that wait, shows its use, and outlasts a restart', 
   await broker.stop();
   broker = await fleet.startCluster(0);
   const after = connect(broker.gatewayAddress);
-  expect(await take(after, 0)).toEqual([]);
+  // The job of a new customer shows that jobs are given out again. The older ones would come first, if the limit let them.
+  await after.createInstance({ processId: 'process', variables: { customer: 'c' } });
+  expect((await take(after, 1)).map(({ variables }) => variables['customer'])).toEqual(['c']);
   await after.completeJob({ jobKey: jobs.find(({ variables }) => variables['customer'] === 'a')?.key ?? '' });
   expect(await take(after, 1)).toHaveLength(1);
   expect(await after.removeJobLimit({ type: 'work' })).toEqual({ removed: true });

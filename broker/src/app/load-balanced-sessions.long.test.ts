@@ -3,10 +3,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { startCluster } from '../../../test/cluster/cluster.ts';
+import { Fleet } from '../../../test/cluster/fleet.ts';
+import { inProcess } from '../../../test/cluster/in-process.ts';
 import { CLIENT, MockIssuer } from '../shell/api/access/mock-issuer.suite.ts';
 import { systemClock } from '../shell/platform/clock.ts';
-import { LocalCluster } from './local-cluster.suite.ts';
-import { LocalFleet } from './local-fleet.suite.ts';
 
 const issuer = new MockIssuer();
 const folder = mkdtempSync(join(tmpdir(), 'millrace-sessions-'));
@@ -49,13 +50,13 @@ async function expectOneRefreshEachTime(addresses: readonly string[]): Promise<v
 }
 
 test('the brokers of a cluster refresh a session once', async () => {
-  const cluster = await LocalCluster.start(2, { access, partitions: '1', readModel: 'off' });
+  const cluster = await startCluster(inProcess(), { brokers: 2, flags: { access, partitions: '1', readModel: 'off' } });
   onTestFinished(() => cluster.stop());
   await expectOneRefreshEachTime(cluster.brokers.map(({ restAddress }) => restAddress));
 });
 
 test('so do the proxies of a fleet, whose clusters do not know the cookie secret', async () => {
-  const fleet = await LocalFleet.start(1, {}, { access });
+  const fleet = await Fleet.start(inProcess(), 1, {}, { access });
   onTestFinished(() => fleet.stop());
   await fleet.addProxy({ access });
   await expectOneRefreshEachTime(fleet.proxies.map(({ restAddress }) => restAddress));

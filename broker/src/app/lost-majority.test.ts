@@ -1,27 +1,27 @@
 /** A cluster loses two of three brokers with their data. It says so, and goes on after an operator has decided it. */
+
 import { rmSync } from 'node:fs';
-import { type Client, createClient } from '@millrace/client';
+import type { Client } from '@millrace/client';
 import { afterAll, expect, test, vi } from 'vitest';
+import { type Cluster, startCluster } from '../../../test/cluster/cluster.ts';
+import { connect } from '../../../test/cluster/connect.ts';
+import { inProcess } from '../../../test/cluster/in-process.ts';
 import { adminCommands } from '../cli/admin-commands.ts';
 import { recover } from '../cli/recover-command.ts';
 import { printStatus } from '../cli/status-command.ts';
-import { LocalCluster } from './local-cluster.suite.ts';
+import type { Broker } from './broker.ts';
 
 const TIMEOUT_MS = 60_000;
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 const lost = [1, 2];
 const model = new URL('../../../test/models/service-task.bpmn', import.meta.url).pathname;
 
-let cluster: LocalCluster | undefined;
+let cluster: Cluster<Broker> | undefined;
 afterAll(() => cluster?.stop());
 
 async function readiness(): Promise<{ readonly status: number; readonly body: unknown }> {
   const answer = await fetch(`http://${cluster?.brokers[0]?.managementAddress}/health/ready`);
   return { status: answer.status, body: await answer.json() };
-}
-
-function connect(): Client {
-  return createClient({ address: cluster?.brokers[0]?.gatewayAddress, env: {}, deadline: '1m' });
 }
 
 async function balance(client: Client): Promise<unknown> {
@@ -39,29 +39,29 @@ async function errorsOf(action: () => Promise<unknown>): Promise<string> {
 }
 
 test('one of three brokers goes on alone, and the others get its data', async () => {
-  cluster = await LocalCluster.start(3, { replicationFactor: '3', partitions: '1' });
-  const before = connect();
+  cluster = await startCluster(inProcess(), { brokers: 3, flags: { replicationFactor: '3', partitions: '1' } });
+  const before = connect(cluster?.brokers[0], { deadline: '1m' });
   await before.deploy([model]);
   const { processInstanceKey } = await before.createInstance({ processId: 'service-task' });
   await before.close();
   await expect.poll(readiness, { timeout: TIMEOUT_MS }).toMatchObject({ status: 200 });
 
-  await Promise.all(cluster.brokers.splice(1).map((broker) => broker.stop()));
+  await Promise.all([cluster.stopBroker(1), cluster.stopBroker(2)]);
   await expect.poll(readiness, { timeout: TIMEOUT_MS }).toMatchObject({
     status: 503,
     body: { components: { 'partition 1': { status: 'UP' }, 'leader of partition 1': { status: 'DOWN' } } },
   });
 
-  const left = connect();
+  const left = connect(cluster?.brokers[0], { deadline: '1m' });
   await expect(balance(left)).rejects.toThrow("only leaders can change replicas: 'millrace status' says what to do");
   expect(await errorsOf(() => printStatus(left, { json: false, comparesReplicas: false }))).toContain('millrace help recover');
   await left.close();
 
-  await cluster.brokers.splice(0)[0]?.stop();
-  for (const node of lost) rmSync(cluster.dataFolder(node), { recursive: true });
+  await cluster.stopBroker(0);
+  for (const node of lost) rmSync(cluster.dataDir(node), { recursive: true });
   const output = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
-  expect(await recover(cluster.dataFolder(0), { lost: [1], partition: undefined, dryRun: false })).toBe(true);
-  expect(await recover(cluster.dataFolder(0), { lost, partition: undefined, dryRun: false })).toBe(true);
+  expect(await recover(cluster.dataDir(0), { lost: [1], partition: undefined, dryRun: false })).toBe(true);
+  expect(await recover(cluster.dataDir(0), { lost, partition: undefined, dryRun: false })).toBe(true);
   const lines = output.mock.calls.map(([line]) => String(line));
   output.mockRestore();
   expect(lines[0]).toContain('nothing to do: more than half of its brokers are left');
@@ -69,7 +69,7 @@ test('one of three brokers goes on alone, and the others get its data', async ()
   expect(lines.slice(2)).toEqual([expect.stringContaining('millrace admin balance --replicas 3')]);
 
   await cluster.startAll();
-  const client = connect();
+  const client = connect(cluster?.brokers[0], { deadline: '1m' });
   const missing = "1 of 3 replicas are there: run 'millrace admin balance'";
   await expect.poll(readiness, { timeout: TIMEOUT_MS }).toMatchObject({
     status: 200,
@@ -88,10 +88,10 @@ test('one of three brokers goes on alone, and the others get its data', async ()
 });
 
 test('a data folder that a broker uses, or of a broker that is lost, is refused, and so are brokers without a replica', async () => {
-  const folder = cluster?.dataFolder(0) ?? '';
+  const folder = cluster?.dataDir(0) ?? '';
   const options = { partition: undefined, dryRun: true };
   await expect(recover(folder, { ...options, lost })).rejects.toThrow('stop that broker first');
-  await Promise.all(cluster?.brokers.splice(0).map((broker) => broker.stop()) ?? []);
+  await cluster?.stopAll();
   await expect(recover(folder, { ...options, lost: [0] })).rejects.toThrow('is its data folder');
   await expect(recover(folder, { ...options, lost: [1, 7, 8] })).rejects.toThrow(
     'names 7, 8, but the partitions in ' + folder + ' have replicas only on these brokers: 0, 1, 2',
@@ -100,19 +100,19 @@ test('a data folder that a broker uses, or of a broker that is lost, is refused,
 });
 
 test('a partition that was recovered on two brokers is reported until one of them begins anew', async () => {
-  const folders = [0, 1].map((node) => cluster?.dataFolder(node) ?? '');
-  rmSync(cluster?.dataFolder(2) ?? '', { recursive: true });
+  const folders = [0, 1].map((node) => cluster?.dataDir(node) ?? '');
+  rmSync(cluster?.dataDir(2) ?? '', { recursive: true });
   for (const [node, dataDir] of folders.entries())
     await recover(dataDir, { lost: [0, 1, 2].filter((other) => other !== node), partition: undefined, dryRun: false });
   await cluster?.startAll();
   const down = { status: 503, body: { components: { 'leader of partition 1': { status: 'DOWN' } } } };
   await expect.poll(readiness, { timeout: TIMEOUT_MS }).toMatchObject(down);
-  const client = connect();
+  const client = connect(cluster?.brokers[0], { deadline: '1m' });
   expect(await errorsOf(() => printStatus(client, { json: false, comparesReplicas: false }))).toContain('is led by brokers 0 and 1');
   await client.close();
 
-  await cluster?.brokers.splice(1, 1)[0]?.stop();
+  await cluster?.stopBroker(1);
   rmSync(folders[1] ?? '', { recursive: true });
-  await cluster?.startOne(1);
+  await cluster?.startBroker(1);
   await expect.poll(readiness, { timeout: TIMEOUT_MS }).toMatchObject({ status: 200 });
 });

@@ -1,15 +1,16 @@
 /** The jobs that a broker has given to workers keep their leases when it is stopped. */
 import { createClient } from '@millrace/client';
 import { afterAll, expect, test } from 'vitest';
+import { type Cluster, startCluster } from '../../../test/cluster/cluster.ts';
+import { inProcess } from '../../../test/cluster/in-process.ts';
 import { valueTypes } from '../core/protocol/value-types.ts';
 import type { Broker } from './broker.ts';
-import { LocalCluster } from './local-cluster.suite.ts';
 
 const TIMEOUT_MS = 60_000;
 const LEASE_MS = 3_600_000;
 const model = new URL('../../../test/models/service-task.bpmn', import.meta.url).pathname;
 
-let cluster: LocalCluster | undefined;
+let cluster: Cluster<Broker> | undefined;
 afterAll(() => cluster?.stop());
 
 /** Activates jobs through the gateway of a broker. Returns the keys of their instances. */
@@ -21,8 +22,8 @@ async function activate({ restAddress }: Broker): Promise<readonly string[]> {
 }
 
 test('the next leader returns only the job that no gateway gave out', { timeout: 4 * TIMEOUT_MS }, async () => {
-  cluster = await LocalCluster.start(3, { replicationFactor: '3', partitions: '1', readModel: 'off' });
-  const { brokers } = cluster;
+  cluster = await startCluster(inProcess(), { brokers: 3, flags: { replicationFactor: '3', partitions: '1', readModel: 'off' } });
+  const brokers = [...cluster.brokers];
   const leader = (): Broker | undefined => brokers.find(({ partitions }) => partitions[0]?.status().role === 'leader');
   await expect.poll(leader, { timeout: TIMEOUT_MS }).toBeDefined();
   const node = brokers.findIndex((broker) => broker !== leader());
@@ -33,8 +34,9 @@ test('the next leader returns only the job that no gateway gave out', { timeout:
   await expect.poll(() => activate(follower), { timeout: TIMEOUT_MS }).toHaveLength(1);
   const { processInstanceKey } = await client.createInstance({ processId: 'service-task' });
   await client.close();
-  await brokers.splice(node, 1)[0]?.stop();
-  await cluster.startOne(node);
+  await cluster.stopBroker(node);
+  brokers.splice(node, 1);
+  brokers.push(await cluster.startBroker(node));
 
   await expect.poll(leader, { timeout: TIMEOUT_MS }).toBeDefined();
   const stopping = leader() as Broker;

@@ -6,17 +6,19 @@ import { credentials, Client as GrpcClient, Metadata } from '@grpc/grpc-js';
 import { type Client, createClient, type Job } from '@millrace/client';
 import { type ActivatedJob, GatewayService, StreamActivatedJobsRequest } from '@millrace/proto/gateway';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { Fleet } from '../../../test/cluster/fleet.ts';
+import { inProcess } from '../../../test/cluster/in-process.ts';
 import { between, file, serviceTask } from '../core/model/testing/bpmn-xml.ts';
 import { hashPassword } from '../shell/api/access/password.ts';
 import { ERROR, FRAME } from '../shell/api/wire/frame-types.ts';
 import { frame, message, RawClient, u32 } from '../shell/api/wire/testing/raw-client.ts';
 import { clusterOfKey } from '../shell/gateway/proxy/foreign/foreign-keys.ts';
-import { LocalFleet } from './local-fleet.suite.ts';
+import type { Broker } from './broker.ts';
 
 const WAIT = { timeout: 10_000 };
 const WANTED = { type: 'work', lease: '1h', tenantIds: ['a'] } as const;
 const folder = mkdtempSync(join(tmpdir(), 'millrace-proxy-jobs-'));
-let fleet: LocalFleet;
+let fleet: Fleet<Broker>;
 let client: Client;
 let processDefinitionKey: string | undefined;
 
@@ -36,7 +38,7 @@ beforeAll(async () => {
   };
   const both = { multiTenancy: 'on', fleetCredentialsFile: saved('credentials', 'proxy:secret') };
   const ofClusters = { ...both, access: access('cluster.yaml', 'a', 'b'), partitions: '2', readModel: 'off' };
-  fleet = await LocalFleet.start(2, ofClusters, { ...both, access: access('proxy.yaml', 'a', 'c') });
+  fleet = await Fleet.start(inProcess(), 2, ofClusters, { ...both, access: access('proxy.yaml', 'a', 'c') });
   client = createClient({ address: fleet.proxy.gatewayAddress, auth: { kind: 'basic', username: 'ada', password: 'secret' }, env: {} });
   const { processes } = await client.deploy({ name: 'work.bpmn', content: file(between('work', serviceTask('work'))) }, { tenantId: 'a' });
   processDefinitionKey = processes[0]?.processDefinitionKey;

@@ -3,16 +3,17 @@ import { credentials } from '@grpc/grpc-js';
 import { createClient } from '@millrace/client';
 import { AddClusterRequest, FleetClient } from '@millrace/proto/v1/fleet';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { Fleet } from '../../../test/cluster/fleet.ts';
+import { inProcess } from '../../../test/cluster/in-process.ts';
 import { between, file, serviceTask } from '../core/model/testing/bpmn-xml.ts';
 import type { Broker } from './broker.ts';
-import { LocalFleet } from './local-fleet.suite.ts';
 
 const WAIT = { timeout: 60_000, interval: 100 };
 const timeout = 180_000;
-let fleet: LocalFleet;
+let fleet: Fleet<Broker>;
 
 beforeAll(async () => {
-  fleet = await LocalFleet.start(2);
+  fleet = await Fleet.start(inProcess(), 2);
   const client = createClient({ address: fleet.proxy.gatewayAddress, env: {} });
   await client.deploy([{ name: 'process.bpmn', content: file(between('work', serviceTask('work'))) }]);
   await client.close();

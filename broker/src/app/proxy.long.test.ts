@@ -4,10 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Client, type ClientOptions, createClient } from '@millrace/client';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { Fleet } from '../../../test/cluster/fleet.ts';
+import { inProcess } from '../../../test/cluster/in-process.ts';
 import { partitionOfKey } from '../core/protocol/key.ts';
 import { hashPassword } from '../shell/api/access/password.ts';
 import { createCertificate } from '../shell/platform/certificates.suite.ts';
-import { LocalFleet } from './local-fleet.suite.ts';
+import type { Broker } from './broker.ts';
 
 const POLL = { timeout: 30_000 };
 const model = (name: string): string => new URL(`../../../test/models/${name}`, import.meta.url).pathname;
@@ -21,13 +23,13 @@ function clientAt(address: string, options: ClientOptions = {}): Client {
 }
 
 describe('with two clusters', () => {
-  let fleet: LocalFleet;
+  let fleet: Fleet<Broker>;
   const rest = (path: string, body: object): Promise<Response> =>
     fetch(`http://${fleet.proxy.restAddress}/v2${path}`, { method: 'POST', body: body instanceof FormData ? body : JSON.stringify(body) });
   const management = (path: string): Promise<Response> => fetch(`http://${fleet.proxy.managementAddress}${path}`);
 
   beforeAll(async () => {
-    fleet = new LocalFleet();
+    fleet = new Fleet(inProcess());
     await both(() => fleet.addCluster({ clock: 'controlled', readModel: 'off' }));
     await both(() => fleet.addProxy());
   }, 120_000);
@@ -108,7 +110,7 @@ describe('with two clusters', () => {
 });
 
 test('two clusters with one id are refused by name; a proxy waits for a cluster that starts later', async () => {
-  const fleet = new LocalFleet();
+  const fleet = new Fleet(inProcess());
   onTestFinished(() => fleet.stop());
   const [first, twin, later] = await Promise.all(['0', '0', '1'].map((clusterId) => fleet.addCluster({ clusterId, readModel: 'off' })));
   const [one, same, two] = [first, twin, later].map((broker) => broker?.gatewayAddress ?? '') as [string, string, string];
@@ -129,7 +131,7 @@ test('two clusters with one id are refused by name; a proxy waits for a cluster 
 
 test('over TLS, a cluster believes a proxy that may forward, and the limits of both apply', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'millrace-proxy-'));
-  const fleet = new LocalFleet();
+  const fleet = new Fleet(inProcess());
   onTestFinished(() => fleet.stop().then(() => rmSync(folder, { recursive: true })));
   const file = (name: string, content: unknown): string => {
     writeFileSync(join(folder, name), typeof content === 'string' ? content : JSON.stringify(content));

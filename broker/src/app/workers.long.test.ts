@@ -1,24 +1,21 @@
 /** Workers, backlogs and deliveries in real brokers and proxies: by the client, REST and metrics, with access rules. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Client, type ClientOptions, createClient, type Job } from '@millrace/client';
+import type { Client, Job } from '@millrace/client';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { startCluster } from '../../../test/cluster/cluster.ts';
+import { connect } from '../../../test/cluster/connect.ts';
+import { Fleet } from '../../../test/cluster/fleet.ts';
+import { inProcess } from '../../../test/cluster/in-process.ts';
 import { between, file, serviceTask } from '../core/model/testing/bpmn-xml.ts';
 import { hashPassword } from '../shell/api/access/password.ts';
 import type { Broker } from './broker.ts';
-import { LocalCluster } from './local-cluster.suite.ts';
-import { LocalFleet } from './local-fleet.suite.ts';
 
 const timeout = 120_000;
 const MODEL = [{ name: 'p.bpmn', content: file(between('work', serviceTask('work'))) }];
 const eventually = <T>(check: () => Promise<T>): Promise<T> => vi.waitFor(check, { timeout: 40_000, interval: 50 });
-
-function connect({ gatewayAddress: address }: Pick<Broker, 'gatewayAddress'>, options: ClientOptions = {}): Client {
-  const client = createClient({ address, env: {}, ...options });
-  onTestFinished(() => client.close());
-  return client;
-}
 
 /** Subscribes on a job stream. The jobs that arrive are added to the list that it returns. */
 async function subscribe(client: Client, worker: string, type: string, credits: number): Promise<Job[]> {
@@ -38,7 +35,7 @@ async function rest({ restAddress }: Pick<Broker, 'restAddress'>, path: string):
 }
 
 test('any member lists the workers of all, counts the backlog once, and names a broker that is gone', { timeout }, async () => {
-  const cluster = await LocalCluster.start(3, { partitions: '1' });
+  const cluster = await startCluster(inProcess(), { brokers: 3, flags: { partitions: '1' } });
   onTestFinished(() => cluster.stop());
   const [first, second, third] = cluster.brokers as [Broker, Broker, Broker];
   const [a, b, c] = [connect(first), connect(second), connect(third, { userAgent: 'shop' })];
@@ -103,7 +100,7 @@ test('any member lists the workers of all, counts the backlog once, and names a 
 });
 
 test('a proxy lists its own workers, those of its clusters, and those of another proxy by name', { timeout }, async () => {
-  const fleet = await LocalFleet.start(2);
+  const fleet = await Fleet.start(inProcess(), 2);
   onTestFinished(() => fleet.stop());
   const [home, other] = fleet.brokers as [Broker, Broker];
   const [proxy, second, direct] = [connect(fleet.proxy), connect(await fleet.addProxy()), connect(other)];
@@ -145,7 +142,7 @@ test('a caller sees only the workers and jobs of their tenants', { timeout }, as
   ];
   const access = join(folder, 'access.yaml');
   writeFileSync(access, JSON.stringify({ users: { north: hash, south: hash, clerk: hash }, rules }));
-  const fleet = new LocalFleet();
+  const fleet = new Fleet(inProcess());
   onTestFinished(() => fleet.stop());
   const broker = await fleet.addCluster({ access, multiTenancy: 'on' });
   const as = (username: string): Client => connect(broker, { tenantId: username, auth: { kind: 'basic', username, password: 'secret' } });

@@ -3,7 +3,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createClient } from '@millrace/client';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { LocalCluster } from '../app/local-cluster.suite.ts';
+import { startCluster } from '../../../test/cluster/cluster.ts';
+import { inProcess } from '../../../test/cluster/in-process.ts';
 import type { ExporterStatus } from '../shell/downstream/exporters/exporter-thread.ts';
 import { runExporterCommand } from './exporter-command.ts';
 import { exporterRows } from './exporter-rows.ts';
@@ -39,14 +40,17 @@ test('each partition counts once, and what is left out is named', () => {
 
 test('a broker that leads nothing shows the backlog of the leader', async () => {
   const module = new URL('../../../test/faults/noting-exporter.mjs', import.meta.url).pathname;
-  const cluster = await LocalCluster.start(2, {
-    partitions: '1',
-    replicationFactor: '2',
-    readModel: 'off',
-    exporter: [`events:${module}`],
+  const cluster = await startCluster(inProcess(), {
+    brokers: 2,
+    flags: {
+      partitions: '1',
+      replicationFactor: '2',
+      readModel: 'off',
+      exporter: [`events:${module}`],
+    },
   });
   onTestFinished(() => cluster.stop());
-  for (const node of [0, 1]) writeFileSync(join(cluster.dataFolder(node), 'exporters', 'events', 'down'), '');
+  for (const node of [0, 1]) writeFileSync(join(cluster.dataDir(node), 'exporters', 'events', 'down'), '');
   const client = createClient({ address: cluster.brokers[0]?.gatewayAddress, env: {}, deadline: '1m' });
   onTestFinished(() => client.close());
   await client.deploy([new URL('../../../test/models/service-task.bpmn', import.meta.url).pathname]);

@@ -3,15 +3,16 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { createClient } from '@millrace/client';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
+import { type Cluster, startCluster } from '../../../test/cluster/cluster.ts';
+import { inProcess } from '../../../test/cluster/in-process.ts';
 import type { Broker } from '../app/broker.ts';
-import { LocalCluster } from '../app/local-cluster.suite.ts';
 import { run } from './program.ts';
 
-let cluster: LocalCluster;
+let cluster: Cluster<Broker>;
 let broker: Broker;
 
 beforeAll(async () => {
-  cluster = await LocalCluster.start(2, { replicationFactor: '1', readModel: 'off' });
+  cluster = await startCluster(inProcess(), { brokers: 2, flags: { replicationFactor: '1', readModel: 'off' } });
   [broker] = cluster.brokers as [Broker];
 }, 60_000);
 afterAll(() => cluster.stop());

@@ -1,6 +1,5 @@
 /** One run of the benchmark `end-to-end`, on brokers of its own. */
 import { setTimeout as wait } from 'node:timers/promises';
-import { type BrokerProcess, startProxyProcess } from '../../broker-process.ts';
 import { type BrokersOptions, startBrokers } from '../load/brokers.ts';
 import { ClosedLoop, type LoopFigures } from '../load/closed-loop.ts';
 import { startApplication } from './application.ts';
@@ -27,12 +26,9 @@ interface RunFigures extends LoopFigures {
 /** Returns the figures of a run, with the counts of {@link perInstance}. */
 export async function measureShape({ shape, inFlight, hasProxy, warmUpSeconds, seconds, ...options }: Run): Promise<RunFigures> {
   const brokers = await startBrokers(options);
-  let proxy: BrokerProcess | undefined;
   try {
     const { all } = brokers;
-    // All processes share a few processors, so the cluster may be late without being at fault.
-    const proxyFlags = ['--rest-port', '0', '--silence-timeout-ms', '10000', '--clusters', brokers.first.gateway];
-    proxy = hasProxy === true ? await startProxyProcess(proxyFlags) : undefined;
+    const proxy = hasProxy === true ? await brokers.startProxy() : undefined;
     const proxyMicros = (): number => proxy?.cpuMicros() ?? 0;
     const loop = new ClosedLoop(inFlight);
     const addresses = (proxy === undefined ? all : [proxy]).map(({ gateway }) => gateway);
@@ -53,7 +49,6 @@ export async function measureShape({ shape, inFlight, hasProxy, warmUpSeconds, s
     await application.close();
     return { ...figures, ...ofProxy, refused, megabytes, ...counts };
   } finally {
-    await proxy?.kill();
     await brokers.stop();
   }
 }

@@ -1,8 +1,8 @@
 /** One broker or a cluster for a benchmark, with data folders of their own. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { type BrokerProcess, startBrokerProcess } from '../../broker-process.ts';
+import type { BrokerProcess } from '../../broker-process.ts';
+import { asProcesses } from '../../cluster/as-processes.ts';
+import { startCluster } from '../../cluster/cluster.ts';
+import { Fleet } from '../../cluster/fleet.ts';
 import { TestCluster } from '../../faults/cluster.ts';
 
 export interface Brokers {
@@ -13,6 +13,8 @@ export interface Brokers {
   readonly folder: string;
   /** Processor time of all so far, in microseconds. */
   readonly cpuMicros: () => number;
+  /** Starts a proxy in front of {@link first}. It ends with the brokers. */
+  startProxy(): Promise<BrokerProcess>;
   stop(): Promise<unknown>;
 }
 
@@ -33,23 +35,25 @@ export function defaultsWith(settings: readonly string[]): BrokersOptions['flags
 
 export async function startBrokers({ count, partitions, flags, profile }: BrokersOptions): Promise<Brokers> {
   const nodeFlags = profile === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${profile}`];
-  if (count > 1) {
-    const cluster = await TestCluster.start({ brokers: count, partitions, replicationFactor: count, flags, nodeFlags });
-    const all = cluster.nodes.map((node) => cluster.broker(node));
-    const cpuMicros = (): number => all.reduce((sum, one) => sum + one.cpuMicros(), 0);
-    const stop = async (): Promise<void> => {
-      // A process that is killed writes no profile.
-      if (profile !== undefined) await Promise.all(all.map((broker) => broker.stop()));
-      await cluster.stop();
-    };
-    return { first: cluster.broker((await cluster.leaderOf(1)) ?? 0), all, folder: cluster.folder, cpuMicros, stop };
-  }
-  const folder = mkdtempSync(join(tmpdir(), 'millrace-bench-'));
-  const options = Object.entries({ partitions: String(partitions), ...flags }).flatMap(([name, value]) => [`--${name}`, value]);
-  const first = await startBrokerProcess(folder, options, nodeFlags);
-  const stop = async (): Promise<void> => {
-    await first.stop();
-    rmSync(folder, { recursive: true, force: true });
+  const cluster =
+    count > 1 ? await TestCluster.start({ brokers: count, partitions, replicationFactor: count, flags, nodeFlags }) : undefined;
+  // The processes of `--processes` find their ports themselves.
+  const ports = { port: 0, internalPort: 0, managementPort: 0 };
+  const started = cluster ?? (await startCluster(asProcesses({ nodeFlags }), { flags: { ...ports, partitions, ...flags } }));
+  const all = started.brokers;
+  const first = started.broker((await cluster?.leaderOf(1)) ?? 0);
+  const fleet = new Fleet(asProcesses(), [started]);
+  return {
+    first,
+    all,
+    folder: cluster?.folder ?? started.dataDir(0),
+    cpuMicros: () => all.reduce((sum, one) => sum + one.cpuMicros(), 0),
+    // All processes share a few processors, so the cluster may be late without being at fault.
+    startProxy: () => fleet.addProxy({ silenceTimeoutMs: 10_000, clusters: first.gateway }),
+    async stop() {
+      // A process that is killed writes no profile, and leaves the processes that it has started.
+      if (profile !== undefined || count === 1) await started.stopAll();
+      await fleet.stop();
+    },
   };
-  return { first, all: [first], folder, cpuMicros: () => first.cpuMicros(), stop };
 }

@@ -1,7 +1,9 @@
 /** A worker in any language as a program, beside a gateway that always has jobs for it. */
+
 import { type ChildProcess, fork, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
+import { setTimeout as wait } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 
 /** Longest wait for the first completed job. Milliseconds. */
@@ -12,7 +14,6 @@ const PAYLOAD_BYTES = 460;
 const payload = JSON.stringify({ do: 'complete', fill: 'x'.repeat(PAYLOAD_BYTES - '{"do":"complete","fill":""}'.length) });
 
 /** Resolves after so many milliseconds. */
-export const wait = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** A program that works on jobs. */
 export interface RunningClient {

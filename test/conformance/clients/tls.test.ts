@@ -1,7 +1,9 @@
 /** The gateway with TLS, and real clients. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { connect, type TLSSocket } from 'node:tls';
 import { credentials } from '@grpc/grpc-js';
 import { GatewayClient, TopologyRequest } from '@millrace/proto/gateway';
@@ -92,7 +94,7 @@ test('a renewed certificate is used for new connections, one that is broken is n
   const first = await subject();
   writeFileSync(files.certificate, clientCertificate);
   look();
-  await new Promise((resolve) => setTimeout(resolve, 200));
+  await sleep(200);
   expect(await subject()).toBe(first);
   writeFileSync(files.key, clientKey);
   look();

@@ -3,7 +3,9 @@ import { readFileSync } from 'node:fs';
 import { type Client, createClient } from '@millrace/client';
 import { silentLogger, worker } from '@millrace/worker';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { LocalFleet } from '../../../broker/src/app/local-fleet.suite.ts';
+import type { Broker } from '../../../broker/src/app/broker.ts';
+import { Fleet } from '../../cluster/fleet.ts';
+import { inProcess } from '../../cluster/in-process.ts';
 
 const MODELS = ['service-task', 'signal-boundary', 'terminate-end', 'event-sub-process-signal', 'call-activity', 'child'];
 const POLLING = { timeout: 20_000, interval: 10 };
@@ -49,9 +51,9 @@ const CASES = [
   ...(['poll', 'push'] as const).map((source) => ({ name: 'the instance is cancelled', processId: 'service-task', end: cancel, source })),
 ];
 
-let fleet: LocalFleet;
+let fleet: Fleet<Broker>;
 beforeAll(async () => {
-  fleet = await LocalFleet.start(1);
+  fleet = await Fleet.start(inProcess(), 1);
   const client = createClient({ address: fleet.proxy.gatewayAddress, env: {} });
   await client.deploy(
     MODELS.map((name) => ({ name: `${name}.bpmn`, content: readFileSync(new URL(`../../models/${name}.bpmn`, import.meta.url)) })),

@@ -5,10 +5,11 @@ import { FleetClient } from '@millrace/proto/v1/fleet';
 import { silentLogger, worker } from '@millrace/worker';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Broker } from '../../../broker/src/app/broker.ts';
-import { LocalFleet } from '../../../broker/src/app/local-fleet.suite.ts';
 import { between, extended, file, path, serviceTask, tag } from '../../../broker/src/core/model/testing/bpmn-xml.ts';
 import { clusterOfKey, counterOfKey, partitionOfKey } from '../../../broker/src/core/protocol/key.ts';
 import { instanceMove } from '../../../broker/src/core/protocol/values/instance-move.ts';
+import { Fleet } from '../../cluster/fleet.ts';
+import { inProcess } from '../../cluster/in-process.ts';
 
 type Member = Pick<Broker, 'gatewayAddress' | 'restAddress'>;
 type Item = Readonly<Record<string, string>>;
@@ -20,10 +21,10 @@ const MODEL = file([
   tag('bpmn:userTask', { id: 'review' }, extended(tag('zeebe:userTask'))),
   path('start', 'review'),
 ]);
-let fleet: LocalFleet;
+let fleet: Fleet<Broker>;
 
 beforeAll(async () => {
-  fleet = await LocalFleet.start(2, { partitions: '2' });
+  fleet = await Fleet.start(inProcess(), 2, { partitions: '2' });
   const client = createClient({ address: fleet.proxy.gatewayAddress, env: {} });
   await client.deploy([{ name: 'process.bpmn', content: MODEL }]);
   await client.close();

@@ -2,7 +2,9 @@
  * Kills and restarts the broker of a working worker several times. RESTARTS=20 does it twenty times
  * and prints the times.
  */
+
 import { randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { createClient } from '@millrace/client';
 import { silentLogger, worker } from '@millrace/worker';
 import { afterAll, expect, test } from 'vitest';
@@ -26,8 +28,6 @@ const BACK_MS_MAX = 30_000;
 
 let broker: OurBroker | undefined;
 afterAll(() => broker?.stop());
-
-const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 test(`a broker killed ${RESTARTS} times: no job is lost, none is completed twice`, { timeout: 120_000 + RESTARTS * 45_000 }, async () => {
   const opened = await startBroker('system');

@@ -9,8 +9,10 @@ import { type Client, createClient } from '@millrace/client';
 import { type SettledJob, silentLogger, worker } from '@millrace/worker';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type BrokerProcess, startBrokerProcess } from '../../broker-process.ts';
+import { until } from '../../cluster/until.ts';
 import { taskProcess } from '../clients/models.ts';
 
+const WAIT_MS_MAX = 30_000;
 interface Side {
   readonly folder: string;
   readonly broker: BrokerProcess;
@@ -34,12 +36,6 @@ afterAll(async () => {
     rmSync(folder, { recursive: true, force: true });
   }
 });
-
-const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
-async function until(holds: () => boolean): Promise<void> {
-  for (let waitedMs = 0; waitedMs < 30_000 && !holds(); waitedMs += 20) await sleep(20);
-  expect(holds()).toBe(true);
-}
 
 test.each(['poll', 'push', 'auto'] as const)(
   'jobs of both clusters by %s; the draining one leaves and the work goes on',
@@ -65,7 +61,7 @@ test.each(['poll', 'push', 'auto'] as const)(
     // New instances start on the new cluster only. The worker also completes those that remain on
     // the old one.
     await create(next, 30);
-    await until(() => doneBy('old') === 30 && doneBy('next') === 30);
+    await until(() => doneBy('old') === 30 && doneBy('next') === 30, WAIT_MS_MAX);
     expect(ends.every(({ kind }) => kind === 'completed')).toBe(true);
     expect(new Set(ends.map(({ key }) => key)).size).toBe(60);
     expect(running.status().clusters).toMatchObject([
@@ -79,8 +75,8 @@ test.each(['poll', 'push', 'auto'] as const)(
     // The old cluster stops without a notice to the worker.
     await old.broker.kill();
     await create(next, 30);
-    await until(() => doneBy('next') === 60);
-    await until(() => running.status().clusters[0]?.health === 'down');
+    await until(() => doneBy('next') === 60, WAIT_MS_MAX);
+    await until(() => running.status().clusters[0]?.health === 'down', WAIT_MS_MAX);
     expect(running.metrics()).toMatchObject({ held: 0 });
     expect((await running.drain()).left).toEqual([]);
   },

@@ -2,6 +2,7 @@
  * Tests our worker with a real broker, once for each job source. The tests share a broker, and each
  * has its own job type.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, createClient } from '@millrace/client';
 import {
   BpmnError,
@@ -15,9 +16,11 @@ import {
   worker,
 } from '@millrace/worker';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { until } from '../../cluster/until.ts';
 import { taskProcess } from '../clients/models.ts';
 import type { Place, PlaceOptions } from './place.ts';
 
+const WAIT_MS_MAX = 40_000;
 /**
  * Longest time an instance may take until its result is there, on a machine with other things to
  * do.
@@ -192,7 +195,7 @@ function holding(stage: () => Stage): void {
         .run(),
     );
     await Promise.all(Array.from({ length: 100 }, create));
-    await until(() => running.metrics().types[type]?.settled.completed === 200);
+    await until(() => running.metrics().types[type]?.settled.completed === 200, WAIT_MS_MAX);
     expect(new Set(keys).size).toBe(200);
     expect(keys).toHaveLength(200);
     expect(atWorkMax).toBeLessThanOrEqual(8);
@@ -231,11 +234,11 @@ function holding(stage: () => Stage): void {
         .task(rare, () => ({ busyDone }))
         .run(),
     );
-    await until(() => busyDone > 0);
+    await until(() => busyDone > 0, WAIT_MS_MAX);
     const { busyDone: before } = await result(rare);
     expect(Number(before)).toBeLessThan(60);
     expect(running.metrics().held).toBeLessThanOrEqual(4);
-    await until(() => busyDone === 60);
+    await until(() => busyDone === 60, WAIT_MS_MAX);
   });
 }
 
@@ -250,7 +253,7 @@ function ends(stage: () => Stage): void {
       done.push(job.key);
     };
     const first = declare({ max: 4, lease: '2m' }).task(type, handler).run();
-    await until(() => first.metrics().held > 0);
+    await until(() => first.metrics().held > 0, WAIT_MS_MAX);
     expect(await first.drain({ deadline: '10s' })).toMatchObject({ clean: true, left: [] });
     expect(first.metrics()).toMatchObject({ held: 0, requested: 0 });
     expect(done.length).toBeGreaterThanOrEqual(1);
@@ -274,20 +277,13 @@ function restarts(stage: () => Stage): void {
     );
     await client.createInstance({ processId: type });
     const completed = (): number => running.metrics().types[type]?.settled.completed ?? 0;
-    await until(() => completed() === 1);
+    await until(() => completed() === 1, WAIT_MS_MAX);
     await restart();
     // A broker may accept connections before it is ready. One more completed instance is enough,
     // whatever happened to the earlier ones.
     while (!(await client.createInstance({ processId: type }).then(Boolean, () => false))) await sleep(500);
     await until(() => completed() >= 2, 60_000);
-    await until(() => completed() === keys.length);
+    await until(() => completed() === keys.length, WAIT_MS_MAX);
     expect(new Set(keys).size).toBe(keys.length);
   });
-}
-
-const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
-
-async function until(holds: () => boolean, limitMs = 40_000): Promise<void> {
-  for (let waitedMs = 0; waitedMs < limitMs && !holds(); waitedMs += 20) await sleep(20);
-  expect(holds()).toBe(true);
 }

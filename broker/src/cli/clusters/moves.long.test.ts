@@ -3,14 +3,16 @@
 import { createCamundaClientLoose } from '@camunda8/orchestration-cluster-api';
 import { type Client, createClient } from '@millrace/client';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { LocalFleet } from '../../app/local-fleet.suite.ts';
+import { Fleet } from '../../../../test/cluster/fleet.ts';
+import { inProcess } from '../../../../test/cluster/in-process.ts';
+import type { Broker } from '../../app/broker.ts';
 import { nodeDisk } from '../../shell/platform/node-disk.ts';
 import { millraceAt } from './printed.suite.ts';
 
 const PATIENT = { timeout: 60_000, interval: 100 };
 const MOVE = ['move', '--from', '0', '--to', '1'];
 
-let fleet: LocalFleet;
+let fleet: Fleet<Broker>;
 let client: Client;
 let source: Client;
 let caller: string;
@@ -33,7 +35,7 @@ const stateOf = async (key: string): Promise<string> => (await client.instances.
 beforeAll(async () => {
   // The plan must not depend on how full the disk of this machine is.
   vi.spyOn(nodeDisk, 'space').mockReturnValue({ freeBytes: 1e11, totalBytes: 2e11 });
-  fleet = await LocalFleet.start(2, { partitions: '2' });
+  fleet = await Fleet.start(inProcess(), 2, { partitions: '2' });
   client = createClient({ address: fleet.proxy.gatewayAddress, env: {} });
   source = createClient({ address: fleet.brokers[0]?.gatewayAddress ?? '', env: {} });
   for (const name of ['child', 'call-activity', 'signal-catch', 'message-catch'])

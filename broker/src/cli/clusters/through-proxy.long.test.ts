@@ -2,14 +2,16 @@
 import { fileURLToPath } from 'node:url';
 import { type Client, createClient } from '@millrace/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { LocalFleet } from '../../app/local-fleet.suite.ts';
+import { Fleet } from '../../../../test/cluster/fleet.ts';
+import { inProcess } from '../../../../test/cluster/in-process.ts';
+import type { Broker } from '../../app/broker.ts';
 import { millraceAt } from './printed.suite.ts';
 
 const PATIENT = { timeout: 60_000, interval: 100 };
 const ABSENT = String((65n << 51n) + 999_999n);
 const model = (name: string): string => fileURLToPath(new URL(`../../../../test/models/${name}.bpmn`, import.meta.url));
 
-let fleet: LocalFleet;
+let fleet: Fleet<Broker>;
 let client: Client;
 const used = new Set<string>();
 /** By cluster. */
@@ -21,7 +23,7 @@ function millrace(...argv: string[]): Promise<string> {
 }
 
 beforeAll(async () => {
-  fleet = await LocalFleet.start(2);
+  fleet = await Fleet.start(inProcess(), 2);
   client = createClient({ address: fleet.proxy.gatewayAddress, env: {} });
   await client.deploy(model('child'));
   for (const { gatewayAddress } of fleet.brokers)

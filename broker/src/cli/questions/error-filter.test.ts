@@ -2,7 +2,9 @@
 import { fileURLToPath } from 'node:url';
 import { createClient } from '@millrace/client';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { LocalCluster } from '../../app/local-cluster.suite.ts';
+import { type Cluster, startCluster } from '../../../../test/cluster/cluster.ts';
+import { inProcess } from '../../../../test/cluster/in-process.ts';
+import type { Broker } from '../../app/broker.ts';
 import { run } from '../program.ts';
 
 const MESSAGES = [
@@ -17,7 +19,7 @@ const MESSAGES = [
   'order #917 is bad',
 ];
 
-let cluster: LocalCluster;
+let cluster: Cluster<Broker>;
 
 /** Runs a command and returns all that it printed. */
 async function millrace(...argv: string[]): Promise<string> {
@@ -29,7 +31,7 @@ async function millrace(...argv: string[]): Promise<string> {
 }
 
 beforeAll(async () => {
-  cluster = await LocalCluster.start(1, {});
+  cluster = await startCluster(inProcess(), { brokers: 1 });
   const client = createClient({ address: cluster.brokers[0]?.gatewayAddress ?? '', env: {} });
   await client.deploy(fileURLToPath(new URL('../../../../test/models/child.bpmn', import.meta.url)));
   for (const message of MESSAGES) {

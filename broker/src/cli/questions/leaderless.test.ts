@@ -2,7 +2,8 @@
 import { fileURLToPath } from 'node:url';
 import { createClient } from '@millrace/client';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { LocalCluster } from '../../app/local-cluster.suite.ts';
+import { startCluster } from '../../../../test/cluster/cluster.ts';
+import { inProcess } from '../../../../test/cluster/in-process.ts';
 import { run } from '../program.ts';
 import { leaderlessPartitions } from './leaderless.ts';
 
@@ -10,7 +11,7 @@ const INCIDENTS = 4;
 const PATIENT = { timeout: 60_000, interval: 200 };
 
 test('retry says what is done, and what waits for which partition', { timeout: 180_000 }, async () => {
-  const cluster = await LocalCluster.start(2, { replicationFactor: '1', partitions: '2' });
+  const cluster = await startCluster(inProcess(), { brokers: 2, flags: { replicationFactor: '1', partitions: '2' } });
   onTestFinished(() => cluster.stop());
   const address = cluster.brokers[0]?.gatewayAddress ?? '';
   const client = createClient({ address, env: {} });
@@ -37,7 +38,7 @@ test('retry says what is done, and what waits for which partition', { timeout: 1
       failed++;
     }
   await expect.poll(async () => (await millrace('incidents')).text, PATIENT).toContain(`${keys.length} incidents`);
-  await cluster.brokers.pop()?.stop();
+  await cluster.stopBroker(1);
   await expect.poll(() => leaderlessPartitions(client), PATIENT).toEqual([2]);
 
   for (const command of [['incidents'], ['show', keys[0] ?? '']])

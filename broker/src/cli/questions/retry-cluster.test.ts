@@ -2,18 +2,19 @@
 import { fileURLToPath } from 'node:url';
 import { createClient } from '@millrace/client';
 import { afterAll, expect, test, vi } from 'vitest';
+import { type Cluster, startCluster } from '../../../../test/cluster/cluster.ts';
+import { inProcess } from '../../../../test/cluster/in-process.ts';
 import type { Broker } from '../../app/broker.ts';
-import { LocalCluster } from '../../app/local-cluster.suite.ts';
 import { run } from '../program.ts';
 
 const INCIDENTS = 150;
 
-let cluster: LocalCluster | undefined;
+let cluster: Cluster<Broker> | undefined;
 afterAll(() => cluster?.stop());
 
 test('retry goes on without the broker that was asked', { timeout: 120_000 }, async () => {
   // Only the first broker has the partition.
-  cluster = await LocalCluster.start(2, { replicationFactor: '1', partitions: '1' });
+  cluster = await startCluster(inProcess(), { brokers: 2, flags: { replicationFactor: '1', partitions: '1' } });
   const [, asked] = cluster.brokers as [Broker, Broker];
   const client = createClient({ address: asked.gatewayAddress, env: {} });
   await client.deploy(fileURLToPath(new URL('../../../../test/models/child.bpmn', import.meta.url)));

@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { DIRECT_GROWTH, GRADUAL_GROWTH, HeapSizing } from './heap-sizing.ts';
 
 const MIB = 1024 * 1024;
+const SEMI_SPACE_MIB_MAX = 16;
 const SMALL = { youngFactor: 1, oldPercent: 50 };
 const LARGE = { youngFactor: 2, oldPercent: 100 };
 
@@ -67,11 +68,13 @@ function semiSpaceAfterLoad(activeMs: number): number {
     }
     const young = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space');
     console.log(Math.round((young.space_used_size + young.space_available_size) / ${MIB}));`;
-  return Number(execFileSync(process.execPath, ['--input-type=module', '--eval', program], { encoding: 'utf8' }));
+  // The defaults depend on the version of V8 and on the machine's memory.
+  const limits = ['--min-semi-space-size=1', `--max-semi-space-size=${SEMI_SPACE_MIB_MAX}`];
+  return Number(execFileSync(process.execPath, [...limits, '--input-type=module', '--eval', program], { encoding: 'utf8' }));
 }
 
 test('V8 grows the young generation only for costly collections, also after the start of a thread', () => {
   // A collection in the very moment of a thread's start can allow one step.
-  expect(semiSpaceAfterLoad(1_000_000)).toBeLessThanOrEqual(8);
-  expect(semiSpaceAfterLoad(1_000)).toBeGreaterThanOrEqual(16);
+  expect(semiSpaceAfterLoad(1_000_000)).toBeLessThanOrEqual(2 * (DIRECT_GROWTH[0]?.semiSpaceMib ?? 0));
+  expect(semiSpaceAfterLoad(1_000)).toBe(SEMI_SPACE_MIB_MAX);
 });

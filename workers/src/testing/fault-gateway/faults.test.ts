@@ -2,7 +2,9 @@
  * The fault table: our worker against a scripted gateway over a real connection, judged by what it
  * sent.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, describe, expect, test } from 'vitest';
+import { until } from '../../../../test/cluster/until.ts';
 import { silentLogger } from '../../log.ts';
 import type { WorkerOptions } from '../../options.ts';
 import type { RunningWorker } from '../../running-worker.ts';
@@ -12,6 +14,7 @@ import { fastTiming } from '../fast-timing.ts';
 import { type RecordedGateway, recordedGateway } from './recorded-gateway.ts';
 import type { Phase, Rpc, RpcBehavior, Script } from './script.ts';
 
+const WAIT_MS_MAX = 8_000;
 const opened: { gateways: RecordedGateway[]; workers: RunningWorker[] } = { gateways: [], workers: [] };
 const unhandled: unknown[] = [];
 process.on('unhandledRejection', (reason) => unhandled.push(reason));
@@ -33,11 +36,6 @@ const run = (gateway: RecordedGateway, options: WorkerOptions = {}, handler: () 
     .run();
   opened.workers.push(running);
   return running;
-};
-const sleep = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms));
-const until = async (holds: () => boolean, ms = 8_000) => {
-  for (let waited = 0; waited < ms && !holds(); waited += 20) await sleep(20);
-  expect(holds()).toBe(true);
 };
 const everywhere = (behaviour: RpcBehavior): readonly Phase[] => {
   const rpcs: Rpc[] = ['ActivateJobs', 'StreamActivatedJobs', 'Work', 'CompleteJob'];
@@ -76,7 +74,7 @@ describe.each([
     const broken = { type: 'work', count: 2, variables: '{"a":' };
     const gateway = await open({ ...offers, jobs: [broken, { type: 'work', count: 2, variables: { a: 1 } }] });
     run(gateway, { source, max: 1 });
-    await until(() => gateway.jobs.ended === 2);
+    await until(() => gateway.jobs.ended === 2, WAIT_MS_MAX);
     const fails = gateway.log.between(['FailJob'], 0);
     expect(fails.map(({ request }) => request['retries'])).toEqual([0, 0]);
     expect(gateway.jobs.leasedMax).toBe(1);
@@ -85,7 +83,7 @@ describe.each([
   test('unanswered completion: close returns within its deadline', async () => {
     const gateway = await open({ ...offers, jobs: [{ type: 'work', count: 2 }], phases: [{ rpcs: { CompleteJob: { kind: 'silent' } } }] });
     const running = run(gateway, { source });
-    await until(() => running.metrics().held === 2);
+    await until(() => running.metrics().held === 2, WAIT_MS_MAX);
     const beganAtMs = realTiming.now();
     const report = await running.drain({ deadline: '500ms' });
     expect(realTiming.now() - beganAtMs).toBeLessThan(500 + 1_400 + 600);
@@ -103,7 +101,7 @@ describe.each([
     for (let round = 0; round < 3; round += 1) {
       const before = gateway.jobs.ended;
       for (let count = 0; count < 5; count += 1) gateway.jobs.add('work');
-      await until(() => gateway.jobs.ended === before + 5);
+      await until(() => gateway.jobs.ended === before + 5, WAIT_MS_MAX);
       await gateway.kill();
       await sleep(300);
       await gateway.revive();
@@ -117,7 +115,7 @@ describe.each([
   test('a busy worker never has more than max jobs, and keeps every credit', async () => {
     const gateway = await open({ ...offers, jobs: [{ type: 'work', count: 500 }] });
     const running = run(gateway, { source, max: 8 }, () => sleep(1));
-    await until(() => gateway.jobs.ended === 500);
+    await until(() => gateway.jobs.ended === 500, WAIT_MS_MAX);
     expect(gateway.jobs.leasedMax).toBeLessThanOrEqual(source === 'auto' && !('jobStream' in offers) ? 8 + 40 : 8);
     await running.drain();
     expect(running.metrics()).toMatchObject({ held: 0, requested: 0 });
@@ -126,19 +124,22 @@ describe.each([
   test('jobs that are sent just as a stalling worker stops are given back', async () => {
     const gateway = await open(offers);
     const running = run(gateway, { source, max: 4 });
-    await until(() => gateway.log.open(source === 'poll' ? 'ActivateJobs' : 'jobStream' in offers ? 'Work' : 'StreamActivatedJobs') > 0);
+    await until(
+      () => gateway.log.open(source === 'poll' ? 'ActivateJobs' : 'jobStream' in offers ? 'Work' : 'StreamActivatedJobs') > 0,
+      WAIT_MS_MAX,
+    );
     await new Promise(setImmediate);
     for (let count = 0; count < 3; count++) gateway.jobs.add('work');
     const drained = running.drain({ deadline: '10s' });
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 150);
     expect(await drained).toMatchObject({ clean: true, left: [] });
-    await until(() => gateway.jobs.leased === 0);
+    await until(() => gateway.jobs.leased === 0, WAIT_MS_MAX);
   });
 
   test('drain leaves nothing open', async () => {
     const gateway = await open({ ...offers, jobs: [{ type: 'work', count: 20 }] });
     const running = run(gateway, { source, max: 4 }, () => sleep(30));
-    await until(() => gateway.jobs.ended >= 4);
+    await until(() => gateway.jobs.ended >= 4, WAIT_MS_MAX);
     expect(await running.drain({ deadline: '3s' })).toMatchObject({ clean: true, left: [] });
     await sleep(100);
     for (const rpc of asking) expect(gateway.log.open(rpc)).toBe(0);
@@ -158,7 +159,7 @@ test('a long poll answered 3 s late: its job is handled, and never two polls are
   await until(() => {
     openMax = Math.max(openMax, gateway.log.open('ActivateJobs'));
     return gateway.jobs.ended === 1;
-  });
+  }, WAIT_MS_MAX);
   expect(openMax).toBe(1);
 });
 
@@ -174,9 +175,9 @@ describe.each(['OK', 'UNAVAILABLE'] as const)('streams that end with %s', (statu
     expect(opens).toBeGreaterThanOrEqual(2);
     expect(opens).toBeLessThanOrEqual(10);
     gateway.follow(offers);
-    await until(() => gateway.log.open(rpc) === 1);
+    await until(() => gateway.log.open(rpc) === 1, WAIT_MS_MAX);
     gateway.jobs.add('work');
-    await until(() => gateway.jobs.ended === 1);
+    await until(() => gateway.jobs.ended === 1, WAIT_MS_MAX);
   });
 });
 
@@ -193,11 +194,14 @@ test('a drain gives back the pushed jobs that wait in the buffers of the stream'
   const finished = new Promise<void>((resolve) => (finish = resolve));
   let begun = 0;
   const running = run(gateway, { source: 'push', max: 1, lease: '10m' }, () => (++begun === 1 ? undefined : finished));
-  await until(() => ['StreamActivatedJobs', 'ActivateJobs'].every((name) => gateway.log.calls.some(({ rpc }) => rpc === name)));
+  await until(
+    () => ['StreamActivatedJobs', 'ActivateJobs'].every((name) => gateway.log.calls.some(({ rpc }) => rpc === name)),
+    WAIT_MS_MAX,
+  );
   for (let count = 0; count < 40; count += 1) gateway.jobs.add('work');
-  await until(() => begun === 2 && gateway.jobs.leased === 39);
+  await until(() => begun === 2 && gateway.jobs.leased === 39, WAIT_MS_MAX);
   const drained = running.drain({ deadline: '1m' });
-  await until(() => gateway.jobs.leased === 1);
+  await until(() => gateway.jobs.leased === 1, WAIT_MS_MAX);
   finish();
   await drained;
   expect([gateway.jobs.ended, gateway.jobs.leased]).toEqual([2, 0]);

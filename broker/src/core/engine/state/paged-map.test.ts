@@ -33,13 +33,20 @@ test('counters that have passed through it leave no pieces behind', () => {
   expect(pieces.size).toBe(2);
 });
 
-test('it keeps its hidden class when its counters leave the first piece', async () => {
+test('it keeps its hidden class when its counters leave the first piece', async ({ skip }) => {
   // Other tests have widened the fields of the class that is loaded already.
   const unused = './paged-map.ts?unused';
   const { PagedMap: Unused } = (await import(unused)) as { readonly PagedMap: typeof PagedMap };
   setFlagsFromString('--allow-natives-syntax');
   onTestFinished(() => setFlagsFromString('--no-allow-natives-syntax'));
   const haveSameClass = runInThisContext('(one, other) => %HaveSameMap(one, other)') as (one: object, other: object) => boolean;
+  // The way to write the field that the map avoids. Where it costs nothing, there is nothing to test.
+  class Narrow {
+    first = 0;
+  }
+  const [small, large] = [new Narrow(), new Narrow()];
+  large.first = 2 ** 40;
+  skip(haveSameClass(small, large), 'this version of V8 widens a field without a new class');
   const [fresh, grown] = [new Unused(), new Unused<number, true>()];
   for (const key of [1, 2 ** 14, 2 ** 40]) grown.set(key, true);
   expect(haveSameClass(fresh, grown)).toBe(true);

@@ -1,4 +1,5 @@
 /** Tests polls and push streams through gRPC clients, also with clients that leave. */
+
 import { connect, constants } from 'node:http2';
 import { type ClientReadableStream, status } from '@grpc/grpc-js';
 import {
@@ -9,6 +10,7 @@ import {
   StreamActivatedJobsRequest,
 } from '@millrace/proto/gateway';
 import { afterEach, expect, test } from 'vitest';
+import { until } from '../../../../../test/cluster/until.ts';
 import { wireKey } from '../../../core/protocol/key.ts';
 import { type FakeGateway, openFakeGateway } from '../testing/fake-gateway.ts';
 
@@ -43,11 +45,6 @@ function poll(
     call.on('status', ({ code }) => resolve({ messages, code, tookMs: performance.now() - started }));
   });
   return Object.assign(ended, { call });
-}
-
-async function until(condition: () => boolean): Promise<void> {
-  for (let tries = 0; tries < 2000 && !condition(); tries++) await new Promise((resolve) => setTimeout(resolve, 5));
-  if (!condition()) throw new Error('Expected it to happen within 10 s');
 }
 
 test('a poll takes what waits and ends', async () => {

@@ -1,7 +1,9 @@
 /** The management pages over real HTTP. */
 
 import { get } from 'node:http';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, test, vi } from 'vitest';
+import { until } from '../../../../../test/cluster/until.ts';
 import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';
 import { job } from '../../../core/protocol/values/job.ts';
 import type { ReadModel } from '../../downstream/read-model/questions.ts';
@@ -115,7 +117,7 @@ test('metrics have partitions that were opened after the first question, and non
 test('metrics are right when two servers ask at the same time', async () => {
   const items = [{ processDefinitionId: 'order', type: 'charge', waiting: 3, oldestCreationTime: null }];
   const statistics = async (name: string) => {
-    await new Promise((resolve) => setTimeout(resolve, 20));
+    await sleep(20);
     return { items: name === 'jobs' ? items : [], behindMs: 0, completeSince: null };
   };
   const { url } = await start({ readModel: () => ({ statistics }) as unknown as ReadModel });
@@ -206,9 +208,9 @@ test('following stays open until the reader disconnects or the server closes', a
       response.on('close', resolve);
     });
   });
-  while (lines.length < 1) await new Promise((resolve) => setTimeout(resolve, 5));
+  await until(() => lines.length >= 1);
   partitions[0]?.append(record(2));
-  while (lines.length < 2) await new Promise((resolve) => setTimeout(resolve, 5));
+  await until(() => lines.length >= 2);
   await management.close();
   await ended;
   expect(lines.map((line) => JSON.parse(line).position)).toEqual([1, 2]);

@@ -2,9 +2,11 @@
  * Tests the job stream through a gRPC client: credits, batches, acknowledgements, outcomes, jobs
  * that are given back, and the end from both sides.
  */
+
 import { type ClientDuplexStream, credentials, status } from '@grpc/grpc-js';
 import { type JobBatch, JobStreamClient, type OutcomeResult, type WorkRequest, type WorkResponse } from '@millrace/proto/v1/job_stream';
 import { afterEach, expect, test } from 'vitest';
+import { until } from '../../../../../test/cluster/until.ts';
 import { wireKey } from '../../../core/protocol/key.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { event, FakePartition, rejection } from '../../gateway/service/testing/fake-partition.ts';
@@ -14,11 +16,6 @@ const open: FakeGateway[] = [];
 afterEach(async () => {
   for (const fake of open.splice(0)) await fake.close();
 });
-
-async function until(condition: () => boolean): Promise<void> {
-  for (let tries = 0; tries < 2000 && !condition(); tries++) await new Promise((resolve) => setTimeout(resolve, 5));
-  if (!condition()) throw new Error('Expected it to happen within 10 s');
-}
 
 interface Worker {
   readonly call: ClientDuplexStream<WorkRequest, WorkResponse>;

@@ -1,4 +1,5 @@
 /** Records, admin and commands of millrace.v1 through real gRPC clients. */
+
 import { type Client, credentials, type ServiceError, status } from '@grpc/grpc-js';
 import { AdminClient, type GetStateHashResponse, type GetTopologyResponse } from '@millrace/proto/v1/admin';
 import {
@@ -9,6 +10,7 @@ import {
 } from '@millrace/proto/v1/commands';
 import { type FollowResponse, RecordsClient } from '@millrace/proto/v1/records';
 import { afterEach, expect, test, vi } from 'vitest';
+import { until } from '../../../../../test/cluster/until.ts';
 import { wireKey } from '../../../core/protocol/key.ts';
 import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';
 import { job } from '../../../core/protocol/values/job.ts';
@@ -123,14 +125,14 @@ test('following goes on until the reader disconnects or the gateway shuts down',
   const client = connect(fake, RecordsClient);
   fake.partition.append(record(1));
   const followed = follow(client, { follow: true });
-  while (positions(followed).length < 1) await new Promise((resolve) => setTimeout(resolve, 5));
+  await until(() => positions(followed).length >= 1);
   fake.partition.append(record(2));
-  while (positions(followed).length < 2) await new Promise((resolve) => setTimeout(resolve, 5));
+  await until(() => positions(followed).length >= 2);
   // A partition that is added is followed, too.
   const added = new FakePartition(2);
   added.append(record(3));
   fake.gateway.context.router.partitions.add(added);
-  while (positions(followed).length < 3) await new Promise((resolve) => setTimeout(resolve, 5));
+  await until(() => positions(followed).length >= 3);
   const closed = fake.gateway.close();
   expect(await followed.ended).toBe(status.UNAVAILABLE);
   await closed;

@@ -1,4 +1,5 @@
 /** The rules of HTTP/2 and the limits of a connection, tried frame by frame. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import { status } from '@grpc/grpc-js';
 import { afterEach, expect, test } from 'vitest';
@@ -149,7 +150,7 @@ test('a call ends at its deadline, and its late answer is dropped', async () => 
   const stream = client.call(message('x'), { 'grpc-timeout': '100m' });
   expect((await statusOf(client, stream))['grpc-status']).toBe(String(status.DEADLINE_EXCEEDED));
   answer();
-  await new Promise((resolve) => setTimeout(resolve, 50));
+  await sleep(50);
   expect(client.body(stream)).toHaveLength(0);
 });
 

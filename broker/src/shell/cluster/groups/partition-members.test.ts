@@ -1,10 +1,14 @@
 /** Status, readiness, metrics and `balance` go by the members of each partition. */
+
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Client, createClient } from '@millrace/client';
+import type { Client } from '@millrace/client';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import type { Flags } from '../../../../../test/cluster/backend.ts';
+import { type Cluster, startCluster } from '../../../../../test/cluster/cluster.ts';
+import { connect } from '../../../../../test/cluster/connect.ts';
+import { inProcess } from '../../../../../test/cluster/in-process.ts';
 import type { Broker } from '../../../app/broker.ts';
-import { LocalCluster } from '../../../app/local-cluster.suite.ts';
 import { adminCommands } from '../../../cli/admin-commands.ts';
 import { printStatus } from '../../../cli/status-command.ts';
 import type { BrokerView } from '../../gateway/service/gateway-context.ts';
@@ -13,17 +17,14 @@ import { withMembers } from './partition-members.ts';
 const patiently = { timeout: 60_000, interval: 50 };
 vi.setConfig({ testTimeout: 180_000 });
 
-async function start(size: number, flags: Parameters<typeof LocalCluster.start>[1] = {}): Promise<LocalCluster> {
-  const cluster = await LocalCluster.start(size, { replicationFactor: String(size), partitions: '1', readModel: 'off', ...flags });
+async function start(size: number, flags: Flags = {}): Promise<Cluster<Broker>> {
+  const cluster = await startCluster(inProcess(), {
+    brokers: size,
+    flags: { replicationFactor: String(size), partitions: '1', readModel: 'off', ...flags },
+  });
   onTestFinished(() => cluster.stop());
   await expect.poll(() => Promise.all(cluster.brokers.map(isReady)), patiently).not.toContain(false);
   return cluster;
-}
-
-function connect(broker: Broker | undefined): Client {
-  const client = createClient({ address: broker?.gatewayAddress, env: {}, deadline: '1m' });
-  onTestFinished(() => client.close());
-  return client;
 }
 
 async function isReady(broker: Broker | undefined): Promise<boolean> {
@@ -49,11 +50,11 @@ const statusOf = (client: Client): ReturnType<typeof printed> =>
 
 test('a dead voter that no running broker knows is shown, counted as missing, and can be named', async () => {
   const cluster = await start(3);
-  await Promise.all(cluster.brokers.splice(0).map((broker) => broker.stop()));
-  await Promise.all([cluster.startOne(0), cluster.startOne(1)]);
-  await cluster.addOne();
+  await cluster.stopAll();
+  await Promise.all([cluster.startBroker(0), cluster.startBroker(1)]);
+  await cluster.addBroker();
   await expect.poll(() => Promise.all(cluster.brokers.map(isReady)), patiently).not.toContain(false);
-  const client = connect(cluster.brokers[0]);
+  const client = connect(cluster.brokers[0], { deadline: '1m' });
   await expect.poll(async () => (await statusOf(client)).text, patiently).toMatch(/^3 .* no replicas/m);
   const { isGood, text } = await statusOf(client);
   expect(isGood).toBe(false);
@@ -80,10 +81,10 @@ test('a dead voter that no running broker knows is shown, counted as missing, an
 
 test('a broker that has lost its disk is ready only when another one may stop', async () => {
   const cluster = await start(3);
-  await cluster.brokers.pop()?.stop();
-  rmSync(cluster.dataFolder(2), { recursive: true });
-  await cluster.startOne(2);
-  const client = connect(cluster.brokers[2]);
+  await cluster.stopBroker(2);
+  rmSync(cluster.dataDir(2), { recursive: true });
+  await cluster.startBroker(2);
+  const client = connect(cluster.brokers[2], { deadline: '1m' });
   await vi.waitUntil(() => isReady(cluster.brokers[2]), { ...patiently, interval: 1 });
   const { brokers } = await client.clusterState();
   expect(brokers[2]?.replicas).toMatchObject([{ role: 'follower', health: 'healthy' }]);
@@ -92,9 +93,9 @@ test('a broker that has lost its disk is ready only when another one may stop', 
 test('an exporter that fails on another broker is shown', async () => {
   const module = new URL('../../../../../test/faults/noting-exporter.mjs', import.meta.url).pathname;
   const cluster = await start(2, { exporter: [`broken:${module}`] });
-  for (const node of [0, 1]) writeFileSync(join(cluster.dataFolder(node), 'exporters', 'broken', 'down'), '');
+  for (const node of [0, 1]) writeFileSync(join(cluster.dataDir(node), 'exporters', 'broken', 'down'), '');
   const follower = cluster.brokers.find(({ partitions }) => partitions[0]?.status().role === 'follower');
-  const client = connect(follower);
+  const client = connect(follower, { deadline: '1m' });
   await client.deploy([new URL('../../../../../test/models/service-task.bpmn', import.meta.url).pathname]);
   const failing = {
     isGood: false,

@@ -3,9 +3,10 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, expect, test, vi } from 'vitest';
+import { startCluster } from '../../../../../test/cluster/cluster.ts';
+import { inProcess } from '../../../../../test/cluster/in-process.ts';
 import { type Broker, type BrokerParts, StartError, startBroker } from '../../../app/broker.ts';
 import { resolveConfig } from '../../../app/config/config.ts';
-import { LocalCluster } from '../../../app/local-cluster.suite.ts';
 import { run } from '../../../cli/program.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
@@ -310,7 +311,7 @@ test('a module of the user gets the option callTimeout, also with a value that t
 test('in a cluster, the leader exports, and its successor goes on', { timeout: 120_000 }, async () => {
   const path = join(folder, 'cluster-lines');
   const exporter = [`lines:${writer(path)}`];
-  const cluster = await LocalCluster.start(3, { readModel: 'off', exporter });
+  const cluster = await startCluster(inProcess(), { brokers: 3, flags: { readModel: 'off', exporter } });
   brokers.push(...cluster.brokers);
   const leader = (): Broker | undefined => cluster.brokers.find(({ partitions: [partition] }) => partition?.status().role === 'leader');
   await expect.poll(leader, { timeout: 20_000 }).toBeDefined();
@@ -324,7 +325,7 @@ test('in a cluster, the leader exports, and its successor goes on', { timeout: 1
   await ask(first, '/exporters?name=lines&action=pause', 'POST');
   expect(await states()).toEqual(['paused', 'paused']);
   // The other brokers learn every few seconds how far the leader is.
-  const stored = (node: number): number => Number(readFileSync(join(cluster.dataFolder(node), 'exporters/lines/position-1'), 'utf8'));
+  const stored = (node: number): number => Number(readFileSync(join(cluster.dataDir(node), 'exporters/lines/position-1'), 'utf8'));
   const last = Number(/^1-(\d+)/.exec(lines().at(-1) ?? '')?.[1]);
   await expect.poll(() => Math.min(...[0, 1, 2].map(stored)), { timeout: 20_000 }).toBeGreaterThanOrEqual(last);
   await first.stop();

@@ -3,9 +3,10 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, expect, test } from 'vitest';
+import { type Cluster, startCluster } from '../../../../../test/cluster/cluster.ts';
+import { inProcess } from '../../../../../test/cluster/in-process.ts';
 import { type Broker, startBroker } from '../../../app/broker.ts';
 import { resolveConfig } from '../../../app/config/config.ts';
-import { LocalCluster } from '../../../app/local-cluster.suite.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
 import type { ExporterStatus } from './exporter-thread.ts';
 
@@ -66,7 +67,7 @@ async function status({ managementAddress }: Broker, action?: string): Promise<E
   return ((await response.json()) as { exporters: ExporterStatus[] }).exporters[0];
 }
 
-async function leaderOf(cluster: LocalCluster): Promise<Broker> {
+async function leaderOf(cluster: Cluster<Broker>): Promise<Broker> {
   const leader = (): Broker | undefined => cluster.brokers.find(({ partitions: [partition] }) => partition?.status().role === 'leader');
   await expect.poll(leader, WAIT).toBeDefined();
   return leader() as Broker;
@@ -107,24 +108,27 @@ test('start=now keeps its beginning over a restart while the target is down, and
 
 test('another leader after a restart of all neither skips records of start=now nor repeats any', { timeout: 120_000 }, async () => {
   writeFileSync(join(folder, 'cluster.down'), '');
-  const cluster = await LocalCluster.start(3, { readModel: 'off', exporter: [exporterOf('cluster', '&start=now')] });
+  const cluster = await startCluster(inProcess(), {
+    brokers: 3,
+    flags: { readModel: 'off', exporter: [exporterOf('cluster', '&start=now')] },
+  });
   running.push(cluster);
-  const stopAll = async (): Promise<void> => void (await Promise.all(cluster.brokers.splice(0).map((broker) => broker.stop())));
+  const stopAll = async (): Promise<void> => void (await cluster.stopAll());
   const first = await leaderOf(cluster);
   const others = [0, 1, 2].filter((node) => cluster.brokers[node] !== first);
   await publish(first, 'one', 'two');
   await stopAll();
   rmSync(join(folder, 'cluster.down'));
-  await Promise.all(others.map((node) => cluster.startOne(node)));
+  await Promise.all(others.map((node) => cluster.startBroker(node)));
   await publish(await leaderOf(cluster), 'three');
   await expect.poll(() => exported('cluster'), WAIT).toEqual(['one', 'two', 'three']);
   // The follower stores what the leader has exported.
-  const positionOf = (node: number): string => readFileSync(join(cluster.dataFolder(node), 'exporters/own/position-1'), 'utf8');
+  const positionOf = (node: number): string => readFileSync(join(cluster.dataDir(node), 'exporters/own/position-1'), 'utf8');
   const lastPosition = (await leaderOf(cluster)).partitions[0]?.status().lastPosition;
   await expect.poll(() => others.map(positionOf), WAIT).toEqual([String(lastPosition), String(lastPosition)]);
   // The third broker comes back with an empty disk, and its new replica learns the position, too.
   const third = [0, 1, 2].find((node) => !others.includes(node)) ?? 0;
-  await cluster.restart(third);
+  await cluster.restartAll(third);
   await expect.poll(() => Number(positionOf(third)), WAIT).toBeGreaterThanOrEqual(lastPosition ?? Number.NaN);
   await publish(await leaderOf(cluster), 'four');
   await expect.poll(() => exported('cluster'), WAIT).toEqual(['one', 'two', 'three', 'four']);

@@ -1,7 +1,9 @@
 /** Questions to a cluster in which no broker has all partitions, and to a gateway without data. */
 import { readFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
-import { LocalCluster } from '../../../app/local-cluster.suite.ts';
+import { type Cluster, startCluster } from '../../../../../test/cluster/cluster.ts';
+import { inProcess } from '../../../../../test/cluster/in-process.ts';
+import type { Broker } from '../../../app/broker.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
@@ -11,7 +13,7 @@ import { testDatabase } from './test-database.suite.ts';
 
 const { place } = testDatabase();
 
-let cluster: LocalCluster | undefined;
+let cluster: Cluster<Broker> | undefined;
 afterAll(() => cluster?.stop());
 
 /** The newest command of each partition. */
@@ -25,9 +27,8 @@ async function submit(partition: Partition, command: AnyCommand): Promise<AnyRec
 }
 
 test('every member answers for all partitions', { timeout: 120_000 }, async () => {
-  cluster = await LocalCluster.start(2, { replicationFactor: '1', partitions: '2', readModel: await place() });
-  await cluster.startGateway();
-  const { brokers } = cluster;
+  cluster = await startCluster(inProcess(), { brokers: 2, flags: { replicationFactor: '1', partitions: '2', readModel: await place() } });
+  const brokers = [...cluster.brokers, await cluster.startGateway()];
   const partitions = brokers.flatMap((broker) => broker.partitions);
   expect(partitions.map(({ id }) => id)).toEqual([1, 2]);
   const [first] = partitions as [Partition];

@@ -11,8 +11,9 @@ import { credentials, Client as GrpcClient, Metadata, type MethodDefinition, typ
 import { createClient } from '@millrace/client';
 import { JobStreamClient, WorkRequest, type WorkResponse } from '@millrace/proto/v1/job_stream';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { Fleet } from '../../../../../test/cluster/fleet.ts';
+import { inProcess } from '../../../../../test/cluster/in-process.ts';
 import type { Broker } from '../../../app/broker.ts';
-import { LocalFleet } from '../../../app/local-fleet.suite.ts';
 import { partitionNumber, wireKey } from '../../../core/protocol/key.ts';
 import { status } from '../../../core/protocol/status.ts';
 import { hashPassword } from '../../api/access/password.ts';
@@ -57,7 +58,7 @@ const ADA = { authorization: `Basic ${Buffer.from('ada:secret').toString('base64
 const folder = mkdtempSync(join(tmpdir(), 'millrace-every-operation-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-let fleet: LocalFleet;
+let fleet: Fleet<Broker>;
 let home: Broker;
 let cluster: Broker;
 /** Keys of what exists in that cluster, by the names that paths have for them. */
@@ -77,7 +78,7 @@ async function securityFlags(): Promise<{ readonly access: string; readonly flee
 async function startFleet(isSecured: boolean): Promise<void> {
   const flags = isSecured ? await securityFlags() : {};
   const auth = { kind: 'basic', username: 'ada', password: 'secret' } as const;
-  fleet = await LocalFleet.start(2, flags, flags);
+  fleet = await Fleet.start(inProcess(), 2, flags, flags);
   [home, cluster] = fleet.brokers as [Broker, Broker];
   const proxy = createClient({ address: fleet.proxy.gatewayAddress, env: {}, auth });
   const direct = createClient({ address: cluster.gatewayAddress, env: {}, auth });

@@ -1,13 +1,14 @@
 /** A job whose variables fit into no message, through a proxy with a real cluster. */
 import { createClient } from '@millrace/client';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { LocalFleet } from '../../../app/local-fleet.suite.ts';
+import { Fleet } from '../../../../../test/cluster/fleet.ts';
+import { inProcess } from '../../../../../test/cluster/in-process.ts';
 import { between, file, serviceTask } from '../../../core/model/testing/bpmn-xml.ts';
 
 const WAIT = { timeout: 30_000, interval: 20 };
 
 test('the offer of a poll that has ended does not undo a repair', { timeout: 120_000 }, async () => {
-  const fleet = await LocalFleet.start(1);
+  const fleet = await Fleet.start(inProcess(), 1);
   const client = createClient({ address: fleet.proxy.gatewayAddress, env: {} });
   onTestFinished(() => client.close().then(() => fleet.stop()));
   const post = async (route: string, body: object): Promise<{ readonly jobs: object[]; readonly items: { incidentKey: string }[] }> => {

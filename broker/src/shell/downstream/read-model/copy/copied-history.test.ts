@@ -2,8 +2,9 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { type Cluster, startCluster } from '../../../../../../test/cluster/cluster.ts';
+import { inProcess } from '../../../../../../test/cluster/in-process.ts';
 import type { Broker } from '../../../../app/broker.ts';
-import { LocalCluster } from '../../../../app/local-cluster.suite.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../../core/protocol/record.ts';
 import { valueTypes } from '../../../../core/protocol/value-types.ts';
@@ -13,7 +14,7 @@ import type { CollectionName } from '../collections.ts';
 const TIMEOUT_MS = 60_000;
 const INSTANCES = 40;
 
-let cluster: LocalCluster | undefined;
+let cluster: Cluster<Broker> | undefined;
 afterAll(() => cluster?.stop());
 
 /** A command for the leader of the only partition. */
@@ -41,10 +42,13 @@ async function roleOf({ managementAddress }: Broker, nodeId: number): Promise<st
 test('a broker without data copies the history from another one', { timeout: 4 * TIMEOUT_MS }, async () => {
   const flags = { replicationFactor: '3', partitions: '1' };
   // The log is short, so a new replica gets the state of the others.
-  cluster = await LocalCluster.start(3, flags, {
-    openPartition: (options) =>
-      openPartition({ ...options, segmentBytes: 64 * 1024, replica: options.replica && { ...options.replica, keptLogBytes: 0 } }),
-  });
+  cluster = await startCluster(
+    inProcess({
+      openPartition: (options) =>
+        openPartition({ ...options, segmentBytes: 64 * 1024, replica: options.replica && { ...options.replica, keptLogBytes: 0 } }),
+    }),
+    { brokers: 3, flags },
+  );
   const resource = readFileSync(new URL('../../../../../../test/models/none-events.bpmn', import.meta.url));
   const resources = [{ resourceName: 'none-events.bpmn', resource }];
   await submit({ valueType: 'DEPLOYMENT', intent: 'CREATE', key: -1, value: valueTypes.DEPLOYMENT.codec.complete({ resources }) });
@@ -55,12 +59,12 @@ test('a broker without data copies the history from another one', { timeout: 4 *
   for (let index = 0; index < INSTANCES; index++)
     await submit({ valueType: 'PROCESS_INSTANCE_CREATION', intent: 'CREATE', key: -1, value });
   // The read model is durable after the first stop, and the log is deleted with the second one.
-  await cluster.restart();
-  await cluster.restart(2);
+  await cluster.restartAll();
+  await cluster.restartAll(2);
   expect(cluster.brokers[0]?.partitions[0]?.status().firstPosition).toBeGreaterThan(1);
 
   const [first, second, emptied] = cluster.brokers as [Broker, Broker, Broker];
-  const copy = join(cluster.dataFolder(2), 'exporters', 'read-model', 'partition-1.1.sqlite');
+  const copy = join(cluster.dataDir(2), 'exporters', 'read-model', 'partition-1.1.sqlite');
   await expect.poll(() => existsSync(copy), { timeout: TIMEOUT_MS }).toBe(true);
   // A replica without a vote leaves the questions to others.
   await expect.poll(() => roleOf(emptied, 2), { timeout: TIMEOUT_MS }).toBe('follower');

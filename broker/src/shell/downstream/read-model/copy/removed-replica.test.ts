@@ -3,19 +3,20 @@ import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { createClient } from '@millrace/client';
 import { afterAll, expect, test } from 'vitest';
+import { type Cluster, startCluster } from '../../../../../../test/cluster/cluster.ts';
+import { inProcess } from '../../../../../../test/cluster/in-process.ts';
 import type { Broker } from '../../../../app/broker.ts';
-import { LocalCluster } from '../../../../app/local-cluster.suite.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 
 const TIMEOUT_MS = 60_000;
 
-let cluster: LocalCluster | undefined;
+let cluster: Cluster<Broker> | undefined;
 afterAll(() => cluster?.stop());
 
 test('the history goes with the replica', { timeout: 3 * TIMEOUT_MS }, async () => {
-  cluster = await LocalCluster.start(2, { replicationFactor: '2', partitions: '1' });
+  cluster = await startCluster(inProcess(), { brokers: 2, flags: { replicationFactor: '2', partitions: '1' } });
   const [first, second] = cluster.brokers as [Broker, Broker];
-  const folder = join(cluster.dataFolder(1), 'exporters', 'read-model');
+  const folder = join(cluster.dataDir(1), 'exporters', 'read-model');
   const bytes = (): number => readdirSync(folder).reduce((sum, name) => sum + statSync(join(folder, name)).size, 0);
   const deployed = async (): Promise<unknown> => {
     const found = await second.readModel?.search('processDefinitions', {});

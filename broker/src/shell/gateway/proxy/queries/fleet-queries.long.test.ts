@@ -4,7 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Client, createClient } from '@millrace/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { LocalFleet } from '../../../../app/local-fleet.suite.ts';
+import { Fleet } from '../../../../../../test/cluster/fleet.ts';
+import { inProcess } from '../../../../../../test/cluster/in-process.ts';
+import type { Broker } from '../../../../app/broker.ts';
 import { between, file, serviceTask } from '../../../../core/model/testing/bpmn-xml.ts';
 import { hashPassword } from '../../../api/access/password.ts';
 import { clusterOfKey } from './coverage.ts';
@@ -12,7 +14,7 @@ import { clusterOfKey } from './coverage.ts';
 const PATIENT = { timeout: 60_000, interval: 100 };
 const PARTIAL = { 'millrace-partial': 'true' };
 const folder = mkdtempSync(join(tmpdir(), 'millrace-fleet-queries-'));
-let fleet: LocalFleet;
+let fleet: Fleet<Broker>;
 let client: Client;
 let definitionKey: string;
 /** In the order of their start: cluster 0 and cluster 1 in turn. */
@@ -76,7 +78,7 @@ beforeAll(async () => {
   const bob = { who: ['bob'], may: ['read', 'operate'] };
   const fleetCredentialsFile = join(folder, 'credentials');
   writeFileSync(fleetCredentialsFile, 'fleet:secret');
-  fleet = new LocalFleet();
+  fleet = new Fleet(inProcess());
   // The second cluster is stricter with bob than the proxy and the first one.
   await Promise.all([
     fleet.addCluster({ partitions: '2', fleetCredentialsFile, access: accessFile('0', [all, forward, bob]) }),

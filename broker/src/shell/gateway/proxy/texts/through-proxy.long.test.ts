@@ -2,13 +2,15 @@
 import { fileURLToPath } from 'node:url';
 import { type Client, createClient } from '@millrace/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { LocalFleet } from '../../../../app/local-fleet.suite.ts';
+import { Fleet } from '../../../../../../test/cluster/fleet.ts';
+import { inProcess } from '../../../../../../test/cluster/in-process.ts';
+import type { Broker } from '../../../../app/broker.ts';
 import { clusterOfKey } from '../../../../core/protocol/key.ts';
 
 const PATIENT = { timeout: 60_000, interval: 100 };
 const MODELS = ['message-catch', 'message-start', 'signal-catch', 'signal-start'];
 const OLD_IDS = ['a', 'b', 'c', 'd', 'e', 'f'];
-let fleet: LocalFleet;
+let fleet: Fleet<Broker>;
 let client: Client;
 
 type Item = Readonly<Record<string, string>>;
@@ -34,7 +36,7 @@ async function createIn(clusterId: number, processId: string, orderId: string): 
 }
 
 beforeAll(async () => {
-  fleet = new LocalFleet();
+  fleet = new Fleet(inProcess());
   const [first] = await Promise.all([fleet.addCluster(), fleet.addCluster({ partitions: '2' })]);
   const direct = createClient({ address: first.gatewayAddress, env: {} });
   for (const name of MODELS) await direct.deploy(fileURLToPath(new URL(`../../../../../../test/models/${name}.bpmn`, import.meta.url)));

@@ -1,13 +1,14 @@
 /** An action with many instances in a cluster: the next leader of the first partition goes on with it. */
 import { readFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
+import { type Cluster, startCluster } from '../../../../../../test/cluster/cluster.ts';
+import { inProcess } from '../../../../../../test/cluster/in-process.ts';
 import type { Broker } from '../../../../app/broker.ts';
-import { LocalCluster } from '../../../../app/local-cluster.suite.ts';
 
 const TIMEOUT_MS = 60_000;
 const INSTANCES = 120;
 
-let cluster: LocalCluster | undefined;
+let cluster: Cluster<Broker> | undefined;
 afterAll(() => cluster?.stop());
 
 async function call({ restAddress }: Broker, path: string, body?: string | FormData): Promise<Record<string, unknown>> {
@@ -21,7 +22,7 @@ async function count(broker: Broker, filter: object): Promise<unknown> {
 }
 
 test('a batch operation survives its leader', { timeout: 4 * TIMEOUT_MS }, async () => {
-  cluster = await LocalCluster.start(3, { replicationFactor: '3', partitions: '1' });
+  cluster = await startCluster(inProcess(), { brokers: 3, flags: { replicationFactor: '3', partitions: '1' } });
   const isLeading = ({ partitions }: Broker): boolean => partitions.some((partition) => partition.status().role === 'leader');
   await expect.poll(() => cluster?.brokers.some(isLeading), { timeout: TIMEOUT_MS }).toBe(true);
   const leader = cluster.brokers.find(isLeading) as Broker;
