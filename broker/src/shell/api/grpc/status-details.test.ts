@@ -7,8 +7,8 @@ import { FollowRequest, RecordsClient } from '@millrace/proto/v1/records';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { receivedRefusal, STATUS_DETAILS_HEADER } from '../../gateway/service/status-details.ts';
 import { rejection } from '../../gateway/service/testing/fake-partition.ts';
+import type { Transport } from '../server/gateway.ts';
 import { type FakeGateway, failure, openFakeGateway, unary } from '../testing/fake-gateway.ts';
-import type { Transport } from './gateway.ts';
 
 function detailsOf(error: Pick<ServiceError, 'metadata'> | undefined): Buffer | undefined {
   return error?.metadata.get(STATUS_DETAILS_HEADER)[0] as Buffer | undefined;
