@@ -50,16 +50,6 @@ export class DisasterLoad {
     this.#lostAtMs = performance.now();
   }
 
-  /**
-   * In a fleet, the lost cluster may have taken a message of another one in its last seconds. That one still knows the id, so the
-   * message is published again without it. An instance from before the allowed loss gets none, and must end all the same.
-   */
-  async repeatLastMessages(client: Client): Promise<void> {
-    for (const [label, { createdAtMs = this.#lostAtMs }] of this.#instances.entries())
-      if (this.#lostAtMs - createdAtMs < LOSS_MS_MAX)
-        await client.publishMessage({ name: 'paid', correlationKey: `order-${label}`, timeToLive: '1h' });
-  }
-
   /** Runs all instances of the restored cluster to their end, with as many new ones as would use the lost keys again. */
   async end(client: Client): Promise<Result & { readonly lossMs: number }> {
     const { restAddress } = await client.clusterState();

@@ -111,7 +111,7 @@ function destroySite(places: Places, round: number): Promise<RowResult> {
     const standby = await startStandby(places, join(places.folder, 'standby'));
     const connect = (deadline: '3s' | '60s'): Client => createClient({ address: fleet.proxy(other).gateway, deadline, env: {} });
     const sides = { before: connect('3s'), after: connect('60s') };
-    return destroyUnderLoad({ cluster: fleet.cluster(lost), standby, ...sides, isInFleet: true, destroy: () => fleet.killSite(lost) });
+    return destroyUnderLoad({ cluster: fleet.cluster(lost), standby, ...sides, destroy: () => fleet.killSite(lost) });
   };
   return TestFleet.use({ clusters }, use, isGood);
 }
@@ -122,11 +122,10 @@ interface Disaster {
   /** The clients before and after the loss. Both are closed at the end. */
   readonly before: Client;
   readonly after: Client;
-  readonly isInFleet?: boolean;
   destroy(): Promise<unknown>;
 }
 
-async function destroyUnderLoad({ cluster, standby, before, after, isInFleet = false, destroy }: Disaster): Promise<RowResult> {
+async function destroyUnderLoad({ cluster, standby, before, after, destroy }: Disaster): Promise<RowResult> {
   const [load, stopped, direct] = [new DisasterLoad(), new AbortController(), cluster.connect()];
   try {
     await before.deploy(new URL('message-then-task.bpmn', import.meta.url), { deadline: '20s' });
@@ -148,7 +147,6 @@ async function destroyUnderLoad({ cluster, standby, before, after, isInFleet = f
     await standby.promote('--force', '--yes');
     await goesOn(after, witness.processInstanceKey);
     const takeOverMs = Math.round(performance.now() - commandMs);
-    if (isInFleet) await load.repeatLastMessages(after);
     const { lossMs, ...result } = await load.end(after);
     const remark = `${rate} instances/s, lag up to ${lagMs} ms, ${lossMs} ms of work missing, instances went on ${takeOverMs} ms after the command`;
     const missed = takeOverMs > TAKE_OVER_MS_MAX ? [`instances must go on within ${TAKE_OVER_MS_MAX} ms`] : [];

@@ -88,7 +88,7 @@ const askIfLost: Ask = ({ clusterId: id }) =>
   ask({
     title: t('Declare cluster {id} lost', { id }),
     preview: t(
-      'Request, business and message ids that it holds can be used a second time, so a repeated call can start a second instance. Its instances and messages are out of reach. Nothing is deleted: if it returns, you can activate it.',
+      'Request, business and message ids that it holds can be used a second time, so a repeated call can start a second instance. Its instances and messages are out of reach. From feature level 3, messages that were offered to it are kept, and so are the newest 10,000 signals of each partition. Later messages wait only within their time to live. Its data is not deleted: if it returns, you can activate it.',
     ),
     button: t('Accept this, and declare it lost'),
     run: () => change(`/${id}/loss`),

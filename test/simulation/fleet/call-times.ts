@@ -8,7 +8,7 @@ export interface CallTime {
   answeredMs?: number;
 }
 
-export type BreachKind = 'callLost' | 'jobTwice' | 'messageLost' | 'messageTwice' | 'droppedInOutage' | 'lockTwice' | 'timerTwice';
+export type BreachKind = 'callLost' | 'jobTwice' | 'messageLost' | 'messageTwice' | 'lockTwice' | 'timerTwice';
 
 /**
  * Whether a broken promise is one that the docs give up. `call`: its name in {@link CallTimes}, or what the engine did by itself.

@@ -124,7 +124,7 @@ const callsTakeEffect: Check = (evidence) => {
     if (isDelivered && evidence.wasLost) continue;
     const instance = ask.effect === 'paid' ? waiting.find(({ variables }) => variables.key === ask.key) : undefined;
     if (ask.effect === 'paid' && instance === undefined) continue;
-    const kind = ask.effect === 'audit' ? 'droppedInOutage' : isDelivered ? 'messageLost' : 'callLost';
+    const kind = isDelivered ? 'messageLost' : 'callLost';
     if (evidence.excuses?.(kind, `call ${ask.label}`)) continue;
     if (instance !== undefined) return `message lost: message ${ask.label} does not reach ${describe(instance)}`;
     return `${isDelivered ? 'start lost' : 'create lost'}: ${ask.effect} ${ask.label} ${ask.key} has no instance`;

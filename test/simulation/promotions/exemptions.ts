@@ -29,18 +29,10 @@ function wasOpenInLostSeconds({ sentMs = Infinity, answeredMs = Infinity }: Brea
 export const EXEMPTIONS: Readonly<Record<BreachKind, Exemption>> = {
   callLost: { sentence: 'Instances and messages of those seconds are gone', covers: wasOpenInLostSeconds },
   jobTwice: { sentence: 'Jobs of the lost seconds run again', covers: wasOpenInLostSeconds },
-  // It has no effect that has survived, so it was still buffered or under way at the cut.
-  messageLost: {
-    sentence: 'An instance that took a message from another cluster in the lost seconds waits for it again',
-    covers: ({ sentMs = Infinity }, { exposedMs }) => sentMs <= exposedMs,
-  },
+  messageLost: { sentence: 'Instances and messages of those seconds are gone', covers: wasOpenInLostSeconds },
   messageTwice: {
-    sentence: 'Those that were under way between the cut and the end of the promotion can count twice',
+    sentence: 'Messages that were under way between the cut and the end of the promotion can count twice',
     covers: ({ sentMs = Infinity, effectMs = -Infinity }, { cutMs, rejoinedMs }) => sentMs <= rejoinedMs && effectMs >= cutMs,
-  },
-  droppedInOutage: {
-    sentence: 'Signals and messages without a time to live that wait for the cluster are dropped',
-    covers: ({ sentMs = Infinity }, { rejoinedMs }) => sentMs <= rejoinedMs,
   },
   lockTwice: {
     sentence: 'An instance that ended in the lost seconds runs again, beside one that took its business id or start key in those seconds',

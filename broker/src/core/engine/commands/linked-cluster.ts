@@ -3,7 +3,7 @@ import { counterOfKey } from '../../protocol/key.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { type Value, valueTypes } from '../../protocol/value-types.ts';
 import { clusterIdOf } from '../fleet/membership.ts';
-import { dispatchMessage, nextClusterOf, queueDelivery, sendDelivery, sendNextDelivery } from '../lifecycle/fleet-deliveries.ts';
+import { dispatchMessage, nextClusterOf, queueDelivery, repeatDelivery, sendNextDelivery } from '../lifecycle/fleet-deliveries.ts';
 import { continueWith } from '../lifecycle/linked-clusters.ts';
 import { handOverNext } from '../lifecycle/messages.ts';
 import { isOfPairing } from '../lifecycle/pairing.ts';
@@ -35,8 +35,9 @@ export const fleetDeliveryCommands: Processors<'FLEET_DELIVERY'> = {
     return undefined;
   },
   RETRY(p, { key }) {
-    if (!p.state.fleetDeliveries.table.has(key)) return notPending(key);
-    sendDelivery(p, key);
+    const row = p.state.fleetDeliveries.table.get(key);
+    if (row?.sent === undefined) return notPending(key);
+    repeatDelivery(p, key, row.value);
     return undefined;
   },
   HAND_OVER(p, { value: { tenantId, onlyProcessId, correlationKey } }) {

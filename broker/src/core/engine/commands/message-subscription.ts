@@ -8,7 +8,7 @@ import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { answerCorrelation } from '../lifecycle/answers.ts';
-import { dropSubscription, isHeld, releaseOffersTo, reviewHeldOffer } from '../lifecycle/held-offers.ts';
+import { dropSubscription, isHeld, renewHeldOffer, reviewHeldOffer } from '../lifecycle/held-offers.ts';
 import { offerBuffered, rejectOffer, sendOffer } from '../lifecycle/messages.ts';
 import { isOfPairing, isPairingOver } from '../lifecycle/pairing.ts';
 import { askedBefore, decides, forward, partitionOf } from '../lifecycle/routing.ts';
@@ -52,10 +52,10 @@ function create(p: Processing, command: Command): Rejection | undefined {
     return undefined;
   }
   if (hasEndedHere(p, value)) return undefined;
-  if (value.pairing > 0) releaseOffersTo(p, value);
   const key = p.nextKey();
   p.emit('MESSAGE_SUBSCRIPTION', 'CREATED', key, value);
-  if (!offerBuffered(p, key)) acknowledge(p, 'CREATE', value);
+  const isOffered = (value.pairing > 0 && renewHeldOffer(p, key, value)) || offerBuffered(p, key);
+  if (!isOffered) acknowledge(p, 'CREATE', value);
   return undefined;
 }
 

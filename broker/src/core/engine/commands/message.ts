@@ -5,10 +5,20 @@ import { type RecordOf, type Rejection, rejection } from '../../protocol/record.
 import type { Value } from '../../protocol/value-types.ts';
 import { answerRepeat } from '../lifecycle/answers.ts';
 import { refuseMessage } from '../lifecycle/claims.ts';
-import { offerToStartEvents, offerToSubscriptions, sendMessage, sendOffer } from '../lifecycle/messages.ts';
+import {
+  expireUnlessAwaited,
+  offerToStartEvents,
+  offerToSubscriptions,
+  sendMessage,
+  sendOffer,
+  waitsForTurn,
+} from '../lifecycle/messages.ts';
 import { decides, forward, redirectMessage } from '../lifecycle/routing.ts';
 import { type Processing, type Processors, partitionIdOf } from '../processing.ts';
 import { refuseForFullQueue } from '../suspension/full-queues.ts';
+
+/** Longest time for which a message without a time to live waits for its turn, in milliseconds. */
+const TURN_MS_MAX = 120_000;
 
 export const messageCommands: Processors<'MESSAGE'> = {
   PUBLISH: publish,
@@ -56,10 +66,11 @@ function publish(p: Processing, command: RecordOf<'MESSAGE'>): Rejection | undef
 /** Buffers a message and offers it. Returns the event. */
 export function bufferMessage(p: Processing, value: Value<'MESSAGE'>): RecordOf<'MESSAGE'> {
   const key = p.nextKey();
-  const published = p.emit('MESSAGE', 'PUBLISHED', key, { ...value, deadline: deadlineOf(p.nowMs, value.timeToLive) });
+  const timeToLive = waitsForTurn(p, { value, processIds: value.processIds }) ? TURN_MS_MAX : value.timeToLive;
+  const published = p.emit('MESSAGE', 'PUBLISHED', key, { ...value, deadline: deadlineOf(p.nowMs, timeToLive) });
   const offered = offerToSubscriptions(p, key);
   offerToStartEvents(p, key);
-  if (value.timeToLive <= 0) expireMessage(p, key);
+  expireUnlessAwaited(p, key);
   for (const subscription of offered) sendOffer(p, subscription);
   return published;
 }

@@ -47,7 +47,7 @@ function broadcast(p: Processing, command: Command): Rejection | undefined {
 
 /** Returns why the signal of a client must not be broadcast. */
 function refuseSignal(p: Processing, { tenantId, signalName }: Value<'SIGNAL'>): Rejection | undefined {
-  if (p.state.fleetDeliveries.table.size < DELIVERIES_MAX) return refuseForFullQueue(p, 'SIGNAL', tenantId, signalName);
+  if (p.state.fleetDeliveries.pendingCount < DELIVERIES_MAX) return refuseForFullQueue(p, 'SIGNAL', tenantId, signalName);
   return rejection(
     'INVALID_STATE',
     `Expected fewer than ${DELIVERIES_MAX} signals and messages to wait for other clusters, but one does not answer: bring it back, or run 'millrace clusters lost ID'`,

@@ -4,11 +4,11 @@ import type { Appliers } from './applier.ts';
 
 export const linkedClusterEvents: Appliers<'LINKED_CLUSTER'> = {
   CHANGED: (state, { value }) => state.linkedClusters.table.put(value.clusterId, { value }),
-  // The next cluster with this id counts its keys from the beginning.
-  FORGOTTEN(state, { value: { clusterId } }) {
+  // Another cluster with this id may count its keys from the beginning.
+  FORGOTTEN(state, { value: { clusterId, keepsReceived } }) {
     state.linkedClusters.table.delete(clusterId);
     state.settledSubscriptions.forgetCluster(clusterId);
-    state.fleetDeliveries.received.forgetCluster(clusterId);
+    if (!keepsReceived) state.fleetDeliveries.received.forgetCluster(clusterId);
   },
 };
 

@@ -1,18 +1,22 @@
 /** Sends signals and messages to other clusters. Each is kept until a partition there has it, however long that takes. */
-import { entryOf } from '../../protocol/fleet-list.ts';
+import { entryOf, type FleetEntry } from '../../protocol/fleet-list.ts';
 import { clustersAway, wireKey } from '../../protocol/key.ts';
 import { partitionOfMessage } from '../../protocol/partition-of-message.ts';
-import { formerOwnersOf, ownerOf } from '../../protocol/text-owner.ts';
+import { formerOwnersOf, ownerOf, sharesTexts } from '../../protocol/text-owner.ts';
 import { type Value, valueTypes } from '../../protocol/value-types.ts';
 import { clusterIdOf } from '../fleet/membership.ts';
 import type { Processing } from '../processing.ts';
+import { isKept } from '../state/linked-clusters.ts';
 import { isDraining, sharedList } from './claims.ts';
-import { pairingWith, partitionIn } from './pairing.ts';
+import { KEEPING_LEVEL, mayPairAgain, pairingWith, partitionIn } from './pairing.ts';
 
 type Delivery = Value<'FLEET_DELIVERY'>;
 
 /** Most deliveries that are sent to one partition and not acknowledged. The others wait, so a silent cluster causes few repeats. */
 const UNDER_WAY_MAX = 100;
+
+/** Most signals that a partition keeps for a lost cluster. The oldest ones are dropped. */
+export const KEPT_SIGNALS_MAX = 10_000;
 
 /** The partition that has the signal start events of its cluster. */
 const SIGNAL_PARTITION_ID = 1;
@@ -24,11 +28,25 @@ export function relaySignal(p: Processing, { signalName: name, variables, tenant
   const ownId = clusterIdOf(p.config);
   const starterId = isDraining(p) ? ownerOf(list, name) : ownId;
   for (const { id } of list.clusters) {
-    if (pairingWith(p, id) === 0) continue;
+    if (pairingWith(p, id) === 0 && !mayPairAgain(p, id)) continue;
     const start = id === starterId ? { revision: p.state.fleet.value?.revision ?? 0 } : { startsNothing: true };
-    queueDelivery(p, partitionIn(id - ownId, SIGNAL_PARTITION_ID), { kind: 'SIGNAL', name, variables, tenantId, ...start });
+    queueDelivery(p, signalPartitionOf(p, id), { kind: 'SIGNAL', name, variables, tenantId, ...start });
   }
   return starterId === ownId;
+}
+
+function signalPartitionOf(p: Processing, clusterId: number): number {
+  return partitionIn(clusterId - clusterIdOf(p.config), SIGNAL_PARTITION_ID);
+}
+
+/** The id of the cluster that a delivery goes to. */
+export function receiverOf(p: Processing, { partitionId }: Pick<Delivery, 'partitionId'>): number {
+  return clusterIdOf(p.config) + clustersAway(partitionId);
+}
+
+function receiverEntry(p: Processing, delivery: Delivery): FleetEntry | undefined {
+  const { list } = p.state.fleet;
+  return list && entryOf(list, receiverOf(p, delivery));
 }
 
 /** The text by which a message finds its cluster. */
@@ -58,9 +76,13 @@ export function dispatchMessage(p: Processing, message: Partial<Delivery>): void
   queueDelivery(p, partitionId, { ...delivery, era, asked: era === delivery.era ? delivery.asked : [], routedCount });
 }
 
-export function queueDelivery(p: Processing, partitionId: number, delivery: Partial<Delivery>): void {
-  const pairing = pairingWith(p, clusterIdOf(p.config) + clustersAway(partitionId));
-  p.emit('FLEET_DELIVERY', 'QUEUED', p.nextKey(), { ...delivery, partitionId, pairing, sourceKey: -1n, firstUnacknowledged: 0 });
+/** With its former `key`, a delivery is queued for the present pairing, and its receiver knows whether it has had it. */
+export function queueDelivery(p: Processing, partitionId: number, delivery: Partial<Delivery>, key = p.nextKey()): void {
+  const { fleetDeliveries } = p.state;
+  const pairing = pairingWith(p, receiverOf(p, { partitionId }));
+  p.emit('FLEET_DELIVERY', 'QUEUED', key, { ...delivery, partitionId, pairing, sourceKey: -1n, firstUnacknowledged: 0 });
+  if (fleetDeliveries.keptFor(partitionId) > KEPT_SIGNALS_MAX)
+    p.emit('FLEET_DELIVERY', 'ACKNOWLEDGED', fleetDeliveries.firstKept(partitionId) ?? key, { partitionId });
   sendNextDelivery(p, partitionId);
 }
 
@@ -70,19 +92,57 @@ export function sendNextDelivery(p: Processing, partitionId: number): void {
   if (key !== undefined && p.state.fleetDeliveries.underWay(partitionId) < UNDER_WAY_MAX) sendDelivery(p, key);
 }
 
-export function sendDelivery(p: Processing, key: number): void {
+/** Must be called when a pairing begins. Each acknowledgement makes room for a further signal. */
+export function sendKeptSignals(p: Processing, clusterId: number): void {
+  const partitionId = signalPartitionOf(p, clusterId);
+  for (let left = Math.min(UNDER_WAY_MAX, p.state.fleetDeliveries.keptFor(partitionId)); left > 0; left--) {
+    sendNextDelivery(p, partitionId);
+    if (!p.hasRoom) return;
+  }
+}
+
+/** Whether this partition has something of a cluster that outlasts a pairing. */
+export function keepsDeliveries(p: Processing, clusterId: number): boolean {
+  const { fleetDeliveries } = p.state;
+  if (p.state.partition.level < KEEPING_LEVEL || clusterId === clusterIdOf(p.config)) return false;
+  return fleetDeliveries.keptFor(signalPartitionOf(p, clusterId)) > 0 || fleetDeliveries.received.knowsCluster(clusterId);
+}
+
+/** Repeats a delivery. A restored cluster may have fewer partitions than it had. */
+export function repeatDelivery(p: Processing, key: number, delivery: Delivery): void {
+  const routedCount = delivery.pairing > 0 ? receiverEntry(p, delivery)?.routedCount : undefined;
+  if (routedCount && routedCount < delivery.routedCount) abandonDelivery(p, key, delivery);
+  else sendDelivery(p, key);
+}
+
+function sendDelivery(p: Processing, key: number): void {
   const { fleetDeliveries } = p.state;
   const value = fleetDeliveries.table.get(key)?.value;
   if (value === undefined) return;
   const { partitionId } = value;
+  if (isKept(value)) {
+    if (pairingWith(p, receiverOf(p, value)) > 0) queueDelivery(p, partitionId, value, key);
+    return;
+  }
   p.emit('FLEET_DELIVERY', 'SENDING', key, { partitionId });
   const firstUnacknowledged = fleetDeliveries.firstFor(partitionId) ?? key;
   const sourceKey = wireKey(p.config.partition, key);
   p.send(partitionId, 'FLEET_DELIVERY', 'RECEIVE', -1, { ...value, messageKey: -1, sourceKey, firstUnacknowledged });
 }
 
-/** Ends a delivery to a cluster that is lost or removed. A message goes to those that are left. */
-export function abandonDelivery(p: Processing, key: number, delivery: Delivery): void {
+/**
+ * Handles a delivery whose pairing is over. A signal waits for the next one. So does a message, if its cluster has only been
+ * restored or promoted.
+ */
+export function unpairDelivery(p: Processing, key: number, delivery: Delivery): void {
+  const entry = receiverEntry(p, delivery);
+  const waits = delivery.kind === 'SIGNAL' || (entry !== undefined && sharesTexts(entry) && pairingWith(p, entry.id) > 0);
+  if (waits && mayPairAgain(p, receiverOf(p, delivery))) queueDelivery(p, delivery.partitionId, delivery, key);
+  else abandonDelivery(p, key, delivery);
+}
+
+/** Ends a delivery. A message goes to the clusters that are left. */
+function abandonDelivery(p: Processing, key: number, delivery: Delivery): void {
   p.emit('FLEET_DELIVERY', 'ACKNOWLEDGED', key, { partitionId: delivery.partitionId });
   if (delivery.kind === 'MESSAGE') dispatchMessage(p, delivery);
   // The cluster may have joined again, and newer deliveries may wait behind this one.

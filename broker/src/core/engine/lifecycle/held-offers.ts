@@ -1,27 +1,38 @@
 /**
- * An offer that has no answer when a cluster is declared lost may have been taken or not. It is held, so that no other instance gets
- * the message. If the element subscribes again after the cluster's return, it still waits, and the message is offered anew.
+ * An offer that has no answer when a cluster is declared lost or restored may have been taken or not. It is held, so that no other
+ * instance gets the message. If the element subscribes again after the cluster's return, it still waits, and gets the offer.
  */
-import { entryOf } from '../../protocol/fleet-list.ts';
 import { clusterOfKey } from '../../protocol/key.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { clusterIdOf } from '../fleet/membership.ts';
 import type { Processing } from '../processing.ts';
 import type { MessageSubscriptionRow } from '../state/message-subscriptions.ts';
+import { timeLeft } from '../state/messages.ts';
 import { isDraining } from './claims.ts';
-import { rejectOffer } from './messages.ts';
-import { isPairingOver, pairingWith } from './pairing.ts';
+import { rejectOffer, sendOffer } from './messages.ts';
+import { isPairingOver, mayPairAgain, pairingWith } from './pairing.ts';
 import { decides } from './routing.ts';
 
-/** Earlier builds would repeat a held offer for ever. */
-const HELD_OFFERS_LEVEL = 3;
+/** Longest time in which a cluster that is back opens its subscriptions, in milliseconds. */
+export const RESUBSCRIBE_MS_MAX = 300_000;
+/** The same for one that answers all the time. */
+const REOPEN_MS = 10_000;
 
-/** Whether an offer of a pairing that is over can still reach its element: the message lives, and neither cluster was removed. */
-export function holdsOffer(p: Processing, { state, value }: MessageSubscriptionRow): boolean {
-  const { list } = p.state.fleet;
-  if (state !== 'CORRELATING' || list === undefined || p.state.partition.level < HELD_OFFERS_LEVEL) return false;
-  const isListed = [clusterIdOf(p.config), clusterOfKey(value.subscriptionKey)].every((id) => entryOf(list, id) !== undefined);
-  return isListed && (p.state.messages.get(value.messageKey)?.value.deadline ?? 0) > p.nowMs;
+/** Milliseconds that an offered message stays in the buffer. */
+function timeLeftOf(p: Processing, { value }: MessageSubscriptionRow): number {
+  return timeLeft(p.state.messages.get(value.messageKey)?.value, p.nowMs);
+}
+
+/** Whether an offer of a pairing that is over can still reach its element. The offer has the variables, so it outlasts its message. */
+export function holdsOffer(p: Processing, row: MessageSubscriptionRow): boolean {
+  const clusterId = clusterOfKey(row.value.subscriptionKey);
+  if (row.state !== 'CORRELATING' || !mayPairAgain(p, clusterId)) return false;
+  const linked = p.state.linkedClusters.get(clusterId);
+  return linked === undefined || linked.phase === 'LEAVING' || p.nowMs - linked.pairedAtMs < RESUBSCRIBE_MS_MAX || timeLeftOf(p, row) > 0;
+}
+
+/** Whether an offered message is still buffered when the elements of a restored or promoted cluster have subscribed again. */
+export function outlivesPromotion(p: Processing, row: MessageSubscriptionRow): boolean {
+  return timeLeftOf(p, row) > REOPEN_MS;
 }
 
 /** Whether a subscription has outlived all other rows of its pairing. */
@@ -40,18 +51,24 @@ export function releaseSubscription(p: Processing, key: number, row: MessageSubs
   if (row.state === 'CORRELATING') rejectOffer(p, row);
 }
 
-/** Must be called before an element of another cluster gets a subscription. */
-export function releaseOffersTo(p: Processing, request: Value<'MESSAGE_SUBSCRIPTION'>): void {
-  for (const key of [...p.state.messageSubscriptions.offeredAbroadTo(request)]) {
+/** Passes a held offer on to the new subscription of its element, and returns whether there was one. */
+export function renewHeldOffer(p: Processing, newKey: number, request: Value<'MESSAGE_SUBSCRIPTION'>): boolean {
+  for (const key of p.state.messageSubscriptions.offeredAbroadTo(request)) {
     const row = p.state.messageSubscriptions.get(key);
-    if (row !== undefined && row.value.pairing !== request.pairing) releaseSubscription(p, key, row);
+    if (row === undefined || row.value.pairing === request.pairing || row.value.correlationKey !== request.correlationKey) continue;
+    const { messageKey, variables } = row.value;
+    dropSubscription(p, key, row);
+    p.emit('MESSAGE_SUBSCRIPTION', 'CORRELATING', newKey, { ...request, messageKey, variables, offer: request.offer + 1 });
+    sendOffer(p, newKey);
+    return true;
   }
+  return false;
 }
 
-/** Takes the place of a repeat. Once the cluster is back, a held offer delays no drain and no change of the routing. */
+/** Takes the place of a repeat. A held offer delays a drain or a change of the routing only while its message lives and its cluster is lost. */
 export function reviewHeldOffer(p: Processing, key: number, row: MessageSubscriptionRow): void {
-  const isBack = pairingWith(p, clusterOfKey(row.value.subscriptionKey)) > 0;
+  const mayDelay = pairingWith(p, clusterOfKey(row.value.subscriptionKey)) === 0 && timeLeftOf(p, row) > 0;
   if (!holdsOffer(p, row)) dropSubscription(p, key, row);
-  else if (isBack && (isDraining(p) || !decides(p, row.value.correlationKey))) releaseSubscription(p, key, row);
+  else if (!mayDelay && (isDraining(p) || !decides(p, row.value.correlationKey))) releaseSubscription(p, key, row);
   else p.emit('MESSAGE_SUBSCRIPTION', 'CORRELATING', key, row.value);
 }

@@ -1,15 +1,15 @@
-/** Follows the list of the fleet in slices: a cluster gets the subscriptions that it lacks, and one that has left leaves no rows. */
+/** Follows the list of the fleet in slices: a cluster gets the subscriptions that it lacks, and one that was removed leaves no rows. */
 
 import { CLUSTERS_MAX } from '../../protocol/fleet-list.ts';
-import { clusterOfKey, clustersAway } from '../../protocol/key.ts';
+import { clusterOfKey } from '../../protocol/key.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { clusterIdOf } from '../fleet/membership.ts';
 import type { Processing } from '../processing.ts';
 import { PIECES } from '../state/counter-pieces.ts';
 import { UNANSWERED_COPYING_MAX } from '../state/linked-clusters.ts';
-import { abandonDelivery } from './fleet-deliveries.ts';
-import { dropSubscription, holdsOffer, releaseSubscription } from './held-offers.ts';
-import { pairingWith } from './pairing.ts';
+import { keepsDeliveries, receiverOf, sendKeptSignals, unpairDelivery } from './fleet-deliveries.ts';
+import { dropSubscription, holdsOffer, outlivesPromotion, releaseSubscription } from './held-offers.ts';
+import { KEEPING_LEVEL, mayPairAgain, pairingWith } from './pairing.ts';
 import { openMissingCopy } from './subscription-copies.ts';
 
 type LinkedCluster = Value<'LINKED_CLUSTER'>;
@@ -18,6 +18,8 @@ type Place = Pick<LinkedCluster, 'piece' | 'afterKey'>;
 /** Most rows that one command looks at, and most records after which it stops. */
 const SEEN_ROWS_MAX = 5_000;
 const RECORDS_MAX = 1_000;
+/** See `deleteSlice`. */
+const DELIVERIES_STAGE = 2;
 const BEGINNING = { piece: 0, afterKey: -1 } as const;
 
 /** Must be called when the partition has a new list. */
@@ -26,13 +28,21 @@ export function followFleet(p: Processing): void {
     const pairing = pairingWith(p, clusterId);
     const known = p.state.linkedClusters.get(clusterId);
     const timelines = timelinesWith(p, clusterId);
-    if (known === undefined && pairing > 0) p.emit('LINKED_CLUSTER', 'CHANGED', -1, { clusterId, pairing, timelines, phase: 'COPYING' });
+    if (known === undefined && pairing > 0) pair(p, { clusterId, pairing, timelines });
+    else if (known === undefined && keepsDeliveries(p, clusterId) && !mayPairAgain(p, clusterId))
+      p.emit('LINKED_CLUSTER', 'CHANGED', -1, { clusterId, phase: 'LEAVING', table: DELIVERIES_STAGE });
     if (known === undefined || known.phase === 'LEAVING') continue;
     const hasNewTimeline = pairing > 0 && timelines !== known.timelines;
     if (known.pairing !== pairing)
       p.emit('LINKED_CLUSTER', 'CHANGED', -1, { clusterId, pairing: known.pairing, phase: 'LEAVING', isRolledBack: hasNewTimeline });
     else if (hasNewTimeline) p.emit('LINKED_CLUSTER', 'CHANGED', -1, { ...known, timelines });
   }
+}
+
+function pair(p: Processing, cluster: Pick<LinkedCluster, 'clusterId' | 'pairing' | 'timelines'>): void {
+  const pairedAtMs = p.state.partition.level < KEEPING_LEVEL ? 0 : p.nowMs;
+  p.emit('LINKED_CLUSTER', 'CHANGED', -1, { ...cluster, phase: 'COPYING', pairedAtMs });
+  sendKeptSignals(p, cluster.clusterId);
 }
 
 function timelinesWith(p: Processing, clusterId: number): number {
@@ -75,7 +85,7 @@ function deleteSlice(p: Processing, cluster: LinkedCluster): void {
   ] as const;
   const stage = stages[cluster.table];
   if (stage === undefined) {
-    p.emitWhole('LINKED_CLUSTER', 'FORGOTTEN', -1, cluster);
+    p.emitWhole('LINKED_CLUSTER', 'FORGOTTEN', -1, { ...cluster, keepsReceived: mayPairAgain(p, cluster.clusterId) });
     followFleet(p);
     return;
   }
@@ -92,17 +102,17 @@ function deleteCopy(p: Processing, key: number, { clusterId }: LinkedCluster): v
   if (value?.clusterId === clusterId) p.emitWhole('PROCESS_MESSAGE_SUBSCRIPTION', 'DELETED', key, value);
 }
 
-/** After a rollback an offered message is free at once, because the instance that it was offered to may be gone. */
+/** After a rollback an offered message that stays buffered is free at once, because the instance that it was offered to may be gone. */
 function deleteSubscription(p: Processing, key: number, { clusterId, pairing, isRolledBack }: LinkedCluster): void {
   const row = p.state.messageSubscriptions.get(key);
   if (row?.value.pairing !== pairing || clusterOfKey(row.value.subscriptionKey) !== clusterId) return;
-  if (isRolledBack) releaseSubscription(p, key, row);
+  if (isRolledBack && (outlivesPromotion(p, row) || !holdsOffer(p, row))) releaseSubscription(p, key, row);
   else if (!holdsOffer(p, row)) dropSubscription(p, key, row);
 }
 
 function deleteDelivery(p: Processing, key: number, { clusterId, pairing }: LinkedCluster): void {
   const value = p.state.fleetDeliveries.table.get(key)?.value;
-  if (value?.pairing === pairing && clusterIdOf(p.config) + clustersAway(value.partitionId) === clusterId) abandonDelivery(p, key, value);
+  if (value?.pairing === pairing && receiverOf(p, value) === clusterId) unpairDelivery(p, key, value);
 }
 
 /** Visits the keys behind a place while `visit` returns true. Returns the place that was reached; undefined at the end of the table. */

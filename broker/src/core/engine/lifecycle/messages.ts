@@ -8,7 +8,7 @@ import { partitionOfMessage } from '../../protocol/partition-of-message.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { type Processing, partitionIdOf } from '../processing.ts';
 import type { MessageSubscriptionRow } from '../state/message-subscriptions.ts';
-import { isSpentFor, type MessageRow } from '../state/messages.ts';
+import { isSpentFor, type MessageRow, timeLeft } from '../state/messages.ts';
 import { refuseCorrelation } from './answers.ts';
 import { keepsLock, mayBeLockedElsewhere, processesStartedBy, sharedList, startsHere } from './claims.ts';
 import type { ElementContext } from './element-context.ts';
@@ -51,9 +51,9 @@ export function offerToStartEvents(p: Processing, messageKey: number): readonly 
 
 /** Leaves a message for one process to the cluster that has the start lock, or may take it. */
 function handOver(p: Processing, messageKey: number, message: Value<'MESSAGE'>, onlyProcessId: string): void {
-  const { name, correlationKey, variables, tenantId, deadline } = message;
+  const { name, correlationKey, variables, tenantId } = message;
   p.emit('FLEET_DELIVERY', 'HANDED_OVER', messageKey, { name, correlationKey, tenantId, onlyProcessId });
-  const timeToLive = Math.max(0, deadline - p.nowMs);
+  const timeToLive = timeLeft(message, p.nowMs);
   dispatchMessage(p, {
     name,
     correlationKey,
@@ -95,11 +95,35 @@ export function offerBuffered(p: Processing, subscriptionKey: number): boolean {
   if (row?.state !== 'CREATED') return false;
   const { tenantId, messageName, correlationKey, bpmnProcessId } = row.value;
   if (partitionOf(p, correlationKey) !== p.config.partitionId) return false;
-  const messageKey = oldestBuffered(p, { tenantId, bpmnProcessId, correlationKey }, messageName);
+  const messageKey = oldestBuffered(p, { tenantId, bpmnProcessId, correlationKey }, messageName, subscriptionKey);
   const message = messageKey === undefined ? undefined : p.state.messages.get(messageKey);
   if (messageKey === undefined || message === undefined || !offer(p, subscriptionKey, messageKey, message)) return false;
   sendOffer(p, subscriptionKey);
+  expireUnlessAwaited(p, messageKey);
   return true;
+}
+
+/** Earlier builds would give a message that waits for its turn to new subscriptions. */
+const TURNS_LEVEL = 3;
+
+/**
+ * Whether a message without a time to live waits for its turn: an element of another partition takes any number of messages, and has
+ * not answered the offer of an earlier one.
+ */
+export function waitsForTurn(p: Processing, message: MessageRow): boolean {
+  if (message.value.timeToLive > 0 || p.state.partition.level < TURNS_LEVEL) return false;
+  for (const key of p.state.messageSubscriptions.busy(message.value)) {
+    const { bpmnProcessId = '', elementInstanceKey = -1n } = p.state.messageSubscriptions.get(key)?.value ?? {};
+    if (partitionIdOf(p.config, elementInstanceKey) !== p.config.partitionId && !isSpentFor(message, bpmnProcessId)) return true;
+  }
+  return false;
+}
+
+/** Ends a message without a time to live that has been offered to all who get it. */
+export function expireUnlessAwaited(p: Processing, messageKey: number): void {
+  const message = p.state.messages.get(messageKey);
+  if (message !== undefined && message.value.timeToLive <= 0 && !waitsForTurn(p, message))
+    p.emit('MESSAGE', 'EXPIRED', messageKey, message.value);
 }
 
 /** The process and correlation key that a buffered message is searched for. */
@@ -109,8 +133,13 @@ interface MessageReceiver {
   readonly correlationKey: string;
 }
 
-function oldestBuffered(p: Processing, { tenantId, bpmnProcessId, correlationKey }: MessageReceiver, name: string): number | undefined {
-  return p.state.messages.oldestFor(bpmnProcessId, { tenantId, name, correlationKey }, p.nowMs);
+function oldestBuffered(
+  p: Processing,
+  { tenantId, bpmnProcessId, correlationKey }: MessageReceiver,
+  name: string,
+  subscriptionKey?: number,
+): number | undefined {
+  return p.state.messages.oldestFor(bpmnProcessId, { tenantId, name, correlationKey }, p.nowMs, subscriptionKey);
 }
 
 /**
@@ -175,7 +204,7 @@ export function sendOffer(p: Processing, subscriptionKey: number): void {
   const row = p.state.messageSubscriptions.get(subscriptionKey);
   if (row === undefined) return;
   const { value } = row;
-  const deadline = p.state.partition.level < 2 ? 0 : (p.state.messages.get(value.messageKey)?.value.deadline ?? 0);
+  const timeToLive = p.state.partition.level < 2 ? 0 : timeLeft(p.state.messages.get(value.messageKey)?.value, p.nowMs);
   p.send(partitionIdOf(p.config, value.elementInstanceKey), 'PROCESS_MESSAGE_SUBSCRIPTION', 'CORRELATE', -1, {
     subscriptionKey: counterOfKey(value.subscriptionKey),
     offer: value.offer,
@@ -189,7 +218,7 @@ export function sendOffer(p: Processing, subscriptionKey: number): void {
     tenantId: value.tenantId,
     subscriptionPartitionId: p.config.partitionId,
     pairing: value.pairing,
-    timeToLive: Math.max(0, deadline - p.nowMs),
+    timeToLive,
   });
 }
 

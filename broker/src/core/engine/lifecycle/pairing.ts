@@ -20,6 +20,17 @@ export function pairingWith(p: Processing, clusterId: number): number {
   return Math.max(own.joinedAt, other.joinedAt, 1);
 }
 
+/** From this level, signals and offers outlast a pairing. Earlier builds would repeat them for ever. */
+export const KEEPING_LEVEL = 3;
+
+/** Whether the end of a pairing can be undone: this cluster and the other one have joined, and neither was removed. */
+export function mayPairAgain(p: Processing, clusterId: number): boolean {
+  const { list } = p.state.fleet;
+  const ownId = clusterIdOf(p.config);
+  if (list === undefined || clusterId === ownId || p.state.partition.level < KEEPING_LEVEL) return false;
+  return [entryOf(list, ownId), entryOf(list, clusterId)].every((entry) => entry?.isForeign === false && entry.identity !== '');
+}
+
 /** Whether a command counts that the partition of `key` has sent. One that comes too early is repeated. */
 export function isOfPairing(p: Processing, key: bigint, pairing: number): boolean {
   return pairing === 0 || p.state.linkedClusters.accepts(clusterOfKey(key), pairing);

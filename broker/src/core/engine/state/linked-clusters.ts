@@ -64,6 +64,11 @@ export interface FleetDeliveryRow {
   readonly sent: SendAttempts | undefined;
 }
 
+/** Whether a delivery waits for a lost cluster, or for the return of the own one. No signal goes to the own cluster. */
+export function isKept({ kind, pairing }: Value<'FLEET_DELIVERY'>): boolean {
+  return kind === 'SIGNAL' && pairing === 0;
+}
+
 /** See the value type FLEET_DELIVERY. */
 export class FleetDeliveries {
   readonly table: Table<number, FleetDeliveryRow>;
@@ -72,6 +77,8 @@ export class FleetDeliveries {
   readonly #byPartition;
   readonly #unsent;
   readonly #owedByCluster;
+  readonly #kept;
+  #keptCount = 0;
 
   constructor(undoLog: UndoLog) {
     this.table = new Table('fleet-deliveries', undoLog);
@@ -80,6 +87,23 @@ export class FleetDeliveries {
     this.#byPartition = indexBy(this.table, ({ value }) => value.partitionId);
     this.#unsent = indexBy(this.table, ({ value, sent }) => (sent === undefined ? value.partitionId : undefined));
     this.#owedByCluster = indexBy(this.table, ({ value }) => (value.startsNothing ? undefined : clustersAway(value.partitionId)));
+    this.#kept = indexBy(this.table, ({ value }) => (isKept(value) ? value.partitionId : undefined));
+    this.table.watch((_key, before, after) => {
+      this.#keptCount += Number(after !== undefined && isKept(after.value)) - Number(before !== undefined && isKept(before.value));
+    });
+  }
+
+  /** The number of deliveries without those that are kept, which must delay nothing. */
+  get pendingCount(): number {
+    return this.table.size - this.#keptCount;
+  }
+
+  keptFor(partitionId: number): number {
+    return this.#kept.count(partitionId);
+  }
+
+  firstKept(partitionId: number): number | undefined {
+    return this.#kept.first(partitionId);
   }
 
   /** The lowest key that a partition has not acknowledged. */

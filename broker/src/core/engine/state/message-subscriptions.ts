@@ -44,12 +44,16 @@ export class MessageSubscriptions {
   /** By correlation. Those of one process lie together. */
   readonly #free = new OrderedGroups(byProcessAndElement);
   readonly #abroadByElement;
+  readonly #busy;
   #offeredAbroad = 0;
 
   constructor(undoLog: UndoLog) {
     this.table = new Table('message-subscriptions', undoLog);
     this.offers = new DueIndex(this.table, (row) => (row.offer === undefined ? undefined : retryAtMs(row.offer, row.value.pairing > 0)));
     this.#abroadByElement = indexBy(this.table, (row) => (isOfferedAbroad(row) ? elementName(row.value) : undefined));
+    this.#busy = indexBy(this.table, ({ state, value }) =>
+      state === 'CORRELATING' && !value.interrupting ? correlationOf(value) : undefined,
+    );
     this.table.watch((key, before, after) => {
       this.#offeredAbroad += Number(isOfferedAbroad(after)) - Number(isOfferedAbroad(before));
       if (before !== undefined) this.#byName.delete(nameOf(before.value));
@@ -67,6 +71,11 @@ export class MessageSubscriptions {
   /** Keys of those that are for one element and message name. */
   offeredAbroadTo(element: Name): readonly number[] {
     return this.#abroadByElement.keys(elementName(element));
+  }
+
+  /** Keys of the subscriptions that have an offer without an answer, and stay open afterwards. */
+  busy({ tenantId, name, correlationKey }: Value<'MESSAGE'>): Iterable<number> {
+    return this.#busy.each(groupName(tenantId, name, correlationKey));
   }
 
   get(key: number): MessageSubscriptionRow | undefined {

@@ -37,7 +37,7 @@ test('the oldest message for a process is found, whatever was given, taken back,
         const key = keys[at % Math.max(1, keys.length)] ?? 0;
         const deadline = at % 9 === 0 ? nowMs : nowMs + 1;
         if (kind === 'publish')
-          messages.table.put(next++, { value: valueTypes.MESSAGE.codec.complete({ ...group, deadline }), processIds: [] });
+          messages.table.put(next++, { value: valueTypes.MESSAGE.codec.complete({ ...group, timeToLive: 1, deadline }), processIds: [] });
         else if (kind === 'give') messages.correlate(messages.oldestFor(bpmnProcessId, group, nowMs) ?? -1, bpmnProcessId);
         else if (kind === 'back') messages.uncorrelate(key, bpmnProcessId);
         else if (kind === 'expire') messages.table.delete(key);

@@ -18,6 +18,14 @@ export function isSpentFor({ value, processIds }: MessageRow, bpmnProcessId: str
   return processIds.includes(bpmnProcessId) || (value.onlyProcessId !== '' && value.onlyProcessId !== bpmnProcessId);
 }
 
+/**
+ * Milliseconds for which a message is there for new subscriptions. One without a time to live can have a later deadline: it waits
+ * for subscriptions that were busy with an earlier message.
+ */
+export function timeLeft(message: Value<'MESSAGE'> | undefined, nowMs: number): number {
+  return message === undefined || message.timeToLive <= 0 ? 0 : Math.max(0, message.deadline - nowMs);
+}
+
 /** As `onlyProcessId`: the message is on its way to another cluster, and stays only for its id. No process can have this id. */
 export const LEAVING = '<leaving>';
 
@@ -50,7 +58,7 @@ export class Messages {
       const group = groupName(value.tenantId, value.name, value.correlationKey);
       if (after === undefined) this.#leave(group, key);
       else this.#byName.add(group, key);
-      if (value.messageId === '') return;
+      if (value.messageId === '' || value.timeToLive <= 0) return;
       const id = idName(value);
       if (after !== undefined) this.#byId.set(id, key);
       else if (this.#byId.get(id) === key) this.#byId.delete(id);
@@ -63,9 +71,14 @@ export class Messages {
 
   /**
    * The oldest message of a name and correlation key that a process has not had, and that is not
-   * past its deadline.
+   * past its deadline. One without a time to live must be younger than the subscription.
    */
-  oldestFor(bpmnProcessId: string, of: Pick<Value<'MESSAGE'>, 'tenantId' | 'name' | 'correlationKey'>, nowMs: number): number | undefined {
+  oldestFor(
+    bpmnProcessId: string,
+    of: Pick<Value<'MESSAGE'>, 'tenantId' | 'name' | 'correlationKey'>,
+    nowMs: number,
+    subscriptionKey = Number.POSITIVE_INFINITY,
+  ): number | undefined {
     const group = groupName(of.tenantId, of.name, of.correlationKey);
     const keys = this.#byName.of(group);
     const from = this.#byName.placeOf(group, this.#correlatedBelow.get(group)?.get(bpmnProcessId) ?? 0);
@@ -75,7 +88,8 @@ export class Messages {
     for (; at < keys.length; at++) {
       const key = keys[at] as number;
       const row = this.table.get(key);
-      if (row !== undefined && row.value.deadline > nowMs && !isSpentFor(row, bpmnProcessId)) return key;
+      if (row === undefined || row.value.deadline <= nowMs || isSpentFor(row, bpmnProcessId)) continue;
+      if (row.value.timeToLive > 0 || key > subscriptionKey) return key;
     }
     return undefined;
   }

@@ -145,6 +145,12 @@ export class HandledRequests {
     }
   }
 
+  /** Whether a request of a cluster is remembered. */
+  knowsCluster(clusterId: number): boolean {
+    for (let id = 1; id < PARTITIONS_PER_CLUSTER; id++) if (this.#firstUnacknowledged.has(partitionNumber(clusterId, id))) return true;
+    return false;
+  }
+
   /** Forgets all senders of a cluster. */
   forgetCluster(clusterId: number): void {
     for (let id = 1; id < PARTITIONS_PER_CLUSTER; id++) {

@@ -87,6 +87,24 @@ export class EngineFleet {
     for (const clusterId of this.#firstCounts.keys()) if (!untold.includes(clusterId)) this.tell(clusterId);
   }
 
+  /** Returns a function that puts a cluster back into its present state, and lets it join again, as after a forced promotion. */
+  backUp(clusterId: number): () => void {
+    const count = this.records.length;
+    return () => {
+      const later = this.records.splice(count).filter((written) => written.clusterId !== clusterId);
+      const kept = this.records.splice(0);
+      for (const [number, { config }] of this.engines) if (clustersAway(number) === clusterId) this.engines.set(number, new Engine(config));
+      for (const written of [...kept, ...later]) {
+        const engine = this.engines.get(written.engine.config.partition) ?? written.engine;
+        if (written.clusterId === clusterId) engine.replay(written.record);
+        this.records.push({ ...written, engine });
+      }
+      const rejoined = (entry: FleetEntry): FleetEntry => ({ ...entry, timeline: entry.timeline + 1, joinedAt: this.list.version + 1 });
+      this.list = { ...this.list, clusters: this.list.clusters.map((entry) => (entry.id === clusterId ? rejoined(entry) : entry)) };
+      this.change({});
+    };
+  }
+
   /** Brings a cluster the list. */
   tell(clusterId: number): void {
     const { state } = this.engine(clusterId);

@@ -1,5 +1,5 @@
 /** Records of what a partition exchanges with the other clusters of its fleet: subscriptions, signals and messages. */
-import { documentText, flag, int, key, list, remoteKey, text, word } from '../field.ts';
+import { documentText, flag, int, key, list, remoteKey, since, text, word } from '../field.ts';
 import { valueType } from '../value-type.ts';
 
 /**
@@ -30,12 +30,17 @@ export const linkedCluster = valueType({
     timelines: int(),
     /** Of LEAVING: the pairing ends because one of them has lost its last work. */
     isRolledBack: flag(),
+    /** When the partition has learned of the pairing, in milliseconds since 1970. */
+    pairedAtMs: since(3, int()),
+    /** Of FORGOTTEN: the cluster may return and repeat its deliveries, so those that were received stay known. */
+    keepsReceived: since(3, flag()),
   },
 });
 
 /**
  * FLEET_DELIVERY: a signal or a message on its way to `partitionId`, which is counted from the sender's cluster. The sender
  * keeps it until the receiver has it, and the receiver may send it on. `sourceKey` and `firstUnacknowledged`: see SIGNAL.
+ * From level 3, a signal with the `pairing` 0 is kept for the time when both clusters are members again.
  *
  * A message goes to the former owners of its text, and then to the owner. `asked`: the clusters that did not hold the text in
  * `era`. `onlyProcessId`: a cluster has the message already, but may not start this process (HAND_OVER, HANDED_OVER).

@@ -61,7 +61,7 @@ export class FleetLink {
     this.#clusters = clusters;
     this.moved = new MovedCommands(clusters, async () => (await this.#known())?.list);
     this.service = new BrokerFleet(clusters, platform);
-    this.#output = barrier && new OutputCommit(barrier, log);
+    this.#output = barrier && new OutputCommit(barrier, platform, log);
     this.#keeper = new FleetKeeper({
       clusters,
       platform,
@@ -103,6 +103,7 @@ export class FleetLink {
 
   close(): void {
     this.#hold.close();
+    this.#output?.close();
     this.#keeper.close();
     this.#sender.close();
     this.#clusters.close();
@@ -120,7 +121,7 @@ export class FleetLink {
     this.#keeper.wake(isAwaited);
     // A follower hears of the others now, so that it need not wait when it becomes the leader.
     for (const replica of this.#member.replicas.byId.values())
-      if (replica.state().fleet.list !== undefined) this.#hold.isHolding(replica.state().fleet);
+      if (replica.state().fleet.list !== undefined && !replica.state().timeline.isPaused) this.#hold.isHolding(replica.state().fleet);
     const list = this.#newest()?.list;
     const links = list?.clusters.map(({ id, identity, joinedAt, timeline }) => `${id} ${identity} ${joinedAt} ${timeline}`).join() ?? '';
     // A restored partition sends nothing until it has the list with its timeline, and each gets that at its own time.

@@ -1,50 +1,111 @@
 /**
- * Holds the commands of moves back until the archive has the steps that sent them. A standby that lacked such a step would run an
- * instance that has left, or not know one that has come. `test/simulation/promotions/model.ts` shows both.
+ * Holds commands for other clusters back until the archive has the steps that sent them. A standby that lacked a step of a move
+ * would run an instance that has left, or not know one that has come; `test/simulation/promotions/model.ts` shows both. One that
+ * lacked the receipt of a message or a signal would never get it, because its sender keeps it only until the acknowledgement.
  */
 import type { Problem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import type { Logger } from '../../platform/logger.ts';
+import type { Platform } from '../../platform/platform.ts';
+import type { Cancel } from '../../platform/timers.ts';
 
 /** Commands that wait for the next barrier. Further ones are dropped, and their partitions repeat them. */
 const WAITING_MAX = 50_000;
+/** Pause after a barrier, unless a move waits. Each barrier writes to the archive, and messages can flow all day. Milliseconds. */
+export const BARRIER_PAUSE_MS = 250;
+/** When the archive has failed for so long, acknowledgements pass, so that its outage does not stop the fleet. Milliseconds. */
+export const OUTAGE_MS_MAX = 60_000;
+
+/** Barriers that have failed in a row, by the monotonic clock. */
+interface Outage {
+  readonly firstMs: number;
+  readonly lastMs: number;
+}
 
 export class OutputCommit {
   readonly #barrier: () => Promise<Problem | undefined>;
+  readonly #platform: Pick<Platform, 'clock' | 'timers'>;
   readonly #log: Logger;
   readonly #waiting: (() => void)[] = [];
+  #isWanted = false;
+  #hasMove = false;
   #isRunning = false;
-  #isFailing = false;
+  #cancelPause: Cancel | undefined;
+  #lastOutage: Outage | undefined;
 
   /** `barrier`: see `ClusterArchive.barrier`. */
-  constructor(barrier: () => Promise<Problem | undefined>, log: Logger) {
+  constructor(barrier: () => Promise<Problem | undefined>, platform: Pick<Platform, 'clock' | 'timers'>, log: Logger) {
     this.#barrier = barrier;
+    this.#platform = platform;
     this.#log = log;
   }
 
   /** Calls `send` when the command may leave the cluster, or never. */
   release(command: AnyCommand, send: () => void): void {
-    if (!isOfMove(command)) return send();
-    if (this.#waiting.length < WAITING_MAX) this.#waiting.push(send);
-    if (this.#isRunning) return;
+    const isMove = isOfMove(command);
+    if (!isMove && !isAcknowledgement(command)) return send();
+    if (!isMove && isLong(this.#outage)) send();
+    else if (this.#waiting.length < WAITING_MAX) this.#waiting.push(send);
+    this.#isWanted = true;
+    this.#hasMove ||= isMove;
+    this.#start();
+  }
+
+  close(): void {
+    this.#cancelPause?.();
+  }
+
+  /** Without recent barriers, nothing is known of the archive. */
+  get #outage(): Outage | undefined {
+    const outage = this.#lastOutage;
+    return outage !== undefined && this.#platform.clock.monotonicMs() - outage.lastMs < OUTAGE_MS_MAX ? outage : undefined;
+  }
+
+  #start(): void {
+    if (!this.#isWanted || this.#isRunning || (this.#cancelPause !== undefined && !this.#hasMove)) return;
+    this.#cancelPause?.();
     this.#isRunning = true;
     // The other commands of this batch share the barrier.
     queueMicrotask(() => void this.#run());
   }
 
   async #run(): Promise<void> {
-    while (this.#waiting.length > 0) {
-      const sends = this.#waiting.splice(0);
-      const failure = await this.#barrier();
-      if (failure === undefined) for (const send of sends) send();
-      else if (!this.#isFailing) this.#log.warn({}, `moves between clusters wait for the archive: ${failure.problem}`);
-      this.#isFailing = failure !== undefined;
-    }
+    const sends = this.#waiting.splice(0);
+    [this.#isWanted, this.#hasMove] = [false, false];
+    const failure = await this.#barrier();
+    if (failure === undefined) {
+      this.#lastOutage = undefined;
+      for (const send of sends) send();
+    } else this.#failed(failure);
     this.#isRunning = false;
+    this.#cancelPause = this.#platform.timers.schedule(BARRIER_PAUSE_MS, () => {
+      this.#cancelPause = undefined;
+      this.#start();
+    });
+    this.#start();
   }
+
+  #failed({ problem }: Problem): void {
+    const before = this.#outage;
+    const lastMs = this.#platform.clock.monotonicMs();
+    this.#lastOutage = { firstMs: before?.firstMs ?? lastMs, lastMs };
+    if (before === undefined) this.#log.warn({}, `moves and messages between clusters wait for the archive: ${problem}`);
+    else if (!isLong(before) && isLong(this.#lastOutage))
+      this.#log.warn({}, `messages between clusters go on without the archive, so a forced promotion can lose them: ${problem}`);
+  }
+}
+
+function isLong(outage: Outage | undefined): boolean {
+  return outage !== undefined && outage.lastMs - outage.firstMs >= OUTAGE_MS_MAX;
 }
 
 /** A subscription with a former key is readdressed. */
 function isOfMove(command: AnyCommand): boolean {
   return command.valueType === 'INSTANCE_MOVE' || (command.valueType === 'MESSAGE_SUBSCRIPTION' && command.value.formerKey >= 0n);
+}
+
+/** The request to close a subscription also answers the offer of the message that it names. */
+function isAcknowledgement({ valueType, intent, value }: AnyCommand): boolean {
+  if (valueType === 'FLEET_DELIVERY') return intent === 'ACKNOWLEDGE';
+  return valueType === 'MESSAGE_SUBSCRIPTION' && (intent === 'CORRELATE' || (intent === 'DELETE' && value.messageKey >= 0));
 }

@@ -1,6 +1,7 @@
 /**
- * Holds the due work of a broker that starts in a fleet, until its cluster has the list, the definitions and the subscriptions of
- * the others. Otherwise overdue timers would fire at a former home, use replaced versions, and throw messages that nobody hears.
+ * Holds the due work of a broker that starts in a fleet, or resumes after a restore or a promotion, until its cluster has the list,
+ * the definitions and the subscriptions of the others. Otherwise overdue timers would fire at a former home, use replaced versions,
+ * and throw messages that nobody hears.
  */
 import type { FleetState } from '../../../core/engine/state/fleet.ts';
 import { entryOf, isLinked } from '../../../core/protocol/fleet-list.ts';
@@ -50,8 +51,7 @@ export class StartHold {
 
   #begin(known: FleetState): void {
     const { clusters, timers } = this.#parts;
-    // The others do not work with a restored cluster, so it has nothing to wait for.
-    const list = known.isRestored ? undefined : known.list;
+    const { list } = known;
     const members = list === undefined || entryOf(list, clusters.own.id) === undefined ? [] : list.clusters.filter(isLinked);
     for (const { id } of members) if (id !== clusters.own.id) this.#awaited.set(id, 'silent');
     this.#phase = this.#awaited.size === 0 ? 'over' : 'holding';
@@ -102,10 +102,11 @@ export class StartHold {
   }
 }
 
-/** A cluster that was declared lost or removed gets nothing but the list. */
+/** A cluster that was declared lost or removed gets nothing but the list. A restored one gets more once both lists name its timeline. */
 function isAhead({ report: other }: Inspection, { report: own, fleet }: Inspection): boolean {
   if (other.listVersion > own.listVersion) return true;
   const entry = fleet && entryOf(fleet.list, own.clusterId);
+  if (entry !== undefined && entry.timeline !== Number(own.timeline)) return true;
   if (entry === undefined || !isLinked(entry)) return false;
-  return other.revision > own.revision || other.uninformedClusters.includes(own.clusterId);
+  return other.listVersion < entry.joinedAt || other.revision > own.revision || other.uninformedClusters.includes(own.clusterId);
 }

@@ -11,6 +11,7 @@ test('a new leader repeats what is not answered, and so does one that can reach 
   let sentAtMs = 900;
   const request = { valueType: 'SIGNAL', intent: 'RETRY', key: 1 } as AnyCommand;
   const engine = {
+    state: { timeline: { isPaused: false } },
     nextDueAtMs: () => 60_000,
     due: (_nowMs: number, _max: number, lostBeforeMs = -1) => (sentAtMs < lostBeforeMs ? [request] : []),
   } as unknown as Engine;

@@ -54,7 +54,8 @@ export class DueCommands {
   collect(): readonly AnyCommand[] {
     if (this.#collected > 0 || this.#appended.size > 0) return [];
     const { engine, clock } = this.#parts;
-    const isHeld = this.#parts.holdsDueWork?.(engine.state.fleet) === true;
+    // After a restore, the limit of the hold counts from the end of the pause.
+    const isHeld = !engine.state.timeline.isPaused && this.#parts.holdsDueWork?.(engine.state.fleet) === true;
     const next = engine.nextDueAtMs(isHeld);
     if (next === undefined) {
       // There is no request either.

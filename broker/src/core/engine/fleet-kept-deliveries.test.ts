@@ -1,0 +1,160 @@
+/** Tests what becomes of signals, and of messages without a time to live, when their cluster is busy, declared lost or rolled back. */
+import { expect, test } from 'vitest';
+import { ownerOf } from '../protocol/text-owner.ts';
+import { KEPT_SIGNALS_MAX } from './lifecycle/fleet-deliveries.ts';
+import { RESUBSCRIBE_MS_MAX } from './lifecycle/held-offers.ts';
+import { MessagesLeft } from './messages-left.ts';
+import { EngineFleet, type Network } from './testing/engine-fleet.suite.ts';
+
+const STREAM = 'message-boundary-non-interrupting';
+const ALL_ARRIVE: Network = () => [0];
+/** As while cluster 1 waits for its archive. */
+const UNANSWERED: Network = (_command, from, to) => (from === 1 && to === 0 ? [] : [0]);
+
+function twoClusters(level = 3): EngineFleet {
+  const fleet = new EngineFleet([1, 1], ['message-catch', 'signal-catch', 'message-start', STREAM]);
+  for (const id of [0, 1]) fleet.submit(id, 'PARTITION', 'CONFIGURE', { level });
+  fleet.change({ 0: 'active', 1: 'active' });
+  fleet.pass(1);
+  return fleet;
+}
+
+function create(fleet: EngineFleet, clusterId: number, bpmnProcessId: string): void {
+  fleet.submit(clusterId, 'PROCESS_INSTANCE_CREATION', 'CREATE', { bpmnProcessId, variables: '{"orderId":"k"}' });
+  fleet.deliver();
+}
+
+function broadcast(fleet: EngineFleet, n: number, clusterId = 0): void {
+  fleet.submit(clusterId, 'SIGNAL', 'BROADCAST', { signalName: 'alarm', variables: `{"n":${n}}` });
+  fleet.deliver();
+}
+
+function publish(fleet: EngineFleet, name: string, n: number, timeToLive = 0): void {
+  fleet.submit(0, 'MESSAGE', 'PUBLISH', { name, correlationKey: 'k', variables: `{"n":${n}}`, timeToLive });
+  fleet.deliver();
+}
+
+function lose(fleet: EngineFleet): void {
+  fleet.cut.add(1);
+  fleet.change({ 1: 'lost' }, [1]);
+  fleet.pass(40);
+}
+
+function mend(fleet: EngineFleet, change = (): void => fleet.change({ 1: 'active' })): void {
+  fleet.network = ALL_ARRIVE;
+  fleet.cut.clear();
+  change();
+  fleet.pass(40);
+}
+
+function numbersIn(events: readonly { clusterId: number; value: { variables: string } }[], id: number): readonly number[] {
+  return events.filter(({ clusterId }) => clusterId === id).map(({ value }) => JSON.parse(value.variables).n);
+}
+
+const signalsIn = (fleet: EngineFleet, id: number) => numbersIn(fleet.events('SIGNAL', 'BROADCASTED'), id);
+const takenIn = (fleet: EngineFleet, id: number) => numbersIn(fleet.events('PROCESS_MESSAGE_SUBSCRIPTION', 'CORRELATED'), id);
+const deliveriesOf = (fleet: EngineFleet, id: number) => fleet.engine(id).state.fleetDeliveries.table.size;
+
+test('a cluster that was declared lost gets each signal once: unacknowledged ones, waiting ones and later ones', () => {
+  const fleet = twoClusters();
+  fleet.network = UNANSWERED;
+  broadcast(fleet, 0);
+  fleet.cut.add(1);
+  for (let n = 1; n < 150; n++) broadcast(fleet, n);
+  lose(fleet);
+  broadcast(fleet, 150);
+  expect(new MessagesLeft(fleet.engine(0)).report(fleet.nowMs).deliveries).toBe(0);
+  mend(fleet);
+  expect(signalsIn(fleet, 1).toSorted((a, b) => a - b)).toEqual(Array.from({ length: 151 }, (_, n) => n));
+  expect(deliveriesOf(fleet, 0)).toBe(0);
+  fleet.checkReplay();
+});
+
+test('its own signals reach the others', () => {
+  const fleet = twoClusters();
+  lose(fleet);
+  broadcast(fleet, 1, 1);
+  fleet.tell(1);
+  fleet.pass(1);
+  broadcast(fleet, 2, 1);
+  mend(fleet);
+  expect(signalsIn(fleet, 0)).toEqual([1, 2]);
+});
+
+test('only the newest signals are kept, and the removal leaves nothing of the cluster', () => {
+  const fleet = twoClusters();
+  broadcast(fleet, 0, 1);
+  lose(fleet);
+  for (let n = 0; n <= KEPT_SIGNALS_MAX; n++) broadcast(fleet, n);
+  const { table, received } = fleet.engine(0).state.fleetDeliveries;
+  const oldest = Math.min(...[...table.entries()].map(([, { value }]) => JSON.parse(value.variables).n));
+  expect([table.size, oldest, received.knowsCluster(1)]).toEqual([KEPT_SIGNALS_MAX, 1, true]);
+  fleet.change({ 1: 'removed' }, [1]);
+  fleet.pass(1);
+  expect([table.size, received.knowsCluster(1)]).toEqual([0, false]);
+});
+
+test('below level 3 nothing is kept', () => {
+  const fleet = twoClusters(2);
+  fleet.cut.add(1);
+  broadcast(fleet, 1);
+  lose(fleet);
+  broadcast(fleet, 2);
+  expect(deliveriesOf(fleet, 0)).toBe(0);
+});
+
+test('a message without a time to live reaches its instance after the return, and no newer one', () => {
+  const fleet = twoClusters();
+  create(fleet, 1, 'message-catch');
+  fleet.cut.add(1);
+  publish(fleet, 'paid', 1);
+  lose(fleet);
+  create(fleet, 0, 'message-catch');
+  fleet.pass((2 * RESUBSCRIBE_MS_MAX) / 1_000);
+  mend(fleet);
+  expect([takenIn(fleet, 0), takenIn(fleet, 1)]).toEqual([[], [1]]);
+  fleet.checkReplay();
+});
+
+test.each([0, 3_600_000])('a message with a time to live of %i ms that a rolled-back cluster had taken comes again', (timeToLive) => {
+  const fleet = twoClusters();
+  create(fleet, 1, 'message-catch');
+  const rollBack = fleet.backUp(1);
+  fleet.network = UNANSWERED;
+  publish(fleet, 'paid', 1, timeToLive);
+  expect(takenIn(fleet, 1)).toEqual([1]);
+  mend(fleet, rollBack);
+  expect([takenIn(fleet, 1), fleet.engine(0).state.messageSubscriptions.offeredAbroad]).toEqual([[1], 0]);
+  fleet.checkReplay();
+});
+
+test('after a rollback, each signal and each start counts once, whether the backup has it or not', () => {
+  const fleet = twoClusters();
+  const keys = Array.from({ length: 20 }, (_, n) => `k${n}`).filter((key) => ownerOf(fleet.list, key) === 1);
+  const [[, start] = []] = fleet.engine(0).state.messageStarts.table.entries();
+  const send = (n: number): void => {
+    const message = { name: start?.value.messageName ?? '', correlationKey: keys[n] ?? '', variables: `{"n":${n}}` };
+    fleet.submit(0, 'MESSAGE', 'PUBLISH', { ...message, claim: 'THROWN' });
+    broadcast(fleet, n);
+  };
+  fleet.network = UNANSWERED;
+  send(1);
+  const rollBack = fleet.backUp(1);
+  send(2);
+  mend(fleet, rollBack);
+  expect([signalsIn(fleet, 1), numbersIn(fleet.events('MESSAGE', 'PUBLISHED'), 1)]).toEqual([
+    [1, 2],
+    [1, 2],
+  ]);
+});
+
+test('messages without a time to live wait for an element that is busy with an earlier one, and for no other', () => {
+  const fleet = twoClusters();
+  create(fleet, 1, STREAM);
+  fleet.network = UNANSWERED;
+  for (const n of [1, 2, 3]) publish(fleet, 'news', n);
+  create(fleet, 0, STREAM);
+  mend(fleet, () => undefined);
+  expect([takenIn(fleet, 0), takenIn(fleet, 1), fleet.engine(0).state.messages.table.size]).toEqual([[], [1, 2, 3], 0]);
+  fleet.checkReplay();
+});
