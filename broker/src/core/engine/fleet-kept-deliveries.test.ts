@@ -1,6 +1,7 @@
 /** Tests what becomes of signals, and of messages without a time to live, when their cluster is busy, declared lost or rolled back. */
 import { expect, test } from 'vitest';
 import { ownerOf } from '../protocol/text-owner.ts';
+import { REOPENING_UNREPORTED_MS } from './lifecycle/claims.ts';
 import { KEPT_SIGNALS_MAX } from './lifecycle/fleet-deliveries.ts';
 import { RESUBSCRIBE_MS_MAX } from './lifecycle/held-offers.ts';
 import { MessagesLeft } from './messages-left.ts';
@@ -126,6 +127,17 @@ test.each([0, 3_600_000])('a message with a time to live of %i ms that a rolled-
   mend(fleet, rollBack);
   expect([takenIn(fleet, 1), fleet.engine(0).state.messageSubscriptions.offeredAbroad]).toEqual([[1], 0]);
   fleet.checkReplay();
+});
+
+test('just after a rollback, a message of a proxy that could miss its instance is refused', () => {
+  const fleet = twoClusters();
+  fleet.backUp(1)();
+  const outcomeOf = (timeToLive: number) =>
+    fleet.submit(0, 'MESSAGE', 'PUBLISH', { name: 'paid', correlationKey: 'k', timeToLive, claim: 'IF_FREE' })?.recordType;
+  fleet.pass(1);
+  expect([outcomeOf(0), outcomeOf(60_000)]).toEqual(['COMMAND_REJECTION', 'EVENT']);
+  fleet.pass(REOPENING_UNREPORTED_MS / 1_000);
+  expect(outcomeOf(0)).toBe('EVENT');
 });
 
 test('after a rollback, each signal and each start counts once, whether the backup has it or not', () => {

@@ -5,6 +5,7 @@
  */
 import { type Claim, verdict } from '../../protocol/claim.ts';
 import { entryOf, type FleetEntry, type FleetList } from '../../protocol/fleet-list.ts';
+import { noCreates } from '../../protocol/fleet-refusals.ts';
 import type { Rejection } from '../../protocol/record.ts';
 import { formerOwnersOf, ownerOf, sharesTexts } from '../../protocol/text-owner.ts';
 import type { Value } from '../../protocol/value-types.ts';
@@ -12,6 +13,12 @@ import { clusterIdOf, refuseCreate } from '../fleet/membership.ts';
 import type { Processing } from '../processing.ts';
 
 type Message = Pick<Value<'MESSAGE'>, 'tenantId' | 'name' | 'correlationKey' | 'era' | 'claim'>;
+
+/**
+ * After a restore or a forced promotion, subscriptions are opened anew. Proxies learn within this time which cluster still lacks
+ * some. Milliseconds.
+ */
+export const REOPENING_UNREPORTED_MS = 3_000;
 
 function ownEntry(p: Processing): FleetEntry | undefined {
   const { list } = p.state.fleet;
@@ -36,7 +43,7 @@ export function refuseEra(p: Processing, { era, claim }: Claim): Rejection | und
 }
 
 /** Returns why a message whose id this partition does not have must not be published here. */
-export function refuseMessage(p: Processing, message: Message): Rejection | undefined {
+export function refuseMessage(p: Processing, message: Message & { readonly timeToLive?: number }): Rejection | undefined {
   const { claim, correlationKey } = message;
   if (claim === 'NONE' || claim === 'THROWN') return undefined;
   const refused = refuseEra(p, message);
@@ -46,7 +53,15 @@ export function refuseMessage(p: Processing, message: Message): Rejection | unde
     return verdict(processIds.some((id) => p.state.messageStarts.isLocked(message.tenantId, id, correlationKey)) ? 'locked' : 'notHeld');
   if (claim === 'IF_FREE' && correlationKey !== '' && processIds.length > 0) return verdict('needsOwner');
   // A cluster that lacks deployments does not know what the message starts.
-  return refuseCreate(p);
+  return refuseCreate(p) ?? refuseWhileReopening(p, message.timeToLive ?? 0);
+}
+
+function refuseWhileReopening(p: Processing, timeToLive: number): Rejection | undefined {
+  if (timeToLive > REOPENING_UNREPORTED_MS) return undefined;
+  const other = p.state.linkedClusters.all.find(
+    ({ isRolledBack, phase, pairedAtMs }) => isRolledBack && (phase === 'LEAVING' || p.nowMs - pairedAtMs < REOPENING_UNREPORTED_MS),
+  );
+  return other && noCreates(clusterIdOf(p.config), `may lack message subscriptions of cluster ${other.clusterId}`);
 }
 
 /** The ids of the processes with a start event for a message. */

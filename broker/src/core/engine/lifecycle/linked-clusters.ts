@@ -22,13 +22,13 @@ const RECORDS_MAX = 1_000;
 const DELIVERIES_STAGE = 2;
 const BEGINNING = { piece: 0, afterKey: -1 } as const;
 
-/** Must be called when the partition has a new list. */
-export function followFleet(p: Processing): void {
+/** Must be called when the partition has a new list. `left`: a pairing whose last row has just been deleted. */
+export function followFleet(p: Processing, left?: LinkedCluster): void {
   for (let clusterId = 0; clusterId < CLUSTERS_MAX; clusterId++) {
     const pairing = pairingWith(p, clusterId);
     const known = p.state.linkedClusters.get(clusterId);
     const timelines = timelinesWith(p, clusterId);
-    if (known === undefined && pairing > 0) pair(p, { clusterId, pairing, timelines });
+    if (known === undefined && pairing > 0) pair(p, { clusterId, pairing, timelines }, left?.clusterId === clusterId && left.isRolledBack);
     else if (known === undefined && keepsDeliveries(p, clusterId) && !mayPairAgain(p, clusterId))
       p.emit('LINKED_CLUSTER', 'CHANGED', -1, { clusterId, phase: 'LEAVING', table: DELIVERIES_STAGE });
     if (known === undefined || known.phase === 'LEAVING') continue;
@@ -39,9 +39,9 @@ export function followFleet(p: Processing): void {
   }
 }
 
-function pair(p: Processing, cluster: Pick<LinkedCluster, 'clusterId' | 'pairing' | 'timelines'>): void {
-  const pairedAtMs = p.state.partition.level < KEEPING_LEVEL ? 0 : p.nowMs;
-  p.emit('LINKED_CLUSTER', 'CHANGED', -1, { ...cluster, phase: 'COPYING', pairedAtMs });
+function pair(p: Processing, cluster: Pick<LinkedCluster, 'clusterId' | 'pairing' | 'timelines'>, isRolledBack: boolean): void {
+  const history = p.state.partition.level < KEEPING_LEVEL ? {} : { pairedAtMs: p.nowMs, isRolledBack };
+  p.emit('LINKED_CLUSTER', 'CHANGED', -1, { ...cluster, ...history, phase: 'COPYING' });
   sendKeptSignals(p, cluster.clusterId);
 }
 
@@ -86,7 +86,7 @@ function deleteSlice(p: Processing, cluster: LinkedCluster): void {
   const stage = stages[cluster.table];
   if (stage === undefined) {
     p.emitWhole('LINKED_CLUSTER', 'FORGOTTEN', -1, { ...cluster, keepsReceived: mayPairAgain(p, cluster.clusterId) });
-    followFleet(p);
+    followFleet(p, cluster);
     return;
   }
   const [table, remove] = stage;

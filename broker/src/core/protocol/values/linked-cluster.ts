@@ -28,7 +28,7 @@ export const linkedCluster = valueType({
     lateKey: key(),
     /** The sum of the timelines of both clusters. It changes when one of them is restored or promoted. */
     timelines: int(),
-    /** Of LEAVING: the pairing ends because one of them has lost its last work. */
+    /** One of them has lost its last work. That has ended this pairing, if it is LEAVING, and otherwise the one before. */
     isRolledBack: flag(),
     /** When the partition has learned of the pairing, in milliseconds since 1970. */
     pairedAtMs: since(3, int()),
