@@ -17,7 +17,17 @@ export interface OwnPlatform extends OnlyRequired<Omit<Platform, 'random' | 'dis
 }
 
 /** Fields that records have got after 4f4a237c. */
-type LaterField = 'isInherited' | 'keepsRate' | 'lostLeases' | 'lostLeasesMax' | 'rowsOfLevel3' | 'schedule' | 'releasedMoves' | 'keptZone' | 'keepsReceived' | 'pairedAtMs';
+type LaterField =
+  | 'isInherited'
+  | 'keepsRate'
+  | 'lostLeases'
+  | 'lostLeasesMax'
+  | 'rowsOfLevel3'
+  | 'schedule'
+  | 'releasedMoves'
+  | 'keptZone'
+  | 'keepsReceived'
+  | 'pairedAtMs';
 
 /** A value as a program of that release writes it. */
 type Released<T> = T extends Uint8Array

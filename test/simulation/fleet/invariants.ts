@@ -182,7 +182,7 @@ export function leftOver(leaders: readonly LocalReplica[]): string | undefined {
       processMessageSubscriptions,
       fleetDeliveries,
       timers,
-      signals: { table: signals.deliveries },
+      signals,
       departures: { table: moves.departures },
       formerKeys: { table: moves.formerKeys },
     };

@@ -132,5 +132,5 @@ test('requests that were lost are repeated as soon as the other partition can be
   publish(cluster, there, key, 0);
   cluster.deliver();
   expect(cluster.count('PROCESS_EVENT', 'TRIGGERED')).toBe(1);
-  expect(engine.state.signals.deliveries.size).toBe(0);
+  expect(engine.state.signals.table.size).toBe(0);
 });

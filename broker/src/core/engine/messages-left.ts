@@ -44,7 +44,7 @@ export class MessagesLeft {
     const unanswered = ids.reduce((sum, id) => sum + subscriptions.unanswered(id), messageSubscriptions.offeredAbroad);
     return {
       bufferedMessages: messages.table.size,
-      deliveries: signals.deliveries.size + messageDeliveries.table.size + fleetDeliveries.pendingCount + unanswered + moves.openCount,
+      deliveries: signals.table.size + messageDeliveries.table.size + fleetDeliveries.pendingCount + unanswered + moves.openCount,
       requestIds: requests.creates.size + requests.table.size,
       ...this.#held(),
       behind: ids.filter((id) => this.#isBehind(id, nowMs)),

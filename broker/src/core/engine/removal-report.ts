@@ -56,7 +56,7 @@ function hasOpenRequests(state: State, partition: number, stayingCount: number):
   for (let id = stayingCount + 1; id < PARTITIONS_PER_CLUSTER; id++)
     if (state.moves.isOpenTo(first + id) || state.distributions.oldestFor(id) !== undefined) return true;
   return (
-    [...state.signals.deliveries.entries()].some(([, { value }]) => value.deliverTo.some(isRemoved)) ||
+    [...state.signals.table.entries()].some(([, { value }]) => value.deliverTo.some(isRemoved)) ||
     [...state.messageDeliveries.table.entries()].some(([, { value }]) => isRemoved(value.askedPartitionId)) ||
     [...state.fullQueues.table.entries()].some(([, { value }]) => isRemoved(partitionOfKey(value.processInstanceKey) - first))
   );

@@ -32,7 +32,7 @@ test('a signal arrives once on each partition, whatever is lost or repeated on t
       cluster.deliver();
       cluster.pass(1_000);
       expect(cluster.count('PROCESS_EVENT', 'TRIGGERED')).toBe(3);
-      expect(cluster.engines[from - 1]?.state.signals.deliveries.size).toBe(0);
+      expect(cluster.engines[from - 1]?.state.signals.table.size).toBe(0);
     }),
     { numRuns: 60 },
   );

@@ -110,7 +110,7 @@ function triggerCatch(p: Processing, subscriptionKey: number, { variables, start
 
 /** Sends a signal to the partitions that have not acknowledged it. */
 function sendToPartitions(p: Processing, key: number): void {
-  const row = p.state.signals.deliveries.get(key);
+  const row = p.state.signals.table.get(key);
   if (row === undefined) return;
   const value = {
     ...row.value,
@@ -122,14 +122,14 @@ function sendToPartitions(p: Processing, key: number): void {
 }
 
 function acknowledge(p: Processing, command: Command): Rejection | undefined {
-  if (p.state.signals.deliveries.get(command.key) === undefined) return notPending(command);
+  if (p.state.signals.table.get(command.key) === undefined) return notPending(command);
   p.emit('SIGNAL', 'ACKNOWLEDGED', command.key, command.value);
   return undefined;
 }
 
 /** Repeats a signal that some partition has not acknowledged in time. */
 function retry(p: Processing, command: Command): Rejection | undefined {
-  const row = p.state.signals.deliveries.get(command.key);
+  const row = p.state.signals.table.get(command.key);
   if (row === undefined) return notPending(command);
   p.emit('SIGNAL', 'REPEATED', command.key, row.value);
   sendToPartitions(p, command.key);

@@ -3,7 +3,7 @@ import type { RecordOf } from '../../protocol/record.ts';
 import { instanceRows } from '../../protocol/values/instance-rows.ts';
 import { ALL_LISTS, ID_LISTS, putRows, RUNNING_LISTS, removeRows } from '../move/table-rows.ts';
 import type { DepartureRow } from '../state/moves.ts';
-import { countAttempt } from '../state/remote-requests.ts';
+import { countAttempt } from '../state/resending.ts';
 import type { State } from '../state/state.ts';
 import { type Appliers, noStateChange } from './applier.ts';
 

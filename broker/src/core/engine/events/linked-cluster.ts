@@ -1,5 +1,5 @@
 /** Appliers of LINKED_CLUSTER and FLEET_DELIVERY. */
-import { countAttempt } from '../state/remote-requests.ts';
+import { countAttempt } from '../state/resending.ts';
 import type { Appliers } from './applier.ts';
 
 export const linkedClusterEvents: Appliers<'LINKED_CLUSTER'> = {

@@ -1,7 +1,7 @@
 /** Appliers of messages and of the subscriptions that wait for them. */
 import type { RecordOf } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { countAttempt } from '../state/remote-requests.ts';
+import { countAttempt } from '../state/resending.ts';
 import type { State } from '../state/state.ts';
 import type { Appliers } from './applier.ts';
 

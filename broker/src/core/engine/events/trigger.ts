@@ -3,7 +3,7 @@
  * compensation.
  */
 import type { RecordOf } from '../../protocol/record.ts';
-import { countAttempt } from '../state/remote-requests.ts';
+import { countAttempt } from '../state/resending.ts';
 import type { State } from '../state/state.ts';
 import { type Appliers, noStateChange } from './applier.ts';
 
@@ -46,18 +46,18 @@ export const signalEvents: Appliers<'SIGNAL'> = {
     const { sourceKey, deliverTo } = record.value;
     if (sourceKey >= 0n) state.handledRequests.add(record.value);
     else if (deliverTo.length > 0)
-      state.signals.deliveries.put(record.key, { value: record.value, sent: countAttempt(record.timestampMs, undefined) });
+      state.signals.table.put(record.key, { value: record.value, sent: countAttempt(record.timestampMs, undefined) });
   },
   ACKNOWLEDGED(state, record) {
-    const row = state.signals.deliveries.get(record.key);
+    const row = state.signals.table.get(record.key);
     if (row === undefined) return;
     const deliverTo = row.value.deliverTo.filter((partitionId) => !record.value.deliverTo.includes(partitionId));
-    if (deliverTo.length === 0) state.signals.deliveries.delete(record.key);
-    else state.signals.deliveries.put(record.key, { ...row, value: { ...row.value, deliverTo } });
+    if (deliverTo.length === 0) state.signals.table.delete(record.key);
+    else state.signals.table.put(record.key, { ...row, value: { ...row.value, deliverTo } });
   },
   REPEATED(state, record) {
-    const row = state.signals.deliveries.get(record.key);
-    if (row !== undefined) state.signals.deliveries.put(record.key, { ...row, sent: countAttempt(record.timestampMs, row.sent) });
+    const row = state.signals.table.get(record.key);
+    if (row !== undefined) state.signals.table.put(record.key, { ...row, sent: countAttempt(record.timestampMs, row.sent) });
   },
 };
 

@@ -8,6 +8,7 @@ import type { Field } from '../../protocol/field.ts';
 import type { AnyRecord, RecordOf } from '../../protocol/record.ts';
 import { type Value, type ValueTypeName, valueTypes } from '../../protocol/value-types.ts';
 import type { Processing } from '../processing.ts';
+import { backoffMs } from '../state/resending.ts';
 
 /**
  * Time until a command is repeated, in milliseconds; it doubles with each repeat. A deployment is
@@ -99,7 +100,7 @@ export function sendAgain(p: Processing, partitionId: number): void {
   const sent = p.state.distributions.sent.get(partitionId);
   if (sent === undefined) return;
   answerBefore(p, Number.MAX_SAFE_INTEGER);
-  sendTo(p, partitionId, sent.distributionKey, Math.min(2 * (sent.retryAtMs - sent.sentAtMs), RETRY_LAST_MS));
+  sendTo(p, partitionId, sent.distributionKey, backoffMs({ firstMs: sent.retryAtMs - sent.sentAtMs, maxMs: RETRY_LAST_MS }, 1));
 }
 
 function sendTo(p: Processing, partitionId: number, key: number, waitMs: number): void {

@@ -8,14 +8,14 @@ import type { RecordOf, Rejection } from '../../protocol/record.ts';
 import { redirection } from '../../protocol/redirection.ts';
 import type { Value, ValueTypeName } from '../../protocol/value-types.ts';
 import type { Processing } from '../processing.ts';
+import { type Backoff, backoffMs } from '../state/resending.ts';
 import { decode, encode } from './distribution.ts';
 
 /**
- * Pause before a forwarded command is looked at again, in milliseconds. It doubles with each time up to the longest
- * one. After the last one, half a minute in all, the command is dropped: its partition repeats it.
+ * Pauses before a forwarded command is looked at again. After the last one, half a minute in all, the command is dropped: its
+ * partition repeats it.
  */
-const WAIT_FIRST_MS = 50;
-const WAIT_LONGEST_MS = 1_000;
+const WAIT_BACKOFF: Backoff = { firstMs: 50, maxMs: 1_000 };
 const WAITS_MAX = 34;
 
 /** Id of the partition that a correlation key or a request id belongs to. */
@@ -105,7 +105,7 @@ export function receiveForwarded(p: Processing, value: Value<'FORWARDED_COMMAND'
 }
 
 function wait(p: Processing, forwarded: Partial<Value<'FORWARDED_COMMAND'>>): void {
-  const pauseMs = Math.min(WAIT_FIRST_MS * 2 ** (forwarded.waits ?? 0), WAIT_LONGEST_MS);
+  const pauseMs = backoffMs(WAIT_BACKOFF, forwarded.waits ?? 0);
   p.sendLater(pauseMs, 'FORWARDED_COMMAND', 'PROCESS', forwarded);
 }
 

@@ -5,7 +5,7 @@
 
 import type { Value } from '../../protocol/value-types.ts';
 import { GroupIndex } from './group-index.ts';
-import { DueIndex } from './heap.ts';
+import { dueCommand, ResendIndex } from './resending.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
@@ -36,14 +36,18 @@ export class Distributions {
   /** By partition id. */
   readonly sent: Table<number, SentRow>;
   readonly received: Table<string, ReceivedRow>;
-  readonly due: DueIndex<SentRow>;
+  readonly due: ResendIndex<SentRow>;
   readonly #waiting = new GroupIndex<number, number>();
 
   constructor(undoLog: UndoLog) {
     this.table = new Table('distributions', undoLog);
     this.sent = new Table('sent-distributions', undoLog);
     this.received = new Table('received-distributions', undoLog);
-    this.due = new DueIndex(this.sent, (row) => row.retryAtMs);
+    this.due = new ResendIndex(
+      this.sent,
+      ({ sentAtMs, retryAtMs }) => ({ sentAtMs, dueAtMs: retryAtMs }),
+      (partitionId, { distributionKey }) => dueCommand('COMMAND_DISTRIBUTION', 'RETRY', distributionKey, { partitionId }),
+    );
     this.table.watch((key, before, after) => {
       for (const partitionId of before?.value.partitions ?? []) this.#waiting.remove(partitionId, key);
       for (const partitionId of after?.value.partitions ?? []) this.#waiting.add(partitionId, key);

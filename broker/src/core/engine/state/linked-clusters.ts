@@ -1,10 +1,11 @@
 /** The other clusters of a fleet as a partition works with them, and the signals and messages on their way there. */
 import { clustersAway } from '../../protocol/key.ts';
+import type { AnyCommand } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { indexBy } from './group-index.ts';
-import { DueIndex } from './heap.ts';
 import type { ProcessMessageSubscriptions } from './message-subscriptions.ts';
-import { HandledRequests, retryAtMs, type SendAttempts } from './remote-requests.ts';
+import { HandledRequests } from './remote-requests.ts';
+import { afterBackoff, dueCommand, LINK_BACKOFF, ResendIndex, type SendAttempts } from './resending.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
@@ -52,6 +53,11 @@ export class LinkedClusters {
     );
   }
 
+  /** The commands for the slices that are due. */
+  commands(): AnyCommand[] {
+    return this.due().map((value) => dueCommand('LINKED_CLUSTER', 'CONTINUE', -1, value));
+  }
+
   /** A time in the past if a slice is due. */
   next(): number | undefined {
     return this.#all.length > 0 && this.due().length > 0 ? 0 : undefined;
@@ -72,7 +78,7 @@ export function isKept({ kind, pairing }: Value<'FLEET_DELIVERY'>): boolean {
 /** See the value type FLEET_DELIVERY. */
 export class FleetDeliveries {
   readonly table: Table<number, FleetDeliveryRow>;
-  readonly unacknowledged: DueIndex<FleetDeliveryRow>;
+  readonly unacknowledged: ResendIndex<FleetDeliveryRow>;
   readonly received: HandledRequests;
   readonly #byPartition;
   readonly #unsent;
@@ -82,7 +88,11 @@ export class FleetDeliveries {
 
   constructor(undoLog: UndoLog) {
     this.table = new Table('fleet-deliveries', undoLog);
-    this.unacknowledged = new DueIndex(this.table, ({ sent }) => sent && retryAtMs(sent, true));
+    this.unacknowledged = new ResendIndex(
+      this.table,
+      ({ sent }) => afterBackoff(sent, LINK_BACKOFF),
+      (key) => dueCommand('FLEET_DELIVERY', 'RETRY', key),
+    );
     this.received = new HandledRequests(undoLog, { handled: 'received-deliveries', acknowledged: 'acknowledged-deliveries' });
     this.#byPartition = indexBy(this.table, ({ value }) => value.partitionId);
     this.#unsent = indexBy(this.table, ({ value, sent }) => (sent === undefined ? value.partitionId : undefined));

@@ -5,9 +5,8 @@
 import { clusterOfKey, counterOfKey, PARTITIONS_PER_CLUSTER, partitionOfKey } from '../../protocol/key.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { groupName, indexBy, OrderedGroups } from './group-index.ts';
-import { DueIndex } from './heap.ts';
 import { PagedMap } from './paged-map.ts';
-import { retryAtMs, type SendAttempts } from './remote-requests.ts';
+import { afterBackoff, type Backoff, dueCommand, LINK_BACKOFF, PARTITION_BACKOFF, ResendIndex, type SendAttempts } from './resending.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
@@ -39,7 +38,7 @@ const BEFORE_ALL_KEYS = -BEHIND_ALL_KEYS;
 export class MessageSubscriptions {
   readonly table: Table<number, MessageSubscriptionRow>;
   /** Offers without an answer. */
-  readonly offers: DueIndex<MessageSubscriptionRow>;
+  readonly offers: ResendIndex<MessageSubscriptionRow>;
   readonly #byName = new PagedMap<string, number>();
   /** By correlation. Those of one process lie together. */
   readonly #free = new OrderedGroups(byProcessAndElement);
@@ -49,7 +48,11 @@ export class MessageSubscriptions {
 
   constructor(undoLog: UndoLog) {
     this.table = new Table('message-subscriptions', undoLog);
-    this.offers = new DueIndex(this.table, (row) => (row.offer === undefined ? undefined : retryAtMs(row.offer, row.value.pairing > 0)));
+    this.offers = new ResendIndex(
+      this.table,
+      ({ offer, value }) => afterBackoff(offer, backoffOf(value)),
+      (key, { value }) => dueCommand('MESSAGE_SUBSCRIPTION', 'RETRY', key, value),
+    );
     this.#abroadByElement = indexBy(this.table, (row) => (isOfferedAbroad(row) ? elementName(row.value) : undefined));
     this.#busy = indexBy(this.table, ({ state, value }) =>
       state === 'CORRELATING' && !value.interrupting ? correlationOf(value) : undefined,
@@ -111,6 +114,10 @@ export class MessageSubscriptions {
   }
 }
 
+function backoffOf({ pairing }: { readonly pairing: number }): Backoff {
+  return pairing > 0 ? LINK_BACKOFF : PARTITION_BACKOFF;
+}
+
 function isOfferedAbroad(row: MessageSubscriptionRow | undefined): boolean {
   return row?.state === 'CORRELATING' && row.value.pairing > 0;
 }
@@ -160,7 +167,7 @@ type ProcessName = Pick<Value<'PROCESS_MESSAGE_SUBSCRIPTION'>, 'subscriptionKey'
 export class ProcessMessageSubscriptions {
   readonly table: Table<number, ProcessMessageSubscriptionRow>;
   /** Requests without an answer. */
-  readonly requests: DueIndex<ProcessMessageSubscriptionRow>;
+  readonly requests: ResendIndex<ProcessMessageSubscriptionRow>;
   readonly #ofElement;
   /** Copies whose request another cluster has not answered, by its id; and those of them that are to be opened. */
   readonly #unanswered;
@@ -176,8 +183,11 @@ export class ProcessMessageSubscriptions {
   constructor(undoLog: UndoLog, isBanned: (processInstanceKey: number) => boolean) {
     this.table = new Table('process-message-subscriptions', undoLog);
     this.#isBanned = isBanned;
-    this.requests = new DueIndex(this.table, (row) =>
-      row.request === undefined || isBanned(row.value.processInstanceKey) ? undefined : retryAtMs(row.request, row.value.pairing > 0),
+    this.requests = new ResendIndex(
+      this.table,
+      ({ request, value }) =>
+        request === undefined || isBanned(value.processInstanceKey) ? undefined : afterBackoff(request, backoffOf(value)),
+      (key, { value }) => dueCommand('PROCESS_MESSAGE_SUBSCRIPTION', 'RETRY', key, value),
     );
     this.#ofElement = indexBy(this.table, (row) => row.value.elementInstanceKey);
     this.#unanswered = indexBy(this.table, ({ value, state }) => (value.pairing > 0 && state !== 'CREATED' ? value.clusterId : undefined));

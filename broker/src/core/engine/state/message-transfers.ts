@@ -3,8 +3,7 @@
  * routing; and the locks that an instance releases on another partition.
  */
 import type { Value } from '../../protocol/value-types.ts';
-import { DueIndex } from './heap.ts';
-import { retryAtMs, type SendAttempts } from './remote-requests.ts';
+import { afterBackoff, type Backoff, dueCommand, PARTITION_BACKOFF, ResendIndex, type SendAttempts, type Timing } from './resending.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
@@ -19,12 +18,8 @@ export type Place = Value<'MESSAGE_TRANSFER'>['until'];
 
 /** Key of the only row of what this partition sends. */
 const SENT = 0;
-/**
- * Time until a slice is sent again that was not acknowledged, in milliseconds. It doubles with each time up to
- * the longest one.
- */
-const RETRY_FIRST_MS = 250;
-const RETRY_MAX_MS = 10_000;
+/** For a slice that was not acknowledged. */
+const SLICE_BACKOFF: Backoff = { firstMs: 250, maxMs: 10_000 };
 /** Time between two looks whether all offers of messages were answered, in milliseconds. */
 const OFFERS_LOOK_MS = 20;
 
@@ -54,9 +49,9 @@ export class MessageTransfers {
   /** By process instance key. */
   readonly releases: Table<number, LockReleaseRow>;
   /** Releases without an answer. */
-  readonly unacknowledged: DueIndex<LockReleaseRow>;
+  readonly unacknowledged: ResendIndex<LockReleaseRow>;
   /** When this partition goes on to send. */
-  readonly due: DueIndex<SentSliceRow>;
+  readonly due: ResendIndex<SentSliceRow>;
   readonly #sent: Table<number, SentSliceRow>;
   /** By the id of the partition that sends. */
   readonly #taken: Table<number, TakenRow>;
@@ -65,8 +60,12 @@ export class MessageTransfers {
     this.#sent = new Table('message-transfers', undoLog);
     this.#taken = new Table('taken-messages', undoLog);
     this.releases = new Table('start-lock-releases', undoLog);
-    this.due = new DueIndex(this.#sent, dueAtMs);
-    this.unacknowledged = new DueIndex(this.releases, ({ sent }) => retryAtMs(sent));
+    this.due = new ResendIndex(this.#sent, timingOf, () => dueCommand('MESSAGE_TRANSFER', 'CONTINUE', -1));
+    this.unacknowledged = new ResendIndex(
+      this.releases,
+      ({ sent }) => afterBackoff(sent, PARTITION_BACKOFF),
+      (key) => dueCommand('MESSAGE_START_LOCK', 'RETRY', key),
+    );
   }
 
   /** The last slice that was sent. Undefined when this partition has nothing that belongs to another one. */
@@ -94,7 +93,7 @@ export class MessageTransfers {
   }
 }
 
-function dueAtMs({ value, sent }: SentSliceRow): number {
-  if (value.partitions.length > 0) return sent.sentAtMs + Math.min(RETRY_MAX_MS, RETRY_FIRST_MS * 2 ** Math.min(sent.retries, 10));
-  return sent.sentAtMs + (value.number === 0 ? OFFERS_LOOK_MS : 0);
+function timingOf({ value, sent }: SentSliceRow): Timing | undefined {
+  if (value.partitions.length > 0) return afterBackoff(sent, SLICE_BACKOFF);
+  return { dueAtMs: sent.sentAtMs + (value.number === 0 ? OFFERS_LOOK_MS : 0) };
 }

@@ -1,12 +1,12 @@
 /** Process instances that leave this partition, the verdicts on those that come, and the keys that these had before. */
 import { counterOfKey, PARTITIONS_PER_CLUSTER, partitionNumber, partitionOfKey, wireKey } from '../../protocol/key.ts';
+import type { AnyCommand } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import type { KeyPair } from '../../protocol/values/instance-rows.ts';
 import type { ElementInstances } from './element-instances.ts';
 import { GroupIndex, indexBy } from './group-index.ts';
-import { DueIndex } from './heap.ts';
 import type { PartitionState } from './partition-state.ts';
-import type { SendAttempts } from './remote-requests.ts';
+import { afterBackoff, type Backoff, backoffMs, dueCommand, ResendIndex, type SendAttempts, type Timing } from './resending.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
@@ -14,9 +14,9 @@ export type Move = Value<'INSTANCE_MOVE'>;
 
 /** How long the source tells where an instance has gone, in milliseconds. Afterwards gateways ask all partitions. */
 export const FORWARDING_MS = 10 * 60_000;
-/** Pauses between two looks at a busy instance, and between two questions to the target. They double. Milliseconds. */
-const LOOK_MS = { first: 5, longest: 500 };
-const REPEAT_MS = { first: 500, longest: 10_000 };
+/** Pauses between two looks at a busy instance, and between two questions to the target. */
+const LOOK_BACKOFF: Backoff = { firstMs: 5, maxMs: 500 };
+const REPEAT_BACKOFF: Backoff = { firstMs: 500, maxMs: 10_000 };
 /** Name of the counter with the highest key that may have left. */
 const LAST_MOVED_KEY = 'lastMovedKey';
 
@@ -45,7 +45,7 @@ interface FormerKeysRow {
 export class Moves {
   /** By the key of the move. */
   readonly departures: Table<number, DepartureRow>;
-  readonly due: DueIndex<DepartureRow>;
+  readonly due: ResendIndex<DepartureRow>;
   /** By root instance. A row stays while the instance lives here, or while its keys are forwarded. */
   readonly formerKeys: Table<number, FormerKeysRow>;
   /** By the wire key of the move. See `move/released.ts`. */
@@ -70,7 +70,7 @@ export class Moves {
     this.#verdicts = new Table('move-verdicts', undoLog);
     this.#firstUnsettled = new Table('settled-moves', undoLog);
     this.#partition = partition;
-    this.due = new DueIndex(this.departures, dueAtMs);
+    this.due = new ResendIndex(this.departures, timingOf, nextCommand);
     this.#byPhase = indexBy(this.departures, ({ phase }) => phase);
     this.#openByTarget = indexBy(this.departures, ({ phase, value }) => (phase === 'SETTLED' ? undefined : targetOf(value)));
     this.departures.watch((moveKey, before, after) => {
@@ -197,10 +197,14 @@ function keysOf(row: DepartureRow | undefined): readonly number[] {
   return row.phase === 'WAITING' ? [row.value.processInstanceKey] : row.value.keys.map(({ key }) => key);
 }
 
-function dueAtMs({ phase, value, sinceMs, sent: { sentAtMs, retries } }: DepartureRow): number {
-  if (phase === 'SETTLED') return sinceMs + FORWARDING_MS;
-  const { first, longest } = phase === 'WAITING' ? LOOK_MS : REPEAT_MS;
-  const nextMs = sentAtMs + Math.min(longest, first * 2 ** Math.min(retries, 10));
-  if (phase !== 'WAITING') return nextMs;
-  return retries === 0 ? sinceMs : Math.min(nextMs, sinceMs + value.timeoutMs);
+function timingOf({ phase, value, sinceMs, sent }: DepartureRow): Timing | undefined {
+  if (phase === 'SETTLED') return { dueAtMs: sinceMs + FORWARDING_MS };
+  if (phase !== 'WAITING') return afterBackoff(sent, REPEAT_BACKOFF);
+  const lookMs = sent.sentAtMs + backoffMs(LOOK_BACKOFF, sent.retries);
+  return { dueAtMs: sent.retries === 0 ? sinceMs : Math.min(lookMs, sinceMs + value.timeoutMs) };
+}
+
+function nextCommand(key: number, { phase, value, sent }: DepartureRow): AnyCommand {
+  const waiting = phase === 'WAITING' ? { processInstanceKey: value.processInstanceKey, attempt: sent.retries } : {};
+  return dueCommand('INSTANCE_MOVE', 'CONTINUE', key, waiting);
 }

@@ -1,6 +1,6 @@
 /** The messages about permits between this partition and others. Each is handled once, and in its order. */
 import type { PermitNote } from '../../protocol/values/job-limit.ts';
-import { DueIndex } from './heap.ts';
+import { backoffMs, dueCommand, ResendIndex } from './resending.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
@@ -24,11 +24,15 @@ const NEW_LINK: LinkRow = { sent: 0, received: 0, unacknowledged: [], sentAtMs: 
 /** Links by the id of the other partition. */
 export class PermitLinks {
   readonly #table: Table<number, LinkRow>;
-  readonly due: DueIndex<LinkRow>;
+  readonly due: ResendIndex<LinkRow>;
 
   constructor(undoLog: UndoLog) {
     this.#table = new Table('permit-links', undoLog);
-    this.due = new DueIndex(this.#table, (row) => (row.unacknowledged.length > 0 ? row.sentAtMs + row.waitMs : undefined));
+    this.due = new ResendIndex(
+      this.#table,
+      ({ unacknowledged, sentAtMs, waitMs }) => (unacknowledged.length > 0 ? { sentAtMs, dueAtMs: sentAtMs + waitMs } : undefined),
+      (partitionId) => dueCommand('JOB_PERMIT', 'RETRY', -1, { partitionId }),
+    );
   }
 
   get(partitionId: number): LinkRow {
@@ -55,6 +59,6 @@ export class PermitLinks {
 
   repeated(partitionId: number, nowMs: number): void {
     const row = this.get(partitionId);
-    this.#table.put(partitionId, { ...row, sentAtMs: nowMs, waitMs: Math.min(2 * row.waitMs, RETRY_LAST_MS) });
+    this.#table.put(partitionId, { ...row, sentAtMs: nowMs, waitMs: backoffMs({ firstMs: row.waitMs, maxMs: RETRY_LAST_MS }, 1) });
   }
 }

@@ -3,91 +3,39 @@
 import { counterOfKey, PARTITIONS_PER_CLUSTER, partitionNumber, partitionOfKey, wireKey } from '../../protocol/key.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { GroupIndex, indexBy } from './group-index.ts';
-import { DueIndex } from './heap.ts';
+import { afterBackoff, dueCommand, PARTITION_BACKOFF, ResendIndex, type SendAttempts } from './resending.ts';
 import { Table } from './table.ts';
 import type { TableName } from './tables.ts';
 import type { UndoLog } from './undo-log.ts';
 
-/** Age at which an unanswered request is sent again for the first time. Milliseconds. */
-export const SEND_RETRY_FIRST_MS = 10_000;
-/** Longest wait between two attempts. Milliseconds. */
-export const SEND_RETRY_MAX_MS = 300_000;
-
-/** The same for another cluster. It may learn of this one only after the first attempt, and is away for longer. */
-const LINK_RETRY_FIRST_MS = 2_000;
-const LINK_RETRY_MAX_MS = 30_000;
-
-/** A row that waits for an answer of another partition. */
-export interface SendAttempts {
-  /** When the request was sent last. Milliseconds since 1970. */
-  readonly sentAtMs: number;
-  /** How often it was sent again. */
-  readonly retries: number;
-}
-
-/**
- * What a row remembers of a request that is sent now; `before` is the same row while it waited for
- * the same answer.
- */
-export function countAttempt(nowMs: number, before: SendAttempts | undefined): SendAttempts {
-  return { sentAtMs: nowMs, retries: before === undefined ? 0 : before.retries + 1 };
-}
-
-/**
- * When a request is to be sent again: the wait doubles from {@link SEND_RETRY_FIRST_MS} up to
- * {@link SEND_RETRY_MAX_MS}. `isLinked`: it is about another cluster.
- */
-export function retryAtMs({ sentAtMs, retries }: SendAttempts, isLinked = false): number {
-  if (isLinked) return sentAtMs + Math.min(LINK_RETRY_MAX_MS, LINK_RETRY_FIRST_MS * 2 ** Math.min(retries, 10));
-  return sentAtMs + Math.min(SEND_RETRY_MAX_MS, SEND_RETRY_FIRST_MS * 2 ** Math.min(retries, 10));
-}
-
 /** The one group of an index that only sorts. */
 const ALL = 0;
 
-/** One message under way. */
-export interface MessageDeliveryRow {
-  readonly value: Value<'MESSAGE'>;
+/** One message or signal under way. Of a signal, `value.deliverTo` are the partitions that have not acknowledged it. */
+export interface DeliveryRow<T extends 'MESSAGE' | 'SIGNAL'> {
+  readonly value: Value<T>;
   readonly sent: SendAttempts;
 }
 
-/**
- * Messages that elements of this partition publish on another one, until that one has acknowledged
- * them.
- */
-export class MessageDeliveries {
-  readonly table: Table<number, MessageDeliveryRow>;
-  readonly unacknowledged: DueIndex<MessageDeliveryRow>;
+/** The messages or the signals of this partition that others have not acknowledged. */
+export class Deliveries<T extends 'MESSAGE' | 'SIGNAL'> {
+  readonly table: Table<number, DeliveryRow<T>>;
+  readonly unacknowledged: ResendIndex<DeliveryRow<T>>;
   readonly #keys: GroupIndex<number, number>;
 
-  constructor(undoLog: UndoLog) {
-    this.table = new Table('message-deliveries', undoLog);
-    this.unacknowledged = new DueIndex(this.table, (row) => retryAtMs(row.sent));
+  constructor(undoLog: UndoLog, name: TableName, valueType: T) {
+    this.table = new Table(name, undoLog);
+    this.unacknowledged = new ResendIndex(
+      this.table,
+      ({ sent }) => afterBackoff(sent, PARTITION_BACKOFF),
+      (key) => dueCommand<'MESSAGE' | 'SIGNAL'>(valueType, 'RETRY', key),
+    );
     this.#keys = indexBy(this.table, () => ALL);
   }
 
-  /** The lowest key that is not acknowledged; infinite if all are. */
-  get firstKey(): number {
-    return this.#keys.first(ALL) ?? Number.POSITIVE_INFINITY;
-  }
-}
-
-/** One signal; `value.deliverTo` are the partitions that have not acknowledged it. */
-export interface SignalDeliveryRow {
-  readonly value: Value<'SIGNAL'>;
-  readonly sent: SendAttempts;
-}
-
-/** Signals of this partition that others have not acknowledged. */
-export class Signals {
-  readonly deliveries: Table<number, SignalDeliveryRow>;
-  readonly unacknowledged: DueIndex<SignalDeliveryRow>;
-  readonly #keys: GroupIndex<number, number>;
-
-  constructor(undoLog: UndoLog) {
-    this.deliveries = new Table('signal-deliveries', undoLog);
-    this.unacknowledged = new DueIndex(this.deliveries, (row) => retryAtMs(row.sent));
-    this.#keys = indexBy(this.deliveries, () => ALL);
+  /** @deprecated Use {@link table}. */
+  get deliveries(): Table<number, DeliveryRow<T>> {
+    return this.table;
   }
 
   /** The lowest key that is not acknowledged; infinite if all are. */

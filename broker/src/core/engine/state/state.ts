@@ -28,8 +28,9 @@ import { PartitionRemoval } from './partition-removal.ts';
 import { PartitionState } from './partition-state.ts';
 import { PermitLinks } from './permit-links.ts';
 import { PermitPools } from './permit-pools.ts';
-import { HandledRequests, MessageDeliveries, Signals } from './remote-requests.ts';
+import { Deliveries, HandledRequests } from './remote-requests.ts';
 import { Requests } from './requests.ts';
+import type { ResendIndex } from './resending.ts';
 import { Residency } from './residency.ts';
 import { Routing } from './routing.ts';
 import { Suspensions } from './suspensions.ts';
@@ -84,12 +85,12 @@ export class State {
   readonly processMessageSubscriptions = new ProcessMessageSubscriptions(this.undoLog, this.#isBanned);
   readonly messageStarts = new MessageStartSubscriptions(this.undoLog);
   readonly signalSubscriptions = new SignalSubscriptions(this.undoLog);
-  readonly messageDeliveries = new MessageDeliveries(this.undoLog);
+  readonly messageDeliveries = new Deliveries(this.undoLog, 'message-deliveries', 'MESSAGE');
   readonly handledRequests = new HandledRequests(this.undoLog);
   readonly requests = new Requests(this.undoLog);
   /** All requests that are remembered for a while. */
   readonly requestAges = [this.requests.createsByAge, this.requests.byAge];
-  readonly signals = new Signals(this.undoLog);
+  readonly signals = new Deliveries(this.undoLog, 'signal-deliveries', 'SIGNAL');
   readonly routing = new Routing(this.undoLog);
   readonly removal = new PartitionRemoval(this.undoLog);
   readonly linkedClusters = new LinkedClusters(this.undoLog, this.processMessageSubscriptions);
@@ -107,16 +108,16 @@ export class State {
   readonly timeline = new Timeline(this.undoLog);
   readonly fleet = new FleetState(this.undoLog, this.timeline, this.partition);
   /** The requests to other partitions that are repeated at a time. */
-  readonly repeatIndexes: readonly { next(): number | undefined }[] = [
+  readonly repeatIndexes: readonly Pick<ResendIndex<object>, 'next' | 'commands'>[] = [
     this.messageSubscriptions.offers,
-    this.processMessageSubscriptions.requests,
-    this.distributions.due,
-    this.permitLinks.due,
-    this.moves.due,
-    this.signals.unacknowledged,
     this.messageDeliveries.unacknowledged,
-    this.linkedClusters,
     this.fleetDeliveries.unacknowledged,
+    this.linkedClusters,
+    this.signals.unacknowledged,
+    this.processMessageSubscriptions.requests,
+    this.moves.due,
+    this.permitLinks.due,
+    this.distributions.due,
     this.messageTransfers.due,
     this.messageTransfers.unacknowledged,
   ];
