@@ -32,7 +32,8 @@ export function unfinishedMove({ logs: { moves, instances }, roamers, wasLost, e
     if (atSource === 'left' && arrivals.length === 0) return `instance lost: ${instanceKey} has left, and has arrived nowhere`;
   }
   const note = roamers?.notes.find(({ variables }) => !moves.taken.includes(variables) && !excuses?.('messageLost', variables));
-  const ping = moves.awaitedPings.find((one) => !moves.taken.includes(one) && !excuses?.('messageLost', one));
+  const pings = moves.awaitedPings.filter((one) => roamers?.orphanedPings.has(one) !== true);
+  const ping = pings.find((one) => !moves.taken.includes(one) && !excuses?.('messageLost', one));
   const message = wasLost ? undefined : (note?.variables ?? ping);
   if (message !== undefined) return `message lost: ${message} does not reach its instance`;
   const mark = roamers?.marks.find(

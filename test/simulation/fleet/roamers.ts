@@ -21,6 +21,9 @@ export class Roamers {
   open = 0;
   /** The notes that were acknowledged. */
   notes: { readonly correlationKey: string; readonly variables: string }[] = [];
+  /** The variables of the pings for instances that a forced promotion has lost. */
+  readonly orphanedPings = new Set<string>();
+  readonly #pings = new Map<string, string>();
   /** Variables whose change was acknowledged. */
   marks: { readonly firstKey: bigint; readonly name: string }[] = [];
   /** What the fleet has said when it did not find an instance that runs. */
@@ -51,6 +54,7 @@ export class Roamers {
     for (const lost of this.#known.filter(({ firstKey, correlationKey }) => isLost(firstKey, correlationKey))) {
       this.#known = this.#known.filter((roamer) => roamer !== lost);
       this.notes = this.notes.filter(({ correlationKey }) => correlationKey !== lost.correlationKey);
+      this.orphanedPings.add(this.#pings.get(lost.correlationKey) ?? '');
       this.marks = this.marks.filter(({ firstKey }) => firstKey !== lost.firstKey);
       this.misses = this.misses.filter(({ firstKey }) => firstKey !== lost.firstKey);
     }
@@ -63,6 +67,7 @@ export class Roamers {
 
   async publish(name: 'note' | 'ping' | 'leave', correlationKey: string): Promise<void> {
     const variables = JSON.stringify({ [name]: ++this.#calls });
+    if (name === 'ping') this.#pings.set(correlationKey, variables);
     const request = PublishMessageRequest.fromPartial({
       name,
       correlationKey,
