@@ -29,9 +29,9 @@ function wasOpenInLostSeconds({ sentMs = Infinity, answeredMs = Infinity }: Brea
 export const EXEMPTIONS: Readonly<Record<BreachKind, Exemption>> = {
   callLost: { sentence: 'Instances and messages of those seconds are gone', covers: wasOpenInLostSeconds },
   jobTwice: { sentence: 'Jobs of the lost seconds run again', covers: wasOpenInLostSeconds },
-  messageLost: { sentence: 'Instances and messages of those seconds are gone', covers: wasOpenInLostSeconds },
+  messageLost: { sentence: 'Those of the lost seconds can be missing', covers: wasOpenInLostSeconds },
   messageTwice: {
-    sentence: 'Messages that were under way between the cut and the end of the promotion can count twice',
+    sentence: 'Those that were under way between the cut and the end of the promotion can count twice',
     covers: ({ sentMs = Infinity, effectMs = -Infinity }, { cutMs, rejoinedMs }) => sentMs <= rejoinedMs && effectMs >= cutMs,
   },
   lockTwice: {
