@@ -18,7 +18,7 @@ if [ "$1" = full ]; then
   conformance --client "$TOOLS/worker poll" --parallel 4
 else
   go test -short ./...
-  for scenario in each-once outcome-error drain idle-types bad-text canceled canceled-on-arrival handler-crash handler-future decimal-numbers token-basic attempt-checkpoint attempt-tokens; do
+  for scenario in each-once outcome-error drain idle-types bad-text canceled canceled-on-arrival handler-crash handler-future decimal-numbers job-id token-basic attempt-checkpoint attempt-tokens; do
     conformance --client "$TOOLS/worker" --scenario "$scenario" --job-stream
   done
 fi

@@ -21,7 +21,7 @@ if [ "$1" = full ]; then
   worker="$worker POLL"
   conformance --parallel 4
 else
-  for scenario in each-once outcome-error drain idle-types bad-text canceled canceled-on-arrival handler-crash handler-future decimal-numbers token-basic attempt-timeout attempt-tokens attempt-duplicate; do
+  for scenario in each-once outcome-error drain idle-types bad-text canceled canceled-on-arrival handler-crash handler-future decimal-numbers job-id token-basic attempt-timeout attempt-tokens attempt-duplicate; do
     conformance --scenario "$scenario" --job-stream
   done
 fi

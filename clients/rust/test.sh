@@ -17,7 +17,7 @@ if [ "$1" = full ]; then
   conformance "$worker" --parallel 4
   conformance "$worker poll" --parallel 4
 else
-  for scenario in each-once outcome-error drain idle-types bad-text canceled canceled-on-arrival handler-crash handler-future decimal-numbers token-basic; do
+  for scenario in each-once outcome-error drain idle-types bad-text canceled canceled-on-arrival handler-crash handler-future decimal-numbers job-id token-basic; do
     conformance "$worker" --scenario "$scenario" --job-stream
   done
   conformance "$worker" --scenario attempt-tokens --job-stream

@@ -34,6 +34,7 @@ function handle(job, ctx) {
   if (wish === 'fail') throw new Retryable('asked to');
   if (wish === 'error') throw new BpmnError('REFUSED');
   if (wish === 'echo') return { value };
+  if (wish === 'identify') return { id: job.id, key: job.key, headers: job.headers };
   if (wish === 'bad-result') return { value: BAD_TEXT };
   if (wish === 'bad-error') throw new Error(BAD_TEXT);
   if (wish === 'crash') throw Object.create(null);

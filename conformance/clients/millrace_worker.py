@@ -58,6 +58,8 @@ async def work(job: Job) -> object:
         raise BpmnError("REFUSED")
     if wish == "echo":
         return {"value": job.variables["value"]}
+    if wish == "identify":
+        return {"id": job.id, "key": str(job.key), "headers": job.headers}
     if wish == "bad-result":
         return {"value": BAD_TEXT}
     if wish == "bad-error":

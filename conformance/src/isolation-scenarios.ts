@@ -127,6 +127,30 @@ const numbers: Scenario = {
   },
 };
 
+/** A key of another cluster, which no 64-bit float holds. */
+const FIRST_KEY = '146366987889541131';
+
+const jobId: Scenario = {
+  name: 'job-id',
+  shows: 'gives a job its key as id, and one that has moved its first key, which is not among its headers',
+  script: { push: false },
+  async judge(harness) {
+    const { jobs } = harness.gateway;
+    await harness.firstJobRequest();
+    const keys = [{}, { 'millrace:jobId': FIRST_KEY }].map((more) => jobs.add(JOB_TYPE, INSTRUCTIONS.identify, { id: 'own', ...more }));
+    await harness.waitUntil(() => jobs.ended === keys.length, WORK_MAX_MS);
+    const texts = keys.map((key) => String(callFor(harness, 'CompleteJob', String(key))?.['variables'] || '{}'));
+    const [plain, moved] = texts.map((text) => JSON.parse(text) as Readonly<Record<string, unknown>>);
+    if (texts.every((text) => DONE.test(text))) return { faults: [], figures: 'has no job id', notApplicable: true };
+    const faults = failedChecks(
+      [typeof plain?.['id'] === 'string' && plain['id'] === plain['key'], `Expected the key as id, but got ${texts[0]}`],
+      [moved?.['id'] === FIRST_KEY, `Expected the id ${FIRST_KEY} after a move, but got ${texts[1]}`],
+      [JSON.stringify(moved?.['headers']) === '{"id":"own"}', `Expected only the headers of the model, but got ${texts[1]}`],
+    );
+    return { faults, figures: `id ${String(moved?.['id'])}` };
+  },
+};
+
 const lateFirstPoll: Scenario = {
   name: 'late-first-poll',
   shows: 'handles or gives back the job of its very first poll, which a gateway without push answers 3 s late',
@@ -160,5 +184,6 @@ export const isolationScenarios: readonly Scenario[] = [
   crash,
   future,
   numbers,
+  jobId,
   lateFirstPoll,
 ];

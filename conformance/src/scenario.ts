@@ -50,6 +50,8 @@ export const INSTRUCTIONS = {
   error: '{"do":"error"}',
   /** Complete with the variable `value`, unchanged. */
   echo: (value: string) => `{"do":"echo","value":${value}}`,
+  /** Complete with the variables `id`, `key` as a text, and `headers` of the job. */
+  identify: '{"do":"identify"}',
   /** Wait for this time, then complete. */
   sleep: (ms: number) => `{"do":"sleep","ms":${ms}}`,
   /** Print the line `waiting KEY`, wait until the handler is aborted, and print `aborted KEY`. */

@@ -41,7 +41,7 @@ export function startDiagnosis(model, options) {
     .task('diagnose', diagnose)
     .task('read-log', async ({ variables }) => ({ toolCallResult: await readLog(variables.host) }))
     .task('find-part', ({ variables }) => ({ toolCallResult: parts.find(({ kind }) => kind === variables.kind) }))
-    .task('place-order', ({ key, variables: { part, quantity } }) => ({ toolCallResult: placeOrder(key, part, quantity) }))
+    .task('place-order', ({ id, variables: { part, quantity } }) => ({ toolCallResult: placeOrder(id, part, quantity) }))
     .run();
 }
 
@@ -55,12 +55,12 @@ async function readLog(server) {
 }
 
 /**
- * @param {string} jobKey is the same when a job is retried, so a real supplier would get it as the idempotency key
+ * @param {string | undefined} jobId is the same when a job is retried or moved, so a real supplier would get it as the idempotency key
  * @param {string} part
  * @param {number} quantity
  */
-function placeOrder(jobKey, part, quantity) {
+function placeOrder(jobId, part, quantity) {
   if (!parts.some((one) => one.part === part)) return `There is no part ${part}.`;
-  console.error(`order ${jobKey}: ${quantity} × ${part}`);
+  console.error(`order ${jobId}: ${quantity} × ${part}`);
   return { ordered: part, quantity };
 }

@@ -33,6 +33,15 @@ test.each([
   expect(server.seen[0]?.body).toBe(body);
 });
 
+test('sends the job id in the header that the task names, unless the request has its own', async () => {
+  const server = await localServer();
+  const [work, asked] = [workerFor(server), { idempotencyHeader: 'Idempotency-Key' }];
+  await work();
+  await work({}, asked);
+  await work({ headers: { 'idempotency-KEY': 'order-7' } }, asked);
+  expect(server.seen.map(({ headers }) => headers['idempotency-key'])).toEqual([undefined, '1', 'order-7']);
+});
+
 test('a multipart body can be read as a form', async () => {
   const server = await localServer();
   await workerFor(server)({ method: 'POST', body: { 'a"b': 'ü' }, headers: { 'content-type': 'multipart/form-data' } });

@@ -53,7 +53,7 @@ export function workerFor(
 ): (variables?: object, headers?: Record<string, string>, signal?: AbortSignal) => Promise<Outcome> {
   const handler = httpTask({ allowedHosts: [host], env: {}, ...options });
   return (variables = {}, headers = {}, signal = new AbortController().signal) =>
-    handler({ variables: { url, ...variables }, headers, retries: 3 } as unknown as Job, { signal });
+    handler({ key: '2', id: '1', variables: { url, ...variables }, headers, retries: 3 } as unknown as Job, { signal });
 }
 
 /** Matches the outcome of a call that failed with this code. */

@@ -46,6 +46,9 @@ export function requestOf(job: Job, secrets: JobSecrets): HttpRequest {
     const before = Object.hasOwn(headers, name.toLowerCase()) ? `${headers[name.toLowerCase()]}, ` : '';
     setHeader(headers, name, before + value);
   }
+  const idempotencyHeader = job.headers['idempotencyHeader']?.trim();
+  if (idempotencyHeader && !Object.hasOwn(headers, idempotencyHeader.toLowerCase()))
+    setHeader(headers, idempotencyHeader, job.id ?? job.key);
   if (authorization !== undefined) headers['authorization'] ??= authorization;
   const given = bodyOf(job, method);
   refuseDocuments(given);

@@ -13,6 +13,8 @@ export type Variables = { readonly [name: string]: unknown };
 /** One job, leased to this worker. Keys are strings of digits, as the client takes them. */
 export interface Job<V = Variables> {
   readonly key: JobKey;
+  /** The idempotency key: the job's first key, which stays when its instance moves. Only a job that a test has made can lack it. */
+  readonly id?: string;
   /** Job type of its element. */
   readonly type: string;
   /**
@@ -64,6 +66,8 @@ export function isProblem(value: object): value is Problem {
   return 'problem' in value;
 }
 
+const ID_HEADER = 'millrace:jobId';
+
 /** Longer variables are parsed when they are first read. For shorter ones, an accessor saves next to nothing. UTF-16 units. */
 const EAGER_LENGTH_MAX = 1_024;
 
@@ -80,6 +84,7 @@ export function readJob(raw: RawJob, cluster: string): Job | Problem {
   if (isProblem(headers)) return headers;
   const job = {
     key: raw.key,
+    id: String(headers.object[ID_HEADER] || raw.key),
     type: raw.type,
     headers: stringsOf(headers.object),
     processInstanceKey: raw.processInstanceKey,
@@ -145,7 +150,7 @@ export function isUnread(job: Job): boolean {
 
 const stringsOf = (object: Variables): Readonly<Record<string, string>> => {
   const strings: Record<string, string> = {};
-  for (const name in object) strings[name] = String(object[name]);
+  for (const name in object) if (name !== ID_HEADER) strings[name] = String(object[name]);
   return strings;
 };
 

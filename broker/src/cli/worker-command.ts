@@ -110,7 +110,12 @@ interface HandlerResult {
 
 function runHandler(handler: string, job: Job): Promise<HandlerResult> {
   return new Promise((resolve, reject) => {
-    const environment = { MILLRACE_JOB_KEY: job.key, MILLRACE_JOB_TYPE: job.type, MILLRACE_PROCESS_INSTANCE_KEY: job.processInstanceKey };
+    const environment = {
+      MILLRACE_JOB_KEY: job.key,
+      MILLRACE_JOB_ID: job.id ?? job.key,
+      MILLRACE_JOB_TYPE: job.type,
+      MILLRACE_PROCESS_INSTANCE_KEY: job.processInstanceKey,
+    };
     const child = spawn(handler, { shell: true, env: { ...process.env, ...environment } });
     const [output, errors] = [collected(child.stdout), collected(child.stderr)];
     child.on('error', reject);

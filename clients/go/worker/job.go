@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 
@@ -31,11 +32,25 @@ type Job struct {
 	ElementInstanceKey   int64
 	TenantID             string
 
+	// id is empty unless the job has moved.
+	id   string
 	held *heldJob
 	// attempt is nil in the job of an interceptor.
 	attempt *attempt
 	// checkpoints are those that Variables has.
 	checkpoints *checkpoints
+}
+
+// idHeader has the id of a job that has moved.
+const idHeader = "millrace:jobId"
+
+// ID returns the idempotency key of the job: its first Key in decimal digits. Unlike Key, it stays the
+// same when the process instance moves to another partition or cluster.
+func (j *Job) ID() string {
+	if j.id != "" {
+		return j.id
+	}
+	return strconv.FormatInt(j.Key, 10)
 }
 
 // Decode stores the variables in target, a pointer for encoding/json. Numbers without a Go type keep
@@ -101,5 +116,7 @@ func read(wire *gatewaypb.ActivatedJob, held *heldJob) (*Job, error) {
 	if err := json.Unmarshal([]byte(wire.CustomHeaders), &job.Headers); err != nil {
 		return nil, fmt.Errorf("expected custom headers that are a JSON object with texts, but %w", err)
 	}
+	job.id = job.Headers[idHeader]
+	delete(job.Headers, idHeader)
 	return job, nil
 }

@@ -21,6 +21,7 @@ QUICK = (
     "handler-crash",
     "handler-future",
     "decimal-numbers",
+    "job-id",
     "token-basic",
     "attempt-timeout",
     "attempt-checkpoint",

@@ -45,6 +45,7 @@ async fn work(job: Job<Wish>) -> Result<Box<RawValue>, JobError> {
     match wish.r#do.as_str() {
         "error" => return Err(JobError::bpmn("REFUSED")),
         "echo" => return Ok(to_raw_value(&HashMap::from([("value", &wish.value)]))?),
+        "identify" => return Ok(to_raw_value(&json!({ "id": job.id(), "key": job.key.to_string(), "headers": job.headers }))?),
         "bad-result" => return Ok(to_raw_value(&json!({ "value": bad_text() }))?),
         "bad-error" => return Err(std::io::Error::other(bad_text()).into()),
         "crash" => std::panic::panic_any(2),

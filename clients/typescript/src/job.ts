@@ -41,6 +41,8 @@ export interface JobUserTask {
 /** A job that this program holds until `deadline`. */
 export interface Job<V extends object = Variables> {
   readonly key: JobKey;
+  /** The idempotency key: the job's first key, which stays when its instance moves. Only a job that a test has made can lack it. */
+  readonly id?: string;
   /** Job type in the model. */
   readonly type: string;
   readonly processInstanceKey: ProcessInstanceKey;
@@ -106,6 +108,8 @@ export function jobFromWire<V extends object = Variables>(wire: WireJob): Job<V>
   return new WireBackedJob<V>(wire);
 }
 
+const ID_HEADER = 'millrace:jobId';
+
 /** Parses variables and headers only when they are read. All jobs have the same object shape. */
 class WireBackedJob<V extends object> implements Job<V> {
   readonly key: JobKey;
@@ -161,8 +165,13 @@ class WireBackedJob<V extends object> implements Job<V> {
   }
 
   get headers(): Readonly<Record<string, string>> {
-    this.#headers ??= decodeVariables<Record<string, string>>(this.headersJson);
-    return this.#headers;
+    if (this.#headers !== undefined) return this.#headers;
+    const { [ID_HEADER]: _, ...headers } = decodeVariables<Record<string, string>>(this.headersJson);
+    return (this.#headers = headers);
+  }
+
+  get id(): string {
+    return (this.headersJson.includes(ID_HEADER) && decodeVariables<Record<string, string>>(this.headersJson)[ID_HEADER]) || this.key;
   }
 }
 

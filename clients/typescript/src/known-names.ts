@@ -8,6 +8,7 @@ export type NamesOf<T> = Readonly<Record<keyof T, true>>;
 /** Fields of a job that is spread into a request. `cluster` is in the jobs of the worker package. */
 const JOB_FIELDS: NamesOf<Job & { readonly cluster: string }> = {
   key: true,
+  id: true,
   type: true,
   processInstanceKey: true,
   processId: true,

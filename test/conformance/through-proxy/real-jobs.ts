@@ -34,6 +34,8 @@ export class RealJobs extends JobStore {
   readonly #suffix = ` ${randomUUID()}`;
   /** Variables that a broker refuses, by the number of their job. */
   readonly #broken = new Map<number, string>();
+  /** Headers that a scenario has asked for, by the number of their job. */
+  readonly #headers = new Map<number, string>();
   /** Numbers of the jobs that wait to be canceled. Their handlers print the key for the scenario, so they get the number as key. */
   readonly #cancelable = new Set<number>();
   readonly #canceledOnArrival = new Set<number>();
@@ -63,8 +65,9 @@ export class RealJobs extends JobStore {
     return this.#heldMax;
   }
 
-  override add(type: string, variables: object | string = {}): bigint {
+  override add(type: string, variables: object | string = {}, headers?: Readonly<Record<string, string>>): bigint {
     const number = ++this.#added;
+    if (headers) this.#headers.set(number, JSON.stringify(headers));
     const text = typeof variables === 'string' ? variables : JSON.stringify(variables);
     if (text === INSTRUCTIONS.waitForAbort) this.#cancelable.add(number);
     if (!isJson(text)) this.#broken.set(number, text);
@@ -148,6 +151,7 @@ export class RealJobs extends JobStore {
     return {
       ...job,
       key: this.shownKey(job.key),
+      customHeaders: this.#headers.get(number) ?? job.customHeaders,
       type: job.type.replace(this.#suffix, ''),
       variables: this.#broken.get(number) ?? job.variables,
     };

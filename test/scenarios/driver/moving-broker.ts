@@ -4,12 +4,15 @@
  */
 import { counterOfKey, partitionOfKey } from '../../../broker/src/core/protocol/key.ts';
 import { instanceMove } from '../../../broker/src/core/protocol/values/instance-move.ts';
+import { JOB_ID_HEADER } from '../../../broker/src/core/protocol/values/job.ts';
 import type { LogRecord } from '../../conformance/runner/record.ts';
 import { type LocalBroker, type LocalBrokerOptions, openLocalBroker } from './local-broker.ts';
 
 export const TWO_PARTITIONS = { partitions: 2, level: 2, isOrdered: true } as const;
 
 const KEY = /\b\d{16}\b/g;
+/** Only a job that has moved names its first key, in its last header. */
+const ID_IN_JSON = new RegExp(`,?"${JOB_ID_HEADER}":"\\d+"`, 'g');
 /** What partitions remember of each other. */
 const LASTING = new Set([
   'received-distributions',
@@ -63,7 +66,7 @@ class FirstKeys {
       records.filter((record) => record.valueType === valueType && record.intent === intent);
     const keysIn = (intent: string): readonly string[] =>
       JSON.stringify(of('INSTANCE_MOVE', intent)[0]?.value['rows'] ?? {}, (name, value: unknown) =>
-        name.startsWith('former') ? undefined : value,
+        name.startsWith('former') || name === JOB_ID_HEADER ? undefined : value,
       ).match(KEY) ?? [];
     const subscriptions = (intent: string): readonly string[] => of('MESSAGE_SUBSCRIPTION', intent).map(({ key }) => String(key));
     this.#pair(keysIn('SEALED'), keysIn('ARRIVED'));
@@ -72,12 +75,14 @@ class FirstKeys {
 
   /** Returns a value with the first keys in place of later ones. */
   in<T>(value: T): T {
-    if (typeof value === 'string') return value.replace(KEY, (key) => this.#first.get(key) ?? key) as T;
+    if (typeof value === 'string') return value.replace(ID_IN_JSON, '').replace(KEY, (key) => this.#first.get(key) ?? key) as T;
     if (typeof value === 'number') return Number(this.in(String(value))) as T;
     if (typeof value === 'bigint') return BigInt(this.in(String(value))) as T;
     if (typeof value !== 'object' || value === null) return value;
     if (Array.isArray(value)) return value.map((entry: unknown) => this.in(entry)) as T;
-    return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, this.in(member)])) as T;
+    return Object.fromEntries(
+      Object.entries(value).flatMap(([name, member]) => (name === JOB_ID_HEADER ? [] : [[name, this.in(member)]])),
+    ) as T;
   }
 
   #pair(before: readonly string[], after: readonly string[]): void {

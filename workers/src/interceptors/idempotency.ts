@@ -28,7 +28,7 @@ export interface Completion {
 export interface IdempotencyOptions {
   /** Default the memory of this process, for 10,000 completions. */
   readonly store?: CompletionStore;
-  /** What makes two jobs the same; default the job's cluster and key. */
+  /** What makes two jobs the same; default the job's cluster and id. */
   readonly keyOf?: (job: Job) => string;
 }
 
@@ -61,7 +61,7 @@ const optionNames: NamesOf<IdempotencyOptions> = { store: true, keyOf: true };
 export function idempotency(options: IdempotencyOptions = {}): Interceptor {
   checkNames('options of idempotency', options, optionNames);
   const store = options.store ?? memoryStore();
-  const keyOf = options.keyOf ?? ((job: Job) => `${job.cluster}/${job.key}`);
+  const keyOf = options.keyOf ?? ((job: Job) => `${job.cluster}/${job.id ?? job.key}`);
   const running = new Map<string, Promise<Outcome>>();
   return builtIn('idempotency', async (job, ctx, next, scope) => {
     const key = keyOf(job);

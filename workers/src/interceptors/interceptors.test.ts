@@ -16,7 +16,7 @@ import { worker } from '../worker.ts';
 import { circuitBreaker } from './circuit-breaker.ts';
 import { crashBarrier } from './crash-barrier.ts';
 import { deadLetter } from './dead-letter.ts';
-import { type Completion, type CompletionStore, idempotency } from './idempotency.ts';
+import { type Completion, type CompletionStore, idempotency, memoryStore } from './idempotency.ts';
 import { jobMetrics } from './job-metrics.ts';
 import { leaseRenewal } from './lease-renewal.ts';
 import { jobFields, loggingContext } from './logging-context.ts';
@@ -276,6 +276,14 @@ test('idempotency does the same job once, and shares a run', async () => {
   expect(await second).toMatchObject({ variables: { runs: 1 } });
   expect(await runHandler(handler, {}, { use })).toMatchObject({ variables: { runs: 1 } });
   expect(runs).toBe(1);
+});
+
+test('idempotency knows a job again that has moved, by what was stored under its key', async () => {
+  const store = memoryStore();
+  await store.set('test/1', { variables: { charged: 1 } });
+  const run = (job: object) => runHandler(() => ({ charged: 2 }), job, { use: [idempotency({ store })] });
+  expect(await run({ key: '2', id: '1' })).toMatchObject({ variables: { charged: 1 } });
+  expect(await run({ key: '2' })).toMatchObject({ variables: { charged: 2 } });
 });
 
 test('idempotency repeats the decision of a listener, too', async () => {

@@ -43,7 +43,7 @@ export function testJob<V = Variables>(job: Partial<Job<V>> = {}): Job<V> {
     userTask: undefined,
     tags: [],
   };
-  return { ...plain, variables: {} as V, ...job };
+  return { ...plain, id: job.key ?? plain.key, variables: {} as V, ...job };
 }
 
 /**

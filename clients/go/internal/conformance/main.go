@@ -38,6 +38,8 @@ func handle(ctx context.Context, job *worker.Job, wish wish) (any, error) {
 		return nil, &worker.BPMNError{Code: "REFUSED"}
 	case "echo":
 		return map[string]any{"value": wish.Value}, nil
+	case "identify":
+		return map[string]any{"id": job.ID(), "key": fmt.Sprint(job.Key), "headers": job.Headers}, nil
 	case "bad-result":
 		return map[string]any{"value": badText}, nil
 	case "bad-error":

@@ -132,6 +132,10 @@ def _decoder(read_number: ReadNumber) -> json.JSONDecoder:
     return json.JSONDecoder(parse_float=read_number)
 
 
+JOB_ID_HEADER = "millrace:jobId"
+"""The member of a job's headers that has its id after a move."""
+
+
 def load_variables(text: str, read_number: ReadNumber = read_exactly) -> dict[str, Any]:
     """Read variables. Raise MALFORMED_ANSWER for what is no JSON object."""
     if text in {"", "{}"}:

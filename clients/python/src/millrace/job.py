@@ -5,6 +5,7 @@ from __future__ import annotations
 from datetime import datetime, timezone
 from typing import TYPE_CHECKING, Any, Generic, Literal, Protocol, TypeVar
 
+from millrace._json import JOB_ID_HEADER, load_variables
 from millrace._time import Duration, seconds
 
 if TYPE_CHECKING:
@@ -67,8 +68,18 @@ class Job(Generic[V]):
 
     @property
     def key(self) -> int:
-        """Key of the job. It is unique for ever."""
+        """Key of the job. It changes when the process instance moves; `id` does not."""
         return self._wire.key
+
+    @property
+    def id(self) -> str:
+        """Idempotency key of the job: its first key in decimal digits.
+
+        It stays the same when the job comes again, also from another partition or cluster.
+        """
+        text = self._wire.customHeaders
+        moved = load_variables(text).get(JOB_ID_HEADER) if JOB_ID_HEADER in text else None
+        return str(moved or self._wire.key)
 
     @property
     def type(self) -> str:

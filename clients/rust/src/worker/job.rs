@@ -21,7 +21,7 @@ use crate::contract::worker::millrace::v1::{FailOutcome, ThrowErrorOutcome};
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct Job<T> {
-    /// The key of the job. It stays the same when the job comes again.
+    /// The key of the job. It changes when the process instance moves; [`Job::id`] does not.
     pub key: i64,
     /// The job type.
     pub job_type: String,
@@ -47,12 +47,23 @@ pub struct Job<T> {
     pub signal: Signal,
     /// `None` for a job that a test has made.
     pub(super) claim: Option<Arc<Claim>>,
+    /// `None` unless the job has moved.
+    pub(super) id: Option<String>,
 }
+
+/// Has the id of a job that has moved.
+const ID_HEADER: &str = "millrace:jobId";
 
 impl<T> Job<T> {
     /// A job with these variables and nothing else, for the test of a handler.
     pub fn with_variables(variables: T) -> Self {
         Job::<()>::default().with(variables)
+    }
+
+    /// The idempotency key of the job: its first key in decimal digits. It stays the same when the job
+    /// comes again, also from another partition or cluster.
+    pub fn id(&self) -> String {
+        self.id.clone().unwrap_or_else(|| self.key.to_string())
     }
 
     fn with<U>(self, variables: U) -> Job<U> {
@@ -70,6 +81,7 @@ impl<T> Job<T> {
             tenant_id: self.tenant_id,
             signal: self.signal,
             claim: self.claim,
+            id: self.id,
         }
     }
 }
@@ -82,11 +94,12 @@ impl Job<String> {
         if !is_object {
             return Err(JobError::permanent(format!("expected variables that are a JSON object, but got {text:.100}")));
         }
-        let headers = match wire.custom_headers.as_str() {
+        let mut headers: HashMap<String, String> = match wire.custom_headers.as_str() {
             "" | "{}" => HashMap::new(),
             text => serde_json::from_str(text)
                 .map_err(|error| JobError::permanent(format!("expected headers that are a JSON object with texts, but {error}")))?,
         };
+        let id = headers.remove(ID_HEADER).filter(|id| !id.is_empty());
         Ok(Self {
             key: wire.key,
             job_type: wire.r#type,
@@ -101,6 +114,7 @@ impl Job<String> {
             tenant_id: wire.tenant_id,
             signal,
             claim: None,
+            id,
         })
     }
 

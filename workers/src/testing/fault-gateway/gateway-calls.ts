@@ -78,7 +78,7 @@ export function jobToWire(job: StoredJob, worker: string): ActivatedJob {
     processDefinitionKey: 2n,
     elementId: 'task',
     elementInstanceKey: elementKeyOf(job.key),
-    customHeaders: '{}',
+    customHeaders: job.headers ?? '{}',
     worker,
     retries: job.retries,
     deadline: BigInt(job.deadlineMs),

@@ -4,6 +4,8 @@ export interface StoredJob {
   readonly key: bigint;
   readonly type: string;
   variables: string;
+  /** JSON text. Default: `{}`. */
+  headers?: string | undefined;
   retries: number;
   /** When the lease ends, in milliseconds since 1970; 0 while it waits. */
   deadlineMs: number;
@@ -61,10 +63,11 @@ export class JobStore {
 
   /**
    * Adds a job and returns its key. Variables are an object, or text that is sent as it stands,
-   * JSON or not. Default: `{}`.
+   * JSON or not. Default: `{}`, as for the headers.
    */
-  add(type: string, variables: object | string = {}): bigint {
+  add(type: string, variables: object | string = {}, headers?: Readonly<Record<string, string>>): bigint {
     const job = this.#create(type, textOf(variables));
+    if (headers) job.headers = textOf(headers);
     this.#makeAvailable(job);
     return job.key;
   }

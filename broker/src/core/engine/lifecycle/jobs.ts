@@ -5,7 +5,7 @@ import type { JobDefinition } from '../../model/executable.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { job } from '../../protocol/values/job.ts';
+import { JOB_ID_HEADER, job } from '../../protocol/values/job.ts';
 import { integerOf, scopeOf, stringOf } from '../expressions.ts';
 import { assignBuckets } from '../limits/job-keys.ts';
 import type { Processing } from '../processing.ts';
@@ -62,7 +62,7 @@ export function createJob(context: ElementContext, plan: JobPlan, members?: Part
   value.type = plan.type;
   value.retries = plan.retries;
   value.priority = plan.priority;
-  value.customHeaders = plan.headers;
+  value.customHeaders = JOB_ID_HEADER in plan.headers ? withoutId(plan.headers) : plan.headers;
   value.bpmnProcessId = instance.bpmnProcessId;
   value.processDefinitionVersion = instance.version;
   value.processDefinitionKey = instance.processDefinitionKey;
@@ -76,6 +76,11 @@ export function createJob(context: ElementContext, plan: JobPlan, members?: Part
   const limit = p.state.jobLimits.get(plan.type);
   if (limit !== undefined) assignBuckets(p, limit, [key]);
   announceJob(p, value);
+}
+
+/** With an id from the model, all jobs of an element would count as one. */
+function withoutId({ [JOB_ID_HEADER]: _, ...headers }: JobPlan['headers']): JobPlan['headers'] {
+  return headers;
 }
 
 /** Tells waiting workers that a job of this type is available. */

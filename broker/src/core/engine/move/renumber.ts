@@ -1,7 +1,9 @@
 /** Gives the rows of an instance keys of the partition that it has come to. */
 import type { Field } from '../../protocol/field.ts';
+import { wireKey } from '../../protocol/key.ts';
 import { type Value, type ValueTypeName, valueTypes } from '../../protocol/value-types.ts';
 import { type InstanceRows, instanceRows } from '../../protocol/values/instance-rows.ts';
+import { JOB_ID_HEADER } from '../../protocol/values/job.ts';
 import { decode, encode } from '../lifecycle/distribution.ts';
 import { instanceSuspensionId } from '../state/suspensions.ts';
 
@@ -17,6 +19,18 @@ export function renumber(rows: InstanceRows, nextKey: () => number): { readonly 
   const newKeys = new Map([...used].sort((one, other) => one - other).map((key) => [key, nextKey()]));
   const newKeyOf: KeyMap = (key) => newKeys.get(key) ?? -1;
   return { rows: mapRows(rows, newKeyOf), newKeyOf };
+}
+
+/**
+ * Gives the jobs that move for the first time their key at `source` as their id. Both ends of a move call it, because the other
+ * one may run an older build.
+ */
+export function withJobIds(rows: InstanceRows, source: number): InstanceRows {
+  const jobs = rows.jobs.map(({ key, state, value }) => {
+    const id = value.customHeaders[JOB_ID_HEADER] ?? String(wireKey(source, key));
+    return { key, state, value: { ...value, customHeaders: { ...value.customHeaders, [JOB_ID_HEADER]: id } } };
+  });
+  return { ...rows, jobs };
 }
 
 function mapRows(rows: InstanceRows, map: KeyMap): InstanceRows {

@@ -28,6 +28,7 @@ import {
 } from './obstacles.ts';
 import { offerJobs } from './offer-jobs.ts';
 import { rememberReleased, targetState } from './released.ts';
+import { withJobIds } from './renumber.ts';
 import { returnJobs, returnsForTarget } from './returned-jobs.ts';
 import { closeFormerAddresses, reopenSubscriptions } from './subscriptions.ts';
 
@@ -153,9 +154,10 @@ function seal(p: Processing, row: DepartureRow, due: Move): undefined {
 function askTarget(p: Processing, move: Move, withRows: boolean): undefined {
   const { clusterId, partitionId, moveKey, keys } = move;
   const firstUnsettled = p.state.moves.firstOpenTo(targetOf(move)) ?? 0;
+  const rows = withRows ? withJobIds(move.rows, p.config.partition) : NO_ROWS;
   const request = {
-    ...(withRows ? move : { moveKey, keys }),
-    ...(withRows && mayBeTooNew(p, move) && { rows: NO_ROWS, rowsOfLevel3: move.rows }),
+    ...(withRows ? { ...move, rows } : { moveKey, keys }),
+    ...(withRows && mayBeTooNew(p, move) && { rows: NO_ROWS, rowsOfLevel3: rows }),
     processInstanceKey: -1,
     firstUnsettled,
     returnedJobs: returnsForTarget(move),

@@ -8,7 +8,7 @@ import type { Move } from '../state/moves.ts';
 import { clientKeysOf, instanceKeysOf } from './collect-rows.ts';
 import { CANCELED, membersOf, obstacle, targetObstacle } from './obstacles.ts';
 import { offerJobs } from './offer-jobs.ts';
-import { renumber } from './renumber.ts';
+import { renumber, withJobIds } from './renumber.ts';
 import { returnJobs } from './returned-jobs.ts';
 import { adoptSubscriptions, isReaddressing, requestReaddressing } from './subscriptions.ts';
 
@@ -49,7 +49,7 @@ function recall(p: Processing, { moveKey, keys }: Move): Move {
 
 function arrive(p: Processing, request: Move): Move {
   const source = partitionOfKey(request.moveKey);
-  const { rows: numbered, newKeyOf } = renumber(request.rows, () => p.nextKey());
+  const { rows: numbered, newKeyOf } = renumber(withJobIds(request.rows, source), () => p.nextKey());
   const keys = request.keys.map(({ key }) => ({ key: newKeyOf(key), otherKey: wireKey(source, key) }));
   const { key: processInstanceKey, otherKey } = keys[0] as KeyPair;
   const leased = numbered.jobs.filter(({ state }) => state === 'ACTIVATED').map(({ key }) => key);

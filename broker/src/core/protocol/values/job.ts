@@ -40,6 +40,9 @@ const jobResult = shape({
   isCancelRemainingInstances: flag(),
 });
 
+/** The header in which a job that has moved has its id: its first key. The id of any other job is its key. */
+export const JOB_ID_HEADER = 'millrace:jobId';
+
 /** The feature level of fenced attempts. */
 export const ATTEMPTS_LEVEL = 3;
 

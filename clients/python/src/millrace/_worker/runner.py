@@ -9,7 +9,7 @@ import sys
 import threading
 from typing import TYPE_CHECKING, Any
 
-from millrace._json import dump_variables, load_variables
+from millrace._json import JOB_ID_HEADER, dump_variables, load_variables
 from millrace._time import Backoff
 from millrace._worker import checkpoints
 from millrace._worker.abandoned import Abandoned, give_up
@@ -313,6 +313,7 @@ class Runner:
         try:
             variables = load_variables(held.wire.variables, job_type.read_number)
             headers = load_variables(held.wire.customHeaders)
+            headers.pop(JOB_ID_HEADER, None)
         except MillraceError as error:
             job_type.metrics.unreadable += 1
             return Failed(error.reason)

@@ -7,6 +7,9 @@ import java.util.Map;
 
 /** The work at one element of a process instance. */
 public final class Job {
+  /** Has the id of a job that has moved. */
+  private static final String ID_HEADER = "millrace:jobId";
+
   private final ActivatedJob wire;
   private final Json json;
   private final Map<String, String> headers;
@@ -21,7 +24,7 @@ public final class Job {
   volatile boolean isWatched;
 
   Job(ActivatedJob wire, Json json, Run run) {
-    this(wire, json, headersOf(wire, json), run, null);
+    this(wire, json, withoutId(headersOf(wire, json)), run, null);
   }
 
   private Job(
@@ -36,6 +39,13 @@ public final class Job {
   private static Map<String, String> headersOf(ActivatedJob wire, Json json) {
     var text = wire.getCustomHeaders();
     return text.length() <= "{}".length() ? Map.of() : json.read(text, Map.class);
+  }
+
+  private static Map<String, String> withoutId(Map<String, String> headers) {
+    if (headers != null && headers.containsKey(ID_HEADER)) {
+      headers.remove(ID_HEADER);
+    }
+    return headers;
   }
 
   /** The job for one call of the handler. What that does to it, the next one does not see. */
@@ -57,9 +67,19 @@ public final class Job {
     return new Job(wire.setRetries(3).build(), json, null);
   }
 
-  /** The key of the job. It stays the same when the job comes again. */
+  /** The key of the job. It changes when the process instance moves; {@link #id()} does not. */
   public long key() {
     return wire.getKey();
+  }
+
+  /**
+   * The idempotency key of the job: its first key in decimal digits. It stays the same when the job
+   * comes again, also from another partition or cluster.
+   */
+  public String id() {
+    var id =
+        wire.getCustomHeaders().contains(ID_HEADER) ? headersOf(wire, json).get(ID_HEADER) : null;
+    return id == null || id.isEmpty() ? Long.toString(key()) : id;
   }
 
   /** The job type. */

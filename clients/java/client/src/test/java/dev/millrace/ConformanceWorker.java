@@ -41,6 +41,9 @@ public final class ConformanceWorker {
       case "echo" -> {
         return Map.of("value", wish.value);
       }
+      case "identify" -> {
+        return Map.of("id", job.id(), "key", Long.toString(job.key()), "headers", job.headers());
+      }
       case "bad-result" -> {
         return Map.of("value", BAD_TEXT);
       }
