@@ -40,13 +40,16 @@ export class NoConnection extends Error {
 /** Where the commands of this page were written, by partition. Questions wait until the history has them. */
 const written = new Map<string, bigint>();
 
+/** The page shows each place of a moved instance by itself, with links between them. */
+const AS_WRITTEN = { 'millrace-follow-moves': 'false' };
+
 async function send(method: string, path: string, body: unknown, headers: Readonly<Record<string, string>>): Promise<Response> {
   const isForm = body instanceof FormData;
   const content = body === undefined ? {} : { body: isForm || typeof body === 'string' ? body : JSON.stringify(body) };
   // The browser writes the type of a form itself, with its border between the parts.
   const type = isForm ? {} : { 'content-type': 'application/json' };
   // A page of another site cannot send this header, so the broker can tell that the request is ours.
-  const all = { ...type, ...headers, 'x-requested-with': 'millrace', 'millrace-partial': 'true' };
+  const all = { ...type, ...headers, 'x-requested-with': 'millrace', 'millrace-partial': 'true', ...AS_WRITTEN };
   const response = await fetch(path, { method, headers: all, ...content }).catch(() => {
     noteLost();
     throw new NoConnection(t('the broker is not responding'));

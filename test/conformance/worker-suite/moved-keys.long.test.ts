@@ -42,15 +42,19 @@ function clientOf({ gatewayAddress }: Member): Client {
 }
 
 async function rest({ restAddress }: Member, route: string, body: object = {}, method = 'POST'): Promise<unknown> {
-  const response = await fetch(`http://${restAddress}/v2/${route}`, { method, body: JSON.stringify(body) });
+  const response = await fetch(`http://${restAddress}/v2/${route}`, { method, ...(method !== 'GET' && { body: JSON.stringify(body) }) });
   const text = await response.text();
   if (!response.ok) throw new Error(`${response.status} ${text}`);
   return text && JSON.parse(text);
 }
 
+async function search(at: Member, collection: string, filter: object): Promise<Item[]> {
+  return ((await rest(at, `${collection}/search`, { filter })) as { items: Item[] }).items;
+}
+
 function find(collection: string, processInstanceKey: string): Promise<Item> {
   return vi.waitFor(async () => {
-    const { items } = (await rest(fleet.proxy, `${collection}/search`, { filter: { processInstanceKey } })) as { items: Item[] };
+    const items = await search(fleet.proxy, collection, { processInstanceKey });
     return items[0] ?? expect.fail(`no ${collection}`);
   }, WAIT);
 }
@@ -120,6 +124,60 @@ describe.each(['broker', 'proxy'])('at a %s', { timeout }, (place) => {
     await expect(rest(member(), `process-instances/${processInstanceKey}/cancellation`)).rejects.toThrow(/^404/);
   });
 
+  test('queries follow old keys through several moves, also after the instance has ended', async () => {
+    const [at, processInstanceKey] = [member(), await create({ total: 1 })];
+    const { jobKey = '', elementInstanceKey = '' } = await find('jobs', processInstanceKey);
+    await rest(at, `jobs/${jobKey}/failure`, { retries: 0 });
+    const [{ incidentKey }, { userTaskKey }] = [await find('incidents', processInstanceKey), await find('user-tasks', processInstanceKey)];
+    const { variableKey } = await find('variables', processInstanceKey);
+    await move(processInstanceKey, 1, 0, 0);
+    await rest(at, `element-instances/${processInstanceKey}/variables`, { variables: { total: 2 } }, 'PUT');
+    const read = (route: string) => rest(at, route, {}, 'GET');
+    await expect.poll(() => search(at, 'variables', { scopeKey: processInstanceKey }), WAIT).toMatchObject([{ value: '2' }]);
+    const [present] = await search(at, 'process-instances', { processInstanceKey, state: 'ACTIVE' });
+    expect(clusterOfKey(BigInt(present?.['processInstanceKey'] ?? -1))).toBe(0);
+    const searches = [
+      ['user-tasks', { processInstanceKey }, [{ state: 'CREATED' }]],
+      ['user-tasks', { $or: [{ userTaskKey: { $in: [userTaskKey, '1'] } }] }, [{ state: 'CREATED' }]],
+      ['user-tasks', { rootProcessInstanceKey: processInstanceKey, userTaskKey: { $neq: userTaskKey } }, []],
+      ['jobs', { elementInstanceKey }, [{ customHeaders: { 'millrace:jobId': jobKey } }]],
+      ['incidents', { jobKey }, [{ state: 'ACTIVE' }]],
+      ['variables', { processInstanceKey }, [{ value: '2' }]],
+      ['element-instances', { processInstanceKey, elementId: 'start' }, [{ state: 'COMPLETED' }]],
+      [`process-instances/${processInstanceKey}/incidents`, {}, [{ state: 'ACTIVE' }]],
+      [`user-tasks/${userTaskKey}/effective-variables`, {}, [{ value: '2' }]],
+    ] as const;
+    for (const [route, filter, items] of searches)
+      expect(await search(at, route, filter), `${route} ${JSON.stringify(filter)}`).toMatchObject(items);
+    expect(await read(`process-instances/${processInstanceKey}/statistics/element-instances`)).toMatchObject({
+      items: [{ elementId: 'review', active: 1, canceled: 0 }, { completed: 1 }, { active: 1, canceled: 0, incidents: 1 }],
+    });
+    await rest(at, 'process-instances/incident-resolution', { filter: { processInstanceKey } });
+    await expect.poll(() => read(`incidents/${incidentKey}`), WAIT).toMatchObject({ state: 'RESOLVED' });
+    await rest(at, `user-tasks/${userTaskKey}/completion`);
+    await rest(at, `jobs/${jobKey}/completion`);
+    await expect.poll(() => read(`process-instances/${processInstanceKey}`), WAIT).toMatchObject({ state: 'COMPLETED' });
+    for (const route of [`user-tasks/${userTaskKey}`, `element-instances/${elementInstanceKey}`])
+      expect(await read(route)).toMatchObject({ state: 'COMPLETED' });
+    expect(await search(at, 'jobs', { jobKey })).toMatchObject([{ state: 'COMPLETED' }]);
+    expect(await read(`variables/${variableKey}`)).toMatchObject({ value: '2' });
+  });
+
+  test('a cancellation by a filter with an old key reaches its instance, and no other', async () => {
+    const [at, processInstanceKey, other] = [member(), await create(), await create()];
+    for (const key of [processInstanceKey, other]) await move(key, 0);
+    const states = () => Promise.all([processInstanceKey, other].map((key) => rest(at, `process-instances/${key}`, {}, 'GET')));
+    await expect.poll(states, WAIT).toMatchObject([{ movedFromKey: processInstanceKey }, { movedFromKey: other }]);
+    await rest(at, 'process-instances/cancellation', { filter: { processInstanceKey: { $in: [processInstanceKey] } } });
+    await expect.poll(states, WAIT).toMatchObject([{ state: 'TERMINATED' }, { state: 'ACTIVE' }]);
+    const [{ processInstanceKey: present } = {}] = await search(at, 'user-tasks', { processInstanceKey: other });
+    await rest(at, `process-instances/${present}/cancellation`);
+    await expect(rest(at, `process-instances/${present}/cancellation`)).rejects.toThrow(/^404/);
+    const deleted = await rest(at, 'process-instances/deletion', { filter: { processInstanceKey } }).then(() => 'started', String);
+    expect(deleted).toMatch(place === 'proxy' ? /^started$/ : /send the request to a proxy/);
+    await expect.poll(() => search(at, 'process-instances', { processInstanceKey }), WAIT).toHaveLength(place === 'proxy' ? 0 : 2);
+  });
+
   test('a worker completes the job that it has held during a move', async () => {
     const processInstanceKey = await create({ text: 'x'.repeat(3_000_000) });
     const [job, { userTaskKey }] = [await holdJob(member()), await find('user-tasks', processInstanceKey)];
@@ -152,6 +210,9 @@ test('keys outlast their cluster', { timeout }, async () => {
   await expect.poll(() => change('removeCluster'), WAIT).toBeNull();
   await fleet.brokers[1]?.stop();
   await clientOf(fleet.proxy).setVariables({ elementInstanceKey: processInstanceKey, variables: { moved: true } });
+  for (const at of [fleet.proxy, brokerOf(0)])
+    for (const filter of [{ processInstanceKey }, { userTaskKey }])
+      await expect.poll(() => search(at, 'user-tasks', filter), WAIT).toMatchObject([{ state: 'CREATED' }]);
   await rest(brokerOf(0), `user-tasks/${userTaskKey}/completion`);
   await job.finish();
   await expect(rest(fleet.proxy, `process-instances/${processInstanceKey}/cancellation`)).rejects.toThrow(/^404/);

@@ -73,6 +73,7 @@ function openGrpcPort(assembly: Assembly): Promise<Gateway> {
  */
 export async function openRestPort(assembly: Assembly, context: ServiceContext): Promise<Rest> {
   const { config, platform, log } = assembly.environment;
+  const link = assembly.find('fleetLink');
   const open = (port: number): Promise<Rest> =>
     openRest({
       host: config.host,
@@ -80,6 +81,7 @@ export async function openRestPort(assembly: Assembly, context: ServiceContext):
       timeZone: config.timeZone,
       gateway: context,
       readModel: assembly.find('readModel'),
+      otherClusters: link && (() => link.moved.channels()),
       random: () => platform.random.fraction(),
       log,
       tls: tlsOf(config),

@@ -67,7 +67,7 @@ test('an instance moves with the one that it has called, and the history leads t
   expect(await millrace(...MOVE, caller, absent, '--yes')).toContain(`1 instance moved, 1 refused\n${absent}  there is no such instance`);
   await expect.poll(() => client.instances.get(caller), PATIENT).toMatchObject({ state: 'ACTIVE', movedFromKey: caller });
   const { processInstanceKey: newKey } = await client.instances.get(caller);
-  expect(await source.instances.get(caller)).toMatchObject({ processInstanceKey: caller, movedToKey: newKey });
+  expect(await source.instances.get(caller)).toMatchObject({ processInstanceKey: newKey, movedFromKey: caller });
   expect(await millrace('show', caller)).toMatch(new RegExp(`moved .*\nMoved to cluster 1.*millrace show ${newKey}`));
   expect(await millrace('show', newKey)).toContain(`Before that: millrace show ${caller}`);
   for (const [state, count] of Object.entries({ running: 3, moved: 2, cancelled: 0 }))

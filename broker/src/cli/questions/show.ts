@@ -16,9 +16,12 @@ import { findWaiting, NAMELESS_WORKER, openUserTask, stateWord, type Waiting } f
 const VARIABLES_SHOWN = 5;
 /** Most elements and variables that are read. */
 const ITEMS_MAX = 10_000;
+/** Each place of a moved instance is shown by itself. */
+const AS_WRITTEN = { headers: { 'millrace-follow-moves': 'false' } };
 
-async function printInstance({ client, positional, options, json }: CommandCall): Promise<boolean> {
-  const instance = await namedInstance(client, positional[0]);
+async function printInstance({ client: following, positional, options, json }: CommandCall): Promise<boolean> {
+  const instance = await namedInstance(following, positional[0]);
+  const client = instance.movedToKey ? following.with(AS_WRITTEN) : following;
   const { processInstanceKey } = instance;
   const ofInstance = { filter: { processInstanceKey }, pageSize: ITEMS_MAX };
   const [waiting, page, { items: jobs }, { items: incidents }, { items: variables }, failures, paths] = await Promise.all([
@@ -56,7 +59,9 @@ async function namedInstance(client: Client, name: string | undefined): Promise<
 }
 
 async function formerInstance(client: Client, key: string): Promise<ProcessInstance | undefined> {
-  const [former] = await ownItems(firstPage(client.instances.search({ filter: { processInstanceKey: keyOf<'processInstance'>(key) } })));
+  const [former] = await ownItems(
+    firstPage(client.with(AS_WRITTEN).instances.search({ filter: { processInstanceKey: keyOf<'processInstance'>(key) } })),
+  );
   return former;
 }
 

@@ -2,6 +2,7 @@
 
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { Freshness, PositionToken, QuestionOptions, ReadModel } from '../../downstream/read-model/questions.ts';
+import type { Channel } from '../../gateway/fleet/channel.ts';
 import type { Caller } from '../../gateway/service/authorization/caller.ts';
 import type { CommandRpc } from '../../gateway/service/command-rpc.ts';
 import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
@@ -16,6 +17,8 @@ export interface RestContext {
   readonly gateway: ServiceContext;
   /** Undefined: this broker keeps none, and questions answer 501. */
   readonly readModel: ReadModel | undefined;
+  /** Only of a broker, whose read model lacks the other clusters of its fleet: the ways to them, by id. */
+  readonly otherClusters?: (() => Promise<ReadonlyMap<number, Channel>>) | undefined;
   /** Time zone of expressions. */
   readonly timeZone: string;
   /** Random numbers of expressions, from 0 to 1, without 1. */

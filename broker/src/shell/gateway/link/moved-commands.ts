@@ -4,6 +4,7 @@ import { counterOfKey, partitionNumber, partitionOfKey, wireKey } from '../../..
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import { ForwardedCommand } from '../../../gen/proto/millrace/fleet/v1/forward.ts';
+import type { Channel } from '../fleet/channel.ts';
 import { forwardMethod } from '../fleet/forward-method.ts';
 import { locateAt, locateAtLost } from '../fleet/locate-keys.ts';
 import { onBehalfOfText } from '../service/authorization/on-behalf-of.ts';
@@ -27,13 +28,20 @@ export class MovedCommands {
 
   /** The other clusters that an instance can be in, by id. */
   async others(): Promise<readonly (readonly [number, Locate])[]> {
-    const entries =
-      (await this.#list())?.clusters.filter((entry) => (isLinked(entry) || entry.state === 'lost') && entry.id !== this.#clusters.own.id) ??
-      [];
-    return entries.map((entry) => [
+    return (await this.#otherEntries()).map((entry) => [
       entry.id,
       entry.state === 'lost' ? locateAtLost(entry.id) : locateAt(entry.id, this.#clusters.remote(entry).channel),
     ]);
+  }
+
+  /** The ways to the same clusters, for questions. */
+  async channels(): Promise<ReadonlyMap<number, Channel>> {
+    return new Map((await this.#otherEntries()).map((entry) => [entry.id, this.#clusters.remote(entry).channel]));
+  }
+
+  async #otherEntries(): Promise<FleetList['clusters']> {
+    const entries = (await this.#list())?.clusters ?? [];
+    return entries.filter((entry) => (isLinked(entry) || entry.state === 'lost') && entry.id !== this.#clusters.own.id);
   }
 
   /** Runs one command in another cluster as a proxy does, so the rules of both clusters apply to its caller. */

@@ -1,6 +1,7 @@
 /** What repairs need beyond queries and the commands of clients. A broker has it from its partitions, a proxy from its clusters. */
 import { clusterOfKey } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
+import { status } from '../../../core/protocol/status.ts';
 import type { Item } from '../../downstream/read-model/collections.ts';
 import type { Freshness, PositionToken, QuestionOptions, QuestionProblem, ReadModel } from '../../downstream/read-model/questions.ts';
 import {
@@ -20,7 +21,7 @@ import { latestPosition } from './latest-position.ts';
 import { type Locate, locateInCluster, locateInFleet } from './moved-keys.ts';
 import { type FollowCall, follow } from './records/follow.ts';
 import { type InstanceRecords, recordsOfInstance } from './records/instance-records.ts';
-import type { Refusal } from './refusal.ts';
+import { type Refusal, refuse } from './refusal.ts';
 import { type Requester, submitCommand, type WrittenCommand } from './submit.ts';
 
 /** A wish to cancel, suspend or resume a batch operation. */
@@ -35,8 +36,6 @@ export interface BatchChange {
 export interface Repairs {
   /** Returns the last command that the partition of a key has processed. */
   processedPosition(key: bigint): Promise<PositionToken | Refusal>;
-  /** Whether the history of a key is out of reach, as that of another cluster is for a broker. Default: none is. */
-  isAbroad?(key: bigint): boolean;
   /** Asks all clusters what has become of keys. */
   readonly locate: Locate;
   startBatch(head: BatchHead, plan: BatchPlan, items: readonly BatchItem[], requester: Requester): Promise<WrittenBatch | Refusal>;
@@ -59,13 +58,20 @@ export function clusterRepairs(context: () => GatewayContext): Repairs {
       const partition = context().router.ofKey(key);
       return isProblem(partition) ? partition : await latestPosition(partition);
     },
-    isAbroad: (key) => clusterOfKey(key) !== context().cluster.clusterId,
     async locate(keys) {
       const { router, timers, link, cluster } = context();
       const own: Locate = () => locateInCluster(router.all, timers, keys);
       return await locateInFleet(new Map([[cluster.clusterId, own], ...((await link?.moved.others()) ?? [])]), keys);
     },
     async startBatch(head, plan, items, requester) {
+      // These commands do not follow a key to another cluster.
+      const isLocal = head.operationType === 'DELETE_PROCESS_INSTANCE' || head.operationType === 'MOVE_PROCESS_INSTANCE';
+      const abroad = isLocal ? items.find(({ itemKey }) => clusterOfKey(BigInt(itemKey)) !== context().cluster.clusterId) : undefined;
+      if (abroad !== undefined)
+        return refuse(
+          status.FAILED_PRECONDITION,
+          `the filter leads to instance ${abroad.itemKey} in another cluster: send the request to a proxy`,
+        );
       const actor = actorName(requester);
       const created = await writeBatch(context(), 'CREATE', { ...head, plan: JSON.stringify(plan), startedBy: actor ?? '' }, { actor });
       if (isProblem<Refusal>(created)) return created;

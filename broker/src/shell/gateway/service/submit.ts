@@ -230,12 +230,15 @@ export class Submission<Request, Response> {
     const found = await followKeys(this.#request, keyOf(this.#request), { locate: repairs.locate, timers, isOver: () => this.#isOver });
     if (this.#isOver) return;
     if (isProblem<Refusal>(found)) return this.#end(found, undefined);
+    const request = found?.request ?? this.#request;
+    const clusterId = clusterOfKey(keyOf(request));
+    // A query with an old key answers with the keys of the target, so these work here, too.
+    const isAbroad = clusterId !== cluster.clusterId && (await link?.moved.others())?.some(([id]) => id === clusterId) === true;
     // With the same keys, only a command that has met a frozen instance can get another answer.
-    if (found === undefined || (found.request === this.#request && written === undefined)) return this.#end(missed, written);
-    this.#request = found.request;
-    const clusterId = clusterOfKey(keyOf(found.request));
+    if (!isAbroad && (found === undefined || (request === this.#request && written === undefined))) return this.#end(missed, written);
+    this.#request = request;
     if (link === undefined || clusterId === cluster.clusterId) return this.#submit();
-    const [result, there] = await link.moved.forward(clusterId, this.#rpc, found.request, this.#caller);
+    const [result, there] = await link.moved.forward(clusterId, this.#rpc, request, this.#caller);
     if (!this.#isOver) this.#end(result, there);
   }
 

@@ -1,5 +1,7 @@
 /** Actions with many items: one call chooses them, and the broker then works on them. */
 
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
 import { BATCH_OPERATION_TYPES, type BatchOperationType } from '../../../../core/protocol/values/batch-operation.ts';
 import type { BatchControl } from '../../../gateway/service/batch-operations/batch-records.ts';
 import type { BatchPlan } from '../../../gateway/service/batch-operations/item-commands.ts';
@@ -21,9 +23,8 @@ import {
   requesterOf,
   writeJson,
 } from '../operation.ts';
-import { ask, read, search } from '../questions/ask.ts';
+import { ask, asker, read, search } from '../questions/ask.ts';
 import { get } from '../questions/get.ts';
-import { presentInstance } from '../questions/moved-instances.ts';
 import { anything, document, flag, integer, key, list, object, optional, type Shape, text, word } from '../shape.ts';
 import { batchFilter } from './batch-filter.ts';
 import { operationReference } from './common-members.ts';
@@ -42,7 +43,14 @@ async function itemsOf(
 ): Promise<readonly BatchItem[]> {
   const scope = accepted(batchScope(type, operations[name], request.caller));
   const source = type === 'MOVE_PROCESS_INSTANCE' ? await sourceOf(plan, request, context) : {};
-  return await read(request, context, (readModel, options) => chosenItems(readModel, type, choice, { ...options, ...scope, ...source }));
+  // An instance that has moved has a history at each of its places.
+  const oldKeys = type === 'DELETE_PROCESS_INSTANCE' ? 'both' : 'followed';
+  return await read(
+    request,
+    context,
+    (readModel, options) => chosenItems(readModel, type, choice, { ...options, ...scope, ...source }),
+    oldKeys,
+  );
 }
 
 /** Returns the options of a question that asks only the source of a move. Throws if the move cannot begin. */
@@ -150,8 +158,12 @@ export const batchOperations: readonly Operation[] = [
     answer: created.schema,
     run: async (request, _body, context) => {
       const named = BigInt(request.path['processInstanceKey'] ?? 0);
-      const found = accepted(await changeableInstance(named, operations[RESOLVE_ALL], context.gateway, requesterOf(request)));
-      const { processInstanceKey } = found.movedToKey ? await presentInstance(found.processInstanceKey, request, context) : found;
+      const found = await changeableInstance(named, operations[RESOLVE_ALL], context.gateway, requesterOf(request));
+      // The history that had the key may be gone, while its instance runs elsewhere.
+      const isAbsent = isProblem(found) && (found.code === status.NOT_FOUND || found.code === status.INVALID_ARGUMENT);
+      if (isAbsent) await asker(request, context, 'followed').get('processInstances', String(named));
+      else accepted(found);
+      const processInstanceKey = String(named);
       return await begin(
         { type: 'RESOLVE_INCIDENT', plan: {}, choice: { instances: { processInstanceKey } } },
         RESOLVE_ALL,

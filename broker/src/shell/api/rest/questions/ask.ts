@@ -19,13 +19,15 @@ import { positionsFrom } from '../connection-writes.ts';
 import { type Described, type Operation, queryOptionsOf, type RestContext, type RestRequest, writeJson } from '../operation.ts';
 import type { Schema } from '../shape.ts';
 import { csvPage } from './csv.ts';
-import { movedItem } from './moved-items.ts';
+import { MovedReadModel } from './moved-read-model.ts';
 import { newerMembers, withNewerMembers } from './newer-members.ts';
 
 /** Header of a question: it waits until the answer has everything up to these positions. */
 export const AFTER_HEADER = 'millrace-after';
 /** Header of a question to a proxy: with `true`, it is answered without the clusters that cannot be asked. */
 const PARTIAL_HEADER = 'millrace-partial';
+/** Header of a question: with `false`, its keys mean only the items that have them, also if these have moved. */
+const FOLLOW_HEADER = 'millrace-follow-moves';
 const CSV = 'text/csv';
 /** Items of a CSV answer if the request has no limit. */
 const CSV_LIMIT = 10_000;
@@ -49,9 +51,10 @@ export interface Asker {
   all<S extends CollectionName>(collection: S, search: Pick<Search<S>, 'filter' | 'fullValues'>, max: number): Promise<readonly Item<S>[]>;
   /** Throws NOT_FOUND when there is no item with this key. */
   get<S extends CollectionName>(collection: S, key: string): Promise<Item<S>>;
-  /** The same for a user task. An open one is also found by the key that it had before a move. */
-  userTask(key: string): Promise<Item<'userTasks'>>;
 }
+
+/** What a key from before a move selects: what its item has become, only what has that very key, or both. */
+export type OldKeys = 'followed' | 'literal' | 'both';
 
 /**
  * Longest wait for the earlier commands of the same connection, ms. Then the answer comes without
@@ -64,8 +67,9 @@ export async function ask<T extends Freshness>(
   request: RestRequest,
   context: RestContext,
   question: (readModel: ReadModel, options: QuestionOptions) => Promise<T | QuestionProblem>,
+  oldKeys?: OldKeys,
 ): Promise<T> {
-  const answer = await read(request, context, question);
+  const answer = await read(request, context, question, oldKeys);
   request.answeredWith(answer);
   return answer;
 }
@@ -76,10 +80,13 @@ export async function ask<T extends Freshness>(
  */
 export async function read<T extends object>(
   request: RestRequest,
-  { readModel }: RestContext,
+  context: RestContext,
   question: (readModel: ReadModel, options: QuestionOptions) => Promise<T | QuestionProblem>,
+  oldKeys: OldKeys = request.header(FOLLOW_HEADER) === 'false' ? 'literal' : 'followed',
 ): Promise<T> {
-  if (readModel === undefined) throw refusedRequest(NO_HISTORY);
+  const { readModel: literal } = context;
+  if (literal === undefined) throw refusedRequest(NO_HISTORY);
+  const readModel = oldKeys === 'literal' ? literal : new MovedReadModel(literal, context, oldKeys === 'both');
   const isPartial = request.header(PARTIAL_HEADER) === 'true';
   const onMissing: QuestionOptions['onMissing'] = (missingClusters) =>
     request.answeredWith({ behindMs: 0, completeSince: null, missingClusters });
@@ -105,18 +112,14 @@ function answered<T extends object>(answer: T | QuestionProblem): T {
 }
 
 /** Returns the read model for one request. */
-export function asker(request: RestRequest, context: RestContext): Asker {
+export function asker(request: RestRequest, context: RestContext, oldKeys?: OldKeys): Asker {
   return {
-    search: (collection, search) => ask(request, context, (readModel, options) => readModel.search(collection, search, options)),
-    all: (collection, search, max) => read(request, context, (readModel, options) => allItems(readModel, collection, search, max, options)),
+    search: (collection, search) => ask(request, context, (readModel, options) => readModel.search(collection, search, options), oldKeys),
+    all: (collection, search, max) =>
+      read(request, context, (readModel, options) => allItems(readModel, collection, search, max, options), oldKeys),
     get: async (collection, key) => {
-      const { item } = await ask(request, context, (readModel, options) => readModel.get(collection, key, options));
+      const { item } = await ask(request, context, (readModel, options) => readModel.get(collection, key, options), oldKeys);
       return item ?? notFound(collection, key);
-    },
-    userTask: async (key) => {
-      const { item } = await ask(request, context, (readModel, options) => readModel.get('userTasks', key, options));
-      const moved = item === undefined || item.state === 'CANCELED' ? await movedItem('userTasks', key, request, context) : undefined;
-      return moved ?? item ?? notFound('userTasks', key);
     },
   };
 }
@@ -153,7 +156,9 @@ export function search<C extends CollectionName>(described: SearchOperation<C>):
       const fixed = await condition?.(request.path, asking);
       const filter = fixed === undefined ? given.filter : both(given.filter, fixed);
       const page = await asking.search(collection, { ...given, filter, fullValues: request.query.get('truncateValues') === 'false' });
-      const items = (await withNewerMembers(collection, page.items, asking)).map((item) => projected(item, names));
+      const items = (await withNewerMembers(collection, page.items, asker(request, context, 'literal'))).map((item) =>
+        projected(item, names),
+      );
       return asksCsv
         ? csvPage(
             page,

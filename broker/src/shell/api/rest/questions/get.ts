@@ -11,12 +11,10 @@ export interface GetOperation extends Described {
   readonly collection: CollectionName;
   /** Fields of the collection that the API does not have. */
   readonly without?: readonly string[];
-  /** Default: it gets the item with this key. */
-  find?(key: string, request: RestRequest, context: RestContext): Promise<object>;
 }
 
 /** Returns an operation that answers with one item, or with 404. */
-export function get({ id, path, summary, collection, without = [], find }: GetOperation): Operation {
+export function get({ id, path, summary, collection, without = [] }: GetOperation): Operation {
   const names = fieldNames(collection, without);
   return {
     id,
@@ -25,10 +23,9 @@ export function get({ id, path, summary, collection, without = [], find }: GetOp
     summary,
     answer: itemSchema(collection, names),
     run: async (request, _body, context) => {
-      const ask = asker(request, context);
       const key = Object.values(request.path)[0] ?? '';
-      const item = await (find?.(key, request, context) ?? ask.get(collection, key));
-      const [complete = item] = await withNewerMembers(collection, [item], ask);
+      const item = await asker(request, context).get(collection, key);
+      const [complete = item] = await withNewerMembers(collection, [item], asker(request, context, 'literal'));
       return { body: writeJson(projected(complete, names)) };
     },
   };

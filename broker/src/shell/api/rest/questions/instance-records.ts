@@ -10,7 +10,7 @@ export const instanceRecords: Operation = {
   summary: 'Returns the records of a process instance that are still in the log, the oldest first.',
   answer: { type: 'object' },
   run: async (request, _body, context) => {
-    const instance = await asker(request, context).get('processInstances', request.path['processInstanceKey'] ?? '');
+    const instance = await asker(request, context, 'literal').get('processInstances', request.path['processInstanceKey'] ?? '');
     const found = accepted(await context.gateway.repairs.recordsOf(instance, requesterOf(request), request.signal));
     const { isComplete, lacksBeginning = false, hasMore = !isComplete, records } = found;
     return {

@@ -4,7 +4,6 @@ import { type Operation, writeJson } from '../operation.ts';
 import { integer, key, list, object, text } from '../shape.ts';
 import { type Asker, ask, search } from './ask.ts';
 import { get } from './get.ts';
-import { presentInstance } from './moved-instances.ts';
 
 /** Fields that only Millrace has. */
 const OURS = {
@@ -105,7 +104,6 @@ export const instanceQuestions: readonly Operation[] = [
     id: 'getProcessInstance',
     path: '/process-instances/{processInstanceKey}',
     summary: 'Returns a process instance. After a move, it has another key than the one that was asked for.',
-    find: presentInstance,
     collection: 'processInstances',
     without: OURS.processInstances,
   }),

@@ -26,7 +26,7 @@ async function scopesOf(elementInstanceKey: string, processInstanceKey: string, 
  */
 export async function visibleValues(scopeKey: string, ask: Asker): Promise<ReadonlyMap<string, string>> {
   const { items } = await ask.search('elementInstances', { filter: { elementInstanceKey: scopeKey }, page: { limit: 1 } });
-  const scopes = items[0] === undefined ? [scopeKey] : await scopesOf(scopeKey, items[0].processInstanceKey, ask);
+  const scopes = items[0] === undefined ? [scopeKey] : await scopesOf(items[0].elementInstanceKey, items[0].processInstanceKey, ask);
   const values = new Map<string, string>();
   for (const scope of scopes) {
     const found = await ask.all('variables', { filter: { scopeKey: scope }, fullValues: true }, VARIABLES_MAX);
@@ -37,13 +37,13 @@ export async function visibleValues(scopeKey: string, ask: Asker): Promise<Reado
 
 /** Selects the variables that a task can see. */
 async function visibleVariables(userTaskKey: string, ask: Asker): Promise<Filter<'variables'>> {
-  const { elementInstanceKey, processInstanceKey } = await ask.userTask(userTaskKey);
+  const { elementInstanceKey, processInstanceKey } = await ask.get('userTasks', userTaskKey);
   return { scopeKey: { $in: await scopesOf(elementInstanceKey, processInstanceKey, ask) } };
 }
 
 /** Selects the variables that a task can see, without those that an inner scope hides. */
 async function effectiveVariables(userTaskKey: string, ask: Asker): Promise<Filter<'variables'>> {
-  const { elementInstanceKey, processInstanceKey } = await ask.userTask(userTaskKey);
+  const { elementInstanceKey, processInstanceKey } = await ask.get('userTasks', userTaskKey);
   const scopes = await scopesOf(elementInstanceKey, processInstanceKey, ask);
   const keys = new Map<string, string>();
   for (const scopeKey of scopes) {
@@ -85,7 +85,6 @@ export const userTaskQuestions: readonly Operation[] = [
     path: '/user-tasks/{userTaskKey}',
     summary: 'Returns a user task.',
     collection: 'userTasks',
-    find: (taskKey, request, context) => asker(request, context).userTask(taskKey),
   }),
   search({
     id: 'searchUserTaskVariables',
@@ -109,7 +108,7 @@ export const userTaskQuestions: readonly Operation[] = [
     answer: formAnswer.schema,
     run: async (request, _body, context) => {
       const ask = asker(request, context);
-      const { formKey } = await ask.userTask(request.path['userTaskKey'] ?? '');
+      const { formKey } = await ask.get('userTasks', request.path['userTaskKey'] ?? '');
       const isDeleted = formKey !== null && (await ask.search('deletedForms', { filter: { formKey } })).items.length > 0;
       return formReply(formKey, request, context, isDeleted ? 'deletedForms' : 'forms');
     },

@@ -98,22 +98,31 @@ export class ClusterAnswers implements AnswerSource {
   async #askOne(cluster: ProxiedCluster, given: Question, options: QuestionOptions): Promise<Gathered | QuestionProblem> {
     const absent = missingNow(cluster);
     if (absent !== undefined) return { kind: 'unavailable', problem: absent.reason, isLasting: absent.cause !== 'unavailable' };
-    const { visible, signal, asker, timeoutMs = WAIT_MS_DEFAULT } = options;
-    const isHere = (partition: number): boolean => clusterOfPartition(partition) === cluster.id;
-    const question = questionFor(given, cluster);
-    const sent: SentQuestion = { question, visible, partitions: options.partitions?.filter(isHere) };
-    const after = options.after?.filter(({ partitionId }) => isHere(partitionId)) ?? [];
-    const request = { json: JSON.stringify(sent), operation: asker?.operation ?? 'search', after, timeoutMs };
-    const caller = asker?.caller instanceof Caller ? asker.caller : undefined;
-    const limits = { caller, signal, timeoutMs: ANSWER_MS_MAX + (after.length === 0 ? 0 : timeoutMs) };
-    const reply = await callForJson<AskRequest, Sent>(cluster, QueriesService.ask, request, limits);
-    if (isProblem<Refusal>(reply)) return problemOfCall(cluster, reply);
-    if ('refusal' in reply)
-      return reply.refusal.kind === 'invalid' ? reply.refusal : { ...reply.refusal, problem: naming(cluster, reply.refusal.problem) };
-    const answers = reply.answers.map(fromJson);
-    translateAnswers(question.kind, answers, cluster);
-    return { answers, freshness: reply.freshness };
+    return await askCluster(cluster, given, options);
   }
+}
+
+/** Asks one cluster, and translates the definition keys in both directions. */
+export async function askCluster(
+  cluster: Pick<ProxiedCluster, 'id' | 'channel' | 'definitionKeys'>,
+  given: Question,
+  options: QuestionOptions,
+): Promise<Gathered | QuestionProblem> {
+  const { visible, signal, asker, timeoutMs = WAIT_MS_DEFAULT } = options;
+  const isHere = (partition: number): boolean => clusterOfPartition(partition) === cluster.id;
+  const question = questionFor(given, cluster);
+  const sent: SentQuestion = { question, visible, partitions: options.partitions?.filter(isHere) };
+  const after = options.after?.filter(({ partitionId }) => isHere(partitionId)) ?? [];
+  const request = { json: JSON.stringify(sent), operation: asker?.operation ?? 'search', after, timeoutMs };
+  const caller = asker?.caller instanceof Caller ? asker.caller : undefined;
+  const limits = { caller, signal, timeoutMs: ANSWER_MS_MAX + (after.length === 0 ? 0 : timeoutMs) };
+  const reply = await callForJson<AskRequest, Sent>(cluster, QueriesService.ask, request, limits);
+  if (isProblem<Refusal>(reply)) return problemOfCall(cluster, reply);
+  if ('refusal' in reply)
+    return reply.refusal.kind === 'invalid' ? reply.refusal : { ...reply.refusal, problem: naming(cluster, reply.refusal.problem) };
+  const answers = reply.answers.map(fromJson);
+  translateAnswers(question.kind, answers, cluster);
+  return { answers, freshness: reply.freshness };
 }
 
 function clusterOfCursor(question: Question): number | undefined {
@@ -124,7 +133,7 @@ function clusterOfCursor(question: Question): number | undefined {
   return place === undefined || isProblem(place) ? undefined : clusterOfPartition(place.partition);
 }
 
-function problemOfCall(cluster: ProxiedCluster, { code, problem }: Refusal): QuestionProblem {
+function problemOfCall(cluster: Pick<ProxiedCluster, 'id'>, { code, problem }: Refusal): QuestionProblem {
   const isDenied = code === status.PERMISSION_DENIED || code === status.UNAUTHENTICATED;
   return { kind: isDenied ? 'denied' : code === status.INVALID_ARGUMENT ? 'invalid' : 'unavailable', problem: naming(cluster, problem) };
 }

@@ -70,6 +70,6 @@ export function missingNow(cluster: ProxiedCluster): MissingCluster | undefined 
 }
 
 /** Puts the id of a cluster before a problem that does not begin with it. */
-export function naming({ id }: ProxiedCluster, problem: string): string {
+export function naming({ id }: Pick<ProxiedCluster, 'id'>, problem: string): string {
   return problem.startsWith(`cluster ${id} `) ? problem : `cluster ${id}: ${problem}`;
 }

@@ -9,7 +9,7 @@ const ANSWER_BYTES_MAX = 128 * 1024 * 1024;
 
 /** Resolves with the parsed JSON. The call is given up when `signal` aborts. */
 export function callForJson<Request, Json extends object>(
-  { channel }: ProxiedCluster,
+  { channel }: Pick<ProxiedCluster, 'channel'>,
   method: ChannelMethod<Request, { readonly piece: Uint8Array }>,
   request: Request,
   { signal, ...options }: CallOptions & { readonly signal: AbortSignal | undefined },

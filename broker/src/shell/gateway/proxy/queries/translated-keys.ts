@@ -54,7 +54,7 @@ export function patternProblem(question: Question): QuestionProblem | undefined 
 }
 
 /** Returns a question as one cluster gets it. */
-export function questionFor(question: Question, { id, definitionKeys }: ProxiedCluster): Question {
+export function questionFor(question: Question, { id, definitionKeys }: Pick<ProxiedCluster, 'id' | 'definitionKeys'>): Question {
   const shown = partitionOfKey(definitionKeys.toFleet(wireKey(partitionNumber(id, 1), 0)));
   const translate: Translate = (digits) => {
     const [key, partition] = [BigInt(digits), partitionOfKey(BigInt(digits))];
@@ -67,7 +67,11 @@ export function questionFor(question: Question, { id, definitionKeys }: ProxiedC
 }
 
 /** Gives the items of a cluster's answers the keys that clients know, in place. */
-export function translateAnswers(kind: Question['kind'], answers: readonly Answer[], { definitionKeys }: ProxiedCluster): void {
+export function translateAnswers(
+  kind: Question['kind'],
+  answers: readonly Answer[],
+  { definitionKeys }: Pick<ProxiedCluster, 'definitionKeys'>,
+): void {
   for (const item of answers.flatMap((answer) => itemsOf(kind, answer)) as Record<string, unknown>[])
     for (const name of DEFINITION_KEYS) {
       const key = item[name];

@@ -1,4 +1,5 @@
 /** Finds out what became of an item whose command is refused, when an earlier one may have taken effect. */
+import { clusterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { BatchOperationType } from '../../../../core/protocol/values/batch-operation.ts';
@@ -22,6 +23,8 @@ export async function errorOfRepeat(
   const unknown = `it may have been done by an earlier attempt, whose answer was lost: ${problem}`;
   const readModel = gateway.readModel?.();
   if (readModel === undefined || (type !== 'CANCEL_PROCESS_INSTANCE' && type !== 'MIGRATE_PROCESS_INSTANCE')) return unknown;
+  // An old key can have led to an instance in another cluster.
+  if (clusterOfKey(itemKey) !== gateway.cluster.clusterId) return unknown;
   const partition = gateway.router.ofKey(itemKey);
   if (isProblem(partition)) return undefined;
   const after = [await latestPosition(partition)];

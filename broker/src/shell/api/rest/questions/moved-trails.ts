@@ -1,0 +1,247 @@
+/**
+ * Finds the later keys of instances and their parts. The history of a source names the next key of an instance. The engine knows
+ * those of its parts while it runs, also when the source is gone. Afterwards they follow from their order, which a move keeps.
+ */
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import type { Filter, QuestionOptions, QuestionProblem } from '../../../downstream/read-model/questions.ts';
+import { allItems } from '../../../downstream/read-model/whole-searches.ts';
+import { followKeys } from '../../../gateway/service/moved-keys.ts';
+import type { Refusal } from '../../../gateway/service/refusal.ts';
+import type { RestContext } from '../operation.ts';
+import { ENDED_BY_MOVE, type Movable, type NamedKey, OWN_KEYS, type Trail } from './moved-filters.ts';
+import type { MovedHistories } from './moved-histories.ts';
+
+/** Most moves of one key that are followed. */
+const MOVES_MAX = 100;
+/** Most keys of one question that need a look-up of their own, and how many of those run at a time. */
+const LOOKUPS_MAX = 1_000;
+const LOOKUPS_AT_ONCE = 20;
+/** Keys in one question to the history. */
+const KEYS_PER_QUESTION = 5_000;
+/** Most items that are read for one step. An instance with more open elements does not move. */
+const ITEMS_MAX = 20_000;
+
+type Row = Readonly<Record<string, unknown>>;
+
+interface Step {
+  readonly key: string;
+  readonly movedAt?: string;
+}
+
+/** A part of an instance that has left. */
+interface Part {
+  readonly collection: Movable;
+  readonly row: Row;
+  readonly instance: Row;
+}
+
+/** Says why the later keys are not known. */
+export class LostTrail extends Error {
+  readonly problem: QuestionProblem;
+
+  constructor(problem: QuestionProblem) {
+    super(problem.problem);
+    this.problem = problem;
+  }
+}
+
+/** The trails of the keys of one request. Its methods throw {@link LostTrail}. */
+export class MovedTrails {
+  readonly #histories: MovedHistories;
+  readonly #context: RestContext;
+  readonly #options: QuestionOptions;
+  readonly #steps = new Map<string, Step>();
+  /** Keys that nobody has heard of. */
+  readonly #unknown = new Set<string>();
+  #lookups = 0;
+
+  constructor(histories: MovedHistories, context: RestContext, { after, timeoutMs, signal, visible, asker, isPartial }: QuestionOptions) {
+    this.#histories = histories;
+    this.#context = context;
+    this.#options = { after, timeoutMs, signal, visible, asker, isPartial };
+  }
+
+  of(key: string): Trail {
+    const [keys, movedAt] = [[key], [] as string[]];
+    for (let step = this.#steps.get(key); step !== undefined; step = this.#steps.get(step.key)) {
+      if (keys.push(step.key) > MOVES_MAX + 1)
+        throw new LostTrail({ kind: 'invalid', problem: `the key ${key} is more than ${MOVES_MAX} moves old: use ${step.key}` });
+      if (step.movedAt !== undefined) movedAt.push(step.movedAt);
+    }
+    return { keys, movedAt };
+  }
+
+  present(key: string): string {
+    return this.of(key).keys.at(-1) ?? key;
+  }
+
+  /** Follows keys to where they are now. Resolves with whether any has moved since the last call. */
+  async advance(named: readonly Pick<NamedKey, 'key' | 'owners'>[]): Promise<boolean> {
+    const before = this.#steps.size;
+    for (const owners of new Set(named.map((one) => one.owners))) {
+      let keys = named.filter((one) => one.owners === owners).map(({ key }) => key);
+      while (keys.length > 0) {
+        const ends = [...new Set(keys.map((key) => this.present(key)))].filter((key) => !this.#unknown.has(key));
+        await this.#step(owners, ends);
+        await this.#include(ends.flatMap((key) => this.#steps.get(key)?.key ?? []));
+        const moved = new Set(ends.flatMap((key) => (this.#steps.has(key) ? [this.present(key)] : [])));
+        keys = keys.filter((key) => moved.has(this.present(key)));
+      }
+    }
+    return this.#steps.size > before;
+  }
+
+  /** The elements that were open when an instance left under this key. */
+  async movedElements(processInstanceKey: string): Promise<readonly Row[]> {
+    const endDate = this.#steps.get(processInstanceKey)?.movedAt;
+    return endDate === undefined ? [] : await this.#all('elementInstances', { processInstanceKey, state: 'TERMINATED', endDate });
+  }
+
+  async #step(owners: readonly Movable[], keys: readonly string[]): Promise<void> {
+    const missing = new Set(keys);
+    for (const collection of owners) {
+      const rows = await this.#having(collection, OWN_KEYS[collection], [...missing]);
+      for (const row of rows) missing.delete(keyOf(collection, row));
+      if (collection === 'processInstances') for (const row of rows.filter(({ movedToKey }) => movedToKey)) this.#noteLeft(row);
+      else await this.#stepParts(collection, rows);
+    }
+    if (missing.size > 0) await this.#stepMissing([...missing], owners.includes('processInstances'));
+  }
+
+  #noteLeft({ processInstanceKey, movedToKey, endDate }: Row): void {
+    this.#steps.set(String(processInstanceKey), { key: String(movedToKey), movedAt: String(endDate) });
+  }
+
+  async #stepParts(collection: Movable, rows: readonly Row[]): Promise<void> {
+    const ended = rows.filter((row) => row['processInstanceKey'] !== null && mayHaveLeft(collection, row));
+    const instances = await this.#having('processInstances', 'processInstanceKey', [...new Set(ended.map(instanceKeyOf))]);
+    const left = new Map(instances.filter(({ movedToKey }) => movedToKey).map((row) => [instanceKeyOf(row), row]));
+    const parts = ended.flatMap((row) => {
+      const instance = left.get(instanceKeyOf(row));
+      return instance !== undefined && mayHaveLeft(collection, row, instance) ? [{ collection, row, instance }] : [];
+    });
+    await this.#include(parts.map(({ instance }) => String(instance['movedToKey'])));
+    await this.#each(parts, async (part) => {
+      const key = keyOf(collection, part.row);
+      const located = await this.#locate(String(part.instance['rootProcessInstanceKey']), key);
+      const next = typeof located === 'string' ? located : await this.#counterpart(part);
+      if (next !== undefined) this.#steps.set(key, { key: next, movedAt: String(part.instance['endDate']) });
+    });
+  }
+
+  /** The parts that have arrived have the lowest keys of their instance, in the order of their former ones. */
+  async #counterpart({ collection, row, instance }: Part): Promise<string | undefined> {
+    const [owner, name] = SIBLINGS[collection] ?? ['elementInstanceKey'];
+    const nextOwner = await this.#nextScope(String(row[owner]), instance);
+    if (nextOwner === undefined) return undefined;
+    const alike = name === undefined ? {} : { [name]: row[name] };
+    const ended = ENDED_BY_MOVE[collection];
+    // A loop can have left many elements behind.
+    const open = collection === 'elementInstances' && ended ? { [ended.time]: row[ended.time] } : {};
+    const siblings = await this.#all(collection, { [owner]: row[owner], ...alike, ...open });
+    const rank = siblings
+      .filter((one) => mayHaveLeft(collection, one, instance))
+      .findIndex((one) => keyOf(collection, one) === keyOf(collection, row));
+    const arrived = rank < 0 ? undefined : (await this.#all(collection, { [owner]: nextOwner, ...alike }, rank + 1))[rank];
+    return arrived && keyOf(collection, arrived);
+  }
+
+  async #nextScope(key: string, instance: Row): Promise<string | undefined> {
+    if (key === instanceKeyOf(instance)) return String(instance['movedToKey']);
+    const [row] = await this.#all('elementInstances', { elementInstanceKey: key });
+    return row && mayHaveLeft('elementInstances', row, instance)
+      ? await this.#counterpart({ collection: 'elementInstances', row, instance })
+      : undefined;
+  }
+
+  /** The source may have been removed, or have deleted the instance from its history. */
+  async #stepMissing(keys: readonly string[], mayBeInstances: boolean): Promise<void> {
+    let doubt: string | undefined;
+    const partial: QuestionOptions = {
+      isPartial: true,
+      onMissing: (missing) => void (doubt ??= missing.find(({ cause }) => cause === 'unavailable')?.reason),
+    };
+    for (const row of mayBeInstances ? await this.#having('processInstances', 'movedFromKey', keys, partial) : [])
+      this.#steps.set(String(row['movedFromKey']), { key: instanceKeyOf(row) });
+    const others = keys.filter((key) => !this.#steps.has(key));
+    if (others.length === 0) return;
+    // A look-up writes a command to each partition, which most unknown keys are not worth.
+    const running = { movedFromKey: { $exists: true }, state: { $in: ['ACTIVE', 'SUSPENDED'] } };
+    const mayBeAbroad = ((await this.#context.otherClusters?.())?.size ?? 0) > 0;
+    const mayHaveMoved = mayBeAbroad || (await this.#all('processInstances', running, 1, partial)).length > 0;
+    await this.#each(mayHaveMoved ? others : [], async (key) => {
+      const located = await this.#locate(key, key);
+      if (typeof located === 'string') this.#steps.set(key, { key: located });
+      else doubt ??= located?.problem;
+    });
+    const unknown = others.filter((key) => !this.#steps.has(key));
+    for (const key of unknown) this.#unknown.add(key);
+    if (doubt === undefined || this.#options.isPartial === true) return;
+    for (const key of unknown.slice(0, LOOKUPS_AT_ONCE))
+      if (await this.#histories.lacksIssuerOf(key))
+        throw new LostTrail({ kind: 'unavailable', problem: `the key ${key} may have moved to a place that cannot be asked: ${doubt}` });
+  }
+
+  /** Asks the engines for the present key of a part of a running instance. Undefined: they know no other. */
+  async #locate(root: string, key: string): Promise<string | Refusal | undefined> {
+    const { repairs, timers } = this.#context.gateway;
+    const isOver = (): boolean => this.#options.signal?.aborted === true;
+    const found = await followKeys({ elementInstanceKey: BigInt(key) }, BigInt(root), { locate: repairs.locate, timers, isOver });
+    if (found === undefined || isProblem<Refusal>(found)) return found;
+    const present = String(found.request.elementInstanceKey);
+    return present === key ? undefined : present;
+  }
+
+  async #include(keys: readonly string[]): Promise<void> {
+    const refusal = await this.#histories.include(keys);
+    if (refusal !== undefined)
+      throw new LostTrail({ kind: 'unavailable', problem: `an instance has moved to a place that cannot be asked: ${refusal.problem}` });
+  }
+
+  async #each<T>(all: readonly T[], lookUp: (one: T) => Promise<void>): Promise<void> {
+    this.#lookups += all.length;
+    if (this.#lookups > LOOKUPS_MAX)
+      throw new LostTrail({
+        kind: 'invalid',
+        problem: `the filter has more than ${LOOKUPS_MAX} keys that may have moved: ask in several parts`,
+      });
+    for (let from = 0; from < all.length; from += LOOKUPS_AT_ONCE) await Promise.all(all.slice(from, from + LOOKUPS_AT_ONCE).map(lookUp));
+  }
+
+  async #having(collection: Movable, field: string, keys: readonly string[], more?: QuestionOptions): Promise<readonly Row[]> {
+    const rows: Row[] = [];
+    for (let from = 0; from < keys.length; from += KEYS_PER_QUESTION)
+      rows.push(...(await this.#all(collection, { [field]: { $in: keys.slice(from, from + KEYS_PER_QUESTION) } }, ITEMS_MAX, more)));
+    return rows;
+  }
+
+  async #all(collection: Movable, filter: Row, max = ITEMS_MAX, more?: QuestionOptions): Promise<readonly Row[]> {
+    const options = this.#histories.awaiting({ ...this.#options, ...more });
+    const found = await allItems(this.#histories.readModel(), collection, { filter: filter as Filter<Movable> }, max, options);
+    if (isProblem<QuestionProblem>(found)) throw new LostTrail(found);
+    return found;
+  }
+}
+
+/** Among which items a part has its place: the field with their scope, and another that they share. Default: those of its element. */
+const SIBLINGS: { readonly [C in Movable]?: readonly [owner: string, name?: string] } = {
+  elementInstances: ['processInstanceKey', 'elementId'],
+  variables: ['scopeKey', 'name'],
+};
+
+/** Whether an item looks like one that a move has ended, or that the move of this instance has. */
+export function mayHaveLeft(collection: Movable, row: Row, instance?: Row): boolean {
+  if (collection === 'processInstances') return Boolean(row['movedToKey']);
+  const ended = ENDED_BY_MOVE[collection];
+  // A variable shows no end, and a job with an uncaught error shows one although it waits behind its incident.
+  if (ended === undefined || row['state'] === 'ERROR_THROWN') return true;
+  return row[ended.state[0]] === ended.state[1] && (instance === undefined || row[ended.time] === instance['endDate']);
+}
+
+function keyOf(collection: Movable, row: Row): string {
+  return String(row[OWN_KEYS[collection]]);
+}
+
+function instanceKeyOf(row: Row): string {
+  return String(row['processInstanceKey']);
+}
