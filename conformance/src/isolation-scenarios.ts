@@ -139,7 +139,7 @@ const jobId: Scenario = {
     await harness.firstJobRequest();
     const keys = [{}, { 'millrace:jobId': FIRST_KEY }].map((more) => jobs.add(JOB_TYPE, INSTRUCTIONS.identify, { id: 'own', ...more }));
     await harness.waitUntil(() => jobs.ended === keys.length, WORK_MAX_MS);
-    const texts = keys.map((key) => String(callFor(harness, 'CompleteJob', String(key))?.['variables'] || '{}'));
+    const texts = keys.map((key) => (callFor(harness, 'CompleteJob', String(key))?.['variables'] as string | undefined) || '{}');
     const [plain, moved] = texts.map((text) => JSON.parse(text) as Readonly<Record<string, unknown>>);
     if (texts.every((text) => DONE.test(text))) return { faults: [], figures: 'has no job id', notApplicable: true };
     const faults = failedChecks(

@@ -82,9 +82,10 @@ export function readJob(raw: RawJob, cluster: string): Job | Problem {
   if (variables !== undefined && isProblem(variables)) return variables;
   const headers = readObject('headers', raw.headersJson);
   if (isProblem(headers)) return headers;
+  const id = headers.object[ID_HEADER];
   const job = {
     key: raw.key,
-    id: String(headers.object[ID_HEADER] || raw.key),
+    id: typeof id === 'string' && id !== '' ? id : raw.key,
     type: raw.type,
     headers: stringsOf(headers.object),
     processInstanceKey: raw.processInstanceKey,

@@ -113,7 +113,7 @@ function valuesOf(operand: unknown): readonly unknown[] {
 }
 
 function trailOfValue(value: unknown, following: Following): { readonly keys: readonly unknown[]; readonly movedAt: readonly string[] } {
-  return value === null ? { keys: [null], movedAt: [] } : following.trailOf(String(value));
+  return typeof value === 'string' || typeof value === 'number' ? following.trailOf(String(value)) : { keys: [value], movedAt: [] };
 }
 
 /** The keys to select by, and a condition that leaves out the items that a move has ended. */

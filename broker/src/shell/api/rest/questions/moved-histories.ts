@@ -46,15 +46,14 @@ export class MovedHistories {
 
   /** An answer can have keys of other clusters, with which a program asks on. Adds those of these clusters that respond. */
   async includeIssuers(keys: readonly string[]): Promise<void> {
-    const others = await this.#context.otherClusters?.();
-    if (others === undefined || others.size === 0) return;
-    const ofEachCluster = new Map(keys.map((key) => [clusterOfKey(BigInt(key)), key]));
+    const ofEachCluster = new Map(keys.map((key) => [clusterOfKey(BigInt(key)), BigInt(key)]));
     for (const [id, key] of ofEachCluster)
-      if (others.has(id) && isProblem<Refusal>(await this.#positionOf(BigInt(key)))) this.#abroad.delete(id);
+      if (this.#isElsewhere(key) && isProblem<Refusal>(await this.#positionOf(key))) this.#abroad.delete(id);
   }
 
   /** Whether the partition that has issued a key is removed, or is in another cluster than this broker. */
   async lacksIssuerOf(key: string): Promise<boolean> {
+    if (this.#isElsewhere(BigInt(key))) return true;
     const position = await this.#context.gateway.repairs.processedPosition(BigInt(key));
     return isProblem<Refusal>(position) && isGone(position);
   }
@@ -77,10 +76,16 @@ export class MovedHistories {
     });
   }
 
+  /** Whether this is a broker, and the key is of another cluster. */
+  #isElsewhere(key: bigint): boolean {
+    const { otherClusters, gateway } = this.#context;
+    return otherClusters !== undefined && clusterOfKey(key) !== gateway.cluster.clusterId;
+  }
+
   async #positionOf(key: bigint): Promise<PositionToken | Refusal> {
-    const { repairs } = this.#context.gateway;
+    if (!this.#isElsewhere(key)) return await this.#context.gateway.repairs.processedPosition(key);
     const channel = (await this.#context.otherClusters?.())?.get(clusterOfKey(key));
-    if (channel === undefined) return await repairs.processedPosition(key);
+    if (channel === undefined) return refuse(status.NOT_FOUND, `cluster ${clusterOfKey(key)} is not in the fleet`);
     this.#abroad.set(clusterOfKey(key), channel);
     const response = await channel.call(RepairsService.getProcessedPosition, { key });
     if (!isProblem(response)) return response.position ?? refuse(status.INTERNAL, 'internal error: an answer has no position');

@@ -3,7 +3,7 @@
  * those of its parts while it runs, also when the source is gone. Afterwards they follow from their order, which a move keeps.
  */
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import type { Filter, QuestionOptions, QuestionProblem } from '../../../downstream/read-model/questions.ts';
+import type { QuestionOptions, QuestionProblem } from '../../../downstream/read-model/questions.ts';
 import { allItems } from '../../../downstream/read-model/whole-searches.ts';
 import { followKeys } from '../../../gateway/service/moved-keys.ts';
 import type { Refusal } from '../../../gateway/service/refusal.ts';
@@ -51,7 +51,7 @@ export class MovedTrails {
   readonly #context: RestContext;
   readonly #options: QuestionOptions;
   readonly #steps = new Map<string, Step>();
-  /** Keys that nobody has heard of. */
+  /** Keys that no history and no engine knows. */
   readonly #unknown = new Set<string>();
   #lookups = 0;
 
@@ -217,7 +217,7 @@ export class MovedTrails {
 
   async #all(collection: Movable, filter: Row, max = ITEMS_MAX, more?: QuestionOptions): Promise<readonly Row[]> {
     const options = this.#histories.awaiting({ ...this.#options, ...more });
-    const found = await allItems(this.#histories.readModel(), collection, { filter: filter as Filter<Movable> }, max, options);
+    const found = await allItems(this.#histories.readModel(), collection, { filter }, max, options);
     if (isProblem<QuestionProblem>(found)) throw new LostTrail(found);
     return found;
   }
