@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net';
 import { Metadata, Server, ServerCredentials, type ServiceDefinition } from '@grpc/grpc-js';
 import { ON_BEHALF_OF_HEADER } from '../../gateway/service/authorization/on-behalf-of.ts';
-import { STATUS_DETAILS_HEADER } from '../../gateway/service/status-details.ts';
+import { STATUS_DETAILS_HEADER } from '../../platform/rpc-status.ts';
 import type { Timers } from '../../platform/timers.ts';
 import { type Failure, type HandlersOf, LOST_LEASES_HEADER, type Trailer } from '../wire/calls.ts';
 import type { ConnectionServer } from '../wire/grpc-server.ts';

@@ -4,7 +4,7 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import type { Reason } from '../../../core/protocol/reasons.ts';
 import { statusName } from '../../../core/protocol/status.ts';
 import { type Refusal, retryAfterMsOf } from '../../gateway/service/refusal.ts';
-import { metadataOf } from '../../gateway/service/status-details.ts';
+import { metadataOf } from '../../platform/rpc-status.ts';
 
 /** Ends a request with a problem document. The server catches it. */
 export class RequestError extends Error {

@@ -1,7 +1,7 @@
 /** One stream of HTTP/2 with the gRPC call on it. */
 import { gunzip } from 'node:zlib';
 import { type Status, status } from '../../../core/protocol/status.ts';
-import { statusDetails } from '../../gateway/service/status-details.ts';
+import { encodeStatus } from '../../platform/rpc-status.ts';
 import type { ByteBudget } from './byte-budget.ts';
 import type { Credentials, Failure, Trailer, UnaryCall } from './calls.ts';
 import type { Sent } from './frame-writer.ts';
@@ -183,10 +183,10 @@ export class CallStream implements CallOutput, SendOwner, UnaryCall<unknown> {
   }
 
   /** Sends the status behind all responses. A call that has ended stays as it is. */
-  finish(code: Status, details: string, encoded?: Buffer): void {
+  finish(code: Status, details: string, statusDetails?: Buffer): void {
     if (this.#hasEnded) return;
     this.#end();
-    if (code !== status.OK) this.#failure = { code, details, statusDetails: encoded };
+    if (code !== status.OK) this.#failure = { code, details, statusDetails };
     if (this.output.waitingBytes === 0) this.#sendStatus();
   }
 
@@ -254,7 +254,7 @@ export class CallStream implements CallOutput, SendOwner, UnaryCall<unknown> {
   #refuseSize(remark: string): void {
     // The text of grpc-java. By it, Zeebe's clients know that they must not retry.
     const [code, problem] = [status.RESOURCE_EXHAUSTED, `gRPC message exceeds maximum size ${REQUEST_BYTES_MAX}${remark}`];
-    this.finish(code, problem, statusDetails({ code, problem, reason: { name: 'MESSAGE_TOO_LARGE' } }, problem));
+    this.finish(code, problem, encodeStatus(code, { name: 'MESSAGE_TOO_LARGE' }, problem));
   }
 
   #take(message: Buffer, flag: number): void {

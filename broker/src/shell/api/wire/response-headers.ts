@@ -1,7 +1,7 @@
 /** Header blocks of responses. */
 
 import { status } from '../../../core/protocol/status.ts';
-import { STATUS_DETAILS_HEADER } from '../../gateway/service/status-details.ts';
+import { STATUS_DETAILS_HEADER } from '../../platform/rpc-status.ts';
 import type { Failure } from './calls.ts';
 import { HeaderEncoder, type OutgoingField } from './header-encoder.ts';
 import type { HttpRefusal } from './request-head.ts';

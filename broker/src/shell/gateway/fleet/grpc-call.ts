@@ -1,9 +1,10 @@
 /** One gRPC call on an HTTP/2 stream, from the side of the client. */
 import type { ClientHttp2Stream, IncomingHttpHeaders } from 'node:http2';
 import { type Status, status } from '../../../core/protocol/status.ts';
+import { STATUS_DETAILS_HEADER } from '../../platform/rpc-status.ts';
 import type { Cancel, Timers } from '../../platform/timers.ts';
 import { ON_BEHALF_OF_HEADER, onBehalfOfText } from '../service/authorization/on-behalf-of.ts';
-import { receivedRefusal, STATUS_DETAILS_HEADER } from '../service/status-details.ts';
+import { receivedRefusal } from '../service/status-details.ts';
 import type { CallFailure, CallOptions, ChannelMethod, ChannelStream, StreamListener } from './channel.ts';
 import type { Dialed } from './grpc-dial.ts';
 
