@@ -1,4 +1,5 @@
 /** The retry table: what each gRPC status means for a job command. */
+import { MillraceError } from '@millrace/client';
 import type { Status } from './gateway.ts';
 
 /**
@@ -32,7 +33,9 @@ const errorClasses: Readonly<Record<Status, ErrorClass>> = {
  * The class of a status. A message that is too large is refused, although gRPC reports
  * RESOURCE_EXHAUSTED.
  */
-export function classifyError(status: Status, message: string): ErrorClass {
-  if (status === 'RESOURCE_EXHAUSTED' && /larger than max|exceeds maximum|message (size|length)/i.test(message)) return 'refused';
-  return errorClasses[status];
+export function classifyError(status: Status, message: string, cause?: unknown): ErrorClass {
+  if (status !== 'RESOURCE_EXHAUSTED') return errorClasses[status];
+  // A gateway of the program's own gives only a text, which the client knows how to read.
+  const { details } = new MillraceError(status, message, MillraceError.is(cause) ? { details: cause.details } : {});
+  return details.typedReason === 'MESSAGE_TOO_LARGE' ? 'refused' : errorClasses[status];
 }

@@ -10,7 +10,7 @@ import { UNREACHED_MS_MAX } from './cluster-health.ts';
 import { type Duration, durationMs } from './duration.ts';
 import { classifyError } from './error-class.ts';
 import { messageOf, shortened } from './errors.ts';
-import { isUnreached, type JobCommand, statusOf } from './gateway.ts';
+import { asGatewayError, isUnreached, type JobCommand, statusOf } from './gateway.ts';
 import type { Job } from './job.ts';
 import type { Outcome } from './outcome.ts';
 import type { Waiter } from './result-wait.ts';
@@ -153,7 +153,7 @@ class Attempts implements Waiter {
   async #recover(error: unknown): Promise<Settled | undefined> {
     const { timing, stop, cluster, deadlineMs } = this.#context;
     const problem = messageOf(error);
-    const errorClass = classifyError(statusOf(error), problem);
+    const errorClass = classifyError(statusOf(error), problem, asGatewayError(error).cause);
     if (errorClass === 'refused') return this.#refused(problem);
     if (errorClass === 'gone') {
       // The gateway has answered.

@@ -51,6 +51,10 @@ test.each(['broker', 'proxy'])('a %s refuses a caller who is too fast, and names
   await connectAs(broker.gatewayAddress, 'fast').deploy([{ name: 'p.bpmn', content: file(between('work', serviceTask('work'))) }]);
   expect(await Promise.all(Array.from({ length: 15 }, () => fast.createInstance({ processId: 'process' })))).toHaveLength(15);
 
+  // Calls at once share a batch or a stream. No text gives this reason.
+  const missing = await Promise.allSettled([1, 2, 3].map(() => fast.createInstance({ processId: 'missing' })));
+  expect(missing).toMatchObject(Array(3).fill({ reason: { details: { typedReason: 'DEFINITION_NOT_FOUND' } } }));
+
   const slow = connectAs(gatewayAddress, 'slow');
   await slow.createInstance({ processId: 'process' });
   const error = (await slow.createInstance({ processId: 'process' }).catch((thrown: unknown) => thrown)) as MillraceError;

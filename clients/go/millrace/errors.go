@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -119,27 +118,20 @@ func (e *Error) GRPCStatus() *status.Status {
 	return status.New(codes.Unknown, e.Reason)
 }
 
-// tooLarge recognises errors about the size of a message. Their code is that of back pressure, but
-// the message is as large the next time.
-var tooLarge = regexp.MustCompile(`(?i)larger than max|exceeds maximum|message (size|length)|refused for its size`)
-
-// IsTooLarge reports whether a call failed because of the size of its message.
+// IsTooLarge reports whether a call failed because of the size of its message. Its code is that of
+// back pressure, but the message is as large the next time.
 func (e *Error) IsTooLarge() bool {
-	return e.Code == ResourceExhausted && tooLarge.MatchString(e.Reason)
+	return e.Code == ResourceExhausted && e.TypedReason() == "MESSAGE_TOO_LARGE"
 }
-
-var retryAfter = regexp.MustCompile(`retry after (\d{1,9}) ms`)
 
 // RetryAfter returns how long a caller that has exceeded its commands a second must wait. It is 0
 // for all other errors.
-func (e *Error) RetryAfter() time.Duration {
-	found := retryAfter.FindStringSubmatch(e.Reason)
-	if e.Code != ResourceExhausted || found == nil {
-		return 0
-	}
-	wait, _ := time.ParseDuration(found[1] + "ms") // The pattern allows only digits.
-	return wait
-}
+func (e *Error) RetryAfter() time.Duration { return e.refusal().retryAfter }
+
+// TypedReason says which of several causes of the Code it is, such as "RATE_LIMITED" or
+// "DEFINITION_NOT_FOUND". Later versions may add more. It is empty if the Code says all, and for
+// most refusals of Zeebe and of older brokers.
+func (e *Error) TypedReason() string { return e.refusal().reason }
 
 // errorFrom makes an Error of what a gRPC call returned.
 func errorFrom(err error, method string) *Error {

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import base64
 from typing import TYPE_CHECKING
 
 import grpc
@@ -58,10 +59,22 @@ async def test_a_task_that_is_cancelled_stays_cancelled(silent: str) -> None:
             await call
 
 
-async def test_the_time_that_a_gateway_names_is_obeyed() -> None:
-    waits = [1, 61_000]
+# What a broker sends for a wait of 61.25 s, with a text that means something else.
+DETAILS = base64.b64decode(
+    "CAgSD2xhcmdlciB0aGFuIG1heBpfCih0eXBlLmdvb2dsZWFwaXMuY29tL2dvb2dsZS5ycGMuRXJyb3JJbmZvEjMK"
+    "DFJBVEVfTElNSVRFRBIMbWlsbHJhY2UuZGV2GhUKDHJldHJ5QWZ0ZXJNcxIFNjEyNTAaNQoodHlwZS5nb29nbGVh"
+    "cGlzLmNvbS9nb29nbGUucnBjLlJldHJ5SW5mbxIJCgcIPRCA5Zp3"
+)
+
+
+@pytest.mark.parametrize("is_typed", [False, True])
+async def test_the_time_that_a_gateway_names_is_obeyed(is_typed: bool) -> None:
+    waits = [1, 61_250]
 
     async def refuse(_: object, context: grpc.aio.ServicerContext[object, bytes]) -> None:
+        if is_typed:
+            trailers = (("grpc-status-details-bin", DETAILS),)
+            await context.abort(grpc.StatusCode.RESOURCE_EXHAUSTED, "larger than max", trailers)
         await context.abort(grpc.StatusCode.RESOURCE_EXHAUSTED, f"retry after {waits.pop(0)} ms")
 
     class Handlers(grpc.GenericRpcHandler):
@@ -78,4 +91,5 @@ async def test_the_time_that_a_gateway_names_is_obeyed() -> None:
     finally:
         await server.stop(0)
     # The second wait would exceed the budget, so no third attempt is made.
-    assert (error.value.retry_after, error.value.retryable) == (61, True)
+    assert (error.value.retry_after, error.value.retryable) == (61.25, True)
+    assert error.value.typed_reason == "RATE_LIMITED"

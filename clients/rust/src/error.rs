@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use tonic::{Code, ConnectError, Status};
 
+use crate::refusal::{MESSAGE_TOO_LARGE, Refusal};
+
 /// Why a call failed.
 ///
 /// ```no_run
@@ -24,6 +26,7 @@ pub struct Error {
     retryable: bool,
     maybe_written: bool,
     unsent: bool,
+    refusal: Option<Box<Refusal>>,
     source: Option<Box<dyn StdError + Send + Sync>>,
 }
 
@@ -51,9 +54,13 @@ impl Error {
 
     /// How long a caller that has exceeded its commands a second must wait.
     pub fn retry_after(&self) -> Option<Duration> {
-        let (millis, _) = self.message.rsplit_once("retry after ")?.1.split_once(" ms")?;
-        let millis: u32 = millis.parse().ok()?;
-        (self.code == Code::ResourceExhausted).then(|| Duration::from_millis(millis.into()))
+        self.refusal.as_ref()?.retry_after
+    }
+
+    /// Which of several causes of the code it is, such as `RATE_LIMITED` or `DEFINITION_NOT_FOUND`. Later versions may add more.
+    /// `None` if the code says all, and for most refusals of Zeebe and of older brokers.
+    pub fn typed_reason(&self) -> Option<&str> {
+        Some(&self.refusal.as_ref()?.reason)
     }
 
     /// The text of the gateway or of a library.
@@ -63,16 +70,17 @@ impl Error {
 
     /// The message was too large. It will be as large the next time.
     pub(crate) fn is_too_large(&self) -> bool {
-        let text = self.message.to_lowercase();
-        self.code == Code::ResourceExhausted
-            && ["larger than max", "exceeds maximum", "message size", "message length", "refused for its size"]
-                .iter()
-                .any(|part| text.contains(part))
+        self.code == Code::ResourceExhausted && self.typed_reason() == Some(MESSAGE_TOO_LARGE)
     }
 
     pub(crate) fn new(code: Code, method: &'static str, message: impl Into<String>) -> Self {
+        Self::with_details(code, method, message.into(), &[])
+    }
+
+    fn with_details(code: Code, method: &'static str, message: String, details: &[u8]) -> Self {
+        let refusal = Refusal::of(code, &message, details).map(Box::new);
         let retryable = matches!(code, Code::ResourceExhausted | Code::Unavailable | Code::DeadlineExceeded);
-        let mut error = Self { code, message: message.into(), method, retryable, maybe_written: false, unsent: false, source: None };
+        let mut error = Self { code, message, method, retryable, maybe_written: false, unsent: false, refusal, source: None };
         error.retryable = retryable && !error.is_too_large();
         error
     }
@@ -93,7 +101,7 @@ impl Error {
     }
 
     pub(crate) fn from_status(status: Status, method: &'static str) -> Self {
-        let mut error = Self::new(status.code(), method, status.message());
+        let mut error = Self::with_details(status.code(), method, status.message().to_owned(), status.details());
         let mut cause = status.source();
         while let Some(one) = cause {
             error.unsent |= one.is::<ConnectError>();

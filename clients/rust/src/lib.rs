@@ -40,6 +40,7 @@ mod json;
 #[cfg(feature = "opentelemetry")]
 pub mod otel;
 mod random;
+mod refusal;
 #[cfg(feature = "testing")]
 pub mod testing;
 mod token_options;

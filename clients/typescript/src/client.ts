@@ -15,6 +15,7 @@ import { type DeprecatedClientMembers, withDeprecatedMembers } from './deprecate
 import { type Duration, parseDuration } from './duration.ts';
 import { Endpoint } from './endpoint.ts';
 import { optionsFromEnvironment } from './environment.ts';
+import { GATEWAY_BYTES_MAX } from './error-texts.ts';
 import { invalidArgument } from './errors.ts';
 import { createFleetCommands, type FleetCommands } from './fleet-commands.ts';
 import { GatewayList } from './gateway-list.ts';
@@ -28,7 +29,6 @@ import type { JobStream, JobStreamOptions } from './job-stream-types.ts';
 import { checkNames, checkNamesOfCall, type NamesOf } from './known-names.ts';
 import { createLimitCommands, type LimitCommands } from './limit-commands.ts';
 import { createMessageCommands, type MessageCommands } from './message-commands.ts';
-import { GATEWAY_BYTES_MAX } from './message-size.ts';
 import type { CallOptions, ClientOptions, CloseOptions } from './options.ts';
 import { createPartitionCommands, type PartitionCommands } from './partition-commands.ts';
 import { createQuestions, type Questions } from './questions/questions.ts';

@@ -13,6 +13,7 @@ import {
   type StreamedCommand,
   type StreamedMethod,
 } from '@millrace/proto/v1/command_stream';
+import { STATUS_DETAILS } from './status-details.ts';
 import { failureOf, NO_BYTES, startUnaryCall, type Trailer, type UnaryCall, type UnaryDone } from './unary-call.ts';
 
 /** Time between two looks at deadlines and idleness, ms. An open stream keeps the process alive, so it must end soon. */
@@ -142,11 +143,13 @@ export class CommandStream {
     this.#wire.startRead();
   }
 
-  #settle({ id, code, message, response, trailerName, trailerValue }: StreamedAnswer): void {
+  #settle({ id, code, message, statusDetails, response, trailerName, trailerValue }: StreamedAnswer): void {
     const command = this.#open.get(id);
     this.#open.delete(id);
-    const trailer = { get: (name: string) => (name === trailerName ? [trailerValue] : []) };
-    command?.done(code === status.OK ? undefined : failureOf(code, message), response, trailer);
+    const trailer = {
+      get: (name: string) => (name === trailerName ? [trailerValue] : name === STATUS_DETAILS && statusDetails ? [statusDetails] : []),
+    };
+    command?.done(code === status.OK ? undefined : failureOf(code, message, trailer), response, trailer);
   }
 
   #giveUp(command: OpenCommand, code: number, details: string): void {

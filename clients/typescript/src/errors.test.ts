@@ -17,6 +17,17 @@ describe('MillraceError', () => {
     ]);
   });
 
+  it('has the typed reason of a status, which counts before its text', () => {
+    const bytes = Buffer.from(
+      'CAgSD2xhcmdlciB0aGFuIG1heBpfCih0eXBlLmdvb2dsZWFwaXMuY29tL2dvb2dsZS5ycGMuRXJyb3JJbmZvEjMKDFJBVEVfTElNSVRFRBIMbWlsbHJhY2UuZGV2GhUKDHJldHJ5QWZ0ZXJNcxIFNjEyNTAaNQoodHlwZS5nb29nbGVhcGlzLmNvbS9nb29nbGUucnBjLlJldHJ5SW5mbxIJCgcIPRCA5Zp3',
+      'base64',
+    );
+    const from = (details: Buffer): MillraceError =>
+      MillraceError.from(Object.assign(new Error(), { code: 8, details: 'larger than max', metadata: { get: () => [details] } }));
+    expect(from(bytes)).toMatchObject({ retryable: true, details: { typedReason: 'RATE_LIMITED', retryAfterMs: 61_250 } });
+    expect(from(bytes.subarray(0, 30))).toMatchObject({ retryable: false, details: { typedReason: 'MESSAGE_TOO_LARGE' } });
+  });
+
   it('is made of a gRPC status', () => {
     const status = Object.assign(new Error('14 UNAVAILABLE: gone'), { code: 14, details: 'gone' });
     const error = MillraceError.from(status, { method: 'Topology', address: 'a:1' });

@@ -1,7 +1,7 @@
 /** The error class of the client, and what makes one out of other errors. */
-import { status } from '@grpc/grpc-js';
-import { explainHttpStatus } from './http-status.ts';
-import { explainMessageSize } from './message-size.ts';
+import { type Metadata, status } from '@grpc/grpc-js';
+import { explainHttpStatus, explainMessageSize, isNotSent, reasonOfText } from './error-texts.ts';
+import { decodeReason, STATUS_DETAILS } from './status-details.ts';
 
 /**
  * The reason why a call failed: the names of gRPC statuses, and two codes of the client. CLOSED:
@@ -18,6 +18,11 @@ export interface ErrorDetails {
   readonly address?: string | undefined;
   /** The text of the gateway or of the library, unchanged. */
   readonly reason?: string | undefined;
+  /**
+   * Which of several causes of the code it is, such as 'RATE_LIMITED' or 'DEFINITION_NOT_FOUND'. Later versions may add more.
+   * Undefined if the code says all, and for most refusals of Zeebe and of older brokers.
+   */
+  readonly typedReason?: string | undefined;
   /** Size of the request, bytes. */
   readonly requestBytes?: number | undefined;
   /** Number of attempts, when there was more than one. */
@@ -47,20 +52,6 @@ for (const [name, number] of Object.entries(status)) {
   if (typeof number === 'number' && number !== 0) CODE_BY_STATUS.set(number, name as ErrorCode);
 }
 const RETRYABLE_CODES: ReadonlySet<string> = new Set(['RESOURCE_EXHAUSTED', 'UNAVAILABLE', 'DEADLINE_EXCEEDED']);
-/**
- * Texts of errors about the size of a message. Their status is the one of back pressure, but the
- * message is as large the next time.
- */
-const TOO_LARGE = /message (?:larger than max|exceeds maximum size)|refused for its size/i;
-
-/**
- * Texts of grpc-js for calls that it could not send. Its channel can count as connected for a moment
- * after the gateway has stopped.
- */
-const NOT_SENT = /^(?:No connection established|Name resolution failed)/;
-
-/** How a gateway names the time to wait. Only the text reaches the items of a batch, and passes all proxies. */
-const RETRY_AFTER = /retry after (\d{1,9}) ms/;
 
 /** The name of a gRPC status number; UNKNOWN when there is none. */
 export function codeOf(number: number): ErrorCode {
@@ -93,8 +84,9 @@ export class MillraceError extends Error {
     super(message, 'cause' in settings ? { cause: settings.cause } : undefined);
     this.code = code;
     this.retryable = settings.retryable ?? false;
-    const retryAfter = code === 'RESOURCE_EXHAUSTED' ? RETRY_AFTER.exec(message) : null;
-    this.details = retryAfter === null ? (settings.details ?? {}) : { ...settings.details, retryAfterMs: Number(retryAfter[1]) };
+    const { details = {} } = settings;
+    const ofText = code === 'RESOURCE_EXHAUSTED' && details.typedReason === undefined ? reasonOfText(message) : undefined;
+    this.details = ofText === undefined ? details : { ...details, ...ofText };
   }
 
   /** Whether a value is an error of this class, from any copy of the package. */
@@ -163,7 +155,7 @@ export function withHint(error: MillraceError, hint: string): MillraceError {
 
 /** Whether a message was too large. Sending it again does not help. */
 export function isTooLarge(error: MillraceError): boolean {
-  return error.code === 'RESOURCE_EXHAUSTED' && TOO_LARGE.test(error.details.reason ?? '');
+  return error.code === 'RESOURCE_EXHAUSTED' && error.details.typedReason === 'MESSAGE_TOO_LARGE';
 }
 
 function withDetails(error: MillraceError, details: ErrorDetails): MillraceError {
@@ -176,17 +168,28 @@ function copyOf(error: MillraceError, retryable: boolean, details: ErrorDetails,
   return copy;
 }
 
-function isStatus(value: unknown): value is { readonly code: number; readonly details: string } {
+interface Status {
+  readonly code: number;
+  readonly details: string;
+  readonly metadata?: Partial<Pick<Metadata, 'get'>>;
+}
+
+function isStatus(value: unknown): value is Status {
   return isError(value) && 'code' in value && typeof value.code === 'number' && 'details' in value && typeof value.details === 'string';
 }
 
-function fromStatus(thrown: { readonly code: number; readonly details: string }, details: ErrorDetails): MillraceError {
+function fromStatus(thrown: Status, details: ErrorDetails): MillraceError {
   const http = explainHttpStatus(thrown.details, details.requestBytes);
   const code = http?.code ?? codeOf(thrown.code);
   const reason = http?.reason ?? explainMessageSize(thrown.details);
-  const retryable = RETRYABLE_CODES.has(code) && !TOO_LARGE.test(reason);
-  const known = NOT_SENT.test(thrown.details) ? { ...details, reason, notWritten: true } : { ...details, reason };
-  return new MillraceError(code, messageFor(code, reason, details), { retryable, details: known, cause: thrown });
+  const typed = decodeReason(thrown.metadata?.get?.(STATUS_DETAILS)[0]);
+  const known = { ...details, reason, ...typed, ...(isNotSent(thrown.details) && { notWritten: true }) };
+  const error = new MillraceError(code, messageFor(code, reason, details), {
+    retryable: RETRYABLE_CODES.has(code),
+    details: known,
+    cause: thrown,
+  });
+  return isTooLarge(error) ? withRetryable(error, false, {}) : error;
 }
 
 function messageFor(code: ErrorCode, reason: string, details: ErrorDetails): string {

@@ -1,6 +1,6 @@
 /** Starts process instances: one or many, with a request id or without, and with or without their result. */
 import { GatewayService, type CreateProcessInstanceRequest as WireCreate } from '@millrace/proto/gateway';
-import { CommandsService } from '@millrace/proto/v1/commands';
+import { CommandsService, type CreateProcessInstancesResult } from '@millrace/proto/v1/commands';
 import { type Duration, parseDuration } from './duration.ts';
 import { codeOf, invalidArgument, MillraceError, withHint } from './errors.ts';
 import type { InstanceCommands } from './instance-commands.ts';
@@ -9,6 +9,7 @@ import { type KeyInput, keyFromWire, keyToWire, type ProcessDefinitionKey, type 
 import type { CallOptions } from './options.ts';
 import { type PositionToken, tokensFromWire, type Written } from './position-token.ts';
 import type { Schema } from './standard-schema.ts';
+import { decodeReason } from './status-details.ts';
 import type { Transport } from './transport.ts';
 import { decodeVariables, encodeVariables, type Variables, validateVariables } from './variables.ts';
 import { write } from './write.ts';
@@ -88,7 +89,7 @@ const LATEST_VERSION = -1;
 export function creationCommands(transport: Transport): Pick<InstanceCommands, 'createInstance' | 'createInstances'> {
   const joined = new JoinedCreations(transport, {
     createdOf: createdFromWire,
-    errorOf: ({ code, message }) => itemError('CreateProcessInstance', code, message),
+    errorOf: (result) => itemError('CreateProcessInstance', result),
   });
   function createInstance<V extends object = Variables>(
     request: AwaitResultRequest<V>,
@@ -189,7 +190,7 @@ async function createMany(
   const positions = tokensFromWire(answer.positions);
   return answer.results.map((result) => {
     if (result.instance !== undefined) return createdFromWire(result.instance, positions);
-    return itemError('CreateProcessInstances', result.code, result.message);
+    return itemError('CreateProcessInstances', result);
   });
 }
 
@@ -232,8 +233,8 @@ function createdFromWire(answer: WireCreated, positions: readonly PositionToken[
   };
 }
 
-function itemError(method: string, number: number, reason: string): MillraceError {
+function itemError(method: string, { code: number, message: reason, statusDetails }: CreateProcessInstancesResult): MillraceError {
   const code = codeOf(number);
-  const details = { method, reason };
+  const details = { method, reason, ...decodeReason(statusDetails) };
   return new MillraceError(code, `${method} ${code}: ${reason}`, { retryable: code === 'RESOURCE_EXHAUSTED', details });
 }

@@ -18,6 +18,7 @@ import {
 } from '@millrace/proto/v1/job_stream';
 import { DeliveryAcks } from './delivery-acks.ts';
 import { parseDuration } from './duration.ts';
+import { GATEWAY_BYTES_MAX, refusalForSize } from './error-texts.ts';
 import { codeOf, invalidArgument, MillraceError } from './errors.ts';
 import { jobFromWire } from './job.ts';
 import { attemptRulesOf } from './job-sources.ts';
@@ -33,10 +34,10 @@ import type {
 } from './job-stream-types.ts';
 import { keyFromWire } from './keys.ts';
 import { checkNames, type NamesOf } from './known-names.ts';
-import { GATEWAY_BYTES_MAX, refusalForSize } from './message-size.ts';
 import { bytesWhenLarge, OutcomeQueue } from './outcome-queue.ts';
 import { outcomeToWire } from './outcome-to-wire.ts';
 import { type PositionToken, tokensFromWire } from './position-token.ts';
+import { decodeReason } from './status-details.ts';
 import { POOL, StreamPool } from './stream-pool.ts';
 import { StreamSubscription, type SubscriptionParts } from './stream-subscription.ts';
 import type { OpenStream, Transport } from './transport.ts';
@@ -294,7 +295,13 @@ function receiptOf(
   if (result.code === 0) return { deadline: result.deadlineMs === 0n ? undefined : Number(result.deadlineMs), positions };
   const code = codeOf(result.code);
   const retryable = code === 'RESOURCE_EXHAUSTED' || code === 'UNAVAILABLE' || code === 'DEADLINE_EXCEEDED';
-  const details = { method: 'Work', address, reason: result.message, notWritten: code === 'RESOURCE_EXHAUSTED' };
+  const details = {
+    method: 'Work',
+    address,
+    reason: result.message,
+    notWritten: code === 'RESOURCE_EXHAUSTED',
+    ...decodeReason(result.statusDetails),
+  };
   return new MillraceError(code, `Work ${code}: ${result.message}`, { retryable, details });
 }
 

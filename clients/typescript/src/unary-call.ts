@@ -38,7 +38,7 @@ export function startUnaryCall(client: Client, call: UnaryCall, done: UnaryDone)
       answer = message;
     },
     onReceiveStatus(end) {
-      if (end.code !== status.OK) done(failureOf(end.code, end.details), NO_BYTES, end.metadata);
+      if (end.code !== status.OK) done(failureOf(end.code, end.details, end.metadata), NO_BYTES, end.metadata);
       else if (answer === undefined)
         done(failureOf(status.INTERNAL, 'Expected an answer with content, but there was none'), NO_BYTES, end.metadata);
       else done(undefined, answer, end.metadata);
@@ -52,6 +52,6 @@ export function startUnaryCall(client: Client, call: UnaryCall, done: UnaryDone)
 
 export const NO_BYTES = Buffer.alloc(0);
 
-export function failureOf(code: number, details: string): CallFailure {
-  return Object.assign(new Error(`${code} ${status[code]}: ${details}`), { code, details });
+export function failureOf(code: number, details: string, metadata?: Trailer): CallFailure {
+  return Object.assign(new Error(`${code} ${status[code]}: ${details}`), { code, details, metadata });
 }

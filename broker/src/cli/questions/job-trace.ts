@@ -60,7 +60,7 @@ async function* recordsAround(client: Client, job: string): AsyncIterable<LogRec
     yield* client.followRecords({ partitionIds, valueTypes: ['JOB', 'JOB_BATCH', 'HELD_COMMAND', 'INSTANCE_MOVE'] });
   } catch (error) {
     if (!MillraceError.is(error) || error.code !== 'INVALID_ARGUMENT') throw error;
-    if (reasonOfText(error.details.reason ?? '')?.name === 'UNKNOWN_PARTITION')
+    if ((error.details.typedReason ?? reasonOfText(error.details.reason ?? '')?.name) === 'UNKNOWN_PARTITION')
       throw new Error(
         `there is no log of job ${job}: the key is wrong, or its partition or cluster was removed. If its instance has moved, 'millrace show INSTANCE --json' has the job's new key`,
       );

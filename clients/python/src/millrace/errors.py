@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-import re
 from typing import TYPE_CHECKING, Any
 
 import grpc
+
+from millrace._refusal import STATUS_DETAILS, is_not_sent, refusal_of
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -13,16 +14,6 @@ if TYPE_CHECKING:
     from millrace._time import Duration
 
 _RETRYABLE_CODES = frozenset({"RESOURCE_EXHAUSTED", "UNAVAILABLE", "DEADLINE_EXCEEDED"})
-# These texts have the status of an overload, but the message is as large the next time.
-_TOO_LARGE = re.compile(r"larger than max|exceeds maximum|refused for its size", re.IGNORECASE)
-_RETRY_AFTER = re.compile(r"retry after (\d{1,9}) ms")
-# These are about calls that gRPC could not send. Its channel can count as connected for a moment
-# after the gateway has stopped.
-_NOT_SENT = re.compile(
-    r"^(failed to connect to all addresses|connections to all backends failing"
-    r"|(DNS|Domain name) resolution failed)",
-    re.IGNORECASE,
-)
 
 
 class MillraceError(Exception):
@@ -47,6 +38,7 @@ class MillraceError(Exception):
     that it did."""
     not_written: bool
     """Whether the gateway certainly did nothing."""
+    _details = b""
 
     def __init__(
         self,
@@ -65,15 +57,24 @@ class MillraceError(Exception):
         self.not_written = not_written
 
     @property
+    def typed_reason(self) -> str:
+        """Which of several causes of the code it is, such as `DEFINITION_NOT_FOUND`.
+
+        Later versions may add more. It is empty if the code says all, and for most refusals of
+        Zeebe and of older brokers.
+        """
+        return refusal_of(self.code, self.reason, self._details).reason
+
+    @property
     def is_too_large(self) -> bool:
         """Whether a message was too large. Sending it again does not help."""
-        return self.code == "RESOURCE_EXHAUSTED" and _TOO_LARGE.search(self.reason) is not None
+        return self.code == "RESOURCE_EXHAUSTED" and self.typed_reason == "MESSAGE_TOO_LARGE"
 
     @property
     def retry_after(self) -> float:
         """Seconds to wait for a caller that has exceeded its commands a second; otherwise 0."""
-        found = _RETRY_AFTER.search(self.reason) if self.code == "RESOURCE_EXHAUSTED" else None
-        return 0 if found is None else int(found[1]) / 1000
+        wait_ms = refusal_of(self.code, self.reason, self._details).retry_after_ms
+        return wait_ms / 1000 if wait_ms else 0
 
 
 def invalid_argument(reason: str) -> MillraceError:
@@ -81,19 +82,20 @@ def invalid_argument(reason: str) -> MillraceError:
     return MillraceError("INVALID_ARGUMENT", reason, not_written=True)
 
 
-def from_status(code: str, reason: str) -> MillraceError:
+def from_status(code: str, reason: str, details: bytes = b"") -> MillraceError:
     """Make the error of a status that came from a gateway."""
     error = MillraceError(code, reason)
+    error._details = details
     error.retryable = code in _RETRYABLE_CODES and not error.is_too_large
     return error
 
 
 def from_rpc(error: grpc.aio.AioRpcError) -> MillraceError:
     """Make the error of a call that gRPC ended."""
-    failure = from_status(error.code().name, error.details() or "no reason was given")
-    failure.not_written = (
-        failure.code == "UNAVAILABLE" and _NOT_SENT.match(failure.reason) is not None
-    )
+    trailers: Any = error.trailing_metadata() or ()
+    details = next((value for name, value in trailers if name == STATUS_DETAILS), b"")
+    failure = from_status(error.code().name, error.details() or "no reason was given", details)
+    failure.not_written = failure.code == "UNAVAILABLE" and is_not_sent(failure.reason)
     return failure
 
 

@@ -7,6 +7,7 @@ import { parseDuration } from '../duration.ts';
 import { type ErrorCode, MillraceError, messageOf } from '../errors.ts';
 import type { CallOptions } from '../options.ts';
 import { callWithRetries, type RetryPolicy, retryPolicy } from '../retry.ts';
+import { reasonDetails } from '../status-details.ts';
 import { encodeVariables } from '../variables.ts';
 import type { RestAddress } from './rest-address.ts';
 
@@ -185,14 +186,26 @@ function parsed(text: string): unknown {
   }
 }
 
+interface ProblemDocument {
+  readonly title?: unknown;
+  readonly detail?: unknown;
+  readonly reason?: unknown;
+  readonly metadata?: { readonly retryAfterMs?: unknown } | null;
+}
+
 function refused(status: number, text: string, details: { readonly method: string; readonly address: string }): MillraceError {
-  const problem = parsed(text) as { readonly title?: unknown; readonly detail?: unknown } | string;
-  const { title, detail } = typeof problem === 'object' && problem !== null ? problem : { title: undefined, detail: text };
+  const problem = parsed(text) as ProblemDocument | string;
+  const {
+    title,
+    detail,
+    reason: name,
+    metadata,
+  }: ProblemDocument = typeof problem === 'object' && problem !== null ? problem : { detail: text };
   const known = typeof title === 'string' ? (KNOWN_TITLES.has(title) ? (title as ErrorCode) : CODES[title]) : undefined;
   const code = known ?? BY_STATUS[status] ?? 'UNKNOWN';
   const reason = typeof detail === 'string' && detail !== '' ? detail : `HTTP status ${status}`;
   return new MillraceError(code, `${details.method} ${code}: ${reason}`, {
     retryable: code === 'RESOURCE_EXHAUSTED' || code === 'UNAVAILABLE',
-    details: { ...details, reason },
+    details: { ...details, reason, ...(typeof name === 'string' && reasonDetails(name, metadata?.retryAfterMs)) },
   });
 }

@@ -4,7 +4,6 @@ import io.grpc.Status;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
 import java.time.Duration;
-import java.util.regex.Pattern;
 
 /**
  * What every failed call throws.
@@ -20,17 +19,6 @@ import java.util.regex.Pattern;
 public final class MillraceException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  /**
-   * Errors about the size of a message. Their code is that of back pressure, but the message is as
-   * large the next time.
-   */
-  private static final Pattern TOO_LARGE =
-      Pattern.compile(
-          "larger than max|exceeds maximum|message (size|length)|refused for its size",
-          Pattern.CASE_INSENSITIVE);
-
-  private static final Pattern RETRY_AFTER = Pattern.compile("retry after (\\d{1,9}) ms");
-
   private final ErrorCode code;
   private final String method;
   private final boolean retryable;
@@ -38,7 +26,7 @@ public final class MillraceException extends RuntimeException {
   private final boolean unsent;
 
   MillraceException(ErrorCode code, String method, String message, Throwable cause) {
-    this(code, method, message, cause, isRetryable(code, message), false, isUnsent(cause));
+    this(code, method, message, cause, isRetryable(code, message, cause), false, isUnsent(cause));
   }
 
   private MillraceException(
@@ -64,7 +52,7 @@ public final class MillraceException extends RuntimeException {
   /** An error that came before the call, such as that of a token endpoint. */
   static MillraceException unsent(ErrorCode code, String method, String message, Throwable cause) {
     return new MillraceException(
-        code, method, message, cause, isRetryable(code, message), false, true);
+        code, method, message, cause, isRetryable(code, message, cause), false, true);
   }
 
   static MillraceException of(Throwable problem, String method) {
@@ -88,10 +76,10 @@ public final class MillraceException extends RuntimeException {
         code, method, getReason(), getCause(), retryable && isSafe, isMaybeWritten, unsent);
   }
 
-  private static boolean isRetryable(ErrorCode code, String message) {
+  private static boolean isRetryable(ErrorCode code, String message, Throwable cause) {
     return switch (code) {
       case UNAVAILABLE, DEADLINE_EXCEEDED -> true;
-      case RESOURCE_EXHAUSTED -> !TOO_LARGE.matcher(message).find();
+      case RESOURCE_EXHAUSTED -> !Refusal.of(code, message, cause).isTooLarge();
       default -> false;
     };
   }
@@ -130,9 +118,16 @@ public final class MillraceException extends RuntimeException {
 
   /** How long a caller that has exceeded its commands a second must wait. Otherwise zero. */
   public Duration getRetryAfter() {
-    var found = RETRY_AFTER.matcher(getReason());
-    var isNamed = code == ErrorCode.RESOURCE_EXHAUSTED && found.find();
-    return isNamed ? Duration.ofMillis(Long.parseLong(found.group(1))) : Duration.ZERO;
+    return refusal().retryAfter();
+  }
+
+  /**
+   * Which of several causes of the code it is, such as {@code RATE_LIMITED} or {@code
+   * DEFINITION_NOT_FOUND}. Later versions may add more. It is empty if the code says all, and for
+   * most refusals of Zeebe and of older brokers.
+   */
+  public String getTypedReason() {
+    return refusal().reason();
   }
 
   /** The text of the gateway or of a library, without the code. */
@@ -146,6 +141,10 @@ public final class MillraceException extends RuntimeException {
   }
 
   boolean isTooLarge() {
-    return code == ErrorCode.RESOURCE_EXHAUSTED && TOO_LARGE.matcher(getReason()).find();
+    return code == ErrorCode.RESOURCE_EXHAUSTED && refusal().isTooLarge();
+  }
+
+  private Refusal refusal() {
+    return Refusal.of(code, getReason(), getCause());
   }
 }
