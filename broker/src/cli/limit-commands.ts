@@ -3,9 +3,8 @@ import type { JobLimitUse, JobRate } from '@millrace/client';
 import { positiveNumber } from './arguments.ts';
 import type { ClientCommand, CommandCall } from './client-command.ts';
 import { UsageError } from './exit.ts';
-import { print, printError, printResult } from './output.ts';
+import { print, printError, printResult, printTable } from './output.ts';
 import { boundsText, misspellingRemark } from './questions/job-type-controls.ts';
-import { printQuestionTable } from './questions/text.ts';
 
 /** Characters of a key that the table shows. `--json` has all. */
 const KEY_WIDTH_MAX = 60;
@@ -49,11 +48,11 @@ function printLimits(limits: readonly JobLimitUse[], isIncomplete: boolean): voi
   const numbers = ['CONCURRENCY', 'RUNNING', 'WAITING'];
   const rows = limits.map(({ type, concurrency, rate, by, running, waiting }) => [type, concurrency, rate, by, running, waiting]);
   const texts = rows.map((row) => row.map((cell) => String(cell ?? '-')));
-  printQuestionTable(['TYPE', 'CONCURRENCY', 'RATE', 'BY', 'RUNNING', 'WAITING'], texts, numbers);
+  printTable(['TYPE', 'CONCURRENCY', 'RATE', 'BY', 'RUNNING', 'WAITING'], texts, { right: numbers, isCompact: true });
   const keys = limits.flatMap((one) => one.keys).map(({ key, running, waiting }) => [keyText(key), `${running}`, `${waiting}`]);
   if (keys.length > 0) {
     print('');
-    printQuestionTable(['KEY', 'RUNNING', 'WAITING'], keys, numbers);
+    printTable(['KEY', 'RUNNING', 'WAITING'], keys, { right: numbers, isCompact: true });
   }
   for (const { type, awaitedPartitions, differsBetweenClusters } of limits) {
     if (awaitedPartitions.length > 0)

@@ -4,6 +4,9 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { stringifyJson } from '@millrace/client';
 import { printable, printableLines } from './terminal.ts';
 
+/** Columns of a terminal that does not tell its width. */
+const WIDTH_DEFAULT = 100;
+
 const collected = new AsyncLocalStorage<string[]>();
 
 /** Runs a command, and adds what it prints to `lines` in place of the standard streams. Several can run at once. */
@@ -37,12 +40,27 @@ function withoutRepeated(result: unknown): unknown {
   return { ...result, repeated: undefined };
 }
 
+interface TableLayout {
+  /** The titles of the columns that are aligned to the right. */
+  readonly right?: readonly string[];
+  /** For users' texts, which can be long: white space is joined, and lines are cut to a terminal. Piped output is whole. */
+  readonly isCompact?: boolean;
+}
+
 /** Prints a table. Each column is as wide as its widest cell. */
-export function printTable(head: readonly string[], rows: readonly (readonly string[])[]): void {
-  const lines = [head, ...rows].map((row) => row.map(printable));
+export function printTable(
+  head: readonly string[],
+  rows: readonly (readonly string[])[],
+  { right = [], isCompact = false }: TableLayout = {},
+): void {
+  const lines = [head, ...rows].map((row) => row.map((cell) => printable(isCompact ? cell.replace(/\s+/g, ' ') : cell)));
   const widths = head.map((_title, column) => Math.max(...lines.map((row) => row[column]?.length ?? 0)));
-  for (const row of lines)
-    print(row.map((cell, column) => (column === row.length - 1 ? cell : cell.padEnd(widths[column] ?? 0))).join('  '));
+  const limit = isCompact && isTerminal() ? (process.stdout.columns ?? WIDTH_DEFAULT) : Number.POSITIVE_INFINITY;
+  for (const row of lines) {
+    const cells = row.map((cell, at) => (right.includes(head[at] ?? '') ? cell.padStart(widths[at] ?? 0) : cell.padEnd(widths[at] ?? 0)));
+    const line = cells.join('  ').trimEnd();
+    print(line.length <= limit ? line : `${line.slice(0, limit - 1)}…`);
+  }
 }
 
 /** Prints one line on standard output. Control characters in it, line breaks included, become escapes. */

@@ -1,4 +1,5 @@
 /** Compares the replicas of partitions. At equal positions they must have equal states. */
+import { setTimeout as wait } from 'node:timers/promises';
 import { type Client, type ClusterState, type Duration, MillraceError } from '@millrace/client';
 import type { PlacedPartition } from '../shell/gateway/service/admin/replica-plan.ts';
 import { withClient } from './with-client.ts';
@@ -90,7 +91,7 @@ export function compareCluster({ brokers, builds = [] }: ClusterState): Promise<
         const address = brokers.find((broker) => broker.nodeId === nodeId)?.gatewayAddress;
         return withClient(address, (client) => client.stateHash({ partitionId }, { deadline: HASH_DEADLINE }));
       };
-      const compared = await compareReplicas({ partitionId, nodeIds }, ask, (ms) => new Promise((resolve) => setTimeout(resolve, ms)));
+      const compared = await compareReplicas({ partitionId, nodeIds }, ask, wait);
       return otherBuilds.length === 0 ? compared : { ...compared, otherBuilds };
     }),
   );

@@ -3,10 +3,10 @@ import type { Suspension, SuspensionTarget } from '@millrace/client';
 import { positiveNumber } from './arguments.ts';
 import type { ClientCommand, CommandCall } from './client-command.ts';
 import { UsageError } from './exit.ts';
-import { print, printError, printResult } from './output.ts';
+import { print, printError, printResult, printTable } from './output.ts';
 import { keyOfInstance } from './questions/instances.ts';
 import { misspellingRemark } from './questions/job-type-controls.ts';
-import { clockTime, printQuestionTable } from './questions/text.ts';
+import { clockTime } from './questions/text.ts';
 
 const TARGET_OPTIONS = [
   ['--process <id>', 'all instances of a process, in all versions'],
@@ -57,7 +57,7 @@ async function list({ client, options, json }: CommandCall): Promise<boolean> {
   else if (suspensions.length === 0) print('Nothing is suspended.');
   else {
     const rows = suspensions.map((suspension) => rowOf(suspension, includeEnded));
-    printQuestionTable(['KIND', 'WHAT', 'SINCE', 'BY', ...(includeEnded ? ['UNTIL', 'RESUMED BY'] : []), 'REASON'], rows);
+    printTable(['KIND', 'WHAT', 'SINCE', 'BY', ...(includeEnded ? ['UNTIL', 'RESUMED BY'] : []), 'REASON'], rows, { isCompact: true });
     if (hasMore) print(`These are the newest ${rows.length}. More: --limit N`);
     for (const { kind, name, differsBetweenClusters } of suspensions)
       if (differsBetweenClusters) print(`The ${KIND_WORDS[kind]} ${name} is suspended in only some clusters: suspend or resume it again.`);

@@ -4,6 +4,7 @@
  */
 
 import { spawn } from 'node:child_process';
+import { setTimeout as wait } from 'node:timers/promises';
 import { type Client, type Duration, failureBackoff, type Job, MillraceError, parseJson } from '@millrace/client';
 import { isProblem } from '../core/protocol/problem.ts';
 import { decodeStoredText, decodeText } from '../core/protocol/text-encoding.ts';
@@ -57,7 +58,7 @@ export async function runWorker(client: Client, settings: WorkerSettings): Promi
     } catch (error) {
       if (settings.signal.aborted) break;
       printError(`cannot get jobs: ${MillraceError.is(error) ? error.message : String(error)}`);
-      await new Promise((resolve) => setTimeout(resolve, RETRY_PAUSE_MS));
+      await wait(RETRY_PAUSE_MS);
     }
   }
   await Promise.all(running);

@@ -1,5 +1,7 @@
 /** Keeps brokers busy with instances of one process, and measures what one of them costs. */
+
 import { cpus } from 'node:os';
+import { setTimeout as wait } from 'node:timers/promises';
 import { type Client, createClient, type Job, MillraceError } from '@millrace/client';
 import type { MeasuredBrokers } from './measured-brokers.ts';
 import { documentOf, JOB_TYPE, lastTaskOf, messagesOf, modelOf, PROCESS_ID, type Workload } from './workload.ts';
@@ -41,7 +43,7 @@ export async function measureLoad(
     const run = async (durationSeconds: number): Promise<void> => {
       const untilMs = performance.now() + durationSeconds * 1000;
       while (performance.now() < untilMs) {
-        if (created - work.ended >= IN_FLIGHT) await pause();
+        if (created - work.ended >= IN_FLIGHT) await wait(PAUSE_MS);
         else created += await create(client, () => ({ id: ++lastId, ...variables }));
       }
     };
@@ -109,8 +111,4 @@ async function create(client: Client, nextVariables: () => object): Promise<numb
     Array.from({ length: BATCH }, () => ({ processId: PROCESS_ID, variables: nextVariables() })),
   );
   return answers.filter((answer) => !MillraceError.is(answer)).length;
-}
-
-function pause(): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
 }

@@ -5,14 +5,14 @@ import { ERROR_TYPES } from '../../core/protocol/values/incident.ts';
 import { acrossVersions } from '../../summaries/error-groups.ts';
 import { wholeNumber } from '../arguments.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
-import { print, printResult } from '../output.ts';
+import { print, printResult, printTable } from '../output.ts';
 import type { CommandOptions } from '../rpc-command.ts';
 import { printable, shellWord } from '../terminal.ts';
 import { messagesWith } from './error-filter.ts';
 import { elementFilter } from './known-elements.ts';
 import { checkProcess } from './known-processes.ts';
 import { ofOwnTenant } from './own-tenant.ts';
-import { clockTime, count, freshness, printQuestionTable } from './text.ts';
+import { clockTime, count, freshness } from './text.ts';
 
 type Group = Statistics['errors']['item'];
 
@@ -115,7 +115,7 @@ async function printIncidents({ client, options, json }: CommandCall): Promise<b
     isWorking(group),
     errorText(group),
   ]);
-  printQuestionTable(['COUNT', 'SINCE', 'AT', 'NOW', 'ERROR'], rows, ['COUNT']);
+  printTable(['COUNT', 'SINCE', 'AT', 'NOW', 'ERROR'], rows, { right: ['COUNT'], isCompact: true });
   print(`Next: millrace retry ${await optionsFor(client, first)} --first 10`);
   return true;
 }

@@ -5,14 +5,14 @@ import { keyOf, positiveNumber } from '../arguments.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
 import { localFleet } from '../clusters/proxy-status.ts';
 import { UsageError } from '../exit.ts';
-import { print, printResult } from '../output.ts';
+import { print, printResult, printTable } from '../output.ts';
 import { printable, shellWord } from '../terminal.ts';
 import { messagesWith } from './error-filter.ts';
 import { firstPage } from './first-page.ts';
 import { elementFilter } from './known-elements.ts';
 import { checkProcess } from './known-processes.ts';
 import { ofOwnTenant } from './own-tenant.ts';
-import { clockTime, count, freshness, printQuestionTable } from './text.ts';
+import { clockTime, count, freshness } from './text.ts';
 import { findWaiting, stateWord } from './waiting.ts';
 
 const LIMIT_DEFAULT = 20;
@@ -94,7 +94,7 @@ async function printInstances({ client, options, json }: CommandCall): Promise<b
     const why = instance.movedToKey ? `runs on as ${instance.movedToKey}` : (found?.why ?? '');
     return [stateWord(instance, found), nameOf(instance), found?.element?.elementId ?? '', clockTime(since), why];
   });
-  printQuestionTable(['STATE', 'INSTANCE', 'AT', 'SINCE', 'WHY'], rows);
+  printTable(['STATE', 'INSTANCE', 'AT', 'SINCE', 'WHY'], rows, { isCompact: true });
   if (page.items.length < page.totalItems) {
     const process = options.text('process');
     const byError = `millrace incidents${process === undefined ? '' : ` --process ${shellWord(process)}`}`;

@@ -4,9 +4,9 @@ import { partitionOfKey } from '../../core/protocol/key.ts';
 import { reasonOfText } from '../../core/protocol/legacy-texts.ts';
 import { keyOf } from '../arguments.ts';
 import type { CommandCall } from '../client-command.ts';
-import { print, printResult } from '../output.ts';
+import { print, printResult, printTable } from '../output.ts';
 import { deliveriesOf, type TraceStep, withDeliveries } from './deliveries.ts';
-import { clockTime, printQuestionTable, span } from './text.ts';
+import { clockTime, span } from './text.ts';
 
 /** What the records of a job mean to a person. Commands are what somebody asked for. */
 const STEPS: Readonly<Record<string, string>> = {
@@ -105,7 +105,7 @@ export async function traceJob({ client, positional, options, json }: CommandCal
     const before = all[index - 1]?.atMs;
     return [clockTime(new Date(atMs).toISOString()), before === undefined ? '' : `+${span(Math.max(0, atMs - before))}`, what];
   });
-  printQuestionTable(['TIME', 'AFTER', 'WHAT'], rows, ['AFTER']);
+  printTable(['TIME', 'AFTER', 'WHAT'], rows, { right: ['AFTER'], isCompact: true });
   if (deliveries.length >= steps.filter(({ activatedFor }) => activatedFor !== undefined).length) return true;
   print(
     'An activation has no known delivery: the job was given back unsent, a proxy that was not asked sent it, or its gateway has forgotten.',

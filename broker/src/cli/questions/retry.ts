@@ -17,14 +17,14 @@ import type { ClientCommand, CommandCall } from '../client-command.ts';
 import { isProxy } from '../clusters/proxy-status.ts';
 import { isConfirmed } from '../confirmation.ts';
 import { UsageError } from '../exit.ts';
-import { print, printError, printResult } from '../output.ts';
+import { print, printError, printResult, printTable } from '../output.ts';
 import { withClient } from '../with-client.ts';
 import { INCIDENT_OPTIONS, incidentFilter, noneMatches } from './incidents.ts';
 import { findInstance } from './instances.ts';
 import { checkProcess } from './known-processes.ts';
 import { haveNoLeader, leaderlessPartitions } from './leaderless.ts';
 import { ofOwnTenant } from './own-tenant.ts';
-import { count, printQuestionTable } from './text.ts';
+import { count } from './text.ts';
 import { findWaitingJobs, offerNow } from './waiting-jobs.ts';
 
 /** New tries that a failed job gets, as on the web page. */
@@ -179,7 +179,7 @@ function printSteps(title: string, steps: readonly FailedStep[]): void {
       ];
     });
   print(title);
-  printQuestionTable(['COUNT', 'AT', 'ERROR'], rows, ['COUNT']);
+  printTable(['COUNT', 'AT', 'ERROR'], rows, { right: ['COUNT'], isCompact: true });
 }
 
 /** Says why the broker cannot go on with some incidents; undefined if it can. */

@@ -5,11 +5,11 @@ import { clusterOfKey, PARTITIONS_PER_CLUSTER, partitionOfKey } from '../../core
 import { saysLostLease } from '../../core/protocol/legacy-texts.ts';
 import { keyOf } from '../arguments.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
-import { print, printResult } from '../output.ts';
+import { print, printResult, printTable } from '../output.ts';
 import { firstPage, ownItems } from './first-page.ts';
 import { argumentFor, findInstance, nameOf } from './instances.ts';
 import { takenPaths } from './taken-paths.ts';
-import { clockTime, count, freshness, printQuestionTable, span } from './text.ts';
+import { clockTime, count, freshness, span } from './text.ts';
 import { findWaiting, NAMELESS_WORKER, openUserTask, stateWord, type Waiting } from './waiting.ts';
 
 /** Variables that are shown without --variables. */
@@ -169,7 +169,7 @@ function printHistory(elements: readonly ElementInstance[], details: Details): v
       lasted(element.startDate, element.endDate),
       remark(element, details),
     ]);
-  printQuestionTable(['ELEMENT', 'STARTED', 'TOOK', ''], rows, ['TOOK']);
+  printTable(['ELEMENT', 'STARTED', 'TOOK', ''], rows, { right: ['TOOK'], isCompact: true });
 }
 
 /** The errors that stopped the instance for a time. */
@@ -183,16 +183,17 @@ function printRepaired(incidents: readonly Incident[], elements: readonly Elemen
       errorMessage,
     ]);
   if (rows.length === 0) return;
-  printQuestionTable(['STOPPED AT', 'WHEN', 'ERROR'], rows);
+  printTable(['STOPPED AT', 'WHEN', 'ERROR'], rows, { isCompact: true });
   print('');
 }
 
 function printVariables(variables: readonly Variable[], isAll: boolean): void {
   if (variables.length === 0) return print('no variables');
   const shown = isAll ? variables : variables.slice(0, VARIABLES_SHOWN);
-  printQuestionTable(
+  printTable(
     ['VARIABLE', 'VALUE'],
     shown.map(({ name, value, isTruncated }) => [name, isTruncated === true ? `${value}…` : value]),
+    { isCompact: true },
   );
   if (shown.length < variables.length) print(`${variables.length - shown.length} more: --variables`);
 }

@@ -1,14 +1,10 @@
-/** Writes counts, times and tables for people. */
+/** Writes counts and times for people. */
 
 import type { SearchPage } from '@millrace/client';
-import { isTerminal, print } from '../output.ts';
-import { printable } from '../terminal.ts';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 const DAY_MS = 24 * HOUR_MS;
-/** Columns of a terminal that does not tell its width. */
-const WIDTH_DEFAULT = 100;
 
 /** `3,997 instances`, `1 instance`, `2 days`, `3 queries`. */
 export function count(number: number, one: string, isMore = false): string {
@@ -39,23 +35,4 @@ export function span(ms: number): string {
   if (ms < MINUTE_MS) return `${(ms / 1000).toFixed(1)} s`;
   if (ms < HOUR_MS) return `${Math.round(ms / MINUTE_MS)} min`;
   return ms < DAY_MS ? `${Math.round(ms / HOUR_MS)} h` : count(Math.round(ms / DAY_MS), 'day');
-}
-
-/**
- * Prints a table. On a terminal, the last column is cut to the width of the window; piped output is
- * whole. Columns named in `right` are aligned to the right.
- */
-export function printQuestionTable(head: readonly string[], rows: readonly (readonly string[])[], right: readonly string[] = []): void {
-  const clean = rows.map((row) => row.map((cell) => printable(cell.replace(/\s+/g, ' '))));
-  const widths = head.map((title, column) => Math.max(title.length, ...clean.map((row) => row[column]?.length ?? 0)));
-  const limit = isTerminal() ? (process.stdout.columns ?? WIDTH_DEFAULT) : Number.POSITIVE_INFINITY;
-  for (const row of [head, ...clean]) {
-    const cells = row.map((cell, column) => {
-      const width = widths[column] ?? 0;
-      if (right.includes(head[column] ?? '')) return cell.padStart(width);
-      return column === row.length - 1 ? cell : cell.padEnd(width);
-    });
-    const line = cells.join('  ').trimEnd();
-    print(line.length <= limit ? line : `${line.slice(0, limit - 1)}…`);
-  }
 }

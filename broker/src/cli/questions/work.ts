@@ -3,10 +3,10 @@
 import type { Client, JobState } from '@millrace/client';
 import { positiveNumber } from '../arguments.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
-import { print, printResult } from '../output.ts';
+import { print, printResult, printTable } from '../output.ts';
 import { firstPage } from './first-page.ts';
 import { traceJob } from './job-trace.ts';
-import { clockTime, count, freshness, printQuestionTable, span } from './text.ts';
+import { clockTime, count, freshness, span } from './text.ts';
 import { NAMELESS_WORKER } from './waiting.ts';
 
 const LIMIT_DEFAULT = 20;
@@ -36,7 +36,7 @@ async function printTasks({ client, options, json }: CommandCall): Promise<boole
     `${task.processDefinitionId}/${task.elementId}`,
     task.name ?? '',
   ]);
-  printQuestionTable(['TASK', 'SINCE', 'FOR', 'AT', 'NAME'], rows);
+  printTable(['TASK', 'SINCE', 'FOR', 'AT', 'NAME'], rows, { isCompact: true });
   print('Next: millrace complete-task TASK --variables JSON');
   return true;
 }
@@ -90,7 +90,7 @@ async function printJobs({ client, positional, json }: CommandCall): Promise<boo
     group.workers.join(', ') || 'no worker has come yet',
   ]);
   const numbers = ['OPEN', 'OLDEST', 'RETRYING', 'STOPPED', ...(suspended === 0 ? [] : ['SUSPENDED'])];
-  printQuestionTable(['TYPE', ...numbers, 'PROCESS', 'LAST WORKERS'], rows, numbers);
+  printTable(['TYPE', ...numbers, 'PROCESS', 'LAST WORKERS'], rows, { right: numbers, isCompact: true });
   return true;
 }
 

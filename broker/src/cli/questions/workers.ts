@@ -1,9 +1,9 @@
 /** `millrace workers`: who is connected, and which job types nobody serves. */
 import { type ConnectedWorker, MillraceError, type OpenJobType, type WorkerList } from '@millrace/client';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
-import { print, printResult } from '../output.ts';
+import { print, printResult, printTable } from '../output.ts';
 import { shellWord } from '../terminal.ts';
-import { count, printQuestionTable, span } from './text.ts';
+import { count, span } from './text.ts';
 
 const DEFAULT_TENANT = '<default>';
 const NAMELESS = '(no name)';
@@ -45,7 +45,10 @@ function printAdvice({ type, tenantId, waiting, running, isUnserved, similar }: 
 function printList({ workers, jobTypes, gaps }: WorkerList): void {
   print(workers.length === 0 ? 'no worker is connected' : count(workers.length, 'worker'));
   if (workers.length > 0)
-    printQuestionTable(['WORKER', 'LANGUAGE', 'CLIENT', 'PROTOCOL', 'AT', 'FREE', 'JOB TYPES'], workers.map(rowOf), ['FREE']);
+    printTable(['WORKER', 'LANGUAGE', 'CLIENT', 'PROTOCOL', 'AT', 'FREE', 'JOB TYPES'], workers.map(rowOf), {
+      right: ['FREE'],
+      isCompact: true,
+    });
   if (jobTypes.length > 0) {
     const numbers = ['WAITING', 'RUNNING', 'SUSPENDED', 'WORKERS'];
     const rows = jobTypes.map((one) => [
@@ -53,7 +56,7 @@ function printList({ workers, jobTypes, gaps }: WorkerList): void {
       ...[one.waiting, one.running, one.suspended, one.workers].map((number) => number.toLocaleString('en-US')),
     ]);
     print('');
-    printQuestionTable(['JOB TYPE', ...numbers], rows, numbers);
+    printTable(['JOB TYPE', ...numbers], rows, { right: numbers, isCompact: true });
   }
   for (const one of jobTypes) if (one.workers === 0 && one.waiting > 0) printAdvice(one);
   const notes = gaps.map((gap) => `Incomplete: ${gap}`);

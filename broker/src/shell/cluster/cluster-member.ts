@@ -1,6 +1,7 @@
 /** One of several members of a cluster: a broker, or a gateway without replicas. */
 import { isProblem, type Problem } from '../../core/protocol/problem.ts';
 import type { PartitionList } from '../partition/replica/partition-list.ts';
+import { sleep } from '../platform/timers.ts';
 import type { ClockWatch } from './clocks/clock-watch.ts';
 import { ClusterConnection, type ConnectionOptions } from './cluster-connection.ts';
 import type { GroupClient } from './groups/group-client.ts';
@@ -115,7 +116,7 @@ export class ClusterMember implements Member {
     const { settings, closing } = this.connection;
     for (let waitedMs = 0; waitedMs < LEADERS_WAIT_MS && !closing.aborted; waitedMs += LEADERS_POLL_MS) {
       if (this.usable.all.slice(0, settings.partitions).every(({ id }) => this.hasLeader(id))) return true;
-      await this.#pause(LEADERS_POLL_MS);
+      await sleep(this.connection.platform.timers, LEADERS_POLL_MS);
     }
     return false;
   }
@@ -124,7 +125,7 @@ export class ClusterMember implements Member {
     const { peers, closing } = this.connection;
     for (let waitedMs = 0; !closing.aborted && !peers.isConnected; waitedMs += ANSWER_POLL_MS) {
       if (waitedMs >= FIRST_ANSWER_MS_MAX && peers.refusal === undefined) return;
-      await this.#pause(ANSWER_POLL_MS);
+      await sleep(this.connection.platform.timers, ANSWER_POLL_MS);
     }
   }
 
@@ -148,9 +149,5 @@ export class ClusterMember implements Member {
   async #folderOf(nodeId: number): Promise<string | Problem> {
     const response = await this.requests.ask(String(nodeId), 'folder', {}, BROKER_ANSWER_MS_MAX);
     return isProblem(response) ? response : response.folderId;
-  }
-
-  #pause(delayMs: number): Promise<void> {
-    return new Promise((resolve) => void this.connection.platform.timers.schedule(delayMs, resolve));
   }
 }

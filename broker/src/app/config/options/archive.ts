@@ -1,5 +1,6 @@
 /** Options for the archive, from which a cluster can be restored. */
-import { readBytes, readDurationMs } from '../../../shell/downstream/exporters/exporter-spec.ts';
+import { readBytes } from '../../../shell/downstream/exporters/exporter-spec.ts';
+import { parseDurationMs } from '../../../shell/platform/duration.ts';
 import { type OptionTable, text } from '../config-option.ts';
 
 const DAY_MS = 86_400_000;
@@ -7,7 +8,11 @@ const DAY_MS = 86_400_000;
 /** Also for programs that write a `Config` without these fields. */
 export const ARCHIVE_DEFAULTS = { baseIntervalMs: DAY_MS, keepLogMs: 7 * DAY_MS, keepBasesMs: 30 * DAY_MS, backlogBytesMax: 1024 ** 3 };
 
-const duration = { argument: 'TIME', expected: 'a time such as 30m, 12h or 7d', parse: readDurationMs };
+const duration = {
+  argument: 'TIME',
+  expected: 'a time such as 30m, 12h or 7d',
+  parse: (text: string) => parseDurationMs(text) || undefined,
+};
 
 export const archiveOptions = {
   archive: {

@@ -7,9 +7,9 @@ import { FollowRequest, RecordsClient } from '@millrace/proto/v1/records';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { receivedRefusal } from '../../gateway/service/status-details.ts';
 import { rejection } from '../../gateway/service/testing/fake-partition.ts';
+import { STATUS_DETAILS_HEADER } from '../../platform/rpc-status.ts';
 import type { Transport } from '../server/gateway.ts';
 import { type FakeGateway, failure, openFakeGateway, unary } from '../testing/fake-gateway.ts';
-import { STATUS_DETAILS_HEADER } from '../../platform/rpc-status.ts';
 
 function detailsOf(error: Pick<ServiceError, 'metadata'> | undefined): Buffer | undefined {
   return error?.metadata.get(STATUS_DETAILS_HEADER)[0] as Buffer | undefined;

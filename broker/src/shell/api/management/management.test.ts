@@ -15,7 +15,6 @@ import { systemClock } from '../../platform/clock.ts';
 import { createControlledClock } from '../../platform/controlled-clock.ts';
 import { systemPlatform } from '../../platform/platform.ts';
 import { fakeCluster } from '../testing/fake-gateway.ts';
-import { isoDurationMs } from './iso-duration.ts';
 import { type Management, openManagement } from './management.ts';
 import type { ManagementView } from './page-request.ts';
 
@@ -236,9 +235,4 @@ test('unknown pages and methods are named', async () => {
   expect((await fetch(`${url}/nothing`)).status).toBe(404);
   const wrong = await fetch(`${url}/metrics`, { method: 'DELETE' });
   expect([wrong.status, wrong.headers.get('allow')]).toEqual([405, 'GET']);
-});
-
-test('durations of fixed length are read, others are not', () => {
-  expect(['PT3H', 'P2W', 'P1DT1H1M1.5S', 'PT0S'].map(isoDurationMs)).toEqual([10_800_000, 1_209_600_000, 90_061_500, 0]);
-  expect(['P', 'PT', 'P1Y', 'P1M', '3h', 'P1DT', '-PT1H'].map(isoDurationMs)).toEqual(Array(7).fill(undefined));
 });

@@ -2,6 +2,7 @@
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
 import { nodeIdOf } from '../../partition/replica/raft/replica-id.ts';
 import type { Platform } from '../../platform/platform.ts';
+import { sleep } from '../../platform/timers.ts';
 import type { PeerRequests } from '../peers/peer-requests.ts';
 import type { ResponseOf } from '../peers/requests.ts';
 import type { PartitionGroup } from '../plan/partition-plan.ts';
@@ -104,7 +105,7 @@ export class GroupClient {
       last = await step();
       if (!isProblem(last) && last.isDone) return undefined;
       if (!isProblem(last) && last.refusal !== undefined) return { problem: last.refusal, isGoingOn: false };
-      await new Promise<void>((resolve) => void timers.schedule(STEP_MS, resolve));
+      await sleep(timers, STEP_MS);
     }
     return isProblem(last)
       ? { ...last, isGoingOn: false }

@@ -7,6 +7,7 @@ import { membersOf } from '../../../core/raft/configuration.ts';
 import { leftReplica } from '../../partition/replica/raft/forced-members.ts';
 import { readRecord } from '../../partition/replica/raft/raft-file.ts';
 import type { Platform } from '../../platform/platform.ts';
+import { sleep } from '../../platform/timers.ts';
 import type { PeerRequests } from '../peers/peer-requests.ts';
 
 /** Longest wait for brokers that do not answer, and the pause between two questions. In milliseconds. */
@@ -63,7 +64,7 @@ export class SoleReplicas {
       await Promise.all(missing().map(ask));
       const isOver = platform.clock.monotonicMs() >= endMs && !isRefused();
       if (missing().length === 0 || isOver) return Math.max(0, ...indexes.values());
-      await new Promise<void>((resolve) => void platform.timers.schedule(PAUSE_MS, resolve));
+      await sleep(platform.timers, PAUSE_MS);
     }
     throw new Error('this broker stops');
   }

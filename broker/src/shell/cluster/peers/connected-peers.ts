@@ -9,6 +9,7 @@ import {
   parseAddress,
 } from '../../platform/network.ts';
 import type { Platform } from '../../platform/platform.ts';
+import { sleep } from '../../platform/timers.ts';
 import { Dialer, type DialProblem } from './dialer.ts';
 import { foreignRefusal, Handshake, type HandshakeEnd } from './handshake.ts';
 import { foreignBetween, type Hello, PROTOCOL_VERSIONS } from './hello.ts';
@@ -396,7 +397,7 @@ export class ConnectedPeers implements Peers {
     for (let attempt = 0; attempt < REDIALS_MAX && !this.#isClosed; attempt++) {
       const problem = await this.#dialer.dial(address);
       if (problem === undefined || problem.isRefused) return;
-      await new Promise<void>((resolve) => void this.#options.platform.timers.schedule(REDIAL_MS, resolve));
+      await sleep(this.#options.platform.timers, REDIAL_MS);
     }
   }
 

@@ -1,10 +1,10 @@
 /** Opens connections to addresses: one attempt at a time for each, with a pause after a failure. */
+
+import { Backoff } from '../../platform/backoff.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Random } from '../../platform/random.ts';
 
-/** Pause after the first failure, in milliseconds. It doubles with each further one. */
-const PAUSE_MS_MIN = 50;
-const PAUSE_MS_MAX = 1000;
+const PAUSES = { firstMs: 50, maxMs: 1000 };
 /** An address that nobody asked for is forgotten after this time, in milliseconds. */
 const FORGET_MS = 60_000;
 
@@ -18,7 +18,7 @@ export interface DialProblem {
 interface Attempts {
   /** The attempt that is under way. */
   current: Promise<DialProblem | undefined> | undefined;
-  failures: number;
+  readonly backoff: Backoff;
   /** No attempt begins before this time of the monotonic clock. */
   nextMs: number;
   last: DialProblem | undefined;
@@ -46,17 +46,20 @@ export class Dialer {
    * failure it resolves at once with that failure.
    */
   dial(address: string): Promise<DialProblem | undefined> {
-    const known = this.#addresses.get(address) ?? { current: undefined, failures: 0, nextMs: 0, last: undefined };
+    const known = this.#addresses.get(address) ?? {
+      current: undefined,
+      backoff: new Backoff(PAUSES, this.#random),
+      nextMs: 0,
+      last: undefined,
+    };
     this.#addresses.set(address, known);
     if (known.current === undefined && known.last !== undefined && this.#clock.monotonicMs() < known.nextMs)
       return Promise.resolve(known.last);
     known.current ??= this.#attempt(address).then((problem) => {
       known.current = undefined;
       known.last = problem;
-      known.failures = problem === undefined ? 0 : known.failures + 1;
-      const pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** (known.failures - 1));
-      // A random part, so that two members do not go on to call each other at the same time.
-      known.nextMs = this.#clock.monotonicMs() + pauseMs * (0.5 + this.#random.fraction() / 2);
+      if (problem === undefined) known.backoff.reset();
+      known.nextMs = this.#clock.monotonicMs() + (problem === undefined ? 0 : known.backoff.nextMs());
       return problem;
     });
     return known.current;

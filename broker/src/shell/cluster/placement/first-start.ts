@@ -7,7 +7,7 @@
 import { type Location, NO_LOCATION } from '../../../core/membership/properties.ts';
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
 import type { Logger } from '../../platform/logger.ts';
-import type { Timers } from '../../platform/timers.ts';
+import { sleep, type Timers } from '../../platform/timers.ts';
 import type { PeerRequests } from '../peers/peer-requests.ts';
 import type { ResponseOf } from '../peers/requests.ts';
 import { type ClusterShape, replicasOf, zonedReplicasOf } from '../plan/distribution.ts';
@@ -115,7 +115,7 @@ export class FirstStart {
           { partition: partitionId },
           `the brokers were started with different settings: ${shape} here and ${differing.shape} elsewhere. They must be equal at the first start`,
         );
-      await new Promise<void>((resolve) => void timers.schedule(PAUSE_MS, resolve));
+      await sleep(timers, PAUSE_MS);
     }
     throw new Error('this broker stops');
   }

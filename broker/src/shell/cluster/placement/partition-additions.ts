@@ -9,7 +9,7 @@ import { PARTITIONS_PER_CLUSTER } from '../../../core/protocol/key.ts';
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
 import type { AddedPartition, MessageMove, PartitionList } from '../../partition/replica/partition-list.ts';
-import type { Timers } from '../../platform/timers.ts';
+import { sleep, type Timers } from '../../platform/timers.ts';
 import type { PartitionGroup } from '../plan/partition-plan.ts';
 import { type FirstReplicas, type PartitionPlan, type PlannedBroker, placeNewPartitions } from '../plan/partition-plan.ts';
 
@@ -116,7 +116,7 @@ export class PartitionAdditions {
     const { usable, timers } = this.#parts;
     for (let waitedMs = 0; waitedMs < ADD_MS_MAX; waitedMs += LOOK_MS) {
       if (usable.all.length >= partitionCount) return undefined;
-      await new Promise<void>((resolve) => void timers.schedule(LOOK_MS, resolve));
+      await sleep(timers, LOOK_MS);
     }
     return { problem: 'the partitions are still being added: repeat the command to wait for the end', isGoingOn: true };
   }

@@ -2,7 +2,7 @@
 import type { AnyCommand, AnyRecord, CommandOf } from '../../../core/protocol/record.ts';
 import type { ValueTypeName } from '../../../core/protocol/value-types.ts';
 import type { Answer, Partition, RecordReader } from '../../partition/replica/partition.ts';
-import type { Timers } from '../../platform/timers.ts';
+import { sleep, type Timers } from '../../platform/timers.ts';
 
 /**
  * Most positions that are searched, counted from the end of the log. They take a few tenths of a
@@ -123,7 +123,7 @@ export class EarlierCommands {
     const { reader, nextPosition, byRequest, byPosition } = section;
     for (const record of await reader.next(READ_RECORDS_MAX)) add(byRequest, byPosition, record);
     section.nextPosition = reader.nextPosition;
-    if (section.nextPosition === nextPosition) await new Promise<void>((resolve) => void this.#timers.schedule(READ_PAUSE_MS, resolve));
+    if (section.nextPosition === nextPosition) await sleep(this.#timers, READ_PAUSE_MS);
   }
 
   /** The events of a committed command are committed with the next batch. */

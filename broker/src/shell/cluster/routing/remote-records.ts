@@ -8,6 +8,7 @@ import type { AnyRecord } from '../../../core/protocol/record.ts';
 import { readRecord, writeRecord } from '../../../core/protocol/record-codec.ts';
 import type { Partition, PartitionStatus, RecordReader } from '../../partition/replica/partition.ts';
 import { SilentLeader } from '../../partition/replica/silent-leader.ts';
+import { sleep } from '../../platform/timers.ts';
 import type { ProxyParts } from './command-sender.ts';
 
 /** Longest wait of a request for further records, in milliseconds. */
@@ -132,7 +133,7 @@ export class RemoteRecords {
       },
       more: async (signal) => {
         const answer = await this.#request({ kind: 'more', position: next, max: 0 }, signal);
-        if (isProblem(answer) && !signal.aborted) await this.#pause();
+        if (isProblem(answer) && !signal.aborted) await sleep(this.#parts.platform.timers, FAILED_PAUSE_MS);
       },
       close: () => {
         isClosed = true;
@@ -152,12 +153,8 @@ export class RemoteRecords {
       if (!isProblem(answer) && (answer.records.length > 0 || answer.status.committedPosition >= committedPosition)) return answer;
       if (clock.monotonicMs() >= endMs)
         throw new SilentLeader(this.#partitionId, isProblem(answer) ? answer.problem : `it has not reached position ${committedPosition}`);
-      await this.#pause();
+      await sleep(this.#parts.platform.timers, FAILED_PAUSE_MS);
     }
-  }
-
-  #pause(): Promise<void> {
-    return new Promise((resolve) => void this.#parts.platform.timers.schedule(FAILED_PAUSE_MS, resolve));
   }
 
   async #request(request: Omit<ReadRequest, 'partitionId'>, signal?: AbortSignal): Promise<ReadAnswer | Problem> {

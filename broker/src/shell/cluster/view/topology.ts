@@ -10,6 +10,7 @@ import type { MemberState, MemberStatus } from '../../../core/membership/types.t
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Platform } from '../../platform/platform.ts';
+import { sleep } from '../../platform/timers.ts';
 import type { ConnectedPeers } from '../peers/connected-peers.ts';
 import type { PartitionCounts } from './cluster-partitions.ts';
 import { RivalLeaders } from './rival-leaders.ts';
@@ -156,8 +157,7 @@ export class Topology {
   /** Tells the others that this member leaves. Resolves when they know, or after three seconds. */
   async leave(): Promise<void> {
     this.#membership.leave();
-    for (let ticks = 0; ticks < LEAVE_TICKS_MAX && !this.#membership.hasLeft; ticks++)
-      await new Promise<void>((resolve) => this.#options.platform.timers.schedule(TICK_MS, resolve));
+    for (let ticks = 0; ticks < LEAVE_TICKS_MAX && !this.#membership.hasLeft; ticks++) await sleep(this.#options.platform.timers, TICK_MS);
   }
 
   close(): void {

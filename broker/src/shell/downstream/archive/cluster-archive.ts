@@ -1,7 +1,7 @@
 /** The archive of all partitions as any member sees it: it asks their leaders. */
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
 import type { PeerRequests } from '../../cluster/peers/peer-requests.ts';
-import type { Cancel, Timers } from '../../platform/timers.ts';
+import { type Cancel, sleep, type Timers } from '../../platform/timers.ts';
 import type { Activity } from './pace.ts';
 import type { Archiver } from './writing/archiver.ts';
 import type { ArchiveStatus, TakenBase } from './writing/partition-archiver.ts';
@@ -101,7 +101,7 @@ export class ClusterArchive {
     for (let tries = 1; ; tries++) {
       const result = await this.#backUpAt(leaders);
       if (!isProblem(result) || leaders.length === 0 || tries === BACKUP_TRIES_MAX) return result;
-      await new Promise<void>((resolve) => void this.#parts.timers.schedule(ELECTION_PAUSE_MS, resolve));
+      await sleep(this.#parts.timers, ELECTION_PAUSE_MS);
       const asked = leaders;
       leaders = await this.status();
       if (leaders.every(({ nodeId }, index) => nodeId === asked[index]?.nodeId)) return result;

@@ -1,6 +1,7 @@
 /** Reads what `--exporter` says: `name:module?option=value&option=value`. */
 import type { Problem } from '../../../core/protocol/problem.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
+import { parseDurationMs } from '../../platform/duration.ts';
 import { KEYWORDS, percentDecoded } from './postgres/address.ts';
 
 /** How an exporter begins when the target has no record yet, or when it missed some. */
@@ -28,7 +29,6 @@ export const HOLD_BYTES_DEFAULT = 2 * 1024 ** 3;
 export const CLOSE_MS_DEFAULT = 5_000;
 /** See {@link ExporterSpec.callMs}. */
 const CALL_MS_DEFAULT = 60_000;
-const UNITS_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 const UNITS: Readonly<Record<string, number>> = { KB: 1024, MB: 1024 ** 2, GB: 1024 ** 3, TB: 1024 ** 4 };
 
 /** One exporter as the user asked for it. */
@@ -76,7 +76,7 @@ export function readExporterSpec(text: string): ExporterSpec | Problem {
   if (holdBytes === undefined) return wrong(name, 'hold', hold, 'a size such as 500MB or 10GB');
   const isBuiltIn = Object.hasOwn(BUILT_IN_OPTIONS, module);
   // A module of the user may have an option of this name itself, with values of its own.
-  const callMs = callTimeout === undefined ? CALL_MS_DEFAULT : (readDurationMs(callTimeout) ?? (isBuiltIn ? undefined : CALL_MS_DEFAULT));
+  const callMs = callTimeout === undefined ? CALL_MS_DEFAULT : parseDurationMs(callTimeout) || (isBuiltIn ? undefined : CALL_MS_DEFAULT);
   if (callMs === undefined) return wrong(name, 'callTimeout', callTimeout, 'a time such as 30s or 10m');
   if (!isOneOf(STARTS, start)) return wrong(name, 'start', start, `one of ${STARTS.join(', ')}`);
   const wantedTypes = listOf(types);
@@ -133,13 +133,6 @@ function unknownOption(name: string, module: string, given: readonly string[]): 
 export function readBytes(text: string): number | undefined {
   const match = /^(\d{1,15})(KB|MB|GB|TB)$/i.exec(text.trim());
   const unit = UNITS[match?.[2]?.toUpperCase() ?? ''];
-  return match === null || unit === undefined ? undefined : Number(match[1]) * unit;
-}
-
-/** Reads a time such as `30s`, `10m`, `12h` or `30d`, in milliseconds; undefined if it is not valid, or zero. */
-export function readDurationMs(text: string): number | undefined {
-  const match = /^([1-9]\d{0,5})([smhd])$/.exec(text.trim());
-  const unit = UNITS_MS[match?.[2] ?? ''];
   return match === null || unit === undefined ? undefined : Number(match[1]) * unit;
 }
 

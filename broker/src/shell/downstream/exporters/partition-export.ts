@@ -1,6 +1,7 @@
 /** Exports the records of one partition, in the thread of the exporter. */
 
 import type { PackedRecords } from '../../partition/replica/records/packed-records.ts';
+import { Backoff } from '../../platform/backoff.ts';
 import { systemPlatform } from '../../platform/platform.ts';
 import { writeDeadLetter } from './dead-letters.ts';
 import { errorText } from './error-text.ts';
@@ -12,9 +13,8 @@ import type { FromExport, ThreadSettings } from './thread-messages.ts';
 
 /** Records that an exporter gets at once if it does not say otherwise. */
 const BATCH_DEFAULT: BatchSize = { bytes: 1024 * 1024, delayMs: 0 };
-/** First and longest pause after an error of the exporter, in milliseconds. */
-const RETRY_MS_MIN = 100;
-const RETRY_MS_MAX = 10_000;
+/** Pauses after an error of the exporter. */
+const RETRY_PAUSES = { firstMs: 100, maxMs: 10_000 };
 /** Time without records after which the target is asked whether it has lost some, in milliseconds. */
 const IDLE_CHECK_MS = 10_000;
 
@@ -210,7 +210,8 @@ export class PartitionExport {
   /** Calls the exporter until it succeeds. Returns undefined if the thread was stopped before. */
   async #repeat<T extends object>(stage: 'open' | 'export', run: () => Promise<T>): Promise<T | undefined> {
     const { partitionId } = this.#partition;
-    for (let pauseMs = RETRY_MS_MIN; !this.#isStopped; pauseMs = Math.min(pauseMs * 2, RETRY_MS_MAX)) {
+    let backoff: Backoff | undefined;
+    while (!this.#isStopped) {
       if (this.#isFailing) this.#send({ kind: 'calling', partitionId });
       try {
         const result = await run();
@@ -224,7 +225,8 @@ export class PartitionExport {
         }
         this.#isFailing = true;
         this.#send({ kind: 'trouble', partitionId, stage, reason: errorText(error), isRefusal: error instanceof TargetRefused });
-        await this.#pause(pauseMs);
+        backoff ??= new Backoff(RETRY_PAUSES, systemPlatform.random);
+        await this.#pause(backoff.nextMs());
       }
     }
     return undefined;

@@ -4,7 +4,7 @@ import { type ExportSource, packedSnapshot } from '../../partition/replica/recor
 import { firstOf, type PackedRecords } from '../../partition/replica/records/packed-records.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { turn } from '../../platform/event-loop.ts';
-import type { Timers } from '../../platform/timers.ts';
+import { sleep, type Timers } from '../../platform/timers.ts';
 import { type CatchUp, CollectionDelay } from './collection-delay.ts';
 import type { BatchSize, ExportedPartition, KnownRecord } from './exporter.ts';
 import { type ExporterSpec, READ_MODEL } from './exporter-spec.ts';
@@ -309,7 +309,7 @@ export class PartitionFeed {
         this.#flush();
         reader.close();
         if (next >= source.firstPosition && isProblem(read)) this.#parts.unreadable(read.problem);
-        if (next >= source.firstPosition) await new Promise<void>((resolve) => timers.schedule(READ_RETRY_MS, resolve));
+        if (next >= source.firstPosition) await sleep(timers, READ_RETRY_MS);
         else next = await this.#continueAfterGap(next, signal);
         reader = source.open(next);
       } else if (read === undefined) {

@@ -1,9 +1,10 @@
 /** Reads how much history the user wants to keep: `30d,10GB`. */
+
+import { HOURS_OR_DAYS, parseDurationMs } from '../../platform/duration.ts';
 import { readBytes } from '../exporters/exporter-spec.ts';
 import type { Retention } from './retention.ts';
 
 const HOUR_MS = 3_600_000;
-const UNITS_MS: Readonly<Record<string, number>> = { h: HOUR_MS, d: 24 * HOUR_MS };
 
 export const KEEP_DEFAULT: Retention = { keepMs: 30 * 24 * HOUR_MS, keepBytes: 10 * 1024 ** 3 };
 
@@ -21,9 +22,9 @@ export function readKeep(text: string): Retention | undefined {
   // Of two ages or two sizes, one would be ignored.
   if (new Set(parts.map((part) => readBytes(part) === undefined)).size < parts.length) return undefined;
   for (const part of parts) {
-    const time = /^(\d{1,6})([hd])$/.exec(part);
+    const keepMs = parseDurationMs(part, HOURS_OR_DAYS);
     const keepBytes = readBytes(part);
-    if (time !== null) found = { ...found, keepMs: Number(time[1]) * (UNITS_MS[time[2] ?? ''] ?? 0) };
+    if (keepMs !== undefined) found = { ...found, keepMs };
     else if (keepBytes !== undefined) found = { ...found, keepBytes };
     else return undefined;
   }

@@ -5,7 +5,7 @@
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
 import type { Partition } from '../../partition/replica/partition.ts';
 import type { ExportSource } from '../../partition/replica/records/export-source.ts';
-import type { Timers } from '../../platform/timers.ts';
+import { sleep, type Timers } from '../../platform/timers.ts';
 import type { CatchUp } from '../exporters/collection-delay.ts';
 import type { ExporterThread } from '../exporters/exporter-thread.ts';
 import type { GivenHistory } from './copy/copied-pages.ts';
@@ -171,8 +171,7 @@ export class LocalAnswers {
     const attached = this.#partitions.get(partitionId);
     if (attached === undefined) return;
     const { partition, source, numbers } = attached;
-    while (!ended.aborted && partition.status().processedPosition < Number(position))
-      await new Promise<void>((resolve) => this.#parts.timers.schedule(LOOK_MS, resolve));
+    while (!ended.aborted && partition.status().processedPosition < Number(position)) await sleep(this.#parts.timers, LOOK_MS);
     const target = source.lastPosition;
     this.#parts.exporter.hurry(numbers.partitionId, target);
     await this.#exported(numbers.partitionId, target, ended);

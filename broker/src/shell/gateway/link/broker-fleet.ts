@@ -8,7 +8,9 @@ import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { status } from '../../../core/protocol/status.ts';
 import { FLEET_MEMORY_LEVEL } from '../../../core/protocol/values/fleet.ts';
 import { jumpFrom } from '../../downstream/restore/jump.ts';
+import { Backoff } from '../../platform/backoff.ts';
 import type { Platform } from '../../platform/platform.ts';
+import { sleep } from '../../platform/timers.ts';
 import { replacementOf } from '../fleet/cures.ts';
 import { listMessage } from '../fleet/fleet-list.ts';
 import type { FleetService, ListAfterwards } from '../service/admin/fleet-service.ts';
@@ -27,7 +29,9 @@ import { Survey } from './survey.ts';
 const RETRY_MS_MAX = 3_000;
 /** So long does a caller wait for clusters to become active. Milliseconds. */
 const JOIN_MS_MAX = 10_000;
-const PAUSE_MS = 50;
+/** Between two tries of a change, in milliseconds. */
+const RETRY_PAUSE_MS = 200;
+const JOIN_POLLS = { firstMs: 50, maxMs: 500 };
 
 type Requester = Parameters<FleetService['listClusters']>[1];
 /** Returns the command for the home; undefined if nothing is to do. */
@@ -175,7 +179,7 @@ export class BrokerFleet implements FleetService {
       const result = await this.#tryChange(requester, plan);
       if (!isProblem(result) || result.code !== status.ABORTED) return result;
       if (this.#platform.clock.monotonicMs() >= endMs) return { ...result, code: status.FAILED_PRECONDITION };
-      await this.#pause(4 * PAUSE_MS);
+      await sleep(this.#platform.timers, RETRY_PAUSE_MS);
     }
   }
 
@@ -212,21 +216,18 @@ export class BrokerFleet implements FleetService {
     const home = entryOf(first, first.homeId);
     if (home === undefined || !isJoining(first)) return first;
     const last = await this.#clusters.visit(home, async (cluster) => {
-      for (let pauseMs = PAUSE_MS; ; pauseMs = Math.min(1.2 * pauseMs, 500)) {
+      const backoff = new Backoff(JOIN_POLLS, this.#platform.random);
+      for (;;) {
         const seen = await cluster.inspect();
         const fleet = isProblem(seen) || seen.fleet?.list.fleetId !== first.fleetId ? undefined : seen.fleet;
         if (fleet === undefined || !isJoining(fleet.list) || this.#platform.clock.monotonicMs() >= endMs) return fleet;
-        await this.#pause(pauseMs);
+        await sleep(this.#platform.timers, backoff.nextMs());
       }
     });
     if (last === undefined) return first;
     const members = last.list.clusters.filter(({ id, state, isForeign }) => ids.includes(id) && state === 'active' && !isForeign);
     await Promise.all(members.map((entry) => this.#clusters.visit(entry, (cluster) => cluster.submit(adoptCommand(last)))));
     return last.list;
-  }
-
-  #pause(delayMs: number): Promise<void> {
-    return new Promise((resolve) => void this.#platform.timers.schedule(delayMs, resolve));
   }
 }
 

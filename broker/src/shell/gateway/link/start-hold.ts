@@ -7,7 +7,7 @@ import type { FleetState } from '../../../core/engine/state/fleet.ts';
 import { entryOf, isLinked } from '../../../core/protocol/fleet-list.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { Logger } from '../../platform/logger.ts';
-import type { Cancel, Timers } from '../../platform/timers.ts';
+import { type Cancel, sleep, type Timers } from '../../platform/timers.ts';
 import type { Fleet, Inspection } from '../service/cluster-link.ts';
 import type { Clusters } from './clusters.ts';
 
@@ -71,7 +71,7 @@ export class StartHold {
       else this.#awaited.set(id, found);
       this.#endIfDue();
       if (found === 'caughtUp') return;
-      await new Promise<void>((resolve) => void this.#parts.timers.schedule(LOOK_MS, resolve));
+      await sleep(this.#parts.timers, LOOK_MS);
     }
   }
 

@@ -3,7 +3,7 @@
  * of the home, as long as the home is there to send it.
  */
 import { isProblem } from '../../../core/protocol/problem.ts';
-import { until } from '../../platform/timers.ts';
+import { sleep, until } from '../../platform/timers.ts';
 import type { Refusal } from '../service/refusal.ts';
 import { PROBE_MS } from './cluster-health.ts';
 import type { ClusterRoute, ProxyParts } from './cluster-route.ts';
@@ -29,7 +29,7 @@ export async function catchUp(cluster: ClusterRoute, fleet: Fleet, { clock, time
     const home = fleet.home();
     if (isProblem<Refusal>(home) || !isBehind(cluster, home, wasBehind)) return true;
     if (!home.hasLeaders || clock.monotonicMs() >= endMs) break;
-    await new Promise<void>((resolve) => void timers.schedule(PROBE_MS, resolve));
+    await sleep(timers, PROBE_MS);
   }
   log.warn(
     { cluster: cluster.id },

@@ -4,7 +4,7 @@
  */
 
 import type { Partition } from '../../partition/replica/partition.ts';
-import type { Timers } from '../../platform/timers.ts';
+import { sleep, type Timers } from '../../platform/timers.ts';
 
 /** Time between two polls of the deployment partition, in milliseconds, and their number. */
 const POLL_MS = 100;
@@ -21,7 +21,7 @@ export async function hasCaughtUp(partition: Partition, deployment: Partition, t
       () => false,
     );
     if (isKnown && deployment.status().awaitedPartitions?.includes(partition.id) !== true) return true;
-    await new Promise<void>((resolve) => void timers.schedule(POLL_MS, resolve));
+    await sleep(timers, POLL_MS);
   }
   return false;
 }

@@ -22,7 +22,7 @@ export interface ArchiveSettings {
 
 /** The same for all partitions of a broker. */
 export interface ArchiverParts {
-  readonly platform: Pick<Platform, 'clock' | 'timers'>;
+  readonly platform: Pick<Platform, 'clock' | 'timers' | 'random'>;
   readonly store: ArchiveStore;
   readonly settings: ArchiveSettings;
   readonly compress: Compress;

@@ -1,13 +1,14 @@
 /** Decides when the leader of a partition takes a base and deletes old objects. */
+
+import { Backoff } from '../../../platform/backoff.ts';
 import { type Base, type BaseFacts, completeBases } from '../format/bases.ts';
 import type { ArchiveEnd } from './archive-end.ts';
 import { partitionCountOf } from './archiver-parts.ts';
 import { applyRetention } from './retention.ts';
 import { type BaseOrder, putOrigin, takeBase } from './take-base.ts';
 
-/** Pause after a base has failed, in milliseconds. It doubles with each failure, because a try may upload much. */
-const RETRY_MS_MIN = 2_000;
-const RETRY_MS_MAX = 600_000;
+/** Pauses after a base has failed. They grow long, because a try may upload much. */
+const RETRY_PAUSES = { firstMs: 2_000, maxMs: 600_000 };
 /** Old objects are deleted at least this often, and four times within the time that the log is kept. In milliseconds. */
 const RETENTION_MS_MAX = 3_600_000;
 /** A new leader begins with this pause and doubles it, because only the time between two of its runs counts. In milliseconds. */
@@ -26,7 +27,7 @@ export class BaseSchedule {
   #bases: readonly Base[] = [];
   #taking = 0;
   #isDeleting = false;
-  #retryMs = RETRY_MS_MIN;
+  readonly #backoff: Backoff;
   /** By the monotonic clock. */
   #retryAtMs = 0;
   #retentionAtMs = 0;
@@ -36,6 +37,7 @@ export class BaseSchedule {
 
   constructor(order: BaseOrder, inTurn: InTurn) {
     this.#order = order;
+    this.#backoff = new Backoff(RETRY_PAUSES, order.parts.platform.random);
     this.#inTurn = inTurn;
   }
 
@@ -87,14 +89,14 @@ export class BaseSchedule {
     try {
       const base = await this.#inTurn(() => takeBase(this.#order, reason, end));
       this.#bases = [...this.#bases.filter((other) => other.firstLogPosition >= end.runPosition).slice(-1), base];
-      [this.#problem, this.#retryMs] = ['', RETRY_MS_MIN];
+      this.#problem = '';
+      this.#backoff.reset();
       parts.log.info({ partition: place.partitionId, position: base.position, reason }, 'a base is in the archive');
       return base;
     } catch (error) {
       this.#problem = `no base can be taken: ${(error as Error).message}`;
       this.#warn(this.#problem);
-      this.#retryAtMs = parts.platform.clock.monotonicMs() + this.#retryMs;
-      this.#retryMs = Math.min(RETRY_MS_MAX, 2 * this.#retryMs);
+      this.#retryAtMs = parts.platform.clock.monotonicMs() + this.#backoff.nextMs();
       throw error;
     } finally {
       this.#taking--;

@@ -3,6 +3,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { RECORD_FORMAT } from '../../../../core/protocol/record-codec.ts';
 import { beginsLog, FIRST_POSITION } from '../../../partition/replica/raft/raft-entries.ts';
 import type { Snapshot } from '../../../partition/store/snapshot.ts';
+import { sleep } from '../../../platform/timers.ts';
 import { type Base, type BaseFacts, putBase } from '../format/bases.ts';
 import type { PartitionPlace } from '../format/timelines.ts';
 import { ArchiveError } from '../stores/archive-store.ts';
@@ -93,7 +94,7 @@ async function historyFrom({ parts, place, signal }: BaseOrder, runPosition: num
       );
       break;
     }
-    await new Promise<void>((resolve) => void parts.platform.timers.schedule(HISTORY_PAUSE_MS, resolve));
+    await sleep(parts.platform.timers, HISTORY_PAUSE_MS);
   }
   return undefined;
 }

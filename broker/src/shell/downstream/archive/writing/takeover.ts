@@ -2,6 +2,8 @@
  * Records at a resume that the own timeline is the cluster. The others get the fence of a promotion, so their brokers stop, and
  * standbys and restores follow. A timeline that is still written is never replaced: the resumed cluster may be a rehearsal.
  */
+
+import { sleep } from '../../../platform/timers.ts';
 import { listChunks } from '../format/log-chunks.ts';
 import { getMark } from '../format/marks.ts';
 import { getPromotion, putPromotion } from '../format/promotions.ts';
@@ -45,7 +47,7 @@ export class Takeover {
     const silenceMs = SILENCE_MS + (store.isMetered === true ? IDLE_MARK_MS : 0);
     const first = await this.#look(own);
     while (first.ends.size > 0 && platform.clock.monotonicMs() - first.atMs < silenceMs) {
-      await new Promise<void>((resolve) => void platform.timers.schedule(LOOK_MS, resolve));
+      await sleep(platform.timers, LOOK_MS);
       const [running] = [...(await this.#look(own)).ends].find(([timeline, end]) => first.ends.get(timeline) !== end) ?? [];
       if (running !== undefined)
         return `brokers of timeline ${running} still write to the archive ${store.location}: stop them, and resume again. If this cluster is a rehearsal, restart it without --archive`;

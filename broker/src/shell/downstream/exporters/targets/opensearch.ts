@@ -3,10 +3,11 @@
  * Zeebe's exporter, so that dashboards for them work. Each record has an id, so a repeated one
  * replaces itself. The guide on exporters has the options.
  */
+
+import { HOURS_OR_DAYS, parseDurationMs } from '../../../platform/duration.ts';
 import { systemPlatform } from '../../../platform/platform.ts';
 import { errorText } from '../error-text.ts';
 import type { BrokerBatch, ExportedPartition, ExportedRecord, Exporter, ExporterContext } from '../exporter.ts';
-import { readDurationMs } from '../exporter-spec.ts';
 import { BULK_BYTES, BulkWriter, type Document } from './opensearch-bulk.ts';
 import { deleteOldIndexes, indexWordOf } from './opensearch-retention.ts';
 import { RefusedRequest, SearchServer } from './opensearch-server.ts';
@@ -91,7 +92,7 @@ function retentionOf(
 ): (newest: ExportedRecord | undefined) => Promise<void> {
   const { retention } = context.options;
   if (retention === undefined) return () => Promise.resolve();
-  const keepMs = /[hd]$/.test(retention) ? readDurationMs(retention) : undefined;
+  const keepMs = parseDurationMs(retention, HOURS_OR_DAYS) || undefined;
   if (keepMs === undefined) throw new Error(`option 'retention' is '${retention}': use a time such as 30d`);
   const { clock } = systemPlatform;
   let nextLookMs = Number.NEGATIVE_INFINITY;

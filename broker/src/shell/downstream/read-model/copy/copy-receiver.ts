@@ -10,6 +10,7 @@ import type { ExportSource } from '../../../partition/replica/records/export-sou
 import { measureSpace } from '../../../platform/disk.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import type { Platform } from '../../../platform/platform.ts';
+import { sleep } from '../../../platform/timers.ts';
 import { type CopyHeader, END_OF_COPY, type GivenHistory } from './copied-pages.ts';
 import { nextDatabasePath, unfinishedCopyPath } from './database-files.ts';
 
@@ -93,7 +94,7 @@ export class CopyReceiver {
           if (!signal.aborted) log.warn({ partition, broker: broker.id }, `the history was not copied: ${problem.problem}`);
         }
       }
-      await this.#pause(LOOK_MS);
+      await sleep(this.#parts.platform.timers, LOOK_MS);
     }
     if (!signal.aborted) log.warn({ partition }, 'no broker could give the history: instances that have ended may be missing');
     return false;
@@ -162,7 +163,7 @@ export class CopyReceiver {
       if (slice.length < pageBytes) return { problem: `the copy ends before page ${page} of ${pageCount}` };
       await file.appendFile(slice);
       page += slice.length / pageBytes;
-      await this.#pause(SLICE_MS_MIN - (clock.monotonicMs() - startedMs));
+      await sleep(this.#parts.platform.timers, SLICE_MS_MIN - (clock.monotonicMs() - startedMs));
     }
     return undefined;
   }
@@ -172,11 +173,7 @@ export class CopyReceiver {
     for (let tries = 1; ; tries++) {
       const answer = await ask();
       if (!isProblem<RequestProblem>(answer) || answer.kind === 'refused' || tries === SLICE_TRIES || signal.aborted) return answer;
-      await this.#pause(TRY_PAUSE_MS);
+      await sleep(this.#parts.platform.timers, TRY_PAUSE_MS);
     }
-  }
-
-  #pause(ms: number): Promise<void> {
-    return new Promise((resolve) => void this.#parts.platform.timers.schedule(ms, resolve));
   }
 }

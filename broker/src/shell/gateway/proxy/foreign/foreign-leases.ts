@@ -6,7 +6,7 @@ import { ActivatedJob, GatewayService, type UpdateJobTimeoutRequest } from '@mil
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { type Status, status } from '../../../../core/protocol/status.ts';
 import type { Clock } from '../../../platform/clock.ts';
-import type { Timers } from '../../../platform/timers.ts';
+import { sleep, type Timers } from '../../../platform/timers.ts';
 import type { Refusal } from '../../service/refusal.ts';
 import type { RelayedJob } from '../jobs/cluster-jobs.ts';
 import type { ForeignGateway } from './foreign-gateway.ts';
@@ -51,7 +51,7 @@ export class ForeignLeases {
         const timeout = BigInt(Math.ceil(wantedMs - heldMs()));
         const result = await this.#gateway.call(GatewayService.updateJobTimeout, { jobKey, timeout, jobLeaseToken });
         if (!isProblem<Refusal>(result) || !TRANSIENT.includes(result.code)) return;
-        await new Promise<void>((resolve) => void this.#timers.schedule(RETRY_MS, resolve));
+        await sleep(this.#timers, RETRY_MS);
       }
     };
     // The protocol has no other way to free a job at once. With its retries unchanged, no incident follows.

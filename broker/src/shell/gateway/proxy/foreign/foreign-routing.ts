@@ -8,6 +8,7 @@ import type * as v1 from '@millrace/proto/v1/commands';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { StartEvent } from '../../../../gen/proto/millrace/fleet/v1/link.ts';
+import { sleep } from '../../../platform/timers.ts';
 import type { CommandRpc } from '../../service/command-rpc.ts';
 import { publishMessage } from '../../service/commands/publish-message.ts';
 import type { ServiceContext } from '../../service/gateway-context.ts';
@@ -139,7 +140,7 @@ async function sendWithCopies<Response>(
   // It would start an instance in each cluster.
   if (starts || targets.length === 0) return send();
   for (let tries = 1; tries < COPY_TRIES_MAX && targets.some(({ health }) => health === 'silent'); tries++)
-    await pause(parts, COPY_PAUSE_MS);
+    await sleep(parts.timers, COPY_PAUSE_MS);
   const away = targets.find((cluster) => cluster.health !== 'up' && !isGivenUp(cluster, parts));
   const cure = ({ id }: ProxiedCluster): string =>
     event === undefined ? `\`millrace clusters drain ${id}\` ends its deployments` : `\`millrace clusters lost ${id}\` gives it up`;
@@ -150,7 +151,7 @@ async function sendWithCopies<Response>(
   const sent = await send();
   // A repeated message may have missed its copies the first time.
   if (isProblem<Refusal>(sent[0]) && sent[0].code !== status.ALREADY_EXISTS) return sent;
-  if (event === undefined) await pause(parts, START_EVENTS_AGE_MS);
+  if (event === undefined) await sleep(parts.timers, START_EVENTS_AGE_MS);
   const failures = await Promise.all(targets.map((cluster) => copyTo(cluster, copy, parts)));
   const at = failures.findIndex((failure) => failure !== undefined);
   const [failure, cluster] = [failures[at], targets[at]];
@@ -166,7 +167,7 @@ async function startsProcess(event: StartEvent, startEvents: StartEvents, parts:
   for (;;) {
     const starts = await startEvents.has(event);
     if (!isProblem<Refusal>(starts) || parts.clock.monotonicMs() >= endMs) return starts;
-    await pause(parts, COPY_PAUSE_MS);
+    await sleep(parts.timers, COPY_PAUSE_MS);
   }
 }
 
@@ -186,10 +187,6 @@ async function copyTo(cluster: ProxiedCluster, { rpc, request, event, isRepeatab
     if (event !== undefined && (result.code === status.UNIMPLEMENTED || lacksTenant)) return undefined;
     const mayRepeat = result.isUnwritten === true || (isRepeatable && result.code === status.UNAVAILABLE);
     if (!mayRepeat || tries === COPY_TRIES_MAX) return result;
-    await pause(parts, COPY_PAUSE_MS);
+    await sleep(parts.timers, COPY_PAUSE_MS);
   }
-}
-
-function pause({ timers }: Parts, ms: number): Promise<void> {
-  return new Promise((resolve) => void timers.schedule(ms, resolve));
 }

@@ -5,6 +5,7 @@ import { NO_LOCATION } from '../../../../core/membership/properties.ts';
 import { partitionNumber } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
+import { sleep } from '../../../platform/timers.ts';
 import { audit } from '../authorization/audit.ts';
 import type { BrokerView, GatewayContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
@@ -52,7 +53,7 @@ export async function balanceReplicas(
     const refusal = await runPlan({ steps, replicas, isDryRun: request.dryRun }, context, observer);
     if (refusal?.code !== status.FAILED_PRECONDITION || plans === PLANS_MAX) return refusal;
     observer.report({ step: undefined, refusal: refusal.problem });
-    await pause(context);
+    await sleep(context.timers, PAUSE_MS);
   }
 }
 
@@ -92,7 +93,7 @@ async function ledState(context: GatewayContext): Promise<ClusterState> {
   for (let polls = 1; ; polls++) {
     const state = await clusterState(context.cluster);
     if (isLed(state) || polls === LEADER_POLLS_MAX) return state;
-    await pause(context);
+    await sleep(context.timers, PAUSE_MS);
   }
 }
 
@@ -141,8 +142,4 @@ function cureFor(brokers: readonly BrokerView[]): string {
   const down = brokers.flatMap(({ nodeId, alive }) => (alive ? [] : [nodeId]));
   if (down.length === 0) return 'start more brokers, or choose another number with --replicas';
   return `start broker ${down.join(', ')} again. If its data is lost, an empty data folder will do`;
-}
-
-function pause({ timers }: GatewayContext): Promise<void> {
-  return new Promise((resolve) => void timers.schedule(PAUSE_MS, resolve));
 }

@@ -2,6 +2,7 @@
 import type { GetStateHashRequest, GetStateHashResponse } from '@millrace/proto/v1/admin';
 import { status } from '../../../../core/protocol/status.ts';
 import type { Partition } from '../../../partition/replica/partition.ts';
+import { sleep } from '../../../platform/timers.ts';
 import type { GatewayContext } from '../gateway-context.ts';
 import { positionToken } from '../position-token.ts';
 import { type Refusal, refuse } from '../refusal.ts';
@@ -33,6 +34,6 @@ async function untilProcessed(partition: Partition, position: number, timeoutMs:
   for (let waitedMs = 0; waitedMs < waitMs && !context.shuttingDown.aborted; waitedMs += POLL_MS) {
     await partition.refreshStatus();
     if (partition.status().processedPosition >= position) return;
-    await new Promise<void>((resolve) => void context.timers.schedule(POLL_MS, resolve));
+    await sleep(context.timers, POLL_MS);
   }
 }

@@ -4,6 +4,7 @@ import { ENDED_BEFORE_MOVE } from '../../../../core/protocol/legacy-texts.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { fleetDelivery } from '../../../../core/protocol/values/linked-cluster.ts';
+import { sleep } from '../../../platform/timers.ts';
 import { submitAll } from '../command-batch.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import { moveInstance } from '../commands/move-instance.ts';
@@ -35,7 +36,7 @@ export async function moveItem(
       if (!isDryRun) gateway.metrics.moves[answer.outcome === 'MOVED' ? 'moved' : 'refused'].ended(status.OK, answer.frozenMs);
       return answer.outcome === 'REFUSED' ? refuse(status.FAILED_PRECONDITION, answer.reason) : undefined;
     }
-    await new Promise<void>((resolve) => gateway.timers.schedule(BUSY_PAUSE_MS, resolve));
+    await sleep(gateway.timers, BUSY_PAUSE_MS);
   }
 }
 

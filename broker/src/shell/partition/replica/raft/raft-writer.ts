@@ -4,7 +4,7 @@
  */
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { SnapshotState, Write } from '../../../../core/raft/types.ts';
-import type { Timers } from '../../../platform/timers.ts';
+import { sleep, type Timers } from '../../../platform/timers.ts';
 import type { Log } from '../../log/log.ts';
 import { diskFailure, type LogProblem } from '../../log/problem.ts';
 import type { OpenPartitionProblem } from '../open-options.ts';
@@ -139,8 +139,8 @@ export class RaftWriter {
     this.#parts.waitsForSpace(isWaiting);
   }
 
-  #pause(): Promise<undefined> {
-    return new Promise((resolve) => void this.#parts.timers.schedule(DISK_FULL_PAUSE_MS, () => resolve(undefined)));
+  async #pause(): Promise<undefined> {
+    await sleep(this.#parts.timers, DISK_FULL_PAUSE_MS);
   }
 
   #holdUp(reason: Promise<LogProblem | undefined>): void {

@@ -1,6 +1,7 @@
 /** Copies the state of the leader to this replica when the log no longer has what it lacks. */
 import { isProblem, type Problem } from '../../../../core/protocol/problem.ts';
 import type { Packet, SnapshotState } from '../../../../core/raft/types.ts';
+import { sleep } from '../../../platform/timers.ts';
 import type { OpenPartitionOptions } from '../open-options.ts';
 import type { Consensus } from '../raft/consensus.ts';
 import { folderOf } from '../raft/raft-file.ts';
@@ -58,7 +59,7 @@ export class SnapshotReceiver {
     for (let offer = this.#offer; offer !== undefined; offer = this.#offer) {
       // An earlier snapshot needs the same folder.
       if (consensus.isInstalling) {
-        await new Promise<void>((resolve) => void platform.timers.schedule(INSTALL_LOOK_MS, resolve));
+        await sleep(platform.timers, INSTALL_LOOK_MS);
         continue;
       }
       const { index } = offer.snapshot;

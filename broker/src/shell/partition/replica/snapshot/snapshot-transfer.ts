@@ -3,7 +3,7 @@
  * it lacks. The replica asks for one piece after the other, so a broken connection costs one piece.
  */
 import { isProblem, type Problem } from '../../../../core/protocol/problem.ts';
-import type { Cancel, Timers } from '../../../platform/timers.ts';
+import { type Cancel, sleep, type Timers } from '../../../platform/timers.ts';
 import type { Snapshot } from '../../store/snapshot.ts';
 import type { StateStore } from '../../store/state-store.ts';
 
@@ -157,6 +157,6 @@ async function askAgain(ask: AskForPiece, request: Uint8Array, timers: Timers): 
   for (let tries = 1; ; tries++) {
     const answer = await ask(request);
     if (!isProblem(answer) || answer.isFinal === true || tries === PIECE_TRIES) return answer;
-    await new Promise<void>((resolve) => void timers.schedule(TRY_PAUSE_MS, resolve));
+    await sleep(timers, TRY_PAUSE_MS);
   }
 }
