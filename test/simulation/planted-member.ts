@@ -3,6 +3,23 @@
 /** The prototype of the class, the name of the member, and what takes its place. */
 export type PlantedMember = readonly [prototype: object, name: string, descriptor: PropertyDescriptor];
 
+export function replacing(owner: object, name: string, value: unknown): PlantedMember {
+  return [owner, name, { value, configurable: true }];
+}
+
+/** Replaces a method. `value` gets the sound one first, bound to the object. */
+export function method<T extends object, K extends keyof T & string>(
+  prototype: T,
+  name: K,
+  value: T[K] extends (...args: infer A) => infer R ? (this: T, sound: T[K], ...args: A) => R : never,
+): PlantedMember {
+  const sound = prototype[name] as (...args: unknown[]) => unknown;
+  function planted(this: T, ...args: unknown[]): unknown {
+    return Reflect.apply(value, this, [sound.bind(this), ...args]);
+  }
+  return replacing(prototype, name, planted);
+}
+
 /** Runs something with the member replaced. Without one, it only runs it. */
 export async function withMember<T>(member: PlantedMember | undefined, run: () => Promise<T>): Promise<T> {
   if (member === undefined) return run();

@@ -1,36 +1,15 @@
-/**
- * Runs the brokers of a cluster with clients and faults. Everything that was answered is there, and
- * planted bugs are found.
- */
-
-import { describe, expect, it } from 'vitest';
-import { BROKEN_PROMISE } from '../broken-promise.ts';
-import { withMember } from '../planted-member.ts';
-import { plantedBugs } from './planted-bugs.ts';
+/** Runs the brokers of a cluster with clients and faults. Everything that was answered is there, and planted bugs are found. */
+import { testEvent, testNewSeeds, testPlantedBugs } from '../seed-tests.ts';
+import { plantedBugs, runPlanted } from './planted-bugs.ts';
 import { runSeed } from './world.ts';
 
-/** Seeds of the short form; `npm run simulate -- --core brokers` runs any number. */
-const SEEDS = [
+testNewSeeds('brokers', 1, (seed) => runSeed(seed, { isLong: false }));
+
+testEvent(
+  'answered work survives while processes die often and partitions are added',
   2,
-  // Processes die often, and requests between partitions get lost.
-  8,
-];
-/** One of so many seeds must show a planted bug. Any change of the brokers moves the draws of a seed. */
-const PLANTED_SEEDS_MAX = 10;
-/** A seed takes some seconds, and more on a busy machine. */
-const timeout = 300_000;
+  (seed) => runSeed(seed, { killShare: 0.03, added: 1, commandsMax: 1 }),
+  ({ marks: { acknowledged = 0, crashes = 0, additions = 0 } = {} }) => acknowledged > 20 && crashes * additions > 0,
+);
 
-describe('simulated brokers', () => {
-  it.each(SEEDS)('keep all promises (seed %i)', { timeout }, async (seed) => {
-    const { failure, acknowledged, story } = await runSeed(seed);
-    expect(failure, story.slice(-20).join('\n')).toBe('');
-    expect(acknowledged).toBeGreaterThan(20);
-  });
-
-  it.each(plantedBugs)('show the planted bug: $name', { timeout }, async ({ member, seed, knobs = {} }) => {
-    let failure = '';
-    for (let next = seed; failure === '' && next < seed + PLANTED_SEEDS_MAX; next++)
-      ({ failure } = await withMember(member, () => runSeed(next, { knobs })));
-    expect(failure).toMatch(BROKEN_PROMISE);
-  });
-});
+testPlantedBugs(plantedBugs, runPlanted);

@@ -13,14 +13,12 @@ import { HeldJobs } from '../../../broker/src/shell/cluster/routing/held-jobs.ts
 import type { Submission } from '../../../broker/src/shell/cluster/routing/submit-codec.ts';
 import { PartitionLoop } from '../../../broker/src/shell/partition/replica/leader/partition-loop.ts';
 import { type PlantedMember, withMember } from '../planted-member.ts';
-import type { Knobs } from './faults.ts';
-import { type BrokersOutcome, runSeed } from './world.ts';
+import type { Bug, Outcome } from '../simulation.ts';
+import { type Fixed, runSeed } from './world.ts';
 
-export interface PlantedClusterBug {
-  readonly name: string;
-  readonly seed: number;
+export interface PlantedClusterBug extends Bug {
   /** What a seed must have, because few seeds would draw it. */
-  readonly knobs?: Partial<Knobs>;
+  readonly knobs?: Fixed;
   readonly member: PlantedMember;
 }
 
@@ -106,6 +104,6 @@ export const plantedBugs: readonly PlantedClusterBug[] = [
   { name: 'a lost deployment is not repeated', seed: 2, member: unsent(commandDistributionCommands, 'RETRY') },
 ];
 
-export function runPlanted({ member, knobs = {} }: PlantedClusterBug, seed: number): Promise<BrokersOutcome> {
-  return withMember(member, () => runSeed(seed, { knobs }));
+export function runPlanted({ member, knobs }: PlantedClusterBug, seed: number): Promise<Outcome> {
+  return withMember(member, () => runSeed(seed, { isLong: false, ...knobs }));
 }

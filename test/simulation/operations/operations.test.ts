@@ -1,31 +1,19 @@
 /** Runs clusters with foreign volumes, old copies and wrong clocks. The invariants hold, and each finds its planted bug. */
-import { describe, expect, it } from 'vitest';
+
+import { expect } from 'vitest';
+import { testEvent, testNewSeeds, testPlantedBugs } from '../seed-tests.ts';
 import { plantedBugs, runPlanted } from './planted-bugs.ts';
 import { runSeed, STORY_NAMES } from './world.ts';
 
-/** One of so many seeds must show a planted bug. Any change of the brokers moves the draws of a seed. */
-const PLANTED_SEEDS_MAX = 60;
-const timeout = 300_000;
-
-describe('a simulated cluster in operation', () => {
-  it.each(STORY_NAMES)('keeps all invariants: %s', { timeout }, async (name) => {
-    const { failure, acknowledged, story } = await runSeed(1, name);
-    expect(failure, story.slice(-20).join('\n')).toBe('');
-    expect(acknowledged).toBeGreaterThan(2);
-  });
-
-  it.each([
-    [47, 'a foreign folder gets its identity from a broker that cannot tell'],
-    [630, 'a foreign folder asks for the vote of a broker that cannot tell'],
-    [795, 'a foreign folder has other terms than the cluster'],
-    [256, 'a gateway gossips about the leaders of the earlier cluster'],
-  ])('keeps all invariants with seed %i: %s', { timeout }, async (seed) => {
-    expect((await runSeed(seed)).failure).toBe('');
-  });
-
-  it.each(plantedBugs)('breaks "$invariant" with the planted bug: $name', { timeout }, async (bug) => {
-    let failure = '';
-    for (let seed = bug.seed; failure === '' && seed < bug.seed + PLANTED_SEEDS_MAX; seed++) ({ failure } = await runPlanted(bug, seed));
-    expect(failure).toContain(bug.invariant);
-  });
+// Seeds take the stories in turn, so each is told once.
+testNewSeeds('operations', STORY_NAMES.length, runSeed, (outcomes) => {
+  for (const { marks } of outcomes) expect(marks?.acknowledged).toBeGreaterThan(2);
 });
+
+for (const [event, title] of [
+  ['refusedBySome', 'a foreign folder is kept out although only some brokers can tell'],
+  ['gatewayOfFormerCluster', 'a gateway that has known an earlier cluster serves the new one'],
+] as const)
+  testEvent(title, 1, (seed) => runSeed(seed, 'foreignVolumeAtUpgrade'), event);
+
+testPlantedBugs(plantedBugs, runPlanted);

@@ -12,38 +12,19 @@ import { isUnnamed } from '../../../broker/src/shell/cluster/peers/provenance.ts
 import { LogClock } from '../../../broker/src/shell/partition/replica/leader/log-clock.ts';
 import { Replica } from '../../../broker/src/shell/partition/replica/replica.ts';
 import { TrustedTime } from '../../../broker/src/shell/platform/trusted-time.ts';
-import { SimBrokers } from '../brokers/sim-brokers.ts';
-import { type PlantedMember, withMember } from '../planted-member.ts';
-import type { Invariant } from './site.ts';
+import { method, type PlantedMember, withMember } from '../planted-member.ts';
+import type { Bug, Outcome } from '../simulation.ts';
+import { SimBrokers } from '../world/sim-brokers.ts';
 import type { StoryName } from './stories.ts';
 import { runSeed } from './world.ts';
 
-export interface PlantedOperationBug {
-  readonly name: string;
+export interface PlantedOperationBug extends Bug {
   readonly story: StoryName;
-  readonly invariant: Invariant;
-  /** The search begins here. */
-  readonly seed: number;
   readonly member: PlantedMember;
 }
 
-/** Runs a seed with a bug. A failure counts only if it is that of the bug's invariant. */
-export async function runPlanted({ member, story, invariant }: PlantedOperationBug, seed: number): ReturnType<typeof runSeed> {
-  const outcome = await withMember(member, () => runSeed(seed, story));
-  return outcome.failure.startsWith(`${invariant}:`) ? outcome : { ...outcome, failure: '' };
-}
-
-/** Replaces a method. `value` gets the sound one first, bound to the object. */
-function method<T extends object, K extends keyof T & string>(
-  prototype: T,
-  name: K,
-  value: T[K] extends (...args: infer A) => infer R ? (this: T, sound: T[K], ...args: A) => R : never,
-): PlantedMember {
-  const sound = prototype[name] as (...args: unknown[]) => unknown;
-  function planted(this: T, ...args: unknown[]): unknown {
-    return Reflect.apply(value, this, [sound.bind(this), ...args]);
-  }
-  return [prototype, name, { value: planted, configurable: true }];
+export function runPlanted({ member, story }: PlantedOperationBug, seed: number): Promise<Outcome> {
+  return withMember(member, () => runSeed(seed, story));
 }
 
 /** Changes the data folder of each broker when it starts. */
@@ -70,22 +51,19 @@ export const plantedBugs: readonly PlantedOperationBug[] = [
   {
     name: 'every installation gets the same identity',
     story: 'foreignVolume',
-    invariant: 'foreign volume refused',
-    seed: 1,
+    breaks: /^foreign volume refused:/,
     member: eachFolder((folder) => folderWith(folder, { id: 'same' })),
   },
   {
     name: 'folders of an earlier release are not compared',
     story: 'foreignVolumeAtUpgrade',
-    invariant: 'foreign volume refused',
-    seed: 1,
+    breaks: /^foreign volume refused:/,
     member: eachFolder(withoutSamples),
   },
   {
     name: 'each folder of an earlier release draws an identity',
     story: 'upgrade',
-    invariant: 'one identity',
-    seed: 1,
+    breaks: /^one identity:/,
     member: eachFolder(async (folder) => {
       if (isUnnamed(folder.provenance)) await folder.setProvenance({ identity: `drawn${++draws}` });
       return folder;
@@ -94,15 +72,13 @@ export const plantedBugs: readonly PlantedOperationBug[] = [
   {
     name: 'each founder draws an identity',
     story: 'founding',
-    invariant: 'one identity',
-    seed: 1,
+    breaks: /^one identity:/,
     member: method(ClusterIdentity.prototype, 'adopt', (sound, { identity }) => sound({ identity: identity && `drawn${++draws}` })),
   },
   {
     name: 'only partition 1 gets the identity',
     story: 'upgrade',
-    invariant: 'identity in every log',
-    seed: 1,
+    breaks: /^identity in every log:/,
     member: method(Replica.prototype, 'changeConfiguration', async function (sound, change) {
       return change.identity !== undefined && this.id > 1 ? undefined : sound(change);
     }),
@@ -110,8 +86,7 @@ export const plantedBugs: readonly PlantedOperationBug[] = [
   {
     name: 'a replica ignores that it has lost what it has acknowledged',
     story: 'oldSnapshot',
-    invariant: 'every replica follows',
-    seed: 1,
+    breaks: /^every replica follows:/,
     member: method(Raft.prototype, 'step', function (sound, packet) {
       return packet.kind === 'heartbeat' && packet.commit > this.node.log.lastIndex
         ? sound({ ...packet, commit: 0, logTerm: 0 })
@@ -121,35 +96,33 @@ export const plantedBugs: readonly PlantedOperationBug[] = [
   {
     name: 'outdated data is deleted',
     story: 'oldSnapshot',
-    invariant: 'set aside is kept',
-    seed: 1,
+    breaks: /^set aside is kept:/,
     member: eachFolder((folder) => folderWith(folder, { setPartitionAside: (id) => folder.removePartition(id).then(() => '') })),
   },
   {
     name: 'a restored cluster uses its terms again',
     story: 'restoreInTurn',
-    invariant: 'replicas equal',
+    breaks: /^replicas equal:/,
     seed: 8,
     member: method(RaftNode.prototype, 'becomeCandidate', (sound) => sound(1)),
   },
   {
     name: 'a candidate counts the votes of replicas whose committed entries it lacks',
     story: 'restoreWithHigherTerm',
-    invariant: 'confirmed work stays',
-    seed: 1,
+    breaks: /^confirmed work stays:/,
     member: method(Raft.prototype, 'step', (sound, packet) => sound(ignoringCommit(packet))),
   },
   {
     name: 'a sole replica leads without asking',
     story: 'snapshotBeforeGrowth',
-    invariant: 'one leader',
+    breaks: /^one leader:/,
     seed: 2,
     member: method(SoleReplicas.prototype, 'outdatedReason', async () => undefined),
   },
   {
     name: 'a leader follows its clock until the next comparison',
     story: 'wrongClock',
-    invariant: 'nothing due early',
+    breaks: /^nothing due early:/,
     seed: 2,
     member: method(ClusterMember.prototype, 'openReplicas', function (sound) {
       const { clocks } = this;
@@ -160,29 +133,26 @@ export const plantedBugs: readonly PlantedOperationBug[] = [
   {
     name: 'the time of the log is not reset',
     story: 'logTimeAhead',
-    invariant: 'nothing due early',
-    seed: 1,
+    breaks: /^nothing due early:/,
     member: method(LogClock.prototype, 'reset', () => undefined),
   },
   {
     name: 'history is deleted by the own clock',
     story: 'wrongClock',
-    invariant: 'nothing deleted early',
+    breaks: /^nothing deleted early:/,
     seed: 2,
     member: method(TrustedTime.prototype, 'set', (sound) => sound(Number.MAX_SAFE_INTEGER)),
   },
   {
     name: 'a broker with a wrong clock keeps the lead',
     story: 'wrongClock',
-    invariant: 'wrong clock does not lead',
-    seed: 1,
+    breaks: /^wrong clock does not lead:/,
     member: method(ClockWatch.prototype, 'isOutvoted', () => false),
   },
   {
     name: 'each leader uses its own time zone',
     story: 'otherZones',
-    invariant: 'one time zone',
-    seed: 1,
+    breaks: /^one time zone:/,
     member: [
       ClockWatch.prototype,
       'timeZone',

@@ -1,8 +1,8 @@
 /** What operators, hypervisors and clocks do to a cluster. Each story ends with all brokers running. */
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import { RaftFile, readRecord } from '../../../broker/src/shell/partition/replica/raft/raft-file.ts';
-import type { Volume } from '../brokers/sim-brokers.ts';
-import { Broken, DAY_MS, type Site } from './site.ts';
+import type { Volume } from '../world/sim-brokers.ts';
+import { DAY_MS, type Site } from './site.ts';
 
 /** Virtual time of a storm, in milliseconds. */
 const STORM_MS = 3_000;
@@ -18,8 +18,8 @@ interface Story {
 }
 
 async function found(site: Site): Promise<void> {
-  site.start(...site.cluster.members);
-  await site.whole();
+  site.cluster.start(...site.cluster.members);
+  await site.replicas.whole();
   await site.confirmMore(5);
 }
 
@@ -31,7 +31,7 @@ async function withoutIdentity(site: Site, volume: Volume): Promise<Volume> {
   file.truncate(0);
   file.writeAt(Buffer.from(JSON.stringify(older)), 0);
   file.syncNow();
-  for (const folder of site.partitionIds.map((id) => `/data/partitions/${id}`)) {
+  for (const folder of site.replicas.partitionIds.map((id) => `/data/partitions/${id}`)) {
     const record = readRecord(disk, folder);
     const raft = record && (await site.settled(RaftFile.open(disk, folder, record)));
     if (record === undefined || raft === undefined || isProblem(raft)) continue;
@@ -44,7 +44,7 @@ async function withoutIdentity(site: Site, volume: Volume): Promise<Volume> {
 /** Stops all, and leaves folders without an identity. */
 async function goBackToOldRelease(site: Site): Promise<void> {
   const { cluster } = site;
-  site.stop(...cluster.members);
+  cluster.stop(...cluster.members);
   site.forgetIdentity();
   for (const node of cluster.nodes) cluster.mount(node, await withoutIdentity(site, cluster.snapshot(node)));
 }
@@ -55,71 +55,72 @@ function allBut(site: Site, member: number): readonly number[] {
 
 /** Brokers die while the cluster is founded. */
 async function founding(site: Site): Promise<void> {
-  site.start(...site.cluster.members);
-  await site.storm(STORM_MS, MANY_CRASHES);
+  site.cluster.start(...site.cluster.members);
+  await site.faults.storm(STORM_MS, MANY_CRASHES);
 }
 
 /** Folders of an earlier release get their identity while brokers die, and one of them comes late. */
 async function upgrade(site: Site): Promise<void> {
   await found(site);
-  await site.storm(STORM_MS);
-  await site.whole();
+  await site.faults.storm(STORM_MS);
+  await site.replicas.whole();
   const late = site.anyHolder();
   await goBackToOldRelease(site);
-  site.start(...allBut(site, late));
-  await site.storm(STORM_MS, MANY_CRASHES);
-  site.start(late);
-  await site.storm(STORM_MS, MANY_CRASHES);
+  site.cluster.start(...allBut(site, late));
+  await site.faults.storm(STORM_MS, MANY_CRASHES);
+  site.cluster.start(late);
+  await site.faults.storm(STORM_MS, MANY_CRASHES);
 }
 
 /** The cluster is set up anew, and later one broker gets its former volume. Either may be from an earlier release. */
 async function foreignVolume(site: Site, areBothOld = false): Promise<void> {
   const { cluster, random } = site;
   await found(site);
-  await site.storm(STORM_MS);
-  await site.whole();
+  await site.faults.storm(STORM_MS);
+  await site.replicas.whole();
   const node = site.anyHolder();
   const earlier = [...site.confirmed];
   const isVolumeOld = areBothOld || random.integer(2) !== 0;
   const volume = !isVolumeOld ? cluster.snapshot(node) : await withoutIdentity(site, cluster.snapshot(node));
-  site.stop(...cluster.nodes);
+  cluster.stop(...cluster.nodes);
   for (const emptied of cluster.nodes) cluster.replaceDisk(emptied);
   site.forgetWork();
   site.forgetIdentity();
   // A gateway stays, and must find the new cluster.
-  site.start(...cluster.nodes);
-  await site.whole();
+  cluster.start(...cluster.nodes);
+  await site.replicas.whole();
   await site.confirmMore(5);
-  await site.whole();
+  await site.replicas.whole();
   const isClusterOld = areBothOld || random.integer(3) === 0;
   if (isClusterOld) await goBackToOldRelease(site);
-  else site.stop(...cluster.members);
+  else cluster.stop(...cluster.members);
   const own = cluster.snapshot(node);
   cluster.mount(node, volume);
-  site.foreign.add(node);
-  site.start(...cluster.members);
-  await site.storm(STORM_MS);
+  site.replicas.foreign.add(node);
+  cluster.start(...cluster.members);
+  await site.faults.storm(STORM_MS);
   const refusal = (): string => cluster.process(node)?.member.connection.peers.refusal ?? '';
   // Between folders without an identity, only brokers that share a log sample can tell. For the others it is an old copy.
   const isRefusedBySome = (): boolean =>
-    cluster.messages.some((line) => line.includes(` ${node}: a connection was refused: a data folder belongs to another cluster`)) &&
+    cluster.story.some((line) => line.includes(` ${node}: a connection was refused: a data folder belongs to another cluster`)) &&
     allBut(site, node).some((member) => cluster.process(node)?.member.connection.peers.checkProvenance(String(member)) === false);
   const isKeptOut = (): boolean => isVolumeOld && isClusterOld && (isRefusedBySome() || site.timesSetAside(node) > 0);
-  await site.until(
+  await site.world.until(
     () => refusal().includes('belongs to another cluster') || isKeptOut(),
-    'foreign volume refused',
-    () => `broker ${node} is accepted`,
+    `foreign volume refused: broker ${node} is accepted`,
   );
-  site.stop(node);
+  if (isClusterOld && isVolumeOld && isRefusedBySome()) site.world.mark('refusedBySome');
+  if (cluster.members.length > cluster.nodes.length) site.world.mark('gatewayOfFormerCluster');
+  cluster.stop(node);
   // What it has set aside leaves with the volume.
-  cluster.messages.splice(0, Infinity, ...cluster.messages.map((line) => line.replace('is an old copy', 'was an old copy')));
-  site.foreign.delete(node);
+  cluster.story.splice(0, Infinity, ...cluster.story.map((line) => line.replace('is an old copy', 'was an old copy')));
+  site.replicas.foreign.delete(node);
   if (random.integer(2) === 0) cluster.mount(node, own);
   else cluster.replaceDisk(node);
-  site.start(node);
-  await site.whole();
+  cluster.start(node);
+  await site.replicas.whole();
   const there = await site.checkConfirmed();
-  if (earlier.some((label) => there.has(label))) throw new Broken('foreign volume refused', 'the cluster has data of the earlier one');
+  if (earlier.some((label) => there.has(label))) throw new Error('foreign volume refused: the cluster has data of the earlier one');
 }
 
 /** One machine is set back to a snapshot, once or twice. The others have all that it has promised. */
@@ -129,18 +130,18 @@ async function oldSnapshot(site: Site): Promise<void> {
   const node = site.anyHolder();
   const volumes = [cluster.snapshot(node), cluster.snapshot(node)].slice(random.integer(2));
   for (const volume of volumes) {
-    await site.storm(STORM_MS);
+    await site.faults.storm(STORM_MS);
     await site.confirmMore(5);
-    await site.whole();
-    site.stop(node);
+    await site.replicas.whole();
+    cluster.stop(node);
     cluster.mount(node, volume);
     // The folders that it has set aside go back, too.
-    cluster.messages.splice(0, Infinity, ...cluster.messages.map((line) => line.replace('is an old copy', 'was an old copy')));
-    site.start(node);
+    cluster.story.splice(0, Infinity, ...cluster.story.map((line) => line.replace('is an old copy', 'was an old copy')));
+    cluster.start(node);
     // A change of the leader can hide what the replica has lost.
-    await (volume === volumes[0] ? site.whole() : site.work(random.integer(1_000)));
-    await site.storm(STORM_MS);
-    await site.whole();
+    await (volume === volumes[0] ? site.replicas.whole() : site.world.work(random.integer(1_000)));
+    await site.faults.storm(STORM_MS);
+    await site.replicas.whole();
   }
 }
 
@@ -152,56 +153,56 @@ async function restoreInTurn(site: Site): Promise<void> {
   const volumes = new Map<number, Volume>();
   for (const [, node] of order) {
     if (random.integer(2) === 0) {
-      const restarted = random.integer(2) === 0 ? cluster.members : site.leadersOf(1);
-      site.stop(...restarted);
-      await site.pass(random.integer(1_500));
-      site.start(...restarted);
+      const restarted = random.integer(2) === 0 ? cluster.members : site.replicas.leadersOf(1);
+      cluster.stop(...restarted);
+      await site.world.pass(random.integer(1_500));
+      cluster.start(...restarted);
     }
     await site.confirmMore(5);
-    await site.whole();
+    await site.replicas.whole();
     volumes.set(node, cluster.snapshot(node));
   }
   const holders = [...volumes.keys()].filter((node) => cluster.replicas(node).some(({ id }) => id === 1));
   const late = (random.integer(4) === 0 ? holders[0] : holders.at(-1)) ?? 0;
-  site.stop(...cluster.members);
+  cluster.stop(...cluster.members);
   for (const [node, volume] of volumes) cluster.mount(node, volume);
   site.forgetWork();
-  site.start(...allBut(site, late));
+  cluster.start(...allBut(site, late));
   await site.confirmMore(1 + random.integer(20));
   const restarted = random.integer(2) === 0 ? allBut(site, late) : [];
-  site.stop(...restarted);
-  site.start(late, ...restarted);
-  await site.storm(STORM_MS);
-  await site.pass(SETTLE_MS);
+  cluster.stop(...restarted);
+  cluster.start(late, ...restarted);
+  await site.faults.storm(STORM_MS);
+  await site.world.pass(SETTLE_MS);
 }
 
 /** The same, but all brokers were restarted several times before the last copy, so it looks newer than the restored cluster. */
 async function restoreWithHigherTerm(site: Site): Promise<void> {
   const { cluster } = site;
   await found(site);
-  await site.whole();
+  await site.replicas.whole();
   const late = site.anyHolder();
   const volumes = cluster.nodes.map((node) => cluster.snapshot(node));
   for (let restarts = 0; restarts < 3; restarts++) {
-    site.stop(...cluster.members);
-    site.start(...cluster.members);
-    await site.whole();
+    cluster.stop(...cluster.members);
+    cluster.start(...cluster.members);
+    await site.replicas.whole();
   }
-  site.stop(...cluster.members);
+  cluster.stop(...cluster.members);
   for (const [node, volume] of volumes.entries()) if (node !== late) cluster.mount(node, volume);
   site.forgetWork();
-  site.start(...allBut(site, late));
+  cluster.start(...allBut(site, late));
   await site.confirmMore(5);
   // For a while the late broker meets only one of the others, which cannot refuse it the vote for its term.
-  const absent = site.leadersOf(1);
-  site.stop(...allBut(site, late));
-  site.start(...cluster.members.filter((member) => !absent.includes(member)));
-  await site.work(STORM_MS);
+  const absent = site.replicas.leadersOf(1);
+  cluster.stop(...allBut(site, late));
+  cluster.start(...cluster.members.filter((member) => !absent.includes(member)));
+  await site.world.work(STORM_MS);
   const loser = allBut(site, late).find((member) => site.timesSetAside(member) > 0);
-  if (loser !== undefined) throw new Broken('confirmed work stays', `broker ${loser} has set aside what was confirmed after the restore`);
-  site.start(...absent);
-  await site.storm(STORM_MS);
-  await site.pass(SETTLE_MS);
+  if (loser !== undefined) throw new Error(`confirmed work stays: broker ${loser} has set aside what was confirmed after the restore`);
+  cluster.start(...absent);
+  await site.faults.storm(STORM_MS);
+  await site.world.pass(SETTLE_MS);
 }
 
 /** A partition grows from one replica to three. Its first broker is set back to the time when it was alone. */
@@ -210,38 +211,35 @@ async function snapshotBeforeGrowth(site: Site): Promise<void> {
   await found(site);
   const volume = cluster.snapshot(0);
   const changes = cluster.process(0)?.member.groups;
-  for (const id of site.partitionIds)
+  for (const id of site.replicas.partitionIds)
     for (const node of [0, 1, 2]) await site.settled(changes?.add(id, node) ?? Promise.resolve(undefined));
-  site.replicas = 3;
+  site.replicas.replicas = 3;
   await site.confirmMore(5);
-  await site.whole();
-  site.stop(0);
+  await site.replicas.whole();
+  cluster.stop(0);
   cluster.mount(0, volume);
-  await site.pass(2_000);
-  site.start(0);
-  await site.work(STORM_MS, () => {
-    if (site.leadersOf(1).length > 1) throw new Broken('one leader', `brokers ${site.leadersOf(1).join(' and ')} lead partition 1`);
-  });
-  await site.storm(STORM_MS);
+  await site.world.pass(2_000);
+  cluster.start(0);
+  for (const endMs = site.world.nowMs + STORM_MS; site.world.nowMs < endMs; await site.world.work())
+    if (site.replicas.leadersOf(1).length > 1)
+      throw new Error(`one leader: brokers ${site.replicas.leadersOf(1).join(' and ')} lead partition 1`);
+  await site.faults.storm(STORM_MS);
 }
 
 /** One clock is weeks off: it jumps while its broker leads, and stays so across restarts. Then it is corrected. */
 async function wrongClock(site: Site): Promise<void> {
   const { cluster, random } = site;
   await found(site);
-  await site.pass(2_000);
-  const node = random.integer(2) === 0 ? (site.leadersOf(1)[0] ?? 0) : site.anyHolder();
+  await site.world.pass(2_000);
+  const node = random.integer(2) === 0 ? (site.replicas.leadersOf(1)[0] ?? 0) : site.anyHolder();
   const byMs = (random.integer(3) === 0 ? -30 : 30) * DAY_MS;
-  cluster.tell(node, `THE CLOCK IS SET BY ${byMs} MS`);
-  cluster.clockOffsets.set(node, byMs);
-  cluster.stepClock(node, byMs);
-  await site.work(1_000);
-  await site.storm(2 * STORM_MS);
-  await site.work(SETTLE_MS);
+  cluster.setClock(node, byMs);
+  await site.world.work(1_000);
+  await site.faults.storm(2 * STORM_MS);
+  await site.world.work(SETTLE_MS);
   await expectNoLead(site, node);
-  cluster.clockOffsets.delete(node);
-  cluster.stepClock(node, -byMs);
-  await site.storm(STORM_MS);
+  cluster.setClock(node, 0);
+  await site.faults.storm(STORM_MS);
 }
 
 /** All clocks were a day ahead. An operator corrects them, and restarts with `--reset-log-time` and then without it. */
@@ -250,23 +248,23 @@ async function logTimeAhead(site: Site): Promise<void> {
   site.isTimeWrong = true;
   for (const member of cluster.members) cluster.clockOffsets.set(member, DAY_MS);
   await found(site);
-  await site.storm(STORM_MS);
+  await site.faults.storm(STORM_MS);
   cluster.clockOffsets.clear();
   for (const resets of [true, false]) {
-    site.stop(...cluster.members);
+    cluster.stop(...cluster.members);
     cluster.resetsLogTime = resets;
     site.isTimeWrong = resets;
-    site.start(...cluster.members);
-    await site.storm(STORM_MS);
-    await site.whole();
-    await site.pass(SETTLE_MS);
+    cluster.start(...cluster.members);
+    await site.faults.storm(STORM_MS);
+    await site.replicas.whole();
+    await site.world.pass(SETTLE_MS);
   }
 }
 
 async function expectNoLead(site: Site, node: number): Promise<void> {
-  await site.whole();
-  if (site.partitionIds.some((id) => site.leadersOf(id).includes(node)))
-    throw new Broken('wrong clock does not lead', `broker ${node} leads`);
+  await site.replicas.whole();
+  if (site.replicas.partitionIds.some((id) => site.replicas.leadersOf(id).includes(node)))
+    throw new Error(`wrong clock does not lead: broker ${node} leads`);
 }
 
 /** One broker has another time zone, or each has its own. */
@@ -276,16 +274,16 @@ async function otherZones(site: Site): Promise<void> {
   const hasMajority = random.integer(2) === 0;
   for (const node of hasMajority ? [0] : cluster.nodes) cluster.timeZones.set(node, zones[node] ?? 'UTC');
   await found(site);
-  await site.storm(STORM_MS);
+  await site.faults.storm(STORM_MS);
   // The zone is written with the next command of a partition.
-  await site.pass(SETTLE_MS);
+  await site.world.pass(SETTLE_MS);
   await site.confirmMore(40);
   if (hasMajority) await expectNoLead(site, 0);
-  await site.whole();
+  await site.replicas.whole();
   const used = cluster.nodes.flatMap((node) =>
     [...(cluster.process(node)?.member.replicas.byId.values() ?? [])].map((own) => own.state().partition.timeZone),
   );
-  if (used.some((zone) => zone !== (hasMajority ? 'UTC' : zones[0]))) throw new Broken('one time zone', used.join(', '));
+  if (used.some((zone) => zone !== (hasMajority ? 'UTC' : zones[0]))) throw new Error(`one time zone: ${used.join(', ')}`);
 }
 
 export const stories = {

@@ -10,7 +10,7 @@ import { Takeover } from '../../../broker/src/shell/downstream/archive/writing/t
 import type { Partition } from '../../../broker/src/shell/partition/replica/partition.ts';
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
 import { createSimTimers } from '../../../broker/src/shell/platform/simulated/sim-timers.ts';
-import { SimBrokers } from '../brokers/sim-brokers.ts';
+import { SimBrokers } from '../world/sim-brokers.ts';
 import { JOB_TYPE, MODEL } from './models.ts';
 import { Past } from './past.ts';
 
@@ -98,7 +98,7 @@ export class Site {
     if (this.hasFaults && this.#random.fraction() < this.#knobs.crashShare) this.#disturb(this.#random.integer(BROKERS));
     await this.cluster.scheduler.runFor(1 + this.#random.integer(stepMsMax));
     for (const node of this.cluster.nodes) this.#watch(node);
-    const fault = this.cluster.messages.find((message) => message.includes('FAULT') || message.includes('after a fault'));
+    const fault = this.cluster.story.find((message) => message.includes('FAULT') || message.includes('after a fault'));
     if (fault !== undefined) throw new TypeError(fault);
   }
 

@@ -108,7 +108,7 @@ class World {
     site.killAll();
     const { commands, crashes, elapsedMs: virtualMs, past, cluster } = site;
     const hash = past.partitionIds.map((id) => `${past.records(id).length}@${past.records(id).at(-1)?.position}`).join(' ');
-    const story = [JSON.stringify(this.#knobs), ...cluster.messages];
+    const story = [JSON.stringify(this.#knobs), ...cluster.story];
     return { failure, virtualMs, hash, story, commands, crashes, restores: this.#restores, movedCuts: this.#movedCuts };
   }
 
@@ -281,7 +281,7 @@ class World {
       return replicas().every(({ partition }) => partition.status().isPaused !== true);
     });
     for (const node of site.formerNodes)
-      if (!site.cluster.messages.some((message) => message.includes(` ${node}: `) && message.includes('belongs to another cluster')))
+      if (!site.cluster.story.some((message) => message.includes(` ${node}: `) && message.includes('belongs to another cluster')))
         throw new Error(`not refused: broker ${node} has a disk of a former timeline`);
   }
 

@@ -5,12 +5,9 @@ import { instanceSuspensionId, Suspensions } from '../../../broker/src/core/engi
 import { fullQueueCommands } from '../../../broker/src/core/engine/suspension/full-queues.ts';
 import { isQueueFull } from '../../../broker/src/core/engine/suspension/holding.ts';
 import type { AnyRecord, RecordOf } from '../../../broker/src/core/protocol/record.ts';
-import { type PlantedMember, withMember } from '../planted-member.ts';
-import { runSeed } from './world.ts';
-
-function replacing(owner: object, name: string, value: unknown): PlantedMember {
-  return [owner, name, { value, configurable: true }];
-}
+import { type PlantedMember, replacing, withMember } from '../planted-member.ts';
+import type { Bug, Outcome } from '../simulation.ts';
+import { type Fixed, runSeed } from './world.ts';
 
 function newestHeldOf(this: Suspensions, processInstanceKey: number): number | undefined {
   return this.heldOf(processInstanceKey).at(-1);
@@ -28,12 +25,8 @@ function holdUnlessFull(state: State, record: RecordOf<'HELD_COMMAND'>): void {
   if (kind !== 'EVENT' || valueType === 'MESSAGE' || !isQueueFull(state, processInstanceKey)) hold(state, record);
 }
 
-interface PlantedSuspensionBug {
-  readonly name: string;
-  /** The first seed that found it, unless that is 1. */
-  readonly seed?: number;
-  /** What the failure says. */
-  readonly breaks: RegExp;
+interface PlantedSuspensionBug extends Bug {
+  readonly knobs?: Fixed;
   readonly member: PlantedMember;
 }
 
@@ -49,7 +42,12 @@ export const plantedBugs: readonly PlantedSuspensionBug[] = [
     breaks: /has handled/,
     member: replacing(Suspensions.prototype, 'firstHeldOf', newestHeldOf),
   },
-  { name: 'a new partition is not told what is suspended', breaks: /differ/, member: replacing(Suspensions.prototype, 'named', () => []) },
+  {
+    name: 'a new partition is not told what is suspended',
+    breaks: /differ/,
+    knobs: { addsPartition: true },
+    member: replacing(Suspensions.prototype, 'named', () => []),
+  },
   {
     name: 'a job that was set aside is not put back',
     breaks: /do not end/,
@@ -57,24 +55,24 @@ export const plantedBugs: readonly PlantedSuspensionBug[] = [
   },
   {
     name: 'the end of an instance drops its held messages',
-    seed: 11,
+    knobs: { cancelShare: 0.1 },
     breaks: /neither handled nor published/,
     member: replacing(Suspensions.prototype, 'instanceEnded', dropQueue),
   },
   {
     name: 'a full queue drops signals',
-    seed: 62,
+    knobs: { hasSmallQueues: true, signalShare: 0.3 },
     breaks: /has handled|do not end/,
     member: replacing(heldCommandEvents, 'HELD', holdUnlessFull),
   },
   {
     name: 'a queue with room still refuses',
-    seed: 4,
+    knobs: { hasSmallQueues: true, signalShare: 0.3 },
     breaks: /does not accept a signal/,
     member: replacing(fullQueueCommands, 'ASK', () => undefined),
   },
 ];
 
-export function runPlanted({ member }: PlantedSuspensionBug, seed: number): ReturnType<typeof runSeed> {
-  return withMember(member, () => runSeed(seed));
+export function runPlanted({ member, knobs }: PlantedSuspensionBug, seed: number): Promise<Outcome> {
+  return withMember(member, () => runSeed(seed, knobs));
 }

@@ -5,6 +5,6 @@ import { runSeed } from './world.ts';
 
 testNewSeeds('suspensions', 1, runSeed);
 
-testEvent('commands are held, and none is lost', 1, runSeed, ({ held }) => held > 0);
+testEvent('commands are held, and none is lost', 1, runSeed, 'held');
 
 testPlantedBugs(plantedBugs, runPlanted);

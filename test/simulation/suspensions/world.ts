@@ -23,13 +23,15 @@ import { publishMessage } from '../../../broker/src/shell/gateway/service/comman
 import * as control from '../../../broker/src/shell/gateway/service/commands/suspension-commands.ts';
 import type { GatewayContext } from '../../../broker/src/shell/gateway/service/gateway-context.ts';
 import type { Refusal } from '../../../broker/src/shell/gateway/service/refusal.ts';
-import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
+import { createSeededRandom } from '../../../broker/src/shell/platform/random.ts';
 import { failureOf } from '../broken-promise.ts';
-import { drawKnobs, Faults } from '../brokers/faults.ts';
-import { SimBrokers } from '../brokers/sim-brokers.ts';
-import { SimCall } from '../brokers/sim-call.ts';
-import { withMember } from '../planted-member.ts';
+import { method, withMember } from '../planted-member.ts';
 import type { Outcome } from '../simulation.ts';
+import { drawKnobs, Faults } from '../world/faults.ts';
+import { PartitionAdder } from '../world/partition-adder.ts';
+import { SimBrokers } from '../world/sim-brokers.ts';
+import { SimCall } from '../world/sim-call.ts';
+import { type Part, World } from '../world/world.ts';
 import { SuspensionChecker } from './checker.ts';
 import { MODEL } from './model.ts';
 
@@ -38,55 +40,61 @@ const FAULTS_MS = 1_000;
 const STEP_MS_MAX = 30;
 const LEASE_MS = 500n;
 const ROUND_MS = 250;
-/** More than the longest pause between two repeats of a request to another partition. */
-const ROUNDS_MAX = 160;
+/** More than the longest pause between two repeats of a request to another partition, in milliseconds. */
+const WAIT_MS_MAX = 40_000;
 /** In every second seed, so many held events count as a full queue. */
 const SMALL_QUEUE = 2;
 const PROCESSES = ['order', 'shipping'] as const;
 
-/** What a run has shown. */
-export interface SuspensionsOutcome extends Outcome {
-  readonly held: number;
-  readonly crashes: number;
+interface Knobs {
+  readonly hasSmallQueues: boolean;
+  readonly addsPartition: boolean;
+  /** Shares of the steps with a further signal, and with the cancellation of a suspended instance. */
+  readonly signalShare: number;
+  readonly cancelShare: number;
 }
+
+/** What the seed does not draw. */
+export type Fixed = Partial<Knobs>;
 
 /** Runs a cluster with the calls and faults that a seed draws. */
-export function runSeed(seed: number): Promise<SuspensionsOutcome> {
-  const world = new World(seed);
-  const { process: sound } = Engine.prototype;
-  function process(this: Engine, command: AnyRecord): Step {
-    const step = sound.call(this, command);
-    if (step.missing === undefined) world.processed(this.config.partitionId, command.position, step);
+export function runSeed(seed: number, fixed: Fixed = {}): Promise<Outcome> {
+  const random = createSeededRandom(seed);
+  const drawn = { ...drawKnobs(random), brokers: 3, gateways: 0, losesDisk: false, delayMsMax: 1, breakShare: 0 };
+  const knobs = { ...drawn, hasSmallQueues: seed % 2 === 0, addsPartition: drawn.added > 1, signalShare: 0, cancelShare: 0, ...fixed };
+  const cluster = new SimBrokers(random.uint32(), { ...knobs, partitions: 2, syncMs: () => 1 });
+  const world = new World(cluster, random, { workMs: () => 1 + random.integer(STEP_MS_MAX), pollMs: ROUND_MS, waitMsMax: WAIT_MS_MAX });
+  const faults = world.add(new Faults(world, knobs));
+  // The run is short.
+  faults.haste = 3;
+  const operators = world.add(new Operators(world, knobs));
+  const observed = method(Engine.prototype, 'process', function (sound, command) {
+    const step = sound(command);
+    if (step.missing === undefined) operators.processed(this.config.partitionId, command.position, step);
     return step;
-  }
-  const { countEventsOf: count } = Suspensions.prototype;
-  function countEventsOf(this: Suspensions, instanceKey: number): number {
-    return count.call(this, instanceKey) * (seed % 2 === 0 ? HELD_EVENTS_MAX / SMALL_QUEUE : 1);
-  }
-  return withMember([Suspensions.prototype, 'countEventsOf', { value: countEventsOf, configurable: true }], () =>
-    withMember([Engine.prototype, 'process', { value: process, configurable: true }], () => world.run()),
-  );
+  });
+  const factor = knobs.hasSmallQueues ? HELD_EVENTS_MAX / SMALL_QUEUE : 1;
+  const counted = method(Suspensions.prototype, 'countEventsOf', (sound, instanceKey) => sound(instanceKey) * factor);
+  const script = async (): Promise<void> => {
+    cluster.start(...cluster.members);
+    await operators.deploy();
+    await faults.storm(FAULTS_MS);
+  };
+  return withMember(counted, () => withMember(observed, () => world.run(knobs, script)));
 }
 
-class World {
-  readonly #random: Random;
-  readonly #cluster: SimBrokers;
-  readonly #faults: Faults;
-  readonly #addsPartition: boolean;
+/** The workload, and what must hold at its end. */
+class Operators implements Part {
+  readonly #world: World<SimBrokers>;
+  readonly #knobs: Knobs;
   readonly #partitions = new Map<number, { readonly checker: SuspensionChecker; position: number }>();
   readonly #jobs: bigint[] = [];
-  #failure = '';
   #count = 0;
   #orders = 0;
-  #held = 0;
 
-  constructor(seed: number) {
-    this.#random = createSeededRandom(seed);
-    const knobs = { ...drawKnobs(this.#random), brokers: 3, gateways: 0, losesDisk: false };
-    const size = { brokers: 3, gateways: 0, partitions: 2, replicationFactor: 3 };
-    this.#cluster = new SimBrokers(this.#random.uint32(), { ...size, syncMs: () => 1, areClocksWrong: false });
-    this.#faults = new Faults(this.#cluster, this.#random, knobs, () => undefined);
-    this.#addsPartition = knobs.added > 1;
+  constructor(world: World<SimBrokers>, knobs: Knobs) {
+    this.#world = world;
+    this.#knobs = knobs;
   }
 
   /** Only committed commands are processed, so a new leader that repeats one has the same step. */
@@ -100,46 +108,31 @@ class World {
       for (const record of records) if (record.recordType === 'EVENT') partition.checker.event(record);
       for (const { record } of answers) partition.checker.answer(record);
     } catch (error) {
-      this.#failure ||= `partition ${partitionId}: ${failureOf(error)}`;
+      this.#world.fail(new Error(`partition ${partitionId}: ${failureOf(error)}`));
     }
-    this.#held += records.filter(({ intent }) => intent === 'HELD').length;
+    this.#world.mark('held', records.filter(({ intent }) => intent === 'HELD').length);
   }
 
-  async run(): Promise<SuspensionsOutcome> {
-    const { scheduler, messages, members } = this.#cluster;
-    try {
-      for (const member of members) this.#cluster.start(member);
-      const resources = [{ name: 'order.bpmn', content: Buffer.from(MODEL) }];
-      await this.#insist('the deployment', deployResource, gateway.DeployResourceRequest.fromPartial({ resources }));
-      for (const endMs = scheduler.elapsedMs() + FAULTS_MS; scheduler.elapsedMs() < endMs; ) {
-        const stepMs = 1 + this.#random.integer(STEP_MS_MAX);
-        // The run is short, so faults come more often.
-        this.#faults.draw(3 * stepMs);
-        this.#act();
-        await scheduler.runFor(stepMs);
-      }
-      this.#faults.end();
-      await this.#finish();
-    } catch (error) {
-      this.#failure ||= failureOf(error);
-    }
-    const failure = messages.find((text) => text.includes('FAULT')) ?? this.#failure;
-    const hash = [...this.#partitions.values()].map(({ position }) => position).join(' ');
-    return { failure, hash, virtualMs: scheduler.elapsedMs(), held: this.#held, crashes: this.#faults.kills, story: messages };
+  deploy(): Promise<void> {
+    const resources = [{ name: 'order.bpmn', content: Buffer.from(MODEL) }];
+    return this.#insist('the deployment', deployResource, gateway.DeployResourceRequest.fromPartial({ resources }));
   }
 
-  #act(): void {
-    const draw = this.#random.integer(40);
-    const processInstanceKey = this.#anyOf(this.#keys((checker) => checker.running.keys())) ?? 1n;
-    const named = { processId: this.#anyOf(PROCESSES) ?? '', jobType: 'work', tenantId: '', reason: '' };
+  act(): void {
+    const { random } = this.#world;
+    const suspended = this.#world.anyOf(this.#keys((checker) => checker.suspended)) ?? 1n;
+    if (random.fraction() < this.#knobs.signalShare) this.#send(broadcastSignal, this.#signal('ping'));
+    if (random.fraction() < this.#knobs.cancelShare) this.#send(cancelProcessInstance, { processInstanceKey: suspended });
+    const draw = random.integer(40);
+    const processInstanceKey = this.#world.anyOf(this.#keys((checker) => checker.running.keys())) ?? 1n;
+    const named = { processId: this.#world.anyOf(PROCESSES) ?? '', jobType: 'work', tenantId: '', reason: '' };
     if (draw < 6) this.#create();
     else if (draw < 12) this.#publish();
-    else if (draw < 14) this.#send(broadcastSignal, this.#signal(this.#random.integer(4) === 0 ? 'finish' : 'ping'));
+    else if (draw < 14) this.#send(broadcastSignal, this.#signal(random.integer(4) === 0 ? 'finish' : 'ping'));
     else if (draw < 20) this.#poll(2);
     else if (draw < 25) this.#complete(1);
     else if (draw < 29) this.#send(control.suspendProcessInstance, { processInstanceKey, reason: '' });
-    else if (draw < 33)
-      this.#send(control.resumeProcessInstance, { processInstanceKey: this.#anyOf(this.#keys((checker) => checker.suspended)) ?? 1n });
+    else if (draw < 33) this.#send(control.resumeProcessInstance, { processInstanceKey: suspended });
     else if (draw < 34) this.#send(control.suspendProcess, named);
     else if (draw < 37) this.#send(control.resumeProcess, named);
     else if (draw < 38) this.#send(control.suspendJobType, named);
@@ -153,7 +146,7 @@ class World {
   }
 
   #publish(): void {
-    const [correlationKey, variables] = [String(1 + this.#random.integer(this.#orders + 1)), JSON.stringify({ n: ++this.#count })];
+    const [correlationKey, variables] = [String(1 + this.#world.random.integer(this.#orders + 1)), JSON.stringify({ n: ++this.#count })];
     this.#send(publishMessage, gateway.PublishMessageRequest.fromPartial({ name: 'note', correlationKey, variables, timeToLive: 200n }));
   }
 
@@ -174,13 +167,13 @@ class World {
   }
 
   /** All partitions agree on what is suspended, also a new one. Then all is resumed, and every instance must end. */
-  async #finish(): Promise<void> {
+  async check(): Promise<string> {
     const named = { jobType: 'work', tenantId: '', reason: '' };
     await this.#insist('a suspension', control.suspendProcess, { ...named, processId: 'shipping' });
-    if (this.#addsPartition) await this.#addPartition();
+    if (this.#knobs.addsPartition) await this.#addPartition();
     const views = (): ReadonlySet<string> =>
       new Set([...this.#partitions.values()].map(({ checker }) => [...checker.named].sort().join(', ')));
-    await this.#until(
+    await this.#world.until(
       () => views().size === 1,
       () => `the partitions differ in what is suspended: ${[...views()].join(' | ')}`,
     );
@@ -199,12 +192,13 @@ class World {
       if (isQuiet) this.#send(broadcastSignal, this.#signal('finish'));
       return running().length === 0;
     };
-    await this.#until(round, () => `after the last resume, these instances do not end: ${running().join(', ')}`);
-    await this.#until(
+    await this.#world.until(round, () => `after the last resume, these instances do not end: ${running().join(', ')}`);
+    await this.#world.until(
       () => this.#lostMessages().length === 0,
       () => `these messages were taken, and neither handled nor published again: ${this.#lostMessages().join(', ')}`,
     );
     await this.#insist('a signal', broadcastSignal, this.#signal('ping'));
+    return [...this.#partitions.values()].map(({ position }) => position).join(' ');
   }
 
   #lostMessages(): readonly string[] {
@@ -215,14 +209,9 @@ class World {
   }
 
   async #addPartition(): Promise<void> {
-    let state: 'none' | 'adding' | 'added' = 'none';
-    const add = (): boolean => {
-      if (state !== 'none' || this.#cluster.gateway(0) === undefined) return state === 'added';
-      state = 'adding';
-      void this.#cluster.addPartitions(0, 3).then((problem) => (state = problem === undefined ? 'added' : 'none'));
-      return false;
-    };
-    await this.#until(add, () => 'the partition was not added');
+    const adder = new PartitionAdder(this.#world);
+    adder.plan(3);
+    await adder.finish();
     for (let left = 3; left > 0; left--) this.#create();
   }
 
@@ -237,14 +226,7 @@ class World {
       if (!isDone) this.#anyGateway()?.submit(rpc, request, { answer });
       return isDone;
     };
-    await this.#until(attempt, () => `the cluster does not accept ${what}: ${refusal}`);
-  }
-
-  async #until(isTrue: () => boolean, problem: () => string): Promise<void> {
-    for (let rounds = 0; this.#failure === '' && !isTrue(); rounds++) {
-      if (rounds === ROUNDS_MAX) throw new Error(problem());
-      await this.#cluster.scheduler.runFor(ROUND_MS);
-    }
+    await this.#world.until(attempt, () => `the cluster does not accept ${what}: ${refusal}`);
   }
 
   #send<Request, Response>(rpc: CommandRpc<Request, Response>, request: Request): void {
@@ -256,10 +238,7 @@ class World {
   }
 
   #anyGateway(): GatewayContext | undefined {
-    return this.#anyOf(this.#cluster.members.flatMap((member) => this.#cluster.gateway(member) ?? []));
-  }
-
-  #anyOf<T>(items: readonly T[]): T | undefined {
-    return items.length === 0 ? undefined : items[this.#random.integer(items.length)];
+    const { cluster } = this.#world;
+    return this.#world.anyOf(cluster.members.flatMap((member) => cluster.gateway(member) ?? []));
   }
 }

@@ -1,23 +1,28 @@
 /** Bugs that the simulation of upgrades must find, each by the invariant that is about it. */
 import type { Effect } from '../../../broker/src/core/engine/step.ts';
+import { FeatureLevel } from '../../../broker/src/shell/cluster/upgrade/feature-level.ts';
 import { Outbox } from '../../../broker/src/shell/partition/replica/leader/outbox.ts';
 import { Pin } from '../../../broker/src/shell/partition/replica/pin.ts';
-import { type PlantedMember, withMember } from '../planted-member.ts';
-import { NEW } from './builds.ts';
-import type { Invariant } from './invariants.ts';
-import { runSeed, type UpgradeOutcome } from './world.ts';
+import { method, type PlantedMember, replacing, withMember } from '../planted-member.ts';
+import type { Bug, Outcome } from '../simulation.ts';
+import { CALM } from '../world/faults.ts';
+import { NEW, OLD } from './builds.ts';
+import { type Fixed, runSeed } from './world.ts';
 
-export interface PlantedUpgradeBug {
-  readonly name: string;
-  readonly invariant: Invariant;
-  /** A seed that finds it. */
-  readonly seed: number;
-  readonly members: readonly PlantedMember[];
+export interface PlantedUpgradeBug extends Bug {
+  readonly knobs?: Fixed;
+  readonly member: PlantedMember;
+  readonly also?: PlantedMember;
 }
 
 function returning(owner: object, name: string, value: unknown): PlantedMember {
-  return [owner, name, { value: () => value, configurable: true }];
+  return replacing(owner, name, () => value);
 }
+
+/** Leaders often die right after an answer, and the operator makes no mistake. */
+const CRASHING: Fixed = { crashShare: 0.15, mistakes: [] };
+/** The shortest way to a finalized cluster. */
+const FORWARD: Fixed = { ...CALM, brokers: 3, gateways: 0, partitions: 1, crashShare: 0, route: 'forward' };
 
 const sound = Object.getOwnPropertyDescriptor(Outbox.prototype, 'answersEarly');
 
@@ -36,48 +41,64 @@ function sendAtOnce(this: Outbox, effect: Effect): void {
 export const plantedBugs: readonly PlantedUpgradeBug[] = [
   {
     name: 'no pin',
-    invariant: 'answers agree with the log',
-    seed: 1,
-    members: [returning(Pin.prototype, 'wanted', ''), [Outbox.prototype, 'answersEarly', { get: () => true, configurable: true }]],
+    breaks: /^answers agree with the log/,
+    knobs: CRASHING,
+    member: returning(Pin.prototype, 'wanted', ''),
+    also: [Outbox.prototype, 'answersEarly', { get: () => true }],
   },
   {
     name: 'early answers while open',
-    invariant: 'answers agree with the log',
-    seed: 1,
-    members: [[Outbox.prototype, 'answersEarly', { get: alsoWhileOpen, configurable: true }]],
+    breaks: /^answers agree with the log/,
+    knobs: CRASHING,
+    member: [Outbox.prototype, 'answersEarly', { get: alsoWhileOpen }],
   },
   {
     name: 'a new leader processes the commands of the pinned build',
-    invariant: 'answers agree with the log',
-    seed: 8,
-    members: [returning(Pin.prototype, 'successor', 'lead')],
+    breaks: /^answers agree with the log/,
+    knobs: { ...CRASHING, losesPower: true },
+    member: returning(Pin.prototype, 'successor', 'lead'),
   },
-  {
-    name: 'a partition is never opened',
-    invariant: 'the update goes on',
-    seed: 1,
-    members: [returning(Pin.prototype, 'wanted', 'old')],
-  },
+  { name: 'a partition is never opened', breaks: /^the update goes on/, knobs: FORWARD, member: returning(Pin.prototype, 'wanted', 'old') },
   {
     name: 'the level gates nothing',
-    invariant: 'no record above its level',
-    seed: 1,
-    members: [returning(NEW.levels, 'above', undefined)],
+    breaks: /^no record above its level/,
+    knobs: FORWARD,
+    member: returning(NEW.levels, 'above', undefined),
   },
   {
     name: 'early commands for other partitions while open',
-    invariant: 'sent commands agree with the log',
-    seed: 8,
-    members: [[Outbox.prototype, 'execute', { value: sendAtOnce, configurable: true }]],
+    breaks: /^sent commands agree with the log/,
+    knobs: { ...CRASHING, partitions: 2 },
+    member: replacing(Outbox.prototype, 'execute', sendAtOnce),
+  },
+  {
+    name: 'finalize takes all members for new ones',
+    breaks: /^finalize waits for all members/,
+    knobs: { ...FORWARD, mistakes: ['earlyFinalize'] },
+    member: method(FeatureLevel.prototype, 'builds', (sound) => sound().map((build) => ({ ...build, levelMax: NEW.levels.max }))),
+  },
+  {
+    name: 'no level is written to the data folder',
+    breaks: /^an old build is refused: broker \d has opened/,
+    knobs: { ...FORWARD, mistakes: ['oldBuild'] },
+    member: returning(FeatureLevel.prototype, 'follow', undefined),
+  },
+  {
+    name: 'a finalized cluster takes connections of an old build',
+    breaks: /^an old build is refused: member \d is connected/,
+    knobs: { ...FORWARD, mistakes: ['oldSnapshot'] },
+    member: [
+      FeatureLevel.prototype,
+      'hello',
+      {
+        get(this: FeatureLevel) {
+          return { ...this.properties, level: OLD.levels.max };
+        },
+      },
+    ],
   },
 ];
 
-/** Runs a seed with a bug. Only the invariant that is about the bug counts as a failure. */
-export async function runPlanted({ members, invariant }: PlantedUpgradeBug, seed: number): Promise<UpgradeOutcome> {
-  const run = members.reduce(
-    (inner, member) => () => withMember(member, inner),
-    () => runSeed(seed),
-  );
-  const outcome = await run();
-  return outcome.failure.startsWith(invariant) ? outcome : { ...outcome, failure: '' };
+export function runPlanted({ member, also, knobs }: PlantedUpgradeBug, seed: number): Promise<Outcome> {
+  return withMember(member, () => withMember(also, () => runSeed(seed, knobs)));
 }

@@ -1,6 +1,7 @@
 /** What goes wrong in a simulated cluster. A seed draws a few strong kinds of faults, and how often they happen. */
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
 import { hostOf, type SimBrokers } from './sim-brokers.ts';
+import type { Part, Span, World } from './world.ts';
 
 /** Shares of {@link Knobs} are for this virtual time, in milliseconds. */
 export const SHARE_MS = 40;
@@ -12,6 +13,12 @@ const FULL_DISK_MS_MAX = 2_000;
 /** Largest step of a clock, in milliseconds. */
 const CLOCK_STEP_MS_MAX = 10_000;
 
+/** Knobs under which nothing fails, and what has failed comes back. */
+export const CALM = {
+  ...{ killShare: 0, powerFailureShare: 0, cutShare: 0, healShare: 1, pauseShare: 0, handOverShare: 0 },
+  ...{ brokenDiskShare: 0, fullDiskShare: 0, clockStepShare: 0 },
+} satisfies Partial<Knobs>;
+
 /** What a seed draws. Shares say how often something happens in {@link SHARE_MS}. */
 export interface Knobs {
   readonly brokers: number;
@@ -22,6 +29,8 @@ export interface Knobs {
   /** With a low share, links stay cut until others lead. */
   readonly healShare: number;
   readonly pauseShare: number;
+  /** A broker gives the lead of its partitions away. */
+  readonly handOverShare: number;
   readonly losesDisk: boolean;
   readonly brokenDiskShare: number;
   readonly fullDiskShare: number;
@@ -48,6 +57,7 @@ export function drawKnobs(random: Random): Knobs {
     cutShare: oneOf(0, 0, 0.01, 0.03),
     healShare: oneOf(0.05, 0.01),
     pauseShare: oneOf(0, 0, 0, 0.005),
+    handOverShare: 0,
     losesDisk: random.fraction() < 0.3,
     brokenDiskShare: oneOf(0, 0, 0, 0.004),
     fullDiskShare: oneOf(0, 0, 0, 0, 0.003),
@@ -61,51 +71,75 @@ export function drawKnobs(random: Random): Knobs {
   };
 }
 
-/** Whether nothing but the death of a gateway can make others believe that it is dead. */
-export function isConnected({ cutShare, pauseShare, breakShare, clockStepShare }: Knobs): boolean {
-  return cutShare + pauseShare + breakShare + clockStepShare === 0;
-}
+type OpenSpan = { -readonly [End in keyof Span]: number };
 
-export class Faults {
+export class Faults implements Part {
+  /** Faults come so many times more often than their shares say. */
+  haste = 1;
+  readonly #world: World<SimBrokers>;
   readonly #cluster: SimBrokers;
   readonly #random: Random;
-  readonly #knobs: Knobs;
-  readonly #died: (member: number) => void;
+  readonly #drawn: Knobs;
+  #knobs: Knobs;
+  #untilMs = 0;
+  readonly #disconnections: OpenSpan[] = [];
+  #cutSpan: OpenSpan | undefined;
   readonly #down = new Set<number>();
   readonly #paused = new Set<number>();
   readonly #full = new Set<number>();
   /** Brokers whose disk fails. They need a restart. */
   readonly #broken = new Set<number>();
-  #kills = 0;
   #hasLostDisk = false;
   #areOver = false;
+  #healings = 0;
 
-  /** `died` is called when a process has ended. */
-  constructor(cluster: SimBrokers, random: Random, knobs: Knobs, died: (member: number) => void) {
-    this.#cluster = cluster;
-    this.#random = random;
-    this.#knobs = knobs;
-    this.#died = died;
+  /** Nothing fails before {@link begin}. */
+  constructor(world: World<SimBrokers>, knobs: Knobs) {
+    this.#world = world;
+    this.#cluster = world.cluster;
+    this.#random = world.random;
+    this.#drawn = this.#knobs = knobs;
   }
 
-  get kills(): number {
-    return this.#kills;
+  get areActive(): boolean {
+    return this.#world.nowMs < this.#untilMs;
   }
 
   get areOver(): boolean {
     return this.#areOver;
   }
 
-  /** Draws the faults of the next `stepMs`. */
-  draw(stepMs: number): void {
-    const { members, nodes, network } = this.#cluster;
-    const knobs = this.#knobs;
-    const happens = (share: number): boolean => this.#random.fraction() < (share * stepMs) / SHARE_MS;
+  /** The times in which members that run could take each other for dead, or disagree on the time. */
+  get disconnections(): readonly Span[] {
+    return this.#disconnections;
+  }
+
+  /** Faults happen for so long, and afterwards what has failed comes back by and by. Links are bad until {@link heal}. */
+  begin(forMs = Infinity, more: Partial<Knobs> = {}): void {
+    const knobs = { ...this.#drawn, ...more };
+    const { faults } = this.#cluster.network;
+    [this.#knobs, this.#untilMs, this.#areOver] = [knobs, this.#world.nowMs + forMs, false];
+    if (knobs.breakShare > faults.breakShare) this.#disconnect();
+    Object.assign(faults, { delayMs: () => 1 + this.#random.integer(knobs.delayMsMax), breakShare: knobs.breakShare });
+  }
+
+  /** Work goes on under faults for so long, and then all of them end. */
+  async storm(forMs: number, more: Partial<Knobs> = {}): Promise<void> {
+    this.begin(forMs, more);
+    await this.#world.work(forMs);
+    this.heal();
+  }
+
+  act(stepMs: number): void {
+    const { members, nodes } = this.#cluster;
+    const knobs = this.areActive ? this.#knobs : CALM;
+    const happens = (share: number): boolean => share > 0 && this.#random.fraction() < (share * stepMs * this.haste) / SHARE_MS;
     if (happens(knobs.killShare)) this.kill(this.#anyOf(members));
     if (happens(knobs.powerFailureShare)) for (const member of members) this.kill(member);
     for (const member of [...this.#down]) if (happens(0.05)) this.#restart(member);
     if (happens(knobs.cutShare)) this.#cut();
-    if (happens(knobs.healShare)) network.heal();
+    if (happens(knobs.healShare)) this.#healLinks();
+    if (happens(knobs.handOverShare)) void this.#cluster.handOver(this.#anyOf(nodes));
     if (happens(knobs.pauseShare)) this.#pause(this.#anyOf(members));
     if (happens(knobs.brokenDiskShare)) this.#breakDisk(this.#anyOf(nodes));
     if (happens(knobs.fullDiskShare)) this.#fillDisk(this.#anyOf(nodes));
@@ -113,11 +147,12 @@ export class Faults {
   }
 
   /** Ends all faults: links and disks work, and all processes run. */
-  end(): void {
-    this.#areOver = true;
-    const { network } = this.#cluster;
-    network.heal();
-    Object.assign(network.faults, { delayMs: () => 1, breakShare: 0 });
+  heal(): void {
+    [this.#areOver, this.#untilMs] = [true, 0];
+    this.#healings++;
+    this.#healLinks();
+    for (const span of this.#disconnections) if (span.untilMs === Infinity) span.untilMs = this.#world.nowMs;
+    Object.assign(this.#cluster.network.faults, { delayMs: () => 1, breakShare: 0 });
     for (const member of [...this.#paused]) this.#resume(member);
     for (const node of [...this.#broken]) this.kill(node);
     for (const node of [...this.#full]) this.#emptyDisk(node);
@@ -127,13 +162,12 @@ export class Faults {
   /** Ends a process. A later draw starts it again. */
   kill(member: number): void {
     if (this.#down.has(member)) return;
-    this.#kills++;
+    this.#world.mark('crashes');
     this.#down.add(member);
     this.#paused.delete(member);
     this.#broken.delete(member);
     this.#cluster.tell(member, 'IS KILLED');
     this.#cluster.kill(member);
-    this.#died(member);
   }
 
   /** Starts a process again. One disk may be lost meanwhile, while all others work. */
@@ -149,7 +183,7 @@ export class Faults {
 
   #start(member: number): void {
     this.#down.delete(member);
-    this.#cluster.start(member);
+    this.#cluster.restart(member);
   }
 
   /** Interrupts the links of one member, in one direction or in both. */
@@ -157,6 +191,7 @@ export class Faults {
     const { members, network } = this.#cluster;
     const one = this.#anyOf(members);
     const kind = this.#random.integer(3);
+    this.#cutSpan ??= this.#disconnect();
     for (const other of members) {
       if (other === one) continue;
       if (kind !== 1) network.cut(hostOf(one), hostOf(other));
@@ -167,6 +202,7 @@ export class Faults {
   #pause(member: number): void {
     if (this.#down.has(member) || this.#paused.has(member)) return;
     this.#paused.add(member);
+    this.#disconnect(PAUSE_MS_MAX);
     this.#cluster.tell(member, 'STANDS STILL');
     this.#cluster.pause(member);
     this.#later(PAUSE_MS_MAX, () => this.#resume(member));
@@ -202,13 +238,26 @@ export class Faults {
     const byMs = this.#random.integer(2 * CLOCK_STEP_MS_MAX) - CLOCK_STEP_MS_MAX;
     this.#cluster.tell(node, `THE CLOCK IS SET BY ${byMs} MS`);
     this.#cluster.stepClock(node, byMs);
+    this.#disconnect(CLOCK_STEP_MS_MAX);
+  }
+
+  #healLinks(): void {
+    this.#cluster.network.heal();
+    if (this.#cutSpan !== undefined) this.#cutSpan.untilMs = this.#world.nowMs;
+    this.#cutSpan = undefined;
+  }
+
+  #disconnect(forMs = Infinity): OpenSpan {
+    const span = { fromMs: this.#world.nowMs, untilMs: this.#world.nowMs + forMs };
+    this.#disconnections.push(span);
+    return span;
   }
 
   /** Ends a fault at a random time, unless all have ended before. */
   #later(msMax: number, run: () => void): void {
-    const { scheduler } = this.#cluster;
+    const [{ scheduler }, healings] = [this.#cluster, this.#healings];
     scheduler.at(scheduler.elapsedMs() + this.#random.integer(msMax), () => {
-      if (!this.#areOver) run();
+      if (this.#healings === healings) run();
     });
   }
 

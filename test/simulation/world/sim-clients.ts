@@ -29,13 +29,18 @@ import type { GatewayContext } from '../../../broker/src/shell/gateway/service/g
 import { type Refusal, refuse } from '../../../broker/src/shell/gateway/service/refusal.ts';
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
 import { type Outcome, Promises, type SeenJob } from '../../durability/promises.ts';
+import { LEASE_LOST } from './exemptions.ts';
+import type { Faults } from './faults.ts';
 import type { SimBrokers } from './sim-brokers.ts';
 import { SimCall } from './sim-call.ts';
+import type { Part, World } from './world.ts';
 
 /** Time for which a worker gets a job, in milliseconds. */
 export const LEASE_MS = 5_000;
 /** The lease begins when the leader gives the job away. The job arrives at most so much later, in milliseconds. */
 const ARRIVAL_MS_MAX = 1_000;
+/** After a disconnection, members may take each other for dead for so long, in milliseconds. */
+const RECONNECT_MS_MAX = 5_000;
 const MESSAGE_LIFE_MS = 600_000n;
 const JOB_TYPE = 'work';
 /** Most jobs that a poll asks for. */
@@ -68,7 +73,7 @@ export function outcomeOf(result: Result<object>): Outcome {
   return UNKNOWN.has((result as Refusal).code) ? 'unknown' : 'refused';
 }
 
-export class SimClients {
+export class SimClients implements Part {
   /** What was answered. */
   readonly promises = new Promises();
   /** What was seen and must not happen. */
@@ -81,32 +86,37 @@ export class SimClients {
   readonly awaited = new Set<number>();
   readonly #cluster: SimBrokers;
   readonly #random: Random;
-  /** Whether nothing but the death of its gateway can take a job from a worker within its lease. */
-  readonly #areLeasesKept: boolean;
+  readonly #world: World<SimBrokers>;
+  readonly #faults: Faults;
+  readonly #callsOfStep: () => number;
   readonly #held: SeenJob[] = [];
-  /** What waits for an answer of a gateway. Its death ends that. */
-  readonly #waiting = new Map<number, Set<() => void>>();
-  /** The gateway that has given a job away, and the virtual time until nobody else may get it. */
-  readonly #leases = new Map<string, { readonly member: number; readonly untilMs: number }>();
+  /** The gateway that has given a job away, and when it arrived. Only its death frees the job within the lease. */
+  readonly #leases = new Map<string, { readonly member: number; readonly gateway: GatewayContext; readonly fromMs: number }>();
   readonly #labels = new Map<string, number>();
   /** Keys of jobs whose completion was acknowledged. */
   readonly #completed = new Set<string>();
   #label = 0;
   #deployments = 0;
-  #calls = 0;
 
-  constructor(cluster: SimBrokers, random: Random, areLeasesKept: boolean) {
-    this.#cluster = cluster;
-    this.#random = random;
-    this.#areLeasesKept = areLeasesKept;
+  /** `callsOfStep` draws how many clients and workers act in a step. */
+  constructor(world: World<SimBrokers>, faults: Faults, callsOfStep: () => number) {
+    this.#world = world;
+    this.#cluster = world.cluster;
+    this.#random = world.random;
+    this.#faults = faults;
+    this.#callsOfStep = callsOfStep;
   }
 
-  get calls(): number {
-    return this.#calls;
+  act(): void {
+    for (let count = this.#callsOfStep(); count > 0; count--) this.call();
+  }
+
+  heal(): void {
+    this.#world.mark('acknowledged', this.promises.acknowledged);
   }
 
   /** Does what one client or worker would do next. */
-  act(): void {
+  call(): void {
     const draw = this.#random.integer(20);
     const job = this.#held.shift();
     const [label] = this.unpublished;
@@ -116,20 +126,6 @@ export class SimClients {
     else if (draw < 18 && job !== undefined) this.#completeOnceOrTwice(job);
     else if (draw < 19) void this.#stream();
     else void this.#poll();
-  }
-
-  /** A gateway has died, with all its calls. The jobs that it has given away can return to the queue. */
-  died(member: number): void {
-    for (const end of this.#waiting.get(member) ?? []) end();
-    this.#waiting.delete(member);
-    for (const [key, lease] of this.#leases) if (lease.member === member) this.#leases.delete(key);
-  }
-
-  /** Resolves with a reason when a member dies. */
-  death(member: number): Promise<string> {
-    return new Promise((resolve) => {
-      this.#waitingAt(member).add(() => resolve('the broker has died'));
-    });
   }
 
   /** Deploys new versions of both processes. */
@@ -246,11 +242,11 @@ export class SimClients {
     const member = this.#anyMember();
     const gateway = member === undefined ? undefined : this.#cluster.gateway(member);
     if (member === undefined || gateway === undefined) return;
-    this.#calls++;
+    this.#world.mark('commands');
     const call = new SimCall(request, (message) => {
       // The promises of a gateway that was killed go on, and reach nobody.
       if (this.#cluster.gateway(member) !== gateway) return;
-      for (const job of jobsOf(message)) this.#received(seenJob(job), member);
+      for (const job of jobsOf(message)) this.#received(seenJob(job), member, gateway);
     });
     const { scheduler } = this.#cluster;
     const endMs = scheduler.elapsedMs() + this.#random.integer(STREAM_MS_MAX);
@@ -260,13 +256,16 @@ export class SimClients {
     await call.ended;
   }
 
-  #received(job: SeenJob, member: number): void {
-    const nowMs = this.#cluster.scheduler.elapsedMs();
+  #received(job: SeenJob, member: number, gateway: GatewayContext): void {
+    const { nowMs } = this.#world;
     const lease = this.#leases.get(job.key);
-    if (this.#areLeasesKept && lease !== undefined && lease.untilMs > nowMs)
-      this.faults.push(`job ${job.key} of instance ${job.label} went to a second worker ${Math.round(lease.untilMs - nowMs)} ms too early`);
-    this.#leases.set(job.key, { member, untilMs: nowMs + LEASE_MS - ARRIVAL_MS_MAX });
+    this.#leases.set(job.key, { member, gateway, fromMs: nowMs });
     this.#held.push(job);
+    const earlyMs = lease === undefined ? 0 : lease.fromMs + LEASE_MS - ARRIVAL_MS_MAX - nowMs;
+    if (lease === undefined || earlyMs <= 0 || this.#cluster.gateway(lease.member) !== lease.gateway) return;
+    const call = `job ${job.key} of instance ${job.label} went to a second worker ${Math.round(earlyMs)} ms too early`;
+    const spans = this.#faults.disconnections.map(({ fromMs, untilMs }) => ({ fromMs, untilMs: untilMs + RECONNECT_MS_MAX }));
+    if (!this.#world.exempts(LEASE_LOST, call, nowMs, spans)) this.faults.push(call);
   }
 
   /** Makes a call at any gateway that is ready. */
@@ -274,29 +273,20 @@ export class SimClients {
     const member = this.#anyMember();
     const gateway = member === undefined ? undefined : this.#cluster.gateway(member);
     if (member === undefined || gateway === undefined) return Promise.resolve(refuse(status.RESOURCE_EXHAUSTED, 'no gateway is ready'));
-    this.#calls++;
+    this.#world.mark('commands');
     return new Promise((resolve) => {
-      const waiting = this.#waitingAt(member);
-      const end = (): void => resolve(undefined);
-      waiting.add(end);
+      const forget = this.#cluster.onDeath(member, () => resolve(undefined));
       gateway.submit(rpc, request, {
         answer: (result) => {
-          waiting.delete(end);
+          forget();
           resolve(result);
         },
       });
     });
   }
 
-  #waitingAt(member: number): Set<() => void> {
-    const waiting = this.#waiting.get(member) ?? new Set();
-    this.#waiting.set(member, waiting);
-    return waiting;
-  }
-
   #anyMember(): number | undefined {
-    const ready = this.#cluster.members.filter((member) => this.#cluster.gateway(member) !== undefined);
-    return ready[this.#random.integer(ready.length)];
+    return this.#world.anyOf(this.#cluster.ready);
   }
 }
 

@@ -1,9 +1,10 @@
 /** The brokers and gateways of a cluster on simulated machines: everything but the servers for clients. */
 
-import { Assembly } from '../../../broker/src/app/assembly.ts';
+import { Assembly, type Part } from '../../../broker/src/app/assembly.ts';
 import { type Config, resolveConfig } from '../../../broker/src/app/config/config.ts';
 import { type DataFolder, openDataFolder } from '../../../broker/src/app/data-folder.ts';
 import { joinCluster } from '../../../broker/src/app/parts/member.ts';
+import { StartError } from '../../../broker/src/app/start-error.ts';
 import type { Build } from '../../../broker/src/core/protocol/levels.ts';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord } from '../../../broker/src/core/protocol/record.ts';
@@ -22,6 +23,7 @@ import { createSimDisk, type SimDisk } from '../../../broker/src/shell/platform/
 import { createSimNetwork, type SimNetwork } from '../../../broker/src/shell/platform/simulated/sim-network.ts';
 import { createSimPlatform, type SimPlatform } from '../../../broker/src/shell/platform/simulated/sim-platform.ts';
 import { createSimScheduler, type SimScheduler } from '../../../broker/src/shell/platform/simulated/sim-scheduler.ts';
+import type { Machines } from './world.ts';
 
 /** Small segments, so that logs are deleted and followers that are far behind need a snapshot. */
 const SEGMENT_BYTES = 64 * 1024;
@@ -31,6 +33,9 @@ const CLOCK_OFFSET_MS_MAX = 5_000;
 const CLOCK_DRIFT_MAX = 0.001;
 /** Bytes that are left on a full disk. */
 const FULL_DISK_BYTES = 16 * 1024;
+
+/** The reason of a broker that has run, and stops because another timeline has replaced its own. */
+const SUPERSEDED = 'another timeline has replaced this cluster';
 
 /** One machine, with what its processes have left on the disk. */
 interface Machine {
@@ -44,6 +49,8 @@ interface Machine {
   member: ClusterMember | undefined;
   /** What the calls of clients get. Undefined until the process takes calls. */
   gateway: GatewayContext | undefined;
+  /** What waits for an answer of the process. Its death ends that. */
+  readonly waiting: Set<() => void>;
 }
 
 /** All that a machine has stored. */
@@ -54,17 +61,19 @@ export interface SimBrokersOptions {
   /** Gateways without data. */
   readonly gateways: number;
   readonly partitions: number;
-  readonly replicationFactor: number;
+  /** Default: 3. */
+  readonly replicationFactor?: number;
   /** Duration of a sync of any disk, in milliseconds. */
   readonly syncMs: () => number;
-  readonly areClocksWrong: boolean;
+  readonly areClocksWrong?: boolean;
 }
 
-export class SimBrokers {
+export class SimBrokers implements Machines {
+  readonly options: Required<SimBrokersOptions>;
   readonly scheduler: SimScheduler;
   readonly network: SimNetwork;
   /** What the brokers have logged, with the time and their node id. */
-  readonly messages: string[] = [];
+  readonly story: string[];
   /** By member: how far its clock is off, in milliseconds, and its time zone. Both count from its next start on. */
   readonly clockOffsets = new Map<number, number>();
   readonly timeZones = new Map<number, string>();
@@ -76,16 +85,23 @@ export class SimBrokers {
   commandSent: (node: number, command: AnyCommand) => void = () => undefined;
   /** Whether brokers start with `--reset-log-time on`. */
   resetsLogTime = false;
+  /** Further parts of a member. They start when it has joined, before its replicas open. */
+  partsOf: (member: number) => readonly Part[] = () => [];
+  /** Called when a process refuses to start, or stops for good. Returns whether that is expected; then the member is switched off. */
+  refused: (member: number, reason: string) => boolean = () => false;
   /** Members that do not start. */
   readonly switchedOff = new Set<number>();
   readonly #random: Random;
-  readonly #options: SimBrokersOptions;
+  readonly #name: string;
   readonly #machines: readonly Machine[];
 
-  constructor(seed: number, options: SimBrokersOptions) {
+  /** `beside`: another cluster, with which this one shares the time and the story, but no network. */
+  constructor(seed: number, options: SimBrokersOptions, beside?: { readonly cluster: Machines; readonly name: string }) {
     this.#random = createSeededRandom(seed);
-    this.#options = options;
-    this.scheduler = createSimScheduler(createSeededRandom(seed + 1));
+    this.options = { replicationFactor: 3, areClocksWrong: false, ...options };
+    this.#name = beside === undefined ? '' : `${beside.name}-`;
+    this.story = beside?.cluster.story ?? [];
+    this.scheduler = beside?.cluster.scheduler ?? createSimScheduler(createSeededRandom(seed + 1));
     this.network = createSimNetwork(this.scheduler, createSeededRandom(seed + 2));
     const kinds = [...Array<'broker'>(options.brokers).fill('broker'), ...Array<'gateway'>(options.gateways).fill('gateway')];
     this.#machines = kinds.map((kind) => this.#newMachine(kind));
@@ -98,7 +114,12 @@ export class SimBrokers {
 
   /** Numbers of the brokers. */
   get nodes(): readonly number[] {
-    return this.members.slice(0, this.#options.brokers);
+    return this.members.slice(0, this.options.brokers);
+  }
+
+  /** The members that take calls. */
+  get ready(): readonly number[] {
+    return this.members.filter((member) => this.gateway(member) !== undefined);
   }
 
   /** What the calls of clients get at a member. Undefined while it takes none. */
@@ -110,6 +131,18 @@ export class SimBrokers {
   process(member: number): { readonly member: ClusterMember; readonly platform: SimPlatform } | undefined {
     const { member: running, platform } = this.#machine(member);
     return running && platform && { member: running, platform };
+  }
+
+  /** Calls `end` when the process of a member dies. Returns a function that takes that back. */
+  onDeath(member: number, end: () => void): () => void {
+    const { waiting } = this.#machine(member);
+    waiting.add(end);
+    return () => void waiting.delete(end);
+  }
+
+  /** Resolves with a reason when the process of a member dies. */
+  death(member: number): Promise<string> {
+    return new Promise((resolve) => void this.onDeath(member, () => resolve('the broker has died')));
   }
 
   /** Takes a snapshot of the disk of a broker, as a hypervisor does. */
@@ -143,6 +176,11 @@ export class SimBrokers {
     return isProblem(added) ? added.problem : undefined;
   }
 
+  /** Gives the lead of all partitions away, as a broker does that is told to stop. Never resolves when the broker dies. */
+  async handOver(node: number): Promise<void> {
+    await Promise.all([...(this.#machine(node).member?.replicas.byId.values() ?? [])].map((replica) => replica.handOver()));
+  }
+
   /** The state of a partition as events, as its leader has it. Other replicas may be far behind. */
   async state(partitionId: number): Promise<readonly AnyRecord[]> {
     const leads = (partition: Partition): boolean => partition.id === partitionId && partition.status().role === 'leader';
@@ -156,15 +194,30 @@ export class SimBrokers {
     return records;
   }
 
-  /** Starts the process of a member. It becomes ready while virtual time passes. */
-  start(member: number): void {
-    if (this.switchedOff.has(member)) return;
+  /** Starts members, also those that were switched off. They become ready while virtual time passes. */
+  start(...members: readonly number[]): void {
+    for (const member of members) this.switchedOff.delete(member);
+    for (const member of members) this.restart(member);
+  }
+
+  /** Kills members. They stay down until {@link start}, whatever the faults do. */
+  stop(...members: readonly number[]): void {
+    for (const member of members) {
+      this.tell(member, 'IS STOPPED');
+      this.switchedOff.add(member);
+      this.kill(member);
+    }
+  }
+
+  /** What a supervisor does: it starts a member that is neither running nor switched off. */
+  restart(member: number): void {
+    if (this.switchedOff.has(member) || this.#machine(member).platform !== undefined) return;
     const machine = this.#machine(member);
     const { stores } = machine;
     const platform = createSimPlatform(this.scheduler, createSeededRandom(this.#random.uint32()), {
       foundDisk: stores.withDisk(machine.disk),
       network: this.network.machine(hostOf(member)),
-      clock: this.#options.areClocksWrong
+      clock: this.options.areClocksWrong
         ? { offsetMs: this.#random.integer(CLOCK_OFFSET_MS_MAX), drift: this.#random.fraction() * CLOCK_DRIFT_MAX }
         : { offsetMs: this.clockOffsets.get(member) ?? 0 },
     });
@@ -176,12 +229,21 @@ export class SimBrokers {
     const log = (text: string): void => {
       if (isAlive()) this.tell(member, text);
     };
-    const config = this.#config(member);
+    const ended = (error: unknown): void => {
+      if (!isAlive()) return;
+      if (error instanceof StartError && this.refused(member, error.message)) {
+        log(`REFUSES: ${error.message}`);
+        this.stop(member);
+      }
+      // A broker whose disk fails cannot start. It is killed soon, and tries again.
+      else log(`${machine.isDiskBroken ? 'cannot start' : 'FAULT'}: ${error instanceof Error ? error.stack : String(error)}`);
+    };
     const assembly = new Assembly({
-      config,
+      config: this.#config(member),
       platform,
       log: { info: (_, text) => log(text), warn: (_, text) => log(text), error: (_, text) => log(text) },
       controlledClock: undefined,
+      onSuperseded: () => ended(new StartError(SUPERSEDED)),
       // These brokers are in no fleet, so they open no channel.
       openChannel: grpcChannels(platform.timers),
       openPartition: async (options) => {
@@ -196,25 +258,33 @@ export class SimBrokers {
         return opened;
       },
     });
-    const open = async (): Promise<void> => {
-      const folder = machine.kind === 'broker' ? await this.openFolder(platform, config) : undefined;
-      if (!isAlive()) return;
-      const joined = await joinCluster(assembly, folder);
-      if (isAlive()) machine.member = joined;
-      const problem = await joined.openReplicas();
-      if (problem !== undefined) throw new Error(problem.problem);
-      if (isAlive()) machine.gateway = this.#gatewayOf(platform, joined);
-    };
-    // A broker whose disk fails cannot start. It is killed soon, and tries again.
-    open().catch((error: unknown) =>
-      log(`${machine.isDiskBroken ? 'cannot start' : 'FAULT'}: ${error instanceof Error ? error.stack : String(error)}`),
-    );
+    this.#open(member, assembly, platform).catch(ended);
+  }
+
+  #open(member: number, assembly: Assembly, platform: SimPlatform): Promise<void> {
+    const machine = this.#machine(member);
+    let joined: ClusterMember;
+    const parts: readonly Part[] = [
+      async () => {
+        if (machine.kind === 'broker') assembly.provide('folder', await this.openFolder(platform, assembly.environment.config));
+      },
+      async () => void (joined = await joinCluster(assembly, assembly.find('folder'))),
+      () => void (machine.member = joined),
+      ...this.partsOf(member),
+      async () => {
+        const problem = await joined.openReplicas();
+        if (problem !== undefined) throw new StartError(problem.problem);
+      },
+      () => void (machine.gateway = this.#gatewayOf(assembly)),
+    ];
+    // The promises of a process that was killed go on.
+    return assembly.start(parts.map((part) => () => (machine.platform === platform ? part(assembly) : undefined)));
   }
 
   /** Opens the data folder of a broker. Planted bugs replace it. */
   async openFolder(platform: SimPlatform, config: Config): Promise<DataFolder> {
     const folder = await openDataFolder(platform, config, 'simulated');
-    if (isProblem(folder)) throw new Error(folder.problem);
+    if (isProblem(folder)) throw new StartError(folder.problem);
     return folder;
   }
 
@@ -228,6 +298,8 @@ export class SimBrokers {
     machine.disk = machine.disk.crash({ kind, random: this.#random });
     machine.isDiskBroken = false;
     machine.stores = machine.stores.crash((unflushed) => this.#random.integer(unflushed + 1));
+    for (const end of [...machine.waiting]) end();
+    machine.waiting.clear();
   }
 
   /** Stops a process, as SIGSTOP does. Its connections stay open. */
@@ -241,7 +313,14 @@ export class SimBrokers {
     this.network.resume(hostOf(member));
   }
 
-  /** Sets the system time of a machine. */
+  /** From now on, the clock of a machine is off by so many milliseconds. */
+  setClock(member: number, offsetMs: number): void {
+    this.tell(member, `THE CLOCK IS OFF BY ${offsetMs} MS`);
+    this.stepClock(member, offsetMs - (this.clockOffsets.get(member) ?? 0));
+    this.clockOffsets.set(member, offsetMs);
+  }
+
+  /** Moves the system time of a machine, until its next start. */
   stepClock(member: number, byMs: number): void {
     this.#machine(member).platform?.clock.step(byMs);
   }
@@ -267,16 +346,25 @@ export class SimBrokers {
 
   /** Notes what happens to a member. */
   tell(member: number, text: string): void {
-    this.messages.push(`${Math.round(this.scheduler.elapsedMs())} ${member}: ${text}`);
+    this.story.push(`${Math.round(this.scheduler.elapsedMs())} ${this.#name}${member}: ${text}`);
   }
 
-  #gatewayOf({ timers, clock }: SimPlatform, { usable }: ClusterMember): GatewayContext {
-    const options = { cluster: fakeCluster([]), partitions: usable, firstPartitionCount: this.#options.partitions, clock, timers };
+  #gatewayOf(assembly: Assembly): GatewayContext {
+    const { timers, clock } = assembly.environment.platform;
+    const [cluster, archive] = [assembly.find('clusterView') ?? fakeCluster([]), assembly.find('archive')];
+    const options = {
+      cluster,
+      archive,
+      partitions: assembly.get('member').usable,
+      firstPartitionCount: this.options.partitions,
+      clock,
+      timers,
+    };
     return createGatewayContext(options, createSharedAbort().signal);
   }
 
   #newMachine(kind: Machine['kind']): Machine {
-    const disk = createSimDisk({ scheduler: this.scheduler, syncMs: this.#options.syncMs });
+    const disk = createSimDisk({ scheduler: this.scheduler, syncMs: this.options.syncMs });
     return {
       kind,
       disk,
@@ -286,6 +374,7 @@ export class SimBrokers {
       platform: undefined,
       member: undefined,
       gateway: undefined,
+      waiting: new Set(),
     };
   }
 
@@ -296,7 +385,7 @@ export class SimBrokers {
   }
 
   #config(member: number): Config {
-    const { brokers, partitions, replicationFactor } = this.#options;
+    const { brokers, partitions, replicationFactor } = this.options;
     const contactPoints = this.nodes.map((other) => `${hostOf(other)}:1`);
     const size = { clusterSize: String(brokers), partitions: String(partitions), replicationFactor: String(replicationFactor) };
     const nodeId = String(member < brokers ? member : 0);
