@@ -16,6 +16,8 @@ interface PartitionPast {
   readonly complete: CompleteBatches<LogBatch>;
   /** The next position to read; 0 for the first one of the log. */
   next: number;
+  /** The same without the batches that wait for their continuation. */
+  nextWhole: number;
 }
 
 /** A command that was answered, and when, in virtual milliseconds. */
@@ -38,6 +40,7 @@ export class Past {
       for (const batch of read.batches.filter(({ lastPosition }) => lastPosition <= committedPosition)) {
         past.next = batch.lastPosition + 1;
         for (const { body } of past.complete.add(batch, lastEntryOf(batch.body))) past.records.push(...new BatchReader(body).rest());
+        if (past.complete.isWhole) past.nextWhole = past.next;
       }
     }
     reader.close();
@@ -49,6 +52,14 @@ export class Past {
 
   records(partitionId: number): readonly AnyRecord[] {
     return this.#of(partitionId).records;
+  }
+
+  /** The past of a copy of the disks, which goes on by itself. */
+  fork(): Past {
+    const copy = new Past();
+    for (const [id, { records, nextWhole }] of this.#partitions)
+      Object.assign(copy.#of(id), { records: [...records], next: nextWhole, nextWhole });
+    return copy;
   }
 
   /** The past that a restore to these positions begins with. */
@@ -70,7 +81,7 @@ export class Past {
   }
 
   #of(partitionId: number): PartitionPast {
-    const past = this.#partitions.get(partitionId) ?? { records: [], complete: new CompleteBatches(), next: 0 };
+    const past = this.#partitions.get(partitionId) ?? { records: [], complete: new CompleteBatches(), next: 0, nextWhole: 0 };
     this.#partitions.set(partitionId, past);
     return past;
   }

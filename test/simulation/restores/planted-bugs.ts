@@ -1,22 +1,30 @@
 /** Faults of a restore that the simulation must find, each with the invariants that it may break. */
+import { fence } from '../../../broker/src/app/parts/fence.ts';
 import { Timeline } from '../../../broker/src/core/engine/state/timeline.ts';
 import type { AnyCommand, AnyRecord } from '../../../broker/src/core/protocol/record.ts';
+import { Archiver } from '../../../broker/src/shell/downstream/archive/writing/archiver.ts';
+import { BaseSchedule } from '../../../broker/src/shell/downstream/archive/writing/base-schedule.ts';
+import { SoleWriter } from '../../../broker/src/shell/downstream/archive/writing/sole-writer.ts';
 import { Takeover } from '../../../broker/src/shell/downstream/archive/writing/takeover.ts';
 import { RestoredState } from '../../../broker/src/shell/downstream/restore/restored-state.ts';
 import { PartitionLoop } from '../../../broker/src/shell/partition/replica/leader/partition-loop.ts';
-import { type PlantedMember, withMember } from '../planted-member.ts';
-import type { Knobs } from './site.ts';
-import { type RestoresOutcome, runSeed } from './world.ts';
+import { method, type PlantedMember, replacing, withMember } from '../planted-member.ts';
+import type { Bug, Outcome } from '../simulation.ts';
+import { Restorer } from './restorer.ts';
+import { Site } from './site.ts';
+import { type Fixed, runSeed } from './world.ts';
 
-export interface PlantedRestoreBug {
-  readonly name: string;
-  /** The first seed that found it. */
-  readonly seed: number;
-  /** Other failures do not count. */
-  readonly breaks: RegExp;
-  readonly knobs?: Partial<Knobs>;
+export interface PlantedRestoreBug extends Bug {
+  readonly knobs?: Fixed;
   readonly member: PlantedMember;
 }
+
+/** The shortest run: one restore from a folder, without faults and mistakes. */
+const PLAIN: Fixed = {
+  ...{ partitions: 2, restores: 1, isMetered: false, skewMs: 0, crashShare: 0, storeFaultShare: 0 },
+  ...{ wideShare: 0, addsPartition: false, pauseMsMax: 1_500, mistakes: [] },
+};
+const HOURLY = { baseIntervalMs: 3_600_000, keepLogMs: 3_600_000, keepBasesMs: 3_600_000, backlogBytesMax: 2 ** 30 };
 
 const { submitInternal } = PartitionLoop.prototype;
 const { apply, replay } = RestoredState.prototype;
@@ -36,32 +44,99 @@ async function dropFollowUps(this: RestoredState, ...parameters: Parameters<type
   return { ...(await replay.apply(this, parameters)), commands: [] };
 }
 
+/** As a restore that takes the timeline with the newest time stamp. */
+const writtenLast = method(Restorer.prototype, 'sourceOf', async function (sound, point) {
+  if (point.timeline !== undefined) return sound(point);
+  const sources = await Promise.all([...this.pasts.keys()].map((timeline) => sound({ ...point, timeline })));
+  return sources.reduce((newest, source) => (source.newestMs > newest.newestMs ? source : newest));
+});
+
+const ignoringPause = method(BaseSchedule.prototype, 'look', (sound, end) => {
+  const isPaused = Object.getOwnPropertyDescriptor(Timeline.prototype, 'isPaused') ?? {};
+  Object.defineProperty(Timeline.prototype, 'isPaused', { get: () => false });
+  sound(end);
+  Object.defineProperty(Timeline.prototype, 'isPaused', isPaused);
+});
+
 export const plantedBugs: readonly PlantedRestoreBug[] = [
   {
     name: 'a cut by time stamps',
-    seed: 1,
     breaks: /^(never ends|lost or doubled)/,
-    knobs: { skewMs: 1_500 },
+    knobs: { ...PLAIN, partitions: 3, skewMs: 1_500, restores: 2 },
     member: [PartitionLoop.prototype, 'submitInternal', { value: forgetCause }],
   },
-  { name: 'no jump of keys', seed: 1, breaks: /^used twice: key/, member: [RestoredState.prototype, 'apply', { value: keepKeys }] },
+  { name: 'no jump of keys', breaks: /^used twice: key/, knobs: PLAIN, member: [RestoredState.prototype, 'apply', { value: keepKeys }] },
   {
     name: 'a resume records no successor',
-    seed: 1,
     breaks: /^wrong timeline/,
+    knobs: PLAIN,
     member: [Takeover.prototype, 'run', { value: () => Promise.resolve(undefined) }],
   },
-  { name: 'no pause', seed: 1, breaks: /^not paused/, member: [Timeline.prototype, 'isPaused', { get: () => false }] },
+  { name: 'no pause', breaks: /^not paused/, knobs: PLAIN, member: [Timeline.prototype, 'isPaused', { get: () => false }] },
   {
     name: 'follow-up commands behind the cut are dropped',
-    seed: 1,
     breaks: /^never ends: wide/,
-    knobs: { wideShare: 1, skewMs: 0 },
+    knobs: { ...PLAIN, wideShare: 1 },
     member: [RestoredState.prototype, 'replay', { value: dropFollowUps }],
+  },
+  {
+    name: 'the past of a clock that was ahead is the newest',
+    breaks: /^wrong timeline/,
+    knobs: { ...PLAIN, mistakes: ['allClocks'], resetsLogTime: false },
+    member: writtenLast,
+  },
+  { name: 'a rehearsal is the newest', breaks: /^wrong timeline/, knobs: { ...PLAIN, mistakes: ['rehearsal'] }, member: writtenLast },
+  {
+    name: 'a resume ignores brokers that still write',
+    breaks: /^two clusters/,
+    knobs: { ...PLAIN, mistakes: ['formerClusterEarly'] },
+    member: method(Archiver.prototype, 'takeOver', (sound) => sound().then(() => undefined)),
+  },
+  {
+    name: 'replaced brokers do not look at the archive',
+    breaks: /^replaced broker runs/,
+    knobs: { ...PLAIN, mistakes: ['formerClusterLate'] },
+    member: method(Site.prototype, 'partsOf', (sound, node) => sound(node).filter((part) => part !== fence)),
+  },
+  {
+    name: 'a leader does not look for foreign chunks',
+    breaks: /^(clone not noticed|mixed pasts)/,
+    knobs: { ...PLAIN, mistakes: ['clone'] },
+    member: replacing(SoleWriter.prototype, 'checkChunks', () => Promise.resolve()),
+  },
+  {
+    name: 'each leader confirms a backup in its own store',
+    breaks: /^backup not restorable/,
+    knobs: { ...PLAIN, mistakes: ['unmountedArchive'] },
+    member: replacing(Archiver.prototype, 'confirmShared', () => Promise.resolve()),
+  },
+  {
+    name: 'a cut ends at the first record from the future',
+    breaks: /^answer lost/,
+    knobs: { ...PLAIN, mistakes: ['allClocks'], resetsLogTime: true, settings: HOURLY },
+    member: method(Restorer.prototype, 'sourceOf', async (sound, point) => {
+      const source = await sound(point);
+      return { ...source, partitions: source.partitions.map((partition) => ({ ...partition, resetPosition: 0 })) };
+    }),
+  },
+  {
+    name: 'a paused cluster deletes the timeline that it came from',
+    breaks: /^deleted before the resume/,
+    knobs: { ...PLAIN, settings: { ...HOURLY, keepLogMs: 2_000, keepBasesMs: 2_000 }, pauseMsMax: 8_000 },
+    member: ignoringPause,
+  },
+  {
+    name: 'the retention counts by the system clock',
+    breaks: /^deleted early/,
+    knobs: { ...PLAIN, mistakes: ['allClocks'], settings: { ...HOURLY, baseIntervalMs: 2_000 } },
+    member: method(Site.prototype, 'archiverParts', (sound, node, assembly) => {
+      const parts = sound(node, assembly);
+      const nowMs = (): number => parts.platform.clock.nowMs();
+      return { ...parts, platform: { ...parts.platform, clock: { nowMs, monotonicMs: nowMs } } };
+    }),
   },
 ];
 
-export async function runPlanted({ member, knobs, breaks }: PlantedRestoreBug, seed: number): Promise<RestoresOutcome> {
-  const outcome = await withMember(member, () => runSeed(seed, knobs));
-  return breaks.test(outcome.failure) ? outcome : { ...outcome, failure: '' };
+export function runPlanted({ member, knobs }: PlantedRestoreBug, seed: number): Promise<Outcome> {
+  return withMember(member, () => runSeed(seed, knobs));
 }

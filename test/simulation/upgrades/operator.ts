@@ -198,6 +198,7 @@ export class Operator implements Part {
     this.#faults.heal();
     await this.check();
     await world.work(MISTAKE_MS);
+    const hasData = disk === 'own' && cluster.replicas(member).length > 0;
     cluster.stop(member);
     const own = cluster.snapshot(member);
     if (disk === 'empty') cluster.replaceDisk(member);
@@ -205,7 +206,6 @@ export class Operator implements Part {
     cluster.builds.set(member, OLD);
     cluster.refused = (refusing, reason) => refusing === member && reason.includes(`is at feature level ${NEW_LEVEL}`);
     cluster.start(member);
-    const hasData = cluster.nodes.includes(member) && disk === 'own' && own.disk.list('/data/partitions').length > 0;
     for (const endMs = world.nowMs + MISTAKE_MS; world.nowMs < endMs; await world.work()) {
       const running = cluster.process(member)?.member;
       if (running !== undefined && hasData) throw new Error(`an old build is refused: broker ${member} has opened its finalized folder`);

@@ -48,6 +48,7 @@ export const plantedBugs: readonly PlantedUpgradeBug[] = [
   },
   {
     name: 'early answers while open',
+    seed: 2,
     breaks: /^answers agree with the log/,
     knobs: CRASHING,
     member: [Outbox.prototype, 'answersEarly', { get: alsoWhileOpen }],
@@ -67,12 +68,14 @@ export const plantedBugs: readonly PlantedUpgradeBug[] = [
   },
   {
     name: 'early commands for other partitions while open',
+    seed: 2,
     breaks: /^sent commands agree with the log/,
     knobs: { ...CRASHING, partitions: 2 },
     member: replacing(Outbox.prototype, 'execute', sendAtOnce),
   },
   {
     name: 'finalize takes all members for new ones',
+    seed: 2,
     breaks: /^finalize waits for all members/,
     knobs: { ...FORWARD, mistakes: ['earlyFinalize'] },
     member: method(FeatureLevel.prototype, 'builds', (sound) => sound().map((build) => ({ ...build, levelMax: NEW.levels.max }))),
