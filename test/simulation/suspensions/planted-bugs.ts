@@ -39,6 +39,7 @@ export const plantedBugs: readonly PlantedSuspensionBug[] = [
   },
   {
     name: 'the newest held command is released first',
+    knobs: { signalShare: 0.1 },
     breaks: /has handled/,
     member: replacing(Suspensions.prototype, 'firstHeldOf', newestHeldOf),
   },
@@ -55,19 +56,20 @@ export const plantedBugs: readonly PlantedSuspensionBug[] = [
   },
   {
     name: 'the end of an instance drops its held messages',
+    seed: 6,
     knobs: { cancelShare: 0.1 },
     breaks: /neither handled nor published/,
     member: replacing(Suspensions.prototype, 'instanceEnded', dropQueue),
   },
   {
     name: 'a full queue drops signals',
-    knobs: { hasSmallQueues: true, signalShare: 0.3 },
+    knobs: { hasSmallQueues: true, signalShare: 0.1 },
     breaks: /has handled|do not end/,
     member: replacing(heldCommandEvents, 'HELD', holdUnlessFull),
   },
   {
     name: 'a queue with room still refuses',
-    knobs: { hasSmallQueues: true, signalShare: 0.3 },
+    knobs: { hasSmallQueues: true, signalShare: 0.1 },
     breaks: /does not accept a signal/,
     member: replacing(fullQueueCommands, 'ASK', () => undefined),
   },

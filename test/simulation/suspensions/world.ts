@@ -49,7 +49,7 @@ const PROCESSES = ['order', 'shipping'] as const;
 interface Knobs {
   readonly hasSmallQueues: boolean;
   readonly addsPartition: boolean;
-  /** Shares of the steps with a further signal, and with the cancellation of a suspended instance. */
+  /** Shares of the steps with a burst of signals, and with the cancellation of a suspended instance. */
   readonly signalShare: number;
   readonly cancelShare: number;
 }
@@ -121,7 +121,8 @@ class Operators implements Part {
   act(): void {
     const { random } = this.#world;
     const suspended = this.#world.anyOf(this.#keys((checker) => checker.suspended)) ?? 1n;
-    if (random.fraction() < this.#knobs.signalShare) this.#send(broadcastSignal, this.#signal('ping'));
+    // These are under way at once, so some arrive before anybody knows that a queue is full.
+    for (let left = random.fraction() < this.#knobs.signalShare ? 2 * SMALL_QUEUE : 0; left > 0; left--) this.#send(broadcastSignal, this.#signal('ping'));
     if (random.fraction() < this.#knobs.cancelShare) this.#send(cancelProcessInstance, { processInstanceKey: suspended });
     const draw = random.integer(40);
     const processInstanceKey = this.#world.anyOf(this.#keys((checker) => checker.running.keys())) ?? 1n;
