@@ -50,12 +50,14 @@ let draws = 0;
 export const plantedBugs: readonly PlantedOperationBug[] = [
   {
     name: 'every installation gets the same identity',
+    seed: 4,
     story: 'foreignVolume',
     breaks: /^foreign volume refused:/,
     member: eachFolder((folder) => folderWith(folder, { id: 'same' })),
   },
   {
     name: 'folders of an earlier release are not compared',
+    seed: 3,
     story: 'foreignVolumeAtUpgrade',
     breaks: /^foreign volume refused:/,
     member: eachFolder(withoutSamples),
@@ -101,9 +103,9 @@ export const plantedBugs: readonly PlantedOperationBug[] = [
   },
   {
     name: 'a restored cluster uses its terms again',
+    seed: 6,
     story: 'restoreInTurn',
     breaks: /^replicas equal:/,
-    seed: 8,
     member: method(RaftNode.prototype, 'becomeCandidate', (sound) => sound(1)),
   },
   {
@@ -116,14 +118,12 @@ export const plantedBugs: readonly PlantedOperationBug[] = [
     name: 'a sole replica leads without asking',
     story: 'snapshotBeforeGrowth',
     breaks: /^one leader:/,
-    seed: 2,
     member: method(SoleReplicas.prototype, 'outdatedReason', async () => undefined),
   },
   {
     name: 'a leader follows its clock until the next comparison',
     story: 'wrongClock',
     breaks: /^nothing due early:/,
-    seed: 2,
     member: method(ClusterMember.prototype, 'openReplicas', function (sound) {
       const { clocks } = this;
       Object.assign(clocks.clock, { nowMs: () => clocks.nowMs() + Math.max(0, clocks.status().offsetMs ?? 0) });
@@ -140,7 +140,6 @@ export const plantedBugs: readonly PlantedOperationBug[] = [
     name: 'history is deleted by the own clock',
     story: 'wrongClock',
     breaks: /^nothing deleted early:/,
-    seed: 2,
     member: method(TrustedTime.prototype, 'set', (sound) => sound(Number.MAX_SAFE_INTEGER)),
   },
   {

@@ -6,8 +6,8 @@ import { Log } from '../../../broker/src/shell/partition/log/log.ts';
 import type { Replicate } from '../../../broker/src/shell/partition/replica/state/log-and-state.ts';
 import { StateMachine } from '../../../broker/src/shell/partition/replica/state/state-machine.ts';
 import { type PlantedMember, withMember } from '../planted-member.ts';
-import type { Bug } from '../simulation.ts';
-import { type ReplicasOutcome, runSeed } from './world.ts';
+import type { Bug, Outcome } from '../simulation.ts';
+import { runSeed } from './world.ts';
 
 /** A fault, and how it is put in place. */
 export interface PlantedReplicaBug extends Bug {
@@ -55,6 +55,6 @@ export const plantedBugs: readonly PlantedReplicaBug[] = [
   },
 ];
 
-export function runPlanted({ member, replicate }: PlantedReplicaBug, seed: number): Promise<ReplicasOutcome> {
+export function runPlanted({ member, replicate }: PlantedReplicaBug, seed: number): Promise<Outcome> {
   return withMember(member, () => runSeed(seed, replicate));
 }

@@ -9,7 +9,7 @@ testEvent(
   'answered work survives crashes and new leaders',
   1,
   runSeed,
-  (run) => run.acknowledged > 10 && run.crashes > 0 && run.leaders > 1,
+  ({ marks: { acknowledged = 0, crashes = 0, leaders = 0 } = {} }) => acknowledged > 10 && crashes > 0 && leaders > 1,
 );
 
 testPlantedBugs(plantedBugs, runPlanted);

@@ -17,6 +17,8 @@ import {
   deployCommand,
   jobsOf,
 } from '../../durability/simulated-partition.ts';
+import type { Outcome as RunOutcome } from '../simulation.ts';
+import { World } from '../world/world.ts';
 
 /** Virtual time with faults, and the longest time to recover afterwards, in milliseconds. */
 const FAULTS_MS = 10_000;
@@ -33,21 +35,6 @@ const SHARE_MS = 40;
 const LEASE_MS = 5_000;
 /** Jobs of the large instances: more than one step takes, and more bytes than one batch. */
 const MANY_JOBS = 130;
-
-/** What a run has shown. */
-export interface ReplicasOutcome {
-  readonly seed: number;
-  /** The broken promise; empty if there is none. */
-  readonly failure: string;
-  readonly virtualMs: number;
-  readonly commands: number;
-  readonly acknowledged: number;
-  readonly crashes: number;
-  readonly leaders: number;
-  /** Digest of the state at the end: the same seed gives the same. */
-  readonly hash: string;
-  readonly story: readonly string[];
-}
 
 /** How often faults happen in {@link SHARE_MS}. */
 interface Knobs {
@@ -78,12 +65,13 @@ function drawKnobs(random: Random): Knobs {
 }
 
 /** Runs one seed. `replicate` puts a defect into the replication. */
-export async function runSeed(seed: number, replicate?: Replicate): Promise<ReplicasOutcome> {
-  return new World(seed, replicate).run();
+export async function runSeed(seed: number, replicate?: Replicate): Promise<RunOutcome> {
+  return new Group(seed, replicate).run();
 }
 
-class World {
-  readonly #seed: number;
+/** The faults, the clients and the checker of one group. Its machines are no whole brokers, so it shares only the loop. */
+class Group {
+  readonly #world: World;
   readonly #random: Random;
   readonly #knobs: Knobs;
   readonly #group: ReplicaGroup;
@@ -94,8 +82,7 @@ class World {
   #held: SeenJob[] = [];
   #isDeployed = false;
   #label = 0;
-  #commands = 0;
-  #crashes = 0;
+  #stepMs = 0;
   #open = 0;
   /** The machine whose disk was lost, until its new replica votes; 0 when there is none. */
   #joining = 0;
@@ -104,39 +91,25 @@ class World {
   #isChanging = false;
 
   constructor(seed: number, replicate: Replicate | undefined) {
-    this.#seed = seed;
     this.#random = createSeededRandom(seed);
     this.#knobs = drawKnobs(this.#random);
     this.#group = new ReplicaGroup(this.#knobs.size, 0, seed, replicate);
+    const pace = { workMs: () => this.#stepMs, pollMs: SHARE_MS, waitMsMax: RECOVERY_MS_MAX };
+    this.#world = new World({ scheduler: this.#group.scheduler, story: this.#group.messages }, this.#random, pace);
   }
 
-  async run(): Promise<ReplicasOutcome> {
-    const group = this.#group;
-    let failure = '';
-    let hash = '';
-    try {
-      for (const id of group.ids) await group.start(id);
-      while (group.scheduler.elapsedMs() < FAULTS_MS) {
-        const stepMs = Math.floor(STEP_MS_MAX ** this.#random.fraction());
-        await this.#fault(stepMs / SHARE_MS);
-        this.#work();
-        await group.scheduler.runFor(stepMs);
+  run(): Promise<RunOutcome> {
+    const world = this.#world;
+    world.add({ act: () => this.#work(), check: () => this.#check() });
+    return world.run(this.#knobs, async () => {
+      for (const id of this.#group.ids) await this.#group.start(id);
+      while (world.nowMs < FAULTS_MS) {
+        this.#stepMs = Math.floor(STEP_MS_MAX ** this.#random.fraction());
+        // A replica that starts must be awaited.
+        await this.#fault(this.#stepMs / SHARE_MS);
+        await world.work();
       }
-      ({ failure, hash } = await this.#check());
-    } catch (error) {
-      failure = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    }
-    return {
-      seed: this.#seed,
-      failure,
-      virtualMs: group.scheduler.elapsedMs(),
-      commands: this.#commands,
-      acknowledged: this.#promises.acknowledged,
-      crashes: this.#crashes,
-      leaders: group.messages.filter((message) => message.includes('this broker leads')).length,
-      hash,
-      story: [JSON.stringify(this.#knobs), ...group.messages],
-    };
+    });
   }
 
   /** Draws the faults of a step. `length`: that of the step, in {@link SHARE_MS}. */
@@ -160,7 +133,7 @@ class World {
 
   #kill(id: number): void {
     if (this.#down.has(id)) return;
-    this.#crashes++;
+    this.#world.mark('crashes');
     this.#down.add(id);
     this.#group.kill(id, this.#knobs.areOthersTold);
     for (const end of this.#calls.get(id) ?? []) end();
@@ -251,7 +224,7 @@ class World {
     const leaders = this.#group.leaders();
     if (leaders.length === 0) return done('refused', [], '');
     const leader = this.#anyOf(leaders);
-    this.#commands++;
+    this.#world.mark('commands');
     this.#open++;
     const died = new Promise<undefined>((resolve) => this.#onDeath(leader, () => resolve(undefined)));
     const answer = await Promise.race([this.#group.partition(leader).submit(command), died]);
@@ -261,8 +234,8 @@ class World {
     done(outcomeOf(answer), jobsOf(answer), isCreated ? String(answer.record.value.processInstanceKey) : '');
   }
 
-  /** Heals everything, and compares what is there with what was answered. */
-  async #check(): Promise<{ failure: string; hash: string }> {
+  /** Heals everything, and compares what is there with what was answered. Resolves with the digest of the state. */
+  async #check(): Promise<string | undefined> {
     const group = this.#group;
     group.cut(() => false);
     for (const id of [...this.#down]) await this.#start(id);
@@ -272,23 +245,24 @@ class World {
       await group.scheduler.runFor(SHARE_MS);
     }
     await group.scheduler.runFor(RECOVERY_MS_MAX / 2);
-    if (this.#joining > 0) return { failure: `the new replica of machine ${this.#joining} does not vote`, hash: '' };
+    if (this.#joining > 0) throw new Error(`the new replica of machine ${this.#joining} does not vote`);
     const leader = await group.leader(group.ids, SHARE_MS);
-    if (!this.#isDeployed) return { failure: '', hash: '' };
+    if (!this.#isDeployed) return undefined;
     const open = await this.#openJobs(leader);
     const [violation] = this.#promises.violations(open);
-    if (violation !== undefined) return { failure: violation, hash: '' };
+    if (violation !== undefined) throw new Error(violation);
     for (const job of open) {
       const answer = await group.settled(group.partition(leader).submit(completeCommand(job)));
-      if (outcomeOf(answer) !== 'acknowledged')
-        return { failure: `the open job ${job.key} cannot be completed: ${JSON.stringify(answer)}`, hash: '' };
+      if (outcomeOf(answer) !== 'acknowledged') throw new Error(`the open job ${job.key} cannot be completed: ${JSON.stringify(answer)}`);
     }
-    if ((await this.#openJobs(leader)).length > 0) return { failure: 'jobs are open after all were completed', hash: '' };
+    if ((await this.#openJobs(leader)).length > 0) throw new Error('jobs are open after all were completed');
     await group.scheduler.runFor(2000);
     const states = await Promise.all(group.ids.map((id) => group.partition(id).stateHash()));
     const found = new Set(states.map(({ position, hash }) => `${position} ${hash}`));
-    const [hash = ''] = found;
-    return { failure: found.size === 1 ? '' : `the replicas have ${found.size} states: ${[...found].join(', ')}`, hash };
+    if (found.size !== 1) throw new Error(`the replicas have ${found.size} states: ${[...found].join(', ')}`);
+    this.#world.mark('acknowledged', this.#promises.acknowledged);
+    this.#world.mark('leaders', group.messages.filter((message) => message.includes('this broker leads')).length);
+    return [...found].join();
   }
 
   /** All open jobs, after all leases have ended. */

@@ -122,7 +122,8 @@ class Operators implements Part {
     const { random } = this.#world;
     const suspended = this.#world.anyOf(this.#keys((checker) => checker.suspended)) ?? 1n;
     // These are under way at once, so some arrive before anybody knows that a queue is full.
-    for (let left = random.fraction() < this.#knobs.signalShare ? 2 * SMALL_QUEUE : 0; left > 0; left--) this.#send(broadcastSignal, this.#signal('ping'));
+    for (let left = random.fraction() < this.#knobs.signalShare ? 2 * SMALL_QUEUE : 0; left > 0; left--)
+      this.#send(broadcastSignal, this.#signal('ping'));
     if (random.fraction() < this.#knobs.cancelShare) this.#send(cancelProcessInstance, { processInstanceKey: suspended });
     const draw = random.integer(40);
     const processInstanceKey = this.#world.anyOf(this.#keys((checker) => checker.running.keys())) ?? 1n;
