@@ -56,7 +56,10 @@ async function brokenMove() {
   await clusters.until(() => running(clusters, 'c', 'service-task') === 1);
   clusters.cutOff.add('c');
   await clusters.ok(clusters.fleet('a').declareClusterLost({ clusterId: 2 }, {}));
-  const reconnect = (): void => [clusters.cutOff, clusters.unheard].forEach((names) => void names.clear());
+  const reconnect = (): void => {
+    clusters.cutOff.clear();
+    clusters.unheard.clear();
+  };
   const cancelCopy = (problem: string) => {
     expect(problem).toMatch(/cluster 2 at c:1 has copies.*millrace cancel KEY --address c:1.*: \d+$/);
     return clusters.submit('c', 1, 'PROCESS_INSTANCE', 'CANCEL', {}, counterOfKey(BigInt(problem.split(' ').at(-1) ?? '')));

@@ -6,7 +6,7 @@ import { isConfirmed } from '../confirmation.ts';
 import { UsageError } from '../exit.ts';
 import { print, printError, printResult } from '../output.ts';
 import { NO_FLEET, printClusters, printFaults } from './cluster-table.ts';
-import { costOfForce, costOfLoss, costOfParting } from './consequences.ts';
+import { costOfForce, costOfForeign, costOfLoss, costOfParting } from './consequences.ts';
 import { drain } from './drain.ts';
 import { warnOfDeployed } from './foreign-models.ts';
 import { ALLOW_SIGNALS } from './move-run.ts';
@@ -50,6 +50,8 @@ const commands: readonly ClientCommand[] = [
       });
       // A cluster that is in the list already keeps its weight in the first call.
       if (weight !== undefined) await client.setClusterWeight({ clusterId: added.clusterId, weight });
+      if (added.foreign)
+        for (const line of costOfForeign(added.clusterId, options.text('foreignId') !== undefined)) printError(`Warning: ${line}`);
       if (added.foreign) await warnOfDeployed(client, added.clusterId);
       const joining = added.state === 'joining' ? ": it becomes active when it has all deployments, see 'millrace clusters'" : '';
       return done(json, `${added.foreign ? 'foreign ' : ''}cluster ${added.clusterId} is ${added.state}${joining}`, added);

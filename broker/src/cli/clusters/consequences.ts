@@ -49,3 +49,12 @@ export function costOfParting(id: number): readonly string[] {
     'Its timer start events fire beside those of that fleet. Instances that were moving from or to it can run in both.',
   ];
 }
+
+/** `hasGivenId`: the operator has chosen its id, so the proxies may translate its keys. */
+export function costOfForeign(id: number, hasGivenId: boolean): readonly string[] {
+  const keys = `Unless its keys had the id ${id} before, they are translated. Send the proxy no key from before: it would name something in another cluster.`;
+  return [
+    `Business ids and request ids are not checked in cluster ${id}, and the messages that it has buffered reach only its own instances.`,
+    ...(hasGivenId ? [keys] : []),
+  ];
+}

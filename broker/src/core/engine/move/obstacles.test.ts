@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { between, extended, file, tag } from '../../model/testing/bpmn-xml.ts';
 import { clusterOfKey, counterOfKey, partitionOfKey, wireKey } from '../../protocol/key.ts';
+import type { RecordOf } from '../../protocol/record.ts';
 import { ownerOf } from '../../protocol/text-owner.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { instanceRows } from '../../protocol/values/instance-rows.ts';
@@ -170,7 +171,7 @@ test('a suspended instance stays suspended, and gets what was held after its res
 test('a dry run names a deleted version', () => {
   const fleet = new MovingFleet([2, 1], [NEWS]);
   const created = fleet.submit(0, 'PROCESS_INSTANCE_CREATION', 'CREATE', { bpmnProcessId: NEWS, variables: '{"orderId":"a"}' }, 2);
-  const { processDefinitionKey, processInstanceKey } = created?.value as Value<'PROCESS_INSTANCE_CREATION'>;
+  const { processDefinitionKey, processInstanceKey } = (created as RecordOf<'PROCESS_INSTANCE_CREATION'>).value;
   const { fleetId, epoch, homeId } = fleet.list;
   const step = { fleetId, epoch, homeId, deletedKey: processDefinitionKey };
   for (const clusterId of [0, 1]) fleet.submit(clusterId, 'FLEET_COPY', 'APPLY', step);
