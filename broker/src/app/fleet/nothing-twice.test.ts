@@ -1,6 +1,7 @@
 /** What a fleet must not do a second time after a forced home, a released move, or a restart with other flags. */
 import { expect, test } from 'vitest';
 import { counterOfKey } from '../../core/protocol/key.ts';
+import { status } from '../../core/protocol/status.ts';
 import { instanceMove } from '../../core/protocol/values/instance-move.ts';
 import { LinkedClusters, model, problemOf, running, spec, timed } from './linked-clusters.suite.ts';
 
@@ -109,7 +110,8 @@ test.each([
   await clusters.start('b', { clusterId: '1', ...flags });
   const fleet = clusters.fleet('a');
   const refusal = `restart the brokers of cluster 1 with ${cure}`;
-  expect(problemOf(await clusters.run(fleet.foundFleet({ clusters: [spec('a'), spec('b')] }, {})))).toContain(refusal);
+  const founded = await clusters.run(fleet.foundFleet({ clusters: [spec('a'), spec('b')] }, {}));
+  expect(founded).toMatchObject({ code: status.ABORTED, problem: expect.stringContaining(refusal) as string });
   await clusters.ok(fleet.foundFleet({ clusters: [spec('a')] }, {}));
   expect(problemOf(await clusters.run(fleet.addCluster({ cluster: spec('b') }, {})))).toContain(refusal);
   await clusters.start('b', { clusterId: '1', timeZone: 'Etc/UTC', instanceVariablesMib: '256' });

@@ -15,6 +15,7 @@ import type { Clusters } from './clusters.ts';
 import { type Candidate, candidateOf, joinCommand, randomId, refuseSameId, refuseSpec } from './joining.ts';
 import { fleetIdOf, joinProblem, nameOf, otherFleetProblem } from './member-checks.ts';
 import type { OwnCluster } from './own-cluster.ts';
+import { settingsProblem } from './shared-settings.ts';
 
 type Member = Candidate & { readonly seen: Inspection };
 
@@ -99,6 +100,9 @@ async function storeFirstList(clusters: Clusters, candidates: readonly Candidate
       status.FAILED_PRECONDITION,
       'all clusters are foreign, and a fleet needs one of this release: start one, and name it too',
     );
+  // Unlike a failed precondition, this does not stop a proxy. It founds the fleet when the cluster has been restarted.
+  const unlike = members.map(({ seen }) => settingsProblem(seen, home.seen)).find((text) => text !== undefined);
+  if (unlike !== undefined) return refuse(status.ABORTED, unlike);
   const problem = members.map(({ entry, seen }) => joinProblem(entry, seen, home.seen)).find((text) => text !== undefined);
   if (problem !== undefined) return refuse(status.FAILED_PRECONDITION, problem);
   const { id } = home.entry;
