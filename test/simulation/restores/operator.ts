@@ -12,6 +12,8 @@ import { Site } from './site.ts';
 /** Virtual milliseconds: the shortest time with clients in a timeline, and the time until a mistake is noticed. */
 const WORK_MS_MIN = 2_000;
 const MISTAKE_MS = 2_500;
+/** A busy leader looks for foreign chunks every 10 s. */
+const NOTICE_MS_MAX = 12_000;
 /** More than the archive keeps, and less than a message lives. */
 export const AHEAD_MS = 3 * 3_600_000;
 const DAY_MS = 86_400_000;
@@ -40,8 +42,8 @@ export interface OperatorKnobs {
   readonly addsPartition: boolean;
   /** Whether brokers or the store fail while clients work. */
   readonly hasFaults: boolean;
-  /** Longest check of the data before the resume, in milliseconds. */
-  readonly pauseMsMax: number;
+  /** How long the operator checks the data before the resume, in milliseconds. */
+  readonly pauseMs: number;
   /** Whether wrong clocks are corrected by a reset of the log's time, and not by a restore. */
   readonly resetsLogTime: boolean;
   /** Each is made at its first occasion. */
@@ -128,7 +130,8 @@ export class Operator {
     await site.deploy();
     // Workers ask in vain for a while.
     site.load = 'workers';
-    await world.work(world.random.integer(this.#knobs.pauseMsMax));
+    await world.work(world.random.integer(WORK_MS_MIN));
+    await world.pass(this.#knobs.pauseMs);
     const refusal = (line: string): boolean => line.includes(' 2: ') && line.includes('belongs to another cluster');
     if (keepsDisk) await world.until(() => cluster.story.some(refusal), 'not refused: broker 2 has a disk of a former timeline');
     site.load = 'none';
@@ -180,10 +183,8 @@ export class Operator {
     clone.load = 'none';
     if (!keys.some((key) => key.includes('/log/'))) return;
     world.mark('clonesThatWrote');
-    await world.workUntil(
-      () => site.archiveProblems.some((problem) => problem.includes('another past')),
-      'clone not noticed: it has written',
-    );
+    for (const endMs = world.nowMs + NOTICE_MS_MAX; !site.archiveProblems.some((text) => text.includes('another past')); await world.work())
+      if (world.nowMs > endMs) throw new Error('clone not noticed: it has written to the archive');
     const restored = await restorer.write({ to: 'latest', timeline: this.#present }).catch((error: Error) => error);
     if (restored instanceof Error) {
       if (!restored.message.includes('two pasts') || !world.exempts(TWO_PASTS, 'a restore', world.nowMs, [span]))
@@ -257,7 +258,7 @@ export class Operator {
     span.untilMs = world.nowMs;
     await world.work(MISTAKE_MS + this.#knobs.skewMs);
     site.cluster.resetsLogTime = false;
-    this.#wanted = world.random.integer(2) === 0 ? undefined : await restorer.drawTime(span.untilMs + this.#knobs.skewMs);
+    this.#wanted = world.random.integer(4) === 0 ? undefined : await restorer.drawTime(span.untilMs + this.#knobs.skewMs);
   }
 
   /** The machines that were given up run before the resume. */

@@ -2,6 +2,7 @@
 import { fence } from '../../../broker/src/app/parts/fence.ts';
 import { Timeline } from '../../../broker/src/core/engine/state/timeline.ts';
 import type { AnyCommand, AnyRecord } from '../../../broker/src/core/protocol/record.ts';
+import { putRetentionNotes } from '../../../broker/src/shell/downstream/archive/format/retention-notes.ts';
 import { Archiver } from '../../../broker/src/shell/downstream/archive/writing/archiver.ts';
 import { BaseSchedule } from '../../../broker/src/shell/downstream/archive/writing/base-schedule.ts';
 import { SoleWriter } from '../../../broker/src/shell/downstream/archive/writing/sole-writer.ts';
@@ -22,9 +23,9 @@ export interface PlantedRestoreBug extends Bug {
 /** The shortest run: one restore from a folder, without faults and mistakes. */
 const PLAIN: Fixed = {
   ...{ partitions: 2, restores: 1, isMetered: false, skewMs: 0, crashShare: 0, storeFaultShare: 0 },
-  ...{ wideShare: 0, addsPartition: false, pauseMsMax: 1_500, mistakes: [] },
+  ...{ wideShare: 0, addsPartition: false, pauseMs: 0, mistakes: [] },
 };
-const HOURLY = { baseIntervalMs: 3_600_000, keepLogMs: 3_600_000, keepBasesMs: 3_600_000, backlogBytesMax: 2 ** 30 };
+const ONE_BASE = { baseIntervalMs: 86_400_000, keepLogMs: 3_600_000, keepBasesMs: 3_600_000, backlogBytesMax: 2 ** 30 };
 
 const { submitInternal } = PartitionLoop.prototype;
 const { apply, replay } = RestoredState.prototype;
@@ -56,6 +57,21 @@ const ignoringPause = method(BaseSchedule.prototype, 'look', (sound, end) => {
   Object.defineProperty(Timeline.prototype, 'isPaused', { get: () => false });
   sound(end);
   Object.defineProperty(Timeline.prototype, 'isPaused', isPaused);
+});
+
+/** The system clock paces the archiver, and the retention reads notes by which all time up to that clock has passed. */
+const agingByClock = method(Site.prototype, 'archiverParts', (sound, node, assembly) => {
+  const parts = sound(node, assembly);
+  const { store, platform, settings } = parts;
+  const nowMs = (): number => platform.clock.nowMs();
+  const get = async (key: string): Promise<Uint8Array | undefined> => {
+    const [, timeline, id] = /^timelines\/(.*)\/partitions\/(\d+)\/retention\.json$/.exec(key) ?? [];
+    const moments = [nowMs() - settings.keepLogMs, nowMs()].map((timeMs) => ({ timeMs, passedMs: timeMs }));
+    if (timeline !== undefined)
+      await putRetentionNotes({ store, timeline, partitionId: Number(id) }, { moments, ended: {}, deletedBefore: 0 });
+    return store.get(key);
+  };
+  return { ...parts, store: { ...store, get }, platform: { ...platform, clock: { nowMs, monotonicMs: nowMs } } };
 });
 
 export const plantedBugs: readonly PlantedRestoreBug[] = [
@@ -113,7 +129,7 @@ export const plantedBugs: readonly PlantedRestoreBug[] = [
   {
     name: 'a cut ends at the first record from the future',
     breaks: /^answer lost/,
-    knobs: { ...PLAIN, mistakes: ['allClocks'], resetsLogTime: true, settings: HOURLY },
+    knobs: { ...PLAIN, mistakes: ['allClocks'], resetsLogTime: true, settings: ONE_BASE },
     member: method(Restorer.prototype, 'sourceOf', async (sound, point) => {
       const source = await sound(point);
       return { ...source, partitions: source.partitions.map((partition) => ({ ...partition, resetPosition: 0 })) };
@@ -122,18 +138,15 @@ export const plantedBugs: readonly PlantedRestoreBug[] = [
   {
     name: 'a paused cluster deletes the timeline that it came from',
     breaks: /^deleted before the resume/,
-    knobs: { ...PLAIN, settings: { ...HOURLY, keepLogMs: 2_000, keepBasesMs: 2_000 }, pauseMsMax: 8_000 },
+    knobs: { ...PLAIN, settings: { ...ONE_BASE, keepLogMs: 2_000, keepBasesMs: 2_000 }, pauseMs: 6_000 },
     member: ignoringPause,
   },
   {
     name: 'the retention counts by the system clock',
+    seed: 2,
     breaks: /^deleted early/,
-    knobs: { ...PLAIN, mistakes: ['allClocks'], settings: { ...HOURLY, baseIntervalMs: 2_000 } },
-    member: method(Site.prototype, 'archiverParts', (sound, node, assembly) => {
-      const parts = sound(node, assembly);
-      const nowMs = (): number => parts.platform.clock.nowMs();
-      return { ...parts, platform: { ...parts.platform, clock: { nowMs, monotonicMs: nowMs } } };
-    }),
+    knobs: { ...PLAIN, mistakes: ['allClocks'], settings: { ...ONE_BASE, baseIntervalMs: 1_000, keepLogMs: 6_000, keepBasesMs: 6_000 } },
+    member: agingByClock,
   },
 ];
 

@@ -39,10 +39,10 @@ function drawRestores(random: Random): Knobs {
     wideShare: oneOf(0, 0.05, 0.1),
     addsPartition: random.integer(4) === 0,
     restores: oneOf(1, 2),
-    pauseMsMax: oneOf(1_500, 1_500, 8_000),
+    pauseMs: oneOf(0, 0, 6_000),
     resetsLogTime: oneOf(false, true),
     mistakes: MISTAKES.filter(() => random.integer(5) === 0),
-    settings: { baseIntervalMs: oneOf(2_000, 5_000, 3_600_000), keepLogMs, keepBasesMs: keepLogMs, backlogBytesMax: 2 ** 30 },
+    settings: { baseIntervalMs: oneOf(2_000, 5_000, 86_400_000), keepLogMs, keepBasesMs: keepLogMs, backlogBytesMax: 2 ** 30 },
   };
 }
 

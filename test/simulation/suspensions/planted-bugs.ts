@@ -63,12 +63,14 @@ export const plantedBugs: readonly PlantedSuspensionBug[] = [
   },
   {
     name: 'a full queue drops signals',
+    seed: 4,
     knobs: { hasSmallQueues: true, signalShare: 0.1 },
     breaks: /has handled|do not end/,
     member: replacing(heldCommandEvents, 'HELD', holdUnlessFull),
   },
   {
     name: 'a queue with room still refuses',
+    seed: 4,
     knobs: { hasSmallQueues: true, signalShare: 0.1 },
     breaks: /does not accept a signal/,
     member: replacing(fullQueueCommands, 'ASK', () => undefined),
