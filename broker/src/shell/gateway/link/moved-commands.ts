@@ -1,20 +1,18 @@
 /** Lets a gateway reach the instances that have moved to other clusters, so that clients without a proxy keep their keys, too. */
+
 import { entryOf, type FleetList, isLinked } from '../../../core/protocol/fleet-list.ts';
 import { counterOfKey, partitionNumber, partitionOfKey, wireKey } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
-import { ForwardedCommand } from '../../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { Channel } from '../fleet/channel.ts';
+import type { DefinitionKeys } from '../fleet/definition-keys.ts';
 import { forwardMethod } from '../fleet/forward-method.ts';
+import { addToBatch, emptyBatch, encodeCommand, passAnswer } from '../fleet/forwarded-command.ts';
 import { locateAt, locateAtLost } from '../fleet/locate-keys.ts';
-import { onBehalfOfText } from '../service/authorization/on-behalf-of.ts';
 import type { CommandRpc } from '../service/command-rpc.ts';
-import type { OfJob } from '../service/jobs/job-command.ts';
 import type { Locate } from '../service/moved-keys.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
-import { receivedRefusal } from '../service/status-details.ts';
-import type { Requester, WrittenCommand } from '../service/submit.ts';
-import { withKeys } from '../service/with-keys.ts';
+import type { Answered, ForwardOptions } from '../service/submit.ts';
 import type { Clusters } from './clusters.ts';
 
 export class MovedCommands {
@@ -49,30 +47,29 @@ export class MovedCommands {
     clusterId: number,
     rpc: CommandRpc<Request, Response>,
     request: Request,
-    { caller, actor = '' }: Requester,
-  ): Promise<readonly [result: Response | Refusal, written?: WrittenCommand | undefined]> {
+    options: ForwardOptions,
+    answered: Answered<Response>,
+  ): Promise<void> {
     const list = await this.#list();
-    const [entry, forwarded] = [list && entryOf(list, clusterId), rpc.codec];
-    if (entry === undefined || forwarded === undefined)
-      return [refuse(status.UNAVAILABLE, `the process instance has moved to cluster ${clusterId}: send the call there`)];
-    const [own, other] = [partitionNumber(this.#clusters.own.id, 1), partitionNumber(clusterId, 1)];
-    const translate = (key: bigint): bigint => (partitionOfKey(key) === own ? wireKey(other, counterOfKey(key)) : key);
-    const callers = caller === undefined ? [] : [onBehalfOfText(caller)];
-    const command = {
-      ...ForwardedCommand.create({ caller: callers.length, actor }),
-      request: forwarded.request.write(withKeys(request, forwarded.definitionKeys ?? new Set(), translate)),
-      operationReference: forwarded.isOutcome === true ? (request as OfJob).operationReference : undefined,
-    };
-    const { channel } = this.#clusters.remote(entry);
-    const response = await channel.call(forwardMethod, { commands: [command], operations: [forwarded.name ?? rpc.name], callers });
+    const entry = list && entryOf(list, clusterId);
+    if (entry === undefined || rpc.codec === undefined)
+      return answered(refuse(status.UNAVAILABLE, `the process instance has moved to cluster ${clusterId}: send the call there`), undefined);
+    const outgoing = encodeCommand(rpc, request, this.#keysOf(clusterId), options, answered);
+    if (isProblem<Refusal>(outgoing)) return answered(outgoing, undefined);
+    const batch = emptyBatch();
+    addToBatch(batch, 0, outgoing);
+    const response = await this.#clusters.remote(entry).channel.call(forwardMethod, batch);
     const answer = isProblem(response) ? undefined : response.answers[0];
-    if (answer === undefined) {
-      const cause = isProblem(response) ? response.problem : 'its broker is stopping';
-      return [refuse(status.UNAVAILABLE, `cluster ${clusterId}, which has the instance now: ${cause}; the command may still take effect`)];
-    }
-    const { code, problem, statusDetails, isUnwritten, partitionNumber: number, position } = answer;
-    const result =
-      code === status.OK ? forwarded.response.read(answer.response) : { ...receivedRefusal(code, problem, statusDetails), isUnwritten };
-    return [result, number === 0 ? undefined : { partitionNumber: number, position }];
+    if (answer !== undefined) return passAnswer(answer, outgoing.answered);
+    const cause = isProblem(response) ? response.problem : 'its broker is stopping';
+    const problem = `cluster ${clusterId}, which has the instance now: ${cause}; the command may still take effect`;
+    answered(refuse(status.UNAVAILABLE, problem), undefined);
+  }
+
+  /** The caller may name a definition by the key of either cluster. */
+  #keysOf(clusterId: number): DefinitionKeys {
+    const [own, other] = [partitionNumber(this.#clusters.own.id, 1), partitionNumber(clusterId, 1)];
+    const toCluster = (key: bigint): bigint => (partitionOfKey(key) === own ? wireKey(other, counterOfKey(key)) : key);
+    return { isSame: false, toCluster, toFleet: (key) => (partitionOfKey(key) === other ? wireKey(own, counterOfKey(key)) : key) };
   }
 }

@@ -1,4 +1,5 @@
 /** One cluster behind a proxy: its entry in the list, the way to it, its health and its counts. */
+
 import type { ClusterReport } from '@millrace/proto/v1/fleet';
 import type { FleetEntry, FleetList } from '../../../core/protocol/fleet-list.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
@@ -9,14 +10,15 @@ import type { Random } from '../../platform/random.ts';
 import type { Timers } from '../../platform/timers.ts';
 import type { Channel, OpenChannel } from '../fleet/channel.ts';
 import { FORMER_TIMELINE, isPausedProblem, replacementOf } from '../fleet/cures.ts';
+import { type DefinitionKeys, definitionKeysOf } from '../fleet/definition-keys.ts';
 import type { CommandRpc } from '../service/command-rpc.ts';
 import { MethodMetrics } from '../service/gateway-metrics.ts';
 import type { Refusal } from '../service/refusal.ts';
+import type { Answered, ForwardOptions } from '../service/submit.ts';
 import type { ClusterBackend } from './cluster-backend.ts';
 import { HealthJudge } from './cluster-health.ts';
-import type { Answered, ClusterHealth, ForwardOptions, ProxiedCluster } from './clusters.ts';
+import type { ClusterHealth, ProxiedCluster } from './clusters.ts';
 import { CommandWatch, isPrompt, type StallChange } from './command-watch.ts';
-import { type DefinitionKeys, definitionKeysOf } from './definition-keys.ts';
 import { ForeignBackend } from './foreign/foreign-backend.ts';
 import { OwnBackend } from './own-backend.ts';
 import { type Candidate, RAMP_MS } from './shares.ts';

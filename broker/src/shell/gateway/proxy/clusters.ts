@@ -1,30 +1,16 @@
 /** The clusters that a proxy knows. All parts of the proxy reach them through these types. */
 import type { ClusterReport } from '@millrace/proto/v1/fleet';
-import type { Claim } from '../../../core/protocol/claim.ts';
 import type { FleetEntry, FleetList } from '../../../core/protocol/fleet-list.ts';
 import type { Cancel } from '../../platform/timers.ts';
 import type { Channel } from '../fleet/channel.ts';
+import type { DefinitionKeys } from '../fleet/definition-keys.ts';
 import type { CommandRpc } from '../service/command-rpc.ts';
 import type { Refusal } from '../service/refusal.ts';
-import type { Requester, WrittenCommand } from '../service/submit.ts';
-import type { DefinitionKeys } from './definition-keys.ts';
+import type { Answered, ForwardOptions } from '../service/submit.ts';
 import type { ClusterJobs } from './jobs/cluster-jobs.ts';
 
 /** How a proxy judges a cluster. `silent`: it does not answer. `down`: it refuses connections or calls, or is not the cluster of the list. */
 export type ClusterHealth = 'up' | 'silent' | 'down';
-
-/** What goes to a cluster with a command. */
-export interface ForwardOptions extends Requester {
-  /** What the proxy knows about the text of the command. */
-  readonly claim?: Claim | undefined;
-  /** The request as its client has encoded it. It is sent as it is, unless a definition key in it differs in the cluster. */
-  readonly requestBytes?: Buffer | undefined;
-  /** Whether the caller has stopped waiting. The command then goes to no further cluster. */
-  readonly isOver?: boolean;
-}
-
-/** Gets the one answer to a command. A refusal with `isUnwritten` has certainly changed nothing. */
-export type Answered<Response> = (result: Response | Refusal, written: WrittenCommand | undefined) => void;
 
 /** One cluster behind the proxy. The object stays the same while the cluster is in the list. */
 export interface ProxiedCluster {

@@ -4,8 +4,8 @@ import { expect, test } from 'vitest';
 import { partitionNumber, wireKey } from '../../../core/protocol/key.ts';
 import { atEndOfRound } from '../../platform/event-loop.ts';
 import type { Channel } from '../fleet/channel.ts';
+import { definitionKeysOf } from '../fleet/definition-keys.ts';
 import { createProcessInstance } from '../service/commands/create-process-instance.ts';
-import { definitionKeysOf } from './definition-keys.ts';
 import { OwnBackend } from './own-backend.ts';
 
 const ignore = (): void => undefined;

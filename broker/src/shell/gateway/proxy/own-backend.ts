@@ -4,14 +4,13 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { ForwardResponse } from '../../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { CallFailure, Channel } from '../fleet/channel.ts';
+import { type DefinitionKeys } from '../fleet/definition-keys.ts';
+import { encodeCommand, type Outgoing } from '../fleet/forwarded-command.ts';
 import type { CommandRpc } from '../service/command-rpc.ts';
-import type { OfJob } from '../service/jobs/job-command.ts';
-import { type Refusal, refuse } from '../service/refusal.ts';
-import { withKeys } from '../service/with-keys.ts';
+import type { Refusal } from '../service/refusal.ts';
+import type { Answered, ForwardOptions } from '../service/submit.ts';
 import type { ClusterBackend, HealthSigns } from './cluster-backend.ts';
-import type { Answered, ForwardOptions } from './clusters.ts';
-import { type DefinitionKeys } from './definition-keys.ts';
-import { ForwardStream, type Outgoing } from './forward-stream.ts';
+import { ForwardStream } from './forward-stream.ts';
 
 /** Most commands of one cluster without an answer, and most bytes that wait to be sent to it. */
 const OPEN_COMMANDS_MAX = 100_000;
@@ -69,34 +68,13 @@ export class OwnBackend implements ClusterBackend {
     options: ForwardOptions,
     answered: Answered<Response>,
   ): void {
-    const forwarded = rpc.codec;
-    if (forwarded === undefined)
-      return answered(refuse(status.UNIMPLEMENTED, `a proxy does not carry ${rpc.name}: call the cluster at its own address`), undefined);
     if (this.#isOverloaded) {
       const problem = `too many commands wait for cluster ${this.#id}; retry later`;
       return answered({ code: status.RESOURCE_EXHAUSTED, problem, isUnwritten: true }, undefined);
     }
-    const keys = this.#keys;
-    const names = keys.isSame ? undefined : forwarded.definitionKeys;
-    let bytes: Buffer;
-    try {
-      const translated = names === undefined ? request : withKeys(request, names, keys.toCluster);
-      bytes = (translated === request ? options.requestBytes : undefined) ?? forwarded.request.write(translated);
-    } catch (error) {
-      return answered(refuse(status.INVALID_ARGUMENT, `the request is not valid: ${String(error)}`), undefined);
-    }
-    const resultOf = (result: Buffer | Refusal): Response | Refusal => {
-      if (isProblem<Refusal>(result)) return names === undefined ? result : withClientKeys(result, request, names, keys);
-      const response = forwarded.response.read(result);
-      return names === undefined ? response : withKeys(response, names, keys.toFleet);
-    };
-    this.#send({
-      name: forwarded.name ?? rpc.name,
-      request: bytes,
-      operationReference: forwarded.isOutcome === true ? (request as OfJob).operationReference : undefined,
-      options,
-      answered: (result, written) => answered(resultOf(result), written),
-    });
+    const outgoing = encodeCommand(rpc, request, this.#keys, options, answered);
+    if (isProblem<Refusal>(outgoing)) answered(outgoing, undefined);
+    else this.#send(outgoing);
   }
 
   get #isOverloaded(): boolean {
@@ -153,14 +131,4 @@ export class OwnBackend implements ClusterBackend {
     if (this.#triesLeft-- > 0) this.probe();
     else this.#signs.failed(reason);
   }
-}
-
-/** A rejection quotes the keys of the request. */
-function withClientKeys(refusal: Refusal, request: unknown, names: ReadonlySet<string>, keys: DefinitionKeys): Refusal {
-  let { problem } = refusal;
-  withKeys(request, names, (key) => {
-    if (key > 0n) problem = problem.replaceAll(String(keys.toCluster(key)), String(key));
-    return key;
-  });
-  return { ...refusal, problem };
 }

@@ -18,6 +18,7 @@ import type { Requester, Submit } from '../service/submit.ts';
 import { LocalWorkers } from '../service/workers/local-workers.ts';
 import { changeEveryCluster, queryFleet } from './cluster-calls.ts';
 import type { ProxyParts } from './cluster-route.ts';
+import { ClusterSubmission } from './cluster-submission.ts';
 import type { Clusters } from './clusters.ts';
 import { proxyFleet } from './fleet-calls.ts';
 import { fleetCancelFeed } from './fleet-cancel-feed.ts';
@@ -27,7 +28,6 @@ import { FleetTopology } from './fleet-topology.ts';
 import { fleetWorkers } from './fleet-workers.ts';
 import { withForeignClusters } from './foreign/foreign-routing.ts';
 import { FleetJobs } from './jobs/fleet-jobs.ts';
-import { ProxySubmission } from './proxy-submission.ts';
 import { fleetQueries } from './queries/fleet-queries.ts';
 import type { Seed } from './seeds.ts';
 
@@ -64,7 +64,7 @@ export function openProxyService(options: ProxyOptions): ProxyService {
   const workers = new LocalWorkers(ownClock);
   const submit: Submit = (rpc, request, caller, index) => {
     if (rpc.operation === operations.resolveIncident) jobs.endIdleOffers();
-    new ProxySubmission(rpc, context, request, caller, index).start();
+    new ClusterSubmission(rpc, context, request, caller, index).start();
   };
   const startBatch: Repairs['startBatch'] = (head, ...rest) => {
     if (head.operationType === 'RESOLVE_INCIDENT') jobs.endIdleOffers();

@@ -7,7 +7,7 @@ import type { Value } from '../../../core/protocol/value-types.ts';
 import type { CommandRpc } from './command-rpc.ts';
 import type { Locate, Located } from './moved-keys.ts';
 import type { Refusal } from './refusal.ts';
-import type { Requester, WrittenCommand } from './submit.ts';
+import type { Answered, ForwardOptions } from './submit.ts';
 
 export interface ClusterLink {
   /** This cluster, as it serves the others. */
@@ -23,8 +23,9 @@ export interface ClusterLink {
       clusterId: number,
       rpc: CommandRpc<Request, Response>,
       request: Request,
-      requester: Requester,
-    ): Promise<readonly [result: Response | Refusal, written?: WrittenCommand | undefined]>;
+      options: ForwardOptions,
+      answered: Answered<Response>,
+    ): Promise<void>;
   };
   status(): readonly LinkStatus[];
 }

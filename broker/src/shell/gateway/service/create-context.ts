@@ -11,10 +11,10 @@ import type { ClockControl, ClusterView, GatewayContext } from './gateway-contex
 import { GatewayMetrics } from './gateway-metrics.ts';
 import { CanceledJobs, partitionCancelFeed } from './jobs/canceled-jobs.ts';
 import { partitionSources } from './jobs/partition-sources.ts';
+import { PartitionSubmission } from './partition-submission.ts';
 import { queryCluster } from './query-rpc.ts';
 import { clusterRepairs } from './repairs.ts';
 import { Router } from './router.ts';
-import { Submission } from './submit.ts';
 import { clusterWorkers } from './workers/cluster-workers.ts';
 import { LocalWorkers } from './workers/local-workers.ts';
 
@@ -53,7 +53,7 @@ export interface ContextOptions {
 /** Returns what all operations work with. `shuttingDown`: see {@link GatewayContext.shuttingDown}. */
 export function createGatewayContext(options: ContextOptions, shuttingDown: AbortSignal): GatewayContext {
   const context: GatewayContext = {
-    submit: (rpc, request, caller, index) => new Submission(rpc, context, request, caller, index).start(),
+    submit: (rpc, request, caller, index) => new PartitionSubmission(rpc, context, request, caller, index).start(),
     jobSources: partitionSources(options.partitions, () => context),
     canceledJobs: new CanceledJobs(partitionCancelFeed(options.partitions), options.clock),
     repairs: clusterRepairs(() => context),

@@ -12,7 +12,7 @@ import type { LooseFilter } from '../../../downstream/read-model/questions/condi
 import type { Question } from '../../../downstream/read-model/questions/thread-messages.ts';
 import type { PositionToken, QuestionOptions, QuestionProblem, ReadModel } from '../../../downstream/read-model/questions.ts';
 import type { Channel } from '../../../gateway/fleet/channel.ts';
-import { definitionKeysOf } from '../../../gateway/proxy/definition-keys.ts';
+import { definitionKeysOf } from '../../../gateway/fleet/definition-keys.ts';
 import { oldestOf } from '../../../gateway/proxy/queries/change-notices.ts';
 import { askCluster } from '../../../gateway/proxy/queries/cluster-answers.ts';
 import { clusterOfPartition } from '../../../gateway/proxy/queries/coverage.ts';

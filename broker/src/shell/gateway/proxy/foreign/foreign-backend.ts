@@ -1,10 +1,12 @@
 /** The way of a proxy to a cluster that speaks only Zeebe's protocol: commands, probes and jobs. */
+
 import { status } from '../../../../core/protocol/status.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import type { Timers } from '../../../platform/timers.ts';
 import type { CommandRpc } from '../../service/command-rpc.ts';
+import type { Answered, ForwardOptions } from '../../service/submit.ts';
 import type { ClusterBackend, HealthSigns } from '../cluster-backend.ts';
-import type { Answered, ForwardOptions, ProxiedCluster } from '../clusters.ts';
+import type { ProxiedCluster } from '../clusters.ts';
 import type { ClusterJobs } from '../jobs/cluster-jobs.ts';
 import { type CommandParts, runCommand } from './foreign-commands.ts';
 import { ForeignGateway } from './foreign-gateway.ts';

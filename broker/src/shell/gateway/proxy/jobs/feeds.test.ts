@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 import type { FeedRequest } from '../../../../gen/proto/millrace/fleet/v1/job_feed.ts';
 import { atEndOfRound } from '../../../platform/event-loop.ts';
 import type { Channel } from '../../fleet/channel.ts';
+import { definitionKeysOf } from '../../fleet/definition-keys.ts';
 import type { JobSelection } from '../../service/jobs/job-source.ts';
-import { definitionKeysOf } from '../definition-keys.ts';
 import type { Offer } from './cluster-jobs.ts';
 import { Feeds } from './feeds.ts';
 

@@ -3,7 +3,7 @@ import { ActivatedJob } from '@millrace/proto/gateway';
 import { expect, test } from 'vitest';
 import { partitionNumber, wireKey } from '../../../../core/protocol/key.ts';
 import { FeedJob } from '../../../../gen/proto/millrace/fleet/v1/job_feed.ts';
-import { definitionKeysOf } from '../definition-keys.ts';
+import { definitionKeysOf } from '../../fleet/definition-keys.ts';
 import { withFleetKeys } from './job-keys.ts';
 
 const keyIn = (clusterId: number, counter: number): bigint => wireKey(partitionNumber(clusterId, 1), counter);

@@ -3,8 +3,8 @@ import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import { ActivatedJob } from '@millrace/proto/gateway';
 import { counterOfKey, partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import type { FeedJob } from '../../../../gen/proto/millrace/fleet/v1/job_feed.ts';
+import type { DefinitionKeys } from '../../fleet/definition-keys.ts';
 import { withFormKey } from '../../service/jobs/user-task-properties.ts';
-import type { DefinitionKeys } from '../definition-keys.ts';
 
 /** The field `processDefinitionKey` of `ActivatedJob`. */
 const DEFINITION_KEY_FIELD = 6;

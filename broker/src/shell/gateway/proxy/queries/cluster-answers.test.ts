@@ -8,12 +8,12 @@ import type { AnswerSource } from '../../../downstream/read-model/answer-source.
 import { MergedReadModel } from '../../../downstream/read-model/merged-read-model.ts';
 import type { QuestionOptions } from '../../../downstream/read-model/questions.ts';
 import type { StreamListener } from '../../fleet/channel.ts';
+import { definitionKeysOf } from '../../fleet/definition-keys.ts';
 import { Caller } from '../../service/authorization/caller.ts';
 import type { GatewayContext } from '../../service/gateway-context.ts';
 import { answerProxy } from '../../service/proxied/questions.ts';
 import { refuse } from '../../service/refusal.ts';
 import type { Clusters } from '../clusters.ts';
-import { definitionKeysOf } from '../definition-keys.ts';
 import type { ChangeNotices } from './change-notices.ts';
 import { ClusterAnswers } from './cluster-answers.ts';
 

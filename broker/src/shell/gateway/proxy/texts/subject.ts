@@ -15,8 +15,8 @@ export interface Subject {
   readonly isFree: boolean;
 }
 
-/** Undefined: the command has no text, and is no message. */
-export function subjectOf<Request, Response>(rpc: CommandRpc<Request, Response>, request: Request): Subject | undefined {
+/** `routingKey` is that of the command in a cluster. In a fleet, a message also has its ids. */
+export function subjectOf<Request, Response>(rpc: CommandRpc<Request, Response>, request: Request, routingKey: string): Subject {
   const known: object = rpc;
   if (known === publishMessage) return messageSubject(request as PublishMessageRequest, '');
   if (known === publish) {
@@ -27,8 +27,7 @@ export function subjectOf<Request, Response>(rpc: CommandRpc<Request, Response>,
     const correlation = request as v1.CorrelateMessageRequest;
     return { kind: 'correlation', text: textOfMessage(correlation), isFree: correlation.requestId === '' };
   }
-  const text = rpc.textOf?.(request) ?? '';
-  return text === '' ? undefined : { kind: 'creation', text, isFree: false };
+  return { kind: 'creation', text: routingKey, isFree: false };
 }
 
 function messageSubject(message: Pick<PublishMessageRequest, 'correlationKey' | 'messageId'>, requestId: string): Subject {

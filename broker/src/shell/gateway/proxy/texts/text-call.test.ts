@@ -16,7 +16,7 @@ import { correlate } from '../../service/commands/message-commands.ts';
 import { publishMessage } from '../../service/commands/publish-message.ts';
 import { type Refusal, refuse, rejected } from '../../service/refusal.ts';
 import type { ProxiedCluster } from '../clusters.ts';
-import { type Subject, subjectOf } from './subject.ts';
+import { subjectOf } from './subject.ts';
 import { TextCall } from './text-call.ts';
 
 /** Cluster 0 owns it while it is active, and then cluster 1. */
@@ -76,7 +76,9 @@ class Fleet {
     const scheduler = createSimScheduler(createSeededRandom(1));
     const { timers } = createSimPlatform(scheduler, createSeededRandom(2));
     const results: unknown[] = [];
-    new TextCall({ clusters: this, timers }, rpc, request, subjectOf(rpc, request) as Subject, {}).start((result) => results.push(result));
+    new TextCall({ clusters: this, timers }, rpc, request, subjectOf(rpc, request, rpc.textOf?.(request) ?? ''), {}).start((result) =>
+      results.push(result),
+    );
     await scheduler.runFor(5_000);
     expect(results).toHaveLength(1);
     return results[0];

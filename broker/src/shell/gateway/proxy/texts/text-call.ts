@@ -2,6 +2,7 @@
  * Routes a message, or a command with a request id or a business id. The former owners of the text are asked first, and
  * then its owner. See the README beside this file.
  */
+
 import { type Claim, type Verdict, verdictOf } from '../../../../core/protocol/claim.ts';
 import type { FleetList } from '../../../../core/protocol/fleet-list.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
@@ -10,8 +11,8 @@ import { formerOwnersOf, ownerOf } from '../../../../core/protocol/text-owner.ts
 import type { Timers } from '../../../platform/timers.ts';
 import type { CommandRpc } from '../../service/command-rpc.ts';
 import { type Refusal, refuse } from '../../service/refusal.ts';
-import type { WrittenCommand } from '../../service/submit.ts';
-import type { Answered, Clusters, ForwardOptions, ProxiedCluster } from '../clusters.ts';
+import type { Answered, ForwardOptions, WrittenCommand } from '../../service/submit.ts';
+import type { Clusters, ProxiedCluster } from '../clusters.ts';
 import { doubtOf, lackOf, lacksDeployments, subscriptionLackOf } from './readiness.ts';
 import type { Subject } from './subject.ts';
 
