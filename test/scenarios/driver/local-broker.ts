@@ -115,6 +115,7 @@ export function openLocalBroker(options: LocalBrokerOptions = {}): LocalBroker {
     firstPartitionCount: count,
     clock,
     timers,
+    random,
   };
   const context = createGatewayContext({ ...parts, shutdownGraceMs: 0 }, new AbortController().signal);
   return {

@@ -166,7 +166,14 @@ function brokerParts(server: SimServer, address: string, serves: (gateway: Gatew
     const { config, platform, log } = assembly.environment;
     const member = assembly.get('member');
     const cluster = { cluster: assembly.get('clusterView'), partitions: member.usable, firstPartitionCount: config.partitions };
-    const options = { ...cluster, clock: platform.clock, timers: platform.timers, log, ...fleetServices(assembly) };
+    const options = {
+      ...cluster,
+      clock: platform.clock,
+      timers: platform.timers,
+      random: platform.random,
+      log,
+      ...fleetServices(assembly),
+    };
     const gateway = createGatewayContext(options, createSharedAbort().signal);
     addServices(server, gateway);
     serves(gateway);

@@ -350,7 +350,7 @@ export class SimBrokers implements Machines {
   }
 
   #gatewayOf(assembly: Assembly): GatewayContext {
-    const { timers, clock } = assembly.environment.platform;
+    const { timers, clock, random } = assembly.environment.platform;
     const [cluster, archive] = [assembly.find('clusterView') ?? fakeCluster([]), assembly.find('archive')];
     const options = {
       cluster,
@@ -359,6 +359,7 @@ export class SimBrokers implements Machines {
       firstPartitionCount: this.options.partitions,
       clock,
       timers,
+      random,
     };
     return createGatewayContext(options, createSharedAbort().signal);
   }

@@ -50,9 +50,10 @@ export function portOptions(assembly: Assembly): Omit<PortOptions, 'port'> {
 }
 
 function openGrpcPort(assembly: Assembly): Promise<Gateway> {
-  const { config, controlledClock } = assembly.environment;
+  const { config, controlledClock, platform } = assembly.environment;
   const options = {
     ...portOptions(assembly),
+    random: platform.random,
     cluster: assembly.get('clusterView'),
     partitions: assembly.get('member').usable,
     requests: assembly.get('member').requests,

@@ -11,7 +11,8 @@ function rejectionAt(level: number): AnyRecord {
   const partition = new OnePartition();
   partition.run({ valueType: 'PARTITION', intent: 'CONFIGURE', key: -1, value: valueTypes.PARTITION.codec.complete({ level }) });
   const [written] = partition.create({ bpmnProcessId: 'missing' }).records;
-  return decodeRecord(encodeRecord({ ...written, position: 9 } as AnyRecord));
+  if (written === undefined) throw new Error('Expected a rejection, but nothing was written');
+  return decodeRecord(encodeRecord({ ...written, position: 9 }));
 }
 
 test.each([1, 2])('at level %i the text alone is written, and gives the reason', (level) => {

@@ -36,7 +36,7 @@ export type Verdict = keyof typeof VERDICTS;
 /** `epoch`: the era of the partition, if that of the claim is another one. */
 export function verdict(which: Verdict, epoch?: number): Rejection {
   const [name, text] = VERDICTS[which];
-  return rejection('INVALID_STATE', text, epoch === undefined ? { name } : ({ name, epoch } as Reason));
+  return rejection('INVALID_STATE', text, epoch === undefined ? { name } : { name, epoch });
 }
 
 const BY_REASON = new Map<string | undefined, Verdict>(Object.entries(VERDICTS).map(([which, [name]]) => [name, which as Verdict]));

@@ -208,9 +208,7 @@ export function decodeRecord(bytes: Uint8Array): AnyRecord {
  */
 export function readRecord(input: ByteReader, baseAt?: BaseAt, reused?: AnyRecord): AnyRecord {
   const start = input.position;
-  const version = input.byte();
-  if (version > IN_BATCH)
-    throw new RangeError(`Expected a record of version <= ${IN_BATCH}, but found ${version}: written by a newer Millrace`);
+  const version = readVersion(input);
   const flags = input.byte();
   const recordType = RECORD_TYPES[input.byte()] ?? 'EVENT';
   const typeNumber = input.byte();
@@ -276,6 +274,12 @@ export function readRecord(input: ByteReader, baseAt?: BaseAt, reused?: AnyRecor
     value,
   } as AnyRecord;
   return caller === undefined && typedReason === undefined ? record : withRareMembers(record, caller, typedReason);
+}
+
+function readVersion(input: ByteReader): number {
+  const version = input.byte();
+  if (version <= IN_BATCH) return version;
+  throw new RangeError(`Expected a record of version <= ${IN_BATCH}, but found ${version}: written by a newer Millrace`);
 }
 
 function withRareMembers(record: AnyRecord, caller: CommandCaller | undefined, typedReason: Reason | undefined): AnyRecord {

@@ -18,8 +18,8 @@ it('stays within its limit after any number of failures, and begins again after 
   const late = pausesOf(backoff, 2000).slice(3);
   expect(late.every((pauseMs) => pauseMs >= 250 && pauseMs <= 500)).toBe(true);
   expect(new Set(late).size).toBeGreaterThan(100);
-  expect([backoff.failures, backoff.isAtMax]).toEqual([2000, true]);
+  expect(backoff.isAtMax).toBe(true);
   backoff.reset();
-  expect([backoff.failures, backoff.isAtMax]).toEqual([0, false]);
+  expect(backoff.isAtMax).toBe(false);
   expect(backoff.nextMs()).toBeLessThanOrEqual(100);
 });

@@ -21,11 +21,6 @@ export class Backoff {
     this.#random = random;
   }
 
-  /** The pauses since the last success. */
-  get failures(): number {
-    return this.#failures;
-  }
-
   /** Whether the next pause has the highest ceiling. */
   get isAtMax(): boolean {
     return this.#ceilingMs() === this.#limits.maxMs;

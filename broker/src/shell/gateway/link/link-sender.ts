@@ -6,8 +6,10 @@
 import { entryOf, type FleetEntry, isLinked } from '../../../core/protocol/fleet-list.ts';
 import { PARTITIONS_PER_CLUSTER } from '../../../core/protocol/key.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
+import { Backoff } from '../../platform/backoff.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Platform } from '../../platform/platform.ts';
+import { sleep } from '../../platform/timers.ts';
 import type { Fleet, LinkAddress, LinkStatus } from '../service/cluster-link.ts';
 import type { Refusal } from '../service/refusal.ts';
 import { encodeCommand } from './link-codec.ts';
@@ -18,12 +20,11 @@ const QUEUE_BYTES_MAX = 16 * 1024 * 1024;
 const CALL_BYTES = 512 * 1024;
 /** A command that has waited so long is dropped, because its partition repeats it by then. Milliseconds. */
 const WAIT_MS_MAX = 10_000;
-/** Pause after a failure. It doubles from the first to the last one. Milliseconds. */
-const PAUSE_FIRST_MS = 100;
-const PAUSE_LAST_MS = 1_000;
+/** Pauses after a call has failed. The longest ones last a second on average. */
+const PAUSES = { firstMs: 130, maxMs: 1_300 };
 
 export interface LinkSenderParts {
-  readonly platform: Pick<Platform, 'clock' | 'timers'>;
+  readonly platform: Pick<Platform, 'clock' | 'timers' | 'random'>;
   readonly log: Logger;
   /** What the partitions of this broker know of the fleet. */
   fleet(): Fleet | undefined;
@@ -85,15 +86,15 @@ export class LinkSender {
 
   /** After a loss it goes on with empty calls, to notice the return of the partition. */
   async #run(number: number, lane: Lane): Promise<void> {
-    const { log, returned } = this.#parts;
-    let pauseMs = PAUSE_FIRST_MS;
+    const { log, returned, platform } = this.#parts;
+    const backoff = new Backoff(PAUSES, platform.random);
     while (!this.#isClosed && (lane.queue.length > 0 || lane.hasDropped)) {
       const fleet = this.#parts.fleet();
       const entry = fleet && entryOf(fleet.list, lane.clusterId);
       if (fleet === undefined || entry === undefined || !isLinked(entry)) break;
       const refusal = await this.#call(lane, fleet, entry);
       if (refusal === undefined) {
-        pauseMs = PAUSE_FIRST_MS;
+        backoff.reset();
         if (lane.hasDropped && lane.queue.length === 0) {
           lane.hasDropped = false;
           returned();
@@ -101,10 +102,11 @@ export class LinkSender {
         continue;
       }
       lane.counts.failures++;
-      if (pauseMs < PAUSE_LAST_MS && 2 * pauseMs >= PAUSE_LAST_MS)
+      const wasAtMax = backoff.isAtMax;
+      const pauseMs = backoff.nextMs();
+      if (!wasAtMax && backoff.isAtMax)
         log.warn({ cluster: lane.clusterId, partition: lane.partitionId }, `commands for another cluster wait: ${refusal.problem}`);
-      await new Promise<void>((resolve) => void this.#parts.platform.timers.schedule(pauseMs, resolve));
-      pauseMs = Math.min(2 * pauseMs, PAUSE_LAST_MS);
+      await sleep(platform.timers, pauseMs);
       const nowMs = this.#parts.platform.clock.monotonicMs();
       this.#drop(lane, lane.queue.findLastIndex(({ untilMs }) => untilMs <= nowMs) + 1);
     }

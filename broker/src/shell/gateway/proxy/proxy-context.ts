@@ -52,12 +52,12 @@ export interface ProxyService {
 }
 
 export function openProxyService(options: ProxyOptions): ProxyService {
-  const { clock, timers, log, isMultiTenant } = options;
+  const { clock, timers, random, log, isMultiTenant } = options;
   const shuttingDown = createSharedAbort();
   const metrics = new GatewayMetrics();
   const clusters = new FleetClusters(options.seeds, options);
   const topology = new FleetTopology(clusters, timers);
-  const jobs = new FleetJobs({ clusters, timers, clock, metrics, log });
+  const jobs = new FleetJobs({ clusters, timers, random, clock, metrics, log });
   const { readModel, repairs } = fleetQueries(clusters, { timers, metrics, shuttingDown: shuttingDown.signal });
   // Expressions that the proxy evaluates itself see the moves that it has passed on.
   const ownClock = createControlledClock(clock);
@@ -87,6 +87,7 @@ export function openProxyService(options: ProxyOptions): ProxyService {
     // Each cluster refuses for itself.
     isFull: () => false,
     timers,
+    random,
     clock: ownClock,
     metrics,
     commandTimeout: new SameDelay(COMMAND_TIMEOUT_MS, clock, timers),

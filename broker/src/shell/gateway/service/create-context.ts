@@ -4,6 +4,7 @@ import type { PeerRequests } from '../../cluster/peers/peer-requests.ts';
 import type { PartitionList } from '../../partition/replica/partition-list.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
+import { type Random, systemRandom } from '../../platform/random.ts';
 import { SameDelay } from '../../platform/same-delay.ts';
 import type { Timers } from '../../platform/timers.ts';
 import { moveClock } from './admin/clock-move.ts';
@@ -32,6 +33,8 @@ export interface ContextOptions {
   readonly firstPartitionCount: number;
   readonly clock: Clock;
   readonly timers: Timers;
+  /** For jitter. Default: that of the machine. */
+  readonly random?: Random;
   readonly clockControl?: ClockControl | undefined;
   readonly log?: Logger;
   /** Whether requests can name other tenants than the default one. Default: false. */
@@ -62,6 +65,7 @@ export function createGatewayContext(options: ContextOptions, shuttingDown: Abor
     moveClock: (move, requester) => moveClock(move, context, requester),
     isFull: () => context.router.areAllFull,
     timers: options.timers,
+    random: options.random ?? systemRandom,
     clock: options.clock,
     metrics: new GatewayMetrics(),
     cluster: options.cluster,

@@ -9,6 +9,7 @@ import type { ReadModel } from '../../downstream/read-model/questions.ts';
 import type { AddedPartition, MessageMove } from '../../partition/replica/partition-list.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
+import type { Random } from '../../platform/random.ts';
 import type { SameDelay } from '../../platform/same-delay.ts';
 import type { Timers } from '../../platform/timers.ts';
 import type { ClockMove } from './admin/clock-move.ts';
@@ -44,6 +45,7 @@ export interface ServiceContext {
   readonly canceledJobs: CanceledJobs;
   readonly repairs: Repairs;
   readonly timers: Timers;
+  readonly random: Random;
   readonly clock: Clock;
   readonly metrics: GatewayMetrics;
   readonly cluster: TopologyView;

@@ -8,14 +8,15 @@ import { status } from '../../../core/protocol/status.ts';
 import type { Value } from '../../../core/protocol/value-types.ts';
 import { keyLookup } from '../../../core/protocol/values/instance-move.ts';
 import type { Partition } from '../../partition/replica/partition.ts';
-import type { Timers } from '../../platform/timers.ts';
+import { Backoff } from '../../platform/backoff.ts';
+import type { Random } from '../../platform/random.ts';
+import { sleep, type Timers } from '../../platform/timers.ts';
 import { type Operation, operations } from './operations.ts';
 import { type Refusal, recordOrRefusal, refuse } from './refusal.ts';
 import { withKeys } from './with-keys.ts';
 
-/** Pause before the next question about a frozen instance; it doubles. Then the sum of all pauses. Milliseconds. */
-const PAUSE_FIRST_MS = 5;
-const PAUSE_MS_MAX = 250;
+/** The pauses between two lookups of a frozen instance, and their sum in milliseconds. */
+const PAUSES = { firstMs: 5, maxMs: 250 };
 const FROZEN_MS_MAX = 10_000;
 /** Most questions for one command. Each move of the last minutes takes one. */
 const LOOKUPS_MAX = 1_000;
@@ -59,10 +60,16 @@ export function keysOf(request: unknown, first: bigint): readonly bigint[] {
 export async function followKeys<Request>(
   request: Request,
   first: bigint,
-  { locate, timers, isOver }: { readonly locate: Locate; readonly timers: Timers; readonly isOver: () => boolean },
+  {
+    locate,
+    timers,
+    random,
+    isOver,
+  }: { readonly locate: Locate; readonly timers: Timers; readonly random: Random; readonly isOver: () => boolean },
 ): Promise<{ readonly request: Request } | Refusal | undefined> {
   const asked = keysOf(request, first);
   let [keys, waitedMs] = [asked, 0];
+  const backoff = new Backoff(PAUSES, random);
   for (let count = 0; count < LOOKUPS_MAX && waitedMs < FROZEN_MS_MAX && !isOver(); count++) {
     const found = await locate(keys);
     if (isProblem(found)) return unwritten(`the key ${first} may have moved to a place that does not answer: ${found.problem}`);
@@ -73,8 +80,8 @@ export async function followKeys<Request>(
       return { request: withKeys(request, INSTANCE_KEYS, (key) => present.get(key) ?? key) };
     }
     if (found.place === 'LEFT') continue;
-    const pauseMs = Math.min(PAUSE_MS_MAX, waitedMs + PAUSE_FIRST_MS);
-    await new Promise<void>((resolve) => void timers.schedule(pauseMs, resolve));
+    const pauseMs = backoff.nextMs();
+    await sleep(timers, pauseMs);
     waitedMs += pauseMs;
   }
   return unwritten(`the process instance of the key ${first} is moving, and its target has not answered yet: repeat the call`);

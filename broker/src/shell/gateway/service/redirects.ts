@@ -6,17 +6,18 @@
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { redirectedTo } from '../../../core/protocol/redirection.ts';
 import type { Answer, Partition } from '../../partition/replica/partition.ts';
-import type { Timers } from '../../platform/timers.ts';
+import { Backoff } from '../../platform/backoff.ts';
+import type { Random } from '../../platform/random.ts';
+import { sleep, type Timers } from '../../platform/timers.ts';
 import type { Router } from './router.ts';
 
-/** Most times that one command is repeated: for about half a minute. */
+/** Most times that one command is repeated: for about 20 s. */
 const REDIRECTS_MAX = 64;
 /**
  * The first redirection is followed at once. Another one means that the next partition does not know of the
- * change yet, or that messages are on their way to it. Pause before it, in milliseconds; it doubles.
+ * change yet, or that messages are on their way to it. It waits for these pauses.
  */
-const PAUSE_FIRST_MS = 4;
-const PAUSE_MS_MAX = 500;
+const PAUSES = { firstMs: 4, maxMs: 500 };
 
 /** An answer, and the partition that gave it. */
 export interface Answered {
@@ -32,16 +33,16 @@ export function isRedirection(answer: Answer): boolean {
 /** Repeats a command until a partition processes it. `isOver`: whether the caller has stopped waiting. */
 export async function followRedirections(
   first: Answered,
-  { router, timers }: { readonly router: Pick<Router, 'ofId'>; readonly timers: Timers },
+  { router, timers, random }: { readonly router: Pick<Router, 'ofId'>; readonly timers: Timers; readonly random: Random },
   submit: (partition: Partition) => Promise<Answer>,
   isOver: () => boolean,
 ): Promise<Answered> {
   let { partition, answer } = first;
+  const backoff = new Backoff(PAUSES, random);
   for (let redirects = 0; redirects < REDIRECTS_MAX && !isOver(); redirects++) {
     const next = answer.kind === 'record' ? redirectedTo(answer.record) : undefined;
     if (next === undefined) return { partition, answer };
-    const pauseMs = redirects === 0 ? 0 : Math.min(PAUSE_MS_MAX, PAUSE_FIRST_MS * 2 ** (redirects - 1));
-    if (pauseMs > 0) await new Promise<void>((resolve) => void timers.schedule(pauseMs, resolve));
+    if (redirects > 0) await sleep(timers, backoff.nextMs());
     // A new partition may not be known here yet. Then the former one is asked again.
     const found = router.ofId(next);
     if (!isProblem(found)) partition = found;

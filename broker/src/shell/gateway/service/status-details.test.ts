@@ -27,7 +27,8 @@ const tooFast = refuse(status.RESOURCE_EXHAUSTED, 'slow down', { name: 'RATE_LIM
 describe('status details', () => {
   it('are the standard messages', () => {
     const bytes = statusDetails(tooFast, 'slow down') as Buffer;
-    const { details, ...rest } = types['Status']?.deserialize(bytes) as { details: { typeUrl: string; value: Buffer }[] };
+    const decoded: unknown = types['Status']?.deserialize(bytes);
+    const { details, ...rest } = decoded as { details: { typeUrl: string; value: Buffer }[] };
     expect(rest).toEqual({ code: 8, message: 'slow down' });
     expect(details.map(({ typeUrl, value }) => types[typeUrl.replace('type.googleapis.com/google.rpc.', '')]?.deserialize(value))).toEqual([
       { reason: 'RATE_LIMITED', domain: 'millrace.dev', metadata: { retryAfterMs: '61250' } },

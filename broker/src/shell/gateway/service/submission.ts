@@ -109,11 +109,16 @@ export abstract class Submission<Request, Response, Target, Context extends Serv
    * refusal of a search that fails.
    */
   protected async follow(missed: Response | Refusal, written: WrittenCommand | undefined, ifUnknown?: Refusal): Promise<void> {
-    const { repairs, timers } = this.context;
+    const { repairs, timers, random } = this.context;
     const { keyOf } = this.rpc;
     if (keyOf === undefined) return this.end(missed, written);
     this.startTimeout();
-    const found = await followKeys(this.request, keyOf(this.request), { locate: repairs.locate, timers, isOver: () => this.isOver });
+    const found = await followKeys(this.request, keyOf(this.request), {
+      locate: repairs.locate,
+      timers,
+      random,
+      isOver: () => this.isOver,
+    });
     if (this.isOver) return;
     if (isProblem<Refusal>(found)) return this.end(ifUnknown ?? found, undefined);
     const request = found?.request ?? this.request;

@@ -184,9 +184,9 @@ export class MovedTrails {
 
   /** Asks the engines for the present key of a part of a running instance. Undefined: they know no other. */
   async #locate(root: string, key: string): Promise<string | Refusal | undefined> {
-    const { repairs, timers } = this.#context.gateway;
+    const { repairs, timers, random } = this.#context.gateway;
     const isOver = (): boolean => this.#options.signal?.aborted === true;
-    const found = await followKeys({ elementInstanceKey: BigInt(key) }, BigInt(root), { locate: repairs.locate, timers, isOver });
+    const found = await followKeys({ elementInstanceKey: BigInt(key) }, BigInt(root), { locate: repairs.locate, timers, random, isOver });
     if (found === undefined || isProblem<Refusal>(found)) return found;
     const present = String(found.request.elementInstanceKey);
     return present === key ? undefined : present;

@@ -1,4 +1,7 @@
 /** The offer of one kind of demand to one cluster, and what is known about the jobs that wait there. */
+
+import { Backoff } from '../../../platform/backoff.ts';
+import type { Random } from '../../../platform/random.ts';
 import type { Cancel, Timers } from '../../../platform/timers.ts';
 import type { JobSelection } from '../../service/jobs/job-source.ts';
 import type { Refusal } from '../../service/refusal.ts';
@@ -10,14 +13,14 @@ export const OFFER_CREDITS_MAX = 1_000;
 export const ANSWER_TIMEOUT_MS = 250;
 /** Nobody waits longer for the answer of a cluster, ms. */
 export const ANSWER_TIMEOUT_MS_MAX = 1_000;
-/** First and longest pause after an offer has failed, ms. */
-const RETRY_MS_MIN = 100;
-const RETRY_MS_MAX = 2_000;
+/** Pauses after an offer has failed. */
+const RETRY_PAUSES = { firstMs: 100, maxMs: 2_000 };
 
 /** What a lane needs of its demand. */
 export interface LaneHost {
   readonly selection: JobSelection;
   readonly timers: Timers;
+  readonly random: Random;
   nowMs(): number;
   arrived(lane: ClusterLane, jobs: readonly RelayedJob[]): void;
   changed(): void;
@@ -33,7 +36,7 @@ export class ClusterLane implements OfferListener {
   #askedAtMs: number | undefined;
   #responseMs = 0;
   #hasDelivered = false;
-  #retryMs = RETRY_MS_MIN;
+  readonly #backoff: Backoff;
   #cancelPause: Cancel | undefined;
   /** Credits that the cluster has not used. */
   credits = 0;
@@ -49,6 +52,7 @@ export class ClusterLane implements OfferListener {
   constructor(cluster: ClusterJobs, host: LaneHost) {
     this.cluster = cluster;
     this.#host = host;
+    this.#backoff = new Backoff(RETRY_PAUSES, host.random);
   }
 
   get isUsable(): boolean {
@@ -113,17 +117,16 @@ export class ClusterLane implements OfferListener {
     this.hasBacklog = false;
     if (refusal !== undefined && this.refusal === undefined) this.#host.refused(refusal);
     this.refusal = refusal;
-    this.#cancelPause = this.#host.timers.schedule(this.#retryMs, () => {
+    this.#cancelPause = this.#host.timers.schedule(this.#backoff.nextMs(), () => {
       this.#cancelPause = undefined;
       this.#host.changed();
     });
-    this.#retryMs = Math.min(2 * this.#retryMs, RETRY_MS_MAX);
     this.#host.changed();
   }
 
   #responded(isComplete: boolean): void {
     this.refusal = undefined;
-    this.#retryMs = RETRY_MS_MIN;
+    this.#backoff.reset();
     if (this.#askedAtMs === undefined) return;
     const nowMs = this.#host.nowMs();
     this.#responseMs = (this.#responseMs + Math.min(nowMs - this.#askedAtMs, ANSWER_TIMEOUT_MS_MAX)) / 2;

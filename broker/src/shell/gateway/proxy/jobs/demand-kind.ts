@@ -9,6 +9,7 @@
 import type { JobDemand } from '../../../partition/replica/partition.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
+import type { Random } from '../../../platform/random.ts';
 import type { Cancel, Timers } from '../../../platform/timers.ts';
 import type { GatewayMetrics } from '../../service/gateway-metrics.ts';
 import type { JobSelection, SourceSubscription } from '../../service/jobs/job-source.ts';
@@ -28,6 +29,7 @@ const SWEEP_MS = 25;
 
 export interface DemandParts {
   readonly timers: Timers;
+  readonly random: Random;
   readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly metrics: Pick<GatewayMetrics, 'jobs'>;
   readonly log?: Logger | undefined;
@@ -81,6 +83,7 @@ export class DemandKind {
     this.#host = {
       selection,
       timers: parts.timers,
+      random: parts.random,
       nowMs: () => parts.clock.monotonicMs(),
       changed: () => this.#schedule(),
       refused: ({ problem }) => parts.log?.warn({ type: selection.type, caller: selection.caller?.name }, problem),

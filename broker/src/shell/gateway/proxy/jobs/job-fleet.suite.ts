@@ -143,7 +143,7 @@ export interface PollOptions extends Partial<JobSelection> {
 
 export function openJobFleet(clusterCount: number) {
   const scheduler = createSimScheduler(createSeededRandom(1));
-  const time = { timers: createSimTimers(scheduler), clock: createSimClock(scheduler) };
+  const time = { timers: createSimTimers(scheduler), clock: createSimClock(scheduler), random: createSeededRandom(2) };
   const clusters = Array.from({ length: clusterCount }, (_, id) => new JobCluster(id, time));
   const options = { ...time, cluster: { clusterId: 0 } as ClusterView, partitions: new PartitionList(), firstPartitionCount: 1 };
   const base = createGatewayContext(options, new AbortController().signal);

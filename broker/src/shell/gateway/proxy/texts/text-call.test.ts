@@ -74,10 +74,10 @@ class Fleet {
 
   async run<Request>(rpc: CommandRpc<Request, unknown>, request: Request): Promise<unknown> {
     const scheduler = createSimScheduler(createSeededRandom(1));
-    const { timers } = createSimPlatform(scheduler, createSeededRandom(2));
+    const { timers, random } = createSimPlatform(scheduler, createSeededRandom(2));
     const results: unknown[] = [];
-    new TextCall({ clusters: this, timers }, rpc, request, subjectOf(rpc, request, rpc.textOf?.(request) ?? ''), {}).start((result) =>
-      results.push(result),
+    new TextCall({ clusters: this, timers, random }, rpc, request, subjectOf(rpc, request, rpc.textOf?.(request) ?? ''), {}).start(
+      (result) => results.push(result),
     );
     await scheduler.runFor(5_000);
     expect(results).toHaveLength(1);

@@ -8,7 +8,9 @@ import type { FleetList } from '../../../../core/protocol/fleet-list.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { formerOwnersOf, ownerOf } from '../../../../core/protocol/text-owner.ts';
-import type { Timers } from '../../../platform/timers.ts';
+import { Backoff } from '../../../platform/backoff.ts';
+import type { Random } from '../../../platform/random.ts';
+import { sleep, type Timers } from '../../../platform/timers.ts';
 import type { CommandRpc } from '../../service/command-rpc.ts';
 import { type Refusal, refuse } from '../../service/refusal.ts';
 import type { Answered, ForwardOptions, WrittenCommand } from '../../service/submit.ts';
@@ -16,12 +18,14 @@ import type { Clusters, ProxiedCluster } from '../clusters.ts';
 import { doubtOf, lackOf, lacksDeployments, subscriptionLackOf } from './readiness.ts';
 import type { Subject } from './subject.ts';
 
-/** Pauses before a call is routed again because a list or a cluster was out of date, in milliseconds. Then it is refused. */
-const PAUSES_MS = [0, 25, 50, 100, 200, 400, 800];
+/** So often is a call routed again because a list or a cluster was out of date: once at once, then with pauses of about 1.6 s in all. */
+const REPEATS_MAX = 7;
+const PAUSES = { firstMs: 35, maxMs: 1_100 };
 
 interface TextParts {
   readonly clusters: Pick<Clusters, 'list' | 'all' | 'ofId' | 'pick' | 'noneAvailable' | 'refresh'>;
   readonly timers: Timers;
+  readonly random: Random;
 }
 
 interface Outcome<Response> {
@@ -58,14 +62,14 @@ export class TextCall<Request, Response> {
   }
 
   async #run(): Promise<Outcome<Response>> {
-    const { clusters, timers } = this.#parts;
+    const { clusters, timers, random } = this.#parts;
+    const backoff = new Backoff(PAUSES, random);
     for (let attempt = 0; ; attempt++) {
       const { list } = clusters;
       if (list === undefined) return { result: clusters.noneAvailable() };
       const outcome = await (this.#subject.isFree ? this.#sendFree(list, attempt > 0) : this.#sendBound(list));
-      const pauseMs = PAUSES_MS[attempt];
-      if (outcome.isEarly !== true || pauseMs === undefined || this.#options.isOver === true) return outcome;
-      if (pauseMs > 0) await new Promise<void>((resolve) => void timers.schedule(pauseMs, resolve));
+      if (outcome.isEarly !== true || attempt === REPEATS_MAX || this.#options.isOver === true) return outcome;
+      if (attempt > 0) await sleep(timers, backoff.nextMs());
       await clusters.refresh();
     }
   }
