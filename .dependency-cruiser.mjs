@@ -50,7 +50,7 @@ const layers = {
 
   'gateway/service': ['partition/replica', 'cluster', 'downstream/exporters', 'downstream/read-model', 'downstream/archive'],
   'gateway/fleet': ['gateway/service'],
-  'gateway/link': ['cluster/routing', 'cluster/replicas', 'cluster/*', 'downstream/restore', 'gateway'],
+  'gateway/link': ['cluster/clocks', 'cluster/routing', 'cluster/replicas', 'cluster/*', 'downstream/restore', 'gateway'],
   'gateway/proxy': ['partition/replica', 'downstream/read-model', 'gateway/service', 'gateway/fleet'],
 
   'api/wire': [],

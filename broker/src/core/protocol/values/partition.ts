@@ -114,3 +114,9 @@ export const commandDistribution = valueType({
   intents: { STARTED: 0, DISTRIBUTING: 1, ACKNOWLEDGE: 2, ACKNOWLEDGED: 3, FINISHED: 4, RETRY: 5 },
   fields: { partitionId: int(-1), valueType: text(), intent: text(), commandValue: bytes(), partitions: list(int()), retryAt: int(-1) },
 });
+
+/** The options `--instance-variables-mib` and `--instance-elements-max`. Undefined: the default. */
+export interface InstanceLimitOptions {
+  readonly instanceVariablesMib?: number | undefined;
+  readonly instanceElementsMax?: number | undefined;
+}

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { credentials, type ServiceError, status } from '@grpc/grpc-js';
 import { CreateProcessInstanceRequest } from '@millrace/proto/gateway';
-import { CommandsClient, CreateProcessInstancesRequest } from '@millrace/proto/v1/commands';
+import { CommandsClient, CreateProcessInstancesRequest, type CreateProcessInstancesResponse } from '@millrace/proto/v1/commands';
 import { FollowRequest, RecordsClient } from '@millrace/proto/v1/records';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { receivedRefusal } from '../../gateway/service/status-details.ts';
@@ -42,7 +42,11 @@ describe.each<Transport>(['millrace', 'grpc-js'])('%s', (transport) => {
     const [error] = (await once(records.follow(FollowRequest.create({ partitionIds: [9] })).resume(), 'error')) as [ServiceError];
     expect(reasonIn(detailsOf(error))).toEqual({ name: 'UNKNOWN_PARTITION' });
     const request = CreateProcessInstancesRequest.create({ items: [{ instance: { bpmnProcessId: 'p' } }, {}] });
-    const { results } = await unary(commands, commands.createProcessInstances, request);
+    const { results } = await unary<CreateProcessInstancesRequest, CreateProcessInstancesResponse>(
+      commands,
+      commands.createProcessInstances,
+      request,
+    );
     expect(results.map(({ statusDetails }) => reasonIn(statusDetails))).toEqual([{ name: 'DEFINITION_NOT_FOUND' }, undefined]);
   });
 });

@@ -113,11 +113,10 @@ test('another leader after a restart of all neither skips records of start=now n
     flags: { readModel: 'off', exporter: [exporterOf('cluster', '&start=now')] },
   });
   running.push(cluster);
-  const stopAll = async (): Promise<void> => void (await cluster.stopAll());
   const first = await leaderOf(cluster);
   const others = [0, 1, 2].filter((node) => cluster.brokers[node] !== first);
   await publish(first, 'one', 'two');
-  await stopAll();
+  await cluster.stopAll();
   rmSync(join(folder, 'cluster.down'));
   await Promise.all(others.map((node) => cluster.startBroker(node)));
   await publish(await leaderOf(cluster), 'three');

@@ -1,9 +1,9 @@
 /** The flags that change what a model does. In a fleet, that must not depend on the cluster in which an instance runs. */
 import { entryOf, isLinked } from '../../../core/protocol/fleet-list.ts';
 import { FLEET_MEMORY_LEVEL } from '../../../core/protocol/values/fleet.ts';
+import type { InstanceLimitOptions } from '../../../core/protocol/values/partition.ts';
 import { partition } from '../../../core/protocol/values/partition.ts';
 import { isSameZone } from '../../cluster/clocks/clock-majority.ts';
-import type { InstanceLimitOptions } from '../../partition/replica/leader/instance-limits.ts';
 import type { Fleet, Inspection, Settings } from '../service/cluster-link.ts';
 
 const TIME_ZONE = '--time-zone';

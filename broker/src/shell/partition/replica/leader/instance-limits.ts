@@ -1,6 +1,6 @@
 /** The limits of one process instance: as the operator has set them, or as the heap of this broker allows. */
 import { getHeapStatistics } from 'node:v8';
-import { partition } from '../../../../core/protocol/values/partition.ts';
+import { type InstanceLimitOptions, partition } from '../../../../core/protocol/values/partition.ts';
 import type { OpenPartitionOptions } from '../open-options.ts';
 
 const MIB = 1024 * 1024;
@@ -13,12 +13,6 @@ const HEAP_BYTES_PER_ELEMENT = 6 * 1024;
 /** The lowest defaults: one request of the largest size must fit. */
 const DEFAULT_BYTES_MIN = 8 * MIB;
 const DEFAULT_ELEMENTS_MIN = 1_000;
-
-/** The options `--instance-variables-mib` and `--instance-elements-max`. Undefined: the default. */
-export interface InstanceLimitOptions {
-  readonly instanceVariablesMib?: number | undefined;
-  readonly instanceElementsMax?: number | undefined;
-}
 
 /** Returns the limits. A default is lowered where an instance of that size would not fit into the heap. */
 export function instanceLimitsOf(
