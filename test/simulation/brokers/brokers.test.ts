@@ -1,9 +1,15 @@
 /** Runs the brokers of a cluster with clients and faults. Everything that was answered is there, and planted bugs are found. */
+import { expect } from 'vitest';
 import { testEvent, testNewSeeds, testPlantedBugs } from '../seed-tests.ts';
 import { plantedBugs, runPlanted } from './planted-bugs.ts';
 import { runSeed } from './world.ts';
 
-testNewSeeds('brokers', 1, (seed) => runSeed(seed, { isLong: false }));
+testNewSeeds(
+  'brokers',
+  1,
+  (seed) => runSeed(seed, { isLong: false }),
+  ([run]) => expect(run?.marks?.commands).toBeGreaterThan(0),
+);
 
 testEvent(
   'answered work survives while processes die often and partitions are added',

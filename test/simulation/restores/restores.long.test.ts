@@ -1,9 +1,10 @@
 /** Restores simulated clusters at random times. All invariants hold, and planted bugs are found. */
+import { expect } from 'vitest';
 import { testEvent, testNewSeeds, testPlantedBugs } from '../seed-tests.ts';
 import { plantedBugs, runPlanted } from './planted-bugs.ts';
 import { runSeed } from './world.ts';
 
-testNewSeeds('restores', 1, runSeed);
+testNewSeeds('restores', 1, runSeed, ([run]) => expect(run?.marks?.restores).toBeGreaterThan(0));
 
 testEvent(
   'a cluster with differing clocks runs to its end after a rehearsal and its restore',

@@ -1,10 +1,11 @@
 /** Runs clusters whose members change their builds. The invariants hold, and each planted bug is found. */
+import { expect } from 'vitest';
 import { testEvent, testNewSeeds, testPlantedBugs } from '../seed-tests.ts';
 import { MISTAKES } from './operator.ts';
 import { plantedBugs, runPlanted } from './planted-bugs.ts';
 import { runSeed } from './world.ts';
 
-testNewSeeds('upgrades', 1, runSeed);
+testNewSeeds('upgrades', 1, runSeed, ([run]) => expect(run?.marks?.answers).toBeGreaterThan(0));
 
 testEvent(
   'an upgrade ends well although the operator makes every mistake',
