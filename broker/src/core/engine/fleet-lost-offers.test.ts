@@ -55,6 +55,25 @@ test('a message that the lost cluster has taken reaches no second instance, and 
   expect([takers(fleet), offers(fleet)]).toEqual([[1], 0]);
 });
 
+test('an instance that has moved while the cluster with its message was lost gets that message', () => {
+  const fleet = new EngineFleet([1, 1, 1], ['message-catch']);
+  for (const id of [0, 1, 2]) fleet.submit(id, 'PARTITION', 'CONFIGURE', { level: 3 });
+  fleet.change({ 0: 'active', 1: 'active', 2: 'active' });
+  create(fleet, 0);
+  fleet.pass(3);
+  fleet.cut.add(1);
+  fleet.submit(1, 'MESSAGE', 'PUBLISH', { name: 'paid', correlationKey: 'k', timeToLive: TIME_TO_LIVE_S * 1_000 });
+  fleet.change({ 1: 'lost' }, [1]);
+  fleet.pass(40);
+  const [created] = fleet.events('PROCESS_MESSAGE_SUBSCRIPTION', 'CREATING');
+  fleet.submit(0, 'INSTANCE_MOVE', 'MOVE', { clusterId: 2 }, 1, created?.value.processInstanceKey);
+  fleet.pass(40);
+  expect(fleet.events('INSTANCE_MOVE', 'ARRIVED')).toHaveLength(1);
+  activate(fleet);
+  expect(takers(fleet)).toEqual([2]);
+  fleet.checkReplay();
+});
+
 test('the offer ends when the lost cluster is removed', () => {
   const fleet = lostWithOffer(false);
   expect(offers(fleet)).toBe(1);

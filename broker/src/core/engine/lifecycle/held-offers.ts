@@ -53,7 +53,7 @@ export function releaseSubscription(p: Processing, key: number, row: MessageSubs
 
 /** Passes a held offer on to the new subscription of its element, and returns whether there was one. */
 export function renewHeldOffer(p: Processing, newKey: number, request: Value<'MESSAGE_SUBSCRIPTION'>): boolean {
-  for (const key of p.state.messageSubscriptions.offeredAbroadTo(request)) {
+  for (const key of [...p.state.messageSubscriptions.offeredAbroadTo(request), ...heldForMoved(p, request)]) {
     const row = p.state.messageSubscriptions.get(key);
     if (row === undefined || row.value.pairing === request.pairing || row.value.correlationKey !== request.correlationKey) continue;
     const { messageKey, variables } = row.value;
@@ -63,6 +63,21 @@ export function renewHeldOffer(p: Processing, newKey: number, request: Value<'ME
     return true;
   }
   return false;
+}
+
+/**
+ * An element that has moved meanwhile has other keys, and names only those before its last move. So it gets an offer that is held for
+ * any element of its process, once that one's cluster is back.
+ */
+function heldForMoved(p: Processing, request: Value<'MESSAGE_SUBSCRIPTION'>): readonly number[] {
+  if (request.formerKey < 0n) return [];
+  for (const key of p.state.messageSubscriptions.offeredAbroadLike(request)) {
+    const value = p.state.messageSubscriptions.get(key)?.value;
+    if (value?.bpmnProcessId !== request.bpmnProcessId) continue;
+    const pairing = pairingWith(p, clusterOfKey(value.subscriptionKey));
+    if (pairing > 0 && pairing !== value.pairing) return [key];
+  }
+  return [];
 }
 
 /** Takes the place of a repeat. A held offer delays a drain or a change of the routing only while its message lives and its cluster is lost. */

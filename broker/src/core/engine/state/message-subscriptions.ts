@@ -43,6 +43,7 @@ export class MessageSubscriptions {
   /** By correlation. Those of one process lie together. */
   readonly #free = new OrderedGroups(byProcessAndElement);
   readonly #abroadByElement;
+  readonly #abroadByCorrelation;
   readonly #busy;
   #offeredAbroad = 0;
 
@@ -54,6 +55,7 @@ export class MessageSubscriptions {
       (key, { value }) => dueCommand('MESSAGE_SUBSCRIPTION', 'RETRY', key, value),
     );
     this.#abroadByElement = indexBy(this.table, (row) => (isOfferedAbroad(row) ? elementName(row.value) : undefined));
+    this.#abroadByCorrelation = indexBy(this.table, (row) => (isOfferedAbroad(row) ? correlationOf(row.value) : undefined));
     this.#busy = indexBy(this.table, ({ state, value }) =>
       state === 'CORRELATING' && !value.interrupting ? correlationOf(value) : undefined,
     );
@@ -74,6 +76,11 @@ export class MessageSubscriptions {
   /** Keys of those that are for one element and message name. */
   offeredAbroadTo(element: Name): readonly number[] {
     return this.#abroadByElement.keys(elementName(element));
+  }
+
+  /** Keys of those that have the message name and the correlation key of a request. */
+  offeredAbroadLike(request: Value<'MESSAGE_SUBSCRIPTION'>): Iterable<number> {
+    return this.#abroadByCorrelation.each(correlationOf(request));
   }
 
   /** Keys of the subscriptions that have an offer without an answer, and stay open afterwards. */
