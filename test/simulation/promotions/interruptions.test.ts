@@ -89,6 +89,27 @@ test('in a fleet, a promotion without the archive is refused unless moves are ig
   await until(() => second.process.isReady && first.isFenced);
 });
 
+test('a standby that has missed a promotion follows the new cluster, also while its own command is repeated', async () => {
+  const { fleet, cluster, scheduler, archive, first, second, until } = await followedCluster();
+  const third = new SimSite(fleet.newBroker(cluster, 'forgotten'), archive, 'standby');
+  third.process.start();
+  await until(() => third.standby?.status().state === 'following');
+  third.process.kill();
+  void second.standby?.promote('forced');
+  await until(() => second.process.isReady && first.isFenced);
+  await scheduler.runFor(5_000);
+  // Its first look fails, so each later one is made for a command.
+  third.reachesArchive = false;
+  third.process.start();
+  await scheduler.runFor(500);
+  third.reachesArchive = true;
+  const answers: unknown[] = [];
+  for (let tries = 0; tries < 40 && third.promoted === undefined; tries++, await scheduler.runFor(500))
+    void third.standby?.promote('forced').then((answer) => answers.push(answer));
+  expect(answers[0]).toEqual({ problem: expect.stringContaining('another standby was promoted') });
+  expect(third.promoted?.formerTimeline).toBe(second.promoted?.promotion.successor);
+});
+
 test.each(PROMOTION_MODES)('of two standbys that are promoted at once, one remains: %s', async (mode) => {
   for (let seed = 1; seed <= 5; seed++) {
     const { fleet, cluster, scheduler, archive, first, second, until } = await followedCluster({}, seed);

@@ -211,11 +211,12 @@ export class Standby {
   async #giveWay(copy: ClusterCopy, { successor }: Promotion, mode: PromotionMode | undefined): Promise<true> {
     const timeline = await presentTimeline(this.#archive, successor);
     const mark = await getMark({ store: this.#archive, timeline, partitionId: 1 });
-    if (mode !== undefined || (mark?.restorableMs ?? 0) === 0)
-      throw new RestoreError(
-        `another standby was promoted, or a restored cluster was resumed, on timeline ${timeline}: this one follows it when the archive has its first base`,
-      );
+    const replaced = `another standby was promoted, or a restored cluster was resumed, on timeline ${timeline}`;
+    if ((mark?.restorableMs ?? 0) === 0) throw new RestoreError(`${replaced}: this one follows it when the archive has its first base`);
+    // Also for a command, because repeats of it would leave no step without one.
     await copy.follow(timeline);
+    if (mode !== undefined)
+      throw new RestoreError(`${replaced}: this one follows it. Promote it only if that cluster is to be replaced too`);
     return true;
   }
 
