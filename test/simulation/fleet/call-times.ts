@@ -1,31 +1,31 @@
 /** When the calls of a seed were made, so that an exemption can name a call and a span of time. */
 
-/** Milliseconds since 1970. */
-export interface CallTime {
-  /** Of the first attempt. */
-  readonly sentMs: number;
-  /** Of the first definite answer. */
-  answeredMs?: number;
+/** Milliseconds since 1970 by a right clock. Both ends belong to it. */
+export interface Span {
+  readonly fromMs: number;
+  readonly untilMs: number;
 }
 
-export type BreachKind = 'callLost' | 'jobTwice' | 'messageLost' | 'messageTwice' | 'lockTwice' | 'timerTwice';
+export function instant(atMs: number): Span {
+  return { fromMs: atMs, untilMs: atMs };
+}
 
-/**
- * Whether a broken promise is one that the docs give up. `call`: its name in {@link CallTimes}, or what the engine did by itself.
- * `effectMs`: when it had its effect again.
- */
-export type Excuses = (kind: BreachKind, call: string, effectMs?: number) => boolean;
+export function overlap(one: Span, other: Span): boolean {
+  return one.fromMs <= other.untilMs && other.fromMs <= one.untilMs;
+}
 
 export class CallTimes {
   readonly nowMs: () => number;
-  readonly #times = new Map<string, CallTime>();
+  readonly #times = new Map<string, { readonly sentMs: number; answeredMs?: number }>();
 
   constructor(nowMs: () => number) {
     this.nowMs = nowMs;
   }
 
-  of(call: string): CallTime | undefined {
-    return this.#times.get(call);
+  /** From the first attempt to the first definite answer. Without such an answer, only the first attempt. */
+  of(call: string): readonly Span[] {
+    const time = this.#times.get(call);
+    return time === undefined ? [] : [{ fromMs: time.sentMs, untilMs: time.answeredMs ?? time.sentMs }];
   }
 
   sent(call: string, sentMs = this.nowMs()): void {

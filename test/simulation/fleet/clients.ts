@@ -136,12 +136,18 @@ export class Clients {
     });
   }
 
-  publish(name: 'paid' | 'order', key: string, hasId: boolean): Promise<Ask> {
+  /** Publishes a message without a time to live as soon as its instance is confirmed. Only a healthy fleet promises that it arrives. */
+  async createAndPay(): Promise<void> {
+    const key = `k${this.asks.length}`;
+    if ((await this.create('wait', { key })).outcome === 'acknowledged') await this.publish('paid', key, false, 0n);
+  }
+
+  publish(name: 'paid' | 'order', key: string, hasId: boolean, timeToLive = TIME_TO_LIVE_MS): Promise<Ask> {
     return this.#ask(name === 'paid' ? name : 'ordered', key, hasId, async (label) => {
       const variables = JSON.stringify(name === 'paid' ? { paid: label } : { label, key });
       const id = hasId ? `m${label}` : '';
       const [messageId, requestId] = label % 2 === 0 ? [id, ''] : ['', id];
-      const message = { name, correlationKey: key, timeToLive: TIME_TO_LIVE_MS, variables, messageId };
+      const message = { name, correlationKey: key, timeToLive, variables, messageId };
       const result = await this.#fleet.call(CommandsService.publishMessage, PublishMessageRequest.fromPartial({ message, requestId }));
       return isProblem(result) && result.code === status.ALREADY_EXISTS && hasId ? {} : result;
     });

@@ -1,7 +1,7 @@
 /** What goes wrong in a simulated fleet. Each fault ends by itself, or when all are ended. */
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
 import type { Knobs } from './knobs.ts';
-import { CLIENT_HOST, SITES, type SimFleet } from './sim-fleet.ts';
+import { CLIENT_HOST, SITES, type SimCluster, type SimFleet } from './sim-fleet.ts';
 import type { SimProcess } from './sim-process.ts';
 
 export class Faults {
@@ -41,6 +41,17 @@ export class Faults {
     for (const repair of [...this.#repairs]) repair();
   }
 
+  /** See `Knobs.outage`. Returns a function that brings it back. */
+  takeAway({ brokers, site }: SimCluster): () => void {
+    const fleet = this.#fleet;
+    const { outage } = this.#knobs;
+    const keepsProxy = (process: SimProcess): boolean =>
+      outage === 'cutFromClusters' && fleet.proxies.includes(process) && fleet.siteOf(process.host) === site;
+    const others = fleet.processes.filter((process) => !brokers.includes(process) && !keepsProxy(process));
+    const repair = outage === 'killed' ? this.#stop(brokers, true, true) : this.#cut(brokers, others, true, true);
+    return repair ?? (() => undefined);
+  }
+
   /** Cuts a cluster or a proxy off from another one, or from all. */
   #cutAny(): void {
     const fleet = this.#fleet;
@@ -53,11 +64,11 @@ export class Faults {
     else this.#cut(one, other, direction > 1);
   }
 
-  #cut(senders: readonly SimProcess[], receivers: readonly SimProcess[], isBothWays: boolean): void {
+  #cut(senders: readonly SimProcess[], receivers: readonly SimProcess[], isBothWays: boolean, isHeld = false): () => void {
     const { lines } = this.#fleet.grpc;
     const pairs = senders.flatMap((from) => receivers.map((to) => [from.host, to.host] as const));
     const repairs = pairs.flatMap(([from, to]) => [lines.cut(from, to), ...(isBothWays ? [lines.cut(to, from)] : [])]);
-    this.#last(`CUT ${namesOf(senders)} ${isBothWays ? '<>' : '>'} ${namesOf(receivers)}`, () => {
+    return this.#last(`CUT ${namesOf(senders)} ${isBothWays ? '<>' : '>'} ${namesOf(receivers)}`, isHeld, () => {
       for (const repair of repairs) repair();
     });
   }
@@ -72,27 +83,30 @@ export class Faults {
     session.close(true);
   }
 
-  #stop(processes: readonly SimProcess[]): void {
+  #stop(processes: readonly SimProcess[], kills = this.#random.integer(2) === 0, isHeld = false): (() => void) | undefined {
     const running = processes.filter(({ state }) => state === 'running');
-    if (running.length === 0) return;
-    const [stop, restart] = this.#random.integer(2) === 0 ? (['kill', 'start'] as const) : (['freeze', 'thaw'] as const);
+    if (running.length === 0) return undefined;
+    const [stop, restart] = kills ? (['kill', 'start'] as const) : (['freeze', 'thaw'] as const);
     for (const process of running) process[stop]();
-    this.#last(`${stop.toUpperCase()} ${namesOf(running)}`, () => {
+    return this.#last(`${stop.toUpperCase()} ${namesOf(running)}`, isHeld, () => {
       for (const process of running) process[restart]();
     });
   }
 
-  #last(name: string, end: () => void): void {
+  /** Returns a function that ends the fault. `isHeld`: nothing else ends it. */
+  #last(name: string, isHeld: boolean, end: () => void): () => void {
     const repair = (): void => {
-      if (!this.#repairs.delete(repair)) return;
+      if (!this.#repairs.delete(repair) && !isHeld) return;
       this.#fleet.tell('fault', `end of ${name}`);
       end();
     };
     this.count++;
     this.#fleet.tell('fault', name);
+    if (isHeld) return repair;
     this.#repairs.add(repair);
     const { scheduler } = this.#fleet;
     scheduler.at(scheduler.elapsedMs() + this.#random.integer(this.#knobs.faultMsMax), repair);
+    return repair;
   }
 }
 

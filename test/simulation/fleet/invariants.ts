@@ -4,23 +4,26 @@
  */
 
 import { inspect } from 'node:util';
-import { partitionOfKey } from '../../../broker/src/core/protocol/key.ts';
+import { entryOf, isLinked } from '../../../broker/src/core/protocol/fleet-list.ts';
+import { clusterOfKey, partitionOfKey } from '../../../broker/src/core/protocol/key.ts';
 import type { LocalReplica } from '../../../broker/src/shell/cluster/replicas/local-replicas.ts';
+import { instant } from './call-times.ts';
 import type { Ask, Clients } from './clients.ts';
 import type { Instance } from './logs.ts';
 import { TICKS } from './models.ts';
-import { type MoveEvidence, moveViolation, unfinishedMove } from './move-invariants.ts';
+import { exposureOf, type MoveEvidence, mayCountAgain, mayMiss, moveViolation, unfinishedMove } from './move-invariants.ts';
+import type { SimCluster } from './sim-fleet.ts';
+import { callOf } from './transit-log.ts';
 import type { Workers } from './workers.ts';
 
 export interface Evidence extends MoveEvidence {
   readonly clients: Clients;
   readonly workers: Workers;
-  /** An operator has declared a cluster lost. Texts may be held twice, and what was under way to it may be missing. */
-  readonly wasLost: boolean;
-  /** An operator has forced a home. Timers may fire twice, and deployments that it lacked are deleted. */
-  readonly wasForced: boolean;
+  readonly clusters: readonly SimCluster[];
 }
 
+/** A broker that starts waits so long for a cluster that does not answer, in milliseconds. */
+const START_HOLD_MS = 5_000;
 /** These travel between clusters. */
 const DELIVERED: readonly string[] = ['paid', 'ordered', 'audit'];
 
@@ -54,43 +57,68 @@ const callsCountOnce: Check = (evidence) => {
     const effects = effectsOf(evidence, ask);
     const seen = `${ask.effect} ${ask.label} has led to ${effects.map(describe).join(' and ')}`;
     if (ask.outcome === 'refused' && effects.length > 0) return `refused and done: ${seen}`;
-    // A message that is under way to a lost cluster goes to another one.
-    const mayDouble = evidence.wasLost && (ask.hasId || ask.effect === 'ordered');
-    if (effects.length <= 1 || mayDouble) continue;
-    const lastMs = Math.max(...effects.map(({ startedMs, endedMs }) => (ask.effect === 'paid' ? (endedMs ?? Infinity) : startedMs)));
-    if (!DELIVERED.includes(ask.effect) || !evidence.excuses?.('messageTwice', `call ${ask.label}`, lastMs))
-      return `${nameOfDouble(ask)}: ${seen}`;
+    if (effects.length > 1 && !mayDouble(evidence, ask, effects)) return `${nameOfDouble(ask)}: ${seen}`;
   }
   return undefined;
 };
 
+function mayDouble(evidence: Evidence, { label, effect, hasId }: Ask, effects: readonly Instance[]): boolean {
+  const call = `call ${label}`;
+  const effectsMs = effects.map(({ startedMs, paidMs }) => paidMs ?? startedMs);
+  if (DELIVERED.includes(effect) && mayCountAgain(evidence, call, Math.min(...effectsMs))) return true;
+  const accepted = DELIVERED.includes(effect) ? exposureOf(evidence, call) : effectsMs.map(instant);
+  return (hasId || effect === 'ordered') && evidence.excuses.covers('idTwice', call, accepted);
+}
+
 /** No two instances with one business id run at once, and no two that messages with one key have started. */
-const locksHold: Check = ({ logs, wasLost, excuses }) => {
+const locksHold: Check = ({ logs, excuses }) => {
   const textOf = ({ processId, variables }: Instance): string | undefined =>
     processId === 'ordered' ? variables.key : variables.businessId;
-  for (const instances of wasLost ? [] : [logs.of('plain'), logs.of('ordered')])
+  for (const instances of [logs.of('plain'), logs.of('ordered')])
     for (const one of instances.filter(textOf)) {
       const overlaps = (other: Instance): boolean =>
         other !== one && textOf(other) === textOf(one) && other.startedMs >= one.startedMs && other.startedMs < (one.endedMs ?? Infinity);
-      const other = instances.filter(overlaps).find(({ key, startedMs }) => !excuses?.('lockTwice', `instance ${key}`, startedMs));
+      const isExcused = ({ key, startedMs }: Instance): boolean =>
+        excuses.covers('lockTwice', `instance ${key}`, [instant(startedMs)]) ||
+        excuses.covers('idTwice', `instance ${key}`, [one.startedMs, startedMs].map(instant));
+      const other = instances.filter(overlaps).find((instance) => !isExcused(instance));
       if (other !== undefined) return `text held twice: ${describe(other)} began while ${describe(one)} ran`;
     }
   return undefined;
 };
 
-const signalsComeOnce: Check = ({ logs, excuses }) => {
-  const texts = logs.signals.map(({ partition, variables }) => `partition ${partition} has handled ${variables} twice`);
-  const repeated = texts.find((text, index) => {
-    const signal = texts.indexOf(text) === index ? undefined : logs.signals[index];
-    return signal !== undefined && !excuses?.('messageTwice', `call ${JSON.parse(signal.variables).signal}`, signal.atMs);
+const signalsComeOnce: Check = (evidence) => {
+  const { signals } = evidence.logs;
+  const repeated = signals.find(({ partition, variables }, index) => {
+    const same = signals.filter((other) => other.variables === variables);
+    const isRepeat = signals.findIndex((other) => other.partition === partition && other.variables === variables) < index;
+    return isRepeat && !mayCountAgain(evidence, callOf(variables), same.find((other) => other.partition === partition)?.atMs ?? 0);
   });
-  return repeated && `signal twice: ${repeated}`;
+  return repeated && `signal twice: partition ${repeated.partition} has handled ${repeated.variables} twice`;
 };
 
-const timersStartOnce: Check = ({ logs, wasForced, excuses }) => {
-  const ticks = logs.of('tick').toSorted((one, other) => one.startedMs - other.startedMs);
-  const isTwice = ticks.slice(TICKS).some(({ key, startedMs }) => !excuses?.('timerTwice', `instance ${key}`, startedMs));
-  return isTwice && !wasForced ? `timer twice: a cycle of ${TICKS} has started ${ticks.length} instances` : undefined;
+const timersStartOnce: Check = ({ logs, excuses }) => {
+  const ticks = logs.of('tick');
+  const isExcused = ({ key, startedMs }: Instance): boolean =>
+    excuses.covers('timerTwice', `instance ${key}`, [instant(startedMs)], clusterOfKey(key));
+  const isTwice = ticks.length > TICKS && ticks.filter(isExcused).length < ticks.length - TICKS;
+  return isTwice ? `timer twice: a cycle of ${TICKS} has started ${ticks.length} instances` : undefined;
+};
+
+/** A home that was replaced while it was dead fires no timer before it has heard from the new one, or has waited for it. */
+const formerHomesWait: Check = ({ logs, clusters }) => {
+  const early = logs.of('tick').find(({ key, startedMs }) => {
+    const [broker, ...others] = clusters[clusterOfKey(key)]?.brokers ?? [];
+    const bootMs = broker?.startedAtMs.findLast((atMs) => atMs <= startedMs);
+    const own = logs.lists.at(clusterOfKey(key), startedMs);
+    if (bootMs === undefined || own === undefined || others.length > 0 || startedMs >= bootMs + START_HOLD_MS) return false;
+    const asked = own.clusters.filter((entry) => isLinked(entry) && entry.id !== clusterOfKey(key));
+    return asked.some(({ id }) => {
+      const list = logs.lists.at(id, bootMs);
+      return list !== undefined && list.epoch > own.epoch && entryOf(list, id) !== undefined;
+    });
+  });
+  return early && `timer twice: a former home has started ${describe(early)} right after its own start`;
 };
 
 const versionsHaveOneMeaning: Check = ({ logs, clients, workers }) => {
@@ -110,8 +138,9 @@ const versionsHaveOneMeaning: Check = ({ logs, clients, workers }) => {
   return undefined;
 };
 
-const answersAreRight: Check = ({ clients, workers, excuses }) => {
-  const twice = workers.completedTwice.filter((key) => !excuses?.('jobTwice', `job ${key}`));
+const answersAreRight: Check = (evidence) => {
+  const { clients, workers, times, excuses } = evidence;
+  const twice = workers.completedTwice.filter((key) => !excuses.covers('jobTwice', `job ${key}`, times.of(`job ${key}`)));
   const [fault] = [...clients.faults, ...twice.map((key) => `job ${key} was completed twice`)];
   return fault && `wrong answer: ${fault}`;
 };
@@ -121,11 +150,9 @@ const callsTakeEffect: Check = (evidence) => {
   for (const ask of asksOf(evidence)) {
     if (ask.outcome !== 'acknowledged' || effectsOf(evidence, ask).length > 0) continue;
     const isDelivered = DELIVERED.includes(ask.effect);
-    if (isDelivered && evidence.wasLost) continue;
     const instance = ask.effect === 'paid' ? waiting.find(({ variables }) => variables.key === ask.key) : undefined;
     if (ask.effect === 'paid' && instance === undefined) continue;
-    const kind = isDelivered ? 'messageLost' : 'callLost';
-    if (evidence.excuses?.(kind, `call ${ask.label}`)) continue;
+    if (mayMiss(evidence, isDelivered ? 'messageLost' : 'callLost', `call ${ask.label}`)) continue;
     if (instance !== undefined) return `message lost: message ${ask.label} does not reach ${describe(instance)}`;
     return `${isDelivered ? 'start lost' : 'create lost'}: ${ask.effect} ${ask.label} ${ask.key} has no instance`;
   }
@@ -143,9 +170,12 @@ const jobsEnd: Check = ({ logs, workers }) => {
   return `${name}: job ${open.job.key} of ${describe(open)}`;
 };
 
-const timersStart: Check = ({ logs }) => {
+/** A former site may have started an instance, and told the others of it. */
+const timersStart: Check = ({ logs, clusters, excuses }) => {
   const { length } = logs.of('tick');
-  return length < TICKS ? `timer lost: a cycle of ${TICKS} has started ${length} instances` : undefined;
+  const mayLack = ({ id }: SimCluster): boolean =>
+    logs.lists.copiedFirings(id).filter((span, index) => excuses.covers('timerLost', `firing ${index}`, [span])).length >= TICKS - length;
+  return length >= TICKS || clusters.some(mayLack) ? undefined : `timer lost: a cycle of ${TICKS} has started ${length} instances`;
 };
 
 function firstOf(...checks: readonly Check[]): Check {
@@ -159,6 +189,7 @@ export const safetyViolation = firstOf(
   locksHold,
   signalsComeOnce,
   timersStartOnce,
+  formerHomesWait,
   versionsHaveOneMeaning,
   answersAreRight,
 );
@@ -194,13 +225,13 @@ export function leftOver(leaders: readonly LocalReplica[]): string | undefined {
 }
 
 /** All partitions of the fleet have the same versions, and each one that was acknowledged. */
-export function differentDefinitions(leaders: readonly LocalReplica[], { clients, wasForced, excuses }: Evidence): string | undefined {
+export function differentDefinitions(leaders: readonly LocalReplica[], evidence: Evidence): string | undefined {
   const lists = leaders.map((leader) =>
     [...leader.state().definitions.table.entries()].map(([, { value }]) => `${value.bpmnProcessId} ${value.version}`),
   );
   const distinct = new Set(lists.map((names) => names.sort().join(', ')));
   if (distinct.size > 1) return `different definitions: ${[...distinct].join(' | ')}`;
-  const absent = clients.deployed.filter(({ version }) => lists[0]?.includes(`plain ${version}`) !== true);
-  const missing = wasForced ? undefined : absent.find(({ version }) => !excuses?.('callLost', `version ${version}`));
+  const absent = evidence.clients.deployed.filter(({ version }) => lists[0]?.includes(`plain ${version}`) !== true);
+  const missing = absent.find(({ version }) => !mayMiss(evidence, 'deploymentLost', `version ${version}`));
   return missing && `deployment lost: version ${missing.version} was acknowledged`;
 }

@@ -1,6 +1,23 @@
 /** What a seed draws: the shape of the fleet, and a few strong kinds of faults. */
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
 
+/** See `mistakes.ts`. Further ones need a standby. */
+const MISTAKES = [
+  'lostAndActivated',
+  'removedAndAdded',
+  'formerHomeReturns',
+  'otherTimeZone',
+  'wrongClock',
+  'repeatedCommand',
+  'clone',
+] as const;
+export type Mistake = (typeof MISTAKES)[number] | 'replacedBroker' | 'forgottenStandby' | 'lostBeforePromotion';
+
+const OUTAGES = ['killed', 'cutOff', 'cutFromClusters'] as const;
+
+/** A seed has each mistake with a chance of one in so many. */
+const MISTAKE_EVERY = 6;
+
 /** Rates are events in a second of virtual time. */
 export interface Knobs {
   /** All of them, and those that found the fleet. The others may be added. */
@@ -29,13 +46,20 @@ export interface Knobs {
   readonly faultMsMax: number;
   /** Changes of the list. */
   readonly changeRate: number;
-  /** Whether the operator also forces homes, and declares clusters lost. Both give promises up. */
+  /** Whether the operator also forces homes, and declares clusters lost, at random. */
   readonly forces: boolean;
   readonly loses: boolean;
+  readonly mistakes: readonly Mistake[];
+  /** How a site fails that the operator gives up. `cutFromClusters`: the proxies of its site still reach it. */
+  readonly outage: (typeof OUTAGES)[number];
   /** Moves of instances. With 0, there are no instances of `roam` either. */
   readonly moveRate: number;
   /** How many commands of moves and subscriptions between partitions are lost, late or doubled, 0 to 1. */
   readonly strayShare: number;
+}
+
+export function drawMistakes(random: Random, choices: readonly Mistake[]): readonly Mistake[] {
+  return choices.filter(() => random.integer(MISTAKE_EVERY) === 0);
 }
 
 export function drawKnobs(random: Random): Knobs {
@@ -64,5 +88,7 @@ export function drawKnobs(random: Random): Knobs {
     loses: random.integer(8) === 0,
     moveRate: oneOf(2, 4, 8),
     strayShare: oneOf(0, 0.1, 0.3),
+    mistakes: drawMistakes(random, MISTAKES),
+    outage: OUTAGES[random.integer(OUTAGES.length)] ?? 'killed',
   };
 }

@@ -1,10 +1,14 @@
 /** What has really happened in a fleet, read from the logs of all its partitions. */
 
-import { wireKey } from '../../../broker/src/core/protocol/key.ts';
+import { clusterOfKey, wireKey } from '../../../broker/src/core/protocol/key.ts';
 import type { AnyRecord, RecordOf } from '../../../broker/src/core/protocol/record.ts';
 import type { Partition } from '../../../broker/src/shell/partition/replica/partition.ts';
 import { FIRST_POSITION } from '../../../broker/src/shell/partition/replica/raft/raft-entries.ts';
+import { ListLog } from './list-log.ts';
 import { MoveLog } from './move-log.ts';
+import { ReleasedCopies } from './released-copies.ts';
+import type { SimFleet } from './sim-fleet.ts';
+import { TransitLog } from './transit-log.ts';
 
 const READ_RECORDS_MAX = 10_000;
 
@@ -15,6 +19,8 @@ export interface Instance {
   readonly variables: { label?: number; key?: string; businessId?: string; paid?: number; signal?: number };
   readonly startedMs: number;
   endedMs: number | undefined;
+  /** When it has taken the message `paid`. */
+  paidMs?: number;
   /** The key of its job, and when it was activated, if that is its last record. */
   job: { readonly key: bigint; readonly leasedMs?: number } | undefined;
 }
@@ -25,10 +31,14 @@ export interface Version {
   readonly processId: string;
   readonly version: number;
   readonly model: string;
+  readonly atMs: number;
 }
 
 export class Logs {
   readonly moves = new MoveLog();
+  readonly transits = new TransitLog();
+  readonly lists = new ListLog();
+  readonly copies = new ReleasedCopies();
   /** By the key with which each has begun. */
   readonly instances = new Map<bigint, Instance>();
   readonly versions: Version[] = [];
@@ -40,6 +50,12 @@ export class Logs {
   readonly #unread = new Map<number, AnyRecord[]>();
   /** Variables may come before their instance. */
   readonly #variables = new Map<bigint, Instance['variables']>();
+  readonly #clocks: Pick<SimFleet, 'rightTime'>;
+
+  /** All times that it tells are by a right clock. */
+  constructor(clocks: Pick<SimFleet, 'rightTime'>) {
+    this.#clocks = clocks;
+  }
 
   /** The keys of the moves whose arrival was read, and whose departure was not. */
   get waitingArrivals(): readonly bigint[] {
@@ -51,7 +67,8 @@ export class Logs {
   /** The log of a promoted partition begins at `position`, and these events came before. */
   beginAt(partition: number, position: number, events: AnyRecord[]): void {
     this.#nextPositions.set(partition, position);
-    this.#unread.set(partition, events);
+    this.#unread.set(partition, []);
+    this.#queue(partition, events);
   }
 
   /** Reads what is new. No process may have crashed since the last call. */
@@ -61,14 +78,23 @@ export class Logs {
       if (partition.status().committedPosition < position) continue;
       const reader = partition.readRecords(position);
       if (reader.firstPosition > position) throw new TypeError(`Expected the whole log of partition ${partition.number}`);
-      const unread = this.#unread.get(partition.number) ?? [];
-      this.#unread.set(partition.number, unread);
       for (let records = await reader.next(READ_RECORDS_MAX); records.length > 0; records = await reader.next(READ_RECORDS_MAX))
-        for (const record of records) if (record.recordType === 'EVENT') unread.push(record);
+        this.#queue(partition.number, records);
       this.#nextPositions.set(partition.number, reader.nextPosition);
       reader.close();
     }
     while ([...this.#unread].some(([partition, records]) => this.#noteInOrder(partition, records)));
+  }
+
+  #queue(partition: number, records: readonly AnyRecord[]): void {
+    const unread = this.#unread.get(partition) ?? [];
+    this.#unread.set(partition, unread);
+    const clusterId = clusterOfKey(wireKey(partition, 1));
+    for (const written of records.filter(({ recordType }) => recordType === 'EVENT')) {
+      const record = { ...written, timestampMs: this.#clocks.rightTime(clusterId, written.timestampMs) };
+      this.copies.preview(record);
+      unread.push(record);
+    }
   }
 
   /** An instance arrives only after it has left. Returns whether any record was taken. */
@@ -76,7 +102,11 @@ export class Logs {
     const early = records.findIndex((record) => this.moves.isEarly(record));
     const ready = records.splice(0, early < 0 ? records.length : early);
     for (const record of ready) {
+      if (this.copies.absorbs(partition, record)) continue;
       this.moves.note(partition, record);
+      this.transits.note(partition, record);
+      if (record.valueType === 'FLEET' && record.intent === 'CHANGED') this.lists.note(partition, record.timestampMs, record.value.list);
+      if (record.valueType === 'FLEET' && record.intent === 'SCHEDULED') this.lists.noteCopy(partition, record.timestampMs);
       if (record.valueType === 'INSTANCE_MOVE' && record.intent === 'ARRIVED') this.#arrived(partition, record);
       else this.#note(partition, record);
     }
@@ -102,9 +132,9 @@ export class Logs {
       if (record.intent === 'ELEMENT_ACTIVATING') this.instances.set(key, { ...begun, variables: this.#variablesOf(key) });
       if (record.intent === 'ELEMENT_COMPLETED') Object.assign(this.instances.get(key) ?? {}, { endedMs: record.timestampMs });
     } else if (record.valueType === 'VARIABLE' && record.value.scopeKey === record.value.processInstanceKey) {
-      Object.assign(this.#variablesOf(this.moves.firstKey(partition, record.value.scopeKey)), {
-        [record.value.name]: JSON.parse(record.value.value),
-      });
+      const key = this.moves.firstKey(partition, record.value.scopeKey);
+      Object.assign(this.#variablesOf(key), { [record.value.name]: JSON.parse(record.value.value) });
+      if (record.value.name === 'paid') Object.assign(this.instances.get(key) ?? {}, { paidMs: record.timestampMs });
     } else if (record.valueType === 'JOB') {
       const job = { key: wireKey(partition, record.key) };
       Object.assign(this.instances.get(this.moves.firstKey(partition, record.value.processInstanceKey)) ?? {}, { job });
@@ -114,7 +144,7 @@ export class Logs {
         if (instance.job !== undefined && keys.includes(instance.job.key)) instance.job = { ...instance.job, leasedMs: record.timestampMs };
     } else if (record.valueType === 'PROCESS' && record.intent === 'CREATED') {
       const { bpmnProcessId: processId, version, resource } = record.value;
-      this.versions.push({ partition, processId, version, model: Buffer.from(resource).toString() });
+      this.versions.push({ partition, processId, version, model: Buffer.from(resource).toString(), atMs: record.timestampMs });
     } else if (record.valueType === 'SIGNAL' && record.intent === 'BROADCASTED') {
       this.signals.push({ partition, variables: record.value.variables, atMs: record.timestampMs });
     }

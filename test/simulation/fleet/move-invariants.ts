@@ -1,43 +1,69 @@
 /** The promises of moves, in the form of `invariants.ts`. */
-import type { Excuses } from './call-times.ts';
+import { type CallTimes, instant, type Span } from './call-times.ts';
+import type { Excuses } from './excuses.ts';
+import type { Breach } from './exemptions.ts';
 import type { Logs } from './logs.ts';
 import type { Roamers } from './roamers.ts';
 
 export interface MoveEvidence {
   readonly logs: Logs;
-  readonly roamers?: Roamers;
-  readonly wasLost: boolean;
-  /** Default: nothing is excused. */
-  readonly excuses?: Excuses;
+  readonly times: CallTimes;
+  readonly roamers: Roamers;
+  readonly excuses: Excuses;
+}
+
+/** When a call was open, and when its message was under way. */
+export function exposureOf({ times, logs }: MoveEvidence, call: string): readonly Span[] {
+  return [...times.of(call), ...logs.transits.of(call)];
+}
+
+/** Whether a call may lack its effect. A message that its first cluster no longer has was lost as a call. */
+export function mayMiss(evidence: MoveEvidence, breach: Breach, call: string): boolean {
+  const spans = exposureOf(evidence, call);
+  const isAtCopy = evidence.logs.copies.all.some(({ taken }) => taken.includes(call));
+  const isUnwritten = breach === 'messageLost' && !evidence.logs.transits.isAccepted(call);
+  return evidence.excuses.covers(isAtCopy ? 'secondCopy' : isUnwritten ? 'callLost' : breach, call, spans);
+}
+
+/** Whether a message may count again after `firstMs`. Its later ways excuse nothing: they are the fault. */
+export function mayCountAgain(evidence: MoveEvidence, call: string, firstMs: number): boolean {
+  const before = exposureOf(evidence, call).filter(({ fromMs }) => fromMs <= firstMs);
+  return evidence.excuses.covers('messageTwice', call, [...before, instant(firstMs)]);
 }
 
 /** What must never happen. */
-export function moveViolation({ logs: { moves }, roamers, wasLost, excuses }: MoveEvidence): string | undefined {
+export function moveViolation(evidence: MoveEvidence): string | undefined {
+  const { moves } = evidence.logs;
   for (const { instanceKey, arrivals, atSource } of moves.sealed.values()) {
     if (arrivals.length > 1) return `imported twice: one move has made ${arrivals.join(' and ')} of instance ${instanceKey}`;
     if (arrivals.length > 0 && atSource === 'thawed')
       return `two copies run: instance ${instanceKey} was thawed, and also runs as ${arrivals[0]}`;
   }
-  // A cluster that was lost makes an offer again that it has no answer to.
-  const message = wasLost ? undefined : repeats(moves.taken).find((one) => !excuses?.('messageTwice', one, moves.takenMs.get(one)));
+  const copy = evidence.logs.copies.all.find(({ key, releasedMs, endedMs = Infinity }) =>
+    [Math.max(releasedMs, endedMs), releasedMs].some((atMs) => !evidence.excuses.covers('secondCopy', `instance ${key}`, [instant(atMs)])),
+  );
+  if (copy !== undefined) return `two copies run: an instance was thawed, and also runs as ${copy.key}`;
+  const message = repeats(moves.taken).find((one) => !mayCountAgain(evidence, one, moves.takenMs.get(one) ?? 0));
   if (message !== undefined) return `message twice: an instance has taken ${message} twice`;
-  const miss = wasLost ? undefined : roamers?.misses.find(({ name }) => !excuses?.('callLost', name));
+  const miss = evidence.roamers.misses.find(({ name }) => !mayMiss(evidence, 'keyNotFound', name));
   return miss === undefined ? repeats(moves.steps)[0] : `old key lost: ${miss.name} of ${miss.firstKey}: ${miss.problem}`;
 }
 
 /** What must have happened some time after the last fault. */
-export function unfinishedMove({ logs: { moves, instances }, roamers, wasLost, excuses }: MoveEvidence): string | undefined {
+export function unfinishedMove(evidence: MoveEvidence): string | undefined {
+  const { logs, roamers } = evidence;
+  const { moves, instances } = logs;
   for (const { instanceKey, arrivals, atSource } of moves.sealed.values()) {
     if (atSource === 'frozen') return `stays frozen: instance ${instanceKey}`;
     if (atSource === 'left' && arrivals.length === 0) return `instance lost: ${instanceKey} has left, and has arrived nowhere`;
   }
-  const note = roamers?.notes.find(({ variables }) => !moves.taken.includes(variables) && !excuses?.('messageLost', variables));
-  const pings = moves.awaitedPings.filter((one) => roamers?.orphanedPings.has(one) !== true);
-  const ping = pings.find((one) => !moves.taken.includes(one) && !excuses?.('messageLost', one));
-  const message = wasLost ? undefined : (note?.variables ?? ping);
+  const note = roamers.notes.find(({ variables }) => !moves.taken.includes(variables) && !mayMiss(evidence, 'messageLost', variables));
+  const pings = moves.awaitedPings.filter((one) => !roamers.orphanedPings.has(one));
+  const ping = pings.find((one) => !moves.taken.includes(one) && !mayMiss(evidence, 'messageDropped', one));
+  const message = note?.variables ?? ping;
   if (message !== undefined) return `message lost: ${message} does not reach its instance`;
-  const mark = roamers?.marks.find(
-    ({ firstKey, name }) => !(name in (instances.get(firstKey)?.variables ?? {})) && !excuses?.('callLost', name),
+  const mark = roamers.marks.find(
+    ({ firstKey, name }) => !(name in (instances.get(firstKey)?.variables ?? {})) && !mayMiss(evidence, 'callLost', name),
   );
   return mark && `old key lost: instance ${mark.firstKey} lacks the variable ${mark.name}`;
 }

@@ -16,7 +16,7 @@ export class MoveLog {
   readonly counts = { clusterMoves: 0, partitionMoves: 0, thawedMoves: 0, movedLeases: 0 };
   /** The variables of each note and ping that an instance has taken. */
   readonly taken: string[] = [];
-  /** When each was taken last. */
+  /** When each was taken first. */
   readonly takenMs = new Map<string, number>();
   /** Those of the pings that were published where their subscription had been opened. */
   readonly awaitedPings: string[] = [];
@@ -62,7 +62,7 @@ export class MoveLog {
       this.awaitedPings.push(value.variables);
     if (valueType === 'PROCESS_MESSAGE_SUBSCRIPTION' && intent === 'CORRELATED' && !value.interrupting) {
       this.taken.push(value.variables);
-      this.takenMs.set(value.variables, Math.max(timestampMs, this.takenMs.get(value.variables) ?? 0));
+      this.takenMs.set(value.variables, Math.min(timestampMs, this.takenMs.get(value.variables) ?? Infinity));
     }
   }
 

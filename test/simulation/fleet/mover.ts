@@ -1,5 +1,5 @@
 /** An operator who moves any running instance of a simulated fleet, and calls some moves off. */
-import { clusterOfKey, wireKey } from '../../../broker/src/core/protocol/key.ts';
+import { clusterOfKey, counterOfKey, partitionOfKey, wireKey } from '../../../broker/src/core/protocol/key.ts';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import { type MoveRequest, moveInstance } from '../../../broker/src/shell/gateway/service/commands/move-instance.ts';
 import { submitCommand } from '../../../broker/src/shell/gateway/service/submit.ts';
@@ -14,13 +14,13 @@ const CALL_OFF_MS_MAX = 1_000;
 export class Mover {
   readonly #fleet: SimFleet;
   readonly #random: Random;
-  /** To call off a move to a cluster that was declared lost accepts a second copy. */
-  readonly #callsOff: boolean;
+  /** `clusters add` does not find a copy that has moved on. The guide says so, and the summary counts the moves that are left out for it. */
+  readonly #mayRelease: boolean;
 
-  constructor(fleet: SimFleet, random: Random, { loses }: Knobs) {
+  constructor(fleet: SimFleet, random: Random, { loses, mistakes }: Knobs) {
+    this.#mayRelease = loses || mistakes.includes('lostAndActivated') || mistakes.includes('removedAndAdded');
     this.#fleet = fleet;
     this.#random = random;
-    this.#callsOff = !loses;
   }
 
   /** Moves one instance to another cluster or partition. */
@@ -29,13 +29,14 @@ export class Mover {
     const roots = fleet.clusters.flatMap(rootsOf);
     if (roots.length === 0) return;
     const processInstanceKey = fleet.anyOf(roots);
+    if (this.#mayRelease && this.#isUnconfirmed(processInstanceKey)) return fleet.mark('avoided.moveOfUnconfirmedArrival');
     const source = this.#clusterOf(processInstanceKey);
     const targets = fleet.clusters.filter((cluster) => cluster !== source);
     const staysInCluster = source.partitionCount > 1 && this.#random.integer(2) === 0;
     const clusterId = staysInCluster ? source.id : fleet.anyOf([-1, ...targets.map(({ id }) => id)]);
     const request = { processInstanceKey, clusterId, allowsSignals: this.#random.integer(2) === 0 };
     void this.#submit(request);
-    if (!this.#callsOff || this.#random.integer(CALLED_OFF_EVERY) > 0) return;
+    if (this.#random.integer(CALLED_OFF_EVERY) > 0) return;
     await fleet.pause(CALL_OFF_MS_MAX ** this.#random.fraction());
     await this.#submit({ ...request, mode: 'CANCEL' });
   }
@@ -45,6 +46,16 @@ export class Mover {
     const roots = new Set([...rootsOf(cluster), ...known.filter((key) => clusterOfKey(key) === cluster.id)]);
     const problems = await Promise.all([...roots].map((processInstanceKey) => this.#submit({ processInstanceKey, clusterId: -1 })));
     return problems.find((problem) => problem !== undefined);
+  }
+
+  /** Whether an instance has come from another cluster that does not know of its arrival. */
+  #isUnconfirmed(key: bigint): boolean {
+    const movesOf = (of: bigint) => this.#fleet.leaders.find(({ partition }) => partition.number === partitionOfKey(of))?.state().moves;
+    const moveKey = movesOf(key)
+      ?.verdicts()
+      .find(({ processInstanceKey }) => processInstanceKey === counterOfKey(key))?.moveKey;
+    if (moveKey === undefined || clusterOfKey(moveKey) === clusterOfKey(key)) return false;
+    return !['MOVED', 'SETTLED'].includes(movesOf(moveKey)?.departures.get(counterOfKey(moveKey))?.phase ?? '');
   }
 
   #clusterOf(key: bigint): SimCluster {

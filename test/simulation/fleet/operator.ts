@@ -1,8 +1,9 @@
 /** An operator who changes the list of a simulated fleet through any proxy, and does not wait for one change before the next. */
+import { CancelProcessInstanceRequest, GatewayService } from '@millrace/proto/gateway';
 import { AddClusterRequest, type ClusterList, FleetService } from '@millrace/proto/v1/fleet';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
-import { status } from '../../../broker/src/core/protocol/status.ts';
 import type { CallFailure } from '../../../broker/src/shell/gateway/fleet/channel.ts';
+import type { Random } from '../../../broker/src/shell/platform/random.ts';
 import type { Knobs } from './knobs.ts';
 import type { SimCluster, SimFleet } from './sim-fleet.ts';
 
@@ -10,24 +11,26 @@ export type Change = 'add' | 'weight' | 'drain' | 'activate' | 'remove' | 'lost'
 
 type Answer = { readonly list?: ClusterList | undefined } | CallFailure;
 
-/** After these, the list has certainly not changed. */
-const REFUSED: ReadonlySet<number> = new Set([status.FAILED_PRECONDITION, status.NOT_FOUND, status.INVALID_ARGUMENT]);
+/** Longest time until an impatient operator repeats a command, in milliseconds. */
+const REPEAT_MS_MAX = 300;
 
 export class Operator {
   /** Changes that were acknowledged. */
   changes = 0;
   /** Calls without an answer. */
   open = 0;
-  /** The kinds of changes that may have taken effect. */
-  readonly made = new Set<Change>();
+  /** Clusters that may have been declared lost. If one is removed, it has instances, and must be added again. */
+  readonly givenUp = new Set<SimCluster>();
   readonly #fleet: SimFleet;
   readonly #choices: readonly Change[];
-  /** Clusters that may have been lost. Removing one would give its instances up. */
-  readonly #lost = new Set<SimCluster>();
+  readonly #random: Random;
+  #repeats: boolean;
   /** The highest one in an answer. */
   #era = 0;
 
-  constructor(fleet: SimFleet, { forces, loses }: Knobs) {
+  constructor(fleet: SimFleet, random: Random, { forces, loses, mistakes }: Knobs) {
+    this.#random = random;
+    this.#repeats = mistakes.includes('repeatedCommand');
     this.#fleet = fleet;
     const drastic: readonly Change[] = [
       ...(forces ? (['force', 'force', 'force'] as const) : []),
@@ -42,29 +45,64 @@ export class Operator {
     const change = fleet.anyOf(this.#choices);
     const outside = fleet.clusters.filter((cluster) => !fleet.seeds.has(cluster));
     const cluster = fleet.anyOf(change === 'add' && outside.length > 0 ? outside : [...fleet.seeds]);
-    if (change === 'lost') this.#lost.add(cluster);
-    if (change === 'remove' && this.#lost.size > 0) return false;
     const era = this.#era;
     await this.change(change, cluster);
     return this.#era > era;
   }
 
+  /** From then on, no command is repeated. */
+  calmDown(): void {
+    this.#repeats = false;
+  }
+
   /** Resolves with the problem, if there is one. */
   async change(change: Change, cluster: SimCluster): Promise<string | undefined> {
+    const repeated = this.#repeats ? this.#repeat(change, cluster) : undefined;
+    const problem = await this.#command(change, cluster);
+    await repeated;
+    return problem;
+  }
+
+  /** Asks for a cluster that must be refused. No proxy is started with it. */
+  async addStranger(cluster: SimCluster): Promise<void> {
+    const answer = await this.#call('add', cluster);
+    this.#fleet.tell('operator', `add a stranger: ${isProblem<CallFailure>(answer) ? answer.problem : describe(answer.list)}`);
+  }
+
+  async #repeat(change: Change, cluster: SimCluster): Promise<void> {
+    this.open++;
+    await this.#fleet.pause(this.#random.integer(REPEAT_MS_MAX));
+    this.open--;
+    this.#fleet.mark('mistake.repeatedCommand');
+    await this.#command(change, cluster);
+  }
+
+  async #command(change: Change, cluster: SimCluster): Promise<string | undefined> {
+    if (change === 'lost') this.givenUp.add(cluster);
     this.open++;
     this.#fleet.tell('operator', `${change} ${cluster.id}`);
     const answer = await this.#call(change, cluster);
+    if (isProblem<CallFailure>(answer)) await this.#cancelCopies(answer.problem);
     this.open--;
     const failure = isProblem<CallFailure>(answer) ? answer : undefined;
     const list = isProblem<CallFailure>(answer) ? undefined : answer.list;
     this.#fleet.tell('operator', `${change} ${cluster.id}: ${failure?.problem ?? describe(list)}`);
-    if (failure === undefined || !(failure.isUnwritten || REFUSED.has(failure.code))) this.made.add(change);
     if (failure !== undefined) return failure.problem;
     this.changes++;
     this.#era = Math.max(this.#era, list?.era ?? 0);
     if (change === 'add') this.#fleet.seeds.add(cluster);
     if (change === 'remove' && this.#fleet.seeds.size > 1) this.#fleet.seeds.delete(cluster);
     return undefined;
+  }
+
+  /** Follows the advice of a refusal to take a cluster back. */
+  async #cancelCopies(problem: string): Promise<void> {
+    const [, address = '', keys] = /cancel KEY --address ([^']+)'\D+([\d ]+)/.exec(problem) ?? [];
+    for (const key of keys?.trim().split(' ') ?? []) {
+      this.#fleet.mark('canceledCopies');
+      const request = CancelProcessInstanceRequest.fromPartial({ processInstanceKey: BigInt(key) });
+      await this.#fleet.callAt(address, GatewayService.cancelProcessInstance, request);
+    }
   }
 
   #call(change: Change, { id: clusterId, site, brokers }: SimCluster): Promise<Answer> {

@@ -5,16 +5,14 @@ import { status } from '../../../broker/src/core/protocol/status.ts';
 import { ClusterRoute } from '../../../broker/src/shell/gateway/proxy/cluster-route.ts';
 import type { Refusal } from '../../../broker/src/shell/gateway/service/refusal.ts';
 import { type PlantedMember, withMember } from '../planted-member.ts';
+import type { Bug } from '../simulation.ts';
 import type { Knobs } from './knobs.ts';
 import { moveShortcuts } from './move-shortcuts.ts';
 import { refutedDesigns } from './refuted-designs.ts';
+import { reportedFaults } from './reported-faults.ts';
 import { type FleetOutcome, runSeed } from './world.ts';
 
-export interface PlantedFleetBug {
-  readonly name: string;
-  /** The first seed that found it. */
-  readonly seed: number;
-  /** Other failures do not count. */
+export interface PlantedFleetBug extends Bug {
   readonly breaks: RegExp;
   /** What a seed must have, because few seeds would draw it. */
   readonly knobs: Partial<Knobs>;
@@ -22,7 +20,7 @@ export interface PlantedFleetBug {
 }
 
 /** Two small clusters, many calls, and no fault. */
-const CALM: Partial<Knobs> = {
+export const CALM: Partial<Knobs> = {
   ...{ clusters: 2, founders: 2, proxies: 2, isReplicated: false, twoPartitionShare: 0, hasSites: false, callRate: 10 },
   ...{
     cutRate: 0,
@@ -33,6 +31,7 @@ const CALM: Partial<Knobs> = {
     changeRate: 0,
     forces: false,
     loses: false,
+    mistakes: [],
     moveRate: 0,
     strayShare: 0,
   },
@@ -43,10 +42,14 @@ function refuted(name: keyof typeof refutedDesigns, seed: number, breaks: RegExp
 }
 
 /** Only instances of `roam`, which move often and slowly. */
-export const MOVING: Partial<Knobs> = { ...CALM, proxies: 1, callRate: 0, moveRate: 15, strayShare: 0.3, delayMsMax: 80 };
+const MOVING: Partial<Knobs> = { ...CALM, proxies: 1, callRate: 0, moveRate: 15, strayShare: 0.3, delayMsMax: 80 };
 
 function shortcut(name: keyof typeof moveShortcuts, seed: number, breaks: RegExp): PlantedFleetBug {
   return { name, seed, breaks, knobs: MOVING, member: moveShortcuts[name] };
+}
+
+function reported(name: keyof typeof reportedFaults, seed: number, breaks: RegExp, knobs: Partial<Knobs>): PlantedFleetBug {
+  return { name, seed, breaks, knobs: { ...CALM, callRate: 0, ...knobs }, member: reportedFaults[name] };
 }
 
 const { forward } = ClusterRoute.prototype;
@@ -60,31 +63,44 @@ const takeLostForUnwritten: typeof forward = function (this: ClusterRoute, rpc, 
 
 export const plantedBugs: readonly PlantedFleetBug[] = [
   refuted('a message is copied to every cluster', 1, /^message twice/, {}),
-  refuted('each cluster is asked, and one keeps the message', 1, /^message lost/, {}),
+  refuted('each cluster is asked, and one keeps the message', 2, /^message lost/, {}),
   refuted('a subscription has one row for all clusters', 3, /^message lost/, {
     isMeetingsOnly: true,
     callRate: 20,
     cutRate: 1,
     faultMsMax: 4_000,
   }),
-  refuted('the log has no era', 1, /^text held twice/, { changeRate: 4, callRate: 3 }),
+  refuted('the log has no era', 3, /^text held twice/, { changeRate: 4, callRate: 3 }),
   refuted('a call steps aside to another cluster', 1, /^text held twice/, { brokerRate: 0.3, faultMsMax: 4_000 }),
   {
     name: 'a create that may have been written is repeated at a second cluster',
-    seed: 2,
+    seed: 1,
     breaks: /^created twice/,
     knobs: { ...CALM, cutRate: 1, faultMsMax: 4_000 },
     member: [ClusterRoute.prototype, 'forward', { value: takeLostForUnwritten, configurable: true }],
   },
   shortcut('a frozen instance thaws after a time-out', 1, /^two copies run/),
   shortcut('the target of a move forgets its verdict', 1, /^imported twice/),
-  shortcut('a move closes the subscriptions first', 2, /^message lost/),
+  shortcut('a move closes the subscriptions first', 1, /^message lost/),
   shortcut('the source forgets an instance before its subscriptions are readdressed', 1, /^message lost/),
   shortcut('the number of the last offer does not move', 1, /^message twice/),
-  shortcut('a frozen instance accepts the outcome of a job', 2, /^job not completed/),
+  shortcut('a frozen instance accepts the outcome of a job', 1, /^job not completed/),
+  reported('clusters lost drops the messages of the outage', 2, /^message lost/, {
+    mistakes: ['lostAndActivated'],
+    outage: 'cutFromClusters',
+    isMeetingsOnly: true,
+    callRate: 20,
+  }),
+  reported('a former home fires its timers at its start', 1, /^timer twice: a former home/, {
+    mistakes: ['formerHomeReturns'],
+    outage: 'killed',
+  }),
+  reported('a forced home begins its cycles again', 7, /^timer twice: a cycle/, { mistakes: ['formerHomeReturns'], outage: 'killed' }),
+  reported('the target of a released move returns with its copies', 7, /^two copies run/, { ...MOVING, mistakes: ['removedAndAdded'] }),
+  reported('a cluster with another time zone is added', 1, /^two time zones/, { mistakes: ['otherTimeZone'] }),
+  reported('a message overtakes its subscription', 1, /^message lost/, { delayMsMax: 80 }),
 ];
 
-export async function runPlanted({ member, knobs, breaks }: PlantedFleetBug, seed: number): Promise<FleetOutcome> {
-  const outcome = await withMember(member, () => runSeed(seed, knobs));
-  return breaks.test(outcome.failure) ? outcome : { ...outcome, failure: '' };
+export function runPlanted({ member, knobs }: PlantedFleetBug, seed: number): Promise<FleetOutcome> {
+  return withMember(member, () => runSeed(seed, knobs));
 }

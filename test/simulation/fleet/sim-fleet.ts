@@ -1,5 +1,6 @@
 /** The processes of a simulated fleet in two sites, and how clients reach them. */
 
+import type { ConfigSources } from '../../../broker/src/app/config/config.ts';
 import type { LocalReplica } from '../../../broker/src/shell/cluster/replicas/local-replicas.ts';
 import type { CallFailure, Channel, ChannelMethod } from '../../../broker/src/shell/gateway/fleet/channel.ts';
 import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
@@ -38,9 +39,16 @@ export class SimFleet {
   readonly story: string[] = [];
   /** The clusters that proxies are started with. An operator takes a removed one out. */
   readonly seeds: Set<SimCluster>;
+  /** The brokers of these are replaced while a seed runs. */
+  readonly withStandby = new Set<SimCluster>();
+  /** How often each event has happened that the summary counts. */
+  readonly marks: Record<string, number> = {};
+  /** By cluster id: the records from `fromMs` on have a time that is ahead. */
+  readonly #wrongClocks = new Map<number, { readonly fromMs: () => number; readonly byMs: number }>();
   readonly #random: Random;
   readonly #around: Surroundings;
   readonly #sites = new Map<string, string>();
+  readonly #client: Endpoint;
   readonly #channels: readonly Channel[];
 
   constructor(random: Random, knobs: Knobs) {
@@ -63,8 +71,8 @@ export class SimFleet {
     this.clusters = Array.from({ length: knobs.clusters }, (_, id) => this.#newCluster(id, knobs, around));
     this.seeds = new Set(this.clusters.slice(0, knobs.founders));
     this.proxies = Array.from({ length: knobs.proxies }, (_, number) => this.#newProxy(number, knobs, around));
-    const client: Endpoint = { host: CLIENT_HOST, timers: createSimTimers(scheduler), state: 'running' };
-    this.#channels = this.proxies.map(({ address }) => this.grpc.channel(client, [address], true));
+    this.#client = { host: CLIENT_HOST, timers: createSimTimers(scheduler), state: 'running' };
+    this.#channels = this.proxies.map(({ address }) => this.grpc.channel(this.#client, [address], true));
   }
 
   get brokers(): readonly SimProcess[] {
@@ -81,9 +89,27 @@ export class SimFleet {
   }
 
   /** A single broker with the flags of a cluster, at the other site. It is not one of {@link brokers}. */
-  newBroker({ id, partitionCount }: SimCluster, host: string): SimProcess {
+  newBroker({ id, partitionCount }: SimCluster, host: string, flags: ConfigSources['flags'] = {}): SimProcess {
     this.#sites.set(host, SITES[(id + 1) % SITES.length] ?? '');
-    return new SimProcess('broker', host, () => ({ clusterId: String(id), partitions: String(partitionCount) }), this.#around);
+    return new SimProcess('broker', host, () => ({ clusterId: String(id), partitions: String(partitionCount), ...flags }), this.#around);
+  }
+
+  /** Once for a cluster. `sinceMs`: when the broker begins to write its records, if that is later. */
+  setClockAhead({ id }: SimCluster, broker: SimProcess, byMs: number, sinceMs?: () => number): void {
+    const nowMs = this.times.nowMs();
+    this.tell('operator', `sets the clock of ${broker.host} ahead by ${byMs} ms`);
+    this.#wrongClocks.set(id, { fromMs: () => (sinceMs?.() ?? nowMs) + byMs / 2, byMs });
+    broker.setClockAhead(byMs);
+  }
+
+  /** The time of a cluster's record by a right clock. */
+  rightTime(clusterId: number, timestampMs: number): number {
+    const wrong = this.#wrongClocks.get(clusterId);
+    return wrong !== undefined && timestampMs >= wrong.fromMs() ? timestampMs - wrong.byMs : timestampMs;
+  }
+
+  mark(name: string): void {
+    this.marks[name] = (this.marks[name] ?? 0) + 1;
   }
 
   siteOf(host: string): string | undefined {
@@ -100,6 +126,13 @@ export class SimFleet {
 
   call<Request, Response>(method: ChannelMethod<Request, Response>, request: Request): Promise<Response | CallFailure> {
     return this.anyProxy().call(method, request, { timeoutMs: CALL_MS_MAX });
+  }
+
+  /** Calls a broker instead of a proxy. */
+  async callAt<Request, Response>(address: string, method: ChannelMethod<Request, Response>, request: Request): Promise<void> {
+    const channel = this.grpc.channel(this.#client, [address], true);
+    await channel.call(method, request, { timeoutMs: CALL_MS_MAX });
+    channel.close();
   }
 
   pause(spanMs: number): Promise<void> {

@@ -17,6 +17,7 @@ import { SimStores } from '../../../broker/src/shell/partition/replica/testing/s
 import { type ControlledClock, createControlledClock } from '../../../broker/src/shell/platform/controlled-clock.ts';
 import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
 import { createSharedAbort } from '../../../broker/src/shell/platform/shared-abort.ts';
+import { createSimClock } from '../../../broker/src/shell/platform/simulated/sim-clock.ts';
 import { createSimDisk, type SimDisk } from '../../../broker/src/shell/platform/simulated/sim-disk.ts';
 import type { SimNetwork } from '../../../broker/src/shell/platform/simulated/sim-network.ts';
 import { createSimPlatform, type SimPlatform } from '../../../broker/src/shell/platform/simulated/sim-platform.ts';
@@ -49,8 +50,10 @@ interface Run {
 export class SimProcess {
   readonly host: string;
   readonly address: string;
-  /** By its clock. 0: it was never killed. */
-  killedAtMs = 0;
+  /** These three are by a right clock. */
+  readonly startedAtMs: number[] = [];
+  readonly killedAtMs: number[] = [];
+  readonly freezes: { readonly fromMs: number; untilMs: number }[] = [];
   /** The service layer of a broker that is ready. */
   gateway: GatewayContext | undefined;
   /** Is asked at each start. */
@@ -61,6 +64,7 @@ export class SimProcess {
   #disk: SimDisk;
   #stores = new SimStores();
   #run: Run | undefined;
+  #aheadMs = 0;
 
   /** `flags` is asked at each start. */
   constructor(kind: 'broker' | 'proxy', host: string, flags: () => ConfigSources['flags'], around: Surroundings) {
@@ -90,11 +94,13 @@ export class SimProcess {
     return local?.partitions.flatMap(({ id }) => local.leading(id) ?? []) ?? [];
   }
 
-  /** The process becomes ready while virtual time passes. */
+  /** The process becomes ready while virtual time passes. Nothing happens if it runs. */
   start(): void {
+    if (this.#run !== undefined) return;
     const { grpc, network, random, tell } = this.#around;
     const stores = this.#stores;
-    const machine = { foundDisk: stores.withDisk(this.#disk), network: network.machine(this.host) };
+    const machine = { foundDisk: stores.withDisk(this.#disk), network: network.machine(this.host), clock: { offsetMs: this.#aheadMs } };
+    this.startedAtMs.push(this.#nowMs());
     const platform = createSimPlatform(grpc.lines.scheduler, createSeededRandom(random.uint32()), machine);
     const endpoint: Endpoint = { host: this.host, timers: platform.timers, state: 'running' };
     const clock = createControlledClock(platform.clock);
@@ -125,7 +131,8 @@ export class SimProcess {
   kill(): void {
     const { grpc, network, random } = this.#around;
     if (this.#run === undefined) return;
-    this.killedAtMs = this.#run.clock.nowMs();
+    this.killedAtMs.push(this.#nowMs());
+    this.#endFreeze();
     this.#run.platform.timers.kill();
     grpc.kill(this.#run.endpoint);
     network.kill(this.host);
@@ -137,6 +144,7 @@ export class SimProcess {
 
   freeze(): void {
     if (this.#run === undefined) return;
+    this.freezes.push({ fromMs: this.#nowMs(), untilMs: Infinity });
     this.#run.endpoint.state = 'frozen';
     this.#run.platform.timers.pause();
     this.#around.network.pause(this.host);
@@ -144,6 +152,7 @@ export class SimProcess {
 
   thaw(): void {
     if (this.#run === undefined) return;
+    this.#endFreeze();
     this.#run.endpoint.state = 'running';
     this.#run.platform.timers.resume();
     this.#around.network.resume(this.host);
@@ -153,6 +162,26 @@ export class SimProcess {
   /** It must not start again afterwards. */
   advanceClock(byMs: number): void {
     this.#run?.clock.advance(byMs);
+  }
+
+  /** The clock of the machine stays so, also over a restart. */
+  setClockAhead(byMs: number): void {
+    this.#aheadMs += byMs;
+    this.#run?.platform.clock.step(byMs);
+  }
+
+  /** Takes a snapshot of another machine's disk for the next start. */
+  copyDiskOf(original: SimProcess): void {
+    this.#disk = original.#disk.crash({ kind: 'all' });
+    this.#stores = original.#stores.crash((unflushed) => unflushed);
+  }
+
+  #nowMs(): number {
+    return createSimClock(this.#around.grpc.lines.scheduler).nowMs();
+  }
+
+  #endFreeze(): void {
+    if (this.state === 'frozen') Object.assign(this.freezes.at(-1) ?? {}, { untilMs: this.#nowMs() });
   }
 
   #config(): Config {

@@ -14,6 +14,7 @@ import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import { status } from '../../../broker/src/core/protocol/status.ts';
 import type { CallFailure, Channel, ChannelMethod, ChannelStream } from '../../../broker/src/shell/gateway/fleet/channel.ts';
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
+import type { Span } from './call-times.ts';
 import type { SeenVersion } from './clients.ts';
 import { JOB_TYPE } from './models.ts';
 import type { SimFleet } from './sim-fleet.ts';
@@ -37,8 +38,8 @@ export class Workers {
   readonly seenVersions: SeenVersion[] = [];
   /** Keys of the jobs whose completion was acknowledged a second time. */
   readonly completedTwice: bigint[] = [];
-  /** The key of each call that completes a job, in the order of sending. */
-  readonly completions: bigint[] = [];
+  /** By job key: the call after which a worker has stopped to report the outcome. */
+  readonly lastOutcomes = new Map<bigint, Span>();
   readonly completed = new Set<bigint>();
   readonly #fleet: SimFleet;
   readonly #random: Random;
@@ -108,9 +109,11 @@ export class Workers {
     this.seenVersions.push({ ...job, version: job.processDefinitionVersion });
     await this.#fleet.pause(this.jobMs ?? this.#random.integer(JOB_MS_MAX));
     for (;;) {
-      this.completions.push(job.key);
+      const fromMs = this.#fleet.times.nowMs();
       this.#fleet.times.sent(`job ${job.key}`);
       const result = await this.#fleet.call(GatewayService.completeJob, CompleteJobRequest.fromPartial({ jobKey: job.key }));
+      if (!isProblem<CallFailure>(result) || result.code === status.NOT_FOUND)
+        this.lastOutcomes.set(job.key, { fromMs, untilMs: this.#fleet.times.nowMs() });
       if (!isProblem<CallFailure>(result)) break;
       if (result.code === status.NOT_FOUND) return;
       await this.#fleet.pause(REPEAT_MS);

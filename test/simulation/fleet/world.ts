@@ -4,7 +4,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { type ActivatedJob, GatewayService } from '@millrace/proto/gateway';
+import { type ActivatedJob } from '@millrace/proto/gateway';
 import { type ClusterEntry, ClusterState, FleetService, type ListClustersResponse } from '@millrace/proto/v1/fleet';
 import { clusterOfKey } from '../../../broker/src/core/protocol/key.ts';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
@@ -12,20 +12,21 @@ import type { CallFailure } from '../../../broker/src/shell/gateway/fleet/channe
 import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
 import { failureOf } from '../broken-promise.ts';
 import { Clients } from './clients.ts';
+import { Excuses, type Period } from './excuses.ts';
 import { Faults } from './faults.ts';
 import { differentDefinitions, type Evidence, leftOver, runningInstance, safetyViolation, unfinishedWork } from './invariants.ts';
 import { drawKnobs, type Knobs } from './knobs.ts';
 import { Logs } from './logs.ts';
+import { Mistakes } from './mistakes.ts';
 import { QUEUED_TYPE, ROAM_MODEL } from './models.ts';
 import type { MoveLog } from './move-log.ts';
 import { Mover } from './mover.ts';
 import { Operator } from './operator.ts';
+import { dyingPeriods, endOrphanedLeases } from './orphaned-leases.ts';
 import { Roamers } from './roamers.ts';
 import { type SimCluster, SimFleet } from './sim-fleet.ts';
 import { WORKER_KINDS, Workers } from './workers.ts';
 
-/** Longest way of a job from its activation through a gateway to a proxy, in milliseconds. */
-const PASSING_MS_MAX = 100;
 /** Virtual time with faults, and longest time between two draws, in milliseconds. */
 const FAULTS_MS = 8_000;
 const STEP_MS_MAX = 200;
@@ -38,6 +39,8 @@ const LOOK_MS_MAX = 1_000;
 const EXPIRY_MS = 2 * 3_600_000;
 /** Jobs that a worker may take, for each cluster, before each must have had its turn. */
 const TURNS_MAX = 3;
+/** Instances of a healed fleet that get a message right after their create. */
+const NEXT_MESSAGES = 4;
 
 export interface FleetOutcome extends Readonly<MoveLog['counts']> {
   /** The broken invariant, as "name: what was seen"; empty if there is none. */
@@ -47,6 +50,8 @@ export interface FleetOutcome extends Readonly<MoveLog['counts']> {
   readonly instances: number;
   readonly faults: number;
   readonly changes: number;
+  /** The mistakes that were made, and the calls that each exemption has excused. */
+  readonly marks: Readonly<Record<string, number>>;
   /** Of the whole story: the same seed gives the same. */
   readonly hash: string;
   readonly story: readonly string[];
@@ -55,6 +60,7 @@ export interface FleetOutcome extends Readonly<MoveLog['counts']> {
 export interface Actors {
   readonly fleet: SimFleet;
   readonly random: Random;
+  readonly knobs: Knobs;
   readonly clients: Clients;
   readonly workers: Workers;
   readonly operator: Operator;
@@ -70,8 +76,10 @@ export interface Extension {
   unfinished(): Problem;
   /** The fleet has healed, and no log was read yet. */
   beforeChecks(): Promise<void>;
-  /** Returns the evidence for the usual checks, and what else must still happen. Throws at what must never happen. */
-  judge(evidence: Evidence): { readonly evidence: Evidence; readonly unfinished?: Problem };
+  /** Those in which it may have lost something. */
+  readonly periods: readonly Period[];
+  /** Is asked before the usual checks. Throws at what must never happen. */
+  judge(evidence: Evidence): void;
 }
 
 /** Equal seeds go the same way. `fixed`: what the seed does not draw. */
@@ -91,7 +99,9 @@ class World {
   readonly #mover: Mover;
   readonly #roamers: Roamers;
   readonly #faults: Faults;
-  readonly #logs = new Logs();
+  readonly #mistakes: Mistakes;
+  readonly #logs: Logs;
+  readonly #excuses = new Excuses();
   readonly #extension: Extension | undefined;
 
   constructor(seed: number, fixed: Partial<Knobs>, extend: ((actors: Actors) => Extension) | undefined) {
@@ -99,14 +109,16 @@ class World {
     this.#random = random;
     this.#knobs = { ...drawKnobs(random), ...fixed };
     this.#fleet = new SimFleet(random, this.#knobs);
+    this.#logs = new Logs(this.#fleet);
     this.#clients = new Clients(this.#fleet, random);
     this.#workers = new Workers(this.#fleet, random);
-    this.#operator = new Operator(this.#fleet, this.#knobs);
+    this.#operator = new Operator(this.#fleet, random, this.#knobs);
     this.#mover = new Mover(this.#fleet, random, this.#knobs);
     this.#roamers = new Roamers(this.#fleet);
     const users = { clients: this.#clients, workers: this.#workers, operator: this.#operator, roamers: this.#roamers };
-    this.#extension = extend?.({ fleet: this.#fleet, random, logs: this.#logs, ...users });
+    this.#extension = extend?.({ fleet: this.#fleet, random, knobs: this.#knobs, logs: this.#logs, ...users });
     this.#faults = new Faults(this.#fleet, random, this.#knobs);
+    this.#mistakes = new Mistakes(this.#fleet, random, this.#operator, this.#faults);
   }
 
   async run(): Promise<FleetOutcome> {
@@ -115,12 +127,16 @@ class World {
     try {
       await this.#found();
       void this.#extension?.work();
+      for (const mistake of this.#knobs.mistakes) void this.#mistakes.make(mistake);
       await this.#work();
       const members = await this.#heal();
       await this.#extension?.beforeChecks();
       await this.#finishWork();
       await this.#checkTurns(members);
+      await this.#checkNextMessages();
       await this.#drainOne(members);
+      this.#excuses.forgetCurable();
+      await this.#holds(unfinishedWork);
     } catch (error) {
       failure = failureOf(error);
     }
@@ -132,6 +148,7 @@ class World {
       faults: this.#faults.count,
       changes: this.#operator.changes,
       ...this.#logs.moves.counts,
+      marks: { ...this.#fleet.marks, ...this.#excuses.counts },
       hash: createHash('sha1').update(story.join()).digest('hex'),
       story: [JSON.stringify(this.#knobs), ...story],
     };
@@ -177,6 +194,8 @@ class World {
     this.#faults.end();
     // A faster worker would take many jobs of a near cluster before a far one can answer.
     this.#workers.jobMs = this.#knobs.delayMsMax + this.#knobs.syncMsMax;
+    await this.#until(() => (this.#mistakes.open > 0 ? 'no answer: a command of the operator is still open' : undefined));
+    this.#operator.calmDown();
     await this.#until(() => this.#extension?.unfinished() ?? this.#unready(true));
     await this.#until(() =>
       this.#clients.open + this.#operator.open + this.#roamers.open > 0 ? 'no answer: a call is still open' : undefined,
@@ -186,6 +205,10 @@ class World {
       const answer = await this.#listClusters();
       if (isProblem(answer)) return `no list: ${answer.problem}`;
       entries = answer.list?.clusters ?? [];
+      const stranger = entries.find(({ id }) => id >= this.#fleet.clusters.length);
+      if (stranger !== undefined) throw new Error(`two time zones: the list has cluster ${stranger.id}`);
+      const removed = [...this.#operator.givenUp].find((cluster) => !entries.some(({ id }) => id === cluster.id));
+      if (removed !== undefined) return `list not settled: cluster ${removed.id} is out. ${await this.#operator.change('add', removed)}`;
       for (const { id, state } of entries)
         if (state === ClusterState.CLUSTER_STATE_LOST) await this.#operator.change('activate', this.#cluster(id));
       const isCurrent = (id: number): boolean =>
@@ -204,10 +227,11 @@ class World {
   /** First without help: what was acknowledged must arrive. Then instances that nobody has sent anything get it. */
   async #finishWork(): Promise<void> {
     await this.#holds(async (evidence) => {
-      await this.#endOrphanedLeases();
+      await endOrphanedLeases(this.#fleet, evidence);
       return unfinishedWork(evidence);
     });
     await this.#holds(async (evidence) => {
+      await endOrphanedLeases(this.#fleet, evidence);
       const open = [...this.#logs.instances.values()].filter(({ endedMs, job }) => endedMs === undefined && job === undefined);
       const messages = open.flatMap(({ processId, variables }) => (processId === 'wait' ? [variables.key ?? ''] : []));
       const signals = open.some(({ processId }) => processId === 'listen') ? [this.#clients.signal()] : [];
@@ -216,21 +240,6 @@ class World {
       if (problem !== undefined) await this.#fleet.pause(LOOK_MS_MAX);
       return problem;
     });
-  }
-
-  /**
-   * Nobody knows which jobs had left a broker that dies: those that its gateway was passing on, and any if no broker of the
-   * cluster survives. With or without a proxy, they wait for their lease.
-   */
-  async #endOrphanedLeases(): Promise<void> {
-    for (const { job, endedMs } of this.#logs.instances.values()) {
-      if (job?.leasedMs === undefined || endedMs !== undefined || this.#workers.received.has(job.key)) continue;
-      const { brokers } = this.#cluster(clusterOfKey(job.key));
-      const { leasedMs } = job;
-      const killed = brokers.filter(({ killedAtMs }) => leasedMs <= killedAtMs);
-      if (killed.length === brokers.length || killed.some(({ killedAtMs }) => killedAtMs - leasedMs <= PASSING_MS_MAX))
-        await this.#fleet.call(GatewayService.updateJobTimeout, { jobKey: job.key, timeout: 1n });
-    }
   }
 
   /** One cluster has many jobs, and the others have one. A worker that takes one at a time must soon get theirs. */
@@ -260,6 +269,12 @@ class World {
     if (starved !== undefined) throw new Error(`starves: cluster ${starved} waited while the worker got jobs of ${served.join(', ')}`);
   }
 
+  /** No message may overtake the subscription of an instance that was confirmed before it. */
+  async #checkNextMessages(): Promise<void> {
+    await this.#until(async () => void (await Promise.all(Array.from({ length: NEXT_MESSAGES }, () => this.#clients.createAndPay()))));
+    await this.#finishWork();
+  }
+
   /** Time jumps, so that messages and ids expire. */
   async #drainOne(members: readonly ClusterEntry[]): Promise<void> {
     const fleet = this.#fleet;
@@ -272,6 +287,7 @@ class World {
         return problem && `drain does not end: ${problem}`;
       });
     await step('drain');
+    await this.#holds((evidence) => this.#stillUnderWay() ?? unfinishedWork(evidence));
     await this.#holds(async (evidence) => {
       const roamers = this.#logs.of('roam').map(({ key }) => this.#logs.moves.lastKey(key));
       const problem = leaving && (await this.#mover.empty(leaving, roamers));
@@ -286,6 +302,16 @@ class World {
     const staying = members.map(({ id }) => this.#cluster(id)).filter((cluster) => cluster !== leaving);
     const leaders = staying.flatMap(({ brokers }) => brokers.flatMap((broker) => broker.leaders));
     await this.#holds((evidence) => leftOver(fleet.leaders) ?? differentDefinitions(leaders, evidence) ?? runningInstance(evidence));
+  }
+
+  /** No check waits for what may be lost or doubled. What came after the jump of the clocks would not expire, or not be excused. */
+  #stillUnderWay(): Problem {
+    const states = this.#fleet.leaders.map((leader) => leader.state());
+    const timers = states.flatMap((state) => [...state.timers.table.entries()]);
+    if (timers.some(([, { value }]) => value.elementInstanceKey < 0)) return 'never ends: a cycle still runs';
+    return states.some(({ fleetDeliveries }) => fleetDeliveries.table.size > 0)
+      ? 'not delivered: a message or a signal is under way'
+      : undefined;
   }
 
   /** No source forwards their first keys any more, and one may have left the fleet. */
@@ -319,21 +345,16 @@ class World {
 
   /** Waits until the logs have no such problem. What must never happen ends the seed at once. */
   #holds(problem: (evidence: Evidence) => Promise<Problem> | Problem): Promise<void> {
-    const { made } = this.#operator;
-    const all = {
-      logs: this.#logs,
-      clients: this.#clients,
-      workers: this.#workers,
-      roamers: this.#roamers,
-      wasLost: made.has('lost'),
-      wasForced: made.has('force'),
-    };
+    const [logs, excuses, { times, clusters }] = [this.#logs, this.#excuses, this.#fleet];
+    const evidence = { logs, excuses, times, clusters, clients: this.#clients, workers: this.#workers, roamers: this.#roamers };
     return this.#until(async () => {
-      await this.#logs.catchUp(this.#fleet.leaders.map(({ partition }) => partition));
-      const { evidence, unfinished } = this.#extension?.judge(all) ?? { evidence: all };
+      await logs.catchUp(this.#fleet.leaders.map(({ partition }) => partition));
+      const ofList = logs.lists.periods(logs.versions, times.nowMs());
+      excuses.periods = [...ofList, ...clusters.flatMap(dyingPeriods), ...(this.#extension?.periods ?? [])];
+      this.#extension?.judge(evidence);
       const violation = safetyViolation(evidence);
       if (violation !== undefined) throw new Error(violation);
-      return unfinished ?? (await problem(evidence));
+      return await problem(evidence);
     });
   }
 

@@ -1,15 +1,13 @@
 /** Faults of promotions that the simulation must find, each with the invariant that it must break. */
 import { FleetState } from '../../../broker/src/core/engine/state/fleet.ts';
-import { LinkedClusters } from '../../../broker/src/core/engine/state/linked-clusters.ts';
-import { MessageSubscriptions } from '../../../broker/src/core/engine/state/message-subscriptions.ts';
 import { Timeline } from '../../../broker/src/core/engine/state/timeline.ts';
 import { OutputCommit } from '../../../broker/src/shell/gateway/link/output-commit.ts';
 import type { PlantedFleetBug } from '../fleet/planted-bugs.ts';
-import { type PlantedMember, withMember } from '../planted-member.ts';
+import { reportedFaults } from '../fleet/reported-faults.ts';
+import { withMember } from '../planted-member.ts';
 import { type Occasion, type PromotionOutcome, runSeed } from './world.ts';
 
-/** `also`: a second safeguard that would make up for the first. */
-type PlantedPromotionBug = PlantedFleetBug & { readonly occasion: Occasion; readonly also?: PlantedMember };
+type PlantedPromotionBug = PlantedFleetBug & { readonly occasion: Occasion };
 
 const CALM = {
   isReplicated: false,
@@ -21,17 +19,11 @@ const CALM = {
   brokerRate: 0,
   siteRate: 0,
   strayShare: 0,
+  mistakes: [],
 };
 
 /** Many calls, and a link on which joining takes a while. */
 export const BUSY = { ...CALM, moveRate: 0, callRate: 20, delayMsMax: 50 };
-
-const { get } = LinkedClusters.prototype;
-
-function withoutRollback(this: LinkedClusters, clusterId: number): ReturnType<typeof get> {
-  const cluster = get.call(this, clusterId);
-  return cluster && { ...cluster, isRolledBack: false };
-}
 
 const { change } = FleetState.prototype;
 
@@ -59,12 +51,11 @@ export const plantedBugs: readonly PlantedPromotionBug[] = [
   },
   {
     name: 'a message that was offered to a destroyed site counts as taken',
-    seed: 5,
+    seed: 4,
     breaks: /^message lost/,
     occasion: 'destroyed',
     knobs: { ...CALM, moveRate: 0, callRate: 20, isMeetingsOnly: true },
-    member: [LinkedClusters.prototype, 'get', { value: withoutRollback }],
-    also: [MessageSubscriptions.prototype, 'offeredAbroadTo', { value: () => [] }],
+    member: reportedFaults['clusters lost drops the messages of the outage'],
   },
   {
     name: 'a broker ignores a later timeline in the list',
@@ -76,7 +67,7 @@ export const plantedBugs: readonly PlantedPromotionBug[] = [
   },
   {
     name: 'nobody asks a promoted cluster about its ids while it joins again',
-    seed: 2,
+    seed: 4,
     breaks: /^text held twice/,
     occasion: 'isolated',
     knobs: BUSY,
@@ -84,7 +75,6 @@ export const plantedBugs: readonly PlantedPromotionBug[] = [
   },
 ];
 
-export async function runPlanted({ member, also, knobs, occasion, breaks }: PlantedPromotionBug, seed: number): Promise<PromotionOutcome> {
-  const outcome = await withMember(member, () => withMember(also, () => runSeed(seed, knobs, occasion)));
-  return breaks.test(outcome.failure) ? outcome : { ...outcome, failure: '' };
+export function runPlanted({ member, knobs, occasion }: PlantedPromotionBug, seed: number): Promise<PromotionOutcome> {
+  return withMember(member, () => runSeed(seed, knobs, occasion));
 }

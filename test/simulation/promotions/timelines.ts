@@ -3,6 +3,7 @@ import { BatchReader } from '../../../broker/src/core/protocol/batch-codec.ts';
 import { counterOfKey, partitionOfKey } from '../../../broker/src/core/protocol/key.ts';
 import type { AnyRecord } from '../../../broker/src/core/protocol/record.ts';
 import type { LocalReplica } from '../../../broker/src/shell/cluster/replicas/local-replicas.ts';
+import { isRestorable } from '../../../broker/src/shell/downstream/archive/catalogue.ts';
 import { SimArchiveStore } from '../../../broker/src/shell/downstream/archive/testing/sim-store.ts';
 import { archiveSource } from '../../../broker/src/shell/downstream/restore/archive-source.ts';
 import { appendedBatches } from '../../../broker/src/shell/downstream/restore/source-log.ts';
@@ -16,6 +17,11 @@ export class Timelines {
 
   constructor(archive: Map<string, Uint8Array>) {
     this.#store = new SimArchiveStore(undefined, archive);
+  }
+
+  /** Before that, no standby can follow it. */
+  isRestorable(timeline: string): Promise<boolean> {
+    return isRestorable(this.#store, timeline);
   }
 
   noteKeys(formerLeaders: readonly LocalReplica[]): void {

@@ -1,11 +1,14 @@
 /** Promotes standbys in a simulated fleet, between its other faults and its moves. */
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
-import type { Random } from '../../../broker/src/shell/platform/random.ts';
+import type { Promoted } from '../../../broker/src/shell/downstream/standby/standby-parts.ts';
+import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
+import type { Period } from '../fleet/excuses.ts';
 import type { Evidence } from '../fleet/invariants.ts';
-import type { Knobs } from '../fleet/knobs.ts';
+import { drawMistakes, type Knobs, type Mistake } from '../fleet/knobs.ts';
+import { mayMiss } from '../fleet/move-invariants.ts';
 import type { SimCluster, SimFleet } from '../fleet/sim-fleet.ts';
 import { type Actors, type Extension, type FleetOutcome, runSeed as runFleet } from '../fleet/world.ts';
-import { type ExemptionCounts, Losses } from './losses.ts';
+import { Losses } from './losses.ts';
 import { SimSite } from './sim-site.ts';
 import { Timelines } from './timelines.ts';
 
@@ -23,8 +26,19 @@ const REPEAT_MS = 500;
 /** While the promoted cluster joins again, clients repeat so many old calls at each look, and in all. */
 const REPEATS_PER_LOOK = 6;
 const REPEATS_MAX = 60;
+/** How far the clock of a standby can be ahead, in milliseconds. */
+const WRONG_CLOCK_MS = 15_000;
+/** The others would enter former addresses in the list. */
+const MISTAKES: readonly Mistake[] = [
+  'wrongClock',
+  'repeatedCommand',
+  'clone',
+  'replacedBroker',
+  'forgottenStandby',
+  'lostBeforePromotion',
+];
 
-export interface PromotionOutcome extends FleetOutcome, ExemptionCounts {
+export interface PromotionOutcome extends FleetOutcome {
   readonly planned: number;
   readonly forced: number;
   /** 1 if a promoted home has forced another cluster, which had newer deployments. */
@@ -36,7 +50,8 @@ export async function runSeed(seed: number, fixed: Partial<Knobs> = {}, occasion
   const counts = { planned: 0, forced: 0 };
   const clusters = seed % 4 === 0 ? 3 : 2;
   // The operator of the fleet would enter former addresses, or remove the only cluster that a proxy still finds.
-  const knobs = { clusters, founders: clusters, changeRate: 0, forces: false, loses: false, ...fixed };
+  const mistakes = drawMistakes(createSeededRandom(~seed), MISTAKES);
+  const knobs = { clusters, founders: clusters, changeRate: 0, forces: false, loses: false, mistakes, ...fixed };
   let promotions!: Promotions;
   const outcome = await runFleet(seed, knobs, (actors) => (promotions = new Promotions(actors, counts, occasion)));
   return { ...outcome, ...counts, ...promotions.findings };
@@ -51,7 +66,8 @@ class Promotions implements Extension {
   readonly #occasions: readonly Occasion[];
   readonly #archive = new Map<string, Uint8Array>();
   readonly #timelines: Timelines;
-  readonly #losses: Losses;
+  /** Of each forced promotion: its losses, the sites that it replaces, and its standby's place among all. */
+  readonly #forced: { readonly losses: Losses; readonly formers: readonly SimSite[]; readonly index: number }[] = [];
   /** One for each promotion. All follow from the beginning. */
   readonly #standbys: readonly SimSite[];
   readonly #replaced: SimSite[] = [];
@@ -64,27 +80,36 @@ class Promotions implements Extension {
     [this.#actors, this.#fleet, this.#random, this.#counts] = [actors, fleet, random, counts];
     const cluster = fleet.anyOf(fleet.clusters);
     this.#cluster = cluster;
+    fleet.withStandby.add(cluster);
     this.#occasions = Array.from(
-      { length: occasion === undefined ? fleet.anyOf([1, 1, 1, 2]) : 1 },
+      { length: this.#errs('forgottenStandby') ? 2 : occasion === undefined ? fleet.anyOf([1, 1, 1, 2]) : 1 },
       () => occasion ?? fleet.anyOf(OCCASIONS),
     );
     this.#present = cluster.brokers.map((broker) => new SimSite(broker, this.#archive, 'broker'));
     this.#standbys = this.#occasions.map((_, index) => new SimSite(fleet.newBroker(cluster, `s${index}`), this.#archive, 'standby'));
     this.#timelines = new Timelines(this.#archive);
-    this.#losses = new Losses(actors);
   }
 
-  get findings(): ExemptionCounts & Pick<PromotionOutcome, 'forcedOthers'> {
+  get periods(): readonly Period[] {
+    return this.#forced.flatMap(({ losses }) => losses.periods);
+  }
+
+  get findings(): Pick<PromotionOutcome, 'forcedOthers'> {
     const lists = this.#fleet.leaders.flatMap((leader) => leader.state().fleet.list ?? []);
     const isOtherForced = lists.some(({ epoch, forcedBy }) => epoch > 1 && forcedBy !== this.#cluster.id);
-    return { ...this.#losses.counts, forcedOthers: Number(isOtherForced) };
+    return { forcedOthers: Number(isOtherForced) };
   }
 
   async work(): Promise<void> {
+    const last = this.#standbys.at(-1) as SimSite;
+    if (this.#errs('wrongClock') && this.#random.integer(2) === 0) {
+      this.#fleet.setClockAhead(this.#cluster, last.process, WRONG_CLOCK_MS, () => last.promoted?.untilMs ?? Infinity);
+      this.#fleet.mark('mistake.wrongClock');
+    }
     for (const { process } of this.#standbys) process.start();
     if (this.#random.integer(3) === 0) void this.#drainAny();
     void this.#observe();
-    for (const [index, site] of this.#standbys.entries()) await this.#promote(site, this.#occasions[index] as Occasion);
+    for (const [index, site] of this.#standbys.entries()) await this.#promote(site, index);
     this.#waitsFor = undefined;
   }
 
@@ -108,51 +133,95 @@ class Promotions implements Extension {
     );
   }
 
-  judge(evidence: Evidence): { readonly evidence: Evidence; readonly unfinished?: string | undefined } {
-    this.#timelines.checkArrivals(evidence.logs);
-    if (this.#counts.forced === 0) return { evidence };
-    const judged = { evidence: this.#losses.judge(evidence) };
-    // A new home begins the cycle again. A start that the jump of the clock brought about would be outside its exemption.
-    const timers = this.#fleet.leaders.flatMap((leader) => [...leader.state().timers.table.entries()]);
-    if (timers.some(([, { value }]) => value.elementInstanceKey < 0)) return { ...judged, unfinished: 'never ends: a cycle still runs' };
-    // No check waits for a message that may be lost. One that arrived after the jump of the clock would not expire.
-    const isDelivering = this.#fleet.leaders.some((leader) => leader.state().fleetDeliveries.table.size > 0);
-    return isDelivering ? { ...judged, unfinished: 'not delivered: a message or a signal is still under way' } : judged;
+  judge(evidence: Evidence): void {
+    const { logs, roamers } = evidence;
+    this.#timelines.checkArrivals(logs);
+    roamers.forget((firstKey, call) => !logs.instances.has(firstKey) && mayMiss(evidence, 'callLost', call));
+    const [first, second] = this.#standbys.map(({ promoted }) => promoted);
+    if (second !== undefined && second.formerTimeline !== first?.promotion.successor)
+      throw new Error(`two timelines: a standby has replaced ${second.formerTimeline}, which was no longer the cluster`);
   }
 
-  async #promote(site: SimSite, occasion: Occasion): Promise<void> {
-    const fleet = this.#fleet;
-    const timeline = this.#present[0]?.promoted?.promotion.successor;
-    this.#waitsFor = 'a standby that follows';
-    const follows = (status = site.standby?.status()): boolean =>
-      status?.state === 'following' && status.timeline === (timeline ?? status.timeline);
-    while (!follows()) await fleet.pause(LOOK_MS);
-    await fleet.pause(this.#random.integer(FAULT_MS_MAX));
+  #errs(mistake: Mistake): boolean {
+    return this.#actors.knobs.mistakes.includes(mistake);
+  }
+
+  async #promote(site: SimSite, index: number): Promise<void> {
+    const [fleet, formers, occasion] = [this.#fleet, this.#present, this.#occasions[index] as Occasion];
+    await this.#awaitTurn(site, index);
     fleet.tell('promotion', `cluster ${this.#cluster.id}: ${occasion}`);
-    for (const former of this.#present) {
+    const clone = this.#errs('clone') && formers.length === 1 ? this.#cloneOf(formers[0] as SimSite, index) : undefined;
+    for (const former of formers) {
       former.reachesArchive = occasion !== 'isolated';
       if (occasion === 'destroyed') former.process.kill();
     }
-    this.#replaced.push(...this.#present);
-    if (occasion !== 'planned') await fleet.pause(this.#random.integer(COMMAND_MS_MAX));
+    this.#replaced.push(...formers);
+    const losses = new Losses();
+    if (occasion !== 'planned') {
+      this.#forced.push({ losses, formers, index });
+      await fleet.pause(this.#random.integer(COMMAND_MS_MAX));
+      if (this.#errs('lostBeforePromotion') && index === this.#standbys.length - 1) await this.#declareLost();
+    }
+    if (site.process.state === 'dead') fleet.mark('mistake.forgottenStandby');
+    site.process.start();
     const killed = this.#random.integer(3) === 0 ? this.#restart(site) : undefined;
-    await this.#command(site, occasion === 'planned' ? 'planned' : 'forced');
+    const { untilMs } = await this.#command(site, occasion === 'planned' ? 'planned' : 'forced');
+    losses.cutAt(untilMs);
     await killed;
     // The leases that a broker has orphaned go to its standby. One that has handed over gives no job back, even if it still runs.
-    const handedOverAtMs = occasion === 'planned' ? (site.promoted?.untilMs ?? 0) : 0;
-    site.process.killedAtMs = Math.max(handedOverAtMs, ...[site, ...this.#present].map(({ process }) => process.killedAtMs));
+    site.process.killedAtMs.push(...formers.flatMap(({ process }) => process.killedAtMs), ...(occasion === 'planned' ? [untilMs] : []));
+    site.process.freezes.unshift(...formers.flatMap(({ process }) => process.freezes));
     this.#present = [site];
     Object.assign(this.#cluster, { brokers: [site.process] });
+    if (this.#errs('replacedBroker')) this.#startAgain(formers, 'replacedBroker');
+    if (clone !== undefined) this.#replaced.push(clone);
+    if (clone !== undefined) this.#startAgain([clone], 'cloneOfReplacedBroker');
   }
 
-  async #command(site: SimSite, mode: 'planned' | 'forced'): Promise<void> {
-    for (; site.promoted === undefined; await this.#fleet.pause(REPEAT_MS))
+  /** A forgotten standby is down during the first promotion, and gets its command right after its start. */
+  async #awaitTurn(site: SimSite, index: number): Promise<void> {
+    const timeline = this.#present[0]?.promoted?.promotion.successor;
+    const forgotten = this.#errs('forgottenStandby') ? this.#standbys[1] : undefined;
+    this.#waitsFor = 'a standby that follows';
+    const follows = (status = site.standby?.status()): boolean =>
+      status?.state === 'following' && status.timeline === (timeline ?? status.timeline);
+    while (site === forgotten ? !(await this.#timelines.isRestorable(timeline ?? '')) : !follows()) await this.#fleet.pause(LOOK_MS);
+    await this.#fleet.pause(this.#random.integer(FAULT_MS_MAX));
+    if (index === 0) forgotten?.process.kill();
+  }
+
+  #cloneOf({ process }: SimSite, index: number): SimSite {
+    const clone = this.#fleet.newBroker(this.#cluster, `clone${index}`);
+    clone.copyDiskOf(process);
+    return new SimSite(clone, this.#archive, 'broker');
+  }
+
+  #startAgain(sites: readonly SimSite[], mistake: string): void {
+    for (const { process } of sites.filter((site) => site.process.state === 'dead')) {
+      this.#fleet.tell('operator', `starts ${process.host}`);
+      this.#fleet.mark(`mistake.${mistake}`);
+      process.start();
+    }
+  }
+
+  async #declareLost(): Promise<void> {
+    await this.#actors.operator.change('lost', this.#cluster);
+    this.#fleet.mark('mistake.lostBeforePromotion');
+  }
+
+  async #command(site: SimSite, mode: 'planned' | 'forced'): Promise<Promoted> {
+    const promote = (): void =>
       void site.standby?.promote(mode).then((result) => {
         if (isProblem(result) && site.promoted === undefined) this.#waitsFor = `the standby: ${result.problem}`;
       });
+    if (this.#errs('repeatedCommand')) {
+      this.#fleet.mark('mistake.repeatedCommand');
+      promote();
+    }
+    for (; site.promoted === undefined; await this.#fleet.pause(REPEAT_MS)) promote();
     this.#fleet.tell('promotion', JSON.stringify(site.promoted));
     this.#counts[mode]++;
-    if (mode === 'forced') this.#losses.cutAt(site.promoted.untilMs);
+    return site.promoted;
   }
 
   async #restart({ process }: SimSite): Promise<void> {
@@ -169,23 +238,20 @@ class Promotions implements Extension {
   }
 
   async #observe(): Promise<void> {
+    const fleet = this.#fleet;
     const isRunning = ({ process }: SimSite): boolean => process.state !== 'dead';
-    const isOver = (): boolean => this.#waitsFor === undefined && this.#replaced.every(({ isFenced }) => isFenced) && this.#hasRejoined();
-    for (; !isOver(); await this.#fleet.pause(LOOK_MS)) {
-      const isAhead = this.#standbys.at(-1) !== this.#present[0];
-      this.#losses.observe(
-        isAhead ? [...this.#present, ...this.#replaced].some(isRunning) : this.#replaced.some(isRunning) && !this.#isKnownToAll(),
-        !isAhead && this.#hasRejoined(),
-      );
+    const partitions = fleet.clusters.reduce((sum, { partitionCount }) => sum + partitionCount, 0);
+    for (let isOver = false; !isOver; await fleet.pause(LOOK_MS)) {
+      const isSettled = fleet.leaders.length === partitions && !this.#isJoining();
+      for (const { losses, formers, index } of this.#forced) {
+        const isReplaced = this.#isKnownToAll(index);
+        losses.observe(fleet.times.nowMs(), formers.some(isRunning) && !isReplaced, isReplaced && isSettled);
+      }
       for (let count = this.#isJoining() ? REPEATS_PER_LOOK : 0; count > 0 && this.#repeats++ < REPEATS_MAX; count--)
         this.#actors.clients.repeat();
       for (const { process } of this.#replaced) this.#timelines.noteKeys(process.leaders);
+      isOver = this.#waitsFor === undefined && this.#replaced.every(({ isFenced }) => isFenced) && isSettled && this.#isKnownToAll();
     }
-    this.#losses.observe(false, true);
-  }
-
-  #hasRejoined(): boolean {
-    return this.#isKnownToAll() && !this.#isJoining();
   }
 
   #isJoining(): boolean {
@@ -193,12 +259,14 @@ class Promotions implements Extension {
     return entries.some(({ id, state }) => id === this.#cluster.id && state === 'joining');
   }
 
-  #isKnownToAll(): boolean {
-    const { id, brokers } = this.#cluster;
+  /** Whether all lists have the address of this standby, or of a later one. */
+  #isKnownToAll(index = this.#standbys.length - 1): boolean {
+    const { id } = this.#cluster;
+    const addresses = this.#standbys.slice(index).map(({ process }) => process.address);
     const lists = [
       ...this.#fleet.proxies.map(({ assembly }) => assembly?.find('proxy')?.context.clusters.list),
       ...this.#fleet.leaders.map((leader) => leader.state().fleet.list),
     ];
-    return lists.every((list) => list?.clusters.find((entry) => entry.id === id)?.addresses[0] === brokers[0]?.address);
+    return lists.every((list) => addresses.includes(list?.clusters.find((entry) => entry.id === id)?.addresses[0] ?? ''));
   }
 }

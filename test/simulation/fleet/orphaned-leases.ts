@@ -1,0 +1,54 @@
+/** Leases last a day. Where the docs let a job wait for the end of its lease, the simulator ends that at once. */
+import { GatewayService } from '@millrace/proto/gateway';
+import { clusterOfKey } from '../../../broker/src/core/protocol/key.ts';
+import { instant } from './call-times.ts';
+import type { Period } from './excuses.ts';
+import type { Evidence } from './invariants.ts';
+import type { SimFleet } from './sim-fleet.ts';
+import type { SimProcess } from './sim-process.ts';
+
+/** Longest way of a job from its activation through a gateway to a proxy, in milliseconds. */
+const PASSING_MS_MAX = 100;
+/** A cluster takes a job back when its proxy has been silent for 5 s, and looks once a second. Milliseconds. */
+const SILENT_PROXY_MS_MAX = 6_000;
+
+type Broker = Pick<SimProcess, 'killedAtMs' | 'freezes'>;
+
+/** A process that stands still waits for nothing, so that time does not count. */
+function runningSince({ freezes }: Broker, untilMs: number, spanMs: number): number {
+  let fromMs = untilMs - spanMs;
+  for (const freeze of freezes.toReversed())
+    if (freeze.fromMs <= untilMs && freeze.untilMs >= fromMs) fromMs -= Math.min(freeze.untilMs, untilMs) - freeze.fromMs;
+  return fromMs;
+}
+
+/** Nobody knows which jobs had left a broker that dies: those that its gateway was passing on, and more if no broker survives. */
+export function dyingPeriods({ id: clusterId, brokers }: { readonly id: number; readonly brokers: readonly Broker[] }): readonly Period[] {
+  return brokers.flatMap((broker) =>
+    broker.killedAtMs.map((untilMs): Period => {
+      const fromMs = runningSince(broker, untilMs, SILENT_PROXY_MS_MAX);
+      const diesWhole = brokers.every(({ killedAtMs }) => killedAtMs.some((atMs) => atMs >= fromMs && atMs <= untilMs));
+      return { kind: 'dying', clusterId, fromMs: diesWhole ? fromMs : runningSince(broker, untilMs, PASSING_MS_MAX), untilMs };
+    }),
+  );
+}
+
+/** Ends the leases of the jobs that an exemption covers. All others must end by themselves. */
+export async function endOrphanedLeases(fleet: SimFleet, { logs, workers, excuses }: Evidence): Promise<void> {
+  for (const { job, endedMs } of logs.instances.values()) {
+    if (job?.leasedMs === undefined || endedMs !== undefined) continue;
+    const { key, leasedMs } = job;
+    const call = `job ${key}`;
+    const outcome = workers.lastOutcomes.get(key);
+    const reported = outcome !== undefined && outcome.fromMs >= leasedMs ? [outcome] : [];
+    // A promotion ends the leases that it finds, so only one from after its cut can have lost its outcome.
+    const isLeasedLater = excuses.periods.some(({ kind, fromMs }) => kind === 'lostSeconds' && leasedMs > fromMs);
+    const held = { fromMs: leasedMs, untilMs: reported[0]?.untilMs ?? (workers.received.has(key) ? leasedMs : Infinity) };
+    const isOrphaned =
+      (!workers.received.has(key) && excuses.covers('jobNotSent', call, [instant(leasedMs)], clusterOfKey(key))) ||
+      (!workers.completed.has(key) && excuses.covers('keyNotFound', call, reported)) ||
+      (isLeasedLater && excuses.covers('outcomeLost', call, reported)) ||
+      (logs.moves.frozenJobs.has(key) && excuses.covers('movingLease', call, [held]));
+    if (isOrphaned) await fleet.call(GatewayService.updateJobTimeout, { jobKey: key, timeout: 1n });
+  }
+}
