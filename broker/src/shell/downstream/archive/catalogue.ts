@@ -70,6 +70,12 @@ export async function readCatalogue(store: ArchiveStore): Promise<Catalogue> {
   return { owner, timelines: timelines.sort((left, right) => newest(left) - newest(right)) };
 }
 
+/** Whether any moment of a timeline can be restored. */
+export async function isRestorable(store: ArchiveStore, timeline: string): Promise<boolean> {
+  const owner = await readOwner(store, () => undefined);
+  return (await readTimeline(store, timeline, owner, [])).ranges.length > 0;
+}
+
 /** Joins chunks, which are ordered by their first position. */
 export function runsOf(chunks: readonly LogChunk[], bases: readonly Base[], marks: readonly Mark[]): readonly LogRun[] {
   const runs: { firstPosition: number; lastPosition: number; untilMs: number; chunks: LogChunk[] }[] = [];

@@ -1,6 +1,7 @@
 /** Follows the archive of a cluster until it is promoted. README.md has the steps of a promotion. */
 import type { Problem } from '../../../core/protocol/problem.ts';
 import { PROMOTION_LEVEL } from '../../../core/protocol/values/timeline.ts';
+import { isRestorable } from '../archive/catalogue.ts';
 import { getMark } from '../archive/format/marks.ts';
 import { getPromotion, type Promotion, putPromotion } from '../archive/format/promotions.ts';
 import { RestoreError, timeText } from '../restore/source.ts';
@@ -212,7 +213,9 @@ export class Standby {
     const timeline = await presentTimeline(this.#archive, successor);
     const mark = await getMark({ store: this.#archive, timeline, partitionId: 1 });
     const replaced = `another standby was promoted, or a restored cluster was resumed, on timeline ${timeline}`;
-    if ((mark?.restorableMs ?? 0) === 0) throw new RestoreError(`${replaced}: this one follows it when the archive has its first base`);
+    // The last mark of a lost cluster may be older than its first base.
+    const hasBase = mark !== undefined && ((mark.restorableMs ?? 0) > 0 || (await isRestorable(this.#archive, timeline)));
+    if (!hasBase) throw new RestoreError(`${replaced}: this one follows it when the archive has its first base`);
     // Also for a command, because repeats of it would leave no step without one.
     await copy.follow(timeline);
     if (mode !== undefined)
