@@ -48,7 +48,7 @@ export function commandCodec<Request, Response>(
   response: Message<Response> | Codec<Response>,
   ...[traits]: NoInfer<TraitsOf<Request | Response>>
 ): CommandCodec<Request, Response> {
-  return { request: codecOf(request), response: 'read' in response ? response : codecOf(response), ...(traits as Traits | undefined) };
+  return { request: codecOf(request), response: 'read' in response ? response : codecOf(response), ...traits };
 }
 
 function codecOf<T>(message: Message<T>): Codec<T> {

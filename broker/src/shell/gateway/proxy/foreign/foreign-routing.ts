@@ -179,7 +179,7 @@ function isGivenUp({ id }: ProxiedCluster, { clusters }: Parts): boolean {
 /** Resolves with the reason if the cluster may lack what it needs. */
 async function copyTo(cluster: ProxiedCluster, { rpc, request, event, isRepeatable }: Copy, parts: Parts): Promise<Refusal | undefined> {
   for (let tries = 1; ; tries++) {
-    const result = await new Promise((resolve) => cluster.forward(rpc, request as never, {}, resolve));
+    const result = await new Promise((resolve) => cluster.forward(rpc, request, {}, resolve));
     if (!isProblem<Refusal>(result) || result.code === status.ALREADY_EXISTS) return undefined;
     if (isGivenUp(cluster, parts)) return undefined;
     // Nothing waits in a cluster that lacks signals, or the tenant.

@@ -24,7 +24,7 @@ export interface FollowTargets<Target> {
 export async function followTargets<Target>(
   targets: FollowTargets<Target>,
   gone: AbortSignal,
-  { shuttingDown, metrics }: FollowContext,
+  { shuttingDown, metrics }: Omit<FollowContext, 'timers'>,
 ): Promise<Refusal | undefined> {
   const closing = refuse(status.UNAVAILABLE, `the ${targets.name} is shutting down; read on at another one`);
   if (shuttingDown.aborted) return closing;
