@@ -52,17 +52,17 @@ function unsent(processors: object, intent: string): PlantedMember {
 export const plantedBugs: readonly PlantedClusterBug[] = [
   {
     name: 'a repeated command is processed again',
-    seed: 2,
+    seed: 1,
     member: [EarlierCommands.prototype, 'find', { value: () => Promise.resolve('absent'), configurable: true }],
   },
   {
     name: 'new partitions are used before they have all processes',
-    seed: 3,
+    seed: 1,
     member: [PartitionState.prototype, 'copyDefinitions', { value: skipDefinitions, configurable: true }],
   },
   {
     name: 'a command whose first attempt is under way is submitted a second time',
-    seed: 2,
+    seed: 1,
     member: [
       CommandReceiver.prototype,
       'receive',
@@ -79,7 +79,7 @@ export const plantedBugs: readonly PlantedClusterBug[] = [
     seed: 2,
     member: unsent(processMessageSubscriptionCommands, 'RETRY'),
   },
-  { name: 'a lost offer of a message is not repeated', seed: 2, member: unsent(messageSubscriptionCommands, 'RETRY') },
+  { name: 'a lost offer of a message is not repeated', seed: 5, member: unsent(messageSubscriptionCommands, 'RETRY') },
   {
     name: 'messages move while elements have not answered their offers',
     seed: 4,
@@ -88,12 +88,12 @@ export const plantedBugs: readonly PlantedClusterBug[] = [
   },
   {
     name: 'a partition decides about correlation keys whose messages another one has',
-    seed: 2,
+    seed: 1,
     member: [Routing.prototype, 'change', { value: settledAtOnce, configurable: true }],
   },
   {
     name: 'requests that got lost are not repeated when a partition has a leader again',
-    seed: 8,
+    seed: 2,
     member: [PartitionLoop.prototype, 'repeatRequests', { value: () => undefined, configurable: true }],
   },
   {
@@ -101,7 +101,7 @@ export const plantedBugs: readonly PlantedClusterBug[] = [
     seed: 3,
     member: [HeldJobs.prototype, 'keys', { value: () => [], configurable: true }],
   },
-  { name: 'a lost deployment is not repeated', seed: 2, member: unsent(commandDistributionCommands, 'RETRY') },
+  { name: 'a lost deployment is not repeated', seed: 1, member: unsent(commandDistributionCommands, 'RETRY') },
 ];
 
 export function runPlanted({ member, knobs }: PlantedClusterBug, seed: number): Promise<Outcome> {
