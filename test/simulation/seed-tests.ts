@@ -38,7 +38,7 @@ export function testEvent<Told extends Outcome>(
   run: Run<Told>,
   event: string | ((outcome: Told) => boolean),
 ): void {
-  test(title, { timeout }, async () => {
+  test(`a seed shows that ${title}`, { timeout }, async () => {
     for (let seed = hint; seed < hint + SEARCHED_SEEDS_MAX; seed++) {
       const outcome = await run(seed);
       expectSound(outcome, seed);

@@ -49,7 +49,7 @@ export class Site implements Part {
     this.faults = this.world.add(new Faults(this.world, this.knobs));
     this.world.add(this);
     this.replicas = this.world.add(new ReplicaChecks(this.world));
-    this.world.add({ check: async () => void this.#checkSetAside() });
+    this.world.add({ check: () => this.#checkSetAside() });
   }
 
   /** Any broker that has a replica of partition 1. */
@@ -168,7 +168,7 @@ export class Site implements Part {
   }
 
   /** A broker that says that it has set data aside must have it. */
-  #checkSetAside(): void {
+  async #checkSetAside(): Promise<undefined> {
     for (const node of this.replicas.nodes) {
       const said = this.timesSetAside(node);
       const { disk } = this.cluster.snapshot(node);

@@ -11,7 +11,6 @@ import type { Step } from '../../../broker/src/core/engine/step.ts';
 import { HELD_EVENTS_MAX } from '../../../broker/src/core/engine/suspension/holding.ts';
 import { wireKey } from '../../../broker/src/core/protocol/key.ts';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
-import type { AnyRecord } from '../../../broker/src/core/protocol/record.ts';
 import { activateJobs } from '../../../broker/src/shell/api/zeebe/rpc/activate-jobs.ts';
 import type { CommandRpc } from '../../../broker/src/shell/gateway/service/command-rpc.ts';
 import { broadcastSignal } from '../../../broker/src/shell/gateway/service/commands/broadcast-signal.ts';
