@@ -4,9 +4,10 @@ import { FIRST_LEVEL } from '../../../broker/src/core/protocol/levels.ts';
 import type { AnyRecord } from '../../../broker/src/core/protocol/record.ts';
 import type { Value } from '../../../broker/src/core/protocol/value-types.ts';
 import type { Answer, Partition } from '../../../broker/src/shell/partition/replica/partition.ts';
+import { PINNED_BUILD_OUTVOTED } from '../world/exemptions.ts';
 import type { ReplicaChecks } from '../world/replica-checks.ts';
 import type { SimBrokers } from '../world/sim-brokers.ts';
-import type { Part, World } from '../world/world.ts';
+import type { Part, Span, World } from '../world/world.ts';
 import { NEW } from './builds.ts';
 
 /** The committed records of each partition from its first one on, by its id. */
@@ -21,25 +22,32 @@ function keysOf(record: AnyRecord): string | undefined {
   return record.valueType === 'JOB' || record.valueType === 'SIGNAL' ? what : undefined;
 }
 
+type IsExempt = (call: string, atMs: number) => boolean;
+
+/** A subscription that a leader has asked another partition for, and when. */
+type Sent = Value<'MESSAGE_SUBSCRIPTION'> & { readonly atMs: number };
+
 /** What leaders have answered. */
 class Answers {
-  readonly #given: { readonly partitionId: number; readonly position: number; readonly keys: string }[] = [];
+  readonly #given: { readonly partitionId: number; readonly position: number; readonly keys: string; readonly atMs: number }[] = [];
 
   get count(): number {
     return this.#given.length;
   }
 
-  add(partitionId: number, answer: Answer): void {
+  add(partitionId: number, answer: Answer, atMs: number): void {
     if (answer.kind !== 'record') return;
     const keys = keysOf(answer.record);
-    if (keys !== undefined) this.#given.push({ partitionId, position: answer.position, keys });
+    if (keys !== undefined) this.#given.push({ partitionId, position: answer.position, keys, atMs });
   }
 
-  check(logs: Logs): void {
+  check(logs: Logs, isExempt: IsExempt): void {
     const logged = new Set(
       [...logs].flatMap(([id, records]) => records.map((record) => `${id} ${record.sourcePosition} ${keysOf(record)}`)),
     );
-    const wrong = this.#given.find(({ partitionId, position, keys }) => !logged.has(`${partitionId} ${position} ${keys}`));
+    const wrong = this.#given.find(
+      ({ partitionId, position, keys, atMs }) => !logged.has(`${partitionId} ${position} ${keys}`) && !isExempt(keys, atMs),
+    );
     if (wrong === undefined) return;
     const { partitionId, position, keys } = wrong;
     const events = logs.get(partitionId)?.flatMap((record) => (record.sourcePosition === position ? (keysOf(record) ?? []) : []));
@@ -50,13 +58,15 @@ class Answers {
 }
 
 /** Each subscription that a leader has asked another partition for is in the log of its own. */
-function checkSubscriptions(logs: Logs, sent: readonly Value<'MESSAGE_SUBSCRIPTION'>[]): void {
+function checkSubscriptions(logs: Logs, sent: readonly Sent[], isExempt: IsExempt): void {
   const logged = new Set<string>();
   for (const [id, records] of logs)
     for (const { valueType, intent, value } of records)
       if (valueType === 'PROCESS_MESSAGE_SUBSCRIPTION' && intent === 'CREATING')
         logged.add(`${wireKey(id, value.elementInstanceKey)} for ${value.correlationKey}`);
-  const wrong = sent.map((value) => `${value.elementInstanceKey} for ${value.correlationKey}`).find((name) => !logged.has(name));
+  const wrong = sent
+    .map((value) => [`${value.elementInstanceKey} for ${value.correlationKey}`, value.atMs] as const)
+    .find(([name, atMs]) => !logged.has(name) && !isExempt(name, atMs))?.[0];
   if (wrong !== undefined) throw new Error(`sent commands agree with the log: no log has the subscription of element ${wrong}`);
 }
 
@@ -74,10 +84,12 @@ function checkLevels(logs: Logs): void {
 
 /** Notes what leaders answer and send, and compares it with the logs at the end. */
 export class LogChecks implements Part {
+  /** The times in which a broker's clock was wrong. */
+  wrongClocks: readonly Span[] = [];
   readonly #world: World<SimBrokers>;
   readonly #replicas: ReplicaChecks;
   readonly #answers = new Answers();
-  readonly #subscriptions: Value<'MESSAGE_SUBSCRIPTION'>[] = [];
+  readonly #subscriptions: Sent[] = [];
 
   /** `promised` is called right after a leader has answered that an instance is created, or has sent a subscription. */
   constructor(world: World<SimBrokers>, replicas: ReplicaChecks, promised: (node: number, event: 'created' | 'sent') => void) {
@@ -86,7 +98,7 @@ export class LogChecks implements Part {
     world.cluster.replicaOpened = (node, replica) => this.#listenTo(node, replica, () => promised(node, 'created'));
     world.cluster.commandSent = (node, command) => {
       if (command.valueType !== 'MESSAGE_SUBSCRIPTION' || command.intent !== 'CREATE') return;
-      this.#subscriptions.push(command.value);
+      this.#subscriptions.push({ ...command.value, atMs: world.nowMs });
       promised(node, 'sent');
     };
   }
@@ -95,10 +107,18 @@ export class LogChecks implements Part {
     const { story } = this.#world.cluster;
     await this.#replicas.whole();
     const logs = await this.#logs();
-    this.#answers.check(logs);
-    checkSubscriptions(logs, this.#subscriptions);
+    const exempts = (call: string, atMs: number, spans: readonly Span[]): boolean =>
+      this.#world.exempts(PINNED_BUILD_OUTVOTED, call, atMs, spans);
+    const warnings = story.filter((line) => line.includes('processes its last commands again'));
+    const times = warnings.map((line) => Number.parseInt(line, 10));
+    // From the moment when a clock goes wrong until a broker warns of what it processes again.
+    const spans = this.wrongClocks.flatMap(({ fromMs, untilMs }) =>
+      times.flatMap((ms) => (fromMs <= ms && ms <= untilMs ? { fromMs, untilMs: ms } : [])),
+    );
+    this.#answers.check(logs, (call, atMs) => exempts(call, atMs, spans));
+    checkSubscriptions(logs, this.#subscriptions, (call, atMs) => exempts(call, atMs, spans));
     checkLevels(logs);
-    const warning = story.find((line) => line.includes('processes its last commands again'));
+    const warning = warnings.find((_, index) => !exempts('the warning', times[index] ?? 0, spans));
     if (warning !== undefined) throw new Error(`the pinned build ends its commands: ${warning.slice(0, 80)}`);
     this.#world.mark('answers', this.#answers.count);
     this.#world.mark('handOvers', story.filter((line) => line.includes('a replica with that build must lead')).length);
@@ -113,7 +133,7 @@ export class LogChecks implements Part {
       const answer = await submit.call(replica, command, options);
       // The promises of a process that was killed go on, and reach nobody.
       if (cluster.process(node)?.platform !== platform) return answer;
-      this.#answers.add(replica.id, answer);
+      this.#answers.add(replica.id, answer, this.#world.nowMs);
       if (answer.kind === 'record' && command.valueType === 'PROCESS_INSTANCE_CREATION') created();
       return answer;
     };

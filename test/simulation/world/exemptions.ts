@@ -30,3 +30,10 @@ export const DUE_LATE: Exemption = {
   page: 'guide/identity-and-clocks.md',
   sentence: 'that began while the time was ahead keep their due dates',
 };
+
+export const PINNED_BUILD_OUTVOTED: Exemption = {
+  name: 'pinnedBuildOutvoted',
+  page: 'guide/upgrading.md',
+  sentence:
+    'is down or has a wrong clock while commands are unfinished, the partition waits up to 30 s for one, then continues with a warning',
+};
