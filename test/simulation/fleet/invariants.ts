@@ -105,7 +105,7 @@ const timersStartOnce: Check = ({ logs, excuses }) => {
   return isTwice ? `timer twice: a cycle of ${TICKS} has started ${ticks.length} instances` : undefined;
 };
 
-/** A home that was replaced while it was dead fires no timer before it has heard from the new one, or has waited for it. */
+/** A home that was replaced while it was dead fires no timer before it has the new list, or has waited for it. */
 const formerHomesWait: Check = ({ logs, clusters }) => {
   const early = logs.of('tick').find(({ key, startedMs }) => {
     const [broker, ...others] = clusters[clusterOfKey(key)]?.brokers ?? [];

@@ -68,8 +68,8 @@ export class ListLog {
     return [...firsts].flatMap(([term, { list: forced, atMs }]): Period[] => {
       if (forced.epoch <= 1) return [];
       const prevailing = this.#newest(forced);
-      const hasHeard: Test = (list) => list.epoch > forced.epoch || termOf(list) === prevailing;
-      const untilMs = this.#spans((list) => termOf(list) === term, hasHeard, nowMs, 1)[0]?.untilMs ?? nowMs;
+      const isInformed: Test = (list) => list.epoch > forced.epoch || termOf(list) === prevailing;
+      const untilMs = this.#spans((list) => termOf(list) === term, isInformed, nowMs, 1)[0]?.untilMs ?? nowMs;
       const known = versions.filter((one) => clusterOf(one.partition) === forced.homeId && one.atMs <= atMs);
       const lacked = versions.filter(
         (one) => !known.some(({ processId, version }) => processId === one.processId && version === one.version),

@@ -1,9 +1,10 @@
 /** Promotes standbys in simulated fleets. All invariants hold, and planted bugs are found. */
+import { expect } from 'vitest';
 import { testEvent, testNewSeeds, testPlantedBugs } from '../seed-tests.ts';
 import { BUSY, plantedBugs, runPlanted } from './planted-bugs.ts';
 import { runSeed } from './world.ts';
 
-testNewSeeds('promotions', 3, runSeed);
+testNewSeeds('promotions', 3, runSeed, (outcomes) => expect(outcomes.map(({ planned, forced }) => planned + forced)).not.toContain(0));
 
 // The former home must have passed on a deployment that its standby lacks, so that another cluster is forced.
 testEvent(
