@@ -16,6 +16,7 @@ export type Breach =
   | 'timerTwice'
   | 'jobNotSent'
   | 'outcomeLost'
+  | 'movingMessage'
   | 'movingLease';
 
 /**
@@ -53,6 +54,7 @@ export const EXEMPTIONS: readonly Exemption[] = [
   allow('outcomeLost', 'lostSeconds', RECOVERY, 'A proxy that lacks the new list can send the outcome of a job to the former site'),
   allow('movingLease', 'lostSeconds', RECOVERY, 'An activated job of a moving instance keeps its lease'),
   allow('messageTwice', 'outage', RECOVERY, 'Those that were under way between the cut and the end of the promotion can count twice'),
+  allow('movingMessage', 'outage', RECOVERY, 'A message without a time to live can miss an instance that was moving during the promotion'),
   allow('idTwice', 'givenUp', PROXY, '`clusters lost` ends that, and accepts duplicates'),
   allow('messageTwice', 'givenUp', PROXY, 'If a lost cluster took a message and its answer never arrived, the message can count twice'),
   allow('messageDropped', 'givenUp', PROXY, 'Instances in the unreachable one get it if that returns within its time to live'),

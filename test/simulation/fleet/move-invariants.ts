@@ -59,13 +59,20 @@ export function unfinishedMove(evidence: MoveEvidence): string | undefined {
   }
   const note = roamers.notes.find(({ variables }) => !moves.taken.includes(variables) && !mayMiss(evidence, 'messageLost', variables));
   const pings = moves.awaitedPings.filter((one) => !roamers.orphanedPings.has(one));
-  const ping = pings.find((one) => !moves.taken.includes(one) && !mayMiss(evidence, 'messageDropped', one));
+  const ping = pings.find((one) => !moves.taken.includes(one) && !mayMiss(evidence, 'messageDropped', one) && !mayMissMoved(evidence, one));
   const message = note?.variables ?? ping;
   if (message !== undefined) return `message lost: ${message} does not reach its instance`;
   const mark = roamers.marks.find(
     ({ firstKey, name }) => !(name in (instances.get(firstKey)?.variables ?? {})) && !mayMiss(evidence, 'callLost', name),
   );
   return mark && `old key lost: instance ${mark.firstKey} lacks the variable ${mark.name}`;
+}
+
+/** A ping that was offered to the source of a move, from the freeze until the end of that offer. */
+function mayMissMoved({ logs, excuses }: MoveEvidence, ping: string): boolean {
+  const fromMs = logs.moves.departureOfReceiver(ping);
+  const spans = fromMs === undefined ? [] : logs.transits.of(ping).map(({ untilMs }) => ({ fromMs, untilMs }));
+  return excuses.covers('movingMessage', ping, spans);
 }
 
 function repeats(texts: readonly string[]): readonly string[] {

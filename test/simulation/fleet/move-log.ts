@@ -5,6 +5,7 @@ import type { AnyRecord, RecordOf } from '../../../broker/src/core/protocol/reco
 /** A move that has frozen its instance. */
 export interface SealedMove {
   readonly instanceKey: bigint;
+  readonly sealedMs: number;
   /** The keys of the copies that its target has made. */
   readonly arrivals: bigint[];
   atSource: 'frozen' | 'thawed' | 'left';
@@ -26,6 +27,8 @@ export class MoveLog {
   readonly frozenJobs = new Set<bigint>();
   readonly #firstKeys = new Map<bigint, bigint>();
   readonly #subscribed = new Set<string>();
+  /** By the variables of a ping: the instance that it was offered to. */
+  readonly #offeredTo = new Map<string, bigint>();
 
   /** The key with which an instance has begun. */
   firstKey(partition: number, counter: number): bigint {
@@ -36,6 +39,12 @@ export class MoveLog {
   /** The key of an instance after all its moves. */
   lastKey(firstKey: bigint): bigint {
     return [...this.#firstKeys].findLast(([, first]) => first === firstKey)?.[0] ?? firstKey;
+  }
+
+  /** When the instance that a ping was offered to has been frozen for the move that took it away. */
+  departureOfReceiver(ping: string): number | undefined {
+    const key = this.#offeredTo.get(ping);
+    return [...this.sealed.values()].find(({ instanceKey, atSource }) => instanceKey === key && atSource !== 'thawed')?.sealedMs;
   }
 
   /** Whether the log of the source must be read further before this record. */
@@ -60,15 +69,17 @@ export class MoveLog {
       this.#subscribed.has(`${partition} ${value.correlationKey}`)
     )
       this.awaitedPings.push(value.variables);
+    if (valueType === 'MESSAGE_SUBSCRIPTION' && intent === 'CORRELATING' && value.messageName === 'ping')
+      this.#offeredTo.set(value.variables, value.processInstanceKey);
     if (valueType === 'PROCESS_MESSAGE_SUBSCRIPTION' && intent === 'CORRELATED' && !value.interrupting) {
       this.taken.push(value.variables);
       this.takenMs.set(value.variables, Math.min(timestampMs, this.takenMs.get(value.variables) ?? Infinity));
     }
   }
 
-  #noteMove(partition: number, { intent, value }: RecordOf<'INSTANCE_MOVE'>): void {
+  #noteMove(partition: number, { intent, value, timestampMs: sealedMs }: RecordOf<'INSTANCE_MOVE'>): void {
     const instanceKey = wireKey(partition, value.processInstanceKey);
-    if (intent === 'SEALED') this.sealed.set(value.moveKey, { instanceKey, arrivals: [], atSource: 'frozen' });
+    if (intent === 'SEALED') this.sealed.set(value.moveKey, { instanceKey, sealedMs, arrivals: [], atSource: 'frozen' });
     if (intent === 'SEALED') for (const { key } of value.rows.jobs) this.frozenJobs.add(wireKey(partition, key));
     const move = this.sealed.get(value.moveKey);
     if (move === undefined) return;
