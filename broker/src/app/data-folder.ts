@@ -176,6 +176,7 @@ export function firstPartitionCountOf(disk: Disk, dataDir: string): number | und
 /** What a restore reads of the copy of a data folder. */
 export interface FolderFacts extends Pick<Identity, 'clusterId' | 'partitions' | 'promotedFrom' | 'isSuperseded'> {
   readonly path: string;
+  readonly level: number | undefined;
   readonly identity: string | undefined;
   readonly partitionIds: readonly number[];
 }
@@ -183,10 +184,10 @@ export interface FolderFacts extends Pick<Identity, 'clusterId' | 'partitions' |
 export function readFolderFacts(disk: Disk, path: string): FolderFacts | Problem {
   const found = readIdentity(disk, join(path, IDENTITY));
   if (found === undefined) return { problem: `${join(path, IDENTITY)} cannot be read: use another copy` };
-  const { format, recordFormat = 0, version, clusterId, partitions, clusterIdentity: identity, promotedFrom, isSuperseded } = found;
-  if (format > DATA_FORMAT || recordFormat > RECORD_FORMAT || (found.level ?? 0) > LEVELS.max)
+  const { format, recordFormat = 0, version, clusterId, partitions, clusterIdentity: identity, promotedFrom, isSuperseded, level } = found;
+  if (format > DATA_FORMAT || recordFormat > RECORD_FORMAT || (level ?? 0) > LEVELS.max)
     return { problem: `the newer version ${version} has written ${path}: restore it with that version` };
-  return { path, clusterId, partitions, identity, promotedFrom, isSuperseded, partitionIds: partitionIdsIn(disk, path) };
+  return { path, clusterId, partitions, identity, promotedFrom, isSuperseded, level, partitionIds: partitionIdsIn(disk, path) };
 }
 
 /** Writes `broker.json` of a restored folder, as broker 0 has it. */

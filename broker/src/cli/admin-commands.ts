@@ -3,10 +3,12 @@
 import type { BalanceRequest } from '@millrace/client';
 import { type Client, type ClusterState, type Duration, MillraceError } from '@millrace/client';
 import { nodeIdList, wholeNumber } from './arguments.ts';
+import { balanceWarnings } from './balance-warnings.ts';
 import type { ClientCommand } from './client-command.ts';
 import { isProxy } from './clusters/proxy-status.ts';
 import { UsageError } from './exit.ts';
 import { finalizeCommand } from './finalize-command.ts';
+import { printError } from './output.ts';
 import { shownId, withShownIds } from './partition-ids.ts';
 import { removePartitionsCommand } from './remove-partitions.ts';
 import { resumeCommand } from './restore-resume.ts';
@@ -33,7 +35,10 @@ export const adminCommands: readonly ClientCommand[] = [
       const without = nodeIdList(options.list('without'), '--without');
       const replicas = wholeNumber(options.text('replicas'), '--replicas');
       const request = { ...(replicas !== undefined && { replicas }), without, dryRun: options.isSet('dryRun') };
+      // The balance says why a broker does not answer.
+      const before = await client.clusterState({}, { retry: false }).catch(() => undefined);
       await balance(client, request).catch((error: unknown) => explainBalanceError(error, client));
+      for (const warning of before === undefined ? [] : balanceWarnings(withShownIds(before), without)) printError(`Warning: ${warning}`);
       return true;
     },
   },

@@ -108,8 +108,10 @@ function printResult({ source, cuts, folder }: RestoreResult, request: RestoreRe
   if (isInPlace(request)) print(`The former content is in ${join(dataDir, BEFORE_RESTORE)}. Delete it when you do not need it.`);
   print(`Restored as timeline ${folder?.identity}. Next:`);
   print(`  1. Start a broker with this folder: millrace broker ${flags.join(' ')}`);
-  print('     Add --archive as before, or no more backups are taken. Leave it out only for a rehearsal.');
+  print('     Add --archive as before, or no more backups are taken. A PostgreSQL history needs an empty database.');
+  print("     For a rehearsal, leave out --archive and production's exporters: their consumers would discard real records.");
   print('     For a cluster, add --node-id 0 and its former --cluster-size, --contact-points and --replication-factor: without them');
   print("     this is a single broker that no other can join. Start the others with empty data folders, and run 'millrace admin balance'.");
   print('  2. The cluster is paused: no timer fires and no job is given out. Check the data, then run: millrace admin resume');
+  print('     Work after the cut is lost. An instance that had gone on since then runs its jobs again.');
 }

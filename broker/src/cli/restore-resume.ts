@@ -1,25 +1,39 @@
 /** `millrace admin resume`, and what `millrace status` says until then. */
 import type { ClusterState } from '@millrace/client';
 import type { ClientCommand } from './client-command.ts';
-import { print } from './output.ts';
+import { print, printError } from './output.ts';
+
+const NO_ARCHIVE =
+  'the brokers have no --archive, so no backups are taken, and nothing stops the brokers that this cluster replaces. Unless it is a rehearsal, restart them with it';
 
 export const resumeCommand: ClientCommand = {
   name: 'resume',
   description: 'end the pause after a restore: timers fire and jobs are given out',
   async run({ client }) {
-    const wasPaused = pausedIds(await client.clusterState()).length > 0;
+    const state = await client.clusterState();
+    const wasPaused = pausedIds(state).length > 0;
     await client.resumeCluster({ deadline: '1m' });
     print(wasPaused ? 'done: timers fire and jobs are given out' : 'nothing to do: the cluster is not paused');
+    const { archive = [] } = state;
+    if (wasPaused && archive.length === 0) printError(`Warning: ${NO_ARCHIVE}, and repeat this command`);
+    const fault = archive.find(({ problem }) => problem !== '');
+    if (fault !== undefined)
+      printError(
+        `Warning: the archive may not have recorded that this is the cluster, so former brokers can run beside it. Repeat this command when the archive works: ${fault.problem}`,
+      );
     return true;
   },
 };
 
-/** One line if partitions are paused. */
+/** One line if partitions are paused, and another one if they have no archive. */
 export function describePause(state: ClusterState | undefined): readonly string[] {
   const ids = state === undefined ? [] : pausedIds(state);
   if (state === undefined || ids.length === 0) return [];
   const what = ids.length >= state.partitionCount ? 'the cluster is' : `partitions ${ids.join(', ')} are`;
-  return [`${what} paused after a restore: no timer fires and no job is given out. Check the data, then run 'millrace admin resume'`];
+  return [
+    `${what} paused after a restore: no timer fires and no job is given out. Check the data, then run 'millrace admin resume'`,
+    ...((state.archive ?? []).length === 0 ? [NO_ARCHIVE] : []),
+  ];
 }
 
 /** Followers learn of a resume a moment later, so only leaders count. */

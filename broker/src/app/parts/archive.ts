@@ -1,6 +1,8 @@
 /** The parts that write the archive, and ask the other brokers about theirs. */
-import { resolve, sep } from 'node:path';
+import { existsSync, statSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
 import { ClusterArchive } from '../../shell/downstream/archive/cluster-archive.ts';
+import { isRestored } from '../../shell/downstream/archive/format/timelines.ts';
 import { isUrl } from '../../shell/downstream/archive/stores/s3-address.ts';
 import type { Archiver } from '../../shell/downstream/archive/writing/archiver.ts';
 import { historySnapshot } from '../../shell/downstream/read-model/copy/history-snapshot.ts';
@@ -12,6 +14,8 @@ import { ARCHIVE_DEFAULTS } from '../config/options/archive.ts';
 export async function archive(assembly: Assembly): Promise<void> {
   const { archive: location } = assembly.environment.config;
   const member = assembly.get('member');
+  if (location === undefined && member.nodeId !== undefined && isRestored(assembly.get('folder').provenance.identity ?? ''))
+    assembly.environment.log.warn({}, 'this cluster was restored, and no backups are taken: add --archive, unless it is a rehearsal');
   useArchiver(assembly, location === undefined || member.nodeId === undefined ? undefined : await openArchiver(assembly, location));
 }
 
@@ -43,6 +47,12 @@ export function lastLogChunks(assembly: Assembly): void {
   assembly.onStop(() => assembly.find('archiver')?.flush());
 }
 
+/** A folder that does not exist yet will be on the device of its parent. */
+function deviceOf(path: string): number | undefined {
+  if (existsSync(path)) return statSync(path).dev;
+  return dirname(path) === path ? undefined : deviceOf(dirname(path));
+}
+
 async function openArchiver(assembly: Assembly, location: string): Promise<Archiver> {
   const { config, platform, log } = assembly.environment;
   const [{ Archiver: Own }, { openArchiveStore }, { compressInPool }] = await Promise.all([
@@ -50,8 +60,11 @@ async function openArchiver(assembly: Assembly, location: string): Promise<Archi
     import('../../shell/downstream/archive/stores/open-store.ts'),
     import('../../shell/downstream/archive/format/objects.ts'),
   ]);
-  if (`${resolve(location)}${sep}`.startsWith(`${resolve(config.dataDir)}${sep}`) && !isUrl(location))
-    log.warn({ archive: location }, 'the archive is inside the data folder, and would be lost with it: choose another disk, or S3');
+  if (!isUrl(location) && deviceOf(resolve(location)) === deviceOf(resolve(config.dataDir)))
+    log.warn(
+      { archive: location },
+      'the archive is on the same disk as the data folder, and would be lost with it: mount its volume, or choose another disk or S3',
+    );
   const [folder, { copies }] = [assembly.get('folder'), assembly.get('exporting')];
   return new Own({
     platform,

@@ -32,6 +32,9 @@ import { systemPlatform } from '../../shell/platform/platform.ts';
 import { type FolderFacts, historyFolder, LOCK, partitionFolder, readFolderFacts } from '../data-folder.ts';
 import type { Progress } from './restored-folder.ts';
 
+const UNCHECKED =
+  'copies of a release without feature levels cannot be checked against each other: unless all brokers were stopped when they were taken, messages between partitions can be lost or doubled';
+
 /** Bytes of the log that are read at once. */
 const READ_BYTES = 1024 * 1024;
 
@@ -68,7 +71,7 @@ export async function folderSource(
   const highest = Math.max(...folders.flatMap(({ partitionIds }) => partitionIds));
   let deletion: Deletion | undefined;
   const partitions: PartitionSource[] = [];
-  const warnings: string[] = [];
+  const warnings = locations.length > 1 && folders.some(({ level }) => level === undefined) ? [UNCHECKED] : [];
   for (let id = 1; id <= Math.max(highest, deletion?.partitionCount ?? firstPartitionCount); id++) {
     const advance = progress('copy', id);
     const replica = await bestReplica(folders, id, warnings);

@@ -1,9 +1,11 @@
 /** Restores a cluster from an archive, or from copies of its data folders, while no broker runs. */
 import { join, resolve } from 'node:path';
+import { describeDisputes } from '../../shell/downstream/archive/format/disputes.ts';
 import { openArchiveStore } from '../../shell/downstream/archive/stores/open-store.ts';
 import { type ArchiveSource, archiveSource, type RestorePoint } from '../../shell/downstream/restore/archive-source.ts';
 import { checkTimeline } from '../../shell/downstream/restore/check-archive.ts';
 import { computeCut, type PartitionCut } from '../../shell/downstream/restore/cut.ts';
+import { describeClock } from '../../shell/downstream/restore/jump.ts';
 import { restoreHistory } from '../../shell/downstream/restore/restored-history.ts';
 import { RestoreError, type RestoreSource } from '../../shell/downstream/restore/source.ts';
 import { openRocksStore } from '../../shell/partition/store/rocksdb-store.ts';
@@ -44,7 +46,7 @@ export async function restore(request: RestoreRequest): Promise<RestoreResult> {
       onClose: (close) => closes.push(close),
     });
     const found = await computeCut(source, (partitionId) => progress('cut', partitionId));
-    const warnings = [...source.warnings];
+    const warnings = [...source.warnings, ...describeClock({ nowMs: Date.now(), newestMs: source.newestMs })];
     if (mode === 'dryRun') return { source, cuts: found, folder: undefined, warnings };
     const target = { platform: systemPlatform, openStore: openRocksStore, path: work.path, version: engineVersion, progress };
     const folder = await writeRestoredFolder(source, found, target);
@@ -99,5 +101,6 @@ async function openSource(
   if (locations.length > 1) throw new RestoreError(`${archive} is not a data folder: name one archive, or several copies of data folders`);
   const store = await openArchiveStore(archive);
   parts.onClose(async () => store.close());
-  return archiveSource(store, request);
+  const source = await archiveSource(store, request);
+  return { ...source, warnings: [...source.warnings, ...(await describeDisputes(store, source.identity))] };
 }

@@ -20,6 +20,13 @@ const LOOK_MS = 100;
 const LAG_MS_MAX = 60_000;
 const CURE = "name the management port of 'millrace restore --follow' with --standby";
 
+const COST_OF_FORCE = [
+  '- If the cluster still runs, leave out --force: a planned promotion loses nothing.',
+  '- Instances and messages of the lost time are gone. Its jobs run again, and so do those that are activated now.',
+  '- A site that reaches neither the archive nor its fleet goes on serving those who are cut off with it. That work is lost, too: stop it if you can.',
+  "- The home of a fleet can undo suspensions and job limits that it has missed. To keep them, run 'millrace clusters force-home OTHER' first.",
+];
+
 /** The options as they were typed. */
 export interface PromoteOptions {
   readonly standby: string;
@@ -64,8 +71,8 @@ export async function runPromote({
   if (ignoreMoves && !asIs) throw new UsageError('--ignore-moves needs --as-is: every other promotion is safe for moves');
   const { lagMs, problem } = await statusOf(address);
   const risk = `A forced promotion stops the cluster for good, and loses what the ${asIs ? 'standby' : 'archive'} lacks. The standby is ${secondsOf(lagMs)} behind.`;
-  if (force && yes !== true && !(await isConfirmed(`${risk} Promote it?`, json)))
-    throw new UsageError(`${risk} Nothing was changed: confirm with --yes`);
+  if (force) printError([risk, ...COST_OF_FORCE].join('\n'));
+  if (force && yes !== true && !(await isConfirmed('Promote it?', json))) throw new UsageError('Nothing was changed: confirm with --yes');
   if (force && !asIs && problem !== '') printError(`Warning: ${problem}. If the archive is lost, add --as-is`);
   const forced = asIs ? 'as-is' : 'forced';
   const promoted = await ask<Promoted>(

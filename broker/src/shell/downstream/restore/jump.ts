@@ -22,6 +22,14 @@ export interface JumpTimes {
   readonly newestMs: number;
 }
 
+/** A warning if the clock is behind the source. The numbers then avoid those that the source knows of, but not surely all others. */
+export function describeClock({ nowMs, newestMs }: JumpTimes): readonly string[] {
+  if (nowMs >= newestMs - CLOCK_SKEW_MS) return [];
+  return [
+    `the clock of this machine shows ${timeText(nowMs)}, and the archive goes on until ${timeText(newestMs)}. If this clock is the wrong one, correct it and restore again: new keys follow it, and could repeat those of another restore`,
+  ];
+}
+
 /** Returns the last number that counts as used. `highest`: no number that the source knows of is higher. */
 export function jumpFrom(highest: number, { nowMs, newestMs }: JumpTimes): number {
   const byClock = Math.max(0, Math.floor(nowMs - EPOCH_MS)) * NUMBERS_PER_MS;

@@ -54,13 +54,13 @@ export async function queryFleet<Request, Response extends object>(
 }
 
 /**
- * Makes a change in every cluster of ours that is not lost. Resolves with the responses, or with the first refusal. `withoutHome`: a
- * sentence for a refusal after which other clusters have a change that the home may lack.
+ * Makes a change in every cluster of ours that is not lost. Resolves with the responses, or with the first refusal. `remarks`: a
+ * sentence for a refusal after which only some clusters have the change, by whether the home is among them.
  */
 export async function changeEveryCluster<Response>(
   clusters: Clusters,
   change: (cluster: ProxiedCluster) => Promise<Response | Refusal>,
-  withoutHome?: string,
+  remarks?: { readonly withHome: string; readonly withoutHome: string },
 ): Promise<readonly Response[] | Refusal> {
   const targets = clusters.all.filter(({ entry }) => !entry.isForeign && entry.state !== 'lost');
   if (targets.length === 0) return clusters.noneAvailable();
@@ -70,6 +70,7 @@ export async function changeEveryCluster<Response>(
   const { code, problem, reason } = failed.failure;
   const done = replies.answers.map(({ target }) => target.id);
   if (done.length === 0) return refuse(code, problem, reason);
-  const remark = withoutHome === undefined || done.some((id) => id === clusters.list?.homeId) ? '' : `. ${withoutHome}`;
+  const remark =
+    remarks === undefined ? '' : `. ${done.some((id) => id === clusters.list?.homeId) ? remarks.withHome : remarks.withoutHome}`;
   return refuse(code, `it has failed in cluster ${failed.target.id}, and succeeded in cluster ${done.join(' and ')}: ${problem}${remark}`);
 }

@@ -58,7 +58,12 @@ export class ClusterSubmission<Request, Response> extends Submission<Request, Re
     void changeEveryCluster<Response>(
       this.context.clusters,
       (cluster) => new Promise((resolve) => cluster.forward(this.rpc, this.request, this, resolve)),
-      "The home can undo the change when it returns or its standby is promoted: repeat the call then, or keep the change with 'millrace clusters force-home ID' now",
+      {
+        withHome:
+          'That cluster gives out jobs as before until the home has reached it. If no such job may run, stop its workers, or repeat the call at its own address',
+        withoutHome:
+          "The home can undo the change when it returns or its standby is promoted: repeat the call then, or keep the change with 'millrace clusters force-home ID' now",
+      },
     ).then((responses) => {
       if (isProblem<Refusal>(responses)) this.end(responses, undefined);
       else this.end(merge(responses, { targets: 'clusters', answered: responses.length, gaps: [] }), undefined);

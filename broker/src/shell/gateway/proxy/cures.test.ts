@@ -1,8 +1,10 @@
 /** Tests what a proxy does and says about a cluster that is paused, has lost its data, or is the home and down. */
 import { DeployResourceRequest } from '@millrace/proto/gateway';
+import { SuspendJobTypeRequest } from '@millrace/proto/v1/suspensions';
 import { expect, test } from 'vitest';
 import { status } from '../../../core/protocol/status.ts';
 import { deployResource } from '../service/commands/deploy-resource.ts';
+import { suspendJobType } from '../service/commands/suspension-commands.ts';
 import { submitCommand } from '../service/submit.ts';
 import { proxyFleet } from './fleet-calls.ts';
 import { ScriptedFleet } from './scripted-fleet.suite.ts';
@@ -33,6 +35,18 @@ test('a home with other data must be replaced as the home first', async () => {
     expect.stringMatching(/force-home ID.*then 'lost 0'/),
     expect.stringContaining("run 'millrace clusters lost 1'"),
   ]);
+});
+
+test.each([
+  [0, /can undo the change .*force-home/],
+  [1, /gives out jobs as before .*stop its workers/],
+])('a suspension that misses cluster %i says what follows from that', async (id, remark) => {
+  const fleet = new ScriptedFleet([{}, {}]);
+  fleet.cluster(id).kill();
+  await fleet.scheduler.runFor(2_000);
+  const answer = submitCommand(suspendJobType, SuspendJobTypeRequest.create({ type: 'work' }), fleet.context);
+  await fleet.scheduler.runFor(100);
+  expect(await answer).toMatchObject({ code: status.UNAVAILABLE, problem: expect.stringMatching(remark) });
 });
 
 test('a deployment that fails because the home is down says how to go on', async () => {

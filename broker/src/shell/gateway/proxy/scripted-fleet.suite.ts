@@ -71,7 +71,7 @@ export class ScriptedCluster {
 
   get context(): ServiceContext {
     const partition = partitionNumber(this.id, 1);
-    const response = { processDefinitionKey: wireKey(partition, 7), processInstanceKey: wireKey(partition, 9), tags: [] };
+    const response = { processDefinitionKey: wireKey(partition, 7), processInstanceKey: wireKey(partition, 9), tags: [], positions: [] };
     const submit: ServiceContext['submit'] = (_rpc, request, caller) => {
       this.commands.push(request);
       const answer = (refusal: Refusal | undefined): void =>

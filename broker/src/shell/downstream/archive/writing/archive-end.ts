@@ -2,6 +2,7 @@
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { type CommittedLog, readCommitted } from '../../../partition/replica/records/record-reader.ts';
 import { runsOf } from '../catalogue.ts';
+import { AnotherPast } from '../format/disputes.ts';
 import { getChunk, isSameBatch, type LogChunk, listChunks } from '../format/log-chunks.ts';
 import { getMark, type Mark } from '../format/marks.ts';
 import { DamagedObject } from '../format/objects.ts';
@@ -47,7 +48,7 @@ export async function checkSamePast(place: PartitionPlace, chunk: LogChunk, comm
   if (isProblem(read)) throw new ArchiveError(read.problem);
   const own = read?.batches[0];
   if (isSameBatch(own, archived)) return;
-  throw new ArchiveError(
+  throw new AnotherPast(
     `the archive ${place.store.location} has another past of partition ${place.partitionId}: its position ${archived.lastPosition} ${own === undefined ? 'is beyond' : 'differs from'} the log of this broker. If the data is an old copy, use \`millrace restore\`. If a copy of this broker has run, stop it; then, and after \`millrace recover\`, choose a new --archive`,
   );
 }

@@ -342,7 +342,7 @@ test('an old copy of the data does not write into the past of the original, also
 test.each([
   ['before it writes again', 1, 0],
   ['while it is idle', 0, 61_000],
-])('a leader notices the chunk of a clone %s, and writes no more', async (_, seconds, idleMs) => {
+])('a leader notices the chunk of a clone %s, and writes only a note for restores', async (_, seconds, idleMs) => {
   const { group, store, work, read, leader } = await startArchived(1);
   await work(2);
   await group.scheduler.runFor(20_000);
@@ -356,7 +356,7 @@ test.each([
   await group.scheduler.runFor(idleMs + 500);
   expect((await leader()).status().problem).toContain('has another past of partition 1');
   await work(3);
-  expect([...store.objects.keys()]).toEqual(keys);
+  expect([...store.objects.keys()]).toEqual([...keys, expect.stringMatching(/^disputes\/\w+\/1-\d+\.json$/)]);
 });
 
 test.each(['within seconds', 'in a backup'])('a cluster whose claim another one has overwritten notices it %s', async (when) => {

@@ -7,6 +7,7 @@ import { isProblem, type Problem } from '../../../../core/protocol/problem.ts';
 import { timeline as timelineValue } from '../../../../core/protocol/values/timeline.ts';
 import { type Cancel, until } from '../../../platform/timers.ts';
 import { type Base, partsOfBase } from '../format/bases.ts';
+import { AnotherPast } from '../format/disputes.ts';
 import { getMark } from '../format/marks.ts';
 import { claimArchive, type PartitionPlace } from '../format/timelines.ts';
 import { Activity, IDLE_MARK_MS } from '../pace.ts';
@@ -294,6 +295,7 @@ export class PartitionArchiver {
       this.#problem = message;
       lead.marks.noteFailure();
       closeUpload(lead);
+      if (error instanceof AnotherPast) await lead.writer.noteDispute();
     }
     if (this.#isClosed) closeUpload(lead);
     this.#ended = number;

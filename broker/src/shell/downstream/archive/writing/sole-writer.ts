@@ -1,4 +1,5 @@
 /** Checks that a leader is the only one who writes its partition, and that the other partitions are written to the same store. */
+import { putDispute } from '../format/disputes.ts';
 import { type LogChunk, listChunks } from '../format/log-chunks.ts';
 import { DamagedObject } from '../format/objects.ts';
 import { claimArchive, listPartitions, type PartitionPlace } from '../format/timelines.ts';
@@ -22,6 +23,7 @@ export class SoleWriter {
   #checkedPosition: number | undefined;
   #wasWriting = false;
   #isDisputed = false;
+  #hasNoted = false;
   #hasOwner = false;
   #misses = 0;
   #missingId = 0;
@@ -77,6 +79,16 @@ export class SoleWriter {
       });
     this.#isDisputed = false;
     [this.#checkedPosition, this.#checkedAtMs] = [end.chunkPosition, this.#parts.platform.clock.monotonicMs()];
+  }
+
+  /** Leaves a note for restores if the archive was this leader's past, and no longer is. An old copy never had it, and writes nothing. */
+  async noteDispute(): Promise<void> {
+    if (this.#checkedPosition === undefined || this.#hasNoted) return;
+    // The next try of the upload fails in the same way, and repeats this.
+    this.#hasNoted = await putDispute(this.#place, this.#parts.platform.clock.nowMs()).then(
+      () => true,
+      () => false,
+    );
   }
 
   async #settle(nowMs: number): Promise<void> {

@@ -1,0 +1,90 @@
+/** The commands and the log warn at the moment in which an operator is about to lose work or backups. */
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { millraceAt } from '../../cli/clusters/printed.suite.ts';
+import { putDispute } from '../../shell/downstream/archive/format/disputes.ts';
+import { FolderStore } from '../../shell/downstream/archive/stores/folder-store.ts';
+import { startBroker } from '../broker.ts';
+import { resolveConfig } from '../config/config.ts';
+import { startStandby } from '../standby.ts';
+import { SERVICE_TASK, temporaryPlaces, withBroker } from './restore.suite.ts';
+import { restore } from './restore.ts';
+
+const timeout = 120_000;
+const place = temporaryPlaces();
+const silent = { info: () => undefined, warn: () => undefined, error: () => undefined };
+
+/** Resolves with what a broker has warned of at its start. */
+async function warningsOf(flags: Readonly<Record<string, string>>): Promise<string> {
+  const warnings: string[] = [];
+  const ports = { port: '0', managementPort: '0', restPort: '0' };
+  const log = { ...silent, warn: (_facts: object, text: string) => void warnings.push(text) };
+  await (await startBroker(resolveConfig({ flags: { partitions: '1', ...ports, ...flags }, environment: {} }), { log })).stop();
+  return warnings.join('\n');
+}
+
+async function archived(name: string): Promise<string> {
+  const archive = place(`${name}-archive`);
+  await withBroker({ archive, dataDir: place(name), partitions: '1' }, async (client) => {
+    await client.deploy(SERVICE_TASK);
+    await client.takeBackup();
+  });
+  return archive;
+}
+
+test('a restore names what is lost, a clock that is behind, and a clone; its cluster misses the archive', { timeout }, async () => {
+  const [archive, dataDir] = [await archived('lost'), place('restored')];
+  const printed = await millraceAt(undefined, 'restore', '--archive', archive, '--data-dir', dataDir);
+  expect(printed).toMatch(/^0 .*rehearsal.*exporters.*runs its jobs again/s);
+  expect(printed).not.toContain('Warning');
+
+  const dryRun = () => restore({ locations: [archive], mode: 'dryRun' });
+  const { identity: timeline, newestMs } = (await dryRun()).source;
+  const now = vi.spyOn(Date, 'now').mockReturnValue(newestMs - 3_600_000);
+  expect((await dryRun().finally(() => now.mockRestore())).warnings).toEqual([expect.stringContaining('the clock of this machine')]);
+  await putDispute({ store: new FolderStore(archive), timeline, partitionId: 1 }, newestMs);
+  expect((await dryRun()).warnings).toEqual([expect.stringMatching(/a copy of a broker ran .* in partition 1: choose a --to/)]);
+
+  expect(await warningsOf({ dataDir })).toContain('no backups are taken');
+  await withBroker({ dataDir, partitions: '1' }, async (_client, { gatewayAddress }) => {
+    expect(await millraceAt(gatewayAddress, 'status')).toContain('no backups are taken');
+    expect(await millraceAt(gatewayAddress, 'admin', 'balance')).toMatch(/^0 .*Warning: this is a single broker/s);
+    expect(await millraceAt(gatewayAddress, 'admin', 'resume')).toMatch(/^0 done.*Warning: .*no backups are taken/s);
+  });
+});
+
+test('a broker warns of an archive on the disk of its data, and of no other', { timeout }, async () => {
+  expect(await warningsOf({ dataDir: place('beside'), archive: place('not/mounted') })).toContain('on the same disk');
+  expect(await warningsOf({ dataDir: place('plain') })).not.toContain('archive');
+});
+
+test('a restore says that copies of an old release cannot be checked', { timeout }, async () => {
+  const locations = [place('one'), place('other')];
+  await archived('one');
+  cpSync(place('one'), place('other'), { recursive: true });
+  const warnings = async () => (await restore({ locations, mode: 'dryRun' })).warnings;
+  expect(await warnings()).toEqual([]);
+  const file = place('other/broker.json');
+  writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), level: undefined }));
+  expect(await warnings()).toEqual([expect.stringContaining('cannot be checked')]);
+});
+
+test('a resume says that the archive has not recorded it', { timeout }, async () => {
+  const [archive, dataDir] = [await archived('first'), place('second')];
+  await restore({ locations: [archive], mode: 'restore', dataDir });
+  await withBroker({ dataDir, archive: await archived('foreign'), partitions: '1' }, async (client, { gatewayAddress }) => {
+    await vi.waitUntil(async () => (await client.clusterState()).archive?.[0]?.problem.includes('belongs to'), { timeout });
+    expect(await millraceAt(gatewayAddress, 'admin', 'resume')).toMatch(/^0 done.*Warning: the archive may not have recorded/s);
+  });
+});
+
+test('a forced promotion lists what it loses and repeats before it asks', { timeout }, async () => {
+  const flags = { managementPort: '0', archive: await archived('east'), dataDir: place('west') };
+  const { standby, managementAddress, stop } = await startStandby(resolveConfig({ flags, environment: {} }), silent);
+  onTestFinished(stop);
+  await vi.waitUntil(() => standby.status().state === 'following', { timeout });
+  expect(await millraceAt(undefined, 'admin', 'promote', '--standby', managementAddress, '--force')).toMatch(
+    /^2 .*leave out --force.*run again.*goes on serving.*force-home.*Nothing was changed/s,
+  );
+  expect(standby.status().state).toBe('following');
+});

@@ -1,0 +1,18 @@
+/** What `millrace admin balance` cannot achieve, although it succeeds. */
+import type { ClusterState } from '@millrace/client';
+import { describeZoneRisk } from '../shell/gateway/service/admin/zone-risks.ts';
+
+/** `state`: from before the balance, which takes the replicas from brokers that are down. `without`: those that the operator has named. */
+export function balanceWarnings(state: ClusterState, without: readonly number[]): readonly string[] {
+  const { brokers, clusterSize, zoneRisks = [] } = state;
+  if (clusterSize === 1 && brokers.length === 1)
+    return [
+      'this is a single broker, so there is one replica. For a cluster, restart it with --cluster-size, --contact-points and --replication-factor',
+    ];
+  const absent = brokers.filter(({ alive, nodeId }) => !alive && !without.includes(nodeId));
+  const isIncomplete = absent.length > 0 || brokers.length + without.length < clusterSize;
+  return [
+    ...(isIncomplete ? ["the plan leaves out the brokers that are down: run 'millrace admin balance' again when they are back"] : []),
+    ...zoneRisks.filter(({ isAvoidable }) => !isAvoidable).map(describeZoneRisk),
+  ];
+}
