@@ -3,31 +3,26 @@ import type { Exemption } from './world.ts';
 
 export const LEASE_LOST: Exemption = {
   name: 'leaseLost',
-  page: 'concepts.md',
-  sentence: 'The worker crashed or lost its connection | Another worker gets the job',
+  sentence: 'Another worker gets its jobs when their lease ends',
 };
 
 export const ARCHIVE_BEHIND: Exemption = {
   name: 'archiveBehind',
-  page: 'guide/backup-and-restore.md',
-  sentence: 'Each replica holds the log that is not archived yet',
+  sentence: 'All that is not archived yet, if the disks are lost, too',
 };
 
 export const PAST_OF_CLONE: Exemption = {
   name: 'pastOfClone',
-  page: 'guide/backup-and-restore.md',
   sentence: 'holds the past of the one that wrote first, which can be the clone',
 };
 
 export const TWO_PASTS: Exemption = {
   name: 'twoPasts',
-  page: 'guide/backup-and-restore.md',
-  sentence: 'A copy of a broker has written beside the original. Choose a `--to` before the copy was started',
+  sentence: 'A restore is refused where both have written the same positions',
 };
 
 export const DUE_LATE: Exemption = {
   name: 'dueLate',
-  page: 'guide/identity-and-clocks.md',
   sentence: 'that began while the time was ahead keep their due dates',
 };
 

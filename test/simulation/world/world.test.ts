@@ -11,8 +11,8 @@ function newWorld(): World {
   return new World({ scheduler: createSimScheduler(random), story: [] }, random, { workMs: () => 10, pollMs: 10, waitMsMax: 100 });
 }
 
-test.each(Object.values(exemptions))('the exemption $name quotes the docs', ({ page, sentence }) => {
-  expect(readFileSync(new URL(`../../../docs/${page}`, import.meta.url), 'utf8').replaceAll(/\s+/g, ' ')).toContain(sentence);
+test.each(Object.values(exemptions))('the exemption $name quotes the docs', ({ sentence }) => {
+  expect(readFileSync(new URL('../../../docs/guide/failures.md', import.meta.url), 'utf8').replaceAll(/\s+/g, ' ')).toContain(sentence);
 });
 
 test('an exemption covers the calls of its span, and is counted', async () => {

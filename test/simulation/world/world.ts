@@ -45,8 +45,7 @@ export type Problem = string | (() => string);
 /** A call or an event of one moment may break a promise within a span of time, because the docs say so. */
 export interface Exemption {
   readonly name: string;
-  /** Below `docs/`. */
-  readonly page: string;
+  /** From `docs/guide/failures.md`. */
   readonly sentence: string;
 }
 
