@@ -6,9 +6,9 @@ import { Excuses } from './excuses.ts';
 import { EXEMPTIONS } from './exemptions.ts';
 import { dyingPeriods } from './orphaned-leases.ts';
 
-test.each(EXEMPTIONS)('$breach during $during is in the docs', ({ page, sentence }) => {
-  const text = readFileSync(new URL(`../../../docs/${page}`, import.meta.url), 'utf8').replaceAll(/\s+/g, ' ');
-  expect(text.includes(sentence), `docs/${page} lacks: ${sentence}`).toBe(true);
+test.each(EXEMPTIONS)('$breach during $during is in the docs', ({ sentence }) => {
+  const text = readFileSync(new URL('../../../docs/guide/failures.md', import.meta.url), 'utf8').replaceAll(/\s+/g, ' ');
+  expect(text.includes(sentence), `docs/guide/failures.md lacks: ${sentence}`).toBe(true);
 });
 
 test.each(EXEMPTIONS)('$breach during $during covers no earlier, later or unknown call, and counts each once', ({ breach, during }) => {

@@ -33,40 +33,37 @@ export type PeriodKind = 'lostSeconds' | 'outage' | 'givenUp' | 'removed' | 'unc
 export interface Exemption {
   readonly breach: Breach;
   readonly during: PeriodKind;
-  /** Below `docs/`. */
-  readonly page: string;
+  /** From `docs/guide/failures.md`. */
   readonly sentence: string;
 }
 
-const [RECOVERY, PROXY, CLUSTERS] = ['guide/disaster-recovery.md', 'reference/proxy.md', 'guide/many-clusters.md'];
-
-function allow(breach: Breach, during: PeriodKind, page: string, sentence: string): Exemption {
-  return { breach, during, page, sentence };
+function allow(breach: Breach, during: PeriodKind, sentence: string): Exemption {
+  return { breach, during, sentence };
 }
 
 export const EXEMPTIONS: readonly Exemption[] = [
-  allow('callLost', 'lostSeconds', RECOVERY, 'Instances and messages of those seconds are gone'),
-  allow('deploymentLost', 'lostSeconds', RECOVERY, 'the cluster with the newest deployments becomes the home'),
-  allow('timerLost', 'lostSeconds', RECOVERY, 'Instances and messages of those seconds are gone'),
-  allow('keyNotFound', 'lostSeconds', RECOVERY, 'Instances and messages of those seconds are gone'),
-  allow('jobTwice', 'lostSeconds', RECOVERY, 'Jobs of the lost seconds run again'),
-  allow('lockTwice', 'lostSeconds', RECOVERY, 'runs again, beside one that took its business id or start key in those seconds'),
-  allow('outcomeLost', 'lostSeconds', RECOVERY, 'A proxy that lacks the new list can send the outcome of a job to the former site'),
-  allow('movingLease', 'lostSeconds', RECOVERY, 'An activated job of a moving instance keeps its lease'),
-  allow('messageTwice', 'outage', RECOVERY, 'Those that were under way between the cut and the end of the promotion can count twice'),
-  allow('movingMessage', 'outage', RECOVERY, 'A message without a time to live can miss an instance that was moving during the promotion'),
-  allow('idTwice', 'givenUp', PROXY, '`clusters lost` ends that, and accepts duplicates'),
-  allow('messageTwice', 'givenUp', PROXY, 'If a lost cluster took a message and its answer never arrived, the message can count twice'),
-  allow('messageDropped', 'givenUp', PROXY, 'Instances in the unreachable one get it if that returns within its time to live'),
-  allow('secondCopy', 'givenUp', 'guide/moving-instances.md', 'Should it return with copies of them, `clusters add` refuses it'),
-  allow('messageLost', 'removed', PROXY, 'counts as taken at `remove`'),
-  allow('keyNotFound', 'removed', CLUSTERS, 'the keys of the lost instances and jobs get NOT_FOUND'),
-  allow('deploymentLost', 'uncopied', PROXY, 'Deployments that the new home lacks are deleted everywhere'),
+  allow('callLost', 'lostSeconds', 'Instances and messages of those seconds are gone'),
+  allow('deploymentLost', 'lostSeconds', 'The cluster with the newest deployments becomes the home'),
+  allow('timerLost', 'lostSeconds', 'Instances and messages of those seconds are gone'),
+  allow('keyNotFound', 'lostSeconds', 'Instances and messages of those seconds are gone'),
+  allow('jobTwice', 'lostSeconds', 'Jobs of the lost seconds run again'),
+  allow('lockTwice', 'lostSeconds', 'runs again, beside one that took its business id or start key in those seconds'),
+  allow('outcomeLost', 'lostSeconds', 'A proxy that lacks the new list can send one to the former site'),
+  allow('movingLease', 'lostSeconds', 'An activated job of a moving instance | It keeps its lease'),
+  allow('messageTwice', 'outage', 'Those that were under way between the cut and the end of the promotion can count twice'),
+  allow('movingMessage', 'outage', 'A message without a time to live | It can miss an instance that was moving during the promotion'),
+  allow('idTwice', 'givenUp', 'Its request, business and message ids'),
+  allow('messageTwice', 'givenUp', 'that it took without answering'),
+  allow('messageDropped', 'givenUp', 'Messages for them, after their time to live'),
+  allow('secondCopy', 'givenUp', 'That target returns after the release | Nothing | Its copies run there'),
+  allow('messageLost', 'removed', 'Its buffered messages, and those that were offered to it'),
+  allow('keyNotFound', 'removed', 'Its instances, whose keys get `NOT_FOUND`'),
+  allow('deploymentLost', 'uncopied', 'Deployments, suspensions and job limits that only it has'),
   allow(
     'timerTwice',
     'formerHome',
-    PROXY,
-    'One that fired after the last copy fires again, and an old home that is only cut off fires them',
+
+    'A timer start that it fired in its last moment. All of them while it is only cut off',
   ),
-  allow('jobNotSent', 'dying', PROXY, 'A job is lost with a broker that is killed while it passes the job on or waits for a silent proxy'),
+  allow('jobNotSent', 'dying', 'A job that it was passing on can wait for its lease'),
 ];

@@ -28,7 +28,5 @@ export const DUE_LATE: Exemption = {
 
 export const PINNED_BUILD_OUTVOTED: Exemption = {
   name: 'pinnedBuildOutvoted',
-  page: 'guide/upgrading.md',
-  sentence:
-    'is down or has a wrong clock while commands are unfinished, the partition waits up to 30 s for one, then continues with a warning',
+  sentence: 'The last answers before the crash may not hold, because another build processes those commands again',
 };
