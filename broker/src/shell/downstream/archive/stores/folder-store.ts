@@ -1,5 +1,6 @@
 /** An archive in a folder, usually on another disk or on a network file system. */
 import { randomUUID } from 'node:crypto';
+import type { Dirent } from 'node:fs';
 import { mkdir, open, readdir, readFile, rename, rm, rmdir, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { diskErrorCode } from '../../../platform/disk.ts';
@@ -63,7 +64,14 @@ export class FolderStore implements ArchiveStore {
   }
 
   async folders(folder: string): Promise<readonly string[]> {
-    return (await this.#keysIn(folder)).filter((key) => key.endsWith('/')).map((key) => key.slice(folder.length, -1));
+    const names: string[] = [];
+    for (const entry of await this.#entriesIn(folder)) {
+      // A timeline or a partition may have been moved to another disk. `list` follows no link, because what it finds may be deleted.
+      const follow = () => unlessMissing(stat(join(this.location, folder, entry.name)));
+      const found = entry.isSymbolicLink() ? await this.#inTurn(`read ${folder}${entry.name}`, follow) : entry;
+      if (found?.isDirectory() === true) names.push(`${entry.name}/`);
+    }
+    return names.sort().map((name) => name.slice(0, -1));
   }
 
   async delete(keys: readonly string[]): Promise<void> {
@@ -94,9 +102,13 @@ export class FolderStore implements ArchiveStore {
 
   /** Those of folders end with `/`. */
   async #keysIn(folder: string): Promise<readonly string[]> {
+    return (await this.#entriesIn(folder)).map((entry) => `${folder}${entry.name}${entry.isDirectory() ? '/' : ''}`).sort();
+  }
+
+  /** Hidden ones belong to others, such as the `.snapshot` folders of a file server, which have copies of our objects. */
+  async #entriesIn(folder: string): Promise<readonly Dirent[]> {
     const read = () => unlessMissing(readdir(join(this.location, folder), { withFileTypes: true }));
-    const entries = (await this.#inTurn(`list ${folder}`, read)) ?? [];
-    return entries.map((entry) => `${folder}${entry.name}${entry.isDirectory() ? '/' : ''}`).sort();
+    return ((await this.#inTurn(`list ${folder}`, read)) ?? []).filter(({ name }) => !name.startsWith('.'));
   }
 
   async #prepare(): Promise<void> {

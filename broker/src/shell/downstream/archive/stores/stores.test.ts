@@ -1,5 +1,5 @@
 /** Tests the stores that need no server, and the addresses of the others. */
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -26,6 +26,21 @@ test('a folder that is removed while in use is written again, and deletions leav
   await store.put('a/b/c', Buffer.from('x'));
   await store.delete(['a/b/c']);
   expect(readdirSync(store.location, { recursive: true })).toEqual(['unfinished']);
+});
+
+test('hidden files are not of the archive, and a linked folder is found but never entered by a listing', async () => {
+  const [store, other] = [new FolderStore(newFolder()), new FolderStore(newFolder())];
+  for (const key of ['t/a/x', 't/a/.snapshot/hourly/x', 't/.snapshot/x', 't/.DS_Store']) await store.put(key, Buffer.from('x'));
+  await other.put('b/x', Buffer.from('x'));
+  for (const name of ['b', 'unmounted']) symlinkSync(join(other.location, name), join(store.location, 't', name));
+  const keysIn = async (folder: string): Promise<string[]> => {
+    const keys: string[] = [];
+    for await (const { key } of store.list(folder)) keys.push(key);
+    return keys;
+  };
+  expect(await store.folders('t/')).toEqual(['a', 'b']);
+  expect(await keysIn('t/b/')).toEqual(['t/b/x']);
+  expect(await keysIn('t/')).toEqual(['t/a/x', 't/b']);
 });
 
 test('a file in the place of the folder is named with the cure', async () => {
