@@ -1,5 +1,5 @@
 /** An operator makes mistakes with real brokers: rehearses with the archive of production, and forgets brokers and a standby. */
-import { readdirSync } from 'node:fs';
+import { cpSync, readdirSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { resolveConfig } from '../config/config.ts';
 import { startStandby } from '../standby.ts';
@@ -37,6 +37,11 @@ test('only a resume replaces a timeline, never one that runs, and then brokers, 
     await copy.takeBackup();
   });
   expect(await taken()).toBe(identity);
+  cpSync(archive, place('partial'), { recursive: true, filter: (path) => !path.endsWith(`timelines/${identity}`) });
+  const missing = async (location: string): Promise<readonly string[]> =>
+    (await restore({ locations: [location], mode: 'dryRun' })).warnings.filter((text) => text.includes(`${identity} has replaced`));
+  expect(await missing(place('partial'))).toHaveLength(1);
+  expect(await missing(archive)).toEqual([]);
   await expect(withBroker(flagsOf('production'), async () => undefined)).rejects.toThrow('has replaced this cluster');
   await vi.waitUntil(() => standby.status().timeline === identity, { timeout });
 });

@@ -10,7 +10,7 @@ import { listChunks, readLog } from '../archive/format/log-chunks.ts';
 import { getMark } from '../archive/format/marks.ts';
 import { isRestored, isSameCluster, type PartitionPlace } from '../archive/format/timelines.ts';
 import type { ArchiveStore } from '../archive/stores/archive-store.ts';
-import { openQuestion, unreplacedTimelines } from '../archive/succession.ts';
+import { openQuestion, successorsOf, unreplacedTimelines } from '../archive/succession.ts';
 import { findReset } from './clock-resets.ts';
 import {
   type Advance,
@@ -53,7 +53,8 @@ export async function archiveSource(store: ArchiveStore, point: RestorePoint): P
   const toMs = typeof to === 'number' ? to : undefined;
   // Another cluster may have written for a moment, before it saw that it is not the owner.
   const owned = timelines.filter((one) => isSameCluster(one.timeline, owner.identity));
-  const whole = chooseTimeline(store, owned, await unreplacedTimelines(store, owner.identity), point);
+  const unreplaced = await unreplacedTimelines(store, owner.identity);
+  const whole = chooseTimeline(store, owned, unreplaced, point);
   const timeline = { ...whole, ...whole.periods.findLast(({ deletion }) => (deletion?.timeMs ?? 0) <= (toMs ?? Infinity)) };
   const lastingCount = timeline.deletion?.partitionCount ?? firstPartitionCount;
   if (to === undefined) await checkEnd(store, timeline, lastingCount);
@@ -67,7 +68,10 @@ export async function archiveSource(store: ArchiveStore, point: RestorePoint): P
   }
   const newestMs = newestOf(timeline);
   const earliestMs = to === 'latest' ? 0 : (toMs ?? newestMs) - LOSS_MS_MAX;
-  const warnings = [...timeline.damage, ...(toMs === undefined ? earlyEnds(timeline) : [])];
+  const warnings = [
+    ...timeline.damage,
+    ...(toMs === undefined ? [...earlyEnds(timeline), ...(await missingSuccessor(store, whole.timeline, unreplaced))] : []),
+  ];
   return {
     identity: timeline.timeline,
     clusterId,
@@ -81,6 +85,15 @@ export async function archiveSource(store: ArchiveStore, point: RestorePoint): P
     warnings,
     timeline,
   };
+}
+
+/** No error, because a successor may have ended before it wrote anything, or may have another archive. */
+async function missingSuccessor(store: ArchiveStore, timeline: string, unreplaced: readonly string[]): Promise<readonly string[]> {
+  const successor = unreplaced.includes(timeline) ? (await successorsOf(store, timeline)).at(-1) : undefined;
+  if (successor === undefined || unreplaced.includes(successor)) return [];
+  return [
+    `timeline ${successor} has replaced ${timeline}, but the archive ${store.location} has nothing of it, so this restore lacks all that happened in it. If it has run, restore from its archive, or put timelines/${successor} back from a copy`,
+  ];
 }
 
 function earlyEnds(timeline: TimelineCatalogue): readonly string[] {
