@@ -3,7 +3,13 @@ import { expect, test } from 'vitest';
 import { timeOf } from './restore-command.ts';
 import { ProgressBar } from './restore-progress.ts';
 
-test.each(['2027-03-01T14:30:00Z', '2027-03-01 15:30+01:00', '2027-03-01T09:30:00.000-05:00'])('%s is a time', (text) => {
+test.each([
+  '2027-03-01T14:30:00Z',
+  '2027-03-01 15:30+01:00',
+  '2027-03-01T09:30:00.000-05:00',
+  '2027-03-01 15:30:00.000307+01',
+  '2027-03-01T20:00:00+0530',
+])('%s is a time', (text) => {
   expect(timeOf(text)).toBe(Date.UTC(2027, 2, 1, 14, 30));
 });
 
@@ -11,6 +17,7 @@ test.each([
   ['2027-03-01T14:30:00', 'has no time zone'],
   ['2027-02-30T14:30:00Z', 'is not a time'],
   ['2027-03-01T25:00:00Z', 'is not a time'],
+  ['2027-03-01T14:30:00+010', 'is not a time'],
   ['2027-03-01', 'is not a time'],
   ['1', 'is not a time'],
   ['', 'is not a time'],

@@ -10,7 +10,7 @@ import { ProgressBar } from './restore-progress.ts';
 import { shellWord } from './terminal.ts';
 
 /** A date and a time of ISO 8601, and its zone. */
-const TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+-]\d\d:\d\d)?$/i;
+const TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+-]\d\d(?::?\d\d)?)?$/i;
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 
 /** The options as they were typed. */
@@ -59,7 +59,9 @@ export async function runRestore(options: RestoreOptions): Promise<boolean> {
 export function timeOf(text: string | undefined): RestoreRequest['to'] {
   if (text === undefined || text === 'latest') return text;
   const [, date, time, zone] = TIME.exec(text) ?? [];
-  const timeMs = Date.parse(`${date}T${time}${zone?.toUpperCase() ?? 'Z'}`);
+  // PostgreSQL prints `+01`, and `date` prints `+0100`.
+  const offset = zone === undefined || zone.length === 1 ? 'Z' : `${zone.slice(0, 3)}:${zone.length > 3 ? zone.slice(-2) : '00'}`;
+  const timeMs = Date.parse(`${date}T${time}${offset}`);
   // JavaScript takes the 30th of February for a day in March.
   if (Number.isNaN(timeMs) || timeText(Date.parse(`${date}T00:00Z`)).slice(0, 10) !== date)
     throw new UsageError(`--to ${text} is not a time: write one like 2026-03-01T14:30:00Z or 2026-03-01T15:30:00+01:00, or 'latest'`);
