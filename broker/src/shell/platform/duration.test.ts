@@ -11,5 +11,5 @@ test('a number with a unit', () => {
 test('ISO 8601 of a fixed length', () => {
   const iso = (text: string): number | undefined => parseDurationMs(text, ['iso']);
   expect(['PT3H', 'P2W', 'P1DT1H1M1.5S', 'PT0S'].map(iso)).toEqual([10_800_000, 1_209_600_000, 90_061_500, 0]);
-  expect(['P', 'PT', 'P1Y', 'P1M', '3h', 'P1DT', '-PT1H'].map(iso)).toEqual(Array(7).fill(undefined));
+  expect(['P', 'PT', 'P1Y', 'P1M', '3h', 'P1DT', '-PT1H', `P${'9'.repeat(400)}D`].map(iso)).toEqual(Array(8).fill(undefined));
 });

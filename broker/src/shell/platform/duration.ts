@@ -11,10 +11,12 @@ const ISO_UNITS_MS = [7 * UNITS_MS.d, UNITS_MS.d, UNITS_MS.h, UNITS_MS.m, UNITS_
 /** For how long data is kept. Somebody who writes `3m` there means months. */
 export const HOURS_OR_DAYS: readonly Unit[] = ['h', 'd'];
 
-/** The milliseconds of a duration such as `30s`, or with the form `iso` such as `P1DT30M`. Undefined if it has none of the forms. */
+/** The milliseconds of a duration such as `30s`, or with the form `iso` such as `P1DT30M`. Undefined if it has none of the forms, or overflows. */
 export function parseDurationMs(text: string, forms: readonly (Unit | 'iso')[] = ['s', 'm', 'h', 'd']): number | undefined {
   const [, count, unit] = WITH_UNIT.exec(text.trim()) ?? [];
   if (forms.includes(unit as Unit)) return Number(count) * UNITS_MS[unit as Unit];
   const parts = forms.includes('iso') ? ISO.exec(text) : null;
-  return parts === null ? undefined : Math.round(ISO_UNITS_MS.reduce((sum, unitMs, at) => sum + Number(parts[at + 1] ?? 0) * unitMs, 0));
+  if (parts === null) return undefined;
+  const ms = Math.round(ISO_UNITS_MS.reduce((sum, unitMs, at) => sum + Number(parts[at + 1] ?? 0) * unitMs, 0));
+  return Number.isSafeInteger(ms) ? ms : undefined;
 }
