@@ -10,6 +10,9 @@ import { engineVersion } from '../../shell/platform/version.ts';
 import type { Assembly } from '../assembly.ts';
 import { ARCHIVE_DEFAULTS } from '../config/options/archive.ts';
 
+/** Somebody who keeps backups for `6m` probably means months. */
+const USUAL_KEEP_MS_MIN = 3_600_000;
+
 /** A gateway has no replicas, and only asks the brokers. The start does not wait for the store. */
 export async function archive(assembly: Assembly): Promise<void> {
   const { archive: location } = assembly.environment.config;
@@ -66,6 +69,12 @@ async function openArchiver(assembly: Assembly, location: string): Promise<Archi
       'the archive is on the same disk as the data folder, and would be lost with it: mount its volume, or choose another disk or S3',
     );
   const [folder, { copies }] = [assembly.get('folder'), assembly.get('exporting')];
+  for (const [flag, keepMs] of Object.entries({ 'keep-log': config.archiveKeepLog, 'keep-bases': config.archiveKeepBases }))
+    if (keepMs !== undefined && keepMs < USUAL_KEEP_MS_MIN)
+      log.warn(
+        { keepMs },
+        `--archive-${flag} is less than an hour, and older backups are deleted: m means minutes, so write months as days`,
+      );
   return new Own({
     platform,
     log,
