@@ -75,6 +75,8 @@ export class LinkedClusters {
   segmentBytes = 64 * 1024;
   /** Whether logs are deleted as soon as the stored state covers them, so that a replica that was away needs a snapshot. */
   deletesLogs = false;
+  /** Whether a kill keeps the commits of the store since its last flush. Then instances that have waited are not in memory after a restart. */
+  keepsCommits = false;
   /** Time that a call between clusters takes in each direction, in milliseconds. */
   linkDelayMs = 1;
   readonly #random = createSeededRandom(2);
@@ -134,7 +136,7 @@ export class LinkedClusters {
     machine.running = undefined;
     this.network.kill(name);
     machine.disk = machine.disk.crash({ kind: 'all' });
-    machine.stores = machine.stores.crash(() => 0);
+    machine.stores = machine.stores.crash((unflushed) => (this.keepsCommits ? unflushed : 0));
   }
 
   /** Kills a broker, and starts it with its data and further flags. */

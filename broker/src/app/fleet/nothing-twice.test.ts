@@ -91,6 +91,19 @@ test('a lost target is activated only without the copy of a move that was called
   await clusters.ok(clusters.fleet('a').activateCluster({ clusterId: 2 }, {}));
 });
 
+test.each(['called off', 'not released'])('a lost target returns with its instances on disk only, and the move %s', async (move) => {
+  const { clusters, processInstanceKey, reconnect, cancelCopy } = await brokenMove();
+  if (move === 'called off') await clusters.submit('b', 2, 'INSTANCE_MOVE', 'CANCEL', {}, processInstanceKey);
+  await clusters.scheduler.runFor(25_000);
+  clusters.keepsCommits = true;
+  await clusters.restart('c', {});
+  expect(clusters.state('c').elements.table.size).toBe(0);
+  reconnect();
+  const activate = () => clusters.fleet('a').activateCluster({ clusterId: 2 }, {});
+  if (move === 'called off') await cancelCopy(problemOf(await clusters.run(activate())));
+  await clusters.ok(activate());
+});
+
 test('a lost target keeps the instance of a move that was not released', async () => {
   const { clusters, reconnect } = await brokenMove();
   reconnect();

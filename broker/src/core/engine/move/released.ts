@@ -43,10 +43,12 @@ export function releasedMovesOf(state: State, config: EngineConfig): readonly st
   return [...[...released.entries()].map(([key]) => key), ...doomed.map(([, { value }]) => String(value.moveKey))];
 }
 
-export function arrivalsOf({ moves, elements }: State, config: EngineConfig): readonly Arrival[] {
+/** It runs outside a step, so it must not ask for element instances: those that wait may be in the store only. */
+export function arrivalsOf({ moves }: State, config: EngineConfig): readonly Arrival[] {
+  const runsHere = (root: number): boolean => moves.formerKeys.has(root) && (moves.departureOf(root)?.phase ?? 'WAITING') === 'WAITING';
   return moves
     .verdicts()
-    .filter(({ obstacle, processInstanceKey }) => obstacle === 'NONE' && elements.get(processInstanceKey) !== undefined)
+    .filter(({ obstacle, processInstanceKey }) => obstacle === 'NONE' && runsHere(processInstanceKey))
     .map(({ moveKey, processInstanceKey }) => ({
       moveKey: String(moveKey),
       instanceKey: String(wireKey(config.partition, processInstanceKey)),
