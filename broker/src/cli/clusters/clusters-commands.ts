@@ -53,6 +53,7 @@ const commands: readonly ClientCommand[] = [
       if (added.foreign)
         for (const line of costOfForeign(added.clusterId, options.text('foreignId') !== undefined)) printError(`Warning: ${line}`);
       if (added.foreign) await warnOfDeployed(client, added.clusterId);
+      else if (added.state !== 'joining') await warnOfProblems(client, added.clusterId);
       const joining = added.state === 'joining' ? ": it becomes active when it has all deployments, see 'millrace clusters'" : '';
       return done(json, `${added.foreign ? 'foreign ' : ''}cluster ${added.clusterId} is ${added.state}${joining}`, added);
     },
@@ -87,8 +88,7 @@ const commands: readonly ClientCommand[] = [
     async run(call) {
       const clusterId = idOf(call);
       await call.client.activateCluster({ clusterId });
-      const { state, problems = [] } = (await call.client.listClusters()).clusters.find((one) => one.clusterId === clusterId) ?? {};
-      for (const problem of problems) printError(`Warning about cluster ${clusterId}: ${problem}`);
+      const state = (await warnOfProblems(call.client, clusterId))?.state;
       const line = state === 'joining' ? 'becomes active when it has all deployments' : 'is active';
       return done(call.json, `cluster ${clusterId} ${line}`, { clusterId, state });
     },
@@ -126,6 +126,13 @@ const commands: readonly ClientCommand[] = [
     run: (call) => (call.options.isSet('alone') ? standAlone(call) : forceHome(call)),
   },
 ];
+
+/** A cluster that is active in the list may still get no work, as after a restore. Resolves with the cluster as it is listed. */
+async function warnOfProblems(client: CommandCall['client'], clusterId: number): Promise<FleetCluster | undefined> {
+  const cluster = (await client.listClusters()).clusters.find((one) => one.clusterId === clusterId);
+  for (const problem of cluster?.problems ?? []) printError(`Warning about cluster ${clusterId}: ${problem}`);
+  return cluster;
+}
 
 async function forceHome(call: CommandCall): Promise<boolean> {
   const fleet = await call.client.listClusters();
