@@ -120,6 +120,9 @@ test('a business id selects an instance for a change only if it is unique', asyn
   await create('once');
   await expect.poll(() => printed('set-variables', 'once', '--variables', '{"a":1}'), WAIT).toMatch(/^key: \d+/);
   expect(await printed('cancel', 'twice')).toContain("2 running instances have the business id 'twice'");
+  for (const command of ['show', 'retry'])
+    expect(await printed(command, 'twice')).toMatch(/^Warning: .* business id 'twice'. Also running with it: \d+\n/);
+  expect(await printed('show', 'once')).not.toContain('Warning');
   expect(await printed('cancel', 'once')).toBe('process instance once cancelled\n');
 });
 

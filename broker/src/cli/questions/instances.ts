@@ -5,7 +5,7 @@ import { keyOf, positiveNumber } from '../arguments.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
 import { localFleet } from '../clusters/proxy-status.ts';
 import { UsageError } from '../exit.ts';
-import { print, printResult, printTable } from '../output.ts';
+import { print, printError, printResult, printTable } from '../output.ts';
 import { printable, shellWord } from '../terminal.ts';
 import { messagesWith } from './error-filter.ts';
 import { firstPage } from './first-page.ts';
@@ -140,7 +140,7 @@ export async function keyOfInstance(client: CommandCall['client'], name: string)
 
 /**
  * Finds an instance by its key or business id. Of several with the same id, it is the newest that nobody called: called
- * instances have the id of their caller.
+ * instances have the id of their caller. It warns if another one of the newest is running.
  */
 export async function findInstance(client: CommandCall['client'], name: string | undefined): Promise<ProcessInstance> {
   if (name === undefined) throw new UsageError('missing: the key or business id of an instance');
@@ -153,9 +153,15 @@ export async function findInstance(client: CommandCall['client'], name: string |
   }
   const filter = { ...ofOwnTenant(client), businessId: name };
   for (const condition of [{ parentProcessInstanceKey: { $exists: false } }, {}]) {
-    const request = { filter: { ...filter, ...condition }, sort: [{ field: 'startDate', order: 'DESC' }], pageSize: 1 } as const;
-    const [newest] = (await firstPage(client.instances.search(request))).items;
-    if (newest !== undefined) return newest;
+    const request = { filter: { ...filter, ...condition }, sort: [{ field: 'startDate', order: 'DESC' }], pageSize: KEYS_SHOWN } as const;
+    const [newest, ...older] = (await firstPage(client.instances.search(request))).items;
+    if (newest === undefined) continue;
+    const others = older.filter(({ state }) => state !== 'COMPLETED' && state !== 'TERMINATED').map((one) => one.processInstanceKey);
+    if (others.length > 0 && 'parentProcessInstanceKey' in condition)
+      printError(
+        `Warning: this is the newest instance with the business id '${printable(name)}'. Also running with it: ${others.join(', ')}`,
+      );
+    return newest;
   }
   throw new Error(`there is no instance with key or business id ${name}`);
 }
