@@ -1,0 +1,59 @@
+/** The tags that are written by hand are those of the generated codec. */
+import { ActivatedJob } from '@millrace/proto/gateway';
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { valueTypes } from '../../../../core/protocol/value-types.ts';
+import { JOB_KINDS, LISTENER_EVENT_TYPES } from '../../../../core/protocol/values/job.ts';
+import type { Partition } from '../../../partition/replica/partition.ts';
+import { PartitionList } from '../../../partition/replica/partition-list.ts';
+import type { GatewayContext } from '../gateway-context.ts';
+import type { JobSource } from './job-source.ts';
+import { partitionSources } from './partition-sources.ts';
+
+function sourceOf(number: number, deploymentNumber: number): JobSource {
+  const partitions = new PartitionList([{ id: 1, number } as Partition]);
+  const [source] = partitionSources(partitions, () => ({ router: { deploymentNumber } }) as GatewayContext).all;
+  if (source === undefined) throw new Error('Expected a source');
+  return source;
+}
+
+const text = fc.string({ unit: 'grapheme' });
+const int32 = fc.integer();
+const counter = fc.oneof(fc.nat(), fc.integer({ min: 0, max: 2 ** 51 - 1 }));
+const partition = fc.integer({ min: 1, max: 4_095 });
+const values = fc.record({
+  type: text,
+  processInstanceKey: counter,
+  bpmnProcessId: text,
+  processDefinitionVersion: int32,
+  processDefinitionKey: counter,
+  elementId: text,
+  elementInstanceKey: counter,
+  customHeaders: fc.record({ 'io.camunda.zeebe:assignee': text }, { requiredKeys: [] }),
+  worker: text,
+  retries: int32,
+  deadline: counter,
+  variables: text,
+  tenantId: text,
+  jobKind: fc.constantFrom(...JOB_KINDS),
+  jobListenerEventType: fc.constantFrom(...LISTENER_EVENT_TYPES),
+  tags: fc.array(text),
+  leaseToken: text,
+});
+
+test('the generated decoder reads each field of a job, and the contract has no field that is never written', () => {
+  const defaults: object = ActivatedJob.decode(new Uint8Array());
+  const unwritten = new Map(Object.entries(defaults));
+  fc.assert(
+    fc.property(counter, values, partition, partition, (key, value, own, deployment) => {
+      const source = sourceOf(own, deployment);
+      const job = { key, value: valueTypes.JOB.codec.complete(value) };
+      const { priority: _, ...expected } = source.detailsOf(job);
+      const decoded = ActivatedJob.decode(source.bytesOf(job));
+      expect(decoded).toEqual(expected);
+      for (const [field, read] of Object.entries(decoded)) if (String(read) !== String(unwritten.get(field))) unwritten.delete(field);
+    }),
+    { numRuns: 200 },
+  );
+  expect([...unwritten.keys()]).toEqual([]);
+});
