@@ -10,9 +10,11 @@ import type { JobDemand } from '../../../partition/replica/partition.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import type { Random } from '../../../platform/random.ts';
-import type { Cancel, Timers } from '../../../platform/timers.ts';
+import type { Timers } from '../../../platform/timers.ts';
 import type { GatewayMetrics } from '../../service/gateway-metrics.ts';
 import type { JobSelection, SourceSubscription } from '../../service/jobs/job-source.ts';
+import { ParkedJobs } from '../../service/jobs/parked-jobs.ts';
+import { SchedulerLoop } from '../../service/jobs/scheduler-loop.ts';
 import type { ClusterJobs, RelayedJob } from './cluster-jobs.ts';
 import { ANSWER_TIMEOUT_MS_MAX, ClusterLane, type LaneHost, OFFER_CREDITS_MAX } from './cluster-lane.ts';
 
@@ -22,9 +24,7 @@ const LINGER_MS = 50;
 const IDLE_LINGER_MS = 1_000;
 /** How long an offer that nobody needs waits for its answer, which tells the backlog and the distance of its cluster, ms. */
 const UNANSWERED_MS_MAX = 10_000;
-/** A job is parked for this part of its lease at most. */
-const LEASE_PART_MAX = 0.1;
-/** Time between two looks at what has waited too long, ms. */
+/** Time between two sweeps, ms. */
 const SWEEP_MS = 25;
 
 export interface DemandParts {
@@ -55,17 +55,17 @@ interface Probe {
 interface ParkedJob {
   readonly job: RelayedJob;
   readonly lane: ClusterLane;
-  readonly sinceMs: number;
 }
 
 export class DemandKind {
   readonly #parts: DemandParts;
   readonly #host: LaneHost;
   readonly #beforeProbe: () => void;
+  readonly #loop: SchedulerLoop;
+  readonly #parked: ParkedJobs<ParkedJob>;
   /** Those with credits. The one that was served last is the last. */
   readonly #waiters = new Set<Waiter>();
   #lanes: readonly ClusterLane[] = [];
-  #parked: ParkedJob[] = [];
   #probes: Probe[] = [];
   #credits = 0;
   #openDemands = 0;
@@ -73,31 +73,38 @@ export class DemandKind {
   #turns = 0;
   #wantedAtMs = 0;
   #arrivedAtMs = Number.NEGATIVE_INFINITY;
-  #isScheduled = false;
-  #cancelSweep: Cancel | undefined;
 
   /** `beforeProbe` is called before the clusters are asked whether they have any job. */
   constructor(selection: JobSelection, parts: DemandParts, beforeProbe: () => void) {
     this.#parts = parts;
     this.#beforeProbe = beforeProbe;
+    this.#parked = new ParkedJobs(selection.timeoutMs);
+    this.#loop = new SchedulerLoop({
+      timers: parts.timers,
+      sweepMs: SWEEP_MS,
+      nowMs: () => parts.clock.monotonicMs(),
+      pass: (nowMs) => this.#pass(nowMs),
+      sweep: (nowMs) => this.#sweep(nowMs),
+      needsSweep: (nowMs) => this.#needsSweep(nowMs),
+    });
     this.#host = {
       selection,
       timers: parts.timers,
       random: parts.random,
       nowMs: () => parts.clock.monotonicMs(),
-      changed: () => this.#schedule(),
+      changed: () => this.#loop.schedulePass(),
       refused: ({ problem }) => parts.log?.warn({ type: selection.type, caller: selection.caller?.name }, problem),
       arrived: (lane, jobs) => {
         this.#arrivedAtMs = parts.clock.monotonicMs();
-        for (const job of jobs) this.#parked.push({ job, lane, sinceMs: this.#arrivedAtMs });
-        this.#schedule();
+        for (const job of jobs) this.#parked.add({ job, lane }, this.#arrivedAtMs);
+        this.#loop.schedulePass();
       },
     };
   }
 
   /** Whether it can be forgotten. Only the turns of the clusters would be lost. */
   get isUnused(): boolean {
-    return this.#openDemands === 0 && this.#parked.length === 0 && !this.#lanes.some(({ isOpen }) => isOpen);
+    return this.#openDemands === 0 && this.#parked.count === 0 && !this.#lanes.some(({ isOpen }) => isOpen);
   }
 
   /** Must be called when the clusters or their health have changed. */
@@ -106,7 +113,7 @@ export class DemandKind {
       if (!clusters.includes(lane.cluster) || !lane.cluster.isUp) lane.close();
     }
     this.#lanes = clusters.map((cluster) => this.#lanes.find((lane) => lane.cluster === cluster) ?? new ClusterLane(cluster, this.#host));
-    this.#schedule();
+    this.#loop.schedulePass();
   }
 
   open(subscription: SourceSubscription<RelayedJob>): JobDemand {
@@ -132,7 +139,7 @@ export class DemandKind {
 
   #release(mayEnd: (lane: ClusterLane) => boolean): void {
     if (this.#credits > 0) return;
-    this.#giveBackParked(Number.POSITIVE_INFINITY);
+    this.#giveBackParked(this.#parked.count);
     for (const lane of this.#lanes) if (mayEnd(lane)) lane.withdraw();
   }
 
@@ -149,7 +156,7 @@ export class DemandKind {
     waiter.credits = credits;
     if (credits > 0) this.#waiters.add(waiter);
     else this.#waiters.delete(waiter);
-    this.#schedule();
+    this.#loop.schedulePass();
   }
 
   /** A waiter without jobs may have just created one, so it does not trust earlier answers. */
@@ -158,32 +165,23 @@ export class DemandKind {
     const { deliveries } = waiter;
     if (deliveries === 0) this.#beforeProbe();
     const after = deliveries === 0 ? ++this.#questions : 0;
-    this.#schedule();
+    this.#loop.schedulePass();
     return new Promise((resolve) => this.#probes.push({ waiter, deliveries, after, startedMs: this.#host.nowMs(), resolve }));
   }
 
-  /** Jobs and credits that arrive together are distributed together. */
-  #schedule(): void {
-    if (this.#isScheduled) return;
-    this.#isScheduled = true;
-    queueMicrotask(() => {
-      this.#isScheduled = false;
-      const nowMs = this.#host.nowMs();
-      this.#deliver();
-      if (this.#credits > 0) this.#offer(nowMs);
-      this.#refuse();
-      if (this.#probes.length > 0) this.#probes = this.#probes.filter((probe) => !this.#endProbe(probe, nowMs));
-      if (this.#cancelSweep === undefined && this.#needsSweep(nowMs))
-        this.#cancelSweep = this.#parts.timers.schedule(SWEEP_MS, () => this.#sweep());
-    });
+  #pass(nowMs: number): void {
+    this.#deliver();
+    if (this.#credits > 0) this.#offer(nowMs);
+    this.#refuse();
+    if (this.#probes.length > 0) this.#probes = this.#probes.filter((probe) => !this.#endProbe(probe, nowMs));
   }
 
   #deliver(): void {
-    if (this.#parked.some(({ job }) => job.isLost)) this.#parked = this.#parked.filter(({ job }) => !job.isLost);
+    this.#parked.discard(({ job }) => job.isLost);
     // A waiter that has credits left is added again, and so comes again after the others.
     for (const waiter of this.#waiters) {
-      if (this.#parked.length === 0) return;
-      const jobs = this.#parked.splice(0, waiter.credits).map(({ job }) => job);
+      if (this.#parked.count === 0) return;
+      const jobs = this.#parked.take(waiter.credits).map(({ job }) => job);
       this.#waiters.delete(waiter);
       this.#setCredits(waiter, waiter.credits - jobs.length);
       if (waiter.subscription.deliver(jobs, false)) waiter.deliveries++;
@@ -242,25 +240,21 @@ export class DemandKind {
   }
 
   #needsSweep(nowMs: number): boolean {
-    if (this.#parked.length > 0 || this.#probes.length > 0) return true;
+    if (this.#parked.count > 0 || this.#probes.length > 0) return true;
     if (this.#credits === 0) return this.#lanes.some(({ isOpen }) => isOpen);
     return this.#lanes.some((lane) => lane.hasBacklog && lane.credits > 0 && lane.silentMs(nowMs) < lane.timeoutMs);
   }
 
-  #sweep(): void {
-    this.#cancelSweep = undefined;
-    const nowMs = this.#host.nowMs();
-    this.#giveBackParked(nowMs - Math.min(LINGER_MS, this.#host.selection.timeoutMs * LEASE_PART_MAX));
+  #sweep(nowMs: number): void {
+    this.#giveBackParked(this.#parked.countDue(nowMs, LINGER_MS));
     const isIdle = this.#wantedAtMs - this.#arrivedAtMs >= IDLE_LINGER_MS;
     if (nowMs - this.#wantedAtMs >= (isIdle ? IDLE_LINGER_MS : LINGER_MS))
       this.#release((lane) => lane.silentMs(nowMs) < 0 || lane.silentMs(nowMs) > UNANSWERED_MS_MAX);
-    this.#schedule();
   }
 
   /** Their clusters get credits of their own when there are credits again. */
-  #giveBackParked(untilMs: number): void {
-    const kept = this.#parked.findIndex(({ sinceMs }) => sinceMs > untilMs);
-    const due = this.#parked.splice(0, kept < 0 ? this.#parked.length : kept);
+  #giveBackParked(count: number): void {
+    const due = this.#parked.take(count);
     for (const { lane } of due) {
       lane.withdraw();
       lane.hasBacklog = true;

@@ -3,9 +3,10 @@
  * type without jobs ties up no credit.
  */
 
-import type { Cancel, Timers } from '../../../../platform/timers.ts';
+import type { Timers } from '../../../../platform/timers.ts';
 import { RESERVATION_MS } from '../job-order.ts';
 import type { JobSources } from '../job-source.ts';
+import { SchedulerLoop } from '../scheduler-loop.ts';
 import type { SharedSubscription } from '../shared-demand.ts';
 import { ComingCredits } from './coming-credits.ts';
 import type { Lane } from './lane.ts';
@@ -40,6 +41,7 @@ export interface CreditPoolParts {
 /** The pool of one stream. The jobs that it sends never weigh more than the credits that it was given. */
 export class CreditPool {
   readonly #parts: CreditPoolParts;
+  readonly #loop: SchedulerLoop;
   readonly #members = new Set<Member>();
   /** The members that a pass looks at. A worker may have hundreds of job types, most of them idle. */
   readonly #busy = new Set<Member>();
@@ -55,11 +57,17 @@ export class CreditPool {
   #surveyedAtMs = Number.NEGATIVE_INFINITY;
   /** Lanes that had brought a job within {@link RECENT_MS} at the last survey. */
   #recentLanes = 0;
-  #isScheduled = false;
-  #cancelSweep: Cancel | undefined;
 
   constructor(parts: CreditPoolParts) {
     this.#parts = parts;
+    this.#loop = new SchedulerLoop({
+      timers: parts.timers,
+      sweepMs: LINGER_MS,
+      nowMs: parts.nowMs,
+      pass: (nowMs) => this.#pass(nowMs),
+      sweep: (nowMs) => this.#sweep(nowMs),
+      needsSweep: () => this.#needsSweep(),
+    });
     this.#stopListening = parts.sources.onAdded((source) => {
       for (const member of this.#members) {
         member.addSource(source);
@@ -94,7 +102,7 @@ export class CreditPool {
     this.#credits += count;
     this.#coming.arrived(count);
     this.#grantedAtMs = this.#parts.nowMs();
-    this.#schedule();
+    this.#loop.schedulePass();
   }
 
   /**
@@ -103,13 +111,14 @@ export class CreditPool {
    */
   outcomesBegun(count: number): void {
     this.#coming.begun(count);
-    if (this.#credits < this.#coming.credits) this.#schedule();
+    if (this.#credits < this.#coming.credits) this.#loop.schedulePass();
   }
 
   /** Their results were sent. */
   outcomesEnded(count: number): void {
-    this.#coming.ended(count, this.#parts.nowMs());
-    this.#scheduleSweep();
+    const nowMs = this.#parts.nowMs();
+    this.#coming.ended(count, nowMs);
+    this.#loop.scheduleSweep(nowMs);
   }
 
   /** Removes up to `count` unused credits. Returns their number. */
@@ -118,19 +127,19 @@ export class CreditPool {
     this.#credits -= taken;
     this.#coming.distrust();
     for (const member of this.#members) member.unreserve();
-    this.#schedule();
+    this.#loop.schedulePass();
     return taken;
   }
 
   /** Must be called when the stream has ended. The subscriptions close their members themselves. */
   close(): void {
     this.#stopListening();
-    this.#cancelSweep?.();
+    this.#loop.close();
   }
 
   #changed(member: Member): void {
     if (this.#members.has(member)) this.#busy.add(member);
-    this.#schedule();
+    this.#loop.schedulePass();
   }
 
   #leave(member: Member): void {
@@ -138,23 +147,15 @@ export class CreditPool {
     this.#members.delete(member);
     const { priority } = member.membership;
     if (![...this.#members].some(({ membership }) => membership.priority === priority)) this.#passes.delete(priority);
-    this.#schedule();
+    this.#loop.schedulePass();
   }
 
-  /** Jobs and credits that arrive together are distributed together. */
-  #schedule(): void {
-    if (this.#isScheduled) return;
-    this.#isScheduled = true;
-    queueMicrotask(() => {
-      this.#isScheduled = false;
-      const nowMs = this.#parts.nowMs();
-      if (nowMs - this.#surveyedAtMs >= SURVEY_MS_PER_MEMBER * this.#members.size) this.#survey(nowMs);
-      this.#reserve(nowMs);
-      this.#send(nowMs);
-      this.#offer(nowMs);
-      for (const member of this.#busy) if (member.isIdle) this.#busy.delete(member);
-      this.#scheduleSweep();
-    });
+  #pass(nowMs: number): void {
+    if (nowMs - this.#surveyedAtMs >= SURVEY_MS_PER_MEMBER * this.#members.size) this.#survey(nowMs);
+    this.#reserve(nowMs);
+    this.#send(nowMs);
+    this.#offer(nowMs);
+    for (const member of this.#busy) if (member.isIdle) this.#busy.delete(member);
   }
 
   /** Includes idle members in this pass, so that their standing offers follow the free credits. */
@@ -221,14 +222,12 @@ export class CreditPool {
     }
   }
 
-  #scheduleSweep(): void {
-    if (this.#cancelSweep !== undefined) return;
+  #needsSweep(): boolean {
     for (const { lanes, allowance } of this.#credits === 0 ? this.#members : this.#busy) {
       const isFull = this.#credits === 0 || allowance === 0;
-      if (!this.#coming.isOwed && !lanes.some((lane) => lane.isPending || (isFull && lane.isOpen))) continue;
-      this.#cancelSweep = this.#parts.timers.schedule(LINGER_MS, () => this.#sweep());
-      return;
+      if (this.#coming.isOwed || lanes.some((lane) => lane.isPending || (isFull && lane.isOpen))) return true;
     }
+    return false;
   }
 
   /**
@@ -256,9 +255,7 @@ export class CreditPool {
   }
 
   /** Frees what has waited too long, and withdraws the offers of a worker that has no room. */
-  #sweep(): void {
-    this.#cancelSweep = undefined;
-    const nowMs = this.#parts.nowMs();
+  #sweep(nowMs: number): void {
     const slowMs = WAIT_ACTIVATIONS * this.#activationMs;
     const lingerMs = Math.max(LINGER_MS, slowMs);
     const parkMs = this.#coming.credits > 0 ? FLOWING_FACTOR * lingerMs : lingerMs;
@@ -277,7 +274,6 @@ export class CreditPool {
         if (lane.backlog === 'none' && membership.priority > lowest) lane.backlog = 'likely';
       }
     }
-    this.#schedule();
   }
 }
 

@@ -1,6 +1,7 @@
 /** The demand of one pooled subscription at one partition, and what is known about its backlog. */
 import type { JobDemand } from '../../../../partition/replica/partition.ts';
 import type { JobSelection, JobSource, LeasedJob } from '../job-source.ts';
+import { ParkedJobs } from '../parked-jobs.ts';
 
 /**
  * What is known about the jobs that wait at the partition.
@@ -22,9 +23,6 @@ export interface LaneHost {
   activated(tookMs: number): void;
 }
 
-/** A job is parked for this part of its lease at most. */
-const LEASE_PART_MAX = 0.1;
-
 /** The question whether the partition has jobs for all reserved credits. */
 interface Probe {
   readonly startedMs: number;
@@ -40,11 +38,9 @@ export class Lane {
   readonly #selection: JobSelection;
   readonly #host: LaneHost;
   readonly #probed: (result: ProbeResult) => void;
+  readonly #parked: ParkedJobs<LeasedJob>;
   #demand: JobDemand | undefined;
   #probe: Probe | undefined;
-  #parked: LeasedJob[] = [];
-  /** When each parked job arrived. */
-  #arrivedAtMs: number[] = [];
   /** When jobs were asked for that have neither come nor been denied. */
   #askedAtMs: number | undefined;
   backlog: Backlog = 'likely';
@@ -57,31 +53,32 @@ export class Lane {
     this.source = source;
     this.#selection = selection;
     this.#host = host;
+    this.#parked = new ParkedJobs(selection.timeoutMs);
   }
 
   /** Whether jobs are parked for which no credit is reserved. */
   get hasUncovered(): boolean {
-    return this.#parked.length > this.reserved;
+    return this.#parked.count > this.reserved;
   }
 
   /** Reserved credits for which no job is parked. */
   get lacking(): number {
-    return Math.max(0, this.reserved - this.#parked.length);
+    return Math.max(0, this.reserved - this.#parked.count);
   }
 
   /** Whether it holds jobs or credits that {@link expire} may have to free. */
   get isPending(): boolean {
-    return this.#parked.length > 0 || this.reserved > 0;
+    return this.#parked.count > 0 || this.reserved > 0;
   }
 
   /** When the oldest parked job arrived. Infinity without one. */
   get parkedAtMs(): number {
-    return this.#arrivedAtMs[0] ?? Number.POSITIVE_INFINITY;
+    return this.#parked.sinceMs(0);
   }
 
   /** When the oldest job without a reserved credit arrived. Infinity without one. */
   get uncoveredAtMs(): number {
-    return this.#arrivedAtMs[this.reserved] ?? Number.POSITIVE_INFINITY;
+    return this.#parked.sinceMs(this.reserved);
   }
 
   /** Whether it only waits for jobs, with a standing offer. */
@@ -95,8 +92,7 @@ export class Lane {
 
   /** Removes the parked jobs that have credits, oldest first. */
   takeCovered(max: number): readonly LeasedJob[] {
-    const jobs = this.#parked.splice(0, Math.min(max, this.reserved));
-    this.#arrivedAtMs.splice(0, jobs.length);
+    const jobs = this.#parked.take(Math.min(max, this.reserved));
     this.reserved -= jobs.length;
     return jobs;
   }
@@ -126,7 +122,7 @@ export class Lane {
 
   /** Whether its parked jobs have waited as long as they may. */
   isDue(nowMs: number, lingerMs: number): boolean {
-    return nowMs - this.parkedAtMs >= Math.min(lingerMs, this.#selection.timeoutMs * LEASE_PART_MAX);
+    return this.#parked.countDue(nowMs, lingerMs) > 0;
   }
 
   /** Gives back jobs that have been parked, and frees credits that have been reserved, for so long. */
@@ -142,10 +138,9 @@ export class Lane {
     this.#askedAtMs = undefined;
     this.#probe = undefined;
     this.reserved = 0;
-    if (this.#parked.length > 0) {
+    if (this.#parked.count > 0) {
       this.backlog = 'certain';
-      this.#arrivedAtMs = [];
-      void this.source.giveBack(this.#parked.splice(0));
+      void this.source.giveBack(this.#parked.take(this.#parked.count));
     }
     await demand?.close();
   }
@@ -155,8 +150,7 @@ export class Lane {
     this.deliveredAtMs = this.#host.nowMs();
     if (this.#askedAtMs !== undefined) this.#host.activated(this.deliveredAtMs - this.#askedAtMs);
     this.#askedAtMs = undefined;
-    this.#arrivedAtMs = this.#arrivedAtMs.concat(jobs.map(() => this.deliveredAtMs));
-    this.#parked = this.#parked.concat(jobs);
+    for (const job of jobs) this.#parked.add(job, this.deliveredAtMs);
     if (this.#probe !== undefined) this.#probe.missing -= jobs.length;
     // The partition counts the credits that it has not used only after this call.
     queueMicrotask(() => {

@@ -1,0 +1,42 @@
+/** Jobs that are activated and wait for a credit, oldest first. Their leases run meanwhile. */
+
+/** A job is parked for this part of its lease at most. */
+const LEASE_PART_MAX = 0.1;
+
+export class ParkedJobs<Job> {
+  readonly #waitMsMax: number;
+  #entries: { readonly job: Job; readonly sinceMs: number }[] = [];
+
+  constructor(leaseMs: number) {
+    this.#waitMsMax = leaseMs * LEASE_PART_MAX;
+  }
+
+  get count(): number {
+    return this.#entries.length;
+  }
+
+  /** When the job at this place arrived. Infinity without one. */
+  sinceMs(index: number): number {
+    return this.#entries[index]?.sinceMs ?? Number.POSITIVE_INFINITY;
+  }
+
+  /** The number of jobs that have waited for `lingerMs`, or for as long as their lease allows. */
+  countDue(nowMs: number, lingerMs: number): number {
+    const waitMs = Math.min(lingerMs, this.#waitMsMax);
+    const kept = this.#entries.findIndex(({ sinceMs }) => nowMs - sinceMs < waitMs);
+    return kept < 0 ? this.#entries.length : kept;
+  }
+
+  add(job: Job, nowMs: number): void {
+    this.#entries.push({ job, sinceMs: nowMs });
+  }
+
+  /** Removes the oldest jobs, at most `count`. */
+  take(count: number): Job[] {
+    return this.#entries.splice(0, count).map(({ job }) => job);
+  }
+
+  discard(isGone: (job: Job) => boolean): void {
+    if (this.#entries.some(({ job }) => isGone(job))) this.#entries = this.#entries.filter(({ job }) => !isGone(job));
+  }
+}
