@@ -183,5 +183,8 @@ export function openJobFleet(clusterCount: number) {
     return cluster;
   };
   const cluster = (id: number) => clusters[id] as JobCluster;
-  return { jobs, cluster, join, poll, settle, pause, changed: () => changed(), run: (ms: number) => scheduler.runFor(ms) };
+  /** A source that has the jobs of this cluster alone. */
+  const jobsOf = (one: JobCluster) =>
+    new FleetJobs({ ...base, clusters: { all: [one as unknown as ProxiedCluster], onChange: () => () => undefined } });
+  return { ...time, jobs, jobsOf, cluster, join, poll, settle, pause, changed: () => changed(), run: (ms: number) => scheduler.runFor(ms) };
 }
