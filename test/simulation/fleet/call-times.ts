@@ -1,19 +1,7 @@
 /** When the calls of a seed were made, so that an exemption can name a call and a span of time. */
+import type { Span } from '../world/world.ts';
 
-/** Milliseconds since 1970 by a right clock. Both ends belong to it. */
-export interface Span {
-  readonly fromMs: number;
-  readonly untilMs: number;
-}
-
-export function instant(atMs: number): Span {
-  return { fromMs: atMs, untilMs: atMs };
-}
-
-export function overlap(one: Span, other: Span): boolean {
-  return one.fromMs <= other.untilMs && other.fromMs <= one.untilMs;
-}
-
+/** Its times are milliseconds since 1970 by a right clock, as those of all periods of a fleet. */
 export class CallTimes {
   readonly nowMs: () => number;
   readonly #times = new Map<string, { readonly sentMs: number; answeredMs?: number }>();

@@ -1,6 +1,6 @@
-/** Applies the exemptions to single calls, and counts those that it has excused. */
-import { overlap, type Span } from './call-times.ts';
-import { type Breach, EXEMPTIONS, type Exemption, type PeriodKind } from './exemptions.ts';
+/** Chooses the exemptions and the periods that may excuse a breach in a fleet. */
+import { type Breach, FLEET_EXEMPTIONS, type PeriodKind } from '../world/exemptions.ts';
+import type { Span, World } from '../world/world.ts';
 
 export interface Period extends Span {
   readonly kind: PeriodKind;
@@ -14,26 +14,22 @@ const CURABLE: readonly Breach[] = ['messageLost', 'messageDropped', 'movingMess
 export class Excuses {
   /** All that are known at this look. */
   periods: readonly Period[] = [];
-  readonly #excused = new Map(EXEMPTIONS.map((exemption) => [exemption, new Set<string>()]));
+  readonly #world: World;
 
-  /** The calls that each exemption has excused, as `exempt.BREACH.PERIOD`. */
-  get counts(): Readonly<Record<string, number>> {
-    return Object.fromEntries([...this.#excused].map(([{ breach, during }, calls]) => [`exempt.${breach}.${during}`, calls.size]));
+  constructor(world: World) {
+    this.#world = world;
+    for (const exemption of FLEET_EXEMPTIONS) world.recount(exemption);
   }
 
   /** Whether the docs give up a promise for this call. `spans`: when it was exposed. One of them must meet a period. */
   covers(breach: Breach, call: string, spans: readonly Span[], clusterId?: number): boolean {
-    const met = this.periods.filter(
-      (period) => (period.clusterId ?? clusterId) === (clusterId ?? period.clusterId) && spans.some((span) => overlap(span, period)),
-    );
-    const applies = (one: Exemption): boolean => one.breach === breach && met.some(({ kind }) => kind === one.during);
-    const exemption = EXEMPTIONS.find(applies);
-    if (exemption !== undefined) this.#excused.get(exemption)?.add(call);
-    return exemption !== undefined;
+    const here = this.periods.filter((period) => (period.clusterId ?? clusterId) === (clusterId ?? period.clusterId));
+    const periodsOf = (during: PeriodKind): readonly Period[] => here.filter(({ kind }) => kind === during);
+    return FLEET_EXEMPTIONS.some((one) => one.breach === breach && this.#world.exempts(one, call, spans, periodsOf(one.during)));
   }
 
   /** Is called before the last look, so that no message counts that was only late. */
   forgetCurable(): void {
-    for (const [{ breach }, calls] of this.#excused) if (CURABLE.includes(breach)) calls.clear();
+    for (const exemption of FLEET_EXEMPTIONS) if (CURABLE.includes(exemption.breach)) this.#world.recount(exemption);
   }
 }

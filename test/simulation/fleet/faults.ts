@@ -1,12 +1,11 @@
 /** What goes wrong in a simulated fleet. Each fault ends by itself, or when all are ended. */
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
+import type { Part } from '../world/world.ts';
 import type { Knobs } from './knobs.ts';
 import { CLIENT_HOST, SITES, type SimCluster, type SimFleet } from './sim-fleet.ts';
 import type { SimProcess } from './sim-process.ts';
 
-export class Faults {
-  /** Faults that were caused. */
-  count = 0;
+export class Faults implements Part {
   readonly #fleet: SimFleet;
   readonly #random: Random;
   readonly #knobs: Knobs;
@@ -19,7 +18,7 @@ export class Faults {
   }
 
   /** Draws the faults of the next `stepMs`. */
-  draw(stepMs: number): void {
+  act(stepMs: number): void {
     const fleet = this.#fleet;
     const { cutRate, resetRate, proxyRate, brokerRate, siteRate } = this.#knobs;
     const happens = (rate: number): boolean => this.#random.fraction() < (rate * stepMs) / 1000;
@@ -36,7 +35,8 @@ export class Faults {
     else this.#stop(inside);
   }
 
-  end(): void {
+  heal(): void {
+    this.#fleet.tell('fault', 'ALL END');
     this.#fleet.strays.share = 0;
     for (const repair of [...this.#repairs]) repair();
   }
@@ -78,7 +78,7 @@ export class Faults {
     const sessions = [...this.#fleet.grpc.sessions].filter(({ client }) => client.host !== CLIENT_HOST);
     if (sessions.length === 0) return;
     const session = this.#fleet.anyOf(sessions);
-    this.count++;
+    this.#fleet.world.mark('faults');
     this.#fleet.tell('fault', `RESET ${session.client.host} > ${session.server.endpoint.host}`);
     session.close(true);
   }
@@ -100,7 +100,7 @@ export class Faults {
       this.#fleet.tell('fault', `end of ${name}`);
       end();
     };
-    this.count++;
+    this.#fleet.world.mark('faults');
     this.#fleet.tell('fault', name);
     if (isHeld) return repair;
     this.#repairs.add(repair);

@@ -7,7 +7,7 @@ import { inspect } from 'node:util';
 import { entryOf, isLinked } from '../../../broker/src/core/protocol/fleet-list.ts';
 import { clusterOfKey, partitionOfKey } from '../../../broker/src/core/protocol/key.ts';
 import type { LocalReplica } from '../../../broker/src/shell/cluster/replicas/local-replicas.ts';
-import { instant } from './call-times.ts';
+import { instant } from '../world/world.ts';
 import type { Ask, Clients } from './clients.ts';
 import type { Instance } from './logs.ts';
 import { TICKS } from './models.ts';

@@ -1,7 +1,7 @@
 /** What the logs of a fleet say about its list: the periods in which a cluster was given up, or a home was forced. */
 import { entryOf, type FleetList } from '../../../broker/src/core/protocol/fleet-list.ts';
 import { clusterOfKey, wireKey } from '../../../broker/src/core/protocol/key.ts';
-import type { Span } from './call-times.ts';
+import type { Span } from '../world/world.ts';
 import type { Period } from './excuses.ts';
 import type { Version } from './logs.ts';
 

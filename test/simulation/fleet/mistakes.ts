@@ -40,7 +40,7 @@ export class Mistakes {
     };
     this.open++;
     await this.#fleet.pause(this.#random.integer(BEGIN_MS_MAX));
-    if ((await steps[mistake]?.()) === true) this.#fleet.mark(`mistake.${mistake}`);
+    if ((await steps[mistake]?.()) === true) this.#fleet.world.mark(`mistake.${mistake}`);
     this.open--;
   }
 

@@ -1,7 +1,9 @@
 /** The promises of moves, in the form of `invariants.ts`. */
-import { type CallTimes, instant, type Span } from './call-times.ts';
+
+import type { Breach } from '../world/exemptions.ts';
+import { instant, type Span } from '../world/world.ts';
+import type { CallTimes } from './call-times.ts';
 import type { Excuses } from './excuses.ts';
-import type { Breach } from './exemptions.ts';
 import type { Logs } from './logs.ts';
 import type { Roamers } from './roamers.ts';
 

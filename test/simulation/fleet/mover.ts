@@ -29,7 +29,7 @@ export class Mover {
     const roots = fleet.clusters.flatMap(rootsOf);
     if (roots.length === 0) return;
     const processInstanceKey = fleet.anyOf(roots);
-    if (this.#mayRelease && this.#isUnconfirmed(processInstanceKey)) return fleet.mark('avoided.moveOfUnconfirmedArrival');
+    if (this.#mayRelease && this.#isUnconfirmed(processInstanceKey)) return fleet.world.mark('avoided.moveOfUnconfirmedArrival');
     const source = this.#clusterOf(processInstanceKey);
     const targets = fleet.clusters.filter((cluster) => cluster !== source);
     const staysInCluster = source.partitionCount > 1 && this.#random.integer(2) === 0;

@@ -73,7 +73,7 @@ export class Operator {
     this.open++;
     await this.#fleet.pause(this.#random.integer(REPEAT_MS_MAX));
     this.open--;
-    this.#fleet.mark('mistake.repeatedCommand');
+    this.#fleet.world.mark('mistake.repeatedCommand');
     await this.#command(change, cluster);
   }
 
@@ -99,7 +99,7 @@ export class Operator {
   async #cancelCopies(problem: string): Promise<void> {
     const [, address = '', keys] = /cancel KEY --address ([^']+)'\D+([\d ]+)/.exec(problem) ?? [];
     for (const key of keys?.trim().split(' ') ?? []) {
-      this.#fleet.mark('canceledCopies');
+      this.#fleet.world.mark('canceledCopies');
       const request = CancelProcessInstanceRequest.fromPartial({ processInstanceKey: BigInt(key) });
       await this.#fleet.callAt(address, GatewayService.cancelProcessInstance, request);
     }

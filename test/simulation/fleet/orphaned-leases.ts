@@ -1,7 +1,7 @@
 /** Leases last a day. Where the docs let a job wait for the end of its lease, the simulator ends that at once. */
 import { GatewayService } from '@millrace/proto/gateway';
 import { clusterOfKey } from '../../../broker/src/core/protocol/key.ts';
-import { instant } from './call-times.ts';
+import { instant } from '../world/world.ts';
 import type { Period } from './excuses.ts';
 import type { Evidence } from './invariants.ts';
 import type { SimFleet } from './sim-fleet.ts';

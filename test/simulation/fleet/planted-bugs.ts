@@ -5,12 +5,12 @@ import { status } from '../../../broker/src/core/protocol/status.ts';
 import { ClusterRoute } from '../../../broker/src/shell/gateway/proxy/cluster-route.ts';
 import type { Refusal } from '../../../broker/src/shell/gateway/service/refusal.ts';
 import { type PlantedMember, withMember } from '../planted-member.ts';
-import type { Bug } from '../simulation.ts';
+import type { Bug, Outcome } from '../simulation.ts';
 import type { Knobs } from './knobs.ts';
 import { moveShortcuts } from './move-shortcuts.ts';
 import { refutedDesigns } from './refuted-designs.ts';
 import { reportedFaults } from './reported-faults.ts';
-import { type FleetOutcome, runSeed } from './world.ts';
+import { runSeed } from './world.ts';
 
 export interface PlantedFleetBug extends Bug {
   readonly breaks: RegExp;
@@ -42,7 +42,7 @@ function refuted(name: keyof typeof refutedDesigns, seed: number, breaks: RegExp
 }
 
 /** Only instances of `roam`, which move often and slowly. */
-const MOVING: Partial<Knobs> = { ...CALM, proxies: 1, callRate: 0, moveRate: 15, strayShare: 0.3, delayMsMax: 80 };
+export const MOVING: Partial<Knobs> = { ...CALM, proxies: 1, callRate: 0, moveRate: 15, strayShare: 0.3, delayMsMax: 80 };
 
 function shortcut(name: keyof typeof moveShortcuts, seed: number, breaks: RegExp): PlantedFleetBug {
   return { name, seed, breaks, knobs: MOVING, member: moveShortcuts[name] };
@@ -101,6 +101,6 @@ export const plantedBugs: readonly PlantedFleetBug[] = [
   reported('a message overtakes its subscription', 1, /^message lost/, { delayMsMax: 80 }),
 ];
 
-export function runPlanted({ member, knobs }: PlantedFleetBug, seed: number): Promise<FleetOutcome> {
+export function runPlanted({ member, knobs }: PlantedFleetBug, seed: number): Promise<Outcome> {
   return withMember(member, () => runSeed(seed, knobs));
 }

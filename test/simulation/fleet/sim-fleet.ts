@@ -8,6 +8,7 @@ import { createSimClock } from '../../../broker/src/shell/platform/simulated/sim
 import { createSimNetwork } from '../../../broker/src/shell/platform/simulated/sim-network.ts';
 import { createSimScheduler, type SimScheduler } from '../../../broker/src/shell/platform/simulated/sim-scheduler.ts';
 import { createSimTimers } from '../../../broker/src/shell/platform/simulated/sim-timers.ts';
+import { type Machines, World } from '../world/world.ts';
 import { CallTimes } from './call-times.ts';
 import type { Knobs } from './knobs.ts';
 import { SimGrpc } from './sim-grpc.ts';
@@ -19,6 +20,10 @@ export const SITES = ['east', 'west'] as const;
 export const CLIENT_HOST = 'client';
 /** Longer than the time-out of a proxy and the longest fault, in milliseconds. */
 const CALL_MS_MAX = 30_000;
+/** Longest step of work, and the step of a wait, in milliseconds. */
+const STEP_MS_MAX = 200;
+/** Longest wait for something that must happen in a healed fleet, in milliseconds. Repeats between clusters take up to 30 s. */
+const WAIT_MS_MAX = 90_000;
 
 export interface SimCluster {
   readonly id: number;
@@ -27,7 +32,8 @@ export interface SimCluster {
   readonly brokers: readonly SimProcess[];
 }
 
-export class SimFleet {
+export class SimFleet implements Machines {
+  readonly world: World;
   readonly times = new CallTimes(() => createSimClock(this.scheduler).nowMs());
   readonly scheduler: SimScheduler;
   readonly grpc: SimGrpc;
@@ -41,8 +47,6 @@ export class SimFleet {
   readonly seeds: Set<SimCluster>;
   /** The brokers of these are replaced while a seed runs. */
   readonly withStandby = new Set<SimCluster>();
-  /** How often each event has happened that the summary counts. */
-  readonly marks: Record<string, number> = {};
   /** By cluster id: the records from `fromMs` on have a time that is ahead. */
   readonly #wrongClocks = new Map<number, { readonly fromMs: () => number; readonly byMs: number }>();
   readonly #random: Random;
@@ -55,6 +59,8 @@ export class SimFleet {
     this.#random = random;
     const scheduler = createSimScheduler(createSeededRandom(random.uint32()));
     this.scheduler = scheduler;
+    const workMs = (): number => Math.ceil(STEP_MS_MAX ** random.fraction());
+    this.world = new World(this, random, { workMs, pollMs: STEP_MS_MAX, waitMsMax: WAIT_MS_MAX });
     const isFar = (from: string, to: string): boolean =>
       from !== CLIENT_HOST && to !== CLIENT_HOST && this.siteOf(from) !== this.siteOf(to);
     this.grpc = new SimGrpc(new Lines(scheduler, (from, to) => (isFar(from, to) ? (knobs.delayMsMax * (1 + random.fraction())) / 2 : 0.5)));
@@ -108,8 +114,16 @@ export class SimFleet {
     return wrong !== undefined && timestampMs >= wrong.fromMs() ? timestampMs - wrong.byMs : timestampMs;
   }
 
-  mark(name: string): void {
-    this.marks[name] = (this.marks[name] ?? 0) + 1;
+  /** What keeps the brokers, or all processes, from serving. */
+  unready(withProxies: boolean): string | undefined {
+    const waiting = (withProxies ? this.processes : this.brokers).find(({ isReady }) => !isReady);
+    if (waiting !== undefined) return `not ready: ${waiting.host}`;
+    const partitions = this.clusters.reduce((sum, { partitionCount }) => sum + partitionCount, 0);
+    return this.leaders.length === partitions ? undefined : 'not ready: a partition has no leader';
+  }
+
+  cluster(id: number): SimCluster {
+    return this.clusters[id] as SimCluster;
   }
 
   siteOf(host: string): string | undefined {

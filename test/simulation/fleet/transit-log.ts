@@ -1,6 +1,6 @@
 /** What the logs of a fleet say about the times at which each message and signal was under way. */
 import type { AnyRecord } from '../../../broker/src/core/protocol/record.ts';
-import type { Span } from './call-times.ts';
+import type { Span } from '../world/world.ts';
 
 interface Leg {
   readonly call: string;

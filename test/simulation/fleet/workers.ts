@@ -14,7 +14,7 @@ import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import { status } from '../../../broker/src/core/protocol/status.ts';
 import type { CallFailure, Channel, ChannelMethod, ChannelStream } from '../../../broker/src/shell/gateway/fleet/channel.ts';
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
-import type { Span } from './call-times.ts';
+import type { Span } from '../world/world.ts';
 import type { SeenVersion } from './clients.ts';
 import { JOB_TYPE } from './models.ts';
 import type { SimFleet } from './sim-fleet.ts';

@@ -5,7 +5,8 @@ import { OutputCommit } from '../../../broker/src/shell/gateway/link/output-comm
 import type { PlantedFleetBug } from '../fleet/planted-bugs.ts';
 import { reportedFaults } from '../fleet/reported-faults.ts';
 import { withMember } from '../planted-member.ts';
-import { type Occasion, type PromotionOutcome, runSeed } from './world.ts';
+import type { Outcome } from '../simulation.ts';
+import { type Occasion, runSeed } from './world.ts';
 
 type PlantedPromotionBug = PlantedFleetBug & { readonly occasion: Occasion };
 
@@ -75,6 +76,6 @@ export const plantedBugs: readonly PlantedPromotionBug[] = [
   },
 ];
 
-export function runPlanted({ member, knobs, occasion }: PlantedPromotionBug, seed: number): Promise<PromotionOutcome> {
+export function runPlanted({ member, knobs, occasion }: PlantedPromotionBug, seed: number): Promise<Outcome> {
   return withMember(member, () => runSeed(seed, knobs, occasion));
 }

@@ -4,14 +4,16 @@ import { testEvent, testNewSeeds, testPlantedBugs } from '../seed-tests.ts';
 import { BUSY, plantedBugs, runPlanted } from './planted-bugs.ts';
 import { runSeed } from './world.ts';
 
-testNewSeeds('promotions', 3, runSeed, (outcomes) => expect(outcomes.map(({ planned, forced }) => planned + forced)).not.toContain(0));
+testNewSeeds('promotions', 3, runSeed, (outcomes) =>
+  expect(outcomes.map(({ marks }) => (marks?.planned ?? 0) + (marks?.forced ?? 0))).not.toContain(0),
+);
 
 // The former home must have passed on a deployment that its standby lacks, so that another cluster is forced.
 testEvent(
   'a former home that still runs does not get the keys of its standby',
   2,
   (seed) => runSeed(seed, BUSY, 'isolated'),
-  ({ forcedOthers }) => forcedOthers > 0,
+  'forcedOthers',
 );
 
 testPlantedBugs(plantedBugs, runPlanted);

@@ -2,12 +2,17 @@
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import type { Promoted } from '../../../broker/src/shell/downstream/standby/standby-parts.ts';
 import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
-import type { Period } from '../fleet/excuses.ts';
+import { type Actors, createActors } from '../fleet/actors.ts';
+import { EndChecks } from '../fleet/end-checks.ts';
 import type { Evidence } from '../fleet/invariants.ts';
 import { drawMistakes, type Knobs, type Mistake } from '../fleet/knobs.ts';
+import { LogChecks } from '../fleet/log-checks.ts';
 import { mayMiss } from '../fleet/move-invariants.ts';
+import { Recovery } from '../fleet/recovery.ts';
 import type { SimCluster, SimFleet } from '../fleet/sim-fleet.ts';
-import { type Actors, type Extension, type FleetOutcome, runSeed as runFleet } from '../fleet/world.ts';
+import { found, workWithFaults } from '../fleet/world.ts';
+import type { Outcome } from '../simulation.ts';
+import type { Part } from '../world/world.ts';
 import { Losses } from './losses.ts';
 import { SimSite } from './sim-site.ts';
 import { Timelines } from './timelines.ts';
@@ -38,30 +43,36 @@ const MISTAKES: readonly Mistake[] = [
   'lostBeforePromotion',
 ];
 
-export interface PromotionOutcome extends FleetOutcome {
-  readonly planned: number;
-  readonly forced: number;
-  /** 1 if a promoted home has forced another cluster, which had newer deployments. */
-  readonly forcedOthers: number;
-}
-
 /** `occasion`: of the only promotion; by default the seed draws one or two. */
-export async function runSeed(seed: number, fixed: Partial<Knobs> = {}, occasion?: Occasion): Promise<PromotionOutcome> {
-  const counts = { planned: 0, forced: 0 };
+export function runSeed(seed: number, fixed: Partial<Knobs> = {}, occasion?: Occasion): Promise<Outcome> {
   const clusters = seed % 4 === 0 ? 3 : 2;
   // The operator of the fleet would enter former addresses, or remove the only cluster that a proxy still finds.
   const mistakes = drawMistakes(createSeededRandom(~seed), MISTAKES);
   const knobs = { clusters, founders: clusters, changeRate: 0, forces: false, loses: false, mistakes, ...fixed };
-  let promotions!: Promotions;
-  const outcome = await runFleet(seed, knobs, (actors) => (promotions = new Promotions(actors, counts, occasion)));
-  return { ...outcome, ...counts, ...promotions.findings };
+  const actors = createActors(seed, knobs);
+  const { world } = actors;
+  const logChecks = new LogChecks(actors);
+  const promotions = new Promotions(actors, logChecks, occasion);
+  const recovery = world.add(new Recovery(actors, () => promotions.unfinished()));
+  world.add(promotions);
+  world.add(new EndChecks(actors, recovery, logChecks));
+  world.add({
+    async check(): Promise<undefined> {
+      world.mark('forcedOthers', Number(promotions.hasForcedOther));
+    },
+  });
+  return world.run(actors.knobs, async () => {
+    await found(actors);
+    void promotions.work();
+    await workWithFaults(actors);
+  });
 }
 
-class Promotions implements Extension {
+/** Is created before any process starts. */
+class Promotions implements Part {
   readonly #actors: Actors;
   readonly #fleet: SimFleet;
   readonly #random: Random;
-  readonly #counts: { planned: number; forced: number };
   readonly #cluster: SimCluster;
   readonly #occasions: readonly Occasion[];
   readonly #archive = new Map<string, Uint8Array>();
@@ -75,9 +86,9 @@ class Promotions implements Extension {
   #present: readonly SimSite[];
   #waitsFor: string | undefined = 'its turn';
 
-  constructor(actors: Actors, counts: { planned: number; forced: number }, occasion: Occasion | undefined) {
-    const { fleet, random } = actors;
-    [this.#actors, this.#fleet, this.#random, this.#counts] = [actors, fleet, random, counts];
+  constructor(actors: Actors, logChecks: LogChecks, occasion: Occasion | undefined) {
+    const { fleet } = actors;
+    [this.#actors, this.#fleet, this.#random] = [actors, fleet, actors.world.random];
     const cluster = fleet.anyOf(fleet.clusters);
     this.#cluster = cluster;
     fleet.withStandby.add(cluster);
@@ -88,23 +99,21 @@ class Promotions implements Extension {
     this.#present = cluster.brokers.map((broker) => new SimSite(broker, this.#archive, 'broker'));
     this.#standbys = this.#occasions.map((_, index) => new SimSite(fleet.newBroker(cluster, `s${index}`), this.#archive, 'standby'));
     this.#timelines = new Timelines(this.#archive);
+    logChecks.periodSources.push(() => this.#forced.flatMap(({ losses }) => losses.periods));
+    logChecks.invariants.push((evidence) => this.#judge(evidence));
   }
 
-  get periods(): readonly Period[] {
-    return this.#forced.flatMap(({ losses }) => losses.periods);
-  }
-
-  get findings(): Pick<PromotionOutcome, 'forcedOthers'> {
+  /** Whether a promoted home has forced another cluster, which had newer deployments. */
+  get hasForcedOther(): boolean {
     const lists = this.#fleet.leaders.flatMap((leader) => leader.state().fleet.list ?? []);
-    const isOtherForced = lists.some(({ epoch, forcedBy }) => epoch > 1 && forcedBy !== this.#cluster.id);
-    return { forcedOthers: Number(isOtherForced) };
+    return lists.some(({ epoch, forcedBy }) => epoch > 1 && forcedBy !== this.#cluster.id);
   }
 
   async work(): Promise<void> {
     const last = this.#standbys.at(-1) as SimSite;
     if (this.#errs('wrongClock') && this.#random.integer(2) === 0) {
       this.#fleet.setClockAhead(this.#cluster, last.process, WRONG_CLOCK_MS, () => last.promoted?.untilMs ?? Infinity);
-      this.#fleet.mark('mistake.wrongClock');
+      this.#fleet.world.mark('mistake.wrongClock');
     }
     for (const { process } of this.#standbys) process.start();
     if (this.#random.integer(3) === 0) void this.#drainAny();
@@ -125,7 +134,8 @@ class Promotions implements Extension {
     return this.#isKnownToAll() ? undefined : 'not accepted: a proxy or a cluster lacks the new timeline';
   }
 
-  async beforeChecks(): Promise<void> {
+  /** Reads the timelines of the archive, before any check reads a log. */
+  async check(): Promise<undefined> {
     await this.#timelines.readInto(
       this.#actors.logs,
       this.#standbys.flatMap(({ promoted }) => promoted ?? []),
@@ -133,7 +143,7 @@ class Promotions implements Extension {
     );
   }
 
-  judge(evidence: Evidence): void {
+  #judge(evidence: Evidence): void {
     const { logs, roamers } = evidence;
     this.#timelines.checkArrivals(logs);
     roamers.forget((firstKey, call) => !logs.instances.has(firstKey) && mayMiss(evidence, 'callLost', call));
@@ -162,7 +172,7 @@ class Promotions implements Extension {
       await fleet.pause(this.#random.integer(COMMAND_MS_MAX));
       if (this.#errs('lostBeforePromotion') && index === this.#standbys.length - 1) await this.#declareLost();
     }
-    if (site.process.state === 'dead') fleet.mark('mistake.forgottenStandby');
+    if (site.process.state === 'dead') fleet.world.mark('mistake.forgottenStandby');
     site.process.start();
     const killed = this.#random.integer(3) === 0 ? this.#restart(site) : undefined;
     const { untilMs } = await this.#command(site, occasion === 'planned' ? 'planned' : 'forced');
@@ -199,14 +209,14 @@ class Promotions implements Extension {
   #startAgain(sites: readonly SimSite[], mistake: string): void {
     for (const { process } of sites.filter((site) => site.process.state === 'dead')) {
       this.#fleet.tell('operator', `starts ${process.host}`);
-      this.#fleet.mark(`mistake.${mistake}`);
+      this.#fleet.world.mark(`mistake.${mistake}`);
       process.start();
     }
   }
 
   async #declareLost(): Promise<void> {
     await this.#actors.operator.change('lost', this.#cluster);
-    this.#fleet.mark('mistake.lostBeforePromotion');
+    this.#fleet.world.mark('mistake.lostBeforePromotion');
   }
 
   async #command(site: SimSite, mode: 'planned' | 'forced'): Promise<Promoted> {
@@ -215,12 +225,12 @@ class Promotions implements Extension {
         if (isProblem(result) && site.promoted === undefined) this.#waitsFor = `the standby: ${result.problem}`;
       });
     if (this.#errs('repeatedCommand')) {
-      this.#fleet.mark('mistake.repeatedCommand');
+      this.#fleet.world.mark('mistake.repeatedCommand');
       promote();
     }
     for (; site.promoted === undefined; await this.#fleet.pause(REPEAT_MS)) promote();
     this.#fleet.tell('promotion', JSON.stringify(site.promoted));
-    this.#counts[mode]++;
+    this.#fleet.world.mark(mode);
     return site.promoted;
   }
 

@@ -30,3 +30,66 @@ export const PINNED_BUILD_OUTVOTED: Exemption = {
   name: 'pinnedBuildOutvoted',
   sentence: 'The last answers before the crash may not hold, because another build processes those commands again',
 };
+
+/** The promises that a check of a fleet may ask about. `messageDropped`: a message without a time to live. */
+export type Breach =
+  | 'callLost'
+  | 'messageLost'
+  | 'messageDropped'
+  | 'deploymentLost'
+  | 'timerLost'
+  | 'keyNotFound'
+  | 'idTwice'
+  | 'lockTwice'
+  | 'messageTwice'
+  | 'jobTwice'
+  | 'secondCopy'
+  | 'timerTwice'
+  | 'jobNotSent'
+  | 'outcomeLost'
+  | 'movingMessage'
+  | 'movingLease';
+
+/**
+ * - `lostSeconds`: from the cut of a forced promotion until the former site is dead, or refused by all.
+ * - `outage`: from that cut until the cluster has joined again.
+ * - `givenUp`: from `clusters lost` until the cluster has joined again.
+ * - `removed`: the part of that in which a list lacks the cluster.
+ * - `uncopied`: from the first deployment that a forced home lacks until all know of that home.
+ * - `formerHome`: from the last copy of the due dates that a forced home has got until all know of it, in the other clusters.
+ * - `dying`: the last moments of a broker, in which it has passed jobs on.
+ */
+export type PeriodKind = 'lostSeconds' | 'outage' | 'givenUp' | 'removed' | 'uncopied' | 'formerHome' | 'dying';
+
+/** For one kind of breach in one kind of period. */
+export interface FleetExemption extends Exemption {
+  readonly breach: Breach;
+  readonly during: PeriodKind;
+}
+
+function allow(breach: Breach, during: PeriodKind, sentence: string): FleetExemption {
+  return { name: `${breach}.${during}`, breach, during, sentence };
+}
+
+/** All that a fleet may lose or double. */
+export const FLEET_EXEMPTIONS: readonly FleetExemption[] = [
+  allow('callLost', 'lostSeconds', 'Instances and messages of those seconds are gone'),
+  allow('deploymentLost', 'lostSeconds', 'The cluster with the newest deployments becomes the home'),
+  allow('timerLost', 'lostSeconds', 'Instances and messages of those seconds are gone'),
+  allow('keyNotFound', 'lostSeconds', 'Instances and messages of those seconds are gone'),
+  allow('jobTwice', 'lostSeconds', 'Jobs of the lost seconds run again'),
+  allow('lockTwice', 'lostSeconds', 'runs again, beside one that took its business id or start key in those seconds'),
+  allow('outcomeLost', 'lostSeconds', 'A proxy that lacks the new list can send one to the former site'),
+  allow('movingLease', 'lostSeconds', 'An activated job of a moving instance | It keeps its lease'),
+  allow('messageTwice', 'outage', 'Those that were under way between the cut and the end of the promotion can count twice'),
+  allow('movingMessage', 'outage', 'A message without a time to live | It can miss an instance that was moving during the promotion'),
+  allow('idTwice', 'givenUp', 'Its request, business and message ids'),
+  allow('messageTwice', 'givenUp', 'that it took without answering'),
+  allow('messageDropped', 'givenUp', 'Messages for them, after their time to live'),
+  allow('secondCopy', 'givenUp', 'That target returns after the release | Nothing | Its copies run there'),
+  allow('messageLost', 'removed', 'Its buffered messages, and those that were offered to it'),
+  allow('keyNotFound', 'removed', 'Its instances, whose keys get `NOT_FOUND`'),
+  allow('deploymentLost', 'uncopied', 'Deployments, suspensions and job limits that only it has'),
+  allow('timerTwice', 'formerHome', 'A timer start that it fired in its last moment. All of them while it is only cut off'),
+  allow('jobNotSent', 'dying', 'A job that it was passing on can wait for its lease'),
+];

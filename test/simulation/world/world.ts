@@ -10,6 +10,10 @@ import type { Outcome } from '../simulation.ts';
 /** What a process logs when its own code has failed. */
 const CRASH = /FAULT|stopped after a fault/;
 
+/** Pause between two attempts, in virtual milliseconds. It doubles. */
+const RETRY_MS_MIN = 50;
+export const RETRY_MS_MAX = 1_000;
+
 /** The simulated processes, as far as the loop must know them. */
 export interface Machines {
   readonly scheduler: SimScheduler;
@@ -42,7 +46,10 @@ export interface Pace {
 /** The failure if a wait does not end. */
 export type Problem = string | (() => string);
 
-/** A call or an event of one moment may break a promise within a span of time, because the docs say so. */
+/** Does or looks at something, and tells what is still wrong. */
+export type Attempt = () => Promise<string | undefined> | string | undefined;
+
+/** A call or an event may break a promise within a span of time, because the docs say so. */
 export interface Exemption {
   readonly name: string;
   /** From `docs/guide/failures.md`. */
@@ -55,12 +62,17 @@ export interface Span {
   readonly untilMs: number;
 }
 
+export function instant(atMs: number): Span {
+  return { fromMs: atMs, untilMs: atMs };
+}
+
 export class World<Cluster extends Machines = Machines> {
   readonly cluster: Cluster;
   readonly random: Random;
   readonly #pace: Pace;
   readonly #parts: Part[] = [];
   readonly #marks: Record<string, number> = {};
+  readonly #excused = new Map<Exemption, Set<string>>();
   #failure: Error | undefined;
 
   constructor(cluster: Cluster, random: Random, pace: Pace) {
@@ -83,13 +95,23 @@ export class World<Cluster extends Machines = Machines> {
     this.#marks[name] = (this.#marks[name] ?? 0) + count;
   }
 
-  /** Whether one of the spans covers the time of a call. Each use is counted and told. */
-  exempts({ name }: Exemption, call: string, atMs: number, spans: readonly Span[]): boolean {
-    const span = spans.find(({ fromMs, untilMs }) => fromMs <= atMs && atMs <= untilMs);
+  /** Whether one of the spans meets the moment of a call, or one of the times in which it was exposed. Each call is counted and told once. */
+  exempts(exemption: Exemption, call: string, when: number | readonly Span[], spans: readonly Span[]): boolean {
+    const [what, exposed] = typeof when === 'number' ? [`${call} at ${when}`, [instant(when)]] : [call, when];
+    const span = spans.find(({ fromMs, untilMs }) => exposed.some((one) => fromMs <= one.untilMs && one.fromMs <= untilMs));
     if (span === undefined) return false;
-    this.mark(`exempt.${name}`);
-    this.cluster.story.push(`${Math.round(this.nowMs)} EXEMPT ${name}: ${call} at ${atMs}, within ${span.fromMs} to ${span.untilMs}`);
+    const excused = this.#excused.get(exemption) ?? new Set();
+    if (excused.has(what)) return true;
+    this.#excused.set(exemption, excused.add(what));
+    this.mark(`exempt.${exemption.name}`);
+    this.cluster.story.push(`${Math.round(this.nowMs)} EXEMPT ${exemption.name}: ${what}, within ${span.fromMs} to ${span.untilMs}`);
     return true;
+  }
+
+  /** Counts the calls of an exemption from zero. The sums show it even if it excuses none. */
+  recount(exemption: Exemption): void {
+    this.#excused.delete(exemption);
+    this.#marks[`exempt.${exemption.name}`] = 0;
   }
 
   /** For a check inside the product's own calls, where an exception would be the product's. The next step throws it. */
@@ -150,6 +172,25 @@ export class World<Cluster extends Machines = Machines> {
   /** The same while workloads and faults act. */
   workUntil(isTrue: () => boolean | Promise<boolean>, problem: Problem): Promise<void> {
     return this.until(isTrue, problem, () => this.work());
+  }
+
+  /** Repeats an attempt that costs calls or reads, with growing pauses, until nothing is wrong. The last problem is the failure. */
+  retry(attempt: Attempt): Promise<void> {
+    const { scheduler } = this.cluster;
+    let problem = 'no answer: the first attempt does not end';
+    const repeat = async (): Promise<void> => {
+      for (let pauseMs = RETRY_MS_MIN; ; pauseMs = Math.min(2 * pauseMs, RETRY_MS_MAX)) {
+        const found = await attempt();
+        if (found === undefined) return;
+        problem = found;
+        await new Promise<void>((resolve) => void scheduler.at(this.nowMs + pauseMs, resolve));
+      }
+    };
+    return this.settled(
+      repeat(),
+      () => problem,
+      () => this.pass(),
+    );
   }
 
   /** Lets time pass until a promise has settled. The steps begin short, so that a quick answer costs no time. */

@@ -1,0 +1,154 @@
+/** In a healed fleet all work must end, no cluster may starve, a drain must end, and nothing may be left. */
+import { createHash } from 'node:crypto';
+import type { ActivatedJob } from '@millrace/proto/gateway';
+import { type ClusterEntry, ClusterState } from '@millrace/proto/v1/fleet';
+import { clusterOfKey } from '../../../broker/src/core/protocol/key.ts';
+import { type Part, RETRY_MS_MAX } from '../world/world.ts';
+import type { Actors } from './actors.ts';
+import { differentDefinitions, leftOver, runningInstance, unfinishedWork } from './invariants.ts';
+import type { LogChecks } from './log-checks.ts';
+import { QUEUED_TYPE } from './models.ts';
+import { endOrphanedLeases } from './orphaned-leases.ts';
+import type { Recovery } from './recovery.ts';
+
+/** Longer than any message and any request id lives, in milliseconds. */
+const EXPIRY_MS = 2 * 3_600_000;
+/** Jobs that a worker may take, for each cluster, before each must have had its turn. */
+const TURNS_MAX = 3;
+/** Instances of a healed fleet that get a message right after their create. */
+const NEXT_MESSAGES = 4;
+
+export class EndChecks implements Part {
+  readonly #actors: Actors;
+  readonly #recovery: Recovery;
+  readonly #logChecks: LogChecks;
+
+  constructor(actors: Actors, recovery: Recovery, logChecks: LogChecks) {
+    this.#actors = actors;
+    this.#recovery = recovery;
+    this.#logChecks = logChecks;
+  }
+
+  async check(): Promise<string> {
+    const { world, fleet, clients, operator, logs } = this.#actors;
+    const { members } = this.#recovery;
+    await this.#finishWork();
+    await this.#checkTurns(members);
+    await this.#checkNextMessages();
+    await this.#drainOne(members);
+    this.#logChecks.excuses.forgetCurable();
+    await this.#logChecks.holds(unfinishedWork);
+    const counts = { calls: clients.asks.length, instances: logs.instances.size, changes: operator.changes, ...logs.moves.counts };
+    for (const [name, count] of Object.entries(counts)) world.mark(name, count);
+    return createHash('sha1').update(fleet.story.join()).digest('hex');
+  }
+
+  /** First without help: what was acknowledged must arrive. Then instances that nobody has sent anything get it. */
+  async #finishWork(): Promise<void> {
+    const { fleet, clients, logs } = this.#actors;
+    await this.#logChecks.holds(async (evidence) => {
+      await endOrphanedLeases(fleet, evidence);
+      return unfinishedWork(evidence);
+    });
+    await this.#logChecks.holds(async (evidence) => {
+      await endOrphanedLeases(fleet, evidence);
+      const open = [...logs.instances.values()].filter(({ endedMs, job }) => endedMs === undefined && job === undefined);
+      const messages = open.flatMap(({ processId, variables }) => (processId === 'wait' ? [variables.key ?? ''] : []));
+      const signals = open.some(({ processId }) => processId === 'listen') ? [clients.signal()] : [];
+      const problem = runningInstance(evidence) ?? unfinishedWork(evidence);
+      await Promise.all([...messages.map((key) => clients.publish('paid', key, false)), ...signals]);
+      if (problem !== undefined) await fleet.pause(RETRY_MS_MAX);
+      return problem;
+    });
+  }
+
+  /** One cluster has many jobs, and the others have one. A worker that takes one at a time must soon get theirs. */
+  async #checkTurns(members: readonly ClusterEntry[]): Promise<void> {
+    const { world, fleet, clients, workers } = this.#actors;
+    const ids = members.flatMap(({ id, state }) => (state === ClusterState.CLUSTER_STATE_ACTIVE ? [id] : []));
+    if (ids.length < 2) return;
+    const turns = TURNS_MAX * ids.length;
+    const places = [...Array<number>(turns).fill(fleet.anyOf(ids)), ...ids];
+    const pending = new Set(places.map((id, index) => `@${id}:${index}`));
+    await world.retry(async () => {
+      const create = async (requestId: string): Promise<void> => {
+        if ((await clients.create('queued', { requestId })).outcome === 'acknowledged') pending.delete(requestId);
+      };
+      await Promise.all([...pending].map(create));
+      return pending.size === 0 ? undefined : `no creates: a healed fleet refuses ${[...pending]}`;
+    });
+    const served: number[] = [];
+    const got = ({ key }: ActivatedJob): void => void served.push(clusterOfKey(key));
+    const polls = async (): Promise<void> => {
+      const proxy = fleet.anyProxy();
+      for (; served.length < places.length; await fleet.pause(workers.jobMs ?? 0)) await workers.poll(proxy, QUEUED_TYPE, 1, got);
+    };
+    void (world.random.integer(2) === 0 ? polls() : workers.credits(QUEUED_TYPE, 1, got));
+    await this.#logChecks.holds((evidence) => unfinishedWork(evidence) ?? runningInstance(evidence));
+    const starved = ids.find((id) => served.indexOf(id) >= turns);
+    if (starved !== undefined) throw new Error(`starves: cluster ${starved} waited while the worker got jobs of ${served.join(', ')}`);
+  }
+
+  /** No message may overtake the subscription of an instance that was confirmed before it. */
+  async #checkNextMessages(): Promise<void> {
+    const { world, clients } = this.#actors;
+    await world.retry(async () => void (await Promise.all(Array.from({ length: NEXT_MESSAGES }, () => clients.createAndPay()))));
+    await this.#finishWork();
+  }
+
+  /** Time jumps, so that messages and ids expire. */
+  async #drainOne(members: readonly ClusterEntry[]): Promise<void> {
+    const { world, fleet, operator, mover, logs } = this.#actors;
+    const active = members.filter(({ state }) => state === ClusterState.CLUSTER_STATE_ACTIVE);
+    const removable = members.filter((entry) => active.some((other) => other !== entry));
+    const leaving = removable.length === 0 ? undefined : fleet.cluster(fleet.anyOf(removable).id);
+    const step = (change: 'drain' | 'remove'): Promise<void> =>
+      world.retry(async () => {
+        const problem = leaving && (await operator.change(change, leaving));
+        return problem && `drain does not end: ${problem}`;
+      });
+    await step('drain');
+    await this.#logChecks.holds((evidence) => this.#stillUnderWay() ?? unfinishedWork(evidence));
+    await this.#logChecks.holds(async (evidence) => {
+      const roamers = logs.of('roam').map(({ key }) => logs.moves.lastKey(key));
+      const problem = leaving && (await mover.empty(leaving, roamers));
+      return problem === undefined ? unfinishedWork(evidence) : `drain does not end: ${problem}`;
+    });
+    await world.retry(() =>
+      fleet.leaders.some((leader) => leader.state().moves.openCount > 0) ? 'stays frozen: a move is not settled' : undefined,
+    );
+    for (const process of fleet.processes) process.advanceClock(EXPIRY_MS);
+    await step('remove');
+    await this.#endRoamers();
+    const staying = members.map(({ id }) => fleet.cluster(id)).filter((cluster) => cluster !== leaving);
+    const leaders = staying.flatMap(({ brokers }) => brokers.flatMap((broker) => broker.leaders));
+    await this.#logChecks.holds(
+      (evidence) => leftOver(fleet.leaders) ?? differentDefinitions(leaders, evidence) ?? runningInstance(evidence),
+    );
+  }
+
+  /** No check waits for what may be lost or doubled. What came after the jump of the clocks would not expire, or not be excused. */
+  #stillUnderWay(): string | undefined {
+    const { fleet } = this.#actors;
+    const states = fleet.leaders.map((leader) => leader.state());
+    const timers = states.flatMap((state) => [...state.timers.table.entries()]);
+    if (timers.some(([, { value }]) => value.elementInstanceKey < 0)) return 'never ends: a cycle still runs';
+    return states.some(({ fleetDeliveries }) => fleetDeliveries.table.size > 0)
+      ? 'not delivered: a message or a signal is under way'
+      : undefined;
+  }
+
+  /** No source forwards their first keys any more, and one may have left the fleet. */
+  async #endRoamers(): Promise<void> {
+    const { world, roamers, logs } = this.#actors;
+    await world.retry(async () => {
+      const problem = await roamers.markAll();
+      return problem && `old key lost: ${problem}`;
+    });
+    await this.#logChecks.holds(async (evidence) => {
+      const open = logs.of('roam').filter(({ endedMs }) => endedMs === undefined);
+      await Promise.all(open.map(({ variables }) => roamers.publish('leave', variables.key ?? '')));
+      return open.length === 0 ? unfinishedWork(evidence) : `never ends: roam ${open[0]?.key}`;
+    });
+  }
+}

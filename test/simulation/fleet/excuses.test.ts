@@ -1,0 +1,37 @@
+/** Each exemption of a fleet ends on both sides of its period. */
+import { expect, test } from 'vitest';
+import { emptyWorld } from '../world/empty-world.ts';
+import { FLEET_EXEMPTIONS } from '../world/exemptions.ts';
+import { instant } from '../world/world.ts';
+import { Excuses } from './excuses.ts';
+import { dyingPeriods } from './orphaned-leases.ts';
+
+test.each(FLEET_EXEMPTIONS)(
+  '$breach during $during covers no earlier, later or unknown call, and counts each once',
+  async ({ breach, during }) => {
+    const world = emptyWorld();
+    const excuses = new Excuses(world);
+    excuses.periods = [{ kind: during, fromMs: 1_000, untilMs: 2_000, clusterId: 1 }];
+    const covered = [999, 1_000, 2_000, 2_000, 2_001].map((atMs) => excuses.covers(breach, `call ${atMs}`, [instant(atMs)]));
+    expect(covered).toEqual([false, true, true, true, false]);
+    expect(excuses.covers(breach, 'unknown', [])).toBe(false);
+    expect(excuses.covers(breach, 'elsewhere', [instant(1_500)], 0)).toBe(false);
+    const { marks = {} } = await world.run({}, async () => undefined);
+    expect(Object.entries(marks).filter(([, count]) => count > 0)).toEqual([[`exempt.${breach}.${during}`, 2]]);
+  },
+);
+
+test('a broker that dies orphans only the leases of its last seconds of work', () => {
+  const killed = { killedAtMs: [20_000], freezes: [] };
+  const sinceMs = (...brokers: Parameters<typeof dyingPeriods>[0]['brokers']): number | undefined =>
+    dyingPeriods({ id: 0, brokers })[0]?.fromMs;
+  expect(sinceMs(killed)).toBe(14_000);
+  expect(sinceMs({ ...killed, freezes: [{ fromMs: 15_000, untilMs: 18_000 }] })).toBe(11_000);
+  expect(sinceMs(killed, { killedAtMs: [1_000], freezes: [] })).toBe(19_900);
+});
+
+test('a period excuses only the breaches that are named for it', () => {
+  const excuses = new Excuses(emptyWorld());
+  excuses.periods = [{ kind: 'givenUp', fromMs: 1_000, untilMs: 2_000 }];
+  expect(excuses.covers('callLost', 'call 1', [instant(1_500)])).toBe(false);
+});
