@@ -11,6 +11,10 @@ function expectSound({ failure, story }: Outcome, seed: number): void {
   expect(failure, [`seed ${seed}`, story[0], '...', ...story.slice(-STORY_LINES)].join('\n')).toBe('');
 }
 
+function tellDrift(seed: number, hint: number): void {
+  if (seed > hint) console.log(`seed ${seed} shows it, and its hint is ${hint}`);
+}
+
 /** Runs seeds that no run before has had, and prints the command that repeats them. `check` gets their outcomes. */
 export function testNewSeeds<Told extends Outcome>(
   core: string,
@@ -42,7 +46,7 @@ export function testEvent<Told extends Outcome>(
     for (let seed = hint; seed < hint + SEARCHED_SEEDS_MAX; seed++) {
       const outcome = await run(seed);
       expectSound(outcome, seed);
-      if (typeof event === 'string' ? (outcome.marks?.[event] ?? 0) > 0 : event(outcome)) return;
+      if (typeof event === 'string' ? (outcome.marks?.[event] ?? 0) > 0 : event(outcome)) return tellDrift(seed, hint);
     }
     expect.fail(`None of ${SEARCHED_SEEDS_MAX} seeds from ${hint} on has the event: force it with knobs`);
   });
@@ -66,7 +70,7 @@ export function testPlantedBugs<Planted extends Bug>(
       const hint = bug.seed ?? 1;
       const { seed, failure } = await findBug(bug, run, hint, seedsMax);
       if (seed === undefined) expect.fail(`None of ${seedsMax} seeds from ${hint} on shows it: force it with knobs\n${failure}`);
-      if (seed > hint) console.log(`seed ${seed} shows it, and its hint is ${hint}`);
+      tellDrift(seed, hint);
       await found?.(bug, seed);
     });
 }

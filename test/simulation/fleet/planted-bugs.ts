@@ -62,15 +62,15 @@ const takeLostForUnwritten: typeof forward = function (this: ClusterRoute, rpc, 
 };
 
 export const plantedBugs: readonly PlantedFleetBug[] = [
-  refuted('a message is copied to every cluster', 1, /^message twice/, {}),
+  refuted('a message is copied to every cluster', 3, /^message twice/, {}),
   refuted('each cluster is asked, and one keeps the message', 2, /^message lost/, {}),
-  refuted('a subscription has one row for all clusters', 3, /^message lost/, {
+  refuted('a subscription has one row for all clusters', 7, /^message lost/, {
     isMeetingsOnly: true,
     callRate: 20,
     cutRate: 1,
     faultMsMax: 4_000,
   }),
-  refuted('the log has no era', 3, /^text held twice/, { changeRate: 4, callRate: 3 }),
+  refuted('the log has no era', 5, /^text held twice/, { changeRate: 4, callRate: 3 }),
   refuted('a call steps aside to another cluster', 1, /^text held twice/, { brokerRate: 0.3, faultMsMax: 4_000 }),
   {
     name: 'a create that may have been written is repeated at a second cluster',
@@ -83,7 +83,7 @@ export const plantedBugs: readonly PlantedFleetBug[] = [
   shortcut('the target of a move forgets its verdict', 1, /^imported twice/),
   shortcut('a move closes the subscriptions first', 1, /^message lost/),
   shortcut('the source forgets an instance before its subscriptions are readdressed', 1, /^message lost/),
-  shortcut('the number of the last offer does not move', 1, /^message twice/),
+  shortcut('the number of the last offer does not move', 2, /^message twice/),
   shortcut('a frozen instance accepts the outcome of a job', 1, /^job not completed/),
   reported('clusters lost drops the messages of the outage', 2, /^message lost/, {
     mistakes: ['lostAndActivated'],

@@ -52,7 +52,7 @@ export const plantedBugs: readonly PlantedPromotionBug[] = [
   },
   {
     name: 'a message that was offered to a destroyed site counts as taken',
-    seed: 4,
+    seed: 5,
     breaks: /^message lost/,
     occasion: 'destroyed',
     knobs: { ...CALM, moveRate: 0, callRate: 20, isMeetingsOnly: true },
@@ -68,7 +68,7 @@ export const plantedBugs: readonly PlantedPromotionBug[] = [
   },
   {
     name: 'nobody asks a promoted cluster about its ids while it joins again',
-    seed: 4,
+    seed: 12,
     breaks: /^text held twice/,
     occasion: 'isolated',
     knobs: BUSY,
