@@ -35,7 +35,7 @@ export function createActors(seed: number, fixed: Partial<Knobs>): Actors {
   const clients = new Clients(fleet, random);
   const workers = new Workers(fleet, random);
   const operator = new Operator(fleet, random, knobs);
-  const mover = new Mover(fleet, random, knobs);
+  const mover = new Mover(fleet, random);
   const roamers = new Roamers(fleet);
   const mistakes = new Mistakes(fleet, random, operator, world.add(new Faults(fleet, random, knobs)));
   const actors = { world, fleet, knobs, logs, clients, workers, operator, mover, roamers, mistakes };

@@ -1,10 +1,9 @@
 /** An operator who moves any running instance of a simulated fleet, and calls some moves off. */
-import { clusterOfKey, counterOfKey, partitionOfKey, wireKey } from '../../../broker/src/core/protocol/key.ts';
+import { clusterOfKey, wireKey } from '../../../broker/src/core/protocol/key.ts';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import { type MoveRequest, moveInstance } from '../../../broker/src/shell/gateway/service/commands/move-instance.ts';
 import { submitCommand } from '../../../broker/src/shell/gateway/service/submit.ts';
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
-import type { Knobs } from './knobs.ts';
 import type { SimCluster, SimFleet } from './sim-fleet.ts';
 
 /** One move in so many is called off, after at most so many milliseconds. */
@@ -14,11 +13,8 @@ const CALL_OFF_MS_MAX = 1_000;
 export class Mover {
   readonly #fleet: SimFleet;
   readonly #random: Random;
-  /** `clusters add` does not find a copy that has moved on. The guide says so, and the summary counts the moves that are left out for it. */
-  readonly #mayRelease: boolean;
 
-  constructor(fleet: SimFleet, random: Random, { loses, mistakes }: Knobs) {
-    this.#mayRelease = loses || mistakes.includes('lostAndActivated') || mistakes.includes('removedAndAdded');
+  constructor(fleet: SimFleet, random: Random) {
     this.#fleet = fleet;
     this.#random = random;
   }
@@ -29,7 +25,6 @@ export class Mover {
     const roots = fleet.clusters.flatMap(rootsOf);
     if (roots.length === 0) return;
     const processInstanceKey = fleet.anyOf(roots);
-    if (this.#mayRelease && this.#isUnconfirmed(processInstanceKey)) return fleet.world.mark('avoided.moveOfUnconfirmedArrival');
     const source = this.#clusterOf(processInstanceKey);
     const targets = fleet.clusters.filter((cluster) => cluster !== source);
     const staysInCluster = source.partitionCount > 1 && this.#random.integer(2) === 0;
@@ -46,16 +41,6 @@ export class Mover {
     const roots = new Set([...rootsOf(cluster), ...known.filter((key) => clusterOfKey(key) === cluster.id)]);
     const problems = await Promise.all([...roots].map((processInstanceKey) => this.#submit({ processInstanceKey, clusterId: -1 })));
     return problems.find((problem) => problem !== undefined);
-  }
-
-  /** Whether an instance has come from another cluster that does not know of its arrival. */
-  #isUnconfirmed(key: bigint): boolean {
-    const movesOf = (of: bigint) => this.#fleet.leaders.find(({ partition }) => partition.number === partitionOfKey(of))?.state().moves;
-    const moveKey = movesOf(key)
-      ?.verdicts()
-      .find(({ processInstanceKey }) => processInstanceKey === counterOfKey(key))?.moveKey;
-    if (moveKey === undefined || clusterOfKey(moveKey) === clusterOfKey(key)) return false;
-    return !['MOVED', 'SETTLED'].includes(movesOf(moveKey)?.departures.get(counterOfKey(moveKey))?.phase ?? '');
   }
 
   #clusterOf(key: bigint): SimCluster {

@@ -81,6 +81,8 @@ export class Operator {
     if (change === 'lost') this.givenUp.add(cluster);
     this.open++;
     this.#fleet.tell('operator', `${change} ${cluster.id}`);
+    if ((change === 'add' || change === 'activate') && this.givenUp.has(cluster) && hasStoredArrival(cluster))
+      this.#fleet.world.mark('returnWithStoredArrival');
     const answer = await this.#call(change, cluster);
     if (isProblem<CallFailure>(answer)) await this.#cancelCopies(answer.problem);
     this.open--;
@@ -119,6 +121,16 @@ export class Operator {
     };
     return calls[change]();
   }
+}
+
+/** Whether an instance that has come by a move is in the store only, as it can be after a restart. */
+function hasStoredArrival({ brokers }: SimCluster): boolean {
+  const states = brokers.flatMap(({ leaders }) => leaders.map((leader) => leader.state()));
+  return states.some(({ moves, elements }) =>
+    moves
+      .verdicts()
+      .some(({ processInstanceKey: key }) => moves.formerKeys.has(key) && !moves.departureOf(key) && !elements.table.has(key)),
+  );
 }
 
 function describe(list: ClusterList | undefined): string {

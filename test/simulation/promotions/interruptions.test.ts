@@ -1,4 +1,5 @@
 /** Promotions that are interrupted, refused or raced at chosen moments, under virtual time. */
+import { ClusterState, FleetService } from '@millrace/proto/v1/fleet';
 import { expect, test } from 'vitest';
 import { partition } from '../../../broker/src/core/protocol/values/partition.ts';
 import { SimArchiveStore } from '../../../broker/src/shell/downstream/archive/testing/sim-store.ts';
@@ -76,10 +77,7 @@ test('a standby that is killed again and again after the fence ends its promotio
 });
 
 test('in a fleet, a promotion without the archive is refused unless moves are ignored', async () => {
-  const { fleet, scheduler, first, second, until } = await followedCluster({ clusters: 2, founders: 2, proxies: 1 });
-  for (const process of fleet.processes) if (process.state === 'dead') process.start();
-  await until(() => first.process.leaders[0]?.state().fleet.list !== undefined);
-  await scheduler.runFor(5_000);
+  const { scheduler, first, second, until } = await followedFleet();
   let refusal: unknown;
   void second.standby?.promote('as-is').then((answer) => (refusal = answer));
   await scheduler.runFor(5_000);
@@ -87,6 +85,52 @@ test('in a fleet, a promotion without the archive is refused unless moves are ig
   expect(second.standby?.status()).toMatchObject({ state: 'following', problem: '' });
   void second.standby?.promote('as-is', { ignoresMoves: true });
   await until(() => second.process.isReady && first.isFenced);
+});
+
+/** Cluster 0, the home, has a standby. The result can also give commands through a proxy, and read the list that it uses. */
+async function followedFleet() {
+  const followed = await followedCluster({ clusters: 2, founders: 2, proxies: 1, isReplicated: false, mistakes: [] });
+  const { fleet, scheduler, first, until } = followed;
+  for (const process of fleet.processes) if (process.state === 'dead') process.start();
+  await until(() => first.process.leaders[0]?.state().fleet.list !== undefined);
+  await scheduler.runFor(5_000);
+  const answerOf = async <T>(call: Promise<T>): Promise<T> => {
+    let isOver = false;
+    void call.then(() => (isOver = true));
+    await until(() => isOver);
+    return call;
+  };
+  const listed = async () => {
+    await scheduler.runFor(10_000);
+    return answerOf(fleet.call(FleetService.listClusters, { localOnly: false }));
+  };
+  return { ...followed, answerOf, listed };
+}
+
+test('a proxy learns the address of a promoted home from a cluster that was declared lost', async () => {
+  const { fleet, scheduler, first, second, answerOf, listed } = await followedFleet();
+  await answerOf(fleet.call(FleetService.declareClusterLost, { clusterId: 1 }));
+  await scheduler.runFor(5_000);
+  first.process.kill();
+  await answerOf(second.standby?.promote('forced') ?? Promise.resolve());
+  expect(await listed()).toMatchObject({
+    list: { clusters: [{ addresses: [second.process.address] }, { state: ClusterState.CLUSTER_STATE_LOST }] },
+    health: [{ reachable: true }, {}],
+  });
+});
+
+test('a cluster that was declared lost becomes active by its promotion alone', async () => {
+  const { fleet, scheduler, first, second, answerOf, listed } = await followedFleet();
+  first.process.kill();
+  await scheduler.runFor(3_000);
+  await answerOf(fleet.call(FleetService.forceHome, { clusterId: 1 }));
+  const lost = await answerOf(fleet.call(FleetService.declareClusterLost, { clusterId: 0 }));
+  expect(lost).toMatchObject({ list: { clusters: [{ state: ClusterState.CLUSTER_STATE_LOST }, {}] } });
+  await answerOf(second.standby?.promote('forced') ?? Promise.resolve());
+  expect(await listed()).toMatchObject({
+    list: { clusters: [{ addresses: [second.process.address], state: ClusterState.CLUSTER_STATE_ACTIVE }, {}] },
+    health: [{ reachable: true }, { reachable: true }],
+  });
 });
 
 test('a standby that has missed a promotion follows the new cluster, also while its own command is repeated', async () => {

@@ -1,6 +1,8 @@
 /** What a fleet must not do a second time after a forced home, a released move, or a restart with other flags. */
 import { expect, test } from 'vitest';
-import { counterOfKey } from '../../core/protocol/key.ts';
+import { FORWARDING_MS } from '../../core/engine/state/moves.ts';
+import { counterOfKey, partitionOfKey } from '../../core/protocol/key.ts';
+import { partitionOfMessage } from '../../core/protocol/partition-of-message.ts';
 import { status } from '../../core/protocol/status.ts';
 import { instanceMove } from '../../core/protocol/values/instance-move.ts';
 import { LinkedClusters, model, problemOf, running, spec, timed } from './linked-clusters.suite.ts';
@@ -42,19 +44,20 @@ test('a forced home that was cut off takes the due dates from a cluster that was
   expect(running(clusters, 'b', 'timed')).toBe(0);
 });
 
-/** Cluster 2 takes an instance of cluster 1, and is declared lost before its verdict arrives. */
-async function brokenMove() {
+function move(clusters: LinkedClusters, name: string, from: number, key: number, clusterId: number, partitionId: number): void {
+  const value = instanceMove.codec.complete({ clusterId, partitionId });
+  void clusters.broker(name).member.usable.all[from - 1]?.submit({ valueType: 'INSTANCE_MOVE', intent: 'MOVE', key, value });
+}
+
+/** Cluster 2 takes an instance of cluster 1, and is declared lost before its verdict arrives. `meanwhile` gets the key of the copy. */
+async function brokenMove(meanwhile?: (clusters: LinkedClusters, copyKey: number) => Promise<unknown>) {
   const clusters = await LinkedClusters.founded('a', 'b', 'c');
   await clusters.deploy('a', model('service-task.bpmn'));
   const { processInstanceKey } = (await clusters.create('b', 'service-task')).value;
   clusters.unheard.add('c');
-  void clusters.broker('b').member.usable.all[1]?.submit({
-    valueType: 'INSTANCE_MOVE',
-    intent: 'MOVE',
-    key: processInstanceKey,
-    value: instanceMove.codec.complete({ clusterId: 2, partitionId: 1 }),
-  });
+  move(clusters, 'b', 2, processInstanceKey, 2, 1);
   await clusters.until(() => running(clusters, 'c', 'service-task') === 1);
+  await meanwhile?.(clusters, clusters.state('c').moves.verdicts()[0]?.processInstanceKey ?? -1);
   clusters.cutOff.add('c');
   await clusters.ok(clusters.fleet('a').declareClusterLost({ clusterId: 2 }, {}));
   const reconnect = (): void => {
@@ -83,6 +86,97 @@ test.each(['at once', 'when the source has left, too'])('the removed target of a
   await clusters.ok(fleet.addCluster({ cluster: spec('c') }, {}));
 });
 
+test.each([
+  ['is in another partition', 2, ['c']],
+  ['is in another partition, and its first one has forgotten that', 2, ['c']],
+  ['is frozen', 0, ['c']],
+  ['is frozen, and has arrived in a third cluster', 0, ['c', 'a']],
+  ['is in a third cluster', 0, ['a']],
+])('a removed target is added only without a copy that has begun a further move and %s', async (where, clusterId, holders) => {
+  const { clusters, reconnect } = await brokenMove(async (linked, copyKey) => {
+    if (holders.includes('a')) {
+      linked.kill('b');
+      linked.unheard.clear();
+    }
+    if (holders.length > 1) linked.unheard.add('a');
+    move(linked, 'c', 1, copyKey, clusterId, 2);
+    await linked.scheduler.runFor(1_000);
+    linked.cutOff.add('c');
+    linked.unheard.clear();
+    if (holders.includes('a')) await linked.start('b');
+  });
+  const fleet = clusters.fleet('a');
+  await clusters.ok(fleet.removeCluster({ clusterId: 2, confirmEmpty: false }, {}));
+  if (where.includes('forgotten')) {
+    const due = [...clusters.state('c').moves.departures.entries()].map(([key]) => key);
+    clusters.broker('c').platform.clock.step(FORWARDING_MS);
+    for (const key of due) await clusters.until(() => !clusters.state('c').moves.departures.has(key));
+  }
+  reconnect();
+  await clusters.scheduler.runFor(3_000);
+  for (const holder of holders) {
+    const problem = problemOf(await clusters.run(fleet.addCluster({ cluster: spec('c') }, {})));
+    expect(problem).toContain(`millrace cancel KEY --address ${holder}:1`);
+    const key = BigInt(problem.split(' ').at(-1) ?? '');
+    const canceled = await clusters.submit(holder, partitionOfKey(key) % 64, 'PROCESS_INSTANCE', 'CANCEL', {}, counterOfKey(key));
+    expect(canceled.intent).toBe('ELEMENT_TERMINATING');
+  }
+  await clusters.ok(fleet.addCluster({ cluster: spec('c') }, {}));
+  await clusters.scheduler.runFor(11_000);
+  const counts = ['a', 'b', 'c'].map((name) => running(clusters, name, 'service-task', 1) + running(clusters, name, 'service-task', 2));
+  expect(counts).toEqual([0, 1, 0]);
+});
+
+test('an instance that is frozen for a lost target can be canceled, and so must its copy', async () => {
+  const { clusters, processInstanceKey, reconnect, cancelCopy } = await brokenMove();
+  expect((await clusters.submit('b', 2, 'PROCESS_INSTANCE', 'CANCEL', {}, processInstanceKey)).intent).toBe('ELEMENT_TERMINATING');
+  reconnect();
+  await cancelCopy(problemOf(await clusters.run(clusters.fleet('a').activateCluster({ clusterId: 2 }, {}))));
+  await clusters.ok(clusters.fleet('a').activateCluster({ clusterId: 2 }, {}));
+});
+
+async function problemsOf(clusters: LinkedClusters) {
+  await clusters.scheduler.runFor(3_000);
+  const { reports } = await clusters.ok(clusters.fleet('a').listClusters({ localOnly: false }, {}));
+  return reports.flatMap(({ problems }) => problems);
+}
+
+test('a cluster that was lost names the business ids that were used again, while both instances run', async () => {
+  const clusters = await LinkedClusters.founded('a', 'b');
+  await clusters.deploy('a', model('service-task.bpmn'));
+  const create = (name: string, businessId: string) =>
+    clusters.submit(name, partitionOfMessage(businessId, 2), 'PROCESS_INSTANCE_CREATION', 'CREATE', {
+      bpmnProcessId: 'service-task',
+      businessId,
+    });
+  const doubled = Array.from({ length: 21 }, (_, index) => `order-${index}`);
+  for (const id of ['only-b', ...doubled]) await create('b', id);
+  await clusters.ok(clusters.fleet('a').declareClusterLost({ clusterId: 1 }, {}));
+  const seconds = [];
+  for (const id of ['only-a', ...doubled]) seconds.push((await create('a', id)).value);
+  await clusters.ok(clusters.fleet('a').activateCluster({ clusterId: 1 }, {}));
+  const texts = async (): Promise<string> => (await problemsOf(clusters)).map(({ text }) => text).join();
+  expect(await texts()).toMatch(/^clusters 1 and 0 both run .*: ("order-\d+" of process 'service-task',? ){20}and 1 more$/);
+  const cancel = ({ businessId, processInstanceKey }: { businessId: string; processInstanceKey: number }) =>
+    clusters.submit('a', partitionOfMessage(businessId, 2), 'PROCESS_INSTANCE', 'CANCEL', {}, processInstanceKey);
+  for (const second of seconds.slice(2)) await cancel(second);
+  expect(await texts()).toMatch(/: "order-0" of process 'service-task'$/);
+  for (const second of seconds.slice(1, 2)) await cancel(second);
+  expect(await texts()).toBe('');
+});
+
+test.each([
+  ['a member', 'b', { instanceElementsMax: '100' }, [{ clusterId: 1, reason: 'OTHER_SETTINGS' }]],
+  ['the home', 'a', { multiTenancy: 'on' }, [{ clusterId: 0, reason: 'OTHER_SETTINGS' }]],
+  ['a member, unless its flag has no effect', 'b', { timeZone: 'Asia/Tokyo' }, [{ clusterId: 1, reason: undefined }]],
+])('the one cluster with other settings tells the proxies to avoid it: %s', async (_name, name, flags, expected) => {
+  const clusters = await LinkedClusters.founded('a', 'b', 'c');
+  await clusters.deploy('a', model('service-task.bpmn'));
+  await clusters.scheduler.runFor(1_500);
+  await clusters.restart(name, flags);
+  expect((await problemsOf(clusters)).map(({ clusterId, reason }) => ({ clusterId, reason }))).toEqual(expected);
+});
+
 test('a lost target is activated only without the copy of a move that was called off', async () => {
   const { clusters, processInstanceKey, reconnect, cancelCopy } = await brokenMove();
   await clusters.submit('b', 2, 'INSTANCE_MOVE', 'CANCEL', {}, processInstanceKey);
@@ -91,16 +185,16 @@ test('a lost target is activated only without the copy of a move that was called
   await clusters.ok(clusters.fleet('a').activateCluster({ clusterId: 2 }, {}));
 });
 
-test.each(['called off', 'not released'])('a lost target returns with its instances on disk only, and the move %s', async (move) => {
+test.each(['called off', 'not released'])('a lost target returns with its instances on disk only, and the move %s', async (end) => {
   const { clusters, processInstanceKey, reconnect, cancelCopy } = await brokenMove();
-  if (move === 'called off') await clusters.submit('b', 2, 'INSTANCE_MOVE', 'CANCEL', {}, processInstanceKey);
+  if (end === 'called off') await clusters.submit('b', 2, 'INSTANCE_MOVE', 'CANCEL', {}, processInstanceKey);
   await clusters.scheduler.runFor(25_000);
   clusters.keepsCommits = true;
   await clusters.restart('c', {});
   expect(clusters.state('c').elements.table.size).toBe(0);
   reconnect();
   const activate = () => clusters.fleet('a').activateCluster({ clusterId: 2 }, {});
-  if (move === 'called off') await cancelCopy(problemOf(await clusters.run(activate())));
+  if (end === 'called off') await cancelCopy(problemOf(await clusters.run(activate())));
   await clusters.ok(activate());
 });
 

@@ -92,6 +92,7 @@ function printPromoted({ promotion, untilMs, isPaused }: Promoted): void {
   else print(`It has all work up to about ${timeText(untilMs)}. When the former site returns, 'millrace log lost' lists the rest.`);
   if (isPaused) print("It is paused, as the former cluster was: run 'millrace admin resume'.");
   print("It has one replica. With further brokers, run 'millrace admin balance'. In a fleet, 'millrace clusters' shows when it is active.");
+  print('Proxies learn its address from the other clusters. If none of them runs, restart the proxies with it in --clusters.');
 }
 
 function statusOf(address: string): Promise<StandbyStatus> {

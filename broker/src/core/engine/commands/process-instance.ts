@@ -8,6 +8,7 @@ import { completeElementCommand } from '../lifecycle/completion.ts';
 import { contextOf } from '../lifecycle/element-context.ts';
 import { completeListenerCommand } from '../lifecycle/listeners.ts';
 import { terminateElement, terminateElementCommand, terminateNextChildren } from '../lifecycle/termination.ts';
+import { releaseStranded } from '../move/source.ts';
 import type { Processing, Processors } from '../processing.ts';
 
 export const processInstanceCommands: Processors<'PROCESS_INSTANCE'> = {
@@ -20,6 +21,7 @@ export const processInstanceCommands: Processors<'PROCESS_INSTANCE'> = {
 
 function cancelInstance(p: Processing, command: RecordOf<'PROCESS_INSTANCE'>): Rejection | undefined {
   const key = wireKey(p.config.partition, command.key);
+  releaseStranded(p, command.key);
   const context = contextOf(p, command.key);
   if (context === undefined || context.instance.elementType !== 'PROCESS' || context.instance.state === 'TERMINATING') {
     return rejection('NOT_FOUND', `Expected to cancel a process instance with key '${key}', but no such process was found`);

@@ -7,6 +7,7 @@ import { type Arrival, arrivalsOf, releasedMovesOf } from '../move/released.ts';
 import type { EngineConfig } from '../processing.ts';
 import { instanceCount } from '../removal-report.ts';
 import type { State } from '../state/state.ts';
+import { runningAmong, withinLimits } from './business-ids.ts';
 import { timelineOf } from './membership.ts';
 import { type StartEvent, startEventsOf } from './start-events.ts';
 import { startTimerKeys } from './succession.ts';
@@ -23,6 +24,8 @@ export interface ReportDetails {
   readonly withKeys: boolean;
   readonly withDefinitions: boolean;
   readonly withStartEvents?: boolean;
+  readonly withBusinessIds?: boolean;
+  readonly amongBusinessIds?: readonly string[];
 }
 
 export interface PartitionReport extends MessagesReport {
@@ -42,7 +45,8 @@ export interface PartitionReport extends MessagesReport {
   readonly definitions: readonly Definition[];
   readonly digest: string;
   readonly startEvents: StartEvent[];
-  /** A broker of an earlier release reports neither. */
+  /** A broker of an earlier release reports none of these. */
+  readonly businessIds?: readonly string[];
   readonly releasedMoves?: readonly string[];
   readonly arrivals?: readonly Arrival[];
 }
@@ -71,6 +75,10 @@ export function partitionReport(state: State, config: EngineConfig, nowMs: numbe
     definitions: withDefinitions ? definitionsOf(state) : [],
     digest: withDefinitions ? definitionsDigest(state) : '',
     startEvents: asked.withStartEvents === true && state.ownsDefinitions ? startEventsOf(state) : [],
+    businessIds: runningAmong(
+      state,
+      asked.withBusinessIds ? withinLimits(state.creations.businessNames()) : (asked.amongBusinessIds ?? []),
+    ),
     ...(asked.withKeys && { releasedMoves: releasedMovesOf(state, config), arrivals: arrivalsOf(state, config) }),
   };
 }

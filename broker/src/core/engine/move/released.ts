@@ -2,7 +2,7 @@
  * Moves that their source has ended without a verdict, because the target was given up. The instance runs on at the source, so a
  * target that has taken it must not return with its copy.
  */
-import { entryOf } from '../../protocol/fleet-list.ts';
+import { entryOf, isLinked } from '../../protocol/fleet-list.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { FLEET_MEMORY_LEVEL } from '../../protocol/values/fleet.ts';
 import { clusterIdOf } from '../fleet/membership.ts';
@@ -13,7 +13,7 @@ import type { State } from '../state/state.ts';
 /** Most released moves that a partition remembers. One failure releases up to 100 of each batch operation. */
 const RELEASED_MAX = 50_000;
 
-/** A running instance whose source may not know that it has arrived. Both are wire keys. */
+/** An instance whose source may not know that it has arrived. It runs here, or may have moved on. Both are wire keys. */
 export interface Arrival {
   readonly moveKey: string;
   readonly instanceKey: string;
@@ -25,6 +25,13 @@ export function targetState({ state, config }: Pick<Processing, 'state' | 'confi
   const { list } = state.fleet;
   const entry = list && entryOf(list, clusterId);
   return entry?.identity === needs.identity ? entry.state : 'removed';
+}
+
+/** Whether a move gets no verdict until an operator has taken its target or its source back. */
+export function isStranded(p: Processing, move: Move): boolean {
+  const ownId = clusterIdOf(p.config);
+  const own = p.state.fleet.list && entryOf(p.state.fleet.list, ownId);
+  return move.clusterId !== ownId && (own === undefined || !isLinked(own) || targetState(p, move) === 'lost');
 }
 
 /** `moveKeys`: wire keys. */
@@ -45,10 +52,10 @@ export function releasedMovesOf(state: State, config: EngineConfig): readonly st
 
 /** It runs outside a step, so it must not ask for element instances: those that wait may be in the store only. */
 export function arrivalsOf({ moves }: State, config: EngineConfig): readonly Arrival[] {
-  const runsHere = (root: number): boolean => moves.formerKeys.has(root) && (moves.departureOf(root)?.phase ?? 'WAITING') === 'WAITING';
+  const mayRun = (root: number): boolean => moves.formerKeys.has(root) || root <= moves.lastMovedKey;
   return moves
     .verdicts()
-    .filter(({ obstacle, processInstanceKey }) => obstacle === 'NONE' && runsHere(processInstanceKey))
+    .filter(({ obstacle, processInstanceKey }) => obstacle === 'NONE' && mayRun(processInstanceKey))
     .map(({ moveKey, processInstanceKey }) => ({
       moveKey: String(moveKey),
       instanceKey: String(wireKey(config.partition, processInstanceKey)),

@@ -2,7 +2,7 @@
 import { counterOfKey, wireKey } from '../../protocol/key.ts';
 import { saysCalledOff } from '../../protocol/legacy-texts.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
-import { FLEET_LEVEL } from '../../protocol/values/fleet.ts';
+import { FLEET_LEVEL, FLEET_MEMORY_LEVEL } from '../../protocol/values/fleet.ts';
 import { instanceMove } from '../../protocol/values/instance-move.ts';
 import { clusterIdOf } from '../fleet/membership.ts';
 import { handOverNext, sendRelease } from '../lifecycle/messages.ts';
@@ -27,7 +27,7 @@ import {
   TOO_LARGE,
 } from './obstacles.ts';
 import { offerJobs } from './offer-jobs.ts';
-import { rememberReleased, targetState } from './released.ts';
+import { isStranded, rememberReleased, targetState } from './released.ts';
 import { withJobIds } from './renumber.ts';
 import { returnJobs, returnsForTarget } from './returned-jobs.ts';
 import { closeFormerAddresses, reopenSubscriptions } from './subscriptions.ts';
@@ -72,6 +72,12 @@ export function cancelMove(p: Processing, { key }: Command): Rejection | undefin
   if (targetState(p, known.value) === 'lost') return release(p, known, CANCELED);
   p.emit('INSTANCE_MOVE', 'CANCELING', keyOf(known.value), CANCELED);
   return askTarget(p, known.value, false);
+}
+
+/** Thaws an instance that is to be canceled, if its move cannot end. A copy at the target then keeps the lost cluster from returning. */
+export function releaseStranded(p: Processing, rootKey: number): void {
+  const row = moveOfRoot(p, rootKey);
+  if (row?.phase === 'SEALED' && p.state.partition.level >= FLEET_MEMORY_LEVEL && isStranded(p, row.value)) release(p, row, CANCELED);
 }
 
 /** Does what is due for a move. */

@@ -65,6 +65,16 @@ export class Creations {
     return this.#byBusinessId.count(businessName(tenantId, bpmnProcessId, businessId)) > 0;
   }
 
+  /** The running instance with a result of {@link businessNames}. */
+  holderOf(name: string): number | undefined {
+    return this.#byBusinessId.first(name);
+  }
+
+  /** Tenant, process id and business id of each running instance that was not called, with line feeds between them. */
+  businessNames(): Iterable<string> {
+    return this.#byBusinessId.groups();
+  }
+
   /**
    * Moves the instance to another definition. The elements after which it ends follow the mapping.
    * An element without a mapping keeps its id, unless another element is mapped to this id.

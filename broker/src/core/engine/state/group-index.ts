@@ -83,6 +83,11 @@ export class GroupIndex<G extends number | string, K extends number | string> {
     return keys instanceof Keys ? keys.size : 1;
   }
 
+  /** The groups that have a row, in any order; do not change the table while iterating. */
+  *groups(): Iterable<G> {
+    for (const [group] of this.#groups.entries()) yield group;
+  }
+
   /** Groups that have a row. */
   get size(): number {
     return this.#groups.size;

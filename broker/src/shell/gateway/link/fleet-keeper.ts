@@ -6,7 +6,7 @@
 
 import { scheduleOf } from '../../../core/engine/fleet/schedule-copy.ts';
 import type { State } from '../../../core/engine/state/state.ts';
-import { entryOf, type FleetEntry, isLinked, isNewerList } from '../../../core/protocol/fleet-list.ts';
+import { entryOf, type FleetEntry, type FleetList, isLinked, isNewerList } from '../../../core/protocol/fleet-list.ts';
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
 import { FLEET_MEMORY_LEVEL } from '../../../core/protocol/values/fleet.ts';
 import { jumpFrom } from '../../downstream/restore/jump.ts';
@@ -16,12 +16,13 @@ import { until } from '../../platform/timers.ts';
 import type { Fleet, Inspection, LinkStatus } from '../service/cluster-link.ts';
 import type { Clusters } from './clusters.ts';
 import { copyDefinitions } from './copy-definitions.ts';
+import { DoubledIds } from './doubled-ids.ts';
 import { nextChange } from './home-decisions.ts';
 import { joinCommand } from './joining.ts';
 import { joinProblem, memberProblem, nameOf } from './member-checks.ts';
 import { adoptCommand, fleetCommand, type LeaderReport } from './member-cluster.ts';
 import { mustRejoin, rejoin } from './rejoining.ts';
-import { agreedZone, memberSettingsProblem } from './shared-settings.ts';
+import { agreedZone, memberSettingsProblem, type SettingsProblem } from './shared-settings.ts';
 
 /** Pause between two looks at a cluster, in milliseconds. */
 const LOOK_MS = 1_000;
@@ -61,12 +62,16 @@ export class FleetKeeper {
   /** Callers wait for the other clusters, and those up to `#released` have been answered. */
   #isAwaited = false;
   #released = 0;
-  #settingsProblem: string | undefined;
+  /** The list that each lost cluster has got from this leader, or is being sent. */
+  readonly #toldLost = new Map<number, FleetList | 'sending'>();
+  readonly #doubledIds: DoubledIds;
+  #settingsProblem: SettingsProblem | undefined;
   #isDeciding = false;
   #isClosed = false;
 
   constructor(parts: KeeperParts) {
     this.#parts = parts;
+    this.#doubledIds = new DoubledIds(parts.clusters, parts.log);
   }
 
   /** Must be called when the role of partition 1 or its knowledge of the fleet has changed. `isAwaited`: a deployment waits. */
@@ -89,9 +94,10 @@ export class FleetKeeper {
 
   /** Why this cluster cannot work with others. */
   problems(): LeaderReport['problems'] {
-    const found = [...this.#watches].map(([clusterId, { problem }]) => [clusterId, problem] as const);
-    if (found.length > 0) found.push([this.#parts.clusters.own.id, this.#settingsProblem]);
-    return found.flatMap(([clusterId, text]) => (text === undefined ? [] : { clusterId, text }));
+    const ownId = this.#parts.clusters.own.id;
+    const found = [...this.#watches].flatMap(([clusterId, { problem: text }]) => (text === undefined ? [] : { clusterId, text }));
+    const own = this.#watches.has(ownId) ? [this.#settingsProblem ?? [], this.#doubledIds.problems].flat() : [];
+    return [...found, ...own.map((problem) => ({ clusterId: ownId, ...problem }))];
   }
 
   status(): readonly LinkStatus[] {
@@ -130,7 +136,7 @@ export class FleetKeeper {
     for (let entry = this.#entry(id); entry !== undefined; entry = this.#entry(id)) {
       watch.isWoken = false;
       this.#note(entry, watch, await this.#look(entry, watch).catch((error: unknown) => ({ problem: String(error) })));
-      if (id === this.#parts.clusters.own.id) await this.#compareSettings();
+      if (id === this.#parts.clusters.own.id) await this.#compareWithOthers();
       await this.#decide();
       if (!watch.isWoken && !this.#isClosed) await this.#pause(entry, watch);
     }
@@ -241,6 +247,24 @@ export class FleetKeeper {
     return undefined;
   }
 
+  async #compareWithOthers(): Promise<void> {
+    const fleet = this.#fleet;
+    if (fleet === undefined) return;
+    if (this.#isHome) for (const entry of fleet.list.clusters) void this.#tellLost(entry, fleet);
+    this.#doubledIds.look(fleet.list, this.#seen);
+    await this.#compareSettings();
+  }
+
+  /** A lost cluster that runs again is asked by proxies, and it may know only a former address of the home. */
+  async #tellLost(entry: FleetEntry, fleet: Fleet): Promise<void> {
+    const told = this.#toldLost.get(entry.id);
+    if (entry.state !== 'lost' || entry.isForeign || told === 'sending' || !isNewerList(fleet.list, told)) return;
+    this.#toldLost.set(entry.id, 'sending');
+    const answer = await this.#parts.clusters.of(entry).submit(adoptCommand(fleet));
+    if (isProblem(answer)) this.#toldLost.delete(entry.id);
+    else this.#toldLost.set(entry.id, fleet.list);
+  }
+
   async #compareSettings(): Promise<void> {
     const { clusters, log } = this.#parts;
     const [fleet, seen] = [this.#fleet, this.#seen];
@@ -248,8 +272,8 @@ export class FleetKeeper {
     if (fleet === undefined || own === undefined) return;
     const keptZone = agreedZone(fleet, clusters.own.id, seen);
     if (keptZone !== undefined) return void (await clusters.own.submit(fleetCommand('KEEP_ZONE', { list: fleet.list, keptZone })));
-    const problem = memberSettingsProblem(own, seen.get(fleet.list.homeId));
-    if (problem !== undefined && problem !== this.#settingsProblem) log.warn({ cluster: clusters.own.id }, problem);
+    const problem = memberSettingsProblem(own, seen, fleet.list.homeId);
+    if (problem !== undefined && problem.text !== this.#settingsProblem?.text) log.warn({ cluster: clusters.own.id }, problem.text);
     this.#settingsProblem = problem;
   }
 

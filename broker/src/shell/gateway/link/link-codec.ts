@@ -61,6 +61,7 @@ export function inspectionMessage({ addresses, owedClusters, heldHashes, keys, d
     heldHashes: [...heldHashes],
     releasedMoves: [...rest.releasedMoves],
     arrivals: [...rest.arrivals],
+    businessIds: [...rest.businessIds],
     keys: keys.map(BigInt),
     definitions: definitions.map((definition) => ({ ...definition, key: BigInt(definition.key) })),
   };

@@ -18,7 +18,7 @@ export interface LeaderReport extends PartitionReport {
   /** That of its broker. */
   readonly utilization: ClusterUtilization;
   /** Of the deployment partition: see `ClusterReport` in `fleet.proto`. */
-  readonly problems: readonly { readonly clusterId: number; readonly text: string }[];
+  readonly problems: readonly { readonly clusterId: number; readonly text: string; readonly reason?: string }[];
   /** Those of its broker. One of an earlier release reports none. */
   readonly settings?: Settings;
 }
@@ -26,6 +26,11 @@ export interface LeaderReport extends PartitionReport {
 /** A problem would lose its status between brokers. */
 export interface Carried {
   readonly refusal?: { readonly code: Status; readonly text: string };
+}
+
+/** Whether a report may take longer than the regular one. */
+export function asksForMuch({ withKeys, withDefinitions, withBusinessIds, amongBusinessIds = [] }: Partial<ReportDetails>): boolean {
+  return [withKeys, withDefinitions, withBusinessIds].includes(true) || amongBusinessIds.length > 0;
 }
 
 /** Of what several partitions know, returns that with the newest list. */

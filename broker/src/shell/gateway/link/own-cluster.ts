@@ -1,6 +1,7 @@
 /** The cluster of this broker or gateway, as its fleet sees it. It asks the leaders of the partitions, wherever they are. */
 
 import type { ClusterReport } from '@millrace/proto/v1/fleet';
+import { withinLimits } from '../../../core/engine/fleet/business-ids.ts';
 import type { ReportDetails } from '../../../core/engine/fleet/report.ts';
 import { entryOf } from '../../../core/protocol/fleet-list.ts';
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
@@ -15,7 +16,7 @@ import type { Fleet, Inspection, LinkAddress, MemberCluster } from '../service/c
 import { type Located, locateInCluster } from '../service/moved-keys.ts';
 import { type Refusal, recordOrRefusal, refuse } from '../service/refusal.ts';
 import { answersOf, scatter } from '../service/scatter.ts';
-import { type LeaderReport, newestOf } from './member-cluster.ts';
+import { asksForMuch, type LeaderReport, newestOf } from './member-cluster.ts';
 import { highestOf } from './utilization.ts';
 
 /** A leader that is slower is left out of a report, so that the cluster does not seem silent. Milliseconds. */
@@ -41,17 +42,14 @@ export class OwnCluster implements MemberCluster {
     return this.#member.addresses.gateway;
   }
 
-  async inspect({
-    withKeys = false,
-    withDefinitions = false,
-    withStartEvents = false,
-  }: Partial<ReportDetails> = {}): Promise<Inspection | Refusal> {
+  async inspect(asked: Partial<ReportDetails> = {}): Promise<Inspection | Refusal> {
+    const details = { withKeys: false, withDefinitions: false, withStartEvents: false, ...asked };
     const { usable, requests, replicas, clusterIdentity, addresses } = this.#member;
-    const isDetailed = withKeys || withDefinitions;
+    const isDetailed = asksForMuch(details);
     const ids = usable.all.map(({ id }) => id);
     const leaders = new Set(ids.flatMap((id) => this.#leaderOf(id) ?? []));
     const replies = await scatter<string, readonly LeaderReport[], Problem>([...leaders], (leader) =>
-      requests.ask(leader, 'fleetReports', { withKeys, withDefinitions, withStartEvents }, isDetailed ? ANSWER_MS : REPORT_MS),
+      requests.ask(leader, 'fleetReports', details, isDetailed ? ANSWER_MS : REPORT_MS),
     );
     // A former leader may not know of its successor yet.
     const all = answersOf(replies)
@@ -80,6 +78,7 @@ export class OwnCluster implements MemberCluster {
       settings: first?.settings ?? {},
       releasedMoves: reports.flatMap(({ releasedMoves = [] }) => releasedMoves),
       arrivals: reports.flatMap(({ arrivals = [] }) => arrivals),
+      businessIds: withinLimits(reports.flatMap(({ businessIds = [] }) => businessIds)),
       keys,
       definitions,
       digest,

@@ -6,6 +6,7 @@ import { jumpFrom } from '../../downstream/restore/jump.ts';
 import type { Fleet } from '../service/cluster-link.ts';
 import type { Clusters } from './clusters.ts';
 import { adoptCommand, fleetCommand } from './member-cluster.ts';
+import { refuseReturn } from './returning-copies.ts';
 import { Survey } from './survey.ts';
 
 /** Whether the cluster of this deployment partition is a promoted standby that the list does not name yet. */
@@ -42,9 +43,7 @@ export async function rejoin(clusters: Clusters, state: State, addresses: readon
     return adopt(await clusters.of(newer?.entry ?? entry).submit(command));
   }
   const seen = home === entry ? undefined : survey.member(home);
-  return adopt(
-    isProblem(seen)
-      ? { problem: `it needs the home, but ${seen.problem}` }
-      : await clusters.of(home).submit(fleetCommand('RELOCATE', place)),
-  );
+  if (isProblem(seen)) return { problem: `it needs the home, but ${seen.problem}` };
+  const copies = entry.state === 'lost' ? await refuseReturn(clusters, survey, place.cluster) : undefined;
+  return copies ?? adopt(await clusters.of(home).submit(fleetCommand('RELOCATE', place)));
 }

@@ -4,11 +4,12 @@ import type { ReportDetails } from '../../../core/engine/fleet/report.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { status } from '../../../core/protocol/status.ts';
-import { LinkService } from '../../../gen/proto/millrace/fleet/v1/link.ts';
+import { InspectMemberRequest, LinkService } from '../../../gen/proto/millrace/fleet/v1/link.ts';
 import type { CallFailure, Channel, ChannelMethod } from '../fleet/channel.ts';
 import type { Fleet, Inspection, LinkAddress, MemberCluster } from '../service/cluster-link.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
 import { decodeFleet, encodeCommand, inspectionOf } from './link-codec.ts';
+import { asksForMuch } from './member-cluster.ts';
 
 /** Well below the limit of a gRPC message, in bytes. */
 const PIECE_BYTES = 1024 * 1024;
@@ -26,13 +27,9 @@ export class RemoteCluster implements MemberCluster {
     this.channel = channel;
   }
 
-  async inspect({ withKeys = false, withDefinitions = false }: Partial<ReportDetails> = {}): Promise<Inspection | Refusal> {
-    const timeoutMs = withKeys || withDefinitions ? CALL_MS : INSPECT_MS;
-    const response = await this.channel.call(
-      LinkService.inspectMember,
-      { withKeys, withDefinitions, withStartEvents: false },
-      { timeoutMs },
-    );
+  async inspect(asked: Partial<ReportDetails> = {}): Promise<Inspection | Refusal> {
+    const request = InspectMemberRequest.fromPartial({ ...asked, amongBusinessIds: [...(asked.amongBusinessIds ?? [])] });
+    const response = await this.channel.call(LinkService.inspectMember, request, { timeoutMs: asksForMuch(asked) ? CALL_MS : INSPECT_MS });
     return isProblem(response) ? this.#failed(response) : inspectionOf(response);
   }
 

@@ -35,12 +35,39 @@ export function settingsProblem(seen: Inspection, home: Inspection): string | un
   return `cluster ${id} has ${own}, and cluster ${homeId} has ${others}, so a model would behave differently in them: restart the brokers of cluster ${id} with ${others}`;
 }
 
-/** What is wrong with the settings of a member. */
-export function memberSettingsProblem(own: Inspection, home: Inspection | undefined): string | undefined {
+export interface SettingsProblem {
+  readonly text: string;
+  /** Makes proxies avoid the cluster. */
+  readonly reason?: 'OTHER_SETTINGS';
+}
+
+/**
+ * What is wrong with the settings of a member. `seen`: the clusters that answer, by id. Below the level that compares settings, a
+ * fleet may have run with different ones for long, so its work stays divided as it was.
+ */
+export function memberSettingsProblem(own: Inspection, seen: ReadonlyMap<number, Inspection>, homeId: number): SettingsProblem | undefined {
+  const usual = usualMember([...seen.values()], homeId) ?? own;
+  const text = settingsProblem(own, usual);
+  if (text !== undefined && !actsAlike(own, usual))
+    return own.report.level < FLEET_MEMORY_LEVEL ? { text } : { text, reason: 'OTHER_SETTINGS' };
   const [zone, kept = ''] = [own.settings[TIME_ZONE], own.fleet?.keptZone];
-  if (zone !== undefined && kept !== '' && !isSameZone(zone, kept))
-    return `cluster ${own.report.clusterId} has ${TIME_ZONE} ${zone}, but keeps ${kept}, that of its fleet, until all clusters have the new one: restart its brokers with ${TIME_ZONE} ${kept}, or the others with ${zone}`;
-  return home && settingsProblem(own, home);
+  if (zone === undefined || kept === '' || isSameZone(zone, kept)) return text === undefined ? undefined : { text };
+  return {
+    text: `cluster ${own.report.clusterId} has ${TIME_ZONE} ${zone}, but keeps ${kept}, that of its fleet, until all clusters have the new one: restart its brokers with ${TIME_ZONE} ${kept}, or the others with ${zone}`,
+  };
+}
+
+/** One of those with the most common settings. In a tie, the home counts first, and then the lowest id. */
+function usualMember(members: readonly Inspection[], homeId: number): Inspection | undefined {
+  const voters = members.filter(({ settings }) => Object.keys(settings).length > 0);
+  const votes = (member: Inspection): number => voters.filter((other) => actsAlike(member, other)).length;
+  const rank = ({ report: { clusterId } }: Inspection): number => (clusterId === homeId ? -1 : clusterId);
+  return voters.toSorted((left, right) => votes(right) - votes(left) || rank(left) - rank(right))[0];
+}
+
+/** A member's own time zone has no effect, because it keeps that of its fleet. */
+function actsAlike(one: Inspection, other: Inspection): boolean {
+  return Object.entries(one.settings).every(([flag, value]) => flag === TIME_ZONE || value === (other.settings[flag] ?? value));
 }
 
 /** The time zone that the own cluster is to keep from now on, because all clusters have it. Undefined: nothing changes. */

@@ -97,8 +97,8 @@ export class ClusterRoute implements ProxiedCluster {
   get weakness(): string {
     if (this.health !== 'up') return '';
     if (this.#judge.isLeaderless) return 'none of its partitions has a leader';
-    const paused = this.report?.problems.find(isPausedProblem);
-    if (paused !== undefined) return paused.text;
+    const unfit = this.report?.problems.find((problem) => isPausedProblem(problem) || problem.reason === 'OTHER_SETTINGS');
+    if (unfit !== undefined) return unfit.text;
     return this.#watch.isStalled ? `it answers heartbeats, but commands have waited for over ${this.#parts.silenceMs} ms` : '';
   }
 

@@ -29,6 +29,19 @@ test('new instances avoid a cluster that is paused after a restore, unless no ot
   expect(await fleet.spread(10)).toEqual([0, 10]);
 });
 
+test('new instances avoid a cluster with other settings, unless no other is up', async () => {
+  const fleet = new ScriptedFleet([{}, {}]);
+  fleet.cluster(1).problems = [{ clusterId: 1, text: 'it has another flag' }];
+  await fleet.scheduler.runFor(2_000);
+  expect(await fleet.spread(10)).toEqual([5, 5]);
+  fleet.cluster(1).problems = [{ clusterId: 1, text: 'it has another flag', reason: 'OTHER_SETTINGS' }];
+  expect(await problemsOf(fleet)).toEqual(['', 'it has another flag']);
+  expect(await fleet.spread(10)).toEqual([10, 0]);
+  fleet.cluster(0).kill();
+  await fleet.scheduler.runFor(2_000);
+  expect(await fleet.spread(10)).toEqual([0, 10]);
+});
+
 test('a home with other data must be replaced as the home first', async () => {
   const fleet = new ScriptedFleet([{ identity: 'gone' }, { identity: 'gone' }]);
   expect(await problemsOf(fleet)).toEqual([

@@ -184,8 +184,9 @@ export class FleetClusters implements Clusters {
     this.#divide();
     if (this.#ticks++ % PROBES_PER_REPORT !== 0) return;
     for (const cluster of this.all) void this.#ask(cluster);
-    // The addresses in the list may all be out of date.
-    if (!this.#isSeeking && !this.all.some(({ isAnswering, entry }) => isAnswering && !entry.isForeign)) void this.#seek();
+    // The addresses in the list may all be out of date, and a lost cluster may not get newer lists.
+    const hasSource = this.all.some(({ isAnswering, entry }) => isAnswering && !entry.isForeign && entry.state !== 'lost');
+    if (!this.#isSeeking && !hasSource) void this.#seek();
   }
 
   async #seek(): Promise<void> {

@@ -8,7 +8,7 @@ import {
   GatewayService,
   TopologyResponse,
 } from '@millrace/proto/gateway';
-import { FleetService, ListClustersResponse } from '@millrace/proto/v1/fleet';
+import { type ClusterProblem, FleetService, ListClustersResponse } from '@millrace/proto/v1/fleet';
 import type { FleetEntry, FleetList } from '../../../core/protocol/fleet-list.ts';
 import { partitionNumber, wireKey } from '../../../core/protocol/key.ts';
 import { status } from '../../../core/protocol/status.ts';
@@ -34,6 +34,8 @@ export class ScriptedCluster {
   silentPartitions: number[] = [];
   hasLeader = true;
   isPaused = false;
+  /** What it reports besides. */
+  problems: ClusterProblem[] = [];
   /** What it answers to each command, if not success. */
   refusal: Refusal | undefined;
   /** This many of each two commands get no answer. See {@link ScriptedCluster.release}. */
@@ -192,7 +194,7 @@ export class ScriptedFleet {
               clusterId: cluster.id,
               revision: cluster.revision,
               silentPartitions: cluster.silentPartitions,
-              problems: cluster.isPaused ? [{ text: pausedProblem(String(cluster.id)) }] : [],
+              problems: cluster.isPaused ? [{ text: pausedProblem(String(cluster.id)) }] : cluster.problems,
             },
           ],
         }),

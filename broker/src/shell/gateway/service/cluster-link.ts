@@ -46,6 +46,7 @@ export interface Inspection
   readonly settings: Settings;
   readonly releasedMoves: readonly string[];
   readonly arrivals: readonly Arrival[];
+  readonly businessIds: readonly string[];
 }
 
 /** A cluster as the work on a fleet uses it, whether it is the own one or another. */

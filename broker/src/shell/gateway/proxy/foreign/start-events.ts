@@ -2,7 +2,7 @@
 
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { LinkService, type StartEvent } from '../../../../gen/proto/millrace/fleet/v1/link.ts';
+import { InspectMemberRequest, LinkService, type StartEvent } from '../../../../gen/proto/millrace/fleet/v1/link.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import type { CallFailure } from '../../fleet/channel.ts';
 import { type Refusal, refuse } from '../../service/refusal.ts';
@@ -39,7 +39,7 @@ export class StartEvents {
   async #ask(): Promise<ReadonlySet<string> | Refusal> {
     const { all, list } = this.#clusters;
     const able = all.filter(({ health, entry }) => health === 'up' && !entry.isForeign && ['active', 'draining'].includes(entry.state));
-    const request = { withKeys: false, withDefinitions: false, withStartEvents: true };
+    const request = InspectMemberRequest.fromPartial({ withStartEvents: true });
     for (const { channel } of able.sort((one, other) => Number(other.id === list?.homeId) - Number(one.id === list?.homeId))) {
       const answer = await channel.call(LinkService.inspectMember, request);
       if (!isProblem<CallFailure>(answer) && answer.report?.silentPartitions.includes(1) === false)
