@@ -13,6 +13,9 @@ const STEP_MS_MAX = 1_500;
 const WRONG_MS_MIN = 6_000;
 const WRONG_MS_MAX = 20_000;
 const LOOK_MS = 50;
+/** One site in so many stays away until the store has its waiting instances as pages, which takes up to 20 s. Milliseconds. */
+const LONG_ABSENCE_EVERY = 3;
+const LONG_ABSENCE_MS = 25_000;
 /** Other faults make commands fail. */
 const TRIES_MAX = 3;
 
@@ -66,8 +69,18 @@ export class Mistakes {
     await fleet.pause(this.#random.integer(STEP_MS_MAX));
     repair();
     await fleet.pause(this.#random.integer(STEP_MS_MAX));
-    if (takeBack !== 'nothing') await operator.change(takeBack, cluster);
+    if (takeBack === 'nothing') return isMade;
+    if (isMade && this.#random.integer(LONG_ABSENCE_EVERY) === 0) await this.#restartLater(cluster);
+    await operator.change(takeBack, cluster);
     return isMade;
+  }
+
+  /** Afterwards, instances that wait may be in the store only. */
+  async #restartLater({ brokers }: SimCluster): Promise<void> {
+    await this.#fleet.pause(LONG_ABSENCE_MS);
+    for (const broker of brokers) broker.kill();
+    for (const broker of brokers) broker.start();
+    await this.#fleet.pause(BEGIN_MS_MAX);
   }
 
   /** It stays wrong. To a fleet, a clock that is behind is the same as the others being ahead. */
