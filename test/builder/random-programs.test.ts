@@ -2,15 +2,16 @@
  * Random programs of the builder compute on the engine what they compute as ordinary async code. Each run takes new seeds.
  * SEEDS=n runs n of them, and FROM=n starts at that one.
  */
-import { randomInt } from 'node:crypto';
+
 import { expect, test, vi } from 'vitest';
+import { newSeed } from '../new-seed.ts';
 import { play } from './random/play.ts';
 
 // The layout would take two thirds of the time. layout.test.ts plays programs with it.
 vi.mock('../../bpmn/src/layout.ts', () => ({ layOut: (xml: string) => Promise.resolve(xml) }));
 
 const count = Number(process.env['SEEDS'] ?? 300);
-const from = Number(process.env['FROM'] ?? randomInt(2 ** 31));
+const from = Number(process.env['FROM'] ?? newSeed());
 
 test(`${count} programs from the seed ${from} agree with the interpreter`, { timeout: 60_000 + count * 1_000 }, async () => {
   const verdicts = { agrees: 0, refused: 0, 'too long': 0, fault: 0 };

@@ -1,6 +1,6 @@
 /** The three kinds of tests of a simulator. None depends on what one certain seed draws. */
-import { randomInt } from 'node:crypto';
 import { expect, test } from 'vitest';
+import { newSeed } from '../new-seed.ts';
 import { type Bug, findBug, type Outcome, type Run, type RunPlanted, SEARCHED_SEEDS_MAX } from './simulation.ts';
 
 /** A search may run many seeds on a busy machine. */
@@ -15,7 +15,7 @@ function tellDrift(seed: number, hint: number): void {
   if (seed > hint) console.log(`seed ${seed} shows it, and its hint is ${hint}`);
 }
 
-/** Runs seeds that no run before has had, and prints the command that repeats them. `check` gets their outcomes. */
+/** Runs seeds that no earlier code has had, and prints the command that repeats them. `check` gets their outcomes. */
 export function testNewSeeds<Told extends Outcome>(
   core: string,
   seeds: number,
@@ -23,7 +23,7 @@ export function testNewSeeds<Told extends Outcome>(
   check?: (outcomes: readonly Told[], first: number) => void | Promise<void>,
 ): void {
   test('new seeds break no promise', { timeout }, async () => {
-    const first = randomInt(1, 2 ** 30);
+    const first = newSeed();
     console.log(`npm run simulate -- --core ${core} --from ${first} --seeds ${seeds}`);
     const outcomes: Told[] = [];
     for (let seed = first; seed < first + seeds; seed++) {
