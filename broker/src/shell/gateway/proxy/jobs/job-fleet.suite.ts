@@ -182,7 +182,11 @@ export function openJobFleet(clusterCount: number) {
     changed();
     return cluster;
   };
-  const cluster = (id: number) => clusters[id] as JobCluster;
+  const cluster = (id: number): JobCluster => {
+    const found = clusters.at(id);
+    if (found === undefined) throw new Error(`Expected a cluster, but there is no number ${id}`);
+    return found;
+  };
   /** A source that has the jobs of this cluster alone. */
   const jobsOf = (one: JobCluster) =>
     new FleetJobs({ ...base, clusters: { all: [one as unknown as ProxiedCluster], onChange: () => () => undefined } });
