@@ -4,6 +4,7 @@ import { CLUSTERS_MAX } from '../../protocol/fleet-list.ts';
 import { clusterOfKey } from '../../protocol/key.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { clusterIdOf } from '../fleet/membership.ts';
+import { repeatReturns } from '../move/returned-jobs.ts';
 import type { Processing } from '../processing.ts';
 import { PIECES } from '../state/counter-pieces.ts';
 import { UNANSWERED_COPYING_MAX } from '../state/linked-clusters.ts';
@@ -43,6 +44,7 @@ function pair(p: Processing, cluster: Pick<LinkedCluster, 'clusterId' | 'pairing
   const history = p.state.partition.level < KEEPING_LEVEL ? {} : { pairedAtMs: p.nowMs, isRolledBack };
   p.emit('LINKED_CLUSTER', 'CHANGED', -1, { ...cluster, ...history, phase: 'COPYING' });
   sendKeptSignals(p, cluster.clusterId);
+  repeatReturns(p, cluster.clusterId);
 }
 
 function timelinesWith(p: Processing, clusterId: number): number {

@@ -184,3 +184,26 @@ test.each(['is frozen', 'is thawed', 'has moved twice'])('a job that has reached
   expect([...fleet.engines.values()].map(({ state }) => state.moves.openCount)).toEqual([0, 0, 0]);
   fleet.checkReplay();
 });
+
+test.each(['before', 'after'])('a job that is given back %s its target is removed is free when that is added again', (when) => {
+  const fleet = new MovingFleet([1, 1], [NEWS]);
+  const [key, job = -1n] = [fleet.create(NEWS), ...fleet.keysIn('jobs')];
+  const [timeout, activatedMs] = [3_600_000, fleet.nowMs];
+  const giveBack = (): unknown => fleet.to(job, 'JOB', 'YIELD', { deadline: activatedMs + timeout });
+  const openMoves = (): number => fleet.engine(0).state.moves.openCount;
+  fleet.submit(0, 'JOB_BATCH', 'ACTIVATE', { type: 'work', timeout, maxJobsToActivate: 1 });
+  fleet.move(key, { clusterId: 1 }, 3);
+  fleet.lose('IMPORT');
+  if (when === 'before') giveBack();
+  fleet.change({ 1: 'lost' }, [1]);
+  fleet.change({ 1: 'removed' }, [1]);
+  if (when === 'after') giveBack();
+  fleet.pass(30);
+  expect(openMoves()).toBe(0);
+  fleet.lose();
+  fleet.change({ 1: 'active' });
+  fleet.pass(30);
+  expect(fleet.events('JOB', 'YIELDED').map(({ clusterId }) => clusterId)).toEqual([1]);
+  expect(openMoves()).toBe(0);
+  fleet.checkReplay();
+});

@@ -7,6 +7,9 @@ import type { RecordOf } from '../../protocol/record.ts';
 import type { Processing } from '../processing.ts';
 import type { Move } from '../state/moves.ts';
 
+/** Most moves that one step opens again. */
+const REOPENED_MAX = 1_000;
+
 /** Takes a JOB YIELD over, and returns whether it did. Only one with a deadline can be repeated safely. */
 export function noteReturn(p: Processing, { key, value }: RecordOf<'JOB'>): boolean {
   const { deadline } = value;
@@ -16,6 +19,15 @@ export function noteReturn(p: Processing, { key, value }: RecordOf<'JOB'>): bool
     p.emit('INSTANCE_MOVE', 'JOB_RETURNED', counterOfKey(row.value.moveKey), { returnedJobs: [{ key, deadline }] });
   p.answer(p.compose('JOB', 'YIELDED', key, value));
   return true;
+}
+
+/** A move is settled without an answer when its target is removed. If that comes back, it may lack the returns, so it gets them again. */
+export function repeatReturns(p: Processing, clusterId: number): void {
+  const moves = [...p.state.moves.departures.entries()].filter(
+    ([, { phase, value }]) =>
+      phase === 'SETTLED' && value.clusterId === clusterId && value.returnedJobs.some(({ deadline }) => deadline > p.nowMs),
+  );
+  for (const [key] of moves.slice(0, REOPENED_MAX)) p.emit('INSTANCE_MOVE', 'JOB_RETURNED', key, {});
 }
 
 /** The returned jobs with the counters of the target. None before its verdict. */
