@@ -4,6 +4,10 @@ import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import type { Part } from '../world/world.ts';
 import type { Actors } from './actors.ts';
 
+const { addCluster, drainCluster, activateCluster, removeCluster, declareClusterLost, forceHome } = FleetService;
+/** A command that has failed for the operator can still change the members. */
+const CHANGES = [addCluster, drainCluster, activateCluster, removeCluster, declareClusterLost, forceHome];
+
 export class Recovery implements Part {
   /** The list as it has settled. */
   members: readonly ClusterEntry[] = [];
@@ -23,6 +27,7 @@ export class Recovery implements Part {
     await world.retry(() => this.#unfinished?.() ?? fleet.unready(true));
     await world.retry(() => (clients.open + operator.open + roamers.open > 0 ? 'no answer: a call is still open' : undefined));
     await world.retry(async () => {
+      if (fleet.grpc.worksOn(CHANGES)) return 'no answer: a broker or a proxy still works on a change of the list';
       const answer = await fleet.call(FleetService.listClusters, { localOnly: false });
       if (isProblem(answer)) return `no list: ${answer.problem}`;
       const entries = answer.list?.clusters ?? [];

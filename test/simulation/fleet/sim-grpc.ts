@@ -26,6 +26,8 @@ type Handler = (call: object, respond: (failure: Failure | null, response?: unkn
 export class SimServer implements ServiceHost {
   readonly endpoint: Endpoint;
   readonly methods = new Map<string, readonly [MethodDefinition<unknown, unknown>, Handler]>();
+  /** The paths of the unary calls that its handlers work on. They go on when their callers give up. */
+  readonly working = new Map<ServedCall, string>();
 
   constructor(endpoint: Endpoint) {
     this.endpoint = endpoint;
@@ -50,6 +52,12 @@ export class SimGrpc {
   /** `isPatient`: it never gives a silent connection up. */
   channel(from: Endpoint, addresses: readonly string[], isPatient = false): Channel {
     return new SimChannel(this, from, addresses, isPatient);
+  }
+
+  /** Whether a living process works on a unary call of one of these methods. */
+  worksOn(methods: readonly { readonly path: string }[]): boolean {
+    const paths = [...this.servers.values()].flatMap(({ endpoint, working }) => (endpoint.state === 'dead' ? [] : [...working.values()]));
+    return methods.some(({ path }) => paths.includes(path));
   }
 
   kill(endpoint: Endpoint): void {
@@ -306,7 +314,10 @@ class ServedCall {
     }
     if (bytes === undefined) return;
     if (responseStream) return this.#startStream(requestDeserialize(bytes));
+    const { working } = this.#session.server;
+    working.set(this, this.#definition.path);
     this.#handler({ request: requestDeserialize(bytes), credentials: CREDENTIALS, sendHeaders: () => undefined }, (failure, response) => {
+      working.delete(this);
       if (failure === null) this.sendMessage(response);
       this.finish(failure?.code ?? status.OK, failure?.details ?? '', failure?.statusDetails);
     });
