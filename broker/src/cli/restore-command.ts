@@ -19,6 +19,7 @@ export interface RestoreOptions {
   readonly dataDir?: string | undefined;
   readonly to?: string | undefined;
   readonly timeline?: string | undefined;
+  readonly ignoreClone?: boolean | undefined;
   readonly dryRun?: boolean | undefined;
   readonly verify?: boolean | undefined;
   readonly json?: boolean | undefined;
@@ -26,14 +27,14 @@ export interface RestoreOptions {
 
 /** Prints the cut and what to do next. Resolves with false if the restore has failed, and then nothing was written. */
 export async function runRestore(options: RestoreOptions): Promise<boolean> {
-  const { archive: locations = [], dataDir, timeline } = options;
+  const { archive: locations = [], dataDir, timeline, ignoreClone: ignoresClone } = options;
   const mode = options.verify === true ? 'verify' : options.dryRun === true ? 'dryRun' : 'restore';
   if (locations.includes('') || dataDir === '') throw new UsageError('--archive and --data-dir must not be empty');
   if (locations.length === 0 && dataDir === undefined)
     throw new UsageError('--archive is missing: name the archive, or the copy of a data folder');
   if (mode === 'restore' && dataDir === undefined)
     throw new UsageError('--data-dir is missing: name an empty folder for the restored data');
-  const request = { locations, dataDir, timeline, mode, to: timeOf(options.to) } satisfies RestoreRequest;
+  const request = { locations, dataDir, timeline, ignoresClone, mode, to: timeOf(options.to) } satisfies RestoreRequest;
   const interrupted = new AbortController();
   const interrupt = (): void => interrupted.abort(new RestoreError('the restore was interrupted'));
   for (const signal of SIGNALS) process.once(signal, interrupt);

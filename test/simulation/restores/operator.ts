@@ -1,9 +1,10 @@
 /** The operator who runs a cluster, loses it and restores it, and the mistakes on the way. The product must survive or refuse each. */
+import { readDispute } from '../../../broker/src/shell/downstream/archive/format/disputes.ts';
 import { SIM_EPOCH_MS } from '../../../broker/src/shell/platform/simulated/sim-clock.ts';
 import { PAST_OF_CLONE, TWO_PASTS } from '../world/exemptions.ts';
 import type { Faults } from '../world/faults.ts';
 import { SimBrokers, type Volume } from '../world/sim-brokers.ts';
-import type { World } from '../world/world.ts';
+import type { Exemption, Span, World } from '../world/world.ts';
 import type { Past } from './past.ts';
 import { LOSS_MS_MAX, type Point, type Restored, Restorer } from './restorer.ts';
 import type { SimArchive } from './sim-archive.ts';
@@ -181,25 +182,42 @@ export class Operator {
     await world.work(MISTAKE_MS);
     clone.cluster.stop(...clone.cluster.nodes);
     clone.load = 'none';
-    if (!keys.some((key) => key.includes('/log/'))) return;
+    restorer.ignoresClone = !keys.some((key) => key.includes('/log/'));
+    if (restorer.ignoresClone) return;
     world.mark('clonesThatWrote');
     for (const endMs = world.nowMs + NOTICE_MS_MAX; !site.archiveProblems.some((text) => text.includes('another past')); await world.work())
       if (world.nowMs > endMs) throw new Error('clone not noticed: it has written to the archive');
-    const restored = await restorer.write({ to: 'latest', timeline: this.#present }).catch((error: Error) => error);
-    if (restored instanceof Error) {
-      if (!restored.message.includes('two pasts') || !world.exempts(TWO_PASTS, 'a restore', world.nowMs, [span]))
-        throw new Error(`not restorable: ${restored.message}`);
-    } else {
-      const [notOwn, notOfClone] = [await restorer.differing(restored, site.past), await restorer.differing(restored, clone.past)];
-      for (const id of notOwn)
-        if (notOfClone.includes(id) || !world.exempts(PAST_OF_CLONE, `the restore of partition ${id}`, world.nowMs, [span]))
-          throw new Error(`mixed pasts: partition ${id} has neither the state of the cluster nor that of its clone`);
-      if (notOwn.length > 0 && notOfClone.length > 0) world.mark('restoresOfBothPasts');
-    }
+    await this.#restoreAfterClone(clone, span);
     // The cure that the message names.
     this.#archive.store = this.#archive.newStore();
     await this.#restart();
     await this.#archived(this.#present);
+  }
+
+  /** The operator asks for the end, and then for the time that a refusal names. Only a partition without a note may be the clone's. */
+  async #restoreAfterClone(clone: Site, span: Span): Promise<void> {
+    const [world, { site, restorer }] = [this.#world, this];
+    const dispute = await readDispute(this.#archive.store, this.#present);
+    const write = (to: Point['to']): Promise<Restored | Error> =>
+      restorer.write({ to, timeline: this.#present }).catch((error: Error) => error);
+    let restored = await write('latest');
+    const safe = restored instanceof Error ? /latest safe time is --to (\S+Z)/.exec(restored.message)?.[1] : undefined;
+    if (safe !== undefined) {
+      world.mark('restoresBeforeClone');
+      restored = await write(Date.parse(safe));
+    } else if (dispute !== undefined && !(restored instanceof Error))
+      throw new Error('mixed pasts: a restore has ignored a note about a clone');
+    const isExempt = (id: number, exemption: Exemption): boolean =>
+      dispute?.positions.has(id) !== true && world.exempts(exemption, `the restore of partition ${id}`, world.nowMs, [span]);
+    if (restored instanceof Error) {
+      const id = /two pasts of partition (\d+)/.exec(restored.message)?.[1];
+      if (id === undefined || !isExempt(Number(id), TWO_PASTS)) throw new Error(`not restorable: ${restored.message}`);
+      return;
+    }
+    const notOfClone = await restorer.differing(restored, clone.past);
+    for (const id of await restorer.differing(restored, site.past))
+      if (notOfClone.includes(id) || !isExempt(id, PAST_OF_CLONE))
+        throw new Error(`mixed pasts: partition ${id} does not have the state of the cluster`);
   }
 
   /** One broker's share is not mounted. A backup that succeeds must be restorable. */

@@ -48,6 +48,8 @@ export class Restorer {
   readonly wrongTimes: Span[] = [];
   /** The times in which brokers or the store have failed. */
   readonly outages: Span[] = [];
+  /** The operator knows that no clone has written log, whatever a clone has noted. */
+  ignoresClone = false;
   readonly #world: World<SimBrokers>;
   readonly #archive: SimArchive;
   readonly #skewMs: number;
@@ -60,7 +62,7 @@ export class Restorer {
 
   /** Planted bugs replace it. */
   sourceOf(point: RestorePoint): Promise<RestoreSource> {
-    return archiveSource(this.#archive.store, point);
+    return archiveSource(this.#archive.store, { ...point, ignoresClone: this.ignoresClone });
   }
 
   async isArchived(timeline: string): Promise<boolean> {

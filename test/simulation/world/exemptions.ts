@@ -13,12 +13,12 @@ export const ARCHIVE_BEHIND: Exemption = {
 
 export const PAST_OF_CLONE: Exemption = {
   name: 'pastOfClone',
-  sentence: 'holds the past of the one that wrote first, which can be the clone',
+  sentence: "For a partition without a note, a restore or a standby can have the clone's work",
 };
 
 export const TWO_PASTS: Exemption = {
   name: 'twoPasts',
-  sentence: 'A restore is refused where both have written the same positions',
+  sentence: 'a restore is refused where both have written the same positions',
 };
 
 export const DUE_LATE: Exemption = {

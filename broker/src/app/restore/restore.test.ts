@@ -128,24 +128,67 @@ test('a copy is restored in its place, also after a failure and after a kill', {
   });
 });
 
+const garble = (file: string): void =>
+  writeFileSync(
+    file,
+    readFileSync(file).map((byte, index) => (index === 20 ? ~byte : byte)),
+  );
+const damagedCopy = (name: string, damage: (files: (pattern: RegExp) => readonly string[]) => void): string => {
+  cpSync(archive, place(name), { recursive: true });
+  damage((pattern) => filesIn(place(name)).filter((file) => pattern.test(file)));
+  return place(name);
+};
+
+describe('damage', { timeout }, () => {
+  const historyOf = (dataDir: string) => withBroker({ dataDir }, history);
+
+  test.each(['state', 'history'])(
+    'to the %s of the newest bases is bridged by older ones and the log, but fails a verification',
+    async (kind) => {
+      const locations = [damagedCopy(kind, (files) => files(new RegExp(`bases.*${kind}-`)).forEach(garble))];
+      const { warnings } = await restoreTo(place(`${kind}-bridged`), { locations });
+      expect(warnings.join('\n')).toMatch(new RegExp(`partitions/2/bases/.*${kind}-0 .* is damaged.* left out for an older one`));
+      expect(await historyOf(place(`${kind}-bridged`))).toEqual({
+        [keys.done]: 'COMPLETED',
+        [keys.waiting]: 'COMPLETED',
+        [keys.lost]: 'ACTIVE',
+      });
+      await expect(restore({ locations, mode: 'verify' })).rejects.toThrow(/parts of the archive are damaged/);
+    },
+  );
+
+  test.each([
+    ['garbled', garble, 1],
+    ['empty', (file: string) => writeFileSync(file, ''), 2],
+  ])('to the last chunks, which are %s, names the latest time that works', async (name, damage, count) => {
+    const locations = [
+      damagedCopy(name, (files) =>
+        files(/partitions.2.log/)
+          .slice(-count)
+          .forEach(damage),
+      ),
+    ];
+    const refusal = await restore({ locations, mode: 'dryRun' }).then(() => '', String);
+    const to = Date.parse(/latest time .* --to (\S+Z)/.exec(refusal)?.[1] ?? '');
+    expect(refusal).toMatch(/partitions.2.log.* is damaged/);
+    await restoreTo(place(`${name}-named`), { locations, to });
+    await expect(restore({ locations, mode: 'dryRun', to: to + 1 })).rejects.toThrow(`--to ${new Date(to).toISOString()}`);
+    const { warnings } = await restoreTo(place(`${name}-latest`), { locations, to: 'latest' });
+    expect(warnings.join('\n')).toContain('The log ends before it');
+  });
+});
+
 describe('nothing is written', { timeout }, () => {
   const dataDir = place('refused');
   afterEach(() => rmSync(dataDir, { recursive: true, force: true }));
-  const garble = (file: string): void =>
-    writeFileSync(
-      file,
-      readFileSync(file).map((byte, index) => (index === 20 ? ~byte : byte)),
-    );
-  const damagedCopy = (name: string, damage: (files: (pattern: RegExp) => readonly string[]) => void): string => {
-    cpSync(archive, place(name), { recursive: true });
-    damage((pattern) => filesIn(place(name)).filter((file) => pattern.test(file)));
-    return place(name);
-  };
 
   test.each<[string, Parameters<typeof damagedCopy>[1], RegExp]>([
     ['a garbled chunk', (files) => garble(files(/partitions.2.log/).at(-1) ?? ''), /partitions\/2\/log\/.* is damaged/],
-    ['a garbled base', (files) => files(/partitions.2.bases.*state-/).forEach(garble), /state-0 .* is damaged/],
-    ['a garbled history', (files) => files(/partitions.2.bases.*history-/).forEach(garble), /history-0 .* is damaged/],
+    [
+      'a garbled base, and no log for an older one',
+      (files) => [...files(/partitions.2.bases.*state-/), ...files(/partitions.2.log/).slice(0, 1)].forEach(garble),
+      /state-0 .* is damaged/,
+    ],
     ['a missing last chunk', (files) => rmSync(files(/partitions.2.log/).at(-1) ?? ''), /incomplete: partition 2 lacks positions/],
     ['missing manifests', (files) => files(/partitions.2.manifests/).map((file) => rmSync(file)), /partition 2 has no complete base/],
     ['a missing partition', (files) => files(/partitions.2./).map((file) => rmSync(file)), /incomplete: partition 2 has no log/],

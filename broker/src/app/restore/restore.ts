@@ -1,10 +1,11 @@
 /** Restores a cluster from an archive, or from copies of its data folders, while no broker runs. */
+import { readdirSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { describeDisputes } from '../../shell/downstream/archive/format/disputes.ts';
 import { openArchiveStore } from '../../shell/downstream/archive/stores/open-store.ts';
-import { type ArchiveSource, archiveSource, type RestorePoint } from '../../shell/downstream/restore/archive-source.ts';
+import type { ArchiveSource, RestorePoint } from '../../shell/downstream/restore/archive-source.ts';
 import { checkTimeline } from '../../shell/downstream/restore/check-archive.ts';
 import { computeCut, type PartitionCut } from '../../shell/downstream/restore/cut.ts';
+import { despiteDamage } from '../../shell/downstream/restore/damage.ts';
 import { describeClock } from '../../shell/downstream/restore/jump.ts';
 import { restoreHistory } from '../../shell/downstream/restore/restored-history.ts';
 import { RestoreError, type RestoreSource } from '../../shell/downstream/restore/source.ts';
@@ -41,30 +42,38 @@ export async function restore(request: RestoreRequest): Promise<RestoreResult> {
   const { work, locations } = await placesOf(request);
   const closes: (() => unknown)[] = [];
   try {
-    const source = await openSource({ ...request, locations }, join(work.path, 'source'), {
-      progress,
-      onClose: (close) => closes.push(close),
-    });
-    const found = await computeCut(source, (partitionId) => progress('cut', partitionId));
-    const warnings = [...source.warnings, ...describeClock({ nowMs: Date.now(), newestMs: source.newestMs })];
-    if (mode === 'dryRun') return { source, cuts: found, folder: undefined, warnings };
-    const target = { platform: systemPlatform, openStore: openRocksStore, path: work.path, version: engineVersion, progress };
-    const folder = await writeRestoredFolder(source, found, target);
-    for (const partition of folder.partitions) {
-      const { partitionId } = partition.cut.source;
-      if (await restoreHistory(historyFolder(work.path), partition, progress('history', partitionId))) continue;
-      warnings.push(`there is no SQLite history of partition ${partitionId} for that time, so it begins with the instances that still run`);
-    }
-    const damage = mode === 'verify' && 'timeline' in source ? await checkTimeline(source.timeline, progress('check')) : [];
-    if (damage.length > 0)
-      throw new RestoreError(`this point can be restored, but other parts of the archive are damaged:\n${damage.join('\n')}`);
+    const parts = { progress, onClose: (close: () => unknown) => closes.push(close) };
+    const result = await withSource({ ...request, locations }, work.path, parts, (source) => write(source, mode, work.path, progress));
+    if (mode === 'dryRun') return result;
     for (const close of closes.splice(0)) await close();
     await work.publish();
-    return { source, cuts: folder.partitions.map(({ cut }) => cut), folder, warnings };
+    return result;
   } finally {
     for (const close of closes) await close();
     await work.close();
   }
+}
+
+async function write(
+  source: RestoreSource | ArchiveSource,
+  mode: RestoreRequest['mode'],
+  path: string,
+  progress: Progress,
+): Promise<RestoreResult> {
+  const found = await computeCut(source, (partitionId) => progress('cut', partitionId));
+  const warnings = [...source.warnings, ...describeClock({ nowMs: Date.now(), newestMs: source.newestMs })];
+  if (mode === 'dryRun') return { source, cuts: found, folder: undefined, warnings };
+  const target = { platform: systemPlatform, openStore: openRocksStore, path, version: engineVersion, progress };
+  const folder = await writeRestoredFolder(source, found, target);
+  for (const partition of folder.partitions) {
+    const { partitionId } = partition.cut.source;
+    if (await restoreHistory(historyFolder(path), partition, progress('history', partitionId))) continue;
+    warnings.push(`there is no SQLite history of partition ${partitionId} for that time, so it begins with the instances that still run`);
+  }
+  const damage = mode === 'verify' && 'timeline' in source ? await checkTimeline(source.timeline, progress('check')) : [];
+  if (damage.length > 0)
+    throw new RestoreError(`this point can be restored, but other parts of the archive are damaged:\n${damage.join('\n')}`);
+  return { source, cuts: folder.partitions.map(({ cut }) => cut), folder, warnings };
 }
 
 /** Whether the data folder is the source itself. */
@@ -87,20 +96,25 @@ async function placesOf(request: RestoreRequest): Promise<{ readonly work: WorkF
   return { work: mode === 'restore' ? stagingFolder(dataDir) : scratchFolder(), locations };
 }
 
-async function openSource(
+/** `use` writes to the empty folder `path`. */
+async function withSource(
   request: RestoreRequest,
-  scratch: string,
+  path: string,
   parts: Parameters<typeof folderSource>[2],
-): Promise<RestoreSource | ArchiveSource> {
+  use: (source: RestoreSource) => Promise<RestoreResult>,
+): Promise<RestoreResult> {
   const { locations, to, timeline } = request;
   const archive = locations.find((location) => !isDataFolder(location));
   if (archive === undefined) {
-    if (typeof to !== 'number' && timeline === undefined) return folderSource(locations, scratch, parts);
+    if (typeof to !== 'number' && timeline === undefined) return use(await folderSource(locations, join(path, 'source'), parts));
     throw new RestoreError('a copy of a data folder has only the moment in which it was taken: leave out --to and --timeline');
   }
   if (locations.length > 1) throw new RestoreError(`${archive} is not a data folder: name one archive, or several copies of data folders`);
   const store = await openArchiveStore(archive);
   parts.onClose(async () => store.close());
-  const source = await archiveSource(store, request);
-  return { ...source, warnings: [...source.warnings, ...(await describeDisputes(store, source.identity))] };
+  return despiteDamage(store, request, (source) => {
+    // An earlier attempt may have written a part.
+    for (const name of readdirSync(path)) rmSync(join(path, name), { recursive: true });
+    return use(source);
+  });
 }

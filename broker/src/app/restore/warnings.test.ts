@@ -2,8 +2,6 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { millraceAt } from '../../cli/clusters/printed.suite.ts';
-import { putDispute } from '../../shell/downstream/archive/format/disputes.ts';
-import { FolderStore } from '../../shell/downstream/archive/stores/folder-store.ts';
 import { startBroker } from '../broker.ts';
 import { resolveConfig } from '../config/config.ts';
 import { startStandby } from '../standby.ts';
@@ -32,18 +30,16 @@ async function archived(name: string): Promise<string> {
   return archive;
 }
 
-test('a restore names what is lost, a clock that is behind, and a clone; its cluster misses the archive', { timeout }, async () => {
+test('a restore names what is lost, and a clock that is behind; its cluster misses the archive', { timeout }, async () => {
   const [archive, dataDir] = [await archived('lost'), place('restored')];
   const printed = await millraceAt(undefined, 'restore', '--archive', archive, '--data-dir', dataDir);
   expect(printed).toMatch(/^0 .*rehearsal.*exporters.*runs its jobs again/s);
   expect(printed).not.toContain('Warning');
 
   const dryRun = () => restore({ locations: [archive], mode: 'dryRun' });
-  const { identity: timeline, newestMs } = (await dryRun()).source;
+  const { newestMs } = (await dryRun()).source;
   const now = vi.spyOn(Date, 'now').mockReturnValue(newestMs - 3_600_000);
   expect((await dryRun().finally(() => now.mockRestore())).warnings).toEqual([expect.stringContaining('the clock of this machine')]);
-  await putDispute({ store: new FolderStore(archive), timeline, partitionId: 1 }, newestMs);
-  expect((await dryRun()).warnings).toEqual([expect.stringMatching(/a copy of a broker ran .* in partition 1: choose a --to/)]);
 
   expect(await warningsOf({ dataDir })).toContain('no backups are taken');
   await withBroker({ dataDir, partitions: '1' }, async (_client, { gatewayAddress }) => {

@@ -21,6 +21,8 @@ export async function runFollow(options: RestoreOptions & { readonly config?: st
   const { archive = [], to, dryRun, verify, json, timeline, config: file } = options;
   if ((to ?? dryRun ?? verify ?? json) !== undefined)
     throw new UsageError('--follow never ends: leave out --to, --dry-run, --verify and --json');
+  if (options.ignoreClone === true)
+    throw new UsageError("a standby follows the archive as it is: give --ignore-clone to 'millrace admin promote'");
   if (archive.length > 1) throw new UsageError('--follow needs one archive: name the --archive of the brokers');
   try {
     const config = resolveConfig({ flags: { ...options, archive: archive[0] } as ConfigSources['flags'], environment: process.env, file });

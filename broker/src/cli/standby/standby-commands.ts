@@ -33,6 +33,7 @@ export interface PromoteOptions {
   readonly force?: boolean;
   readonly asIs?: boolean;
   readonly ignoreMoves?: boolean;
+  readonly ignoreClone?: boolean;
   readonly yes?: boolean;
   /** The archive. */
   readonly cancel?: string;
@@ -62,6 +63,7 @@ export async function runPromote({
   force = false,
   asIs = false,
   ignoreMoves = false,
+  ignoreClone = false,
   yes,
   cancel,
   json = false,
@@ -77,7 +79,7 @@ export async function runPromote({
   const forced = asIs ? 'as-is' : 'forced';
   const promoted = await ask<Promoted>(
     'POST',
-    `/promote?mode=${force ? forced : 'planned'}&ignoreMoves=${ignoreMoves}`,
+    `/promote?mode=${force ? forced : 'planned'}&ignoreMoves=${ignoreMoves}&ignoreClone=${ignoreClone}`,
     address,
     'promoted',
   );

@@ -36,7 +36,8 @@ async function answerMetrics({ response, view }: PageRequest<StandbyView>): Prom
 async function answerPromotion({ response, view, url }: PageRequest<StandbyView>): Promise<void> {
   const mode = PROMOTION_MODES.find((one) => one === url.searchParams.get('mode'));
   if (mode === undefined) return answerJson(response, 400, { error: `'mode' must be one of ${PROMOTION_MODES.join(', ')}` });
-  const promoted = await view.standby.promote(mode, { ignoresMoves: url.searchParams.get('ignoreMoves') === 'true' });
+  const isSet = (name: string): boolean => url.searchParams.get(name) === 'true';
+  const promoted = await view.standby.promote(mode, { ignoresMoves: isSet('ignoreMoves'), ignoresClone: isSet('ignoreClone') });
   if (isProblem(promoted)) answerJson(response, 409, { error: promoted.problem });
   else answerJson(response, 200, { promoted });
 }

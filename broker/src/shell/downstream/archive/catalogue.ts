@@ -1,6 +1,6 @@
 /** What can be restored from an archive. It reads listings, manifests and marks, but no log and no part of a base. */
 import type { Deletion } from '../../../core/engine/state/partition-removal.ts';
-import { type Base, completeBases } from './format/bases.ts';
+import { type Base, basesFolder, completeBases } from './format/bases.ts';
 import { type LogChunk, listChunks } from './format/log-chunks.ts';
 import { listGaps, listMarks, type Mark } from './format/marks.ts';
 import { getRetentionNotes } from './format/retention-notes.ts';
@@ -60,12 +60,15 @@ export interface Catalogue {
   readonly timelines: readonly TimelineCatalogue[];
 }
 
-/** Rejects with an `ArchiveError` if the store has no archive, or cannot be read. */
-export async function readCatalogue(store: ArchiveStore): Promise<Catalogue> {
+/** Messages about chunks and parts of bases that were read and found damaged, by key. */
+export type Damage = ReadonlyMap<string, string>;
+
+/** Leaves out what `known` names. Rejects with an `ArchiveError` if the store has no archive, or cannot be read. */
+export async function readCatalogue(store: ArchiveStore, known?: Damage): Promise<Catalogue> {
   const ownerDamage: string[] = [];
   const owner = await readOwner(store, (message) => ownerDamage.push(message));
   const timelines: TimelineCatalogue[] = [];
-  for (const timeline of await listTimelines(store)) timelines.push(await readTimeline(store, timeline, owner, [...ownerDamage]));
+  for (const timeline of await listTimelines(store)) timelines.push(await readTimeline(store, timeline, owner, [...ownerDamage], known));
   const newest = ({ ranges }: TimelineCatalogue): number => ranges.at(-1)?.untilMs ?? 0;
   return { owner, timelines: timelines.sort((left, right) => newest(left) - newest(right)) };
 }
@@ -74,6 +77,12 @@ export async function readCatalogue(store: ArchiveStore): Promise<Catalogue> {
 export async function isRestorable(store: ArchiveStore, timeline: string): Promise<boolean> {
   const owner = await readOwner(store, () => undefined);
   return (await readTimeline(store, timeline, owner, [])).ranges.length > 0;
+}
+
+/** The latest time up to `limitMs` that a timeline can be restored to; undefined if there is none. */
+export function latestTime({ ranges }: TimelineCatalogue, limitMs: number): number | undefined {
+  const range = ranges.findLast(({ fromMs }) => fromMs <= limitMs);
+  return range && Math.min(range.untilMs, limitMs);
 }
 
 /** Joins chunks, which are ordered by their first position. */
@@ -104,17 +113,28 @@ interface FoundLog {
 /** What partition 1 has said about the others at a time. */
 type Count = Pick<Base, 'timeMs' | 'partitionCount' | 'deletion'>;
 
-async function readTimeline(store: ArchiveStore, timeline: string, owner: ArchiveOwner, damage: string[]): Promise<TimelineCatalogue> {
+async function readTimeline(
+  store: ArchiveStore,
+  timeline: string,
+  owner: ArchiveOwner,
+  damage: string[],
+  known: Damage = new Map(),
+): Promise<TimelineCatalogue> {
   const onDamage = (message: string): void => void damage.push(message);
+  const isSound = (keyStart: string): boolean => {
+    const messages = [...known].flatMap(([key, message]) => (key.startsWith(keyStart) ? message : []));
+    damage.push(...messages);
+    return messages.length === 0;
+  };
   const found = new Map<number, FoundLog>();
   const counts: Count[] = [];
   const holes: string[] = [];
   for (const place of await listPartitions(store, timeline)) {
     // The chunks come last: a broker may be writing, and marks and bases refer to them.
     const marks = await listMarks(place, onDamage);
-    const bases = await completeBases(place, onDamage);
+    const bases = (await completeBases(place, onDamage)).filter(({ id }) => isSound(`${basesFolder(place)}${id}/`));
     const chunks: LogChunk[] = [];
-    for await (const chunk of listChunks(place)) chunks.push(chunk);
+    for await (const chunk of listChunks(place)) if (isSound(chunk.key)) chunks.push(chunk);
     const origins = bases.filter(({ reason }) => reason === 'origin');
     const runs = runsOf(chunks, bases, marks);
     found.set(place.partitionId, { runs, origins });

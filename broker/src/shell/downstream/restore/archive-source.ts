@@ -4,8 +4,17 @@ import { open } from 'node:fs/promises';
 import { LEVELS } from '../../../core/protocol/levels.ts';
 import { RECORD_FORMAT } from '../../../core/protocol/record-codec.ts';
 import { beginsLog } from '../../partition/replica/raft/raft-entries.ts';
-import { type LogRun, type PartitionCatalogue, readCatalogue, type TimelineCatalogue } from '../archive/catalogue.ts';
+import {
+  type Damage,
+  type LogRun,
+  latestTime,
+  type PartitionCatalogue,
+  readCatalogue,
+  runsOf,
+  type TimelineCatalogue,
+} from '../archive/catalogue.ts';
 import { type Base, PART_BYTES, readBase } from '../archive/format/bases.ts';
+import { type Dispute, readDispute } from '../archive/format/disputes.ts';
 import { listChunks, readLog } from '../archive/format/log-chunks.ts';
 import { getMark } from '../archive/format/marks.ts';
 import { isRestored, isSameCluster, type PartitionPlace } from '../archive/format/timelines.ts';
@@ -38,6 +47,8 @@ export interface RestorePoint {
   readonly to?: number | 'latest' | undefined;
   /** Default: the one that has the time, or else the one that the archive names as the cluster. */
   readonly timeline?: string | undefined;
+  /** Takes the archive as it is, also where it may have the work of a clone. */
+  readonly ignoresClone?: boolean | undefined;
 }
 
 /** A source, and the part of the catalogue that it was made from. */
@@ -46,8 +57,8 @@ export interface ArchiveSource extends RestoreSource {
 }
 
 /** Rejects with a {@link RestoreError} or an `ArchiveError` if the point cannot be restored. */
-export async function archiveSource(store: ArchiveStore, point: RestorePoint): Promise<ArchiveSource> {
-  const { owner, timelines } = await readCatalogue(store);
+export async function archiveSource(store: ArchiveStore, point: RestorePoint, damage?: Damage): Promise<ArchiveSource> {
+  const { owner, timelines } = await readCatalogue(store, damage);
   const { clusterId, firstPartitionCount } = owner;
   const { to } = point;
   const toMs = typeof to === 'number' ? to : undefined;
@@ -57,10 +68,14 @@ export async function archiveSource(store: ArchiveStore, point: RestorePoint): P
   const whole = chooseTimeline(store, owned, unreplaced, point);
   const timeline = { ...whole, ...whole.periods.findLast(({ deletion }) => (deletion?.timeMs ?? 0) <= (toMs ?? Infinity)) };
   const lastingCount = timeline.deletion?.partitionCount ?? firstPartitionCount;
+  const dispute = await readDispute(store, whole.timeline);
+  const isShared = dispute !== undefined && toMs !== undefined && toMs <= dispute.sharedMs;
+  if (dispute !== undefined && !isShared && point.ignoresClone !== true) throw disputed(whole, dispute);
   if (to === undefined) await checkEnd(store, timeline, lastingCount);
   const partitions: PartitionSource[] = [];
   for (const partition of timeline.partitions) {
-    const run = partition.runs.findLast(({ bases }) => bases.some(({ timeMs }) => timeMs <= (toMs ?? Infinity)));
+    const runs = runsBefore(partition, isShared ? dispute.positions.get(partition.partitionId) : undefined);
+    const run = runs.findLast(({ bases }) => bases.some(({ timeMs }) => timeMs <= (toMs ?? Infinity)));
     const isAdded = partition.partitionId > lastingCount;
     if (run !== undefined) partitions.push({ ...sourceOf(partition, run, isAdded), resetPosition: await findReset(partition, run, toMs) });
     else if (isAdded) partitions.push(emptyPartition(partition.partitionId));
@@ -70,6 +85,7 @@ export async function archiveSource(store: ArchiveStore, point: RestorePoint): P
   const earliestMs = to === 'latest' ? 0 : (toMs ?? newestMs) - LOSS_MS_MAX;
   const warnings = [
     ...timeline.damage,
+    ...(dispute === undefined || isShared ? [] : [`${dispute.cause}: check the data before the resume`]),
     ...(toMs === undefined ? [...earlyEnds(timeline), ...(await missingSuccessor(store, whole.timeline, unreplaced))] : []),
   ];
   return {
@@ -85,6 +101,20 @@ export async function archiveSource(store: ArchiveStore, point: RestorePoint): P
     warnings,
     timeline,
   };
+}
+
+function disputed(timeline: TimelineCatalogue, { cause, dismissal, sharedMs }: Dispute): RestoreError {
+  const safeMs = latestTime(timeline, sharedMs);
+  const safe = safeMs === undefined ? 'No earlier time can be restored' : `The latest safe time is --to ${timeText(safeMs)}`;
+  return new RestoreError(`${cause}. ${safe}. To take the archive as it is, add --ignore-clone. ${dismissal}`);
+}
+
+/** The cut looks beyond its time, and must not meet the two pasts behind a fork. */
+function runsBefore({ runs }: PartitionCatalogue, forkPosition: number | undefined): readonly LogRun[] {
+  if (forkPosition === undefined) return runs;
+  const chunks = runs.flatMap((run) => run.chunks).filter(({ firstPosition }) => firstPosition < forkPosition);
+  const bases = runs.flatMap((run) => run.bases);
+  return runsOf(chunks, bases, []);
 }
 
 /** No error, because a successor may have ended before it wrote anything, or may have another archive. */

@@ -2,6 +2,7 @@
 import type { Problem } from '../../../core/protocol/problem.ts';
 import { PROMOTION_LEVEL } from '../../../core/protocol/values/timeline.ts';
 import { isRestorable } from '../archive/catalogue.ts';
+import { readDispute } from '../archive/format/disputes.ts';
 import { getMark } from '../archive/format/marks.ts';
 import { getPromotion, type Promotion, putPromotion } from '../archive/format/promotions.ts';
 import { RestoreError, timeText } from '../restore/source.ts';
@@ -18,6 +19,8 @@ const RETRY_MS = 2_000;
 const QUIESCE_MS_MAX = 20_000;
 /** A promotion fails if the standby has not reached the end of the archive by then, in milliseconds. */
 const CATCH_UP_MS_MAX = 120_000;
+/** Time between two looks for notes about a clone, in milliseconds. */
+const DISPUTE_LOOK_MS = 10_000;
 
 const NO_COPY =
   "the standby has no consistent copy yet: wait until it follows. If the cluster is lost, use 'millrace restore' without --follow, which can begin at older bases";
@@ -41,7 +44,8 @@ export interface StandbyStatus {
 
 interface Order {
   readonly mode: PromotionMode;
-  readonly ignoresMoves: boolean;
+  readonly ignoresMoves?: boolean;
+  readonly ignoresClone?: boolean;
   answer(result: Promoted | Problem): void;
 }
 
@@ -57,6 +61,9 @@ export class Standby {
   #next: Order | undefined;
   #running: Order | undefined;
   #problem = '';
+  /** Empty unless the archive may have the work of a clone. */
+  #dispute = '';
+  #disputeLookAtMs = 0;
   #endPause: () => void = () => undefined;
   #isClosed = false;
 
@@ -77,20 +84,20 @@ export class Standby {
       timeline: record?.timeline ?? '',
       lagMs: Math.max(0, Math.round(this.#parts.platform.clock.nowMs() - (untilMs || this.#startedMs))),
       partitions: partitions.map(({ id, cut, hasHistory }) => ({ partitionId: id, position: cut.position, hasHistory })),
-      problem: this.#problem,
+      problem: this.#problem || this.#dispute,
     };
   }
 
   /**
    * Resolves when the data folder is that of a broker, or with the reason why it is not. `as-is` ends another promotion that
-   * hangs, and is refused in a fleet without `ignoresMoves`.
+   * hangs, and is refused in a fleet without `ignoresMoves`. Each mode is refused without `ignoresClone` if the copy may have a clone's work.
    */
-  promote(mode: PromotionMode, { ignoresMoves = false }: { readonly ignoresMoves?: boolean } = {}): Promise<Promoted | Problem> {
+  promote(mode: PromotionMode, risks: Pick<Order, 'ignoresMoves' | 'ignoresClone'> = {}): Promise<Promoted | Problem> {
     const busy = { problem: 'another promotion is under way, or the standby has ended: see its log' };
     if (this.#isClosed || (mode !== 'as-is' && (this.#next ?? this.#running) !== undefined)) return Promise.resolve(busy);
     return new Promise((answer) => {
       this.#next?.answer(busy);
-      this.#next = { mode, ignoresMoves, answer };
+      this.#next = { mode, ...risks, answer };
       if (mode === 'as-is') this.#archive.interrupt();
       this.#endPause();
     });
@@ -133,13 +140,14 @@ export class Standby {
   }
 
   /** Without a promotion, it resolves with whether the archive has more. */
-  async #step({ mode, ignoresMoves }: Partial<Order>): Promise<Promoted | boolean> {
+  async #step({ mode, ignoresMoves, ignoresClone }: Partial<Order>): Promise<Promoted | boolean> {
     const copy = (this.#copy ??= await ClusterCopy.load(this.#parts).catch((error: unknown) => {
       throw mode === 'as-is' ? new RestoreError(NO_COPY) : error;
     }));
     const { timeline, successor, plan } = copy.record;
     if (plan !== undefined) return copy.promote(plan);
     await copy.apply();
+    if (mode === 'as-is' && !ignoresClone) this.#checkUndisputed();
     if (mode === 'as-is' && !ignoresMoves) checkAlone(copy);
     if (mode === 'as-is') return this.#finish(copy, { state: 'promoted', attempt: 1, isPlanned: false, successor });
     if (mode === undefined && (await this.#pace.isStillIdle(copy))) return false;
@@ -148,7 +156,9 @@ export class Standby {
     const isOwn = last?.successor === successor;
     // This standby was killed during a planned promotion, or could not call it off.
     if (last?.state === 'requested' && isOwn) await putPromotion(this.#archive, timeline, { ...last, state: 'canceled' });
+    if (mode !== undefined || this.#parts.platform.clock.monotonicMs() >= this.#disputeLookAtMs) await this.#lookForDispute(timeline);
     if (mode === undefined) return this.#round(copy);
+    if (!ignoresClone) this.#checkUndisputed();
     if (last?.state === 'requested' && !isOwn)
       throw new RestoreError("another standby is being promoted. If it is gone, run 'millrace admin promote --cancel ARCHIVE' first");
     await this.#catchUp(copy);
@@ -157,6 +167,19 @@ export class Standby {
     else await this.#expect(timeline, last && isOwn ? { ...last, state: 'canceled' } : last);
     await putPromotion(this.#archive, timeline, { ...attempt, state: 'promoted' });
     return this.#takeOver(copy, { ...attempt, state: 'promoted' });
+  }
+
+  async #lookForDispute(timeline: string): Promise<void> {
+    const found = await readDispute(this.#archive, timeline);
+    const dispute = found
+      ? `${found.cause}, and the standby follows it. For the latest safe time, use 'millrace restore --to ${timeText(found.sharedMs)}' without --follow. To promote what the archive has, add --ignore-clone. ${found.dismissal}`
+      : '';
+    if (dispute !== '' && dispute !== this.#dispute) this.#parts.log.warn({}, dispute);
+    [this.#dispute, this.#disputeLookAtMs] = [dispute, this.#parts.platform.clock.monotonicMs() + DISPUTE_LOOK_MS];
+  }
+
+  #checkUndisputed(): void {
+    if (this.#dispute !== '') throw new RestoreError(this.#dispute);
   }
 
   async #round(copy: ClusterCopy): Promise<boolean> {
@@ -218,6 +241,7 @@ export class Standby {
     if (!hasBase) throw new RestoreError(`${replaced}: this one follows it when the archive has its first base`);
     // Also for a command, because repeats of it would leave no step without one.
     await copy.follow(timeline);
+    [this.#dispute, this.#disputeLookAtMs] = ['', 0];
     if (mode !== undefined)
       throw new RestoreError(`${replaced}: this one follows it. Promote it only if that cluster is to be replaced too`);
     return true;

@@ -6,30 +6,53 @@ import { ArchiveError, type ArchiveStore } from '../stores/archive-store.ts';
 import { putDocument } from './objects.ts';
 import type { PartitionPlace } from './timelines.ts';
 
-const NOTE_NAME = /\/(\d+)-(\d+)\.json$/;
+/** The name says all, so a damaged note counts, too. */
+const NOTE_NAME = /\/(\d+)-(\d+)-(\d+)\.json$/;
 
 /** The archive has log that the broker has not written. */
 export class AnotherPast extends ArchiveError {}
 
-/** `timeMs`: when the broker has noticed it, in milliseconds since 1970. */
-export function putDispute({ store, timeline, partitionId }: PartitionPlace, timeMs: number): Promise<void> {
-  return putDocument(store, `${folderOf(timeline)}${partitionId}-${Math.floor(timeMs)}.json`, {});
+/** Where two pasts of a partition part. */
+export interface Fork {
+  /** The chunks that begin here or later may be those of a clone. */
+  readonly position: number;
+  /** Both pasts have the same commands up to this time. Milliseconds since 1970. */
+  readonly sharedMs: number;
 }
 
-/** Resolves with a warning if a timeline has such notes. */
-export async function describeDisputes(store: ArchiveStore, timeline: string): Promise<readonly string[]> {
-  const partitionIds = new Set<number>();
-  let firstMs = Number.POSITIVE_INFINITY;
+/** What the notes of a timeline say. */
+export interface Dispute {
+  /** The earliest {@link Fork.position} by partition id. */
+  readonly positions: ReadonlyMap<number, number>;
+  /** The earliest {@link Fork.sharedMs}. */
+  readonly sharedMs: number;
+  /** The cause, and how the notes are removed. Both are clauses for messages. */
+  readonly cause: string;
+  readonly dismissal: string;
+}
+
+export function putDispute({ store, timeline, partitionId }: PartitionPlace, { position, sharedMs }: Fork): Promise<void> {
+  return putDocument(store, `${folderOf(timeline)}${partitionId}-${position}-${Math.max(0, Math.floor(sharedMs))}.json`, {});
+}
+
+/** Resolves with undefined if a timeline has no notes. */
+export async function readDispute(store: ArchiveStore, timeline: string): Promise<Dispute | undefined> {
+  const positions = new Map<number, number>();
+  let sharedMs = Number.POSITIVE_INFINITY;
   for await (const { key } of store.list(folderOf(timeline))) {
     const name = NOTE_NAME.exec(key);
     if (name === null) continue;
-    partitionIds.add(Number(name[1]));
-    firstMs = Math.min(firstMs, Number(name[2]));
+    const partitionId = Number(name[1]);
+    positions.set(partitionId, Math.min(positions.get(partitionId) ?? Infinity, Number(name[2])));
+    sharedMs = Math.min(sharedMs, Number(name[3]));
   }
-  if (partitionIds.size === 0) return [];
-  return [
-    `a copy of a broker ran beside the original, which one of them noticed at ${new Date(firstMs).toISOString()}. Since the copy's start, the archive may have its work in place of the original's in partition ${[...partitionIds].join(', ')}: choose a --to before that start, or check the data before the resume. If the archive is the original's, delete ${folderOf(timeline)} in it`,
-  ];
+  if (positions.size === 0) return undefined;
+  return {
+    positions,
+    sharedMs,
+    cause: `a copy of a broker ran beside the original, so after ${new Date(sharedMs).toISOString()} the archive ${store.location} may have its work in place of the original's in partition ${[...positions.keys()].join(', ')}`,
+    dismissal: `If the original still writes this archive, stop the copy and delete ${folderOf(timeline)} in it`,
+  };
 }
 
 function folderOf(timeline: string): string {

@@ -36,10 +36,18 @@ export interface ObjectSum {
 }
 
 /** An object is not what was written. */
-export class DamagedObject extends ArchiveError {}
+export class DamagedObject extends ArchiveError {
+  readonly key: string;
+
+  constructor(key: string, message: string) {
+    super(message);
+    this.key = key;
+  }
+}
 
 export function damaged(store: ArchiveStore, key: string, how: string): DamagedObject {
   return new DamagedObject(
+    key,
     `${key} in the archive ${store.location} ${how}: put it back from a copy of the archive, or restore a point that does not need it`,
   );
 }

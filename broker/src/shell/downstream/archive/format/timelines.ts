@@ -4,7 +4,7 @@
  *
  *     archive.json, archive-copy.json
  *     promotions/TIMELINE.json
- *     disputes/TIMELINE/ID-TIME.json
+ *     disputes/TIMELINE/ID-POSITION-TIME.json
  *     timelines/TIMELINE/partitions/ID/manifests/BASE.json
  *                                     /retention.json
  *                                     /bases/BASE/state-N, history-N

@@ -1,13 +1,18 @@
 /** Finds where the archive of a partition ends, so that a new leader can go on from there. */
 import { isProblem } from '../../../../core/protocol/problem.ts';
+import type { LogBatch } from '../../../partition/log/batch.ts';
 import { type CommittedLog, readCommitted } from '../../../partition/replica/records/record-reader.ts';
 import { runsOf } from '../catalogue.ts';
-import { AnotherPast } from '../format/disputes.ts';
+import { AnotherPast, type Fork } from '../format/disputes.ts';
 import { getChunk, isSameBatch, type LogChunk, listChunks } from '../format/log-chunks.ts';
 import { getMark, type Mark } from '../format/marks.ts';
 import { DamagedObject } from '../format/objects.ts';
 import type { PartitionPlace } from '../format/timelines.ts';
 import { ArchiveError } from '../stores/archive-store.ts';
+import { hasRecords, timeOf } from './batch-times.ts';
+
+/** So much of the own log is searched for its first record behind a fork, in bytes. Only entries of Raft can precede it. */
+const FORK_BYTES = 64 * 1024;
 
 export type ArchiveEnd = Required<Omit<Mark, 'partitionCount' | 'deletion'>>;
 
@@ -36,6 +41,35 @@ async function chunksFrom(place: PartitionPlace, position: number): Promise<read
   const chunks: LogChunk[] = [];
   for await (const chunk of listChunks(place, position)) chunks.push(chunk);
   return chunks;
+}
+
+/** Finds the first chunk from `fromPosition` on that is not of the own log. Resolves with undefined if there is none. */
+export async function findFork(place: PartitionPlace, fromPosition: number, committed: CommittedLog): Promise<Fork | undefined> {
+  for await (const chunk of listChunks(place, fromPosition)) {
+    try {
+      await checkSamePast(place, chunk, committed);
+    } catch (error) {
+      if (error instanceof DamagedObject) continue;
+      if (!(error instanceof AnotherPast)) throw error;
+      const reader = readCommitted(committed, Math.max(chunk.firstPosition, committed.log.firstPosition));
+      const read = reader.next(FORK_BYTES);
+      reader.close();
+      // The archive has the other's commands from there on, and lacks the own ones.
+      const pasts = [isProblem(read) ? [] : (read?.batches ?? []), await getChunk(place, chunk)];
+      const firstMs = Math.min(chunk.untilMs, ...pasts.map(firstTimeOf));
+      return { position: chunk.firstPosition, sharedMs: firstMs - 1 };
+    }
+  }
+  return undefined;
+}
+
+function firstTimeOf(batches: readonly LogBatch[]): number {
+  try {
+    return timeOf(batches.find(hasRecords), 'first') ?? Infinity;
+  } catch {
+    // A clone with another build may write records that this one cannot read. Then no time is known to be safe.
+    return 0;
+  }
 }
 
 /** A leader has all committed batches. If it lacks an archived one, its data is an old copy, or was recovered by force. */

@@ -1,9 +1,8 @@
 /** Copies the committed log of a leader to the archive, chunk by chunk. */
-import { BatchReader } from '../../../../core/protocol/batch-codec.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import { type LogBatch, lastEntryOf } from '../../../partition/log/batch.ts';
+import type { LogBatch } from '../../../partition/log/batch.ts';
 import type { LogReader } from '../../../partition/log/reader.ts';
-import { beginsLog, isRecord } from '../../../partition/replica/raft/raft-entries.ts';
+import { beginsLog } from '../../../partition/replica/raft/raft-entries.ts';
 import { readCommitted } from '../../../partition/replica/records/record-reader.ts';
 import { turn } from '../../../platform/event-loop.ts';
 import { putChunk } from '../format/log-chunks.ts';
@@ -12,6 +11,7 @@ import type { PartitionPlace } from '../format/timelines.ts';
 import { ArchiveError } from '../stores/archive-store.ts';
 import type { ArchiveEnd } from './archive-end.ts';
 import { type ArchivedReplica, type ArchiverParts, partitionCountOf } from './archiver-parts.ts';
+import { hasRecords, timeOf } from './batch-times.ts';
 import type { MarkWriter } from './mark-writer.ts';
 
 /** A chunk ends with the batch that reaches this size. */
@@ -144,17 +144,4 @@ export class LogUpload {
   #markOf(end: ArchiveEnd): Mark {
     return { ...end, partitionCount: partitionCountOf(this.#parts, this.#replica), deletion: this.#replica.state().removal.deletion };
   }
-}
-
-function hasRecords({ body }: LogBatch): boolean {
-  return isRecord(lastEntryOf(body) ?? new Uint8Array(0));
-}
-
-/** An event has the time of its command, so no command behind a record is older than it. */
-function timeOf(batch: LogBatch | undefined, which: 'first' | 'last'): number | undefined {
-  if (batch === undefined) return undefined;
-  const reader = new BatchReader(batch.body);
-  do reader.next();
-  while (which === 'last' && reader.end < batch.body.length);
-  return reader.record().timestampMs;
 }

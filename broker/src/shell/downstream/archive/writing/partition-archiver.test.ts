@@ -356,7 +356,7 @@ test.each([
   await group.scheduler.runFor(idleMs + 500);
   expect((await leader()).status().problem).toContain('has another past of partition 1');
   await work(3);
-  expect([...store.objects.keys()]).toEqual([...keys, expect.stringMatching(/^disputes\/\w+\/1-\d+\.json$/)]);
+  expect([...store.objects.keys()]).toEqual([...keys, `disputes/${partition.timeline}/1-${position}-0.json`]);
 });
 
 test.each(['within seconds', 'in a backup'])('a cluster whose claim another one has overwritten notices it %s', async (when) => {

@@ -3,7 +3,7 @@ import { putDispute } from '../format/disputes.ts';
 import { type LogChunk, listChunks } from '../format/log-chunks.ts';
 import { DamagedObject } from '../format/objects.ts';
 import { claimArchive, listPartitions, type PartitionPlace } from '../format/timelines.ts';
-import { type ArchiveEnd, checkSamePast } from './archive-end.ts';
+import { type ArchiveEnd, checkSamePast, findFork } from './archive-end.ts';
 import { type ArchivedReplica, type ArchiverParts, partitionCountOf } from './archiver-parts.ts';
 
 /** Time between two looks for foreign chunks, while the partition writes and while it is idle. In milliseconds. */
@@ -84,11 +84,15 @@ export class SoleWriter {
   /** Leaves a note for restores if the archive was this leader's past, and no longer is. An old copy never had it, and writes nothing. */
   async noteDispute(): Promise<void> {
     if (this.#checkedPosition === undefined || this.#hasNoted) return;
-    // The next try of the upload fails in the same way, and repeats this.
-    this.#hasNoted = await putDispute(this.#place, this.#parts.platform.clock.nowMs()).then(
-      () => true,
-      () => false,
-    );
+    try {
+      const fork = await findFork(this.#place, this.#checkedPosition, this.#replica.committedLog);
+      if (fork === undefined) return;
+      // The clock of a clone may be ahead.
+      await putDispute(this.#place, { ...fork, sharedMs: Math.min(fork.sharedMs, this.#parts.platform.clock.nowMs()) });
+      this.#hasNoted = true;
+    } catch {
+      // The next try of the upload fails in the same way, and repeats this.
+    }
   }
 
   async #settle(nowMs: number): Promise<void> {
