@@ -10,7 +10,7 @@ export type ServerProcess = BrokerProcess & Server;
 export interface ProcessOptions {
   /** Flags for node itself. */
   readonly nodeFlags?: readonly string[] | undefined;
-  /** The program of another build, for brokers. Flags that it does not know are left out. */
+  /** The program of another build, for brokers and proxies. Flags that it does not know are left out. */
   readonly program?: string | undefined;
 }
 
@@ -27,12 +27,13 @@ export function asProcesses({ nodeFlags = [], program }: ProcessOptions = {}): B
     fixedPorts: ['port', 'internal-port', 'management-port'],
     startBroker: (flags, logFile) => start('broker', flags, logFile, program ?? OTHER_PROGRAM),
     startGateway: (flags, logFile) => start('gateway', flags, logFile, OTHER_PROGRAM),
-    startProxy: (flags, logFile) => start('proxy', { 'rest-port': 0, ...flags }, logFile),
+    startProxy: (flags, logFile) => start('proxy', { 'rest-port': 0, ...flags }, logFile, program),
     end: (server) => server.kill(),
   };
 }
 
-/** Runs `millrace` against gateways as an operator does, and resolves with what it prints. */
-export async function runCommand(addresses: readonly string[], words: readonly string[]): Promise<string> {
-  return (await promisify(execFile)(process.execPath, [OWN_PROGRAM, ...words, '--address', addresses.join()])).stdout;
+/** Runs `millrace` as an operator does, against gateways if there are any, and resolves with what it prints. */
+export async function runCommand(addresses: readonly string[], words: readonly string[], program = OWN_PROGRAM): Promise<string> {
+  const address = addresses.length === 0 ? [] : ['--address', addresses.join()];
+  return (await promisify(execFile)(process.execPath, [program, ...words, ...address])).stdout;
 }

@@ -20,9 +20,11 @@ export interface RunningFleet {
 }
 
 /** What a row has measured, and found wrong, besides the ledger. */
-export type Findings = Partial<Pick<RowResult, 'failoversMs' | 'lost' | 'missed' | 'remarks'>> & {
+export type Findings = Partial<Pick<RowResult, 'failoversMs' | 'lost' | 'doubled' | 'missed' | 'remarks'>> & {
   /** The REST addresses of the clusters, if the row has changed them. */
   readonly histories?: readonly (string | undefined)[];
+  /** A process beside those of the load, whose instances the row has checked itself. */
+  readonly ownProcessId?: string;
 };
 
 export function runInFleet(
@@ -44,8 +46,9 @@ export function runInFleet(
       const { ledger } = load;
       const lost = [...(findings.lost ?? []), ...ledger.open.map((label) => `the job of instance ${label} did not come`)];
       const { histories = fleet.sites.map((site) => fleet.cluster(site).broker(0).rest) } = findings;
-      if (lost.length === 0) lost.push(...(await historyFaults(histories, load)));
-      const seen = { acknowledged: ledger.acknowledged, lost: [...lost, ...ledger.lost], doubled: ledger.doubled };
+      if (lost.length === 0) lost.push(...(await historyFaults(histories, load, findings.ownProcessId)));
+      const doubled = [...(findings.doubled ?? []), ...ledger.doubled];
+      const seen = { acknowledged: ledger.acknowledged, lost: [...lost, ...ledger.lost], doubled };
       return { failoversMs: [], ...findings, ...seen, rounds, longestPauseMs: longestPauseMs(load) };
     } finally {
       await load.stop();
@@ -82,9 +85,13 @@ export function allWork(load: FleetLoad, clusterIds: readonly number[]): Promise
 }
 
 /** The histories of the clusters have exactly the instances that clients and workers have met, and all are completed. */
-async function historyFaults(histories: NonNullable<Findings['histories']>, { ledger }: FleetLoad): Promise<readonly string[]> {
+async function historyFaults(
+  histories: NonNullable<Findings['histories']>,
+  { ledger }: FleetLoad,
+  ownProcessId: string | undefined,
+): Promise<readonly string[]> {
   const problem = await lastingProblem(async () => {
-    const instances = (await Promise.all(histories.map(instancesOf))).flat();
+    const instances = (await Promise.all(histories.map(instancesOf))).flat().filter((one) => one.processDefinitionId !== ownProcessId);
     const open = instances.find(({ state }) => state !== 'COMPLETED');
     if (open !== undefined) return `instance ${open.processInstanceKey} is ${open.state}`;
     const [ended, met] = [instances.map(({ processInstanceKey }) => processInstanceKey).sort(), ledger.instanceKeys.toSorted()];
@@ -95,10 +102,11 @@ async function historyFaults(histories: NonNullable<Findings['histories']>, { le
 
 interface Instance {
   readonly processInstanceKey: string;
+  readonly processDefinitionId: string;
   readonly state: string;
 }
 
-async function instancesOf(rest: string | undefined): Promise<readonly Instance[]> {
+export async function instancesOf(rest: string | undefined): Promise<readonly Instance[]> {
   const all: Instance[] = [];
   for (let after: string | undefined; ; ) {
     const body = JSON.stringify({ page: { limit: PAGE_ITEMS, after } });

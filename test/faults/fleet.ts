@@ -1,4 +1,4 @@
-/** Starts a fleet of real processes on this machine. Each site has a single broker with its history, and a proxy. */
+/** Starts a fleet of real processes on this machine. Each site has a proxy, and by default a single broker with its history. */
 import { type Client, createClient } from '@millrace/client';
 import { freePorts } from '../../broker/src/shell/platform/free-ports.ts';
 import type { BrokerProcess } from '../broker-process.ts';
@@ -76,9 +76,16 @@ export class TestFleet {
   }
 
   /** The first proxy founds the fleet with the clusters of the sites `known`. The first of them becomes the home. */
-  async startProxy(site: number, known = this.sites): Promise<void> {
-    const clusters = known.flatMap((other) => this.cluster(other).addresses).join(',');
-    this.#proxies.set(site, await this.#fleet.addProxy({ port: this.#proxyPorts[site], clusters, ...this.#proxyFlags }));
+  async startProxy(site: number, known = this.sites, program?: string): Promise<void> {
+    const clusters = known.map((other) => this.cluster(other).addresses.join('+')).join(',');
+    const flags = { port: this.#proxyPorts[site], clusters, ...this.#proxyFlags };
+    this.#proxies.set(site, await this.#fleet.addProxy(flags, asProcesses({ program })));
+  }
+
+  /** Stops a proxy as an operator does, and starts it with another program. Undefined: that of this build. */
+  async replaceProxy(site: number, program: string | undefined): Promise<void> {
+    await this.proxy(site).stop();
+    await this.startProxy(site, this.sites, program);
   }
 
   async killProxy(site: number): Promise<void> {

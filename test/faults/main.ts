@@ -6,6 +6,7 @@
 import { parseArgs } from 'node:util';
 import { archiveRows } from './archive-rows.ts';
 import { fleetRows } from './fleet-rows.ts';
+import { fleetUpgradeRow } from './fleet-upgrade-row.ts';
 import { foreignRow } from './foreign-row.ts';
 import { hasGo } from './history.ts';
 import { limitRows } from './limit-rows.ts';
@@ -13,7 +14,7 @@ import { moveRows } from './move-rows.ts';
 import { type AnyRow, type Row, runRow } from './row.ts';
 import { allRows } from './rows.ts';
 import { standbyRows } from './standby-rows.ts';
-import { olderProgram, upgradeRows } from './upgrade-rows.ts';
+import { NO_OLDER_BUILD, olderProgram, upgradeRows } from './upgrade-rows.ts';
 
 const ROUNDS_DEFAULT = '3';
 /** Violations that are printed for each row. */
@@ -22,7 +23,19 @@ const SHOWN_MAX = 10;
 const { values: flags } = parseArgs({
   options: { row: { type: 'string', multiple: true }, rounds: { type: 'string', default: ROUNDS_DEFAULT }, from: { type: 'string' } },
 });
-const known = [...allRows, ...upgradeRows, ...archiveRows, ...fleetRows, ...limitRows, ...moveRows, ...standbyRows, foreignRow];
+let program: string | undefined;
+const fleetUpgrade = fleetUpgradeRow(() => program);
+const known = [
+  ...allRows,
+  ...upgradeRows,
+  fleetUpgrade,
+  ...archiveRows,
+  ...fleetRows,
+  ...limitRows,
+  ...moveRows,
+  ...standbyRows,
+  foreignRow,
+];
 const rows = flags.row === undefined ? known : known.filter(({ number }) => flags.row?.includes(String(number)));
 const rounds = Number(flags.rounds);
 if (rows.length === 0 || !(rounds > 0)) {
@@ -40,10 +53,10 @@ const lines = [
   '|---|---|---|---|---|---|---|---|',
 ];
 let isGood = true;
-const program = rows.some(isUpgrade) ? await olderProgram(flags.from) : undefined;
+if (rows.some((row) => isUpgrade(row) || row === fleetUpgrade)) program = await olderProgram(flags.from);
 for (const row of rows) {
   if (!isUpgrade(row)) lines.push(await lineOf(row));
-  else if (program === undefined) lines.push(leftOut(row, 'no release has a feature level, so name a commit with --from'));
+  else if (program === undefined) lines.push(leftOut(row, NO_OLDER_BUILD));
   else lines.push(await lineOf({ ...row, cluster: { ...row.cluster, program } }));
 }
 console.log(lines.join('\n'));

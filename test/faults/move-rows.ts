@@ -7,10 +7,10 @@ import { ZBClient } from 'zeebe-node';
 import { TestFleet } from './fleet.ts';
 import { FleetLoad } from './fleet-load.ts';
 import { lastingProblem, longestPauseMs, until } from './fleet-row.ts';
-import { type HistoryRow, movedHistoryFaults } from './moved-history.ts';
+import { movedHistoryFaults } from './moved-history.ts';
 import { outcomeOf } from './outcome.ts';
 import type { FleetRow, RowResult } from './row.ts';
-import { createWaiting, messageFor, WAITER } from './waiting-instances.ts';
+import { completeAll, createWaiting, historyOf, messageFor, WAITER } from './waiting-instances.ts';
 
 const INSTANCES = 10_000;
 /** Timers are due evenly over this time, and so before, during and after the move of their instance. Seconds. */
@@ -104,30 +104,6 @@ async function publishAll(client: Client): Promise<void> {
     }
   };
   await Promise.all(Array.from({ length: PUBLISHERS }, (_, first) => publish(first)));
-}
-
-/** An instance has its job only after both its message and its timer. */
-async function completeAll(client: Client, count: number): Promise<{ lost: string[]; doubled: string[] }> {
-  const open = new Set(Array.from({ length: count }, (_, label) => label));
-  const [lost, doubled]: [string[], string[]] = [[], []];
-  await lastingProblem(async () => {
-    const completions: Promise<unknown>[] = [];
-    for await (const job of client.activateJobs<{ label: number; paid: number }>({ type: WAITER, lease: '5m', max: 500 })) {
-      const { label, paid } = job.variables;
-      if (!open.delete(label)) doubled.push(`waiter ${label} has a second job`);
-      if (paid !== label) lost.push(`waiter ${label} has the message ${paid}`);
-      completions.push(client.completeJob({ jobKey: job.key }));
-    }
-    await Promise.all(completions);
-    return open.size === 0 ? undefined : 'jobs are missing';
-  });
-  return { lost: [...lost, ...[...open].map((label) => `waiter ${label} lacks its message or its timer`)], doubled };
-}
-
-async function historyOf(client: Client): Promise<readonly HistoryRow[]> {
-  const rows: HistoryRow[] = [];
-  for await (const row of client.instances.search({ filter: { processDefinitionId: WAITER }, pageSize: 5_000 })) rows.push(row);
-  return rows;
 }
 
 /** Half of the handlers end after the move, and the others when the source is removed and dead. */

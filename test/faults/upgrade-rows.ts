@@ -12,6 +12,8 @@ import { nextLeader, nextPartition, type Row, type Running, THREE } from './row.
 const WAIT_MS_MAX = 30_000;
 const PAGE_ITEMS = 1_000;
 
+export const NO_OLDER_BUILD = 'no release has a feature level, so name a commit with --from';
+
 /**
  * Resolves with the program of a built folder or of a commit, which is built if necessary. Without `from`: of the last
  * release that has a feature level; undefined if there is none.

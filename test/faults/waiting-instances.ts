@@ -2,7 +2,8 @@
 import { type Client, MillraceError } from '@millrace/client';
 import { file, message, path, referring, serviceTask, tag, timer } from '../../broker/src/core/model/testing/bpmn-xml.ts';
 import type { TestFleet } from './fleet.ts';
-import { until } from './fleet-row.ts';
+import { lastingProblem, until } from './fleet-row.ts';
+import type { HistoryRow } from './moved-history.ts';
 
 const CREATED_AT_ONCE = 500;
 
@@ -57,4 +58,28 @@ export async function createWaiting(
 /** The message for which an instance waits. */
 export function messageFor(label: number) {
   return { name: WAITER, correlationKey: String(label), timeToLive: '24h', variables: { paid: label } } as const;
+}
+
+/** An instance has its job only after both its message and its timer. */
+export async function completeAll(client: Client, count: number): Promise<{ lost: string[]; doubled: string[] }> {
+  const open = new Set(Array.from({ length: count }, (_, label) => label));
+  const [lost, doubled]: [string[], string[]] = [[], []];
+  await lastingProblem(async () => {
+    const completions: Promise<unknown>[] = [];
+    for await (const job of client.activateJobs<{ label: number; paid: number }>({ type: WAITER, lease: '5m', max: 500 })) {
+      const { label, paid } = job.variables;
+      if (!open.delete(label)) doubled.push(`waiter ${label} has a second job`);
+      if (paid !== label) lost.push(`waiter ${label} has the message ${paid}`);
+      completions.push(client.completeJob({ jobKey: job.key }));
+    }
+    await Promise.all(completions);
+    return open.size === 0 ? undefined : 'jobs are missing';
+  });
+  return { lost: [...lost, ...[...open].map((label) => `waiter ${label} lacks its message or its timer`)], doubled };
+}
+
+export async function historyOf(client: Client): Promise<readonly HistoryRow[]> {
+  const rows: HistoryRow[] = [];
+  for await (const row of client.instances.search({ filter: { processDefinitionId: WAITER }, pageSize: 5_000 })) rows.push(row);
+  return rows;
 }
