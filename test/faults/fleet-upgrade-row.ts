@@ -127,7 +127,11 @@ async function finalize(cluster: TestCluster): Promise<void> {
 
 async function stateOf(cluster: TestCluster): ReturnType<Client['clusterState']> {
   const client = cluster.connect();
-  return await client.clusterState().finally(() => client.close());
+  try {
+    return await client.clusterState();
+  } finally {
+    await client.close();
+  }
 }
 
 async function endWaiting(client: Client, keys: readonly string[]): Promise<{ lost: string[]; doubled: string[] }> {

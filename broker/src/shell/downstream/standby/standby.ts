@@ -140,25 +140,24 @@ export class Standby {
   }
 
   /** Without a promotion, it resolves with whether the archive has more. */
-  async #step({ mode, ignoresMoves, ignoresClone }: Partial<Order>): Promise<Promoted | boolean> {
+  async #step(order: Partial<Order>): Promise<Promoted | boolean> {
+    const { mode } = order;
     const copy = (this.#copy ??= await ClusterCopy.load(this.#parts).catch((error: unknown) => {
       throw mode === 'as-is' ? new RestoreError(NO_COPY) : error;
     }));
     const { timeline, successor, plan } = copy.record;
     if (plan !== undefined) return copy.promote(plan);
     await copy.apply();
-    if (mode === 'as-is' && !ignoresClone) this.#checkUndisputed();
-    if (mode === 'as-is' && !ignoresMoves) checkAlone(copy);
-    if (mode === 'as-is') return this.#finish(copy, { state: 'promoted', attempt: 1, isPlanned: false, successor });
+    if (mode === 'as-is') return this.#promoteAsIs(copy, order);
     if (mode === undefined && (await this.#pace.isStillIdle(copy))) return false;
     const last = await getPromotion(this.#archive, timeline);
     if (last?.state === 'promoted') return last.successor === successor ? this.#takeOver(copy, last) : this.#giveWay(copy, last, mode);
     const isOwn = last?.successor === successor;
     // This standby was killed during a planned promotion, or could not call it off.
     if (last?.state === 'requested' && isOwn) await putPromotion(this.#archive, timeline, { ...last, state: 'canceled' });
-    if (mode !== undefined || this.#parts.platform.clock.monotonicMs() >= this.#disputeLookAtMs) await this.#lookForDispute(timeline);
+    await this.#lookForDispute(timeline, order);
     if (mode === undefined) return this.#round(copy);
-    if (!ignoresClone) this.#checkUndisputed();
+    this.#checkUndisputed(order);
     if (last?.state === 'requested' && !isOwn)
       throw new RestoreError("another standby is being promoted. If it is gone, run 'millrace admin promote --cancel ARCHIVE' first");
     await this.#catchUp(copy);
@@ -169,7 +168,14 @@ export class Standby {
     return this.#takeOver(copy, { ...attempt, state: 'promoted' });
   }
 
-  async #lookForDispute(timeline: string): Promise<void> {
+  #promoteAsIs(copy: ClusterCopy, order: Partial<Order>): Promise<Promoted> {
+    this.#checkUndisputed(order);
+    if (!order.ignoresMoves) checkAlone(copy);
+    return this.#finish(copy, { state: 'promoted', attempt: 1, isPlanned: false, successor: copy.record.successor });
+  }
+
+  async #lookForDispute(timeline: string, { mode }: Partial<Order>): Promise<void> {
+    if (mode === undefined && this.#parts.platform.clock.monotonicMs() < this.#disputeLookAtMs) return;
     const found = await readDispute(this.#archive, timeline);
     const dispute = found
       ? `${found.cause}, and the standby follows it. For the latest safe time, use 'millrace restore --to ${timeText(found.sharedMs)}' without --follow. To promote what the archive has, add --ignore-clone. ${found.dismissal}`
@@ -178,8 +184,8 @@ export class Standby {
     [this.#dispute, this.#disputeLookAtMs] = [dispute, this.#parts.platform.clock.monotonicMs() + DISPUTE_LOOK_MS];
   }
 
-  #checkUndisputed(): void {
-    if (this.#dispute !== '') throw new RestoreError(this.#dispute);
+  #checkUndisputed({ ignoresClone }: Partial<Order>): void {
+    if (this.#dispute !== '' && !ignoresClone) throw new RestoreError(this.#dispute);
   }
 
   async #round(copy: ClusterCopy): Promise<boolean> {
