@@ -6,7 +6,8 @@ import { errorOfRepeat } from './repeated-items.ts';
 
 function gatewayWith(item: object | undefined): GatewayContext {
   const partition = { number: 1, refreshStatus: () => Promise.resolve(), status: () => ({ processedPosition: 7 }) };
-  return { router: { ofKey: () => partition }, readModel: () => ({ get: () => Promise.resolve({ item }) }) } as unknown as GatewayContext;
+  const readModel = () => ({ get: () => Promise.resolve({ item }) });
+  return { cluster: { clusterId: 0 }, router: { ofKey: () => partition }, readModel } as unknown as GatewayContext;
 }
 
 test.each([
@@ -20,4 +21,11 @@ test.each([
 ] as const)('%s of %j has the error %s', async (type, item, error) => {
   const call = { gateway: gatewayWith(item), plan: { targetProcessDefinitionKey: '2' } };
   expect(await errorOfRepeat(type, 1n, { code: status.NOT_FOUND, problem: 'not found' }, call)).toMatch(error);
+});
+
+test('the history of this cluster does not judge an instance of another one', async () => {
+  const call = { gateway: gatewayWith({ state: 'TERMINATED' }), plan: {} };
+  const keyOfCluster1 = (65n << 51n) + 1n;
+  const refusal = { code: status.NOT_FOUND, problem: 'not found' };
+  expect(await errorOfRepeat('CANCEL_PROCESS_INSTANCE', keyOfCluster1, refusal, call)).toMatch(/may have been done/);
 });
