@@ -62,7 +62,8 @@ def _of_details(details: bytes) -> Refusal | None:
 
 def _fields(message: bytes, number: int) -> list[bytes]:
     """Read by number: the classes of these messages are in a package that we do not need."""
-    fields = UnknownFieldSet(Empty.FromString(message))
+    unknown = UnknownFieldSet(Empty.FromString(message))
+    fields = (unknown[index] for index in range(len(unknown)))
     return [one.data for one in fields if one.field_number == number and type(one.data) is bytes]
 
 
