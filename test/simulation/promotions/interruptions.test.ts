@@ -112,7 +112,7 @@ test('a proxy learns the address of a promoted home from a cluster that was decl
   await answerOf(fleet.call(FleetService.declareClusterLost, { clusterId: 1 }));
   await scheduler.runFor(5_000);
   first.process.kill();
-  await answerOf(second.standby?.promote('forced') ?? Promise.resolve());
+  await answerOf(Promise.resolve(second.standby?.promote('forced')));
   expect(await listed()).toMatchObject({
     list: { clusters: [{ addresses: [second.process.address] }, { state: ClusterState.CLUSTER_STATE_LOST }] },
     health: [{ reachable: true }, {}],
@@ -126,7 +126,7 @@ test('a cluster that was declared lost becomes active by its promotion alone', a
   await answerOf(fleet.call(FleetService.forceHome, { clusterId: 1 }));
   const lost = await answerOf(fleet.call(FleetService.declareClusterLost, { clusterId: 0 }));
   expect(lost).toMatchObject({ list: { clusters: [{ state: ClusterState.CLUSTER_STATE_LOST }, {}] } });
-  await answerOf(second.standby?.promote('forced') ?? Promise.resolve());
+  await answerOf(Promise.resolve(second.standby?.promote('forced')));
   expect(await listed()).toMatchObject({
     list: { clusters: [{ addresses: [second.process.address], state: ClusterState.CLUSTER_STATE_ACTIVE }, {}] },
     health: [{ reachable: true }, { reachable: true }],

@@ -57,7 +57,7 @@ test.each([
   const fleet = new ScriptedFleet([{}, {}]);
   fleet.cluster(id).kill();
   await fleet.scheduler.runFor(2_000);
-  const answer = submitCommand(suspendJobType, SuspendJobTypeRequest.create({ type: 'work' }), fleet.context);
+  const answer = submitCommand(suspendJobType, SuspendJobTypeRequest.create({ jobType: 'work' }), fleet.context);
   await fleet.scheduler.runFor(100);
   expect(await answer).toMatchObject({ code: status.UNAVAILABLE, problem: expect.stringMatching(remark) });
 });
