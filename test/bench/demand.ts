@@ -3,8 +3,8 @@
  * The partitions know only jobs, so `cpuMicros` is the time of dispatch and scheduler for one job, without the engine's.
  *
  * - `polls`: a worker polls partitions with a backlog, each time through a `SharedDemand` or through a `CreditPool` of one member.
- * - `clusters`: four workers use a near and a far cluster through the proxy's scheduler (`fleet`), or through that of a broker
- *   with each cluster as a source (`sources`).
+ * - `clusters`: four workers use a near and a far cluster through the proxy's shared pool (`fleet`), or each through its own
+ *   scheduler with each cluster as a source (`sources`).
  *
  * Flags: `--only polls,clusters`, `--rounds 9`, `--seconds 10` (simulated).
  */

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { status } from '../../../../core/protocol/status.ts';
 import { clusterOfKey } from '../foreign/foreign-keys.ts';
-import { ANSWER_TIMEOUT_MS, ANSWER_TIMEOUT_MS_MAX } from './cluster-lane.ts';
+import { ANSWER_TIMEOUT_MS, ANSWER_TIMEOUT_MS_MAX } from './cluster-target.ts';
 import { openJobFleet } from './job-fleet.suite.ts';
 
 type Fleet = ReturnType<typeof openJobFleet>;
@@ -66,6 +66,17 @@ test('a trickle in a near cluster does not starve a far backlog', async () => {
     await fleet.run(150);
   }
   expect(count(origins, 1)).toBeGreaterThan(0.3 * origins.length);
+});
+
+test('a job does not wait for a credit that is reserved at a far cluster', async () => {
+  const { cluster, poll, settle, run } = openJobFleet(2);
+  cluster(1).latencyMs = 100;
+  cluster(1).add(1);
+  await settle(poll(1, { waitMs: 10_000 }));
+  const second = poll(1, { waitMs: 10_000 });
+  await run(5);
+  cluster(0).add(1);
+  expect(await settle(second)).toMatchObject({ jobs: [{}], tookMs: expect.toSatisfy((ms) => ms < 15) });
 });
 
 test('a far cluster does not slow down a near one', async () => {

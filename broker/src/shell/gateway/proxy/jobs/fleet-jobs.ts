@@ -5,7 +5,8 @@ import type { Cancel } from '../../../platform/timers.ts';
 import type { JobDetails, JobSource, JobSources, SourceSubscription } from '../../service/jobs/job-source.ts';
 import type { Clusters, ProxiedCluster } from '../clusters.ts';
 import type { ClusterJobs, RelayedJob } from './cluster-jobs.ts';
-import { DemandKind, type DemandParts } from './demand-kind.ts';
+import type { DemandParts } from './cluster-target.ts';
+import { DemandKind } from './demand-kind.ts';
 import { encodedJobKey } from './encoded-job-key.ts';
 import { Feeds } from './feeds.ts';
 

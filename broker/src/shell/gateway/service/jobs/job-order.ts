@@ -6,7 +6,7 @@
 import type { JobDemand, JobRun } from '../../../partition/replica/partition.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import type { Timers } from '../../../platform/timers.ts';
-import type { JobOrder, JobSelection, JobSource } from './job-source.ts';
+import type { JobOrder, JobSelection, JobSource, JobTarget } from './job-source.ts';
 
 /** Shortest time between two looks at the queues of one job type, in milliseconds. */
 const LOOK_MS = 50;
@@ -62,7 +62,7 @@ class QueueOrder implements JobOrder {
   readonly #parts: OrderParts;
   readonly #tenantId: string;
   readonly #type: string;
-  readonly #fronts = new Map<JobSource, Front>();
+  readonly #fronts = new Map<JobTarget, Front>();
   #lookedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: OrderParts, tenantId: string, type: string) {
@@ -71,8 +71,8 @@ class QueueOrder implements JobOrder {
     this.#type = type;
   }
 
-  get next(): JobSource | undefined {
-    let next: JobSource | undefined;
+  get next(): JobTarget | undefined {
+    let next: JobTarget | undefined;
     let best: Front['runs'][number] | undefined;
     for (const [source, { runs, tells }] of this.#fronts) {
       if (!tells) return undefined;
@@ -84,14 +84,14 @@ class QueueOrder implements JobOrder {
     return next;
   }
 
-  claim(source: JobSource): void {
+  claim(source: JobTarget): void {
     const front = this.#fronts.get(source);
     if (front === undefined) return;
     dropJobs(front, 1);
     if (front.claimedSinceAsked !== undefined) front.claimedSinceAsked++;
   }
 
-  missed(source: JobSource, why: 'empty' | 'silent'): void {
+  missed(source: JobTarget, why: 'empty' | 'silent'): void {
     const front = this.#fronts.get(source);
     if (front === undefined) return;
     front.runs = [];

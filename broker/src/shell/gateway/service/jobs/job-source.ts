@@ -29,9 +29,31 @@ export interface SourceSubscription<Job = LeasedJob> extends JobSelection {
   refused?: ((refusal: Refusal) => void) | undefined;
 }
 
-/** Each job that `deliver` accepts must end in {@link passedOn} or {@link giveBack}. */
-export interface JobSource<Job = LeasedJob> {
+/** How a target responds that may be far away or down. */
+export interface Reach {
+  /** False: it gets no further credits. */
+  readonly isUsable: boolean;
+  /** How long credits stay reserved for it without an answer, ms. */
+  readonly timeoutMs: number;
+  /** Whether its offer stays until an answer has come, even if no credit is left. */
+  readonly isAwaited: boolean;
+  /** Whether its offer has brought jobs, or still may. */
+  readonly mayHaveJobs: boolean;
+}
+
+/** Where a scheduler spends credits: a partition, a cluster, or a whole fleet. */
+export interface JobTarget<Job = LeasedJob> {
+  readonly reach?: Reach;
   openDemand(subscription: SourceSubscription<Job>): JobDemand;
+  /**
+   * The jobs did not reach their worker. Their retries stay as they are. Resolves when it is done or has failed. `isDropped`: they
+   * were sent, and the worker has vanished. One of them may have killed it, so the rules of fenced attempts count a lost lease.
+   */
+  giveBack(jobs: readonly Job[], isDropped?: boolean): Promise<void>;
+}
+
+/** Each job that `deliver` accepts must end in {@link passedOn} or {@link giveBack}. */
+export interface JobSource<Job = LeasedJob> extends JobTarget<Job> {
   /** See `Partition.nextJobs`. */
   nextJobs?(tenantId: string, type: string): Promise<readonly JobRun[] | undefined>;
   keyOf(job: Job): bigint;
@@ -40,21 +62,16 @@ export interface JobSource<Job = LeasedJob> {
   detailsOf(job: Job): JobDetails;
   /** The jobs have reached their worker, as far as its protocol can tell. They stay leased if this gateway dies. */
   passedOn(jobs: readonly Job[]): void;
-  /**
-   * The jobs did not reach their worker. Their retries stay as they are. Resolves when it is done or has failed. `isDropped`: they
-   * were sent, and the worker has vanished. One of them may have killed it, so the rules of fenced attempts count a lost lease.
-   */
-  giveBack(jobs: readonly Job[], isDropped?: boolean): Promise<void>;
 }
 
 /** The order of the waiting jobs of one selection over all sources, as far as it is known. */
 export interface JobOrder {
   /** The source of the next job. Undefined if none is known, or if a source does not tell: it would never get a turn. */
-  readonly next: JobSource | undefined;
+  readonly next: JobTarget | undefined;
   /** A worker will ask this source for one more job. */
-  claim(source: JobSource): void;
+  claim(source: JobTarget): void;
   /** The source had fewer jobs than were claimed, or did not answer in time. */
-  missed(source: JobSource, why: 'empty' | 'silent'): void;
+  missed(source: JobTarget, why: 'empty' | 'silent'): void;
   /** Asks the sources what waits there, unless that was done a moment ago. Call it when there may be more jobs than credits. */
   look(): void;
   /** Resolves when the source has served the credits of a demand, or has {@link missed}. */
@@ -62,12 +79,12 @@ export interface JobOrder {
 }
 
 /** The sources of a gateway. More can be added at any time. */
-export interface JobSources {
-  readonly all: readonly JobSource[];
+export interface JobSources<Source = JobSource> {
+  readonly all: readonly Source[];
   /** Says which source has the next job of a selection. Undefined: all sources are treated alike. */
   orderOf?(selection: JobSelection): JobOrder | undefined;
   /** Returns a function that removes the listener. */
-  onAdded(listener: (source: JobSource) => void): () => void;
+  onAdded(listener: (source: Source) => void): () => void;
 }
 
 /** Most credits of one subscription. */

@@ -3,15 +3,15 @@
  * it.
  */
 import type { JobDemand } from '../../../partition/replica/partition.ts';
-import type { JobOrder, JobSelection, JobSource, JobSources, LeasedJob, SourceSubscription } from './job-source.ts';
+import type { JobOrder, JobSelection, JobSource, JobSources, JobTarget, LeasedJob, SourceSubscription } from './job-source.ts';
 
 /** What a worker requests, from any source. */
-export interface SharedSubscription extends JobSelection, Pick<SourceSubscription, 'refused'> {
+export interface SharedSubscription<Source = JobSource> extends JobSelection, Pick<SourceSubscription, 'refused'> {
   /**
    * Receives jobs of one source, oldest first, and never more than there are credits. Returns
    * false to give all of them back.
    */
-  deliver(source: JobSource, jobs: readonly LeasedJob[], truncated: boolean): boolean;
+  deliver(source: Source, jobs: readonly LeasedJob[], truncated: boolean): boolean;
 }
 
 /** The demand at one source. Undefined while nothing is requested there. */
@@ -128,7 +128,7 @@ export class SharedDemand {
 
   /** Spends all credits on the next jobs. Returns false if too few are known for that. */
   #askForNext(order: JobOrder): boolean {
-    const claims = new Map<JobSource, number>();
+    const claims = new Map<JobTarget, number>();
     for (let left = this.#credits; left > 0; left--) {
       const source = order.next;
       if (source === undefined) return false;

@@ -1,15 +1,14 @@
 /**
- * Spends the credits of one job stream on whichever of its job types has jobs, on any partition. A
- * type without jobs ties up no credit.
+ * Spends the credits of one worker on whichever of its job types has jobs, at any target. A type without jobs ties up no credit.
+ * In a broker, the worker is a job stream and the targets are partitions. A proxy also has a pool whose targets are clusters.
  */
 
-import type { Timers } from '../../../../platform/timers.ts';
+import type { Cancel, Timers } from '../../../../platform/timers.ts';
 import { RESERVATION_MS } from '../job-order.ts';
-import type { JobSources } from '../job-source.ts';
-import { SchedulerLoop } from '../scheduler-loop.ts';
+import type { JobSource, JobSources, JobTarget } from '../job-source.ts';
 import type { SharedSubscription } from '../shared-demand.ts';
 import { ComingCredits } from './coming-credits.ts';
-import type { Lane } from './lane.ts';
+import type { Lane, LaneHost } from './lane.ts';
 import { Member, type Membership } from './member.ts';
 
 /**
@@ -17,8 +16,6 @@ import { Member, type Membership } from './member.ts';
  * nothing is activated twice. A slow one leaves the jobs to other workers.
  */
 export const LINGER_MS = 20;
-/** With slow disks or networks both waits grow to so many activations, which is less than giving a job back costs. */
-const WAIT_ACTIVATIONS = 3;
 /** Parked jobs wait so many times as long while credits are on their way: the worker is about to take them. */
 const FLOWING_FACTOR = 3;
 /** Longest time that counts for one activation, ms. */
@@ -27,24 +24,51 @@ const ACTIVATION_MS_MAX = 500;
 const SMOOTHING = 0.25;
 /** After this wait behind higher priorities a subscription gets one job, ms. */
 export const LOW_PRIORITY_WAIT_MS_MAX = 10_000;
-/** A lane that brought a job within this time is offered a full part of the credits, ms. */
-const RECENT_MS = 1_000;
 /** Time between two passes that also look at idle members, ms for each member. */
 const SURVEY_MS_PER_MEMBER = 0.1;
 
-export interface CreditPoolParts {
-  readonly sources: JobSources;
-  readonly timers: Timers;
-  nowMs(): number;
+/** What depends on the distance of the targets. */
+export interface PoolTuning extends Pick<LaneHost, 'backlog'> {
+  readonly lingerMs: number;
+  /** How long offers wait for a credit if they have brought nothing for as long, ms. */
+  readonly idleLingerMs: number;
+  /** With slow disks or networks the waits grow to so many activations, which is less than giving a job back costs. */
+  readonly waitActivations: number;
+  /** A lane that brought a job within this time is offered a full part of the credits, and the others one, ms. */
+  readonly recentMs: number;
+  /** A standing offer is filled up when this part of it is left, or less. */
+  readonly refillAt: number;
+  /** Whether a parked job takes a reserved credit at once. */
+  readonly isParkedFirst: boolean;
 }
 
-/** The pool of one stream. The jobs that it sends never weigh more than the credits that it was given. */
-export class CreditPool {
-  readonly #parts: CreditPoolParts;
-  readonly #loop: SchedulerLoop;
-  readonly #members = new Set<Member>();
+const PARTITIONS: PoolTuning = {
+  lingerMs: LINGER_MS,
+  idleLingerMs: 0,
+  waitActivations: 3,
+  recentMs: 1_000,
+  refillAt: 1,
+  isParkedFirst: false,
+  backlog: 'likely',
+};
+
+export interface CreditPoolParts<Source = JobSource> {
+  readonly sources: JobSources<Source>;
+  readonly timers: Timers;
+  /** Default: that for partitions. */
+  readonly tuning?: PoolTuning;
+  nowMs(): number;
+  /** Called after each pass. True asks for another after {@link LINGER_MS} at the latest. */
+  passed?(nowMs: number): boolean;
+}
+
+/** The jobs that a pool sends never weigh more than the credits that it was given. */
+export class CreditPool<Source extends JobTarget = JobSource> {
+  readonly #parts: CreditPoolParts<Source>;
+  readonly #tuning: PoolTuning;
+  readonly #members = new Set<Member<Source>>();
   /** The members that a pass looks at. A worker may have hundreds of job types, most of them idle. */
-  readonly #busy = new Set<Member>();
+  readonly #busy = new Set<Member<Source>>();
   readonly #stopListening: () => void;
   /** By priority, the pass of the member that was served last. One that was idle goes on from there. */
   readonly #passes = new Map<number, number>();
@@ -55,24 +79,16 @@ export class CreditPool {
   #activationMs = 0;
   #sentAtMs = Number.NEGATIVE_INFINITY;
   #surveyedAtMs = Number.NEGATIVE_INFINITY;
-  /** Lanes that had brought a job within {@link RECENT_MS} at the last survey. */
+  /** Lanes that had brought a job within `recentMs` at the last survey. */
   #recentLanes = 0;
+  #isPassDue = false;
+  #cancelSweep: Cancel | undefined;
 
-  constructor(parts: CreditPoolParts) {
+  constructor(parts: CreditPoolParts<Source>) {
     this.#parts = parts;
-    this.#loop = new SchedulerLoop({
-      timers: parts.timers,
-      sweepMs: LINGER_MS,
-      nowMs: parts.nowMs,
-      pass: (nowMs) => this.#pass(nowMs),
-      sweep: (nowMs) => this.#sweep(nowMs),
-      needsSweep: () => this.#needsSweep(),
-    });
+    this.#tuning = parts.tuning ?? PARTITIONS;
     this.#stopListening = parts.sources.onAdded((source) => {
-      for (const member of this.#members) {
-        member.addSource(source);
-        this.#changed(member);
-      }
+      for (const member of this.#members) member.setSources([...member.lanes.map((lane) => lane.source), source]);
     });
   }
 
@@ -81,28 +97,34 @@ export class CreditPool {
     return this.#credits;
   }
 
-  join(subscription: SharedSubscription, membership: Membership): Member {
-    const member: Member = new Member(subscription, membership, {
+  join(subscription: SharedSubscription<Source>, membership: Membership): Member<Source> {
+    const member: Member<Source> = new Member(subscription, membership, {
+      backlog: this.#tuning.backlog,
       nowMs: this.#parts.nowMs,
       changed: () => this.#changed(member),
       activated: (tookMs) => {
         this.#activationMs += SMOOTHING * (Math.min(tookMs, ACTIVATION_MS_MAX) - this.#activationMs);
       },
       orderOf: (selection) => this.#parts.sources.orderOf?.(selection),
+      spend: (credits) => void (this.#credits -= credits),
       leave: () => this.#leave(member),
     });
-    for (const source of this.#parts.sources.all) member.addSource(source);
     this.#members.add(member);
-    this.#changed(member);
+    member.setSources(this.#parts.sources.all);
     return member;
   }
 
   request(count: number): void {
     if (count <= 0) return;
-    this.#credits += count;
     this.#coming.arrived(count);
+    this.resize(this.#credits + count);
+  }
+
+  /** Sets the number of unused credits. What has been asked of the targets stays reserved, so that it is not asked for twice. */
+  resize(credits: number): void {
+    this.#credits = credits;
     this.#grantedAtMs = this.#parts.nowMs();
-    this.#loop.schedulePass();
+    this.#schedulePass();
   }
 
   /**
@@ -111,14 +133,13 @@ export class CreditPool {
    */
   outcomesBegun(count: number): void {
     this.#coming.begun(count);
-    if (this.#credits < this.#coming.credits) this.#loop.schedulePass();
+    if (this.#credits < this.#coming.credits) this.#schedulePass();
   }
 
   /** Their results were sent. */
   outcomesEnded(count: number): void {
-    const nowMs = this.#parts.nowMs();
-    this.#coming.ended(count, nowMs);
-    this.#loop.scheduleSweep(nowMs);
+    this.#coming.ended(count, this.#parts.nowMs());
+    this.#scheduleSweep();
   }
 
   /** Removes up to `count` unused credits. Returns their number. */
@@ -127,35 +148,55 @@ export class CreditPool {
     this.#credits -= taken;
     this.#coming.distrust();
     for (const member of this.#members) member.unreserve();
-    this.#loop.schedulePass();
+    this.#schedulePass();
     return taken;
   }
 
   /** Must be called when the stream has ended. The subscriptions close their members themselves. */
   close(): void {
     this.#stopListening();
-    this.#loop.close();
+    this.#cancelSweep?.();
   }
 
-  #changed(member: Member): void {
+  #changed(member: Member<Source>): void {
     if (this.#members.has(member)) this.#busy.add(member);
-    this.#loop.schedulePass();
+    this.#schedulePass();
   }
 
-  #leave(member: Member): void {
+  #leave(member: Member<Source>): void {
     this.#busy.delete(member);
     this.#members.delete(member);
     const { priority } = member.membership;
     if (![...this.#members].some(({ membership }) => membership.priority === priority)) this.#passes.delete(priority);
-    this.#loop.schedulePass();
+    this.#schedulePass();
+  }
+
+  /** Jobs and credits that arrive together are distributed together. */
+  #schedulePass(): void {
+    if (this.#isPassDue) return;
+    this.#isPassDue = true;
+    queueMicrotask(() => this.#pass(this.#parts.nowMs()));
+  }
+
+  /** An idle pool has no timer. */
+  #scheduleSweep(isWanted = false): void {
+    if (this.#cancelSweep !== undefined || !(isWanted || this.#needsSweep())) return;
+    this.#cancelSweep = this.#parts.timers.schedule(LINGER_MS, () => {
+      this.#cancelSweep = undefined;
+      this.#sweep(this.#parts.nowMs());
+      this.#schedulePass();
+    });
   }
 
   #pass(nowMs: number): void {
+    this.#isPassDue = false;
     if (nowMs - this.#surveyedAtMs >= SURVEY_MS_PER_MEMBER * this.#members.size) this.#survey(nowMs);
     this.#reserve(nowMs);
     this.#send(nowMs);
+    if (this.#tuning.isParkedFirst) this.#sendParked(this.#busy, nowMs);
     this.#offer(nowMs);
     for (const member of this.#busy) if (member.isIdle) this.#busy.delete(member);
+    this.#scheduleSweep(this.#parts.passed?.(nowMs));
   }
 
   /** Includes idle members in this pass, so that their standing offers follow the free credits. */
@@ -164,14 +205,18 @@ export class CreditPool {
     this.#recentLanes = 0;
     for (const member of this.#members) {
       this.#busy.add(member);
-      for (const lane of member.lanes) if (isRecent(lane, nowMs)) this.#recentLanes++;
+      for (const lane of member.lanes) if (this.#isRecent(lane, nowMs) && lane.isUsable) this.#recentLanes++;
     }
+  }
+
+  #isRecent(lane: Lane, nowMs: number): boolean {
+    return nowMs - lane.deliveredAtMs <= this.#tuning.recentMs;
   }
 
   /** Sets the free credits aside for the members that have jobs, or probably have. */
   #reserve(nowMs: number): void {
     let free = this.#credits + this.#coming.credits;
-    const wanting: Member[] = [];
+    const wanting: Member<Source>[] = [];
     for (const member of this.#busy) {
       const { reserved, membership } = member;
       free -= reserved * membership.weight;
@@ -199,9 +244,7 @@ export class CreditPool {
     for (const member of this.#busy) {
       const jobs = member.send(Math.floor(this.#credits / member.membership.weight));
       if (jobs === 0) continue;
-      const { priority, weight } = member.membership;
-      this.#credits -= jobs * weight;
-      this.#passes.set(priority, member.pass + (jobs - 1) * member.stride);
+      this.#passes.set(member.membership.priority, member.pass + (jobs - 1) * member.stride);
       member.pass += jobs * member.stride;
       member.waitingSinceMs = nowMs;
       this.#sentAtMs = nowMs;
@@ -216,8 +259,10 @@ export class CreditPool {
       if (allowance === 0) continue;
       const part = Math.min(allowance, Math.ceil(credits / membership.weight / Math.max(1, this.#recentLanes)));
       for (const lane of lanes) {
+        const standing = this.#isRecent(lane, nowMs) ? part : 1;
         if (lane.lacking > 0) lane.requestReserved();
-        else if (lane.backlog === 'none' && !lane.hasUncovered && !hasOlderJobs) lane.offer(isRecent(lane, nowMs) ? part : 1);
+        else if (lane.backlog !== 'none' || lane.hasUncovered || hasOlderJobs) continue;
+        else if (lane.openCredits <= this.#tuning.refillAt * standing && lane.isUsable) lane.offer(standing);
       }
     }
   }
@@ -243,8 +288,14 @@ export class CreditPool {
     );
     if (due.length === 0) return;
     for (const member of members) member.unreserve();
+    due.sort((one, other) => (comesFirst(one, other, nowMs) ? -1 : 1));
+    this.#sendParked(due, nowMs);
+  }
+
+  /** Spends the unused credits on parked jobs, whatever they are reserved for. */
+  #sendParked(members: Iterable<Member<Source>>, nowMs: number): void {
     let free = this.#credits;
-    for (const member of due.sort((one, other) => (comesFirst(one, other, nowMs) ? -1 : 1))) {
+    for (const member of members) {
       const { weight } = member.membership;
       for (let lane = member.nextLane(); lane?.hasUncovered === true && weight <= free; lane = member.nextLane()) {
         member.reserve(lane);
@@ -256,19 +307,21 @@ export class CreditPool {
 
   /** Frees what has waited too long, and withdraws the offers of a worker that has no room. */
   #sweep(nowMs: number): void {
-    const slowMs = WAIT_ACTIVATIONS * this.#activationMs;
-    const lingerMs = Math.max(LINGER_MS, slowMs);
+    const slowMs = this.#tuning.waitActivations * this.#activationMs;
+    const lingerMs = Math.max(this.#tuning.lingerMs, slowMs);
     const parkMs = this.#coming.credits > 0 ? FLOWING_FACTOR * lingerMs : lingerMs;
     const reservationMs = Math.max(RESERVATION_MS, slowMs);
     if (this.#coming.expire(nowMs - reservationMs)) for (const member of this.#members) member.unreserve();
     this.#survey(nowMs);
     this.#preferParked(nowMs, parkMs);
-    const isFull = this.#credits + this.#coming.credits === 0 && nowMs - this.#grantedAtMs >= lingerMs;
+    const { idleLingerMs } = this.#tuning;
+    const offerMs = Math.max(lingerMs, this.#grantedAtMs - this.#sentAtMs >= idleLingerMs ? idleLingerMs : 0);
+    const isFull = this.#credits + this.#coming.credits === 0 && nowMs - this.#grantedAtMs >= offerMs;
     const lowest = Math.min(...[...this.#members].map(({ membership }) => membership.priority));
     for (const { lanes, allowance, membership } of this.#members) {
       for (const lane of lanes) {
         lane.expire(nowMs, parkMs, reservationMs);
-        if (!lane.isOpen || !(isFull || allowance === 0)) continue;
+        if (!lane.isOpen || !(isFull || allowance === 0) || lane.source.reach?.isAwaited === true) continue;
         void lane.withdraw();
         // Jobs may come unseen from now on, and must be looked for before lower priorities are served.
         if (lane.backlog === 'none' && membership.priority > lowest) lane.backlog = 'likely';
@@ -277,12 +330,8 @@ export class CreditPool {
   }
 }
 
-function isRecent(lane: Lane, nowMs: number): boolean {
-  return nowMs - lane.deliveredAtMs < RECENT_MS;
-}
-
-function comesFirst(one: Member, other: Member, nowMs: number): boolean {
-  const isOverdue = ({ waitingSinceMs = nowMs, reserved }: Member): boolean =>
+function comesFirst<Source extends JobTarget>(one: Member<Source>, other: Member<Source>, nowMs: number): boolean {
+  const isOverdue = ({ waitingSinceMs = nowMs, reserved }: Member<Source>): boolean =>
     nowMs - waitingSinceMs >= LOW_PRIORITY_WAIT_MS_MAX && reserved === 0;
   if (isOverdue(one) !== isOverdue(other)) return isOverdue(one);
   if (one.membership.priority !== other.membership.priority) return one.membership.priority > other.membership.priority;

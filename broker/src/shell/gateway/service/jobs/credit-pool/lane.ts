@@ -1,10 +1,10 @@
-/** The demand of one pooled subscription at one partition, and what is known about its backlog. */
+/** The demand of one pooled subscription at one target, and what is known about its backlog. */
 import type { JobDemand } from '../../../../partition/replica/partition.ts';
-import type { JobSelection, JobSource, LeasedJob } from '../job-source.ts';
-import { ParkedJobs } from '../parked-jobs.ts';
+import type { JobSelection, JobTarget, LeasedJob } from '../job-source.ts';
+import { ParkedJobs } from './parked-jobs.ts';
 
 /**
- * What is known about the jobs that wait at the partition.
+ * What is known about the jobs that wait at the target.
  * - `none`: the last offer was not used up.
  * - `likely`: the last offer was used up, or there was none yet.
  * - `certain`: jobs were given back.
@@ -16,6 +16,8 @@ export type ProbeResult = 'all' | 'some' | 'empty' | 'silent';
 
 /** What a lane needs of its pool. */
 export interface LaneHost {
+  /** What is assumed of a target that has not been asked. */
+  readonly backlog: Backlog;
   nowMs(): number;
   /** Jobs have arrived, or reserved credits have come free. */
   changed(): void;
@@ -23,7 +25,7 @@ export interface LaneHost {
   activated(tookMs: number): void;
 }
 
-/** The question whether the partition has jobs for all reserved credits. */
+/** The question whether the target has jobs for all reserved credits. */
 interface Probe {
   readonly startedMs: number;
   missing: number;
@@ -33,8 +35,8 @@ interface Probe {
  * A lane with a backlog gets credits reserved before it asks for jobs. One without a backlog keeps a
  * standing offer that reserves nothing; jobs that it brings are parked until they get credits.
  */
-export class Lane {
-  readonly source: JobSource;
+export class Lane<Source extends JobTarget = JobTarget> {
+  readonly source: Source;
   readonly #selection: JobSelection;
   readonly #host: LaneHost;
   readonly #probed: (result: ProbeResult) => void;
@@ -43,17 +45,30 @@ export class Lane {
   #probe: Probe | undefined;
   /** When jobs were asked for that have neither come nor been denied. */
   #askedAtMs: number | undefined;
-  backlog: Backlog = 'likely';
+  backlog: Backlog;
   /** Jobs for which credits are set aside. */
   reserved = 0;
   deliveredAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(source: JobSource, selection: JobSelection, host: LaneHost, probed: (result: ProbeResult) => void) {
+  constructor(source: Source, selection: JobSelection, host: LaneHost, probed: (result: ProbeResult) => void) {
     this.#probed = probed;
     this.source = source;
     this.#selection = selection;
     this.#host = host;
+    this.backlog = host.backlog;
     this.#parked = new ParkedJobs(selection.timeoutMs);
+  }
+
+  get isUsable(): boolean {
+    return this.source.reach?.isUsable ?? true;
+  }
+
+  get hasParked(): boolean {
+    return this.#parked.count > 0;
+  }
+
+  get openCredits(): number {
+    return this.#demand?.openCredits ?? 0;
   }
 
   /** Whether jobs are parked for which no credit is reserved. */
@@ -68,7 +83,7 @@ export class Lane {
 
   /** Whether it holds jobs or credits that {@link expire} may have to free. */
   get isPending(): boolean {
-    return this.#parked.count > 0 || this.reserved > 0;
+    return this.hasParked || this.reserved > 0;
   }
 
   /** When the oldest parked job arrived. Infinity without one. */
@@ -83,7 +98,7 @@ export class Lane {
 
   /** Whether it only waits for jobs, with a standing offer. */
   get isIdle(): boolean {
-    return this.backlog === 'none' && !this.isPending && (this.#demand?.openCredits ?? 0) > 0;
+    return this.backlog === 'none' && !this.isPending && this.openCredits > 0;
   }
 
   get isOpen(): boolean {
@@ -112,7 +127,7 @@ export class Lane {
     demand.firstDelivery().then(answered, () => answered(false));
   }
 
-  /** Lets the partition send at least so many jobs. An offer can only grow. */
+  /** Lets the target send at least so many jobs. An offer can only grow. */
   offer(jobs: number): JobDemand {
     this.#demand ??= this.source.openDemand({ ...this.#selection, deliver: (arrived) => this.#park(arrived) });
     const missing = jobs - this.#demand.openCredits;
@@ -128,21 +143,35 @@ export class Lane {
   /** Gives back jobs that have been parked, and frees credits that have been reserved, for so long. */
   expire(nowMs: number, lingerMs: number, reservationMs: number): void {
     if (this.isDue(nowMs, lingerMs)) void this.withdraw();
-    else if (this.#probe !== undefined && nowMs - this.#probe.startedMs >= reservationMs) this.#endProbe('silent');
+    else if (this.#probe !== undefined && nowMs - this.#probe.startedMs >= (this.source.reach?.timeoutMs ?? reservationMs))
+      this.#endProbe('silent');
   }
 
   /** Ends the offer and gives parked jobs back. Resolves when no activation is under way. */
   async withdraw(): Promise<void> {
+    // Without this, a near target with a trickle of jobs could always be quicker than a far one with a backlog.
+    if (this.backlog === 'none' && this.source.reach?.mayHaveJobs === true) this.backlog = 'likely';
+    if (this.hasParked) {
+      this.backlog = 'certain';
+      void this.source.giveBack(this.#parked.take(this.#parked.count));
+    }
+    await this.#endOffer();
+  }
+
+  /** Forgets the offer of a target that has failed. Parked jobs stay. */
+  reset(): void {
+    this.backlog = this.#host.backlog;
+    void this.#endOffer();
+    this.#host.changed();
+  }
+
+  #endOffer(): Promise<void> | undefined {
     const demand = this.#demand;
     this.#demand = undefined;
     this.#askedAtMs = undefined;
     this.#probe = undefined;
     this.reserved = 0;
-    if (this.#parked.count > 0) {
-      this.backlog = 'certain';
-      void this.source.giveBack(this.#parked.take(this.#parked.count));
-    }
-    await demand?.close();
+    return demand?.close();
   }
 
   #park(jobs: readonly LeasedJob[]): boolean {
@@ -152,7 +181,7 @@ export class Lane {
     this.#askedAtMs = undefined;
     for (const job of jobs) this.#parked.add(job, this.deliveredAtMs);
     if (this.#probe !== undefined) this.#probe.missing -= jobs.length;
-    // The partition counts the credits that it has not used only after this call.
+    // A partition counts the credits that it has not used only after this call.
     queueMicrotask(() => {
       if (this.#demand?.openCredits === 0) this.backlog = 'likely';
     });

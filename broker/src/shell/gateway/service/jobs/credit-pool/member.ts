@@ -1,5 +1,5 @@
-/** A subscription in a credit pool: its rank, its own limit, and its lane to each partition. */
-import type { JobOrder, JobSelection, JobSource } from '../job-source.ts';
+/** A subscription in a credit pool: its rank, its own limit, and its lane to each target. */
+import type { JobOrder, JobSelection, JobSource, JobTarget } from '../job-source.ts';
 import type { SharedSubscription } from '../shared-demand.ts';
 import { Lane, type LaneHost, type ProbeResult } from './lane.ts';
 
@@ -14,14 +14,16 @@ export interface Membership {
 /** What a member needs of its pool. */
 export interface MemberHost extends LaneHost {
   orderOf(selection: JobSelection): JobOrder | undefined;
+  /** Called before jobs are sent, because their receiver may resize the pool. */
+  spend(credits: number): void;
   leave(): void;
 }
 
 /** To its subscription, a member looks like a `SharedDemand` whose credits are the subscription's limit. */
-export class Member {
+export class Member<Source extends JobTarget = JobSource> {
   readonly membership: Membership;
-  readonly lanes: Lane[] = [];
-  readonly #subscription: SharedSubscription;
+  lanes: readonly Lane<Source>[] = [];
+  readonly #subscription: SharedSubscription<Source>;
   readonly #host: MemberHost;
   /** Credits of the subscription itself. They count only when it is limited. */
   #credits = 0;
@@ -33,7 +35,7 @@ export class Member {
   /** Since when it has had jobs without being sent one. Undefined while it has none. */
   waitingSinceMs: number | undefined;
 
-  constructor(subscription: SharedSubscription, membership: Membership, host: MemberHost) {
+  constructor(subscription: SharedSubscription<Source>, membership: Membership, host: MemberHost) {
     this.#subscription = subscription;
     this.membership = membership;
     this.#host = host;
@@ -72,16 +74,31 @@ export class Member {
     return this.#order?.next !== undefined;
   }
 
-  addSource(source: JobSource): void {
+  /** A source that is left out gets its parked jobs back. */
+  setSources(sources: readonly Source[]): void {
     this.#order ??= this.#host.orderOf(this.#subscription);
+    for (const lane of this.lanes) if (!sources.includes(lane.source)) void lane.withdraw();
+    this.lanes = sources.map((source) => this.lanes.find((lane) => lane.source === source) ?? this.#openLane(source));
+    this.wake();
+  }
+
+  /** Includes it in the next pass of the pool. */
+  wake(): void {
+    this.#host.changed();
+  }
+
+  #openLane(source: Source): Lane<Source> {
     const probed = (result: ProbeResult): void => {
       if (result === 'all') this.#order?.look();
       else if (result !== 'some') this.#order?.missed(source, result);
     };
-    this.lanes.push(new Lane(source, this.#subscription, this.#host, probed));
+    return new Lane(source, this.#subscription, this.#host, probed);
   }
 
-  /** The lane that should get the next credit: that of the oldest parked job, that of the next job, or those with a backlog in turn. */
+  /**
+   * The lane that should get the next credit: that of the oldest parked job, that of the next job, or those with a backlog in turn.
+   * Of these, the one that waits for the fewest jobs is first, so that a far target does not slow down a near one.
+   */
   nextLane(): Lane | undefined {
     const { lanes } = this;
     if (this.reserved >= this.allowance) return undefined;
@@ -90,17 +107,18 @@ export class Member {
     if (parked !== undefined) return parked;
     const source = this.#order?.next;
     if (source !== undefined) return lanes.find((lane) => lane.source === source);
+    let next: Lane | undefined;
     for (let step = 0; step < lanes.length; step++) {
       const lane = lanes[(this.#nextLane + step) % lanes.length] as Lane;
-      if (lane.backlog !== 'none') return lane;
+      if (lane.backlog !== 'none' && lane.lacking < (next?.lacking ?? Number.POSITIVE_INFINITY) && lane.isUsable) next = lane;
     }
-    return undefined;
+    return next;
   }
 
   reserve(lane: Lane): void {
     if (!lane.hasUncovered) this.#order?.claim(lane.source);
     lane.reserved += 1;
-    this.#nextLane = this.lanes.indexOf(lane) + 1;
+    this.#nextLane = (this.lanes as readonly Lane[]).indexOf(lane) + 1;
   }
 
   /** Frees all credits that are set aside for it. */
@@ -116,6 +134,7 @@ export class Member {
       const jobs = lane.takeCovered(jobsMax - sent);
       if (jobs.length === 0) continue;
       sent += jobs.length;
+      this.#host.spend(jobs.length * this.membership.weight);
       if (this.membership.limited) this.#credits -= jobs.length;
       if (!this.#subscription.deliver(lane.source, jobs, false)) void lane.source.giveBack(jobs);
     }

@@ -5,7 +5,7 @@ const LEASE_PART_MAX = 0.1;
 
 export class ParkedJobs<Job> {
   readonly #waitMsMax: number;
-  #entries: { readonly job: Job; readonly sinceMs: number }[] = [];
+  readonly #entries: { readonly job: Job; readonly sinceMs: number }[] = [];
 
   constructor(leaseMs: number) {
     this.#waitMsMax = leaseMs * LEASE_PART_MAX;
@@ -34,9 +34,5 @@ export class ParkedJobs<Job> {
   /** Removes the oldest jobs, at most `count`. */
   take(count: number): Job[] {
     return this.#entries.splice(0, count).map(({ job }) => job);
-  }
-
-  discard(isGone: (job: Job) => boolean): void {
-    if (this.#entries.some(({ job }) => isGone(job))) this.#entries = this.#entries.filter(({ job }) => !isGone(job));
   }
 }

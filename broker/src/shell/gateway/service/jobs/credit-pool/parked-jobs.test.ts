@@ -10,6 +10,6 @@ test.each([
   parked.add('first', 0);
   parked.add('second', 5);
   expect([dueMs - 1, dueMs, dueMs + 5].map((nowMs) => parked.countDue(nowMs, 50))).toEqual([0, 1, 2]);
-  parked.discard((job) => job === 'first');
+  parked.take(1);
   expect([parked.sinceMs(0), parked.take(9), parked.count]).toEqual([5, ['second'], 0]);
 });
