@@ -20,6 +20,9 @@ export interface OwnPlatform extends OnlyRequired<Omit<Platform, 'random' | 'dis
 type LaterField =
   | 'isInherited'
   | 'keepsRate'
+  | 'attempt'
+  | 'backoffFromMs'
+  | 'backoffToMs'
   | 'lostLeases'
   | 'lostLeasesMax'
   | 'rowsOfLevel3'

@@ -6,6 +6,7 @@ import type { Value } from '../../protocol/value-types.ts';
 import { leasedJob, leaseTokenOf } from '../../protocol/values/job.ts';
 import { contextOf, failure } from '../lifecycle/element-context.ts';
 import { raiseIncident } from '../lifecycle/incident.ts';
+import { fencedHeaders, headersLength } from '../lifecycle/job-headers.ts';
 import { leasePrefix } from '../lifecycle/lease-tokens.ts';
 import { Suspects } from '../lifecycle/lost-leases.ts';
 import { visibleVariables } from '../lifecycle/variables.ts';
@@ -20,7 +21,7 @@ type Job = Value<'JOB'>;
 type Offered = ReturnType<typeof leasedJob>;
 
 /**
- * Bytes of a message that are kept free for everything but the variables: for the message, and for
+ * Bytes of a message that are kept free for everything but variables and headers: for the message, and for
  * each job.
  */
 const RESERVE_BYTES = 8 * 1024;
@@ -82,7 +83,8 @@ function collect(p: Processing, command: Command): Collected {
       continue;
     }
     const variables = variablesOf(p, row.value, fetchVariables);
-    const size = Math.ceil(variables.length * 1.02) + JOB_OVERHEAD_BYTES;
+    const headers = command.value.lostLeasesMax >= 0 ? fencedHeaders(row.value) : row.value.customHeaders;
+    const size = Math.ceil((variables.length + headersLength(headers)) * 1.02) + JOB_OVERHEAD_BYTES;
     if (size > room) {
       if (collected.jobs.length === 0 && size > p.config.messageBytesMax - RESERVE_BYTES) tooLarge(p, key, row.value, size);
       collected.truncated = true;
@@ -92,6 +94,7 @@ function collect(p: Processing, command: Command): Collected {
     collected.jobKeys.push(key);
     const offered = leasedJob(row.value, command.value, p.nowMs);
     offered.variables = variables;
+    offered.customHeaders = headers;
     offered.lostLeasesMax = command.value.lostLeasesMax;
     collected.jobs.push(offered);
   }

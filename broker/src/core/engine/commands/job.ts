@@ -8,6 +8,7 @@ import { type RecordOf, type Rejection, rejection } from '../../protocol/record.
 import { job } from '../../protocol/values/job.ts';
 import { NO_CATCH_EVENT_FOUND } from '../events/job.ts';
 import { activationProblem, completeAdHocJob } from '../lifecycle/ad-hoc.ts';
+import { nextAttempt, storedBackoffMs } from '../lifecycle/attempt-numbers.ts';
 import { findErrorCatch, uncaughtErrorText } from '../lifecycle/catches.ts';
 import { letResultPass } from '../lifecycle/checkpoints.ts';
 import { contextOf, failure } from '../lifecycle/element-context.ts';
@@ -109,12 +110,17 @@ function failJob(p: Processing, command: Command): Rejection | undefined {
   const row = openJob(p, command, 'fail', OPEN);
   if (isProblem(row)) return row;
   if (isGivenBack(command.value, row)) return yieldJob(p, command);
-  const { retries, errorMessage, retryBackoff, variables, stackTrace } = command.value;
+  const { retries, errorMessage, variables, stackTrace } = command.value;
   const message = errorMessage.length > ERROR_MESSAGE_MAX ? `${errorMessage.slice(0, ERROR_MESSAGE_MAX)}...` : errorMessage;
+  const usesRetry = retries < Math.max(1, row.value.retries);
+  const attempt = usesRetry ? attemptAfter(p, row) : row.value.attempt;
+  const storedMs = usesRetry && retries > 0 ? storedBackoffMs(p, row.value, attempt) : 0;
+  const retryBackoff = storedMs > 0 ? Math.max(storedMs, command.value.retryBackoff) : command.value.retryBackoff;
   const backsOff = retries > 0 && retryBackoff > 0;
   const failed = {
     ...row.value,
     retries,
+    attempt,
     errorMessage: message,
     stackTrace,
     retryBackoff,
@@ -132,6 +138,11 @@ function failJob(p: Processing, command: Command): Rejection | undefined {
     raiseIncident(context, failure(NO_RETRIES[row.value.jobKind], message === '' ? 'No more retries left.' : message), command.key);
   } else if (!backsOff) announceJob(p, row.value);
   return undefined;
+}
+
+/** An outcome that comes after its lease has ended belongs to an attempt that is counted already. */
+function attemptAfter(p: Processing, { state, value }: JobRow): number {
+  return state === 'ACTIVATED' ? nextAttempt(p, value) : value.attempt;
 }
 
 /** As a failure, it would use up a start of the rate and reset the count of lost leases. */
@@ -295,7 +306,7 @@ export function throwJobError(p: Processing, command: RecordOf<'JOB'>): Rejectio
   const thrown = { ...row.value, errorCode, errorMessage, variables };
   const caught = findErrorCatch(context, errorCode);
   if (caught === undefined) {
-    const ended = { leaseToken: tokenAfterAttempt(row.value), lostLeases: 0, recurringTime: -1 };
+    const ended = { attempt: attemptAfter(p, row), leaseToken: tokenAfterAttempt(row.value), lostLeases: 0, recurringTime: -1 };
     p.answer(p.emit('JOB', 'ERROR_THROWN', command.key, { ...thrown, ...ended, elementId: NO_CATCH_EVENT_FOUND }));
     raiseIncident(
       context,

@@ -53,6 +53,39 @@ class Attempts extends ControlledCluster {
   }
 }
 
+describe('the number of an attempt', () => {
+  const endings: readonly (readonly [string, (cluster: Attempts, job: Job) => unknown, string | undefined])[] = [
+    ['a failure that uses a retry', (cluster, job) => cluster.say(job, 'FAIL', { retries: 2 }), '2'],
+    ['a failure that keeps its retries', (cluster, job) => cluster.say(job, 'FAIL', { retries: 3, retryBackoff: 500 }), undefined],
+    ['a lost lease', (cluster) => cluster.pass(11), '2'],
+    ['a lost lease and its late failure', (cluster, job) => [cluster.pass(11), cluster.say(job, 'FAIL', { retries: 2 })], '2'],
+    ['a worker that vanishes', (cluster, job) => cluster.say(job, 'YIELD', { lostLeases: 1 }), '2'],
+    ['a job that is given back', (cluster, job) => cluster.say(job, 'FAIL', GIVE_BACK), undefined],
+  ];
+  test.each(endings)('after %s', (_name, end, header) => {
+    const cluster = new Attempts();
+    end(cluster, cluster.attempt());
+    expect(cluster.attempt().customHeaders).toEqual({ 'millrace:attempt': header });
+  });
+
+  test('goes on after an incident, and counts the attempts of foreign workers, which see no header', () => {
+    const cluster = new Attempts();
+    cluster.say(cluster.attempt(), 'FAIL', { retries: 2 });
+    const [foreign] = cluster.activate('work') as [Job];
+    expect(foreign.customHeaders).toEqual({});
+    cluster.say(foreign, 'THROW_ERROR', { errorCode: 'uncaught' });
+    cluster.ask('INCIDENT', 'RESOLVE', cluster.incidents[0]?.[0] ?? -1, {});
+    expect(cluster.attempt().customHeaders).toEqual({ 'millrace:attempt': '3' });
+  });
+
+  test('cannot come from the model', () => {
+    const names = ['own', 'millrace:own', 'millrace:attempt', 'millrace:backoff', 'millrace:journal'];
+    const headers = tag('zeebe:taskHeaders', {}, ...names.map((key) => tag('zeebe:header', { key, value: '7' })));
+    const task = tag('bpmn:serviceTask', { id: 'work' }, extended(tag('zeebe:taskDefinition', { type: 'work' }), headers));
+    expect(new Attempts(task).attempt().customHeaders).toEqual({ own: '7', 'millrace:own': '7' });
+  });
+});
+
 describe('fencing', () => {
   const laterAttempts: Record<string, (cluster: Attempts) => unknown> = {
     runs: (cluster) => cluster.attempt(),

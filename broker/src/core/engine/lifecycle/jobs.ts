@@ -4,14 +4,16 @@ import type { Scope } from '../../feel/expression.ts';
 import type { JobDefinition } from '../../model/executable.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
+import type { StoredBackoff } from '../../protocol/stored-backoff.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { JOB_ID_HEADER, job } from '../../protocol/values/job.ts';
+import { job } from '../../protocol/values/job.ts';
 import { integerOf, scopeOf, stringOf } from '../expressions.ts';
 import { assignBuckets } from '../limits/job-keys.ts';
 import type { Processing } from '../processing.ts';
 import type { JobRow } from '../state/jobs.ts';
 import { bindingText, boundVersion } from './bound-version.ts';
 import { type ElementContext, type Failure, failure } from './element-context.ts';
+import { withoutOwnHeaders } from './job-headers.ts';
 
 /**
  * Most retries of a job: a signed number of 32 bits on the wire. Larger values cannot be delivered.
@@ -32,6 +34,8 @@ export interface JobPlan {
   readonly retries: number;
   readonly priority: number;
   readonly headers: Readonly<Record<string, string>>;
+  /** Only from feature level 3 on. Without one, each failure names its own wait. */
+  readonly backoff?: StoredBackoff | undefined;
 }
 
 /** Evaluates type, retries, priority and linked files in the element's scope. */
@@ -62,7 +66,9 @@ export function createJob(context: ElementContext, plan: JobPlan, members?: Part
   value.type = plan.type;
   value.retries = plan.retries;
   value.priority = plan.priority;
-  value.customHeaders = JOB_ID_HEADER in plan.headers ? withoutId(plan.headers) : plan.headers;
+  value.customHeaders = withoutOwnHeaders(plan.headers);
+  value.backoffFromMs = plan.backoff?.fromMs ?? 0;
+  value.backoffToMs = plan.backoff?.toMs ?? 0;
   value.bpmnProcessId = instance.bpmnProcessId;
   value.processDefinitionVersion = instance.version;
   value.processDefinitionKey = instance.processDefinitionKey;
@@ -76,11 +82,6 @@ export function createJob(context: ElementContext, plan: JobPlan, members?: Part
   const limit = p.state.jobLimits.get(plan.type);
   if (limit !== undefined) assignBuckets(p, limit, [key]);
   announceJob(p, value);
-}
-
-/** With an id from the model, all jobs of an element would count as one. */
-function withoutId({ [JOB_ID_HEADER]: _, ...headers }: JobPlan['headers']): JobPlan['headers'] {
-  return headers;
 }
 
 /** Tells waiting workers that a job of this type is available. */

@@ -8,6 +8,7 @@ import type { Value } from '../../protocol/value-types.ts';
 import type { Processing } from '../processing.ts';
 import { randomNumbersOf } from '../random-numbers.ts';
 import type { JobRow } from '../state/jobs.ts';
+import { nextAttempt } from './attempt-numbers.ts';
 import { contextOf, failure } from './element-context.ts';
 import { raiseIncident } from './incident.ts';
 import { announceJob, NO_RETRIES } from './jobs.ts';
@@ -29,13 +30,14 @@ export function loseLease(p: Processing, intent: 'TIMED_OUT' | 'YIELDED', key: n
   const lostLeases = job.lostLeases + (job.lostLeasesMax > 0 ? 1 : 0);
   const isLast = job.lostLeasesMax > 0 && lostLeases >= Math.max(job.lostLeasesMax, intent === 'YIELDED' ? SUSPECT_LOSSES_MIN : 1);
   const context = isLast ? contextOf(p, job.elementInstanceKey) : undefined;
+  const attempt = nextAttempt(p, job);
   if (context === undefined) {
-    const event = p.emit('JOB', intent, key, { ...job, lostLeases });
+    const event = p.emit('JOB', intent, key, { ...job, attempt, lostLeases });
     announceJob(p, job);
     return event;
   }
   // The count begins anew for the time after the incident.
-  const event = p.emit('JOB', intent, key, { ...job, lostLeases: 0, recurringTime: -1, leaseToken: tokenAfterAttempt(job) });
+  const event = p.emit('JOB', intent, key, { ...job, attempt, lostLeases: 0, recurringTime: -1, leaseToken: tokenAfterAttempt(job) });
   // Incidents are grouped by their messages, so this one names neither the job nor the worker.
   const problem =
     `${LOST_ITS_LEASE} ${lostLeases === 1 ? 'once' : `${lostLeases} times in a row`}: its worker stopped or stood still without an outcome. ` +

@@ -80,6 +80,11 @@ export const jobFields = {
   lostLeasesMax: since(3, int(-1)),
   /** Leases in a row that have ended without an outcome. Of YIELD: 1 if the worker has vanished with the job. */
   lostLeases: since(3, int(0)),
+  /** The number of the running attempt, or else of the next one. */
+  attempt: since(3, int(1)),
+  /** The stored backoff: the first and the longest wait after a failure. 0: the job has none. */
+  backoffFromMs: since(3, int(0)),
+  backoffToMs: since(3, int(0)),
 };
 
 /** JOB: a unit of work for a worker, from its creation to its outcome. */

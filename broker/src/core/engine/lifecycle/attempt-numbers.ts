@@ -1,0 +1,24 @@
+/** The number of a job's attempt, and the wait that its stored backoff puts between two of them. */
+
+import type { Value } from '../../protocol/value-types.ts';
+import { ATTEMPTS_LEVEL } from '../../protocol/values/job.ts';
+import type { Processing } from '../processing.ts';
+
+type Job = Value<'JOB'>;
+
+/** A wait differs from the doubled one by at most this part of it, so that jobs which failed together do not return together. */
+const JITTER = 0.25;
+
+/** The number of a job's attempt once the running one has ended without a result. */
+export function nextAttempt(p: Processing, { attempt }: Job): number {
+  return p.state.partition.level >= ATTEMPTS_LEVEL ? attempt + 1 : attempt;
+}
+
+/** The wait before the attempt with this number, in milliseconds; 0 without a stored backoff. */
+export function storedBackoffMs(p: Processing, { backoffFromMs, backoffToMs }: Job, attempt: number): number {
+  if (backoffFromMs <= 0) return 0;
+  const doubledMs = Math.min(backoffToMs, backoffFromMs * 2 ** Math.max(0, attempt - 2));
+  const shortestMs = Math.max(backoffFromMs, doubledMs * (1 - JITTER));
+  const longestMs = Math.min(backoffToMs, doubledMs * (1 + JITTER));
+  return Math.round(shortestMs + p.random() * (longestMs - shortestMs));
+}

@@ -1,0 +1,37 @@
+/** The headers in which the broker tells a worker about its job: docs/reference/worker-protocol.md. */
+
+import type { Value } from '../../protocol/value-types.ts';
+import { JOB_ID_HEADER } from '../../protocol/values/job.ts';
+
+type Job = Value<'JOB'>;
+type Headers = Job['customHeaders'];
+
+const ATTEMPT_HEADER = 'millrace:attempt';
+const BACKOFF_HEADER = 'millrace:backoff';
+const JOURNAL_HEADER = 'millrace:journal';
+const OWN_HEADERS: readonly string[] = [JOB_ID_HEADER, ATTEMPT_HEADER, BACKOFF_HEADER, JOURNAL_HEADER];
+
+/** The quotes, the colon and the comma around a header in JSON. */
+const HEADER_OVERHEAD_BYTES = 6;
+
+/** The headers that a worker with fenced attempts gets. Only the answer has them, and only those that differ from their default. */
+export function fencedHeaders(job: Job): Headers {
+  let headers = job.customHeaders;
+  if (job.attempt > 1) headers = { ...headers, [ATTEMPT_HEADER]: String(job.attempt) };
+  if (job.backoffFromMs > 0) headers = { ...headers, [BACKOFF_HEADER]: `${job.backoffFromMs}-${job.backoffToMs}` };
+  return headers;
+}
+
+/** A model cannot set the broker's headers. With an id from the model, for example, all jobs of an element would count as one. */
+export function withoutOwnHeaders(headers: Headers): Headers {
+  for (const name in headers)
+    if (OWN_HEADERS.includes(name)) return Object.fromEntries(Object.entries(headers).filter(([one]) => !OWN_HEADERS.includes(one)));
+  return headers;
+}
+
+/** About the length of headers as JSON text. */
+export function headersLength(headers: Headers): number {
+  let length = 0;
+  for (const name in headers) length += name.length + (headers[name] as string).length + HEADER_OVERHEAD_BYTES;
+  return length;
+}
