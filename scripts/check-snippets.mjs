@@ -22,6 +22,7 @@ const options = {
   types: ['node'],
   strict: true,
   noEmit: true,
+  allowImportingTsExtensions: true,
   skipLibCheck: true,
 };
 
@@ -47,6 +48,9 @@ for (const page of pages) {
 }
 
 snippets.set(jobTypes, { page: 'job-types.ts', line: 0, code: jobTypesCode });
+// Other pages import the process that the first one shows.
+const order = [...snippets.values()].find(({ page }) => page === 'docs/guide/first-process.md');
+snippets.set(join(root, 'test', 'order.process.ts'), order);
 
 const host = typescript.createCompilerHost(options);
 const { getSourceFile, fileExists, readFile } = host;

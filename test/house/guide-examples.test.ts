@@ -55,7 +55,8 @@ test.each(blocks('coming-from-temporal-or-bullmq', 'ts').map((program, index) =>
       clearInterval(ticks);
       await broker.stop();
     });
-    const script = ts.transpile(program, { module: ts.ModuleKind.ESNext, target: ts.ScriptTarget.ES2022 });
+    const whole = program.replace(/^import \{ order \} .*$/m, () => blocks('first-process', 'ts')[0] ?? '');
+    const script = ts.transpile(whole, { module: ts.ModuleKind.ESNext, target: ts.ScriptTarget.ES2022 });
     const options = { cwd: top, env: { ...process.env, MILLRACE_ADDRESS: broker.address } };
     const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', script], options);
     expect(stdout.trim()).toBe(/console\.log.*\/\/ (.*)/.exec(program)?.[1]);
