@@ -27,7 +27,7 @@ export function asProcesses({ nodeFlags = [], program }: ProcessOptions = {}): B
     fixedPorts: ['port', 'internal-port', 'management-port'],
     startBroker: (flags, logFile) => start('broker', flags, logFile, program ?? OTHER_PROGRAM),
     startGateway: (flags, logFile) => start('gateway', flags, logFile, OTHER_PROGRAM),
-    startProxy: (flags, logFile) => start('proxy', { 'rest-port': 0, ...flags }, logFile, program),
+    startProxy: (flags, logFile) => start('proxy', { 'rest-port': 0, ...flags }, logFile, program ?? OTHER_PROGRAM),
     end: (server) => server.kill(),
   };
 }
