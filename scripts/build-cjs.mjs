@@ -77,7 +77,7 @@ function entryPoints(folder, files) {
  * @param {string[]} files all below its `dist`
  * @returns {Set<string>}
  */
-function publicDeclarations(folder, entries, files) {
+export function publicDeclarations(folder, entries, files) {
   const found = new Set(entries.map((name) => `${name}.d.ts`));
   for (const file of found)
     for (const [, path] of readFileSync(join(root, folder, 'dist', file), 'utf8').matchAll(

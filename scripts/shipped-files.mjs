@@ -1,10 +1,11 @@
 /**
- * Puts into `dist` what packages ship besides ES modules: their CommonJS form, the templates and SDK sources that `millrace init` copies, and the
- * package `millrace`, which holds all others for an installation from git.
+ * Puts into `dist` what the compiler does not write: bundles, the CommonJS form of packages, the templates and SDK sources that
+ * `millrace init` copies, and the package `millrace`, which holds all others for an installation from git.
  */
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { buildCjs, dualPackages } from './build-cjs.mjs';
+import { buildEsm, bundledPackages } from './build-esm.mjs';
 import { clearStamp, isFresh, leaveStamp, listFiles } from './freshness.mjs';
 import { root } from './run.mjs';
 
@@ -35,9 +36,11 @@ export async function ship() {
       'tsconfig.base.json',
       'package-lock.json',
       'scripts/build-cjs.mjs',
+      'scripts/build-esm.mjs',
     ];
     if (isFresh(name, inputs, [`${folder}/dist/cjs/package.json`])) continue;
     clearStamp(name);
+    if (bundledPackages.includes(folder)) await buildEsm(folder);
     await buildCjs(folder);
     leaveStamp(name, inputs);
   }
