@@ -60,8 +60,8 @@ export function partitionReport(state: State, config: EngineConfig, nowMs: numbe
   searches.set(state, messages);
   const withDefinitions = asked.withDefinitions && state.ownsDefinitions;
   const { value, schedule } = state.fleet;
+  const left = messages.report(nowMs);
   return {
-    ...messages.report(nowMs),
     fleet: value && asked.withKeys ? { ...value, schedule } : value,
     level: state.partition.level,
     isUsed: state.partition.isUsed,
@@ -79,6 +79,7 @@ export function partitionReport(state: State, config: EngineConfig, nowMs: numbe
       state,
       asked.withBusinessIds ? withinLimits(state.creations.businessNames()) : (asked.amongBusinessIds ?? []),
     ),
+    ...left,
     ...(asked.withKeys && { releasedMoves: releasedMovesOf(state, config), arrivals: arrivalsOf(state, config) }),
   };
 }

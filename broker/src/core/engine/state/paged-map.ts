@@ -75,7 +75,9 @@ export class PagedMap<K extends number | string, V> {
 
   /** The counters of one piece, from 0 to {@link PIECES}, in ascending order. */
   countersOf(piece: number): readonly number[] {
-    const keys = Array.from(this.#older.entriesOf(piece), ([key]) => key).sort((one, other) => one - other);
+    const keys: number[] = [];
+    if (this.#size > this.#inWindow) for (const [key] of this.#older.entriesOf(piece)) keys.push(key);
+    if (keys.length > 1) keys.sort((one, other) => one - other);
     if (piece === pieceOfCounter(this.#first) || piece === pieceOfCounter(this.#first + this.#window.length))
       for (const [key] of this.#windowEntries()) if (pieceOfCounter(key) === piece) keys.push(key);
     return keys;

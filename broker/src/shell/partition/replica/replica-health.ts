@@ -57,15 +57,18 @@ export class ReplicaHealth {
     state: State,
     failure: string | undefined,
   ): Pick<PartitionStatus, 'health' | 'reason' | 'bannedInstances' | 'isPaused' | 'awaitedPartitions'> {
-    const bannedInstances = [...state.partition.banned.entries()].map(([key, { reason }]) => ({
-      processInstanceKey: this.#wireKey(key),
-      reason,
-    }));
-    const awaitedPartitions = Array.from(state.distributions.sent.entries(), ([id]) => id);
+    const { banned } = state.partition;
+    const { sent } = state.distributions;
+    // This is called very often, and Node 20 is slow with an object that begins with a spread.
+    const { health, reason } = this.#health(failure);
     return {
-      ...this.#health(failure),
-      bannedInstances,
-      ...(awaitedPartitions.length > 0 && { awaitedPartitions }),
+      health,
+      reason,
+      bannedInstances:
+        banned.size === 0
+          ? []
+          : Array.from(banned.entries(), ([key, row]) => ({ processInstanceKey: this.#wireKey(key), reason: row.reason })),
+      ...(sent.size > 0 && { awaitedPartitions: Array.from(sent.entries(), ([id]) => id) }),
       ...(state.timeline.isPaused && { isPaused: true }),
     };
   }

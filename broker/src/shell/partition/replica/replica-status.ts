@@ -28,11 +28,16 @@ export function replicaStatus(
     pinnedAt,
     membersOf(consensus.members.configuration),
   );
+  const { health, reason, bannedInstances, awaitedPartitions, isPaused } = contents.health.status(machine.engine.state, state.failure);
   return {
     id,
     role: role === 'leader' && (state.kind !== 'leading' || loop?.isOpen !== true) ? 'follower' : role,
     term,
-    ...contents.health.status(machine.engine.state, state.failure),
+    health,
+    reason,
+    bannedInstances,
+    ...(awaitedPartitions && { awaitedPartitions }),
+    ...(isPaused && { isPaused }),
     firstPosition: log.firstPosition,
     lastPosition: loop?.lastPosition ?? log.lastPosition,
     committedPosition,

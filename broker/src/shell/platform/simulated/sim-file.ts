@@ -69,7 +69,8 @@ export function createSimContents(initial: Uint8Array = new Uint8Array(0)): SimC
       target.set(found);
       return found.length;
     },
-    write: (order, offset, bytes) => add({ order, offset, bytes: new Uint8Array(bytes) }),
+    // A small Buffer is a part of Node's pool, which is much cheaper than memory of its own.
+    write: (order, offset, bytes) => add({ order, offset, bytes: Buffer.from(bytes) }),
     truncate: (order, sizeBytes) => add({ order, offset: sizeBytes, bytes: null }),
     pending: () => pending,
     makeDurable(count) {

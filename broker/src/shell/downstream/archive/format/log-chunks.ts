@@ -66,7 +66,7 @@ export async function getChunk({ store }: Pick<PartitionPlace, 'store'>, chunk: 
   const batches: LogBatch[] = [];
   for (let at = 0, firstPosition = chunk.firstPosition; at < content.length; ) {
     const [term, recordCount, bodyBytes] = [readUint53(content, at), content.readUInt32LE(at + 8), content.readUInt32LE(at + 12)];
-    const header = { ...NO_FRAME, term, recordCount, bodyBytes, firstPosition, lastPosition: firstPosition + recordCount - 1 };
+    const header = { term, recordCount, bodyBytes, firstPosition, lastPosition: firstPosition + recordCount - 1, ...NO_FRAME };
     batches.push(decodeBatch({ header, body: content.subarray(at + BATCH_HEADER_BYTES) }));
     at += BATCH_HEADER_BYTES + bodyBytes;
     firstPosition += recordCount;
