@@ -1,8 +1,9 @@
 /**
  * Runs the sources directly: with the export condition `source`, the packages of this repository
- * resolve to TypeScript files. `npm test` runs the projects `short` and `units`, and `npm run test:long` runs `long`.
+ * resolve to TypeScript files. `npm test` runs the projects `short` and `units`, and `npm run test:long` runs `long` and `seeds`.
  */
 import { defineConfig } from 'vitest/config';
+import { simulatorOptions } from './scripts/simulator-options.mjs';
 
 const FOLDERS = '{proto,bpmn,broker,clients/typescript,workers,agent,conformance,http-tasks,mcp,test,examples}';
 const generated = ['**/node_modules/**', '**/dist/**'];
@@ -28,6 +29,12 @@ const units = [
   'test/scenarios/*.test.ts',
 ];
 
+/**
+ * The simulators share a process, because compiling the product takes as long as ten seeds. Node loads them itself: Vitest turns each
+ * use of an import into the call of a getter. So `vi.mock` does not work here, and a file that calls it must lie above these folders.
+ */
+const seeds = ['test/simulation/*/**/*.test.ts'];
+
 export default defineConfig({
   resolve: { conditions: ['source'] },
   ssr: { resolve: { conditions: ['source', 'node', 'default'] } },
@@ -41,7 +48,17 @@ export default defineConfig({
     projects: [
       { extends: true, test: { name: 'short', include: [`${FOLDERS}/**/*.test.ts`], exclude: [...generated, ...long, ...units] } },
       { extends: true, test: { name: 'units', include: units, exclude: [...generated, ...long], isolate: false } },
-      { extends: true, test: { name: 'long', include: long, exclude: generated } },
+      { extends: true, test: { name: 'long', include: long, exclude: [...generated, ...seeds] } },
+      {
+        extends: true,
+        test: {
+          name: 'seeds',
+          include: seeds,
+          isolate: false,
+          execArgv: simulatorOptions,
+          experimental: { viteModuleRunner: false, nodeLoader: false },
+        },
+      },
     ],
   },
 });

@@ -4,18 +4,8 @@
  */
 import { run } from './run.mjs';
 import { setUp } from './set-up.mjs';
-
-/** Threads that collect garbage cost more processor time than they save, and most objects of a seed die young. */
-const MEMORY_OPTIONS = ['--single-threaded-gc', '--min-semi-space-size=32', '--max-semi-space-size=32'];
+import { simulatorOptions } from './simulator-options.mjs';
 
 await setUp();
-const command = [
-  'node',
-  '--enable-source-maps',
-  ...MEMORY_OPTIONS,
-  '--import',
-  './scripts/typescript.mjs',
-  'test/simulation/main.ts',
-  ...process.argv.slice(2),
-];
+const command = ['node', '--enable-source-maps', ...simulatorOptions, 'test/simulation/main.ts', ...process.argv.slice(2)];
 process.exitCode = (await run(command, { show: true })).code;

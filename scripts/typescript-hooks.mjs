@@ -7,7 +7,8 @@ const options = { target: 'es2023', sourcemap: true, tsconfig: false, typescript
 
 /** Node's loader hook: TypeScript files are turned into JavaScript, all else goes its usual way. */
 export async function load(url, context, nextLoad) {
-  if (!url.startsWith('file:') || !url.endsWith('.ts')) return nextLoad(url, context);
+  // Vitest adds a query to the URL of a test file.
+  if (!url.startsWith('file:') || !new URL(url).pathname.endsWith('.ts')) return nextLoad(url, context);
   const fileName = fileURLToPath(url);
   const { code, map, errors } = transformSync(fileName, await readFile(fileName, 'utf8'), options);
   if (errors.length > 0) throw new SyntaxError(errors.map(({ message }) => message).join('\n'));
