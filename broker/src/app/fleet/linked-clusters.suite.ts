@@ -71,6 +71,10 @@ export class LinkedClusters {
   readonly cutOff = new Set<string>();
   /** Machines that reach no other cluster, but that the others reach. */
   readonly unheard = new Set<string>();
+  /** Each begins with the name of its machine. */
+  readonly warnings: string[] = [];
+  /** The calls between clusters, counted by the path of their method. */
+  readonly calls = new Map<string, number>();
   /** Small segments make a simulated disk fast. */
   segmentBytes = 64 * 1024;
   /** Whether logs are deleted as soon as the stored state covers them, so that a replica that was away needs a snapshot. */
@@ -111,7 +115,7 @@ export class LinkedClusters {
     const assembly = new Assembly({
       config,
       platform,
-      log: { info: () => undefined, warn: () => undefined, error: () => undefined },
+      log: { info: () => undefined, warn: (_facts, text) => void this.warnings.push(`${name}: ${text}`), error: () => undefined },
       controlledClock: undefined,
       openPartition: (options) => openPartition(this.#tuned(options), (folder) => stores.open(folder)),
       openChannel: (addresses) => this.#channel(name, platform, addresses),
@@ -145,6 +149,12 @@ export class LinkedClusters {
     const machine = this.#machines.get(name) as Machine;
     this.#machines.set(name, { ...machine, flags: { ...machine.flags, ...flags } });
     return this.start(name);
+  }
+
+  /** Gives a copy of the data of a running machine to a new one with the same flags. */
+  copy(name: string, clone: string): void {
+    const { flags, disk, stores } = this.#machines.get(name) as Machine;
+    this.#machines.set(clone, { flags, disk: disk.crash({ kind: 'all' }), stores: stores.crash((unflushed) => unflushed) });
   }
 
   /** Gives the data of a dead machine to one with another address. */
@@ -275,6 +285,7 @@ export class LinkedClusters {
     requests: Buffer[],
     finish: (failure?: CallFailure, response?: Buffer) => void,
   ): void {
+    this.calls.set(path, (this.calls.get(path) ?? 0) + 1);
     const name = addresses.map((address) => address.slice(0, -2)).find((one) => this.#machines.get(one)?.running !== undefined);
     if (name === undefined) return finish({ code: status.UNAVAILABLE, problem: 'connection refused', isUnwritten: true, isAnswer: false });
     if (name !== from && (this.unheard.has(from) || this.cutOff.has(from) || this.cutOff.has(name))) return;

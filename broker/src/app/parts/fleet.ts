@@ -20,6 +20,7 @@ export function fleetLink(assembly: Assembly): void {
     openChannel,
   });
   assembly.provide('fleetLink', link);
+  assembly.reportHealth(() => link.health());
   assembly.onStop(() => link.close());
 }
 

@@ -12,17 +12,19 @@ import type { DuplexHandler, ServiceHost } from '../wire/calls.ts';
 
 export function addLink(server: ServiceHost, { link }: Pick<GatewayContext, 'link'>): void {
   if (link === undefined) return;
-  const { own } = link;
+  const { own, senders } = link;
   server.addService(LinkService, {
-    inspectMember: unaryHandler(async (request) => {
+    inspectMember: unaryHandler(async ({ sender, ...request }) => {
+      const senderProblem = senders.notice(sender);
       const inspection = await own.inspect(request);
-      return isProblem(inspection) ? inspection : inspectionMessage(inspection);
+      return isProblem(inspection) ? inspection : inspectionMessage({ ...inspection, senderProblem });
     }),
+    identifyBroker: unaryHandler(({ nodeId }) => own.identify(nodeId)),
     locateKeys: unaryHandler(async ({ keys }) => {
       const found = await own.locate(keys);
       return isProblem(found) ? found : { ...found, keys: [...found.keys] };
     }),
-    submitToMember: piecesHandler(async ({ clusterId }, bytes) => {
+    submitToMember: piecesHandler(async ({ clusterId, sender }, bytes) => {
       if (clusterId !== own.id)
         return refuse(status.FAILED_PRECONDITION, `the address leads to cluster ${own.id}, and not to ${clusterId}`);
       const commands = decodeCommands(bytes);
@@ -30,11 +32,12 @@ export function addLink(server: ServiceHost, { link }: Pick<GatewayContext, 'lin
       const [command] = commands;
       if ((command?.valueType !== 'FLEET' && command?.valueType !== 'FLEET_COPY') || command.intent === 'DISTRIBUTE')
         return refuse(status.INVALID_ARGUMENT, 'the request has no command about the fleet');
-      const fleet = await own.submit(command);
+      const fleet = (await senders.refuseCommand(sender, command)) ?? (await own.submit(command));
       return isProblem(fleet) ? fleet : { fleet: encodeFleet(fleet) };
     }),
-    carryCommands: piecesHandler(({ piece: _, fromTimeline, ...address }, bytes) =>
-      own.carry({ ...address, fromTimeline: Number(fromTimeline) }, bytes),
+    carryCommands: piecesHandler(
+      async ({ piece: _, sender, fromTimeline, ...address }, bytes) =>
+        (await senders.refuse(sender)) ?? (await own.carry({ ...address, fromTimeline: Number(fromTimeline) }, bytes)),
     ),
   });
 }

@@ -92,6 +92,8 @@ export const REQUESTS = {
   linkCommands: { level: 2 },
   /** Another cluster may have lost commands, so the broker's partitions repeat their requests. */
   linkReturned: { level: 2 },
+  /** The random id by which other clusters tell the broker's process from a clone. */
+  linkProcess: { level: 3 },
 
   /** The workers that are connected to the member. An empty type, or no tenants, stands for all. */
   workers: { level: 2 },

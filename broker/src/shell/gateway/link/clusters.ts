@@ -1,7 +1,7 @@
 /** Finds the way to each cluster of a list. */
 import type { FleetEntry, FleetList } from '../../../core/protocol/fleet-list.ts';
 import type { OpenChannel } from '../fleet/channel.ts';
-import type { MemberCluster } from '../service/cluster-link.ts';
+import type { LinkSenderId, MemberCluster } from '../service/cluster-link.ts';
 import type { OwnCluster } from './own-cluster.ts';
 import { RemoteCluster } from './remote-cluster.ts';
 
@@ -11,10 +11,12 @@ type Place = Pick<FleetEntry, 'id' | 'addresses'>;
 export class Clusters {
   readonly own: OwnCluster;
   readonly #openChannel: OpenChannel;
+  readonly #sender: () => LinkSenderId | undefined;
   readonly #remote = new Map<number, { readonly addresses: string; readonly cluster: RemoteCluster }>();
   #isClosed = false;
 
-  constructor(own: OwnCluster, openChannel: OpenChannel) {
+  constructor(own: OwnCluster, openChannel: OpenChannel, sender: () => LinkSenderId | undefined) {
+    this.#sender = sender;
     this.own = own;
     this.#openChannel = openChannel;
   }
@@ -28,7 +30,7 @@ export class Clusters {
     const known = this.#remote.get(id);
     if (known?.addresses === addresses.join()) return known.cluster;
     known?.cluster.channel.close();
-    const cluster = new RemoteCluster(id, this.#openChannel(addresses));
+    const cluster = new RemoteCluster(id, this.#openChannel(addresses), this.#sender);
     if (this.#isClosed) cluster.channel.close();
     this.#remote.set(id, { addresses: addresses.join(), cluster });
     return cluster;
@@ -38,7 +40,7 @@ export class Clusters {
   async visit<Result>({ id, addresses }: Place, use: (cluster: RemoteCluster) => Promise<Result>): Promise<Result> {
     const channel = this.#openChannel(addresses);
     try {
-      return await use(new RemoteCluster(id, channel));
+      return await use(new RemoteCluster(id, channel, this.#sender));
     } finally {
       channel.close();
     }

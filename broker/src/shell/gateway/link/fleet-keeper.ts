@@ -45,6 +45,8 @@ interface Watch {
   /** Undefined while it does not answer, or is not what the list means. */
   seen?: Inspection | undefined;
   problem?: string | undefined;
+  /** Why it does not take this broker for the cluster. */
+  refusal?: string | undefined;
   /** The revision that it is known to have. */
   revision: number;
   /** Whether it has had the present revision, and has answered ever since. If not, it may have missed calls of the proxies. */
@@ -98,6 +100,11 @@ export class FleetKeeper {
     const found = [...this.#watches].flatMap(([clusterId, { problem: text }]) => (text === undefined ? [] : { clusterId, text }));
     const own = this.#watches.has(ownId) ? [this.#settingsProblem ?? [], this.#doubledIds.problems].flat() : [];
     return [...found, ...own.map((problem) => ({ clusterId: ownId, ...problem }))];
+  }
+
+  /** Why another cluster does not take this broker for its cluster. Undefined if none has said so. */
+  refusal(): string | undefined {
+    return [...this.#watches.values()].find(({ refusal }) => refusal !== undefined)?.refusal;
   }
 
   status(): readonly LinkStatus[] {
@@ -189,6 +196,7 @@ export class FleetKeeper {
       Object.assign(watch, { seen: before, isWoken: true });
       return undefined;
     }
+    this.#noteRefusal(entry, watch, seen, fleet);
     const problem = memberProblem(fleet.list, entryOf(fleet.list, entry.id) ?? entry, seen);
     // A promoted standby may know only the former address of a home that was promoted, too.
     if (problem !== undefined && this.#isHome && lacksList(entry, seen, fleet)) await clusters.of(entry).submit(adoptCommand(fleet));
@@ -199,6 +207,16 @@ export class FleetKeeper {
     if (before?.leaders !== seen.leaders) clusters.own.repeatRequests();
     const failure = this.#isHome ? await this.#bringUp(entry, watch, seen, fleet) : undefined;
     return failure && { problem: `${nameOf(entry)} cannot be brought up to date: ${failure.problem}` };
+  }
+
+  /** A cluster that is being promoted, or whose new address is on its way, is refused for a moment without a fault. */
+  #noteRefusal(entry: FleetEntry, watch: Watch, { senderProblem = '', fleet: known }: Inspection, { list }: Fleet): void {
+    const { clusters, log } = this.#parts;
+    const [own, listed] = [list, known?.list].map((one) => one && entryOf(one, clusters.own.id)?.addresses.join());
+    const isRefused = senderProblem !== '' && own === listed && this.#parts.state()?.fleet.isRestored === false;
+    const refusal = isRefused ? `${nameOf(entry)} refuses the commands of this broker: ${senderProblem}` : undefined;
+    if (refusal !== undefined && watch.refusal === undefined) log.warn({ cluster: entry.id }, refusal);
+    watch.refusal = refusal;
   }
 
   async #rejoin(state: State, watch: Watch): Promise<Problem | undefined> {

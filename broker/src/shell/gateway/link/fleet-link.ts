@@ -3,13 +3,15 @@
 import type { Problem } from '../../../core/protocol/problem.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
+import { FLEET_MEMORY_LEVEL } from '../../../core/protocol/values/fleet.ts';
 import type { Member } from '../../cluster/member.ts';
+import type { HealthComponent } from '../../platform/health-component.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { addressText } from '../../platform/network.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { OpenChannel } from '../fleet/channel.ts';
 import type { FleetService } from '../service/admin/fleet-service.ts';
-import type { Fleet, LinkStatus, Settings } from '../service/cluster-link.ts';
+import type { Fleet, LinkSenderId, LinkStatus, Settings } from '../service/cluster-link.ts';
 import { BrokerFleet } from './broker-fleet.ts';
 import { Clusters } from './clusters.ts';
 import { FleetKeeper } from './fleet-keeper.ts';
@@ -19,6 +21,7 @@ import { newestOf } from './member-cluster.ts';
 import { MovedCommands } from './moved-commands.ts';
 import { OutputCommit } from './output-commit.ts';
 import { OwnCluster } from './own-cluster.ts';
+import { SenderCheck } from './sender-check.ts';
 import { type SharedOptions, settingsOf } from './shared-settings.ts';
 import { StartHold } from './start-hold.ts';
 import { utilizationMeter } from './utilization.ts';
@@ -42,6 +45,7 @@ export class FleetLink {
   readonly own: OwnCluster;
   readonly service: FleetService;
   readonly moved: MovedCommands;
+  readonly senders: SenderCheck;
   /** Is called when the list names a later timeline of this cluster. */
   onSuperseded: () => void = () => undefined;
   readonly #output: OutputCommit | undefined;
@@ -52,13 +56,16 @@ export class FleetLink {
   readonly #hold: StartHold;
   /** Who was linked with whom at the last change. */
   #links = '';
+  #processId: string | undefined;
 
   constructor({ clusterId, member, platform, dataDir, log, openChannel, advertiseHost, options, barrier }: FleetLinkParts) {
     const { replicas, requests } = member;
     this.#member = member;
     this.own = new OwnCluster(clusterId, member, platform.timers);
-    const clusters = new Clusters(this.own, openChannel);
+    const clusters = new Clusters(this.own, openChannel, () => this.#asSender(platform.random));
     this.#clusters = clusters;
+    this.senders = new SenderCheck(clusters, platform.clock, async () => (await this.#known())?.list);
+    requests.answer('linkProcess', async () => ({ processId: this.#processId ?? '' }));
     this.moved = new MovedCommands(clusters, async () => (await this.#known())?.list);
     this.service = new BrokerFleet(clusters, platform);
     this.#output = barrier && new OutputCommit(barrier, platform, log);
@@ -101,12 +108,27 @@ export class FleetLink {
     return [...this.#sender.status(), ...this.#keeper.status()];
   }
 
+  /** The broker stays ready, because the command that corrects an address must reach it. */
+  health(): readonly HealthComponent[] {
+    const reason = this.#keeper.refusal();
+    return reason === undefined ? [] : [{ name: 'fleet', healthy: false, isOptional: true, reason }];
+  }
+
   close(): void {
     this.#hold.close();
     this.#output?.close();
     this.#keeper.close();
     this.#sender.close();
     this.#clusters.close();
+  }
+
+  /** Below the level, the listed address may lead to a member that cannot confirm the process. A gateway sends no partition's work. */
+  #asSender(random: Platform['random']): LinkSenderId | undefined {
+    const { nodeId, replicas } = this.#member;
+    const isDue = [...replicas.byId.values()].some((replica) => replica.state().partition.level >= FLEET_MEMORY_LEVEL);
+    if (nodeId === undefined || !isDue) return undefined;
+    this.#processId ??= `${random.uint32()}-${random.uint32()}`;
+    return { clusterId: this.own.id, nodeId, processId: this.#processId };
   }
 
   /** A partition that was restored must not speak for the timeline that the others know. */

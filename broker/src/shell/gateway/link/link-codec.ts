@@ -54,6 +54,7 @@ export function decodeFleet(bytes: Uint8Array): Fleet {
 
 export function inspectionMessage({ addresses, owedClusters, heldHashes, keys, definitions, ...rest }: Inspection): InspectMemberResponse {
   return {
+    senderProblem: '',
     ...rest,
     fleet: encodeFleet(rest.fleet),
     addresses: [...addresses],

@@ -62,5 +62,6 @@ declare module '../../cluster/peers/requests.ts' {
     fleetReports: Exchange<ReportDetails, readonly LeaderReport[]>;
     linkCommands: Exchange<{ readonly address: LinkAddress; readonly commands: string }, Carried>;
     linkReturned: Exchange<Empty, Empty>;
+    linkProcess: Exchange<Empty, { readonly processId: string }>;
   }
 }

@@ -21,6 +21,8 @@ import { highestOf } from './utilization.ts';
 
 /** A leader that is slower is left out of a report, so that the cluster does not seem silent. Milliseconds. */
 const REPORT_MS = 400;
+/** Time-out of the question for a broker's process id, in milliseconds. */
+const PROCESS_MS = 1_000;
 /** Time-out of all else, in milliseconds. */
 const ANSWER_MS = 4_000;
 
@@ -112,6 +114,11 @@ export class OwnCluster implements MemberCluster {
     const answer = await this.#member.requests.ask(leader, 'linkCommands', { address, commands: commands.toString('base64') }, ANSWER_MS);
     if (isProblem(answer)) return refuse(status.UNAVAILABLE, answer.problem);
     return answer.refusal === undefined ? {} : refuse(answer.refusal.code, answer.refusal.text);
+  }
+
+  async identify(nodeId: number): Promise<{ readonly processId: string } | Refusal> {
+    const answer = await this.#member.requests.ask(String(nodeId), 'linkProcess', {}, PROCESS_MS);
+    return isProblem(answer) ? refuse(status.UNAVAILABLE, `broker ${nodeId} does not answer: ${answer.problem}`) : answer;
   }
 
   /** Makes all partitions repeat their requests now, because another cluster may have lost them. */

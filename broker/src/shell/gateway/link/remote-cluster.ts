@@ -6,7 +6,7 @@ import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { status } from '../../../core/protocol/status.ts';
 import { InspectMemberRequest, LinkService } from '../../../gen/proto/millrace/fleet/v1/link.ts';
 import type { CallFailure, Channel, ChannelMethod } from '../fleet/channel.ts';
-import type { Fleet, Inspection, LinkAddress, MemberCluster } from '../service/cluster-link.ts';
+import type { Fleet, Inspection, LinkAddress, LinkSenderId, MemberCluster } from '../service/cluster-link.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
 import { decodeFleet, encodeCommand, inspectionOf } from './link-codec.ts';
 import { asksForMuch } from './member-cluster.ts';
@@ -16,31 +16,48 @@ const PIECE_BYTES = 1024 * 1024;
 /** Time-outs in milliseconds: of a report, and of a call with up to one piece. Each further piece gets the same again. */
 const INSPECT_MS = 1_000;
 const CALL_MS = 5_000;
+/** The sender's call waits for this one, which needs a new connection. Milliseconds. */
+const IDENTIFY_MS = 2_000;
 
 export class RemoteCluster implements MemberCluster {
   readonly channel: Channel;
   readonly #id: number;
+  readonly #sender: () => LinkSenderId | undefined;
 
   /** `id`: a cluster with another one refuses commands. */
-  constructor(id: number, channel: Channel) {
+  constructor(id: number, channel: Channel, sender: () => LinkSenderId | undefined) {
+    this.#sender = sender;
     this.#id = id;
     this.channel = channel;
   }
 
   async inspect(asked: Partial<ReportDetails> = {}): Promise<Inspection | Refusal> {
-    const request = InspectMemberRequest.fromPartial({ ...asked, amongBusinessIds: [...(asked.amongBusinessIds ?? [])] });
+    const request = InspectMemberRequest.fromPartial({
+      ...asked,
+      amongBusinessIds: [...(asked.amongBusinessIds ?? [])],
+      sender: this.#sender(),
+    });
     const response = await this.channel.call(LinkService.inspectMember, request, { timeoutMs: asksForMuch(asked) ? CALL_MS : INSPECT_MS });
     return isProblem(response) ? this.#failed(response) : inspectionOf(response);
   }
 
+  async identify(nodeId: number): Promise<{ readonly processId: string } | Refusal> {
+    const response = await this.channel.call(LinkService.identifyBroker, { nodeId }, { timeoutMs: IDENTIFY_MS });
+    return isProblem(response) ? this.#failed(response) : response;
+  }
+
   async submit(command: AnyCommand): Promise<Fleet | Refusal> {
-    const response = await this.#callInPieces(LinkService.submitToMember, { clusterId: this.#id }, encodeCommand(command));
+    const response = await this.#callInPieces(
+      LinkService.submitToMember,
+      { clusterId: this.#id, sender: this.#sender() },
+      encodeCommand(command),
+    );
     return isProblem(response) ? response : decodeFleet(response.fleet);
   }
 
   /** `commands`: results of `encodeCommand`, joined. Resolves with undefined if the leader of the partition has taken them. */
   async carry(address: LinkAddress, commands: Uint8Array): Promise<Refusal | undefined> {
-    const fields = { ...address, fromTimeline: BigInt(address.fromTimeline) };
+    const fields = { ...address, fromTimeline: BigInt(address.fromTimeline), sender: this.#sender() };
     const response = await this.#callInPieces(LinkService.carryCommands, fields, commands);
     return isProblem<Refusal>(response) ? response : undefined;
   }

@@ -15,6 +15,13 @@ export interface ClusterLink {
     readonly id: number;
     locate(keys: readonly bigint[]): Promise<Located | Refusal>;
     carry(address: LinkAddress, commands: Buffer): Promise<object | Refusal>;
+    identify(nodeId: number): Promise<{ readonly processId: string } | Refusal>;
+  };
+  /** Refuses the clones of other clusters. See `link/sender-check.ts`. */
+  readonly senders: {
+    notice(sender: LinkSenderId | undefined): string;
+    refuse(sender: LinkSenderId | undefined): Promise<Refusal | undefined>;
+    refuseCommand(sender: LinkSenderId | undefined, command: AnyCommand): Promise<Refusal | undefined>;
   };
   /** Reaches the instances that have moved to other clusters. */
   readonly moved: {
@@ -47,6 +54,7 @@ export interface Inspection
   readonly releasedMoves: readonly string[];
   readonly arrivals: readonly Arrival[];
   readonly businessIds: readonly string[];
+  readonly senderProblem?: string;
 }
 
 /** A cluster as the work on a fleet uses it, whether it is the own one or another. */
@@ -54,6 +62,13 @@ export interface MemberCluster {
   inspect(details?: Partial<ReportDetails>): Promise<Inspection | Refusal>;
   /** Processes a FLEET or FLEET_COPY command on its deployment partition. Resolves with what that knows afterwards. */
   submit(command: AnyCommand): Promise<Fleet | Refusal>;
+}
+
+/** See `Sender` in `link.proto`. */
+export interface LinkSenderId {
+  readonly clusterId: number;
+  readonly nodeId: number;
+  readonly processId: string;
 }
 
 /** Who sends commands to whom. See `CarryCommandsRequest` in `link.proto`. */

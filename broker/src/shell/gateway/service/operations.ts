@@ -267,6 +267,7 @@ const rows = {
   // What proxies and other clusters call
   inspectMember: { permission: ['forward'], routing: 'cluster', fleet: 'none', askedBy: 'fleet' },
   locateKeys: { permission: ['forward'], routing: 'all', fleet: 'none', askedBy: 'fleet' },
+  identifyBroker: { permission: ['forward'], routing: 'cluster', fleet: 'none', askedBy: 'fleet' },
   submitToMember: { permission: ['forward'], routing: 'home', fleet: 'none', askedBy: 'fleet' },
   carryCommands: { permission: ['forward'], routing: 'cluster', fleet: 'none', askedBy: 'fleet' },
   forward: { permission: ['forward'], routing: 'cluster', fleet: 'none', askedBy: 'fleet' },
