@@ -4,10 +4,9 @@ import { FIRST_LEVEL } from '../../../broker/src/core/protocol/levels.ts';
 import type { AnyRecord } from '../../../broker/src/core/protocol/record.ts';
 import type { Value } from '../../../broker/src/core/protocol/value-types.ts';
 import type { Answer, Partition } from '../../../broker/src/shell/partition/replica/partition.ts';
-import { PINNED_BUILD_OUTVOTED } from '../world/exemptions.ts';
 import type { ReplicaChecks } from '../world/replica-checks.ts';
 import type { SimBrokers } from '../world/sim-brokers.ts';
-import type { Part, Span, World } from '../world/world.ts';
+import type { Part, World } from '../world/world.ts';
 import { NEW } from './builds.ts';
 
 /** The committed records of each partition from its first one on, by its id. */
@@ -22,32 +21,25 @@ function keysOf(record: AnyRecord): string | undefined {
   return record.valueType === 'JOB' || record.valueType === 'SIGNAL' ? what : undefined;
 }
 
-type IsExempt = (call: string, atMs: number) => boolean;
-
-/** A subscription that a leader has asked another partition for, and when. */
-type Sent = Value<'MESSAGE_SUBSCRIPTION'> & { readonly atMs: number };
-
 /** What leaders have answered. */
 class Answers {
-  readonly #given: { readonly partitionId: number; readonly position: number; readonly keys: string; readonly atMs: number }[] = [];
+  readonly #given: { readonly partitionId: number; readonly position: number; readonly keys: string }[] = [];
 
   get count(): number {
     return this.#given.length;
   }
 
-  add(partitionId: number, answer: Answer, atMs: number): void {
+  add(partitionId: number, answer: Answer): void {
     if (answer.kind !== 'record') return;
     const keys = keysOf(answer.record);
-    if (keys !== undefined) this.#given.push({ partitionId, position: answer.position, keys, atMs });
+    if (keys !== undefined) this.#given.push({ partitionId, position: answer.position, keys });
   }
 
-  check(logs: Logs, isExempt: IsExempt): void {
+  check(logs: Logs): void {
     const logged = new Set(
       [...logs].flatMap(([id, records]) => records.map((record) => `${id} ${record.sourcePosition} ${keysOf(record)}`)),
     );
-    const wrong = this.#given.find(
-      ({ partitionId, position, keys, atMs }) => !logged.has(`${partitionId} ${position} ${keys}`) && !isExempt(keys, atMs),
-    );
+    const wrong = this.#given.find(({ partitionId, position, keys }) => !logged.has(`${partitionId} ${position} ${keys}`));
     if (wrong === undefined) return;
     const { partitionId, position, keys } = wrong;
     const events = logs.get(partitionId)?.flatMap((record) => (record.sourcePosition === position ? (keysOf(record) ?? []) : []));
@@ -58,15 +50,13 @@ class Answers {
 }
 
 /** Each subscription that a leader has asked another partition for is in the log of its own. */
-function checkSubscriptions(logs: Logs, sent: readonly Sent[], isExempt: IsExempt): void {
+function checkSubscriptions(logs: Logs, sent: readonly Value<'MESSAGE_SUBSCRIPTION'>[]): void {
   const logged = new Set<string>();
   for (const [id, records] of logs)
     for (const { valueType, intent, value } of records)
       if (valueType === 'PROCESS_MESSAGE_SUBSCRIPTION' && intent === 'CREATING')
         logged.add(`${wireKey(id, value.elementInstanceKey)} for ${value.correlationKey}`);
-  const wrong = sent
-    .map((value) => [`${value.elementInstanceKey} for ${value.correlationKey}`, value.atMs] as const)
-    .find(([name, atMs]) => !logged.has(name) && !isExempt(name, atMs))?.[0];
+  const wrong = sent.map((value) => `${value.elementInstanceKey} for ${value.correlationKey}`).find((name) => !logged.has(name));
   if (wrong !== undefined) throw new Error(`sent commands agree with the log: no log has the subscription of element ${wrong}`);
 }
 
@@ -84,12 +74,10 @@ function checkLevels(logs: Logs): void {
 
 /** Notes what leaders answer and send, and compares it with the logs at the end. */
 export class LogChecks implements Part {
-  /** The times in which a broker's clock was wrong. */
-  wrongClocks: readonly Span[] = [];
   readonly #world: World<SimBrokers>;
   readonly #replicas: ReplicaChecks;
   readonly #answers = new Answers();
-  readonly #subscriptions: Sent[] = [];
+  readonly #subscriptions: Value<'MESSAGE_SUBSCRIPTION'>[] = [];
 
   /** `promised` is called right after a leader has answered that an instance is created, or has sent a subscription. */
   constructor(world: World<SimBrokers>, replicas: ReplicaChecks, promised: (node: number, event: 'created' | 'sent') => void) {
@@ -98,7 +86,7 @@ export class LogChecks implements Part {
     world.cluster.replicaOpened = (node, replica) => this.#listenTo(node, replica, () => promised(node, 'created'));
     world.cluster.commandSent = (node, command) => {
       if (command.valueType !== 'MESSAGE_SUBSCRIPTION' || command.intent !== 'CREATE') return;
-      this.#subscriptions.push({ ...command.value, atMs: world.nowMs });
+      this.#subscriptions.push(command.value);
       promised(node, 'sent');
     };
   }
@@ -107,18 +95,10 @@ export class LogChecks implements Part {
     const { story } = this.#world.cluster;
     await this.#replicas.whole();
     const logs = await this.#logs();
-    const exempts = (call: string, atMs: number, spans: readonly Span[]): boolean =>
-      this.#world.exempts(PINNED_BUILD_OUTVOTED, call, atMs, spans);
-    const warnings = story.filter((line) => line.includes('processes its last commands again'));
-    const times = warnings.map((line) => Number.parseInt(line, 10));
-    // From the moment when a clock goes wrong until a broker warns of what it processes again.
-    const spans = this.wrongClocks.flatMap(({ fromMs, untilMs }) =>
-      times.flatMap((ms) => (fromMs <= ms && ms <= untilMs ? { fromMs, untilMs: ms } : [])),
-    );
-    this.#answers.check(logs, (call, atMs) => exempts(call, atMs, spans));
-    checkSubscriptions(logs, this.#subscriptions, (call, atMs) => exempts(call, atMs, spans));
+    this.#answers.check(logs);
+    checkSubscriptions(logs, this.#subscriptions);
     checkLevels(logs);
-    const warning = warnings.find((_, index) => !exempts('the warning', times[index] ?? 0, spans));
+    const warning = story.find((line) => line.includes('processes its last commands again'));
     if (warning !== undefined) throw new Error(`the pinned build ends its commands: ${warning.slice(0, 80)}`);
     this.#world.mark('answers', this.#answers.count);
     this.#world.mark('handOvers', story.filter((line) => line.includes('a replica with that build must lead')).length);
@@ -133,7 +113,7 @@ export class LogChecks implements Part {
       const answer = await submit.call(replica, command, options);
       // The promises of a process that was killed go on, and reach nobody.
       if (cluster.process(node)?.platform !== platform) return answer;
-      this.#answers.add(replica.id, answer, this.#world.nowMs);
+      this.#answers.add(replica.id, answer);
       if (answer.kind === 'record' && command.valueType === 'PROCESS_INSTANCE_CREATION') created();
       return answer;
     };

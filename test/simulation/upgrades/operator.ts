@@ -10,7 +10,7 @@ import { finalizeUpgrade } from '../../../broker/src/shell/gateway/service/admin
 import type { Faults } from '../world/faults.ts';
 import type { ReplicaChecks } from '../world/replica-checks.ts';
 import type { SimBrokers, Volume } from '../world/sim-brokers.ts';
-import type { Part, Span, World } from '../world/world.ts';
+import type { Part, World } from '../world/world.ts';
 import { NEW, NEW_LEVEL, OLD } from './builds.ts';
 
 /** Faults go on so long in each step of the update, in milliseconds. Then they pause until its member is ready. */
@@ -46,8 +46,6 @@ interface Change {
 export class Operator implements Part {
   /** To be called right after the next instance is created. */
   afterAnswer: (() => void) | undefined;
-  /** The times in which a broker's clock was wrong. */
-  readonly wrongClocks: Span[] = [];
   readonly #world: World<SimBrokers>;
   readonly #cluster: SimBrokers;
   readonly #faults: Faults;
@@ -168,11 +166,7 @@ export class Operator implements Part {
     const cluster = this.#cluster;
     const [node, byMs] = [this.#world.anyOf(cluster.nodes) ?? 0, this.#world.anyOf([-MONTH_MS, MONTH_MS]) ?? 0];
     cluster.setClock(node, byMs);
-    const fromMs = this.#world.nowMs;
-    return () => {
-      cluster.setClock(node, 0);
-      this.wrongClocks.push({ fromMs, untilMs: this.#world.nowMs });
-    };
+    return () => cluster.setClock(node, 0);
   }
 
   async #finalize(): Promise<void> {

@@ -55,13 +55,12 @@ export function runSeed(seed: number, fixed: Fixed = {}): Promise<Outcome> {
   const replicas = new ReplicaChecks(world);
   const operator = new Operator(world, faults, replicas, knobs);
   world.add({ act: () => void (random.fraction() < SIGNAL_SHARE && signal(cluster, random.integer(cluster.members.length))) });
-  const logChecks = world.add(
+  world.add(
     new LogChecks(world, replicas, (node, event) => {
       if (event === 'created') operator.afterAnswer?.();
       if (faults.areActive && random.fraction() < knobs.crashShare) faults.kill(node);
     }),
   );
-  logChecks.wrongClocks = operator.wrongClocks;
   world.add({ check: () => publishRest(world, clients).then(async () => void (await checkJobs(world, clients))) });
   world.add(operator);
   world.add(replicas);

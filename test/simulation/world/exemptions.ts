@@ -26,11 +26,6 @@ export const DUE_LATE: Exemption = {
   sentence: 'that began while the time was ahead keep their due dates',
 };
 
-export const PINNED_BUILD_OUTVOTED: Exemption = {
-  name: 'pinnedBuildOutvoted',
-  sentence: 'The last answers before the crash may not hold, because another build processes those commands again',
-};
-
 /** The promises that a check of a fleet may ask about. `messageDropped`: a message without a time to live. */
 export type Breach =
   | 'callLost'

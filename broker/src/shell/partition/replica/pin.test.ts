@@ -119,6 +119,25 @@ test('a new leader with another build leaves the commands of the pinned build to
   expect(group.messages.join()).not.toContain('processes its last commands again');
 });
 
+test('the last replica with the pinned build ends its commands although its clock is wrong, and then hands over', async () => {
+  const { group, leader, second, third } = await startGroup();
+  await crashAfterAnswer(group, leader);
+  group.timeOf = (_id, clock) => ({
+    ...{ clock, timeZone: 'UTC', isCompared: true, knowsOthers: true, isConfirmed: true },
+    isOutvoted: (nodeId) => nodeId === leader - 1,
+    onCompared: () => () => undefined,
+  });
+  for (const id of [second, third]) group.kill(id);
+  for (const id of [second, third]) group.builds.set(id, 'b');
+  for (const id of [second, third]) await group.start(id);
+  await group.scheduler.runFor(5_000);
+  await group.start(leader);
+  const next = await group.leader([second, third], PINNED_BUILD_WAIT_MS + 5_000);
+  await group.scheduler.runFor(2_000);
+  expect(group.messages.join()).not.toContain('processes its last commands again');
+  expect([group.leaders(), group.partition(next).status().pin?.holder]).toEqual([[next], 'none']);
+});
+
 test.each([
   ['at once when all replicas have another build', true, 5_000],
   ['after a limited wait when the pinned build stays away', false, PINNED_BUILD_WAIT_MS + 5_000],

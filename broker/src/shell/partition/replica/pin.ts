@@ -28,6 +28,11 @@ export interface PinStatus {
   readonly isMixed: boolean;
 }
 
+/** A wrong clock is the smaller harm, because the commands have their times already. */
+function bestOf(holders: readonly OtherReplica[]): OtherReplica | undefined {
+  return holders.find(canLead) ?? holders.find((replica) => canLead({ ...replica, isOutvoted: false }));
+}
+
 /** The pin of one partition, as one replica deals with it. */
 export class Pin {
   readonly #options: OpenPartitionOptions;
@@ -66,9 +71,19 @@ export class Pin {
       log.info({ partition, pin }, 'the former leader had another build and has left commands: a replica with that build must lead');
     }
     if (candidates.length > 0 && nowMs < (this.#waiting?.untilMs ?? 0))
-      return candidates.find((replica) => canLead(replica) && this.#buildOf(replica) === pin) ?? 'wait';
+      return bestOf(candidates.filter((replica) => this.#buildOf(replica) === pin)) ?? 'wait';
     log.warn({ partition, pin }, REPROCESSING_WARNING);
     return 'lead';
+  }
+
+  /** Whether the own build is pinned although a replica has another one. */
+  isContested(pin: string, others: readonly OtherReplica[]): boolean {
+    return this.#holderOf(pin) === 'own' && this.#isMixed(others);
+  }
+
+  /** Whether no other replica with the pinned build can lead. This one then ends the last commands, even if its clock is wrong. */
+  isLastHolder(pin: string, others: readonly OtherReplica[]): boolean {
+    return this.isContested(pin, others) && !others.some((replica) => canLead(replica) && (this.#buildOf(replica) ?? pin) === pin);
   }
 
   #holderOf(pin: string): PinHolder {

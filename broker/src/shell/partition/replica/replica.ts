@@ -313,10 +313,12 @@ export class Replica implements Partition, CommittedLog {
     const { consensus } = this;
     if ((this.#state.kind !== 'opening' && this.#state.kind !== 'following') || !consensus.mayProcess) return;
     const { handOver } = consensus;
-    if (handOver.mustYield) return consensus.transferTo(handOver.successors[0]?.id ?? 0);
-    if (!this.#time.isKnown(consensus.isAlone)) return;
+    const { pin } = this.state.partition.configuration;
     const hasBacklog = this.#contents.machine.backlog().unprocessed.length > 0;
-    const successor = hasBacklog ? this.#pin?.successor(this.state.partition.configuration.pin, handOver.others, consensus.term) : 'lead';
+    const isNeeded = hasBacklog && this.#pin?.isLastHolder(pin, handOver.others) === true;
+    if (handOver.mustYield && !isNeeded) return consensus.transferTo(handOver.successors[0]?.id ?? 0);
+    if (!this.#time.isKnown(consensus.isAlone)) return;
+    const successor = hasBacklog ? this.#pin?.successor(pin, handOver.others, consensus.term) : 'lead';
     if (typeof successor === 'object') consensus.transferTo(successor.id);
     else if (successor !== 'wait') this.#lead();
   }
@@ -383,10 +385,16 @@ export class Replica implements Partition, CommittedLog {
   /** A leader writes the pin that the builds of its replicas allow. One that waits for the pinned build asks again. */
   #keepPin(): void {
     const state = this.#state;
-    if (this.#pin === undefined || !this.consensus.isLeader) return;
+    if (this.#pin === undefined) return;
+    const { handOver } = this.consensus;
+    const hasHeld = handOver.holdsPin;
+    handOver.holdsPin = this.#pin.isContested(this.state.partition.configuration.pin, handOver.others);
+    if (!this.consensus.isLeader) return;
     if (state.kind === 'following') this.#apply([]);
     if (state.kind !== 'leading') return;
-    state.leader.settings.writePin(this.#pin.wanted(this.state.partition.configuration.pin, this.consensus.handOver.others));
+    // With a wrong clock, it has led only to end the commands of its build.
+    if (hasHeld && !handOver.holdsPin && handOver.mustYield) return void this.handOver();
+    state.leader.settings.writePin(this.#pin.wanted(this.state.partition.configuration.pin, handOver.others));
   }
 
   /** The brokers have compared their clocks. That may decide who leads, and in which time zone. */

@@ -56,6 +56,8 @@ export class LeaderHandOver {
   readonly #priority: number;
   #standing: Standing = 'stands';
   #leaderlessTicks = 0;
+  /** Whether it accepts the lead although its clock is wrong, because a leader with another build may need it. See `pin.ts`. */
+  holdsPin = false;
   /** The replica whose process has ended, and the term that it led. */
   #takeover = { from: 0, term: 0, triesLeft: 0 };
 
@@ -125,7 +127,7 @@ export class LeaderHandOver {
   #updateStanding(): void {
     const { node } = this.#raft;
     const waitsForOthers = node.members.length > 1 && this.#isOutvoted(this.#id) && this.#leaderlessTicks < OUTVOTED_TICKS;
-    node.mayStand = this.#standing === 'stands' && !waitsForOthers;
+    node.mayStand = this.#standing === 'stands' && (!waitsForOthers || this.holdsPin);
   }
 
   /** A replica whose store has failed can still process commands. That is better than a leader that cannot. */
