@@ -22,7 +22,8 @@ export function dueCommands(state: State, nowMs: number, max: number, lostBefore
   for (const key of state.fullQueues.checks.due(untilMs, max)) commands.push(dueCommand('FULL_QUEUE', 'CHECK', key));
   commands.push(...timerCommands(state, untilMs, max));
   for (const key of state.jobs.leases.due(untilMs, max)) commands.push(dueCommand('JOB', 'TIME_OUT', key));
-  for (const key of state.jobs.backoffs.due(untilMs, max)) commands.push(dueCommand('JOB', 'RECUR_AFTER_BACKOFF', key));
+  for (const index of [state.jobs.backoffs, state.jobs.delays])
+    for (const key of index.due(untilMs, max)) commands.push(dueCommand('JOB', 'RECUR_AFTER_BACKOFF', key));
   const messageKeys = state.messages.deadlines.due(untilMs, max);
   if (messageKeys.length > 0) commands.push({ valueType: 'MESSAGE_BATCH', intent: 'EXPIRE', key: -1, value: { messageKeys } });
   if ([state.jobs.lanes.returns, state.permitPools.schedule].some((due) => (due.next() ?? Number.POSITIVE_INFINITY) <= untilMs))

@@ -5,6 +5,7 @@ import { type AnyCommand, type AnyRecord, type Rejection, rejection } from '../p
 import { instanceOf, instanceToBan } from './banned.ts';
 import { processorOf } from './commands/index.ts';
 import { dueCommands, nextDueAtMs } from './due.ts';
+import { noticeOutcomes } from './enqueue/watches.ts';
 import { applyEvent } from './events/index.ts';
 import { testConditions } from './lifecycle/conditions.ts';
 import { announcePermits } from './limits/job-selection.ts';
@@ -62,6 +63,7 @@ export class Engine {
       if (followUps.length > 0 && this.state.moves.isAnyWaiting) postponeMoves(p, followUps);
       this.state.residency.check();
       announcePermits(p);
+      noticeOutcomes(p);
       this.state.partition.commitKeys();
       this.state.undoLog.commit();
       return { records: p.records, followUps, answers: p.answers, effects: p.effects, missing: undefined };

@@ -12,7 +12,7 @@ import type { Models } from './models.ts';
 import { randomNumbersOf } from './random-numbers.ts';
 import type { RoutingRow } from './state/routing.ts';
 import type { State } from './state/state.ts';
-import type { Awaited, AwaitedDistribution, AwaitedResult, Callers, Effect, EngineAnswer } from './step.ts';
+import type { Awaited, AwaitedDistribution, AwaitedResult, Callers, Effect, EngineAnswer, Watch } from './step.ts';
 
 /** The place of the engine in its cluster, and its limits. */
 export interface EngineConfig {
@@ -114,6 +114,7 @@ export class Processing {
   readonly command: AnyRecord;
   readonly awaited: Awaited<AwaitedResult>;
   readonly awaitedDistributions: Awaited<AwaitedDistribution>;
+  readonly watches: Awaited<readonly Watch[]>;
   #random: (() => number) | undefined;
 
   constructor(state: State, models: Models, config: EngineConfig, command: AnyRecord, callers: Callers) {
@@ -124,6 +125,7 @@ export class Processing {
     this.command = command;
     this.awaited = callers.results;
     this.awaitedDistributions = callers.distributions;
+    this.watches = callers.watches;
   }
 
   /** The next command begins. Its expressions have a budget of their own. */

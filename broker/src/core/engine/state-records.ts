@@ -10,7 +10,7 @@ import { elementRowOf, userTaskRowOf } from './move/table-rows.ts';
 import type { BatchOperations } from './state/batch-operations.ts';
 import type { ElementInstanceRow } from './state/element-instances.ts';
 import type { PageRow } from './state/instance-pages.ts';
-import type { JobRow, UserTaskRow } from './state/jobs.ts';
+import { isDelayed, type JobRow, type UserTaskRow } from './state/jobs.ts';
 import type { State } from './state/state.ts';
 import { completeRow } from './state/stored-rows.ts';
 import type { SuspensionRow } from './state/suspensions.ts';
@@ -162,9 +162,13 @@ function runningRecords({ elements, variables, jobs, userTasks }: RunningRows, m
       const scope = scopes.get(row.scopeKey);
       return valueTypes.VARIABLE.codec.complete({ ...row, ...(scope && ownerOf(scope)) });
     }),
-    tell(jobs, 'JOB', ({ state }) => (state === 'FAILED' || state === 'ERROR_THROWN' ? state : 'CREATED'), jobValue),
+    tell(jobs, 'JOB', jobIntent, jobValue),
     tell(userTasks, 'USER_TASK', 'CREATED', valueOfRow),
   ]);
+}
+
+function jobIntent(row: JobRow): 'CREATED' | 'FAILED' | 'ERROR_THROWN' {
+  return (row.state === 'FAILED' && !isDelayed(row)) || row.state === 'ERROR_THROWN' ? row.state : 'CREATED';
 }
 
 /** A job whose outcome is held has no lease. */

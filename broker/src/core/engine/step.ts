@@ -75,6 +75,13 @@ export interface AwaitedResult {
   readonly sinceMs?: number;
 }
 
+/** A gateway that waits for the outcome of a process instance. */
+export interface Watch {
+  readonly requestId: number;
+  /** Milliseconds since 1970. */
+  readonly untilMs: number;
+}
+
 /** A caller that is answered when every partition has processed a distributed command. */
 export interface AwaitedDistribution {
   readonly requestId: number;
@@ -96,6 +103,17 @@ export class Awaited<C extends object> implements Restorable {
 
   get(key: number): C | undefined {
     return this.#callers.get(key);
+  }
+
+  get size(): number {
+    return this.#callers.size;
+  }
+
+  /** The first `max` of {@link all}. */
+  oldest(max: number): readonly (readonly [number, C])[] {
+    const first: [number, C][] = [];
+    for (const entry of this.#callers) if (first.push(entry) === max) break;
+    return first;
   }
 
   /** All callers with their numbers, the oldest first. */
@@ -132,9 +150,12 @@ export class Callers {
   readonly results: Awaited<AwaitedResult>;
   /** They wait at most as long as a partition may take to acknowledge, see `RETRY_FIRST_MS`. */
   readonly distributions: Awaited<AwaitedDistribution>;
+  /** By the key of the process instance. */
+  readonly watches: Awaited<readonly Watch[]>;
 
   constructor(undoLog: UndoLog) {
     this.results = new Awaited(undoLog);
     this.distributions = new Awaited(undoLog);
+    this.watches = new Awaited(undoLog);
   }
 }

@@ -11,6 +11,7 @@ import { fleet, fleetCopy } from './values/fleet.ts';
 import { historyDeletion } from './values/history-deletion.ts';
 import { error, incident } from './values/incident.ts';
 import { instanceMove, keyLookup } from './values/instance-move.ts';
+import { instanceWatch } from './values/instance-watch.ts';
 import { job, jobBatch, userTask } from './values/job.ts';
 import { jobLimit, jobLimitKey, jobLimitUse, jobPermit } from './values/job-limit.ts';
 import { fleetDelivery, linkedCluster } from './values/linked-cluster.ts';
@@ -91,6 +92,7 @@ export const valueTypes = {
   FULL_QUEUE: fullQueue,
   INSTANCE_MOVE: instanceMove,
   KEY_LOOKUP: keyLookup,
+  INSTANCE_WATCH: instanceWatch,
   RESOURCE: resource,
   AD_HOC_SUB_PROCESS_INSTRUCTION: adHocSubProcessInstruction,
   CONDITIONAL_SUBSCRIPTION: conditionalSubscription,

@@ -12,6 +12,7 @@ import { isSameGraph, newGraph, sameGraph } from '../deployment/store-decisions.
 import { storeDeployment } from '../deployment/store-deployment.ts';
 import { isLatestVersion, latestVersion, newForm, newResource } from '../deployment/store-files.ts';
 import { isSameProcess, newProcess, sameProcess } from '../deployment/store-processes.ts';
+import { jobDefinitionProblem } from '../enqueue/job-definitions.ts';
 import { answerWhenCopied, definitionsChanged } from '../fleet/definitions.ts';
 import { refuseDecision } from '../fleet/membership.ts';
 import { acknowledge, distribute, isProcessedDistribution } from '../lifecycle/distribution.ts';
@@ -36,6 +37,8 @@ function deploy(p: Processing, command: Command): Rejection | undefined {
   }
   const feature = modelFeatureAbove(p.levels, level, found);
   if (feature !== undefined) return rejection('INVALID_STATE', levelProblem(feature, level));
+  const [ofJobs] = found.processes.flatMap((one) => jobDefinitionProblem(p, one, tenantId) ?? []);
+  if (ofJobs !== undefined) return rejection('INVALID_STATE', ofJobs);
   const deploymentKey = p.nextKey();
   const isNew = hasNews(p, found, tenantId);
   const stored = isNew ? storeNew(p, found, tenantId, deploymentKey) : findSame(p, found, tenantId);

@@ -5,6 +5,7 @@
 import { compileLookup } from '../../protocol/compile-lookup.ts';
 import { type AnyRecord, type Rejection, rejection } from '../../protocol/record.ts';
 import type { ValueTypeName } from '../../protocol/value-types.ts';
+import { instanceWatchCommands } from '../enqueue/watches.ts';
 import { keyLookupCommands } from '../move/old-keys.ts';
 import type { Processing, Processors } from '../processing.ts';
 import { fullQueueCommands } from '../suspension/full-queues.ts';
@@ -90,6 +91,7 @@ const processors: { readonly [T in ValueTypeName]: Processors<T> } = {
   FULL_QUEUE: fullQueueCommands,
   INSTANCE_MOVE: instanceMoveCommands,
   KEY_LOOKUP: keyLookupCommands,
+  INSTANCE_WATCH: instanceWatchCommands,
   CLOCK: clockCommands,
   AD_HOC_SUB_PROCESS_INSTRUCTION: adHocSubProcessInstructionCommands,
   CONDITIONAL_SUBSCRIPTION: conditionalSubscriptionCommands,

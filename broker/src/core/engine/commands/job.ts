@@ -6,6 +6,7 @@ import { levelProblem } from '../../protocol/levels.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { job } from '../../protocol/values/job.ts';
+import { keepResult } from '../enqueue/result.ts';
 import { NO_CATCH_EVENT_FOUND } from '../events/job.ts';
 import { activationProblem, completeAdHocJob } from '../lifecycle/ad-hoc.ts';
 import { nextAttempt, storedBackoffMs } from '../lifecycle/attempt-numbers.ts';
@@ -79,8 +80,9 @@ function completeJob(p: Processing, command: Command): Rejection | undefined {
     completeAdHocJob(context, variables, result);
     return undefined;
   }
-  storeTrigger(context, context.element, variables);
   p.followWhole('PROCESS_INSTANCE', 'COMPLETE_ELEMENT', context.key, context.value);
+  if (keepResult(context, variables)) return undefined;
+  storeTrigger(context, context.element, variables);
   if (row.value.lostLeasesMax >= 0) letResultPass(context, variables);
   return undefined;
 }

@@ -1,7 +1,9 @@
 /** Processors of LINKED_CLUSTER and FLEET_DELIVERY. Each delivery may come twice or late. */
+import { isHeldId } from '../../protocol/job-definition.ts';
 import { counterOfKey } from '../../protocol/key.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { type Value, valueTypes } from '../../protocol/value-types.ts';
+import { shortenHold } from '../enqueue/held-ids.ts';
 import { clusterIdOf } from '../fleet/membership.ts';
 import { dispatchMessage, nextClusterOf, queueDelivery, repeatDelivery, sendNextDelivery } from '../lifecycle/fleet-deliveries.ts';
 import { continueWith } from '../lifecycle/linked-clusters.ts';
@@ -79,7 +81,7 @@ function arrive(p: Processing, delivery: Delivery): void {
   const claim = onlyProcessId === '' ? 'THROWN' : 'AS_OWNER';
   const draft = { name, correlationKey, messageId, timeToLive, variables, tenantId, onlyProcessId, processIds, claim } as const;
   const message = valueTypes.MESSAGE.codec.complete(draft);
-  if (!isMoved && p.state.messages.hasId(message)) return;
+  if (!isMoved && (isHeldId(message) ? shortenHold(p, message) : p.state.messages.hasId(message))) return;
   const ownId = clusterIdOf(p.config);
   const era = p.state.fleet.list?.era ?? 0;
   const asked = { ...delivery, era, asked: [...(era === delivery.era ? delivery.asked : []), ownId] };

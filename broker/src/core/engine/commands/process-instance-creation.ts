@@ -10,6 +10,7 @@ import { isProblem } from '../../protocol/problem.ts';
 import { DEFINITION_NOT_FOUND } from '../../protocol/reasons.ts';
 import { PROCESS_REQUESTS_MAX, type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { processInstanceCreation } from '../../protocol/values/process-instance.ts';
+import { enqueue } from '../enqueue/enqueue.ts';
 import { refuseCreate } from '../fleet/membership.ts';
 import { answerRepeat } from '../lifecycle/answers.ts';
 import { refuseEra } from '../lifecycle/claims.ts';
@@ -32,6 +33,7 @@ const NO_NAMES: readonly string[] = [];
 export const processInstanceCreationCommands: Processors<'PROCESS_INSTANCE_CREATION'> = {
   CREATE: (p, command) => create(p, command, false),
   CREATE_WITH_AWAITING_RESULT: (p, command) => create(p, command, true),
+  ENQUEUE: enqueue,
 };
 
 function create(p: Processing, command: Command, awaited: boolean): Rejection | undefined {

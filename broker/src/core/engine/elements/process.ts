@@ -3,6 +3,7 @@
  * answered. BPMN 2.0.2 section 10.
  */
 import { documentOfVariables } from '../../protocol/document.ts';
+import { keepId } from '../enqueue/held-ids.ts';
 import { returnToCaller } from '../lifecycle/call.ts';
 import { deleteCompensation } from '../lifecycle/compensation.ts';
 import type { ElementContext } from '../lifecycle/element-context.ts';
@@ -24,7 +25,10 @@ export const process: ElementBehavior = {
     return 'wait';
   },
   isDone: (context) => isEmpty(context.p, context.key),
-  finishing: answerResult,
+  finishing(context) {
+    answerResult(context);
+    keepId(context.p, context.key);
+  },
   mapped(context) {
     deleteCompensation(context.p, context.key);
     return undefined;
@@ -36,6 +40,7 @@ export const process: ElementBehavior = {
   },
   terminating({ p, key }) {
     p.awaited.delete(key);
+    keepId(p, key);
     return undefined;
   },
 };

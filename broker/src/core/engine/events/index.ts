@@ -59,6 +59,7 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
       state.creations.add(record.value.processInstanceKey, record.value);
       state.requests.remember(record);
     },
+    JOINED: (state, record) => state.requests.remember(record),
   },
   ERROR: { CREATED: (state, record) => banFaulty(state, record.value.processInstanceKey, record.value.exceptionMessage) },
   PROCESS_INSTANCE_RESULT: {
@@ -96,6 +97,7 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
   FULL_QUEUE: fullQueueEvents,
   INSTANCE_MOVE: instanceMoveEvents,
   KEY_LOOKUP: { LOCATED: noStateChange },
+  INSTANCE_WATCH: { NOTICED: noStateChange },
   CLOCK: { PINNED: noStateChange, RESETTED: noStateChange, ADVANCED: noStateChange },
   AD_HOC_SUB_PROCESS_INSTRUCTION: {
     ACTIVATED: noStateChange,

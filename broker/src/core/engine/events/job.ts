@@ -52,6 +52,7 @@ export const jobEvents: Appliers<'JOB'> = {
   },
   CHECKPOINT_SAVED: noStateChange,
   HANDED_OVER: updateValue,
+  DELAYED: (state, record) => updateJob(state, record, 'FAILED'),
   POSTPONED: (state, record) => updateJob(state, record, 'FAILED'),
 };
 

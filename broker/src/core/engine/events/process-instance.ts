@@ -173,7 +173,12 @@ function leaveScope(state: State, record: Record): void {
 }
 
 /** Appliers of VARIABLE. */
-export const variableEvents: Appliers<'VARIABLE'> = { CREATED: putVariable, UPDATED: putVariable, MIGRATED: noStateChange };
+export const variableEvents: Appliers<'VARIABLE'> = {
+  CREATED: putVariable,
+  UPDATED: putVariable,
+  MIGRATED: noStateChange,
+  DELETED: (state, { value }) => state.variables.remove(value.scopeKey, value.name),
+};
 
 function putVariable(state: State, record: RecordOf<'VARIABLE'>): void {
   state.variables.put(variableRowOf(record.key, record.value));

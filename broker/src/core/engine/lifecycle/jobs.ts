@@ -36,6 +36,8 @@ export interface JobPlan {
   readonly headers: Readonly<Record<string, string>>;
   /** Only from feature level 3 on. Without one, each failure names its own wait. */
   readonly backoff?: StoredBackoff | undefined;
+  /** Milliseconds until workers get the job. Only of enqueued jobs. */
+  readonly delayMs?: number;
 }
 
 /** Evaluates type, retries, priority and linked files in the element's scope. */
@@ -81,7 +83,8 @@ export function createJob(context: ElementContext, plan: JobPlan, members?: Part
   const { key } = p.emitWhole('JOB', 'CREATED', p.nextKey(), value);
   const limit = p.state.jobLimits.get(plan.type);
   if (limit !== undefined) assignBuckets(p, limit, [key]);
-  announceJob(p, value);
+  if (!plan.delayMs) announceJob(p, value);
+  else p.emit('JOB', 'DELAYED', key, { ...value, recurringTime: p.nowMs + plan.delayMs });
 }
 
 /** Tells waiting workers that a job of this type is available. */

@@ -4,7 +4,7 @@
  */
 import type { ExecutableElement, ExecutableProcess } from '../../model/executable.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { JOINING_GATEWAYS } from '../../protocol/values/process-instance.ts';
+import { JOINING_GATEWAYS, processInstance } from '../../protocol/values/process-instance.ts';
 import type { Processing } from '../processing.ts';
 import type { ProcessRow } from '../state/definitions.ts';
 import type { ElementInstanceRow } from '../state/element-instances.ts';
@@ -31,7 +31,12 @@ export interface NewInstance {
 
 /** Queues the activation of a new process instance. */
 export function startProcess(p: Processing, instance: NewInstance): void {
-  p.follow('PROCESS_INSTANCE', 'ACTIVATE_ELEMENT', instance.processInstanceKey, {
+  p.followWhole('PROCESS_INSTANCE', 'ACTIVATE_ELEMENT', instance.processInstanceKey, processValue(p, instance));
+}
+
+/** The value of the records that activate a new process instance. */
+export function processValue(p: Processing, instance: NewInstance): Value<'PROCESS_INSTANCE'> {
+  return processInstance.codec.complete({
     bpmnElementType: 'PROCESS',
     elementId: instance.bpmnProcessId,
     bpmnProcessId: instance.bpmnProcessId,

@@ -27,6 +27,8 @@ export const MOVED_TABLES: Readonly<Record<TableName, keyof InstanceRows | 'stay
   creations: 'creations',
   'message-start-locks': 'locks',
   'former-keys': 'formerKeys',
+  // Its rows come and go with those of their jobs.
+  'delayed-jobs': 'stays',
   processes: 'stays',
   'process-versions': 'stays',
   counters: 'stays',

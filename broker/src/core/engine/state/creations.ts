@@ -65,6 +65,11 @@ export class Creations {
     return this.#byBusinessId.count(businessName(tenantId, bpmnProcessId, businessId)) > 0;
   }
 
+  /** The running instances that were not called and have the business id of a creation, the oldest first. */
+  runningWith({ tenantId, bpmnProcessId, businessId }: Value<'PROCESS_INSTANCE_CREATION'>): readonly number[] {
+    return this.#byBusinessId.keys(businessName(tenantId, bpmnProcessId, businessId));
+  }
+
   /** The running instance with a result of {@link businessNames}. */
   holderOf(name: string): number | undefined {
     return this.#byBusinessId.first(name);

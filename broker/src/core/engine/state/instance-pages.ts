@@ -4,7 +4,7 @@
  */
 import type { ElementInstanceRow, ElementInstances } from './element-instances.ts';
 import { laneOf } from './job-lanes.ts';
-import { type JobRow, type Jobs, queueName, type UserTasks } from './jobs.ts';
+import { isDelayed, type JobRow, type Jobs, queueName, type UserTasks } from './jobs.ts';
 import type { WaitingJob } from './paged-jobs.ts';
 import { PagedMap } from './paged-map.ts';
 import type { Residency } from './residency.ts';
@@ -281,7 +281,7 @@ export function pageIndexOf(instance: number, rows: readonly PageRow[]): PageInd
     else if (table === TABLES['element-instances'] || table === TABLES['user-tasks']) keys.push(key);
     else if (table === TABLES.jobs) {
       const { state, value } = row as JobRow;
-      if (state === 'ACTIVATED' || (state === 'FAILED' && value.recurringTime >= 0)) return undefined;
+      if (state === 'ACTIVATED' || (state === 'FAILED' && value.recurringTime >= 0 && !isDelayed(row as JobRow))) return undefined;
       keys.push(key);
       if (state === 'ACTIVATABLE')
         jobs.push({ key, priority: value.priority, queue: laneOf(row as JobRow) ?? queueName(value.tenantId, value.type) });

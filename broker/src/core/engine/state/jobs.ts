@@ -1,6 +1,6 @@
 /** What waits for work or for a person: jobs, user tasks and incidents. */
 import type { Value } from '../../protocol/value-types.ts';
-import { indexBy } from './group-index.ts';
+import { GroupIndex, indexBy } from './group-index.ts';
 import { DueIndex, Heap } from './heap.ts';
 import { type JobLanes, laneOf } from './job-lanes.ts';
 import { compareJobs, PagedJobs, type WaitingJob } from './paged-jobs.ts';
@@ -22,6 +22,17 @@ export interface JobRow {
   readonly bucket?: string;
 }
 
+/** Whether an enqueued job waits for its time. It is FAILED like one that backs off, but was never leased and has not failed. */
+export function isDelayed({ state, value }: JobRow): boolean {
+  return state === 'FAILED' && value.recurringTime >= 0 && value.timeout < 0 && value.retryBackoff <= 0;
+}
+
+/** What stays in memory of a delayed job, so that its instance can be paged out. */
+interface DelayRow {
+  readonly dueAtMs: number;
+  readonly processInstanceKey: number;
+}
+
 /** Jobs that are read from the store together when the first of them is needed. */
 const JOBS_AHEAD = 500;
 /** Queues without a job that are kept, because most of them soon get the next one. */
@@ -36,6 +47,9 @@ export class Jobs {
   readonly leases: DueIndex<JobRow>;
   /** Failed jobs that become activatable again. */
   readonly backoffs: DueIndex<JobRow>;
+  /** Delayed jobs. */
+  readonly delays: DueIndex<DelayRow>;
+  readonly #delayed: Table<number, DelayRow>;
   readonly #residency: Residency;
 
   /**
@@ -53,10 +67,12 @@ export class Jobs {
       row.state === 'ACTIVATED' && !isBanned(row.value.processInstanceKey) ? row.value.deadline : undefined,
     );
     this.backoffs = new DueIndex(this.table, (row) =>
-      row.state === 'FAILED' && row.value.recurringTime >= 0 && !isBanned(row.value.processInstanceKey)
+      row.state === 'FAILED' && row.value.recurringTime >= 0 && !isDelayed(row) && !isBanned(row.value.processInstanceKey)
         ? row.value.recurringTime
         : undefined,
     );
+    this.#delayed = new Table('delayed-jobs', undoLog);
+    this.delays = new DueIndex(this.#delayed, (row) => (isBanned(row.processInstanceKey) ? undefined : row.dueAtMs));
   }
 
   get(key: number): JobRow | undefined {
@@ -74,6 +90,9 @@ export class Jobs {
   /** Without a `bucket`, a job keeps the one that it has, as long as its limit has the same expression. */
   put(key: number, state: JobState, value: Value<'JOB'>, bucket?: string): void {
     if (this.#residency.isUnknown(key)) this.get(key);
+    if (state === 'FAILED' && isDelayed({ state, value }))
+      this.#delayed.put(key, { dueAtMs: value.recurringTime, processInstanceKey: value.processInstanceKey });
+    else if (this.#delayed.size > 0) this.#delayed.delete(key);
     if (!this.lanes.isUsed) return this.table.put(key, { state, value });
     const before = this.table.get(key);
     const name = bucket ?? before?.bucket;
@@ -86,6 +105,7 @@ export class Jobs {
     const before = this.get(key);
     if (before === undefined) return;
     this.table.delete(key);
+    if (isDelayed(before)) this.#delayed.delete(key);
     if (before.bucket !== undefined) this.lanes.move(before, undefined);
   }
 }
@@ -277,11 +297,22 @@ export class Incidents {
   readonly table: Table<number, IncidentRow>;
   readonly #ofElement;
   readonly #ofJob;
+  /** By the process instance and by each of its callers. */
+  readonly #within = new GroupIndex<number, number>();
 
   constructor(undoLog: UndoLog) {
     this.table = new Table('incidents', undoLog);
     this.#ofElement = indexBy(this.table, (row) => row.value.elementInstanceKey);
     this.#ofJob = indexBy(this.table, (row) => (row.value.jobKey < 0 ? undefined : row.value.jobKey));
+    this.table.watch((key, before, after) => {
+      for (const [instance = -1] of before?.value.elementInstancePath ?? []) this.#within.remove(instance, key);
+      for (const [instance = -1] of after?.value.elementInstancePath ?? []) this.#within.add(instance, key);
+    });
+  }
+
+  /** Whether a process instance, or one that it has called, has an open incident. */
+  isAnyIn(processInstanceKey: number): boolean {
+    return this.#within.count(processInstanceKey) > 0;
   }
 
   get(key: number): IncidentRow | undefined {

@@ -1,4 +1,5 @@
 /** Published messages while they are buffered: by name and correlation key, by id, by deadline. */
+import { isHeldId } from '../../protocol/job-definition.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { groupName, OrderedGroups } from './group-index.ts';
 import { DueIndex } from './heap.ts';
@@ -47,6 +48,8 @@ export class Messages {
    */
   readonly #correlatedBelow = new Map<string, Map<string, number>>();
 
+  #heldIdCount = 0;
+
   constructor(undoLog: UndoLog) {
     this.table = new Table('messages', undoLog);
     this.deadlines = new DueIndex(this.table, (row) => row.value.deadline);
@@ -55,6 +58,7 @@ export class Messages {
       if (value === undefined) return;
       if (after !== undefined && this.#correlatedBelow.size > 0) this.#uncorrelated(key, after);
       if (before !== undefined && after !== undefined) return;
+      if (isHeldId(value)) this.#heldIdCount += after === undefined ? -1 : 1;
       const group = groupName(value.tenantId, value.name, value.correlationKey);
       if (after === undefined) this.#leave(group, key);
       else this.#byName.add(group, key);
@@ -63,6 +67,11 @@ export class Messages {
       if (after !== undefined) this.#byId.set(id, key);
       else if (this.#byId.get(id) === key) this.#byId.delete(id);
     });
+  }
+
+  /** Messages that hold the id of a job. */
+  get heldIdCount(): number {
+    return this.#heldIdCount;
   }
 
   get(key: number): MessageRow | undefined {
@@ -96,7 +105,12 @@ export class Messages {
 
   /** Whether a message with the same id, name and correlation key is buffered. */
   hasId(value: Value<'MESSAGE'>): boolean {
-    return value.messageId !== '' && this.#byId.get(idName(value)) !== undefined;
+    return this.keyOfId(value) !== undefined;
+  }
+
+  /** The key of the message that {@link hasId} finds. */
+  keyOfId(value: Value<'MESSAGE'>): number | undefined {
+    return value.messageId === '' ? undefined : this.#byId.get(idName(value));
   }
 
   /** The keys of the messages with the same name and correlation key, the oldest first. */

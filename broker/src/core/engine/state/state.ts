@@ -128,6 +128,7 @@ export class State {
     this.fullQueues.checks,
     this.jobs.leases,
     this.jobs.backoffs,
+    this.jobs.delays,
     this.jobs.lanes.returns,
     this.permitPools.schedule,
     this.messages.deadlines,

@@ -73,6 +73,7 @@ const COMPLETIONS: Readonly<Record<TableName, Complete | undefined>> = {
   'taken-flows': undefined,
   variables: undefined,
   jobs: keeping('JOB'),
+  'delayed-jobs': undefined,
   incidents: keeping('INCIDENT'),
   'event-triggers': undefined,
   processes: keeping('PROCESS'),

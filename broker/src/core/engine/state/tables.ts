@@ -64,6 +64,7 @@ export const TABLES = {
   'move-verdicts': 112,
   'settled-moves': 113,
   'released-moves': 114,
+  'delayed-jobs': 120,
   fleet: 80,
   'start-schedule': 81,
   'linked-clusters': 85,

@@ -87,6 +87,11 @@ export class Variables {
     this.table.put(row.key, row);
   }
 
+  remove(scopeKey: number, name: string): void {
+    const row = this.get(scopeKey, name);
+    if (row !== undefined) this.table.delete(row.key);
+  }
+
   /** The scope has ended: its variables go with it. */
   removeScope(scopeKey: number): void {
     this.#requireScope(scopeKey);

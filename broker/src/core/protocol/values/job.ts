@@ -119,8 +119,9 @@ export const job = valueType({
     HAND_OVER: 25,
     HANDED_OVER: 26,
     POSTPONED: 27,
+    DELAYED: 28,
   },
-  intentLevels: { PRIORITY_UPDATED: 2, SAVE_CHECKPOINT: 3, CHECKPOINT_SAVED: 3, HAND_OVER: 3, HANDED_OVER: 3, POSTPONED: 3 },
+  intentLevels: { PRIORITY_UPDATED: 2, SAVE_CHECKPOINT: 3, CHECKPOINT_SAVED: 3, HAND_OVER: 3, HANDED_OVER: 3, POSTPONED: 3, DELAYED: 3 },
   fields: jobFields,
 });
 

@@ -3,6 +3,7 @@
 import { definitionKey, documentText, flag, int, key, list, shape, since, text, word } from '../field.ts';
 import { valueType } from '../value-type.ts';
 import { claimFields } from './claim-fields.ts';
+import { jobOptions } from './job-options.ts';
 
 /** BPMN element types as records name them. */
 export const ELEMENT_TYPES = [
@@ -106,10 +107,13 @@ export const processInstance = valueType({
  * `requestId`, with which a create can be repeated safely; `isCalled`, for a process that a
  * call activity starts with a business id of its own; and `awaitedBy`, the number of the request that
  * awaits the result. A command with `awaitedBy` awaits that result again, and creates nothing.
+ * ENQUEUE starts a job with the options in `enqueued`; its id is the business id. If a run has that id, the answer is JOINED,
+ * which is written only when it replaces the input of that run.
  */
 export const processInstanceCreation = valueType({
   number: 19,
-  intents: { CREATE: 0, CREATED: 1, CREATE_WITH_AWAITING_RESULT: 2 },
+  intents: { CREATE: 0, CREATED: 1, CREATE_WITH_AWAITING_RESULT: 2, ENQUEUE: 100, JOINED: 101 },
+  intentLevels: { ENQUEUE: 3, JOINED: 3 },
   fields: {
     bpmnProcessId: text(),
     processDefinitionKey: definitionKey(),
@@ -126,6 +130,7 @@ export const processInstanceCreation = valueType({
     isCalled: flag(),
     awaitedBy: int(),
     ...claimFields,
+    enqueued: since(3, jobOptions),
   },
 });
 

@@ -5,7 +5,8 @@ import { valueType } from '../value-type.ts';
 /** VARIABLE: one variable of one scope; the value is JSON text. */
 export const variable = valueType({
   number: 17,
-  intents: { CREATED: 0, UPDATED: 1, MIGRATED: 2 },
+  intents: { CREATED: 0, UPDATED: 1, MIGRATED: 2, DELETED: 100 },
+  intentLevels: { DELETED: 3 },
   fields: {
     name: text(),
     value: longText(),

@@ -2,6 +2,7 @@
 
 import { AttemptsService } from '@millrace/proto/v1/attempts';
 import { CommandStreamService } from '@millrace/proto/v1/command_stream';
+import { JobsService } from '@millrace/proto/v1/jobs';
 import { LimitsService } from '@millrace/proto/v1/limits';
 import { PartitionsService } from '@millrace/proto/v1/partitions';
 import { SuspensionsService } from '@millrace/proto/v1/suspensions';
@@ -12,6 +13,9 @@ import { createDeployment } from '../../gateway/service/commands/create-deployme
 import { removeJobLimit, setJobLimit } from '../../gateway/service/commands/job-limit-commands.ts';
 import { resolveIncident } from '../../gateway/service/commands/resolve-incident.ts';
 import * as suspensions from '../../gateway/service/commands/suspension-commands.ts';
+import { enqueueItem, enqueueJob, enqueueJobs, enqueueOne } from '../../gateway/service/enqueue/enqueue-jobs.ts';
+import { watchInstance } from '../../gateway/service/enqueue/instance-watches.ts';
+import { deployJobType } from '../../gateway/service/enqueue/job-definitions.ts';
 import type { GatewayContext, ServiceContext } from '../../gateway/service/gateway-context.ts';
 import { giveBackJob } from '../../gateway/service/jobs/give-back.ts';
 import { extendLease } from '../../gateway/service/jobs/outcomes.ts';
@@ -41,6 +45,10 @@ const services = [
   adminService,
   fleetService,
   service(AttemptsService, { saveCheckpoint, handOverJob }),
+  service(JobsService, {
+    enqueueJob: { item: enqueueOne, serve: unary(enqueueJob) },
+    enqueueJobs: { item: enqueueItem, serve: unary(enqueueJobs) },
+  }),
   service(LimitsService, { setJobLimit, removeJobLimit, listJobLimits }),
   service(SuspensionsService, { ...suspensions, listSuspensions: unary(listSuspensions) }),
   service(WorkersService, {
@@ -59,7 +67,7 @@ type MethodOf<Listed> = Listed extends Service<infer Definition> ? keyof Definit
 /** A row that a proxy carries does not compile until a service or this has its handler. */
 export type WithoutMethod = Record<Exclude<NameWith<CarriedRouting>, MethodOf<(typeof services)[number]>>, AnyCommandRpc>;
 
-const outcomes: WithoutMethod = { giveBackJob, extendLease };
+const outcomes: WithoutMethod = { giveBackJob, extendLease, deployJobType, watchInstance };
 /** The forms that only REST has of operations with a method. */
 const restForms: readonly AnyCommandRpc[] = [resolveIncident, createDeployment];
 

@@ -12,6 +12,7 @@ import {
   StreamedMethod,
 } from '@millrace/proto/v1/command_stream';
 import { CommandsService } from '@millrace/proto/v1/commands';
+import { JobsService } from '@millrace/proto/v1/jobs';
 import { status } from '../../../core/protocol/status.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Credentials, DuplexCall, Failure, HandlersOf, ServiceHost, Trailer, UnaryHandler } from '../wire/calls.ts';
@@ -29,6 +30,8 @@ const NUMBERS: ReadonlyMap<string, StreamedMethod> = new Map<string, StreamedMet
   [CommandsService.createProcessInstance.path, StreamedMethod.STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCE],
   [CommandsService.createProcessInstances.path, StreamedMethod.STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCES],
   [CommandsService.publishMessage.path, StreamedMethod.STREAMED_METHOD_V1_PUBLISH_MESSAGE],
+  [JobsService.enqueueJob.path, StreamedMethod.STREAMED_METHOD_V1_ENQUEUE_JOB],
+  [JobsService.enqueueJobs.path, StreamedMethod.STREAMED_METHOD_V1_ENQUEUE_JOBS],
 ]);
 
 const service = {

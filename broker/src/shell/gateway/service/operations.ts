@@ -107,6 +107,14 @@ const rows = {
   moveInstance: { permission: ['administer'], routing: 'key', fleet: 'none', askedBy: 'broker', endsWork: true },
   activateAdHocElements: { permission: ['operate'], routing: 'key', fleet: 'key', askedBy: 'client' },
 
+  // Enqueued jobs and results. A caller who may only operate gets the results of jobs, but not those of other instances.
+  enqueueJob: { permission: ['operate'], routing: 'anywhere', fleet: 'anywhere', askedBy: 'client' },
+  enqueueJobs: { permission: ['operate'], routing: 'anywhere', fleet: 'anywhere', askedBy: 'client' },
+  getResult: { permission: ['read', 'operate'], routing: 'key', fleet: 'proxy', askedBy: 'client' },
+  // Steps of these, which a proxy takes in its own name.
+  deployJobType: { permission: ['forward'], routing: 'home', fleet: 'home', askedBy: 'client' },
+  watchInstance: { permission: ['forward'], routing: 'key', fleet: 'key', askedBy: 'client' },
+
   // Messages, signals and evaluations
   publishMessage: { permission: ['operate'], routing: 'text', fleet: 'text', askedBy: 'client' },
   correlateMessage: { permission: ['operate'], routing: 'text', fleet: 'text', askedBy: 'client' },

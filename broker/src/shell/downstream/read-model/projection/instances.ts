@@ -125,6 +125,7 @@ export const historyDeletions: Projection<'HISTORY_DELETION'> = {
 export const variables: Projection<'VARIABLE'> = {
   CREATED: (tables, { key, value }) => tables.variables.create(key, value.processInstanceKey, value.scopeKey, value.name, value.value),
   UPDATED: (tables, { key, value }) => tables.variables.change(key, value.value),
+  DELETED: (tables, { key }) => tables.variables.delete(key),
 };
 
 /** Gives an incident the element of its element instance. */

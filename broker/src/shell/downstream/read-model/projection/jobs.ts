@@ -92,6 +92,7 @@ export const jobs: Projection<'JOB'> = {
     tables.add(change('UPDATE job SET timeouts = coalesce(timeouts, 0) + 1 WHERE key = ?1', [record.key]));
   },
   RETRIES_UPDATED: jobChanged('RETRIES_UPDATED'),
+  DELAYED: (tables, { key, value: { retries, priority } }) => tables.jobs.change(key, { retries, priority }),
   YIELDED: jobChanged('CREATED'),
   RECURRED_AFTER_BACKOFF: jobChanged('CREATED'),
   TIMEOUT_UPDATED: (tables, { key, value, timestampMs }) => tables.jobs.change(key, { deadline: value.deadline, updated: timestampMs }),

@@ -1,4 +1,5 @@
 /** Projects messages, the subscriptions that wait for them, and which message reached which one. */
+import { isHeldId } from '../../../../core/protocol/job-definition.ts';
 import { wireKey } from '../../../../core/protocol/key.ts';
 import type { RecordOf } from '../../../../core/protocol/record.ts';
 import { collections } from '../collections.ts';
@@ -9,6 +10,7 @@ import { type Tables, textOrNull } from './tables.ts';
 
 export const messages: Projection<'MESSAGE'> = {
   PUBLISHED(tables, { key, value, timestampMs }) {
+    if (isHeldId(value)) return;
     const { plain, digest } = comparedForms(value.variables);
     tables.messages.create(key, {
       key,
@@ -24,7 +26,9 @@ export const messages: Projection<'MESSAGE'> = {
       tenant: value.tenantId,
     });
   },
-  EXPIRED: (tables, { key }) => tables.messages.change(key, { state: 1 }),
+  EXPIRED(tables, { key, value }) {
+    if (!isHeldId(value)) tables.messages.change(key, { state: 1 });
+  },
 };
 
 const STATES = collections.messageSubscriptions.messageSubscriptionState.words;

@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 import { type Columns, type Dialect, isAmong } from '../dialect.ts';
 import { comparedForms } from '../json-value.ts';
 import { indexedPart, LONG_VALUE_MIN, releaseLongValues } from '../long-values.ts';
-import { query, type SqlRow, type Statements } from '../statements.ts';
+import { change, query, type SqlRow, type Statements } from '../statements.ts';
 import { KnownForms } from './known-forms.ts';
 import { splitRows } from './row-buffer.ts';
 
@@ -29,13 +29,14 @@ export class VariableRows {
   sharesValues = false;
   #created = new Map<number, Row>();
   #changed = new Map<number, Row>();
+  #deleted: number[] = [];
   /** By SHA-256, the oldest first. An index of hashes in the database would write a further page for each value. */
   readonly #recent = new Map<string, RecentValue>();
   /** It only grows, so that a remembered key never means another value, even if its row was deleted or rolled back. */
   #lastKey: number | undefined;
 
   get size(): number {
-    return this.#created.size + this.#changed.size;
+    return this.#created.size + this.#changed.size + this.#deleted.length;
   }
 
   createdKeys(): Iterable<number> {
@@ -52,11 +53,17 @@ export class VariableRows {
     else this.#changed.set(key, { value, plain: null, digest: null, ...(this.sharesValues && { long_value: null }) });
   }
 
+  delete(key: number): void {
+    this.#changed.delete(key);
+    if (!this.#created.delete(key)) this.#deleted.push(key);
+  }
+
   /** `isSnapshot`: the created rows may replace others. */
   *write(dialect: Dialect, isSnapshot: boolean): Statements<void> {
-    const replaced = [...this.#changed.keys(), ...(isSnapshot ? this.#created.keys() : [])];
+    const replaced = [...this.#changed.keys(), ...this.#deleted, ...(isSnapshot ? this.#created.keys() : [])];
     if (this.sharesValues && replaced.length > 0)
       yield releaseLongValues({ text: isAmong(dialect, 'key'), parameters: [JSON.stringify(replaced)] });
+    if (this.#deleted.length > 0) yield change(`DELETE FROM variable WHERE ${isAmong(dialect, 'key')}`, [JSON.stringify(this.#deleted)]);
     yield* this.#insert(dialect, [...this.#created.values()]);
     yield* this.#complete(dialect, [...this.#changed.values()]);
     if (this.#changed.size > 0) yield* dialect.update('variable', [...this.#changed]);
@@ -73,6 +80,7 @@ export class VariableRows {
   clear(): void {
     this.#created = new Map();
     this.#changed = new Map();
+    this.#deleted = [];
   }
 
   *#insert(dialect: Dialect, rows: readonly Row[]): Statements<void> {

@@ -112,24 +112,46 @@ export function createInstances(
   context: ServiceContext,
   requester: Requester,
 ): Promise<CreateProcessInstancesResponse | Refusal> {
-  const metrics = context.metrics.method(CREATE_INSTANCES_NAME);
-  if (items.length === 0 || items.length > ITEMS_MAX) {
-    metrics.ended(status.INVALID_ARGUMENT, 0);
-    return Promise.resolve(refuse(status.INVALID_ARGUMENT, `${items.length} items: send 1 to ${ITEMS_MAX}`));
-  }
-  const startedMs = context.clock.monotonicMs();
-  return new Promise((resolve, reject) => {
-    const batch = new CommandBatch<CreateProcessInstanceResponse>(items.length, context, requester, (results, positions) => {
-      metrics.ended(status.OK, context.clock.monotonicMs() - startedMs);
-      resolve({ results: results.map(resultOf), positions });
-    });
-    addItems(batch, items, context).catch(reject);
+  return countedItems(CREATE_INSTANCES_NAME, items.length, context, async () => {
+    const { results, positions } = await submitItems(createItem, items, context, requester);
+    return { results: results.map(resultOf), positions };
   });
 }
 
-async function addItems(
-  batch: CommandBatch<CreateProcessInstanceResponse>,
-  items: readonly CreateProcessInstanceRequest[],
+/** Runs a call with so many items, unless they are none or too many, and counts it in the metrics under `name`. */
+export async function countedItems<Response>(
+  name: string,
+  count: number,
+  { metrics, clock }: ServiceContext,
+  run: () => Promise<Response>,
+): Promise<Response | Refusal> {
+  if (count === 0 || count > ITEMS_MAX) {
+    metrics.method(name).ended(status.INVALID_ARGUMENT, 0);
+    return refuse(status.INVALID_ARGUMENT, `${count} items: send 1 to ${ITEMS_MAX}`);
+  }
+  const startedMs = clock.monotonicMs();
+  const response = await run();
+  metrics.method(name).ended(status.OK, clock.monotonicMs() - startedMs);
+  return response;
+}
+
+/** Submits commands that begin instances as one batch. */
+export function submitItems<Request, Response>(
+  rpc: CommandRpc<Request, Response>,
+  items: readonly Request[],
+  context: ServiceContext,
+  requester: Requester,
+): Promise<{ readonly results: readonly (Response | Refusal)[]; readonly positions: PositionToken[] }> {
+  return new Promise((resolve, reject) => {
+    const batch = new CommandBatch<Response>(items.length, context, requester, (results, positions) => resolve({ results, positions }));
+    addItems(batch, rpc, items, context).catch(reject);
+  });
+}
+
+async function addItems<Request, Response>(
+  batch: CommandBatch<Response>,
+  rpc: CommandRpc<Request, Response>,
+  items: readonly Request[],
   context: ServiceContext,
 ): Promise<void> {
   let added = 0;
@@ -137,7 +159,7 @@ async function addItems(
     // Calls that get nothing more must not wait for turns: the partitions would wait behind all of them for their own.
     if (context.isFull()) break;
     if (added > 0 && added % ITEMS_PER_TURN === 0) await turn();
-    batch.add(createItem, item);
+    batch.add(rpc, item);
     added++;
   }
   for (; added < items.length; added++) batch.addRefused(ALL_FULL);

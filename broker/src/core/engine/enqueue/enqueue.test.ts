@@ -1,0 +1,246 @@
+/** Tests enqueued jobs in the engine: their definition, options, ids and watches. */
+import { describe, expect, test } from 'vitest';
+import { jobProcessId, jobResource, jobTypeProblem, RESULT_VARIABLE } from '../../protocol/job-definition.ts';
+import { counterOfKey, wireKey } from '../../protocol/key.ts';
+import type { AnyRecord } from '../../protocol/record.ts';
+import type { Value } from '../../protocol/value-types.ts';
+import { type JobOptions, jobOptions } from '../../protocol/values/job-options.ts';
+import { MovingFleet } from '../testing/moving-fleet.suite.ts';
+import { ControlledCluster } from '../testing/suspension.suite.ts';
+import { JOB_TYPES_MAX } from './job-definitions.ts';
+
+type Creation = Partial<Value<'PROCESS_INSTANCE_CREATION'>>;
+
+const HOUR_MS = 3_600_000;
+const xmlOf = (type: string): string => new TextDecoder().decode(jobResource(type).resource);
+const OWN_PROCESS = xmlOf('mail').replace('"millrace:job"', '"own"');
+
+function creation(options: Partial<JobOptions>, members: Creation): Creation {
+  return { bpmnProcessId: 'job.mail', enqueued: jobOptions.complete({ idScope: 'job.mail', ...options }), ...members };
+}
+
+/** The key of the run, and whether another call has started it. */
+function runOf(answer: AnyRecord | undefined, partition = 1): { readonly key: bigint; readonly repeated: boolean } {
+  if (answer?.valueType !== 'PROCESS_INSTANCE_CREATION' || answer.recordType !== 'EVENT') throw new Error(answer?.rejectionReason);
+  const { runKey } = answer.value.enqueued;
+  return { key: runKey >= 0n ? runKey : wireKey(partition, answer.value.processInstanceKey), repeated: answer.intent === 'JOINED' };
+}
+
+class Jobs extends ControlledCluster {
+  constructor(files = [xmlOf('mail')]) {
+    super(files);
+  }
+
+  enqueue(options: Partial<JobOptions> = {}, members: Creation = {}): ReturnType<typeof runOf> {
+    return runOf(this.ask('PROCESS_INSTANCE_CREATION', 'ENQUEUE', -1, creation(options, members)));
+  }
+
+  deployType(type: string, tenantId = '<default>'): string | undefined {
+    return this.ask('DEPLOYMENT', 'CREATE', -1, { resources: [jobResource(type)], tenantId })?.rejectionReason;
+  }
+
+  finish(variables = '{}'): void {
+    this.ask('JOB', 'COMPLETE', this.take('mail'), { variables });
+  }
+
+  skip(ms: number): void {
+    this.nowMs += ms - 1_000;
+    this.pass(1);
+  }
+
+  inputs(): readonly string[] {
+    return this.activate('mail').map(({ variables }) => variables);
+  }
+}
+
+describe('the definition', () => {
+  test.each(['io.camunda:http-json:1', 'a b', '<&"\'>', 'größe 😀', '_x0020_', ':'.repeat(128)])(
+    'of the type %s gives jobs of it',
+    (type) => {
+      const cluster = new Jobs([]);
+      expect([jobTypeProblem(type), cluster.deployType(type), cluster.deployType(type)]).toEqual([undefined, '', '']);
+      cluster.enqueue({}, { bpmnProcessId: jobProcessId(type) });
+      expect(cluster.activate(type)).toMatchObject([{ type, retries: 20, backoffFromMs: 1_000, backoffToMs: HOUR_MS }]);
+      expect(cluster.count('PROCESS', 'CREATED')).toBe(1);
+    },
+  );
+
+  test('has another id for each type', () => {
+    expect([' ', '_x0020_', 'send_mail'].map(jobProcessId)).toEqual(['job._x0020_', 'job._x005F_x0020_', 'job.send_mail']);
+    expect(['', '=a', ' a', 'a\nb', '\uD800', 'a'.repeat(129)].filter((type) => jobTypeProblem(type) === undefined)).toEqual([]);
+  });
+
+  test('is never mixed up with a deployed process', () => {
+    const own = new Jobs([OWN_PROCESS]);
+    expect(() => own.enqueue()).toThrow('a deployed process has it');
+    expect(own.deployType('mail')).toContain('a deployed process has it');
+    expect(() => new Jobs([xmlOf('mail'), OWN_PROCESS])).toThrow('belongs to enqueued jobs');
+    expect(() => new Jobs([xmlOf('mail').replace('retries="20"', 'retries="2"')])).toThrow('only in the generated process');
+  });
+
+  test('counts against the limit of its tenant', () => {
+    const cluster = new Jobs([]);
+    const resources = Array.from({ length: JOB_TYPES_MAX }, (_, index) => jobResource(`t${index}`));
+    cluster.ask('DEPLOYMENT', 'CREATE', -1, { resources });
+    expect(cluster.deployType('more')).toContain('at most 1000 types');
+    expect([cluster.deployType('t7'), cluster.deployType('more', 'other')]).toEqual(['', '']);
+  });
+});
+
+test('the result is not merged with the input, and only the task runs', () => {
+  const cluster = new Jobs();
+  cluster.enqueue({ attempts: 3, priority: 7 }, { variables: '{"a":1}' });
+  const [job] = cluster.activate('mail');
+  expect(job).toMatchObject({ retries: 3, priority: 7, variables: '{"a":1}' });
+  cluster.ask('JOB', 'COMPLETE', job?.key ?? -1, { variables: '{"a":2}' });
+  expect([cluster.values('a'), cluster.values(RESULT_VARIABLE)]).toEqual([['1'], ['{"a":2}']]);
+  expect(cluster.elements('ELEMENT_COMPLETED')).toEqual(['job', 'job.mail']);
+});
+
+describe('a delayed job', () => {
+  test('is paged out, and comes at its time', () => {
+    const cluster = new Jobs();
+    const key = counterOfKey(cluster.enqueue({ delayMs: HOUR_MS }).key);
+    expect(cluster.engines[0]?.state.pages.toPage(key)?.after?.rows).toHaveLength(3);
+    cluster.skip(HOUR_MS - 1_000);
+    expect(cluster.inputs()).toEqual([]);
+    cluster.pass(1);
+    expect(cluster.inputs()).toEqual(['{}']);
+  });
+
+  test('can be run early or canceled, and then nothing is due', () => {
+    const cluster = new Jobs();
+    cluster.enqueue({ delayMs: HOUR_MS });
+    const jobKey = cluster.records.find(({ record }) => record.intent === 'DELAYED')?.record.key ?? -1;
+    cluster.ask('PROCESS_INSTANCE', 'CANCEL', counterOfKey(cluster.enqueue({ delayMs: HOUR_MS }).key));
+    cluster.ask('JOB', 'UPDATE', jobKey, { changedAttributes: ['backoff'] });
+    cluster.finish();
+    expect(cluster.engines[0]?.nextDueAtMs()).toBeUndefined();
+  });
+
+  test('waits for the resume of its process', () => {
+    const cluster = new Jobs();
+    cluster.suspend('job.mail');
+    cluster.enqueue({ delayMs: 1_000 });
+    cluster.pass(2);
+    expect(cluster.inputs()).toEqual([]);
+    cluster.resume('job.mail');
+    expect(cluster.inputs()).toEqual(['{}']);
+  });
+});
+
+describe('an id', () => {
+  const id = { businessId: 'a' };
+
+  test.each(['completes', 'is canceled'])('is taken until a day after its run %s', (end) => {
+    const cluster = new Jobs();
+    const { key } = cluster.enqueue({}, id);
+    cluster.skip(48 * HOUR_MS);
+    expect(cluster.enqueue({}, id)).toEqual({ key, repeated: true });
+    if (end === 'completes') cluster.finish();
+    else cluster.ask('PROCESS_INSTANCE', 'CANCEL', counterOfKey(key));
+    cluster.skip(23 * HOUR_MS);
+    expect(cluster.enqueue({}, id)).toEqual({ key, repeated: true });
+    // No step has removed it yet.
+    cluster.nowMs += HOUR_MS;
+    expect(cluster.enqueue({}, id).repeated).toBe(false);
+    expect(cluster.engines[0]?.state.messages.heldIdCount).toBe(1);
+  });
+
+  test('is free at the end without keepId, and a repeated request is no second call', () => {
+    const cluster = new Jobs();
+    const first = cluster.enqueue({ keepIdMs: 0 }, { ...id, requestId: 'r' });
+    cluster.finish();
+    expect(cluster.engines[0]?.state.messages.heldIdCount).toBe(0);
+    expect(cluster.enqueue({ keepIdMs: 0 }, { ...id, requestId: 'r' })).toEqual(first);
+    expect(cluster.enqueue({}, id).repeated).toBe(false);
+  });
+
+  class Fleet extends MovingFleet {
+    /** Deploys before the clusters join, because no engine is the home. */
+    override begin(clusterId: number, partitionCount: number): void {
+      super.begin(clusterId, partitionCount);
+      this.submit(clusterId, 'PARTITION', 'CONFIGURE', { level: 3 });
+      this.submit(clusterId, 'DEPLOYMENT', 'CREATE', { resources: [jobResource('mail')] });
+    }
+
+    enqueueAll(clusterId: number, partitionId = 1): readonly ReturnType<typeof runOf>[] {
+      return ['a', 'b', 'c', 'd', 'e', 'f'].map((businessId) =>
+        runOf(this.submit(clusterId, 'PROCESS_INSTANCE_CREATION', 'ENQUEUE', creation({}, { businessId }), partitionId)),
+      );
+    }
+
+    /** Expects that the runs have their ids until a day after their end. */
+    expectKept(runs: readonly ReturnType<typeof runOf>[], clusterId: number, partitionId: number): void {
+      const repeats = runs.map(({ key }) => ({ key, repeated: true }));
+      this.nowMs += 48 * HOUR_MS;
+      this.pass(2);
+      expect(this.engine(clusterId, partitionId).state.messages.heldIdCount).toBeGreaterThan(0);
+      expect(this.enqueueAll(clusterId, partitionId)).toEqual(repeats);
+      for (const key of this.keysIn('jobs')) this.to(key, 'JOB', 'COMPLETE');
+      this.pass(2);
+      expect(this.enqueueAll(clusterId, partitionId)).toEqual(repeats);
+      this.nowMs += 24 * HOUR_MS;
+      this.pass(2);
+      expect(this.keysIn('messages')).toEqual([]);
+      this.checkReplay();
+    }
+  }
+
+  test('follows added partitions', () => {
+    const fleet = new Fleet([1], []);
+    const runs = fleet.enqueueAll(0);
+    fleet.submit(0, 'PARTITION_ADDITION', 'ADD', { partitionCount: 3 });
+    fleet.pass(30);
+    fleet.expectKept(runs, 0, 2);
+  });
+
+  test.each([false, true])('leaves a draining cluster, with its run: %s', (movesRuns) => {
+    const fleet = new Fleet([1, 1], []);
+    const runs = fleet.enqueueAll(0);
+    fleet.change({ 0: 'draining' });
+    if (movesRuns) expect(runs.map(({ key }) => fleet.move(key, { clusterId: 1 })?.obstacle)).toEqual(Array(6).fill('NONE'));
+    fleet.submit(0, 'FLEET_DELIVERY', 'MOVE_BUFFER', {});
+    fleet.pass(2);
+    fleet.expectKept(runs, 1, 1);
+  });
+});
+
+describe('a debounce', () => {
+  const call = (cluster: Jobs, variables: string, requestId = '') =>
+    cluster.enqueue({ debounceMs: 5_000 }, { businessId: 'a', variables, requestId });
+
+  test('lets the last call win, also over a late repeat of an earlier one', () => {
+    const cluster = new Jobs();
+    const { key } = call(cluster, '{"n":1,"first":true}');
+    cluster.pass(4);
+    call(cluster, '{"n":2}', 'second');
+    expect([call(cluster, '{"n":3}'), call(cluster, '{"n":2}', 'second')]).toEqual(Array(2).fill({ key, repeated: true }));
+    cluster.pass(4);
+    expect(cluster.inputs()).toEqual([]);
+    cluster.pass(1);
+    expect(cluster.inputs()).toEqual(['{"n":3}']);
+  });
+
+  test.each(['runs', 'backs off', 'has ended'])('begins a new run when the job %s', (phase) => {
+    const cluster = new Jobs();
+    call(cluster, '{"n":1}');
+    cluster.pass(5);
+    const jobKey = cluster.take('mail');
+    if (phase === 'backs off') cluster.ask('JOB', 'FAIL', jobKey, { retries: 19, retryBackoff: HOUR_MS });
+    if (phase === 'has ended') cluster.ask('JOB', 'COMPLETE', jobKey);
+    expect([call(cluster, '{"n":2}').repeated, call(cluster, '{"n":3}').repeated]).toEqual([false, true]);
+    cluster.pass(5);
+    expect(cluster.inputs()).toEqual(['{"n":3}']);
+  });
+});
+
+test.each(['COMPLETE', 'FAIL'] as const)('all watches are answered after %s, and later ones at once', (intent) => {
+  const cluster = new Jobs();
+  const key = counterOfKey(cluster.enqueue().key);
+  const watch = () => cluster.ask('INSTANCE_WATCH', 'WATCH', key)?.intent;
+  expect([watch(), watch()]).toEqual([undefined, undefined]);
+  cluster.ask('JOB', intent, cluster.take('mail'), { retries: 0 });
+  expect(cluster.answers.filter((answer) => answer.intent === 'NOTICED')).toHaveLength(2);
+  expect(watch()).toBe('NOTICED');
+});

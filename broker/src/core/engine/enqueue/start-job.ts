@@ -1,0 +1,54 @@
+/** Starts the instance of an enqueued job. */
+import { isJobDefinition, JOB_TASK_ID, jobProcessId } from '../../protocol/job-definition.ts';
+import { DEFINITION_NOT_FOUND } from '../../protocol/reasons.ts';
+import { type Rejection, rejection } from '../../protocol/record.ts';
+import type { JobOptions } from '../../protocol/values/job-options.ts';
+import { contextOf, type ElementContext, valueInScope } from '../lifecycle/element-context.ts';
+import { createJob } from '../lifecycle/jobs.ts';
+import { type NewInstance, processValue } from '../lifecycle/start.ts';
+import type { Processing } from '../processing.ts';
+import type { ProcessRow } from '../state/definitions.ts';
+import type { ElementInstanceRow } from '../state/element-instances.ts';
+
+const NO_HEADERS = {};
+
+/** The definition of a job type. If there is none, the gateway deploys it and repeats the command. */
+export function jobDefinitionOf(p: Processing, tenantId: string, type: string): ProcessRow | Rejection {
+  return jobDefinitionWithId(p, tenantId, jobProcessId(type));
+}
+
+/** Does the same as {@link jobDefinitionOf} for the id of the process. */
+export function jobDefinitionWithId(p: Processing, tenantId: string, processId: string): ProcessRow | Rejection {
+  const row = p.state.definitions.latest(tenantId, processId);
+  if (row === undefined)
+    return rejection('NOT_FOUND', `Expected to find the generated process '${processId}', but none found`, DEFINITION_NOT_FOUND);
+  return isJobDefinition(row.value) ? row : rejection('INVALID_STATE', takenProblem(processId));
+}
+
+/** Says that a deployed process has the id that a job type needs. */
+export function takenProblem(processId: string): string {
+  return `Expected the process id '${processId}' to be free for its job type, but a deployed process has it: use another type, or delete that process`;
+}
+
+/**
+ * Activates an instance of a job definition, whose variables are written already, and creates its job. The start event is skipped,
+ * and nothing is queued: so the options need not be stored.
+ */
+export function startJob(p: Processing, instance: NewInstance, options: JobOptions): void {
+  const { processInstanceKey, processDefinitionKey } = instance;
+  const process = processValue(p, instance);
+  p.emitWhole('PROCESS_INSTANCE', 'ELEMENT_ACTIVATING', processInstanceKey, process);
+  p.emitWhole('PROCESS_INSTANCE', 'ELEMENT_ACTIVATED', processInstanceKey, process);
+  const task = p.models.element(processDefinitionKey, JOB_TASK_ID);
+  const value = valueInScope(p.state.elements.get(processInstanceKey) as ElementInstanceRow, task);
+  const { key } = p.emitWhole('PROCESS_INSTANCE', 'ELEMENT_ACTIVATING', p.nextKey(), value);
+  const { attempts: retries, priority, backoffFromMs: fromMs, backoffToMs: toMs } = options;
+  const plan = { type: task.name, retries, priority, headers: NO_HEADERS, backoff: { fromMs, toMs }, delayMs: delayOf(options) };
+  createJob(contextOf(p, key) as ElementContext, plan);
+  p.emitWhole('PROCESS_INSTANCE', 'ELEMENT_ACTIVATED', key, value);
+}
+
+/** Milliseconds until workers get the job. */
+export function delayOf({ delayMs, debounceMs }: JobOptions): number {
+  return Math.max(delayMs, debounceMs);
+}

@@ -1,0 +1,49 @@
+/** Deploys the generated definition of a job type when a command lacks it. */
+import { jobResource, jobTypeProblem } from '../../../../core/protocol/job-definition.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import { Done, JobTypeToDeploy } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
+import { commandCodec } from '../command-codec.ts';
+import type { CommandRpc } from '../command-rpc.ts';
+import { deploymentCommand } from '../commands/deployment-command.ts';
+import type { ServiceContext } from '../gateway-context.ts';
+import { operations } from '../operations.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import { submitCommand } from '../submit.ts';
+
+type Context = Pick<ServiceContext, 'submit'>;
+
+export const deployJobType: CommandRpc<JobTypeToDeploy, Done> = {
+  name: 'DeployJobType',
+  operation: operations.deployJobType,
+  codec: commandCodec(JobTypeToDeploy, Done),
+  prepare({ type, tenantId }, context) {
+    const problem = jobTypeProblem(type);
+    if (problem !== undefined) return refuse(status.INVALID_ARGUMENT, problem);
+    return deploymentCommand([jobResource(type)], tenantId, 'EnqueueJob', context);
+  },
+  respond: () => ({}),
+};
+
+/** The deployments under way, by tenant and type. The first jobs of a type often come together. */
+const underWay = new WeakMap<Context, Map<string, Promise<Refusal | undefined>>>();
+
+/** Whether a command should be repeated after {@link ensureJobDefinition}. */
+export function lacksJobDefinition(result: unknown): boolean {
+  return isProblem<Refusal>(result) && result.reason?.name === 'DEFINITION_NOT_FOUND';
+}
+
+/** Resolves when the definition is deployed, or with the reason why not. It checks no permission: the refused command has passed that. */
+export function ensureJobDefinition(context: Context, type: string, tenantId: string): Promise<Refusal | undefined> {
+  const open = underWay.get(context) ?? new Map<string, Promise<Refusal | undefined>>();
+  underWay.set(context, open);
+  const name = `${tenantId}\n${type}`;
+  const deployed =
+    open.get(name) ??
+    submitCommand(deployJobType, { type, tenantId }, context).then((result) => {
+      open.delete(name);
+      return isProblem<Refusal>(result) ? result : undefined;
+    });
+  open.set(name, deployed);
+  return deployed;
+}
