@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { BEFORE_RESTORE } from '../app/restore/in-place.ts';
 import { isInPlace, type RestoreRequest, type RestoreResult, restore } from '../app/restore/restore.ts';
 import { ArchiveError } from '../shell/downstream/archive/stores/archive-store.ts';
-import { RestoreError, timeText } from '../shell/downstream/restore/source.ts';
+import { LOST_DEPLOYMENTS, RestoreError, timeText } from '../shell/downstream/restore/source.ts';
 import { UsageError } from './exit.ts';
 import { print, printError, printTable } from './output.ts';
 import { ProgressBar } from './restore-progress.ts';
@@ -117,4 +117,5 @@ function printResult({ source, cuts, folder }: RestoreResult, request: RestoreRe
   print("     this is a single broker that no other can join. Start the others with empty data folders, and run 'millrace admin balance'.");
   print('  2. The cluster is paused: no timer fires and no job is given out. Check the data, then run: millrace admin resume');
   print('     Work after the cut is lost. An instance that had gone on since then runs its jobs again.');
+  print(`     ${LOST_DEPLOYMENTS}`);
 }

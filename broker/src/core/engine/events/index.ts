@@ -3,6 +3,7 @@
 import { compileLookup } from '../../protocol/compile-lookup.ts';
 import type { AnyRecord, RecordOf } from '../../protocol/record.ts';
 import { type ValueTypeName, valueTypes } from '../../protocol/value-types.ts';
+import { LOSSES_LEVEL } from '../../protocol/values/timeline.ts';
 import type { State } from '../state/state.ts';
 import { type Applier, type Appliers, noStateChange } from './applier.ts';
 import {
@@ -171,7 +172,10 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
   },
   TIMELINE: {
     CAUSES_NOTED: (state, { value }) => state.timeline.note(value.causes),
-    RESTORED: (state, { position, value }) => state.timeline.restored(position, value),
+    RESTORED(state, { position, key, value }) {
+      state.timeline.restored(position, value);
+      if (value.promotion !== 'PLANNED' && state.partition.level >= LOSSES_LEVEL) state.timeline.noteLoss(key);
+    },
     QUIESCED: (state, { value }) => state.timeline.quiesced(value),
     RESUMED: (state) => state.timeline.resumed(),
   },

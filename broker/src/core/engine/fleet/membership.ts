@@ -62,10 +62,15 @@ export function partKeys(p: Processing, next: FleetList, highest: number): void 
 
 /**
  * How many numbers the next version of a definition leaves out. A home that was replaced by force may have given out
- * numbers that this one has never seen. `latest`: the latest version, if there is one.
+ * numbers that this one has never seen, and so may a single cluster in the time that it has lost. `latest`: the latest version, if
+ * there is one.
  */
 export function skippedVersions(p: Processing, latest: { readonly value: { readonly deploymentKey: number } } | undefined): number {
   const { value } = p.state.fleet;
-  if (value === undefined || (latest !== undefined && latest.value.deploymentKey > value.succession.firstKey)) return 0;
+  if (value === undefined) {
+    const { count = 0, lastKey = 0 } = p.state.timeline.losses ?? {};
+    return latest === undefined || latest.value.deploymentKey > lastKey ? 0 : FORCED_SKIP * count;
+  }
+  if (latest !== undefined && latest.value.deploymentKey > value.succession.firstKey) return 0;
   return FORCED_SKIP * (value.list.epoch - 1);
 }

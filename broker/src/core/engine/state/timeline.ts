@@ -14,6 +14,14 @@ interface TimelineRow {
   readonly isPaused: boolean;
   readonly restore?: LastRestore;
   readonly quiescence?: Quiescence;
+  readonly losses?: Losses;
+}
+
+/** The restores and forced promotions of a partition. */
+export interface Losses {
+  readonly count: number;
+  /** Higher keys were given out after the last of them. */
+  readonly lastKey: number;
 }
 
 /** How far a partition is with a planned promotion. */
@@ -68,6 +76,10 @@ export class Timeline {
     return this.#row.restore;
   }
 
+  get losses(): Losses | undefined {
+    return this.#row.losses;
+  }
+
   /** Whether the leader takes no commands, because a standby is about to replace the cluster. */
   get isQuiescent(): boolean {
     const { quiescence } = this.#row;
@@ -93,10 +105,14 @@ export class Timeline {
   }
 
   restored(position: number, { cutPosition, promotion }: Value<'TIMELINE'>): void {
-    const { causes, restore: before } = this.#row;
+    const { causes, restore: before, losses } = this.#row;
     const completeSince = promotion === 'PLANNED' ? (before?.completeSince ?? before?.position ?? 0) : position;
     const restore = { position, cutPosition, ...(promotion !== 'NONE' && { completeSince }) };
-    this.#table.put(TIMELINE, { causes, isPaused: true, restore });
+    this.#table.put(TIMELINE, { causes, isPaused: true, restore, ...(losses && { losses }) });
+  }
+
+  noteLoss(lastKey: number): void {
+    this.#table.put(TIMELINE, { ...this.#row, losses: { count: (this.losses?.count ?? 0) + 1, lastKey } });
   }
 
   resumed(): void {

@@ -5,6 +5,9 @@ import { valueType } from '../value-type.ts';
 /** The feature level of planned promotions. */
 export const PROMOTION_LEVEL = 2;
 
+/** From this feature level on, a restore or a forced promotion makes the next versions of definitions skip numbers. */
+export const LOSSES_LEVEL = 3;
+
 /** The phases of one attempt at a planned promotion, in their order. */
 export const INTAKES = ['CLOSING', 'CLOSED', 'OPEN'] as const;
 

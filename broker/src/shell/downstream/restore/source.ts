@@ -83,3 +83,7 @@ export function emptyPartition(partitionId: number): PartitionSource {
 export function timeText(timeMs: number): string {
   return new Date(timeMs).toISOString();
 }
+
+/** For the operator of a restore or a forced promotion. */
+export const LOST_DEPLOYMENTS =
+  'Deploy lost models again. From feature level 3, their versions skip 1,000; below it, and for models that were new, numbers are used again.';
