@@ -444,6 +444,14 @@ export const chinese = {
   'Declare cluster {id} lost': '宣告集群 {id} 丢失',
   'Request, business and message ids that it holds can be used a second time, so a repeated call can start a second instance. Its instances and messages are out of reach. From feature level 3, messages that were offered to it are kept, and so are the newest 10,000 signals of each partition. Later messages wait only within their time to live. Its data is not deleted: if it returns, you can activate it.':
     '它持有的请求 ID、业务 ID 和消息 ID 可被再次使用，因此重复的调用可能启动第二个实例。它的实例和消息将无法访问。从功能级别 3 起，已提供给它的消息以及每个分区最新的 10,000 个信号会被保留。之后的消息只在其存活时间内等待。它的数据不会被删除：如果它恢复，可以重新激活。',
+  'In a foreign cluster, business ids and request ids are not checked, buffered messages reach only its own instances, and timer start events go on firing.':
+    '在外部集群中，不检查业务 ID 和请求 ID，已缓冲的消息只会到达它自己的实例，定时开始事件会继续触发。',
+  'It gets no messages, signals or deployments, also not later. Its instances miss them.':
+    '它不会收到消息、信号或部署，之后也不会补发。它的实例会错过这些内容。',
+  'If it has a standby, promote that instead, which keeps its ids. If it is only cut off, its instances, timers and workers go on there. Instances that were moving to it stay frozen until you activate or remove it.':
+    '如果它有备用集群，请改为提升备用集群，这样可以保留它的 ID。如果它只是网络中断，它的实例、定时器和 Worker 会继续在那里运行。正在迁往它的实例会保持冻结，直到您激活或移除它。',
+  'A former home that is only cut off goes on firing timer start events: stop it if you can. Suspensions and job limits are those that the new home has.':
+    '只是网络中断的原主集群会继续触发定时开始事件：请尽可能将其停止。挂起状态和作业限制以新的主集群为准。',
   'Accept this, and declare it lost': '接受并宣告丢失',
   'Make cluster {id} the home': '将集群 {id} 设为主集群',
   'Deployments that it has not received are deleted everywhere, version numbers skip 1,000, and a timer start event can fire twice.':

@@ -21,7 +21,12 @@ function weightOf(text = ''): number {
 export function askToAdd(): void {
   ask({
     title: t('Add a cluster'),
-    preview: t('It gets all deployments, and then its share of new instances.'),
+    preview: [
+      t('It gets all deployments, and then its share of new instances.'),
+      t(
+        'In a foreign cluster, business ids and request ids are not checked, buffered messages reach only its own instances, and timer start events go on firing.',
+      ),
+    ].join(' '),
     fields: [
       { name: 'addresses', label: t('Its gateways, host:port, separated by commas'), isRequired: true },
       { name: 'site', label: t('Site') },
@@ -84,12 +89,19 @@ const askToRemove: Ask = ({ clusterId: id, foreign, state }) =>
     run: () => change(`/${id}/removal`, { confirmEmpty: foreign }),
   });
 
-const askIfLost: Ask = ({ clusterId: id }) =>
+const askIfLost: Ask = ({ clusterId: id, foreign }) =>
   ask({
     title: t('Declare cluster {id} lost', { id }),
-    preview: t(
-      'Request, business and message ids that it holds can be used a second time, so a repeated call can start a second instance. Its instances and messages are out of reach. From feature level 3, messages that were offered to it are kept, and so are the newest 10,000 signals of each partition. Later messages wait only within their time to live. Its data is not deleted: if it returns, you can activate it.',
-    ),
+    preview: foreign
+      ? t('It gets no messages, signals or deployments, also not later. Its instances miss them.')
+      : [
+          t(
+            'Request, business and message ids that it holds can be used a second time, so a repeated call can start a second instance. Its instances and messages are out of reach. From feature level 3, messages that were offered to it are kept, and so are the newest 10,000 signals of each partition. Later messages wait only within their time to live. Its data is not deleted: if it returns, you can activate it.',
+          ),
+          t(
+            'If it has a standby, promote that instead, which keeps its ids. If it is only cut off, its instances, timers and workers go on there. Instances that were moving to it stay frozen until you activate or remove it.',
+          ),
+        ].join(' '),
     button: t('Accept this, and declare it lost'),
     run: () => change(`/${id}/loss`),
   });
@@ -97,9 +109,12 @@ const askIfLost: Ask = ({ clusterId: id }) =>
 const askToForceHome: Ask = ({ clusterId: id }) =>
   ask({
     title: t('Make cluster {id} the home', { id }),
-    preview: t(
-      'Deployments that it has not received are deleted everywhere, version numbers skip 1,000, and a timer start event can fire twice.',
-    ),
+    preview: [
+      t('Deployments that it has not received are deleted everywhere, version numbers skip 1,000, and a timer start event can fire twice.'),
+      t(
+        'A former home that is only cut off goes on firing timer start events: stop it if you can. Suspensions and job limits are those that the new home has.',
+      ),
+    ].join(' '),
     button: t('Accept this, and force it'),
     run: () => change(`/${id}/forced-home`),
   });

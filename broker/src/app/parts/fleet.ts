@@ -1,5 +1,6 @@
 /** The part that connects a broker or a gateway with the other clusters of its fleet. */
 import { FleetLink } from '../../shell/gateway/link/fleet-link.ts';
+import { withWarnings } from '../../shell/gateway/service/admin/fleet-warnings.ts';
 import type { ContextOptions } from '../../shell/gateway/service/create-context.ts';
 import type { Assembly } from '../assembly.ts';
 
@@ -27,5 +28,5 @@ export function fleetLink(assembly: Assembly): void {
 /** What the service layer needs of it. */
 export function fleetServices(assembly: Assembly): Pick<ContextOptions, 'fleet' | 'link'> {
   const link = assembly.get('fleetLink');
-  return { fleet: link.service, link };
+  return { fleet: withWarnings(link.service, assembly.environment.log), link };
 }

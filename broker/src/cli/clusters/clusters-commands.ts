@@ -1,12 +1,18 @@
 /** `millrace clusters`: shows and changes the list of the clusters behind a proxy, at a proxy or at any broker of the fleet. */
 import { type FleetCluster, type FleetState, MillraceError } from '@millrace/client';
+import {
+  costOfForce,
+  costOfForeign,
+  costOfLoss,
+  costOfParting,
+  ZERO_WEIGHT,
+} from '../../shell/gateway/service/admin/fleet-consequences.ts';
 import { wholeNumber } from '../arguments.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
 import { isConfirmed } from '../confirmation.ts';
 import { UsageError } from '../exit.ts';
 import { print, printError, printResult } from '../output.ts';
 import { NO_FLEET, printClusters, printFaults } from './cluster-table.ts';
-import { costOfForce, costOfForeign, costOfLoss, costOfParting } from './consequences.ts';
 import { drain } from './drain.ts';
 import { warnOfDeployed } from './foreign-models.ts';
 import { ALLOW_SIGNALS } from './move-run.ts';
@@ -65,7 +71,7 @@ const commands: readonly ClientCommand[] = [
     async run(call) {
       const change = { clusterId: idOf(call), weight: wholeNumber(call.positional[1], 'the weight') ?? 0 };
       await call.client.setClusterWeight(change);
-      const ids = change.weight === 0 ? "; it still gets the instances whose business or request ids it owns, unless you 'drain' it" : '';
+      const ids = change.weight === 0 ? `; ${ZERO_WEIGHT}` : '';
       return done(call.json, `cluster ${change.clusterId} has the weight ${change.weight}${ids}`, change);
     },
   },

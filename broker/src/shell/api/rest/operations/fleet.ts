@@ -4,6 +4,7 @@ import { CLUSTERS_MAX } from '../../../../core/protocol/fleet-list.ts';
 import { listOfMessage } from '../../../gateway/fleet/fleet-list.ts';
 import type { FleetService } from '../../../gateway/service/admin/fleet-service.ts';
 import type { FleetJson, ReportJson } from '../../../gateway/service/admin/fleet-state.ts';
+import { fleetWarnings } from '../../../gateway/service/admin/fleet-warnings.ts';
 import { accepted, invalidRequest, RequestError } from '../../http/problem-document.ts';
 import { type Operation, type RestContext, type RestRequest, readBody, requesterOf, writeJson } from '../operation.ts';
 import { flag, integer, list, nullable, object, optional, type Shape, text, word } from '../shape.ts';
@@ -119,6 +120,11 @@ const small: Shape<number> = {
 
 const NOTHING = object({});
 
+/** A header, because a body would turn the status 204 into 200. */
+function warned(warnings: readonly string[]): { readonly headers: Readonly<Record<string, string>> } {
+  return { headers: warnings.length === 0 ? {} : { 'millrace-warning': warnings.join(' ') } };
+}
+
 /** Describes a change that needs only the id. */
 function change(id: 'drainCluster' | 'activateCluster' | 'declareClusterLost', name: string, summary: string): Operation {
   return {
@@ -128,8 +134,9 @@ function change(id: 'drainCluster' | 'activateCluster' | 'declareClusterLost', n
     summary,
     run: async (request, bytes, context) => {
       readBody(NOTHING, bytes);
-      accepted(await fleetOf(context)[id]({ clusterId: idOf(request) }, requesterOf(request)));
-      return {};
+      const asked = { clusterId: idOf(request) };
+      const answer = accepted(await fleetOf(context)[id](asked, requesterOf(request)));
+      return warned(id === 'declareClusterLost' ? fleetWarnings.declareClusterLost(asked, answer) : []);
     },
   };
 }
@@ -168,8 +175,8 @@ export const fleetOperations: readonly Operation[] = [
     run: async (request, bytes, context) => {
       const { addresses, site = '', foreign = false, ...numbers } = readBody(addition, bytes);
       const cluster = { addresses: [...addresses], site, foreign, ...numbers };
-      const { clusterId } = accepted(await fleetOf(context).addCluster({ cluster }, requesterOf(request)));
-      return { body: writeJson({ clusterId }) };
+      const added = accepted(await fleetOf(context).addCluster({ cluster }, requesterOf(request)));
+      return { ...warned(fleetWarnings.addCluster({ cluster }, added)), body: writeJson({ clusterId: added.clusterId }) };
     },
   },
   {
@@ -179,8 +186,9 @@ export const fleetOperations: readonly Operation[] = [
     summary: 'Sets the share of new instances that a cluster gets, in proportion to the weights of the others.',
     body: weighting.schema,
     run: async (request, bytes, context) => {
-      accepted(await fleetOf(context).setClusterWeight({ clusterId: idOf(request), ...readBody(weighting, bytes) }, requesterOf(request)));
-      return {};
+      const asked = { clusterId: idOf(request), ...readBody(weighting, bytes) };
+      accepted(await fleetOf(context).setClusterWeight(asked, requesterOf(request)));
+      return warned(fleetWarnings.setClusterWeight(asked));
     },
   },
   change('drainCluster', 'drain', 'Stops new instances in a cluster. Running ones go on.'),
@@ -205,8 +213,9 @@ export const fleetOperations: readonly Operation[] = [
     summary: 'Makes a cluster the home while the present one is down. Deployments that it lacks are deleted.',
     body: forcing.schema,
     run: async (request, bytes, context) => {
-      accepted(await fleetOf(context).forceHome({ clusterId: idOf(request), ...readBody(forcing, bytes) }, requesterOf(request)));
-      return {};
+      const asked = { clusterId: idOf(request), ...readBody(forcing, bytes) };
+      accepted(await fleetOf(context).forceHome(asked, requesterOf(request)));
+      return warned(fleetWarnings.forceHome(asked));
     },
   },
 ];

@@ -1,24 +1,46 @@
 /** What an operator accepts with the commands that can lose work, or do it twice. */
-import type { FleetCluster } from '@millrace/client';
-import { FLEET_MEMORY_LEVEL } from '../../core/protocol/values/fleet.ts';
+import { FLEET_MEMORY_LEVEL } from '../../../../core/protocol/values/fleet.ts';
+
+/** As the client lists it. */
+interface FleetCluster {
+  readonly clusterId: number;
+  readonly reachable: boolean | undefined;
+  readonly foreign: boolean;
+  readonly report: { readonly level: number } | undefined;
+}
+
+export const ZERO_WEIGHT = "it still gets the instances whose business or request ids it owns, unless you 'drain' it";
+
+const bullet = (line: string): string => `- ${line}`;
 
 export function costOfLoss({ clusterId: id, reachable, foreign }: FleetCluster): readonly string[] {
   const answers = reachable === true ? [`Cluster ${id} still answers. 'millrace clusters drain ${id}' retires it without any loss.`] : [];
-  const heading = `If you declare cluster ${id} lost, you accept this:`;
-  const undo = `Its data is not deleted. If it returns, 'millrace clusters activate ${id}' takes it back.`;
-  if (foreign)
-    return [...answers, heading, '- It gets no messages, signals or deployments, also not later. Its instances miss them.', undo];
+  const standby = `If cluster ${id} has a standby, promote that instead with 'millrace admin promote --force'. That needs no 'lost', and keeps its ids.`;
   return [
     ...answers,
-    `If cluster ${id} has a standby, promote that instead with 'millrace admin promote --force'. That needs no 'lost', and keeps its ids.`,
-    heading,
-    '- Request, business and message ids that it holds can be used a second time, so a repeated call can start a second instance.',
-    '- Its instances, and the messages that it has accepted, are out of reach. Searches leave it out.',
-    '- Messages that were offered to its instances are kept, and so are the newest 10,000 signals of each partition (from feature level 3).',
-    '- Later messages for its instances wait for it only within their time to live.',
-    '- If it is only cut off, its instances, timers and workers go on there.',
-    `- Instances that were moving to it stay frozen until you activate it, or run 'millrace clusters remove ${id}'.`,
-    undo,
+    ...(foreign ? [] : [standby]),
+    `If you declare cluster ${id} lost, you accept this:`,
+    ...risksOfLoss(id, foreign).map(bullet),
+    `Its data is not deleted. If it returns, 'millrace clusters activate ${id}' takes it back.`,
+  ];
+}
+
+export function risksOfLoss(id: number, isForeign: boolean): readonly string[] {
+  if (isForeign) return ['It gets no messages, signals or deployments, also not later. Its instances miss them.'];
+  return [
+    'Request, business and message ids that it holds can be used a second time, so a repeated call can start a second instance.',
+    'Its instances, and the messages that it has accepted, are out of reach. Searches leave it out.',
+    'Messages that were offered to its instances are kept, and so are the newest 10,000 signals of each partition (from feature level 3).',
+    'Later messages for its instances wait for it only within their time to live.',
+    'If it is only cut off, its instances, timers and workers go on there.',
+    `Instances that were moving to it stay frozen until you activate it, or run 'millrace clusters remove ${id}'.`,
+  ];
+}
+
+export function risksOfForce(id: number): readonly string[] {
+  return [
+    `Deployments that cluster ${id} does not have are deleted everywhere: deploy them again.`,
+    'The next version of each process, decision and form is 1,000 higher.',
   ];
 }
 
@@ -37,8 +59,7 @@ export function costOfForce({ clusterId: id, report }: FleetCluster, homeId: num
   ];
   return [
     `If cluster ${id} becomes the home ${isOther ? `in place of cluster ${homeId}` : 'again after a restore'}, you accept this:`,
-    `- Deployments that cluster ${id} does not have are deleted everywhere: deploy them again.`,
-    '- The next version of each process, decision and form is 1,000 higher.',
+    ...risksOfForce(id).map(bullet),
     ...(isOther ? ofOther : [`Cluster ${id} is the home already. If it works as the home, nothing changes.`]),
   ];
 }
