@@ -7,8 +7,11 @@ import { print, printError, printResult } from './output.ts';
 import type { CommandOptions, RpcCommand } from './rpc-command.ts';
 import { runWorker } from './worker-command.ts';
 
-/** A command gives up soon when no gateway answers, because a person waits at the terminal, perhaps with a wrong address. */
-const forPerson: ClientOptions = { retry: { unsentBudget: '1s' }, connectTimeout: '2s' };
+/**
+ * A command gives up soon when no gateway answers, because a person waits at the terminal, perhaps with a wrong address.
+ * A connection with TLS takes up to four round trips, and one to another site may take a second.
+ */
+const forPerson: ClientOptions = { retry: { unsentBudget: '1s' }, connectTimeout: '5s' };
 
 /**
  * Creates a client, calls `use` with it, and closes it. `addresses` are separated by commas; by

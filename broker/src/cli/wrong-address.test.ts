@@ -59,7 +59,7 @@ test('a broker that takes connections and says nothing is not called absent', { 
   vi.stubEnv('MILLRACE_ADDRESS', `127.0.0.1:${(frozen.address() as AddressInfo).port}`);
   const text = await refusal('status');
   frozen.close();
-  expect(text).toContain('it may stand still');
+  expect(text).toMatch(/within 5000 ms.*it may stand still/s);
 });
 
 test.each([[['cancel']], [['set-variables', '--variables', '{}']]])('%j says that a business id needs the history', async (command) => {
