@@ -1,7 +1,7 @@
 /** A small S3 server in memory, on loopback. Each rule makes it refuse what a real service refuses, and names the page that says so. */
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { createServer, type IncomingHttpHeaders } from 'node:http';
+import { createServer, type IncomingHttpHeaders, type OutgoingHttpHeaders } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 
@@ -15,7 +15,7 @@ export interface S3Request {
 }
 
 /** With `missingBytes`, the connection ends so long before the announced end of the body. */
-export type Answer = readonly [status: number, body: string | Buffer, missingBytes?: number];
+export type Answer = readonly [status: number, body: string | Buffer, missingBytes?: number | undefined, headers?: OutgoingHttpHeaders];
 type Objects = Map<string, Buffer>;
 /** It sees each request first. Undefined lets it pass. */
 export type Rule = (request: S3Request, objects: Objects) => Answer | undefined;
@@ -63,6 +63,17 @@ export function versionsMax(max: number): Rule {
   };
 }
 
+/**
+ * https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutObject.html: the headers of its answer tell of encryption, versions and expiry.
+ * `lifecycle` answers GetBucketLifecycleConfiguration. Uploads are not kept.
+ */
+export const bucketSettings =
+  (headers: OutgoingHttpHeaders, lifecycle: Answer): Rule =>
+  ({ method, query }) => {
+    if (query.has('lifecycle')) return lifecycle;
+    return method === 'PUT' ? [200, '', undefined, headers] : undefined;
+  };
+
 export interface S3StandIn {
   /** The value of `--archive`. */
   readonly url: string;
@@ -78,8 +89,8 @@ export async function startS3StandIn(...rules: readonly Rule[]): Promise<S3Stand
     const respond = (body: Buffer): void => {
       const request = { method: incoming.method ?? '', key, query, headers: incoming.headers, body };
       const refused = rules.reduce<Answer | undefined>((found, rule) => found ?? rule(request, objects), undefined);
-      const [status, content, missingBytes] = refused ?? serve(request, objects);
-      if (missingBytes === undefined) return void response.writeHead(status).end(content);
+      const [status, content, missingBytes, headers] = refused ?? serve(request, objects);
+      if (missingBytes === undefined) return void response.writeHead(status, headers).end(content);
       response.writeHead(status, { 'content-length': Buffer.byteLength(content) + missingBytes, connection: 'close' }).end(content);
     };
     buffer(incoming).then(respond, () => response.destroy());

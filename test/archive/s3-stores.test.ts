@@ -5,9 +5,11 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { StoreRefusal } from '../../broker/src/shell/downstream/archive/stores/archive-store.ts';
 import { openArchiveStore } from '../../broker/src/shell/downstream/archive/stores/open-store.ts';
+import { bucketWarnings } from '../../broker/src/shell/downstream/archive/stores/s3-settings.ts';
 import { storeCases } from '../../broker/src/shell/downstream/archive/testing/store-cases.ts';
 import {
   type Answer,
+  bucketSettings,
   googleDeletes,
   objectLock,
   oneWriteASecond,
@@ -153,4 +155,37 @@ test('a download that breaks off is repeated, and its part is never taken for th
   expect(Buffer.from((await store.get('a')) ?? []).toString()).toBe('content');
   breaks = Number.POSITIVE_INFINITY;
   await expect(store.get('a')).rejects.toThrow('cannot read a');
+});
+
+const VERSIONED = { 'x-amz-version-id': 'v1' };
+const NO_RULES = refusal(404, 'NoSuchLifecycleConfiguration');
+const NONCURRENT = '<NoncurrentVersionExpiration><NoncurrentDays>1</NoncurrentDays></NoncurrentVersionExpiration>';
+const lifecycle = (action: string, prefix = ''): Answer => [
+  200,
+  `<LifecycleConfiguration><Rule><Filter><Prefix>${prefix}</Prefix></Filter><Status>Enabled</Status>${action}</Rule></LifecycleConfiguration>`,
+];
+
+test.each([
+  ['nothing special', {}, NO_RULES, []],
+  ['versions', VERSIONED, NO_RULES, [/frees no space.*markers$/]],
+  ['versions that expire', VERSIONED, lifecycle(NONCURRENT), []],
+  ['versions that expire elsewhere', VERSIONED, lifecycle(NONCURRENT, 'logs/'), [/frees no space/]],
+  ['versions and unreadable rules', VERSIONED, refusal(403, 'AccessDenied'), [/s3:GetLifecycleConfiguration/]],
+  ['expiry', { 'x-amz-expiration': 'expiry-date="Fri, 21 Dec 2040 00:00:00 GMT"' }, refusal(403, 'AccessDenied'), [/deletes objects/]],
+  ['cold storage', {}, lifecycle('<Transition><Days>1</Days><StorageClass>GLACIER</StorageClass></Transition>'), [/cold storage/]],
+])('the first upload to an unencrypted bucket with %s brings its warnings', async (_, headers, rules, expected) => {
+  const server = await startS3StandIn(bucketSettings(headers, rules));
+  const warnings: string[] = [];
+  const store = await openArchiveStore(server.url, (warning) => warnings.push(warning));
+  onTestFinished(() => {
+    store.close();
+    server.close();
+  });
+  for (const key of ['one', 'other']) await store.put(key, CONTENT);
+  await vi.waitUntil(() => warnings.length > 0, { timeout: 60_000 });
+  expect(warnings).toEqual([/encrypts/, ...expected].map((pattern) => expect.stringMatching(pattern)));
+});
+
+test('an encrypted bucket gets no warning', () => {
+  expect([...bucketWarnings({ ServerSideEncryption: 'AES256', VersionId: 'null' }, [], '')]).toEqual([]);
 });

@@ -13,6 +13,7 @@ import { batchOperations, dataFolder, leaderHandOver, replicas, singleUpgrade, s
 import { exporters, readModel } from './parts/exporters.ts';
 import { fence } from './parts/fence.ts';
 import { fleetLink } from './parts/fleet.ts';
+import { folderCopy } from './parts/folder-copy.ts';
 import { brokerMember, clusterView, gatewayMember, knownLeaders } from './parts/member.ts';
 import { partitionRemoval } from './parts/partition-removal.ts';
 import { clientPorts, managementPort } from './parts/ports.ts';
@@ -64,6 +65,7 @@ const BROKER: readonly Part[] = [
   // A part that observes the replicas comes before this one.
   replicas,
   singleUpgrade,
+  folderCopy,
   readModel,
   clientPorts,
   batchOperations,

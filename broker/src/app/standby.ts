@@ -10,6 +10,7 @@ import type { Logger } from '../shell/platform/logger.ts';
 import type { Assembly } from './assembly.ts';
 import { assemble } from './broker.ts';
 import type { Config } from './config/config.ts';
+import { siteFlagsOf } from './config/site-flags.ts';
 import { historyFolder, partitionFolder, STANDBY } from './data-folder.ts';
 import { openManagementPort, processView } from './parts/ports.ts';
 import { access, exposureChecks, securityFiles } from './parts/security.ts';
@@ -47,6 +48,7 @@ async function follow(assembly: Assembly, timeline: string | undefined): Promise
     platform,
     log,
     timeline,
+    flags: siteFlagsOf(config),
     archive: await openArchiveStore(archive),
     local: new FolderStore(join(dataDir, STANDBY)),
     openStore: openRocksStore,

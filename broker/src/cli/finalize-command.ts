@@ -1,6 +1,7 @@
 /** `millrace admin finalize`: ends a rolling upgrade. */
 import { wholeNumber } from './arguments.ts';
 import type { ClientCommand } from './client-command.ts';
+import { printError } from './output.ts';
 
 export const finalizeCommand: ClientCommand = {
   name: 'finalize',
@@ -14,6 +15,9 @@ export const finalizeCommand: ClientCommand = {
     const { previousLevel, level } = await client.finalizeUpgrade({ level: wholeNumber(options.text('level'), '--level'), dryRun });
     const raised = `the feature level ${dryRun ? 'would rise' : 'has risen'} from ${previousLevel} to ${level}`;
     process.stdout.write(`${level === previousLevel ? `nothing to do: the feature level is ${level}` : raised}\n`);
+    const archive = level === previousLevel ? [] : ((await client.clusterState().catch(() => undefined))?.archive ?? []);
+    if (archive.length > 0)
+      printError(`Warning: a standby whose release lacks feature level ${level} stops following at that level: upgrade every standby`);
     return true;
   },
 };

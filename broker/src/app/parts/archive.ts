@@ -9,6 +9,7 @@ import { historySnapshot } from '../../shell/downstream/read-model/copy/history-
 import { engineVersion } from '../../shell/platform/version.ts';
 import type { Assembly } from '../assembly.ts';
 import { ARCHIVE_DEFAULTS } from '../config/options/archive.ts';
+import { siteFlagsOf } from '../config/site-flags.ts';
 
 /** Somebody who keeps backups for `6m` probably means months. */
 const USUAL_KEEP_MS_MIN = 3_600_000;
@@ -78,7 +79,7 @@ async function openArchiver(assembly: Assembly, location: string): Promise<Archi
   return new Own({
     platform,
     log,
-    store: await openArchiveStore(location),
+    store: await openArchiveStore(location, (warning) => log.warn({}, warning)),
     settings: {
       baseIntervalMs: config.archiveBaseInterval ?? ARCHIVE_DEFAULTS.baseIntervalMs,
       keepLogMs: config.archiveKeepLog ?? ARCHIVE_DEFAULTS.keepLogMs,
@@ -89,6 +90,7 @@ async function openArchiver(assembly: Assembly, location: string): Promise<Archi
     clusterId: config.clusterId,
     firstPartitionCount: config.partitions,
     build: engineVersion,
+    flags: siteFlagsOf(config),
     identity: () => folder.provenance.identity,
     history: copies && ((partitionId) => historySnapshot(copies, 'archive', partitionId)),
   });

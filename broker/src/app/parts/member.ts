@@ -25,8 +25,20 @@ export async function brokerMember(assembly: Assembly): Promise<void> {
   const { environment } = assembly;
   const { config, platform } = environment;
   const folder = assembly.get('folder');
+  if (config.clusterSize > 1) warnOfMissingZone(environment);
   if (config.clusterSize === 1) assembly.provide('member', new SingleBroker(config, localReplicas(environment, folder), platform.timers));
   else await bind(config, 'internalPort', () => joinCluster(assembly, folder));
+}
+
+/** Kubernetes sets a variable to the empty text if its label is missing. */
+function warnOfMissingZone({ config: { zone, preferredZone = '' }, log }: Environment): void {
+  if (zone === '')
+    log.warn(
+      {},
+      'the zone of this broker is empty, so one zone can get most replicas of a partition. Kubernetes gives pods the zone label of their node from version 1.35 on. With an older one, set MILLRACE_ZONE in a StatefulSet for each zone; without zones, remove it',
+    );
+  else if (zone === undefined && preferredZone !== '')
+    log.warn({}, '--preferred-zone has no effect on a broker without a zone: set --zone');
 }
 
 /** A member without data. */

@@ -10,7 +10,7 @@ import type { Assembly } from '../assembly.ts';
 import type { Config } from '../config/config.ts';
 import { SettingError } from '../start-error.ts';
 
-const LOOPBACK = new Set(['127.0.0.1', '::1', 'localhost']);
+export const LOOPBACK: ReadonlySet<string> = new Set(['127.0.0.1', '::1', 'localhost']);
 
 /** Reads the file of `--access`. */
 export async function access(assembly: Assembly): Promise<void> {

@@ -7,13 +7,14 @@ import { join } from 'node:path';
 import { RestoreError } from '../../shell/downstream/restore/source.ts';
 import { systemPlatform } from '../../shell/platform/platform.ts';
 import { UNFINISHED_RESTORE } from '../data-folder.ts';
+import { ORIGINAL } from '../parts/folder-copy.ts';
 import { isDataFolder } from './folder-source.ts';
 import { lockFolder, publish, type WorkFolder } from './work-folder.ts';
 
 /** Keeps what the data folder had. Only an operator deletes it. */
 export const BEFORE_RESTORE = 'before-restore';
 /** In the order of their move. Without the first one no broker starts, and with the last one the move is complete. */
-const MOVED = ['broker.json', 'exporters', 'processes', 'partitions'];
+const MOVED = ['broker.json', ORIGINAL, 'exporters', 'processes', 'partitions'];
 
 const { disk } = systemPlatform;
 

@@ -1,5 +1,5 @@
 /** The commands and the log warn at the moment in which an operator is about to lose work or backups. */
-import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { millraceAt } from '../../cli/clusters/printed.suite.ts';
 import { startBroker } from '../broker.ts';
@@ -54,6 +54,29 @@ test('a broker warns of an archive on the disk of its data, and of no other', { 
   expect(await warningsOf({ dataDir: place('plain') })).not.toContain('archive');
 });
 
+test('a broker warns once of a copied data folder, but not of a renamed or a restored one', { timeout }, async () => {
+  await warningsOf({ dataDir: place('origin') });
+  for (const name of ['copy', 'mended']) cpSync(place('origin'), place(name), { recursive: true });
+  renameSync(place('origin'), place('renamed'));
+  await restore({ locations: [], mode: 'restore', dataDir: place('mended') });
+  expect(await warningsOf({ dataDir: place('copy') })).toContain('has been copied');
+  for (const name of ['copy', 'renamed', 'mended']) expect(await warningsOf({ dataDir: place(name) })).not.toContain('has been copied');
+});
+
+test('a restored cluster does not use the version number of a lost deployment again', { timeout }, async () => {
+  const [archive, dataDir] = [await archived('deployed'), place('redeployed')];
+  await restore({ locations: [archive], mode: 'restore', dataDir });
+  await withBroker({ dataDir, partitions: '1' }, async (client) => {
+    const versions: unknown[] = [];
+    for (const comment of ['', '<!-- a -->', '<!-- b -->']) {
+      writeFileSync(place('service-task.bpmn'), readFileSync(SERVICE_TASK, 'utf8') + comment);
+      await client.deploy(place('service-task.bpmn'));
+      versions.push((await client.createInstance({ processId: 'service-task' })).version);
+    }
+    expect(versions).toEqual([1, 1_002, 1_003]);
+  });
+});
+
 test('a restore says that copies of an old release cannot be checked', { timeout }, async () => {
   const locations = [place('one'), place('other')];
   await archived('one');
@@ -82,5 +105,20 @@ test('a forced promotion lists what it loses and repeats before it asks', { time
   expect(await millraceAt(undefined, 'admin', 'promote', '--standby', managementAddress, '--force')).toMatch(
     /^2 .*leave out --force.*run again.*goes on serving.*force-home.*Nothing was changed/s,
   );
-  expect(standby.status().state).toBe('following');
+  expect(standby.status()).toMatchObject({ state: 'following', warnings: [] });
+});
+
+test('a standby names the settings in which it differs from its cluster', { timeout }, async () => {
+  const archive = place('north-archive');
+  const flags = { managementPort: '0', archive, dataDir: place('south'), multiTenancy: 'on', archiveKeepLog: '2h' };
+  const { standby, managementAddress, stop } = await startStandby(resolveConfig({ flags, environment: {} }), silent);
+  onTestFinished(stop);
+  // The first mark of a new cluster may be older than its feature level, so the broker runs until a later one is read.
+  await withBroker({ archive, dataDir: place('north'), partitions: '1' }, () =>
+    vi.waitUntil(() => standby.status().warnings?.length, { timeout }),
+  );
+  for (const command of [['status'], ['admin', 'promote', '--force']])
+    expect(await millraceAt(undefined, ...command, '--standby', managementAddress)).toContain(
+      ': --multi-tenancy is on here and off there; --archive-keep-log is 2h here and 168h there.',
+    );
 });

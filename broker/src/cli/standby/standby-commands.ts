@@ -3,7 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { getPromotion, putPromotion } from '../../shell/downstream/archive/format/promotions.ts';
 import { listTimelines, readOwner } from '../../shell/downstream/archive/format/timelines.ts';
 import { openArchiveStore } from '../../shell/downstream/archive/stores/open-store.ts';
-import { timeText } from '../../shell/downstream/restore/source.ts';
+import { LOST_DEPLOYMENTS, timeText } from '../../shell/downstream/restore/source.ts';
 import type { StandbyStatus } from '../../shell/downstream/standby/standby.ts';
 import type { Promoted } from '../../shell/downstream/standby/standby-parts.ts';
 import { isConfirmed } from '../confirmation.ts';
@@ -23,6 +23,7 @@ const CURE = "name the management port of 'millrace restore --follow' with --sta
 const COST_OF_FORCE = [
   '- If the cluster still runs, leave out --force: a planned promotion loses nothing.',
   '- Instances and messages of the lost time are gone. Its jobs run again, and so do those that are activated now.',
+  `- ${LOST_DEPLOYMENTS}`,
   '- A site that reaches neither the archive nor its fleet goes on serving those who are cut off with it. That work is lost, too: stop it if you can.',
   "- The home of a fleet can undo suspensions and job limits that it has missed. To keep them, run 'millrace clusters force-home OTHER' first.",
 ];
@@ -53,6 +54,7 @@ export async function printStandby(address: string, json: boolean): Promise<bool
   const late =
     lagMs > LAG_MS_MAX ? "the standby is far behind: check with 'millrace status' that the cluster runs and writes its archive" : '';
   const problem = status.problem || (state === 'loading' ? 'the standby has no consistent copy yet, and cannot be promoted' : late);
+  printWarnings(status);
   if (problem !== '') printError(problem);
   return problem === '';
 }
@@ -71,7 +73,9 @@ export async function runPromote({
   if (cancel !== undefined) return cancelPromotion(cancel);
   if (asIs && !force) throw new UsageError('--as-is can lose work: add --force');
   if (ignoreMoves && !asIs) throw new UsageError('--ignore-moves needs --as-is: every other promotion is safe for moves');
-  const { lagMs, problem } = await statusOf(address);
+  const status = await statusOf(address);
+  const { lagMs, problem } = status;
+  printWarnings(status);
   const risk = `A forced promotion stops the cluster for good, and loses what the ${asIs ? 'standby' : 'archive'} lacks. The standby is ${secondsOf(lagMs)} behind.`;
   if (force) printError([risk, ...COST_OF_FORCE].join('\n'));
   if (force && yes !== true && !(await isConfirmed('Promote it?', json))) throw new UsageError('Nothing was changed: confirm with --yes');
@@ -86,6 +90,10 @@ export async function runPromote({
   await brokerStarted(address);
   if (json) print(JSON.stringify(promoted));
   else printPromoted(promoted);
+}
+
+function printWarnings({ warnings = [] }: StandbyStatus): void {
+  for (const warning of warnings) printError(`Warning: ${warning}`);
 }
 
 function printPromoted({ promotion, untilMs, isPaused }: Promoted): void {

@@ -94,6 +94,7 @@ export class ClusterConnection {
       ...shared,
       nodeId,
       timeZone,
+      timeoutFactor,
       isControlled: settings.clock === 'controlled',
       others: () => brokers.others(),
     });

@@ -12,6 +12,7 @@ import { TrustedTime } from '../../platform/trusted-time.ts';
 import type { PeerRequests } from '../peers/peer-requests.ts';
 import type { Peers } from '../peers/peers.ts';
 import { CLOCK_OFFSET_MS_MAX, isSameZone, type MajorityZone, majorityTime, majorityZone } from './clock-majority.ts';
+import { RoundTrips } from './round-trips.ts';
 
 /** Time between two comparisons, in milliseconds. */
 const COMPARE_MS = 1_000;
@@ -29,6 +30,8 @@ export interface ClockWatchParts {
   readonly nodeId: number | undefined;
   readonly clusterSize: number;
   readonly timeZone: string;
+  /** See `ReplicaOptions.timeoutFactor`. */
+  readonly timeoutFactor: number;
   /** With `--clock controlled`, a test moves each clock by itself, so only time zones are compared. */
   readonly isControlled: boolean;
   readonly platform: Pick<Platform, 'clock' | 'timers'>;
@@ -63,6 +66,7 @@ export class ClockWatch implements ClusterTime {
   readonly #readings = new Map<number, Reading>();
   readonly #trusted = new TrustedTime();
   readonly #listeners = new Set<() => void>();
+  readonly #roundTrips: RoundTrips;
   readonly #startMs: number;
   /** See {@link Reading.baseMs}: of this member, of all brokers whose clock is known, and of their majority. */
   #ownBaseMs = 0;
@@ -78,6 +82,7 @@ export class ClockWatch implements ClusterTime {
   constructor(parts: ClockWatchParts) {
     const { platform, requests, peers, timeZone } = parts;
     this.#parts = parts;
+    this.#roundTrips = new RoundTrips(parts.timeoutFactor, parts.log);
     this.#zone = { zone: timeZone, isMajority: true };
     this.#startMs = platform.clock.monotonicMs();
     this.clock = { nowMs: () => this.nowMs(), monotonicMs: () => platform.clock.monotonicMs() };
@@ -188,6 +193,7 @@ export class ClockWatch implements ClusterTime {
     const readAtMs = platform.clock.monotonicMs();
     // A process that stood still gets the answer before its time-out.
     if (isProblem(answer) || readAtMs - askedMs > ROUND_TRIP_MS_MAX) return;
+    if (this.#parts.nodeId !== undefined) this.#roundTrips.note(nodeId, readAtMs - askedMs);
     this.#readings.set(nodeId, { baseMs: answer.nowMs - (askedMs + readAtMs) / 2, readAtMs, timeZone: answer.timeZone });
     this.#judge();
   }

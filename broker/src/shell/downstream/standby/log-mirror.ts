@@ -56,6 +56,11 @@ export class LogMirror {
     return Math.max(this.#chunks.at(-1)?.untilMs ?? 0, this.#mark?.position === this.lastPosition ? this.#mark.untilMs : 0);
   }
 
+  /** Those of the cluster, if its newest mark has them. */
+  get settings(): Mark['settings'] {
+    return this.#mark?.settings;
+  }
+
   /** The mirror as the source of a restore that begins at `base`. */
   source(base: SourceBase): PartitionSource {
     const { lastPosition } = this;

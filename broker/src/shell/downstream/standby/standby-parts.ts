@@ -3,6 +3,7 @@
 import type { OpenStore } from '../../partition/replica/state/log-and-state.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Platform } from '../../platform/platform.ts';
+import type { SiteSettings } from '../archive/format/marks.ts';
 import type { Promotion } from '../archive/format/promotions.ts';
 import type { ArchiveStore } from '../archive/stores/archive-store.ts';
 import type { Retention } from '../read-model/retention.ts';
@@ -21,6 +22,8 @@ export interface StandbyParts {
   readonly history: { readonly folder: string; readonly keep: Retention } | undefined;
   /** Where a new copy begins to look for the present timeline. It is needed only if the archive leaves that open. */
   readonly timeline?: string | undefined;
+  /** Those that it will have as a broker. */
+  readonly flags?: SiteSettings['flags'] | undefined;
   /** Makes the data folder that of a broker. It is the last step of a promotion. */
   publish(promoted: Promoted): Promise<void>;
 }

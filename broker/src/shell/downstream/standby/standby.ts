@@ -10,6 +10,7 @@ import { ClusterCopy } from './cluster-copy.ts';
 import { FollowPace } from './follow-pace.ts';
 import { InterruptibleStore } from './interruptible-store.ts';
 import { presentTimeline } from './present-timeline.ts';
+import { Readiness } from './readiness.ts';
 import type { Promoted, StandbyParts } from './standby-parts.ts';
 
 /** Pause between two looks at the archive: during a planned promotion, and after an error. In milliseconds. */
@@ -40,6 +41,8 @@ export interface StandbyStatus {
   readonly partitions: readonly { readonly partitionId: number; readonly position: number; readonly hasHistory: boolean }[];
   /** Why it does not advance; empty if all is well. */
   readonly problem: string;
+  /** What would do harm after a promotion. Earlier releases have none. */
+  readonly warnings?: readonly string[];
 }
 
 interface Order {
@@ -56,6 +59,7 @@ export class Standby {
   readonly #archive: InterruptibleStore;
   readonly #startedMs: number;
   readonly #pace: FollowPace;
+  readonly #readiness: Readiness;
   #copy: ClusterCopy | undefined;
   /** The promotion that waits for its turn, and the one that is under way. */
   #next: Order | undefined;
@@ -72,6 +76,7 @@ export class Standby {
     this.#parts = { ...parts, archive: this.#archive };
     this.#startedMs = parts.platform.clock.nowMs();
     this.#pace = new FollowPace(parts.platform.clock, parts.archive.isMetered === true);
+    this.#readiness = new Readiness(parts);
     this.ended = this.#run();
   }
 
@@ -85,6 +90,7 @@ export class Standby {
       lagMs: Math.max(0, Math.round(this.#parts.platform.clock.nowMs() - (untilMs || this.#startedMs))),
       partitions: partitions.map(({ id, cut, hasHistory }) => ({ partitionId: id, position: cut.position, hasHistory })),
       problem: this.#problem || this.#dispute,
+      warnings: this.#readiness.warnings,
     };
   }
 
@@ -149,7 +155,10 @@ export class Standby {
     if (plan !== undefined) return copy.promote(plan);
     await copy.apply();
     if (mode === 'as-is') return this.#promoteAsIs(copy, order);
-    if (mode === undefined && (await this.#pace.isStillIdle(copy))) return false;
+    if (mode === undefined && (await this.#pace.isStillIdle(copy))) {
+      this.#compare(copy);
+      return false;
+    }
     const last = await getPromotion(this.#archive, timeline);
     if (last?.state === 'promoted') return last.successor === successor ? this.#takeOver(copy, last) : this.#giveWay(copy, last, mode);
     const isOwn = last?.successor === successor;
@@ -192,7 +201,15 @@ export class Standby {
     const hasMore = await copy.fetch();
     await copy.apply();
     this.#pace.noteRound(copy);
+    if (!hasMore) this.#compare(copy);
     return hasMore;
+  }
+
+  /** The copy must have all that the archive has. */
+  #compare({ partitions: [first] }: ClusterCopy): void {
+    const { untilMs = 0, settings } = first?.mirror ?? {};
+    if (untilMs > 0) this.#readiness.noteEnd(untilMs, this.#parts.platform.clock.nowMs());
+    if (settings !== undefined) this.#readiness.noteSettings(settings);
   }
 
   async #catchUp(copy: ClusterCopy): Promise<void> {

@@ -6,6 +6,17 @@ import type { Deletion } from '../../../../core/engine/state/partition-removal.t
 import { DamagedObject, getDocument, putDocument } from './objects.ts';
 import { type PartitionPlace, partitionFolder, sortable } from './timelines.ts';
 
+/** The feature level from which marks have {@link SiteSettings}. */
+export const SITE_SETTINGS_LEVEL = 3;
+
+/** What a standby compares with its own. */
+export interface SiteSettings {
+  /** Values by flag, without secrets. */
+  readonly flags: Readonly<Record<string, string>>;
+  /** The highest feature level of the release. */
+  readonly levelMax: number;
+}
+
 export interface Mark {
   /** The end of a chunk. */
   readonly position: number;
@@ -19,6 +30,8 @@ export interface Mark {
   readonly chunkPosition?: number;
   readonly runPosition?: number;
   readonly restorableMs?: number;
+  /** Those of the leader. Only partition 1 has them. */
+  readonly settings?: SiteSettings | undefined;
 }
 
 /** Replaces the newest mark. */

@@ -3,17 +3,20 @@ import { createHash, getFips } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
 import {
   DeleteObjectCommand,
+  GetBucketLifecycleConfigurationCommand,
   GetObjectCommand,
   ListObjectsV2Command,
   type ListObjectsV2CommandInput,
   type ListObjectsV2CommandOutput,
   PutObjectCommand,
+  type PutObjectOutput,
   S3Client,
   type S3ClientConfig,
 } from '@aws-sdk/client-s3';
 import { ArchiveError, type ArchiveStore, type StoredObject } from './archive-store.ts';
 import type { S3Address } from './s3-address.ts';
 import { explained, isDeletedAlready, isMissing, isThrottled, mayBeCredentials } from './s3-errors.ts';
+import { bucketWarnings } from './s3-settings.ts';
 
 /** Limits of the wait for a connection, for the next bytes, and for a whole call with its retries. In milliseconds. */
 const CONNECT_MS_MAX = 5_000;
@@ -42,9 +45,12 @@ export class S3Store implements ArchiveStore {
   readonly #calls = new Set<AbortController>();
   #client: S3Client;
   #renewedAtMs = Number.NEGATIVE_INFINITY;
+  /** Undefined once the settings of the bucket are checked. */
+  #warn: ((warning: string) => void) | undefined;
   #isClosed = false;
 
-  constructor({ bucket, prefix, endpoint, region, isPathStyle }: S3Address) {
+  constructor({ bucket, prefix, endpoint, region, isPathStyle }: S3Address, warn?: (warning: string) => void) {
+    this.#warn = warn;
     const { AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, AWS_REGION, AWS_DEFAULT_REGION, AWS_PROFILE, AWS_REQUEST_CHECKSUM_CALCULATION } =
       process.env;
     // The version of the SDK is pinned, so its warning that later ones need a newer Node is none for operators.
@@ -76,7 +82,8 @@ export class S3Store implements ArchiveStore {
       const sum = this.#sendsMd5 && !getFips() ? { ContentMD5: createHash('md5').update(content).digest('base64') } : {};
       for (let tries = 1; ; tries++) {
         try {
-          return void (await client.send(new PutObjectCommand({ ...this.#object(key), ...sum, Body: content }), options));
+          const written = await client.send(new PutObjectCommand({ ...this.#object(key), ...sum, Body: content }), options);
+          return void this.#checkSettings(written);
         } catch (error) {
           if (!isThrottled(error) || tries === THROTTLED_TRIES_MAX) throw error;
         }
@@ -134,6 +141,20 @@ export class S3Store implements ArchiveStore {
     this.#isClosed = true;
     for (const call of this.#calls) call.abort();
     this.#client.destroy();
+  }
+
+  /** The archive works without the right to read the lifecycle. */
+  async #checkSettings(written: PutObjectOutput): Promise<void> {
+    const warn = this.#warn;
+    if (warn === undefined) return;
+    this.#warn = undefined;
+    const rules = await this.#call('read the lifecycle', (client, options) =>
+      client.send(new GetBucketLifecycleConfigurationCommand({ Bucket: this.#bucket }), options).then(
+        ({ Rules = [] }) => Rules,
+        ({ name }: Error) => (name === 'NoSuchLifecycleConfiguration' ? [] : undefined),
+      ),
+    ).catch(() => undefined);
+    if (!this.#isClosed) for (const warning of bucketWarnings(written, rules, this.#prefix)) warn(warning);
   }
 
   #object(key: string): { readonly Bucket: string; readonly Key: string } {

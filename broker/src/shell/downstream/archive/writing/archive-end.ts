@@ -14,7 +14,7 @@ import { hasRecords, timeOf } from './batch-times.ts';
 /** So much of the own log is searched for its first record behind a fork, in bytes. Only entries of Raft can precede it. */
 const FORK_BYTES = 64 * 1024;
 
-export type ArchiveEnd = Required<Omit<Mark, 'partitionCount' | 'deletion'>>;
+export type ArchiveEnd = Required<Omit<Mark, 'partitionCount' | 'deletion' | 'settings'>>;
 
 /** Resolves with undefined if the archive has no log of the partition. Rejects if it has another past than `committed`. */
 export async function findArchiveEnd(place: PartitionPlace, committed: CommittedLog): Promise<ArchiveEnd | undefined> {

@@ -4,6 +4,7 @@ import type { OpenedPartition } from '../../../partition/replica/open-options.ts
 import type { Snapshot } from '../../../partition/store/snapshot.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import type { Platform } from '../../../platform/platform.ts';
+import type { SiteSettings } from '../format/marks.ts';
 import type { Compress } from '../format/objects.ts';
 import type { ArchiveStore } from '../stores/archive-store.ts';
 
@@ -30,6 +31,8 @@ export interface ArchiverParts {
   readonly clusterId: number;
   readonly firstPartitionCount: number;
   readonly build: string;
+  /** For standbys. */
+  readonly flags?: SiteSettings['flags'];
   /** Undefined until the broker has learned the identity of its cluster. */
   identity(): string | undefined;
   /** Copies the SQLite history of a partition. Undefined if the broker has none. */

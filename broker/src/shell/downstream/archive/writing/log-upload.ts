@@ -1,4 +1,5 @@
 /** Copies the committed log of a leader to the archive, chunk by chunk. */
+import { LEVELS } from '../../../../core/protocol/levels.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { LogBatch } from '../../../partition/log/batch.ts';
 import type { LogReader } from '../../../partition/log/reader.ts';
@@ -6,7 +7,7 @@ import { beginsLog } from '../../../partition/replica/raft/raft-entries.ts';
 import { readCommitted } from '../../../partition/replica/records/record-reader.ts';
 import { turn } from '../../../platform/event-loop.ts';
 import { putChunk } from '../format/log-chunks.ts';
-import { keepMark, type Mark } from '../format/marks.ts';
+import { keepMark, type Mark, SITE_SETTINGS_LEVEL } from '../format/marks.ts';
 import type { PartitionPlace } from '../format/timelines.ts';
 import { ArchiveError } from '../stores/archive-store.ts';
 import type { ArchiveEnd } from './archive-end.ts';
@@ -142,6 +143,9 @@ export class LogUpload {
   }
 
   #markOf(end: ArchiveEnd): Mark {
-    return { ...end, partitionCount: partitionCountOf(this.#parts, this.#replica), deletion: this.#replica.state().removal.deletion };
+    const [{ flags }, { partition, removal }] = [this.#parts, this.#replica.state()];
+    const hasSettings = flags !== undefined && this.#place.partitionId === 1 && partition.level >= SITE_SETTINGS_LEVEL;
+    const settings = hasSettings ? { flags, levelMax: LEVELS.max } : undefined;
+    return { ...end, partitionCount: partitionCountOf(this.#parts, this.#replica), deletion: removal.deletion, settings };
   }
 }
