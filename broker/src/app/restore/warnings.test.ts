@@ -113,10 +113,11 @@ test('a standby names the settings in which it differs from its cluster', { time
   const flags = { managementPort: '0', archive, dataDir: place('south'), multiTenancy: 'on', archiveKeepLog: '2h' };
   const { standby, managementAddress, stop } = await startStandby(resolveConfig({ flags, environment: {} }), silent);
   onTestFinished(stop);
-  // The first mark of a new cluster may be older than its feature level, so the broker runs until a later one is read.
-  await withBroker({ archive, dataDir: place('north'), partitions: '1' }, () =>
-    vi.waitUntil(() => standby.status().warnings?.length, { timeout }),
-  );
+  // A partition gets its feature level with its first command, and only later marks have the settings.
+  await withBroker({ archive, dataDir: place('north'), partitions: '1' }, async (client) => {
+    await client.deploy(SERVICE_TASK);
+    await vi.waitUntil(() => standby.status().warnings?.length, { timeout });
+  });
   for (const command of [['status'], ['admin', 'promote', '--force']])
     expect(await millraceAt(undefined, ...command, '--standby', managementAddress)).toContain(
       ': --multi-tenancy is on here and off there; --archive-keep-log is 2h here and 168h there.',

@@ -6,7 +6,7 @@ import { Readiness } from './readiness.ts';
 const HOUR_MS = 3_600_000;
 
 function start() {
-  const log = { info: vi.fn(), warn: vi.fn(), error: vi.fn() };
+  const log = { info: vi.fn<() => void>(), warn: vi.fn<() => void>(), error: vi.fn<() => void>() };
   return { log, readiness: new Readiness({ log, flags: { '--access': 'set' } }) };
 }
 

@@ -45,7 +45,7 @@ export function withWarnings(service: FleetService, log: Logger): FleetService {
     (request: Request, requester: Requester): Promise<Response | Refusal> => {
       const answer = change(request, requester);
       const warn = (response: Response | Refusal): void => {
-        const text = isProblem(response) ? '' : warningsOf(request, response as Response).join(' ');
+        const text = isProblem(response) ? '' : warningsOf(request, response).join(' ');
         if (text !== '') log.warn({}, text);
       };
       // The caller gets the rejection.
