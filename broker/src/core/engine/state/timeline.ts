@@ -18,7 +18,7 @@ interface TimelineRow {
 }
 
 /** The restores and forced promotions of a partition. */
-export interface Losses {
+interface Losses {
   readonly count: number;
   /** Higher keys were given out after the last of them. */
   readonly lastKey: number;
