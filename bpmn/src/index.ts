@@ -7,6 +7,7 @@ export type {
   Duration,
   ElementOptions,
   Expression,
+  FixedDuration,
   ForEachOptions,
   MessageOptions,
   ProcessOptions,

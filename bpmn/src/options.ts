@@ -4,6 +4,9 @@ import type { VariableTypes } from './variables.ts';
 /** The name of a variable of `V`, or a FEEL expression that begins with `=`. */
 export type Expression<V> = (keyof V & string) | `=${string}`;
 
+/** A number with a unit, such as `'90s'` or `'3d'`. */
+export type FixedDuration = `${number}${'ms' | 's' | 'm' | 'h' | 'd'}`;
+
 /** A number with a unit (`'90s'`, `'3d'`), ISO 8601 (`'P1M'`), or a FEEL expression that begins with `=`. */
 export type Duration = `${number}${'ms' | 's' | 'm' | 'h' | 'd'}` | `P${string}` | `=${string}`;
 
@@ -31,7 +34,14 @@ export interface ServiceTaskOptions<Type, Outputs, Headers, Inputs> extends Elem
   /** The variables that the handler returns. */
   readonly returns?: VariableTypes<Outputs>;
   /** Attempts before an incident is raised. Default 3. */
+  readonly attempts?: number;
+  /** Zeebe's name for `attempts`. Give only one of the two. */
   readonly retries?: number;
+  /**
+   * The wait after a failure, for every worker. It doubles from `from` to `to`, with up to 25 % of jitter. Both are from 1 ms to 365 days.
+   * Default: each worker chooses. Zeebe ignores it.
+   */
+  readonly backoff?: { readonly from: FixedDuration; readonly to: FixedDuration };
   /** Constant strings for the handler, in `job.headers`. */
   readonly headers?: Headers;
   /** Variables local to the task, each with its expression. A result of the same name still reaches the process. */

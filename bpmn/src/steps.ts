@@ -89,10 +89,12 @@ function required(value: unknown, what: string): string {
 type Strings = Readonly<Record<string, string>>;
 
 export function serviceTask(id: string, options: ServiceTaskOptions<string, unknown, Strings, Strings>): Element {
-  const task = element('serviceTask', id, options, ['type', 'returns', 'retries', 'headers', 'inputs']);
-  const { type = id, retries, headers = {}, inputs = {} } = options;
+  const task = element('serviceTask', id, options, ['type', 'returns', 'attempts', 'retries', 'backoff', 'headers', 'inputs']);
+  const { type = id, attempts, retries = attempts, backoff, headers = {}, inputs = {} } = options;
+  if (attempts !== undefined && options.retries !== undefined)
+    throw new RangeError(`Expected either attempts or retries of '${id}', but got both. They mean the same`);
   if (retries !== undefined && !(Number.isInteger(retries) && retries >= 1))
-    throw new RangeError(`Expected the retries of '${id}' to be a whole number from 1, but got ${retries}`);
+    throw new RangeError(`Expected the ${attempts === undefined ? 'retries' : 'attempts'} of '${id}' to be a whole number from 1, but got ${retries}`);
   const list = (tag: string, items: readonly Xml[]) => (items.length === 0 ? undefined : xml(tag, {}, ...items));
   const mappings = Object.entries(inputs).map(([name, source], at) => {
     // An expression sees the inputs before it, but a name means the variable of the process.
@@ -102,7 +104,20 @@ export function serviceTask(id: string, options: ServiceTaskOptions<string, unkn
   const constants = Object.entries(headers).map(([key, value]) => xml('zeebe:header', { key, value: String(value) }));
   const definition = xml('zeebe:taskDefinition', { type: required(type, `the job type of '${id}'`), retries: retries?.toString() });
   const result = mappings.length === 0 ? undefined : xml('millrace:propagateResult');
-  return { ...task, extensions: [definition, list('zeebe:ioMapping', mappings), list('zeebe:taskHeaders', constants), result] };
+  const waits = backoff === undefined ? undefined : storedBackoff(id, backoff);
+  return { ...task, extensions: [definition, list('zeebe:ioMapping', mappings), list('zeebe:taskHeaders', constants), result, waits] };
+}
+
+const BACKOFF_MS_MAX = 365 * 86_400_000;
+
+function storedBackoff(id: string, backoff: { readonly from: string; readonly to: string }): Xml {
+  const { from, to, ...rest } = { ...backoff };
+  const [fromMs, toMs] = [lengthOf(from)?.ms ?? 0, lengthOf(to)?.ms ?? 0];
+  if (fromMs < 1 || toMs < fromMs || toMs > BACKOFF_MS_MAX || Object.keys(rest).length > 0)
+    throw new RangeError(
+      `Expected the backoff of '${id}' to be like { from: '1s', to: '1h' }, with 1ms <= from <= to <= 365d, but got ${JSON.stringify(backoff)}`,
+    );
+  return xml('millrace:backoff', { from: isoDuration(id, from), to: isoDuration(id, to) });
 }
 
 export function userTask(id: string, options: UserTaskOptions<unknown>): Element {
@@ -182,12 +197,19 @@ export function timerDefinition(kind: 'timeDuration' | 'timeDate' | 'timeCycle',
 
 const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
-function isoDuration(id: string, duration: string): string {
-  if (typeof duration === 'string' && /^[P=]/.test(duration)) return duration;
+/** Reads a number with a unit. */
+function lengthOf(duration: string): { readonly amount: string; readonly unit: string; readonly ms: number } | undefined {
   const [, amount = '', unit = ''] = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)$/.exec(String(duration)) ?? [];
   const unitMs = UNIT_MS[unit];
-  if (unitMs === undefined)
+  return unitMs === undefined ? undefined : { amount, unit, ms: Math.round(Number(amount) * unitMs) };
+}
+
+function isoDuration(id: string, duration: string): string {
+  if (typeof duration === 'string' && /^[P=]/.test(duration)) return duration;
+  const length = lengthOf(duration);
+  if (length === undefined)
     throw new RangeError(`Expected the duration of '${id}' to be like '90s', '3d', 'P1M' or '=delay', but got ${JSON.stringify(duration)}`);
-  if (unit === 'ms' || amount.includes('.')) return `PT${Math.round(Number(amount) * unitMs) / 1_000}S`;
+  const { amount, unit, ms } = length;
+  if (unit === 'ms' || amount.includes('.')) return `PT${ms / 1_000}S`;
   return unit === 'd' ? `P${amount}D` : `PT${amount}${unit.toUpperCase()}`;
 }

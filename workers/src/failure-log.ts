@@ -9,7 +9,7 @@ import type { FailCommand } from './report.ts';
 import type { Timing } from './timing.ts';
 
 export interface FailedJob {
-  readonly raw: Pick<RawJob, 'key' | 'type' | 'processInstanceKey' | 'processId' | 'elementId'>;
+  readonly raw: Pick<RawJob, 'key' | 'type' | 'processInstanceKey' | 'processId' | 'elementId'> & { readonly hasStoredBackoff?: boolean };
   readonly cluster: Pick<Cluster, 'id'>;
 }
 
@@ -59,7 +59,7 @@ export function createFailureLog(log: Logger, timing: Timing): FailureLog {
         elementId: raw.elementId,
         cluster: cluster.id,
         retriesLeft: retries,
-        ...(retries > 0 ? { nextTryInMs: backoffMs } : {}),
+        ...(retries > 0 && !raw.hasStoredBackoff ? { nextTryInMs: backoffMs } : {}),
         ...(suppressed > 0 ? { failuresNotShown: suppressed } : {}),
         error: cause ?? message,
       };

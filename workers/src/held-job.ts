@@ -7,6 +7,7 @@
 import type { Cluster } from './cluster.ts';
 import type { SourceCredits } from './credit-pool.ts';
 import type { RawJob } from './gateway.ts';
+import { hasStoredBackoff } from './job.ts';
 import type { JobRun } from './job-run.ts';
 import type { Lease } from './lease.ts';
 import type { Task } from './task.ts';
@@ -29,6 +30,7 @@ class JobSummary {
   readonly processId: string;
   readonly elementId: string;
   readonly retries: number;
+  readonly hasStoredBackoff: boolean;
 
   constructor(raw: RawJob) {
     this.key = raw.key;
@@ -37,6 +39,7 @@ class JobSummary {
     this.processId = raw.processId;
     this.elementId = raw.elementId;
     this.retries = raw.retries;
+    this.hasStoredBackoff = hasStoredBackoff(raw);
   }
 }
 

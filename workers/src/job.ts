@@ -3,7 +3,7 @@
  * broker sent.
  */
 import { inspect } from 'node:util';
-import { type JobKey, parseJson } from '@millrace/client';
+import { type JobKey, parseJson, splitHeaders } from '@millrace/client';
 import { messageOf, NonRetryable } from './errors.ts';
 import type { RawJob } from './gateway.ts';
 
@@ -33,6 +33,12 @@ export interface Job<V = Variables> {
   /** Id of the element in the model. */
   readonly elementId: string;
   readonly elementInstanceKey: RawJob['elementInstanceKey'];
+  /**
+   * Counts the attempts of the job over all workers, from 1: a failure that uses a retry and a lost lease end one. It is always 1
+   * from Zeebe and below feature level 3, where `ctx.attempt` is the best guess.
+   * Only a job that a test has made can lack it.
+   */
+  readonly attempt?: number;
   /** Retries left, this attempt included. */
   readonly retries: number;
   /**
@@ -66,7 +72,10 @@ export function isProblem(value: object): value is Problem {
   return 'problem' in value;
 }
 
-const ID_HEADER = 'millrace:jobId';
+/** Whether the broker chooses the wait after a failure of the job. */
+export function hasStoredBackoff({ headersJson }: RawJob): boolean {
+  return headersJson.includes('"millrace:backoff":');
+}
 
 /** Longer variables are parsed when they are first read. For shorter ones, an accessor saves next to nothing. UTF-16 units. */
 const EAGER_LENGTH_MAX = 1_024;
@@ -80,20 +89,21 @@ export function readJob(raw: RawJob, cluster: string): Job | Problem {
   const isLazy = text.length > EAGER_LENGTH_MAX && text.startsWith('{') && text.endsWith('}');
   const variables = isLazy ? undefined : readObject('variables', text);
   if (variables !== undefined && isProblem(variables)) return variables;
-  const headers = readObject('headers', raw.headersJson);
-  if (isProblem(headers)) return headers;
-  const id = headers.object[ID_HEADER];
+  const all = readObject('headers', raw.headersJson);
+  if (isProblem(all)) return all;
+  const { headers, id, attempt } = splitHeaders(all.object);
   const job = {
     key: raw.key,
-    id: typeof id === 'string' && id !== '' ? id : raw.key,
+    id: id ?? raw.key,
     type: raw.type,
-    headers: stringsOf(headers.object),
+    headers,
     processInstanceKey: raw.processInstanceKey,
     processId: raw.processId,
     processVersion: raw.processVersion,
     processDefinitionKey: raw.processDefinitionKey,
     elementId: raw.elementId,
     elementInstanceKey: raw.elementInstanceKey,
+    attempt,
     retries: raw.retries,
     deadline: raw.deadline,
     tenantId: raw.tenantId,
@@ -148,12 +158,6 @@ function withLazyVariables(job: Omit<Job, 'variables'>, text: string): Job {
 export function isUnread(job: Job): boolean {
   return (job as Partial<LazyJob>)[SOURCE]?.text !== undefined && !('value' in (Object.getOwnPropertyDescriptor(job, 'variables') ?? {}));
 }
-
-const stringsOf = (object: Variables): Readonly<Record<string, string>> => {
-  const strings: Record<string, string> = {};
-  for (const name in object) if (name !== ID_HEADER) strings[name] = String(object[name]);
-  return strings;
-};
 
 const empty: Variables = Object.freeze({});
 

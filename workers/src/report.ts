@@ -41,7 +41,7 @@ export type FailCommand = Extract<JobCommand, { readonly kind: 'fail' }>;
 export interface FailurePolicy {
   /**
    * Wait before the broker offers the job again. A function gets the retries left. Default: 1 s,
-   * then 10 s, and 2 minutes before the last try.
+   * then 10 s, and 2 minutes before the last try. For a job with a stored backoff, the longer of the two counts, and there is no default.
    */
   readonly backoff?: Duration | ((retriesLeft: number) => Duration);
 }
@@ -72,6 +72,10 @@ const settledKinds: Readonly<Record<JobCommand['kind'], SettledKind>> = {
   giveBack: 'given-back',
 };
 
+interface ReportedJob extends Pick<Job, 'key' | 'retries'> {
+  readonly hasStoredBackoff?: boolean;
+}
+
 type OnSettled = (settled: Settled) => void;
 
 /** The end of a job whose way an exception has cut short, such as that of a logger. */
@@ -80,7 +84,7 @@ export function interruptedBy(error: unknown): Settled {
 }
 
 /** Reports an outcome. Unless this throws, `onSettled` is called once, and only after the return. */
-export function report(job: Pick<Job, 'key' | 'retries'>, outcome: Outcome, context: ReportContext, onSettled: OnSettled): void {
+export function report(job: ReportedJob, outcome: Outcome, context: ReportContext, onSettled: OnSettled): void {
   if (outcome.kind === 'later')
     return void Promise.resolve<Settled>({ kind: 'later', attempts: 0, ambiguous: false, problem: undefined }).then(onSettled);
   if (outcome.kind === 'giveBack' && outcome.backoff !== undefined) {
@@ -190,7 +194,7 @@ class Attempts implements Waiter {
   }
 }
 
-function commandOf(job: Pick<Job, 'retries'>, outcome: Exclude<Outcome, { kind: 'later' }>, failure: FailurePolicy): JobCommand {
+function commandOf(job: ReportedJob, outcome: Exclude<Outcome, { kind: 'later' }>, failure: FailurePolicy): JobCommand {
   switch (outcome.kind) {
     case 'complete':
       return { kind: 'complete', variables: asObject(outcome.variables), result: outcome.result };
@@ -205,16 +209,17 @@ function commandOf(job: Pick<Job, 'retries'>, outcome: Exclude<Outcome, { kind: 
         retries,
         message: shortened(outcome.message),
         stackTrace: stackTraceOf(outcome.cause),
-        backoffMs: failBackoffMs(outcome.backoff, retries, failure),
+        backoffMs: failBackoffMs(job, outcome.backoff, retries, failure),
         variables: outcome.variables,
       };
     }
   }
 }
 
-function failBackoffMs(wish: Duration | undefined, retries: number, failure: FailurePolicy): number {
+function failBackoffMs(job: ReportedJob, wish: Duration | undefined, retries: number, failure: FailurePolicy): number {
   if (retries === 0) return 0;
-  const defaultMs = durationMs(failureBackoff(retries));
+  // The broker applies a stored backoff only to a failure that uses a retry.
+  const defaultMs = job.hasStoredBackoff && retries < job.retries ? 0 : durationMs(failureBackoff(retries));
   try {
     const policy = typeof failure.backoff === 'function' ? failure.backoff(retries) : failure.backoff;
     return durationMs(wish ?? policy ?? defaultMs);

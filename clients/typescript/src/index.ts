@@ -16,7 +16,7 @@ export type { AwaitResultRequest, CompletedInstance, CreatedInstance, CreateInst
 export type { ModifyInstanceRequest, ModifyVariables } from './instance-modification.ts';
 export type { Call, Interceptor } from './interceptor.ts';
 export type { Batches } from './iterate-stream.ts';
-export type { Job, JobKind, JobUserTask, ListenerEvent } from './job.ts';
+export { type Job, type JobHeaders, type JobKind, type JobUserTask, type ListenerEvent, splitHeaders } from './job.ts';
 export type {
   CompleteJobRequest,
   FailJobRequest,

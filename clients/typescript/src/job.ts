@@ -63,6 +63,12 @@ export interface Job<V extends object = Variables> {
   readonly headersJson: string;
   /** Name of the worker that holds the job. */
   readonly worker: string;
+  /**
+   * Counts the attempts of the job over all workers, from 1: a failure that uses a retry and a lost lease end one. It is always 1
+   * without a `leaseToken`, as from Zeebe and below feature level 3.
+   * Only a job that a test has made can lack it.
+   */
+  readonly attempt?: number;
   /** Attempts that are left, this one included. */
   readonly retries: number;
   /** End of the lease by the clock of the broker, ms since the epoch. */
@@ -108,7 +114,26 @@ export function jobFromWire<V extends object = Variables>(wire: WireJob): Job<V>
   return new WireBackedJob<V>(wire);
 }
 
-const ID_HEADER = 'millrace:jobId';
+/** The headers of a job, and what those of the broker among them say. */
+export interface JobHeaders {
+  /** The headers of the model. */
+  readonly headers: Readonly<Record<string, string>>;
+  /** The first key of a job that has moved. */
+  readonly id: string | undefined;
+  /** The number of the attempt, from 1. */
+  readonly attempt: number;
+}
+
+const OWN_HEADERS: readonly string[] = ['millrace:jobId', 'millrace:attempt', 'millrace:backoff', 'millrace:journal'];
+
+/** Takes the broker's own headers out of the parsed `headersJson` of a job. Jobs have the results as members. */
+export function splitHeaders(all: Readonly<Record<string, unknown>>): JobHeaders {
+  const headers: Record<string, string> = {};
+  for (const name in all) if (!OWN_HEADERS.includes(name)) headers[name] = String(all[name]);
+  const id = all['millrace:jobId'];
+  const attempt = Number(all['millrace:attempt'] ?? 1);
+  return { headers, id: typeof id === 'string' && id !== '' ? id : undefined, attempt: attempt >= 1 ? attempt : 1 };
+}
 
 /** Parses variables and headers only when they are read. All jobs have the same object shape. */
 class WireBackedJob<V extends object> implements Job<V> {
@@ -132,7 +157,7 @@ class WireBackedJob<V extends object> implements Job<V> {
   readonly tags: readonly string[];
   readonly leaseToken: string | undefined;
   #variables: V | undefined;
-  #headers: Readonly<Record<string, string>> | undefined;
+  #headers: JobHeaders | undefined;
 
   constructor(wire: WireJob) {
     this.key = keyFromWire(wire.key);
@@ -165,13 +190,19 @@ class WireBackedJob<V extends object> implements Job<V> {
   }
 
   get headers(): Readonly<Record<string, string>> {
-    if (this.#headers !== undefined) return this.#headers;
-    const { [ID_HEADER]: _, ...headers } = decodeVariables<Record<string, string>>(this.headersJson);
-    return (this.#headers = headers);
+    return this.#split().headers;
   }
 
   get id(): string {
-    return (this.headersJson.includes(ID_HEADER) && decodeVariables<Record<string, string>>(this.headersJson)[ID_HEADER]) || this.key;
+    return (this.headersJson.includes('millrace:') && this.#split().id) || this.key;
+  }
+
+  get attempt(): number {
+    return this.headersJson.includes('millrace:') ? this.#split().attempt : 1;
+  }
+
+  #split(): JobHeaders {
+    return (this.#headers ??= splitHeaders(decodeVariables(this.headersJson)));
   }
 }
 

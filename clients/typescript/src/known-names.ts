@@ -19,6 +19,7 @@ const JOB_FIELDS: NamesOf<Job & { readonly cluster: string }> = {
   headers: true,
   headersJson: true,
   worker: true,
+  attempt: true,
   retries: true,
   deadline: true,
   variables: true,

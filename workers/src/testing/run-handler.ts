@@ -33,6 +33,7 @@ export function testJob<V = Variables>(job: Partial<Job<V>> = {}): Job<V> {
     processDefinitionKey: '2251799813685251',
     elementId: 'task',
     elementInstanceKey: '2251799813685252',
+    attempt: 1,
     retries: 3,
     deadline: 0,
     tenantId: '<default>',
@@ -71,7 +72,7 @@ export async function runHandler<V = Variables, C extends object = JobContext>(
       },
     },
     log: silentLogger,
-    attempt: 1,
+    attempt: job.attempt ?? 1,
     cluster: 'test',
     ...options.ctx,
     progress(variables) {

@@ -4,6 +4,7 @@
  */
 import type { Expression } from '../feel/expression.ts';
 import type { ElementType, EventType } from '../protocol/values/process-instance.ts';
+import type { StoredBackoff } from '../protocol/stored-backoff.ts';
 
 /** A value in a model: a fixed text, or a FEEL expression after `=`. */
 export type ModelText = { readonly kind: 'text'; readonly text: string } | { readonly kind: 'feel'; readonly expression: Expression };
@@ -178,6 +179,8 @@ export interface JobDefinition {
   /** `zeebe:jobPriorityDefinition`; absent: 0. */
   readonly priority: ModelText | undefined;
   readonly linkedResources: readonly LinkedResource[];
+  /** `millrace:backoff`. */
+  readonly backoff?: StoredBackoff;
 }
 
 /** `zeebe:linkedResource`: a deployed file that the worker of a job needs. */

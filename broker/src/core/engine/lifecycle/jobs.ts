@@ -55,7 +55,8 @@ export function planJob(context: ElementContext, definition: JobDefinition): Job
   const priority = definition.priority === undefined ? 0 : integerOf(context.p, definition.priority, scope);
   if (isProblem(priority)) return priority;
   const headers = headersWithLinks(context, definition, scope);
-  return isProblem(headers) ? headers : { type, retries: Math.max(-RETRIES_MAX, Math.min(retries, RETRIES_MAX)), priority, headers };
+  if (isProblem(headers)) return headers;
+  return { type, retries: Math.max(-RETRIES_MAX, Math.min(retries, RETRIES_MAX)), priority, headers, backoff: definition.backoff };
 }
 
 /**

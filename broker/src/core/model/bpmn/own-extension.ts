@@ -1,10 +1,10 @@
 /**
  * Reads Millrace's extension of BPMN, which the process builder writes where Zeebe's rules would give variables or joins
- * another meaning than its code has. docs/guide/process-builder.md describes it.
+ * another meaning than its code has, and for what Zeebe lacks. docs/guide/process-builder.md describes it.
  */
 import type { Expression } from '../../feel/expression.ts';
 import { about, type ModelProblem } from '../problem.ts';
-import { attribute, BPMN, bpmnChild, bpmnChildren, type XmlElement, ZEEBE } from '../xml/xml-element.ts';
+import { attribute, BPMN, bpmnChild, bpmnChildren, extension, type XmlElement, ZEEBE } from '../xml/xml-element.ts';
 import { ACTIVITIES } from './vocabulary.ts';
 
 const MILLRACE = 'urn:millrace:bpmn:1';
@@ -25,6 +25,7 @@ const PLACES = {
   returnChanges: (owner: XmlElement) => owner.name === 'callActivity',
   propagateResult: (owner: XmlElement) => owner.name === 'boundaryEvent' || (ACTIVITIES.has(owner.name) && !isLoop(owner)),
   joinBranches: (owner: XmlElement) => owner.name === 'inclusiveGateway',
+  backoff: (owner: XmlElement) => extension(owner, 'taskDefinition') !== undefined,
 };
 
 /** Attributes of Zeebe's elements. One of the extension with the same name has the exact name of a variable, or else FEEL. */

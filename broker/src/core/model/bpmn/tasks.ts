@@ -2,6 +2,7 @@
  * Reads the properties of activities: jobs, scripts, calls, decisions, user tasks and ad-hoc
  * sub-processes.
  */
+import { isProblem } from '../../protocol/problem.ts';
 import type {
   AdHoc,
   Binding,
@@ -18,6 +19,7 @@ import { isJob } from '../rules/activity-rules.ts';
 import { TASK_LISTENER_EVENTS } from '../rules/user-task-rules.ts';
 import { attribute, bpmnChild, extension, extensions, flag, type XmlElement, zeebeChildren } from '../xml/xml-element.ts';
 import { activatableElements } from './activatable-elements.ts';
+import { backoffOf } from './backoff.ts';
 import type { BpmnNode } from './graph.ts';
 import { ownExtension } from './own-extension.ts';
 import {
@@ -38,12 +40,15 @@ export function jobOf(node: BpmnNode, context: ReadContext): JobDefinition | und
   const definition = extension(node.xml, 'taskDefinition');
   if (definition === undefined || !isJob(node)) return undefined;
   const priority = extension(node.xml, 'jobPriorityDefinition') ?? context.graph.jobPriority;
+  const backoff = backoffOf(node.xml, context);
   return {
     type: textAttribute(definition, 'type', context),
     retries: textAttribute(definition, 'retries', context, RETRIES_DEFAULT),
     headers: headersOf(node.xml),
     priority: optionalText(priority, 'priority', context),
     linkedResources: linkedResourcesOf(node, context),
+    // Only a file that an older build has accepted can have a problem here.
+    ...(backoff !== undefined && !isProblem(backoff) && { backoff }),
   };
 }
 

@@ -1,9 +1,10 @@
 /** Rules for extensions of many kinds of elements: mappings, execution listeners and properties. */
+import { backoffOf } from '../bpmn/backoff.ts';
 import { type BpmnNode, isCompensationBoundary, multiInstanceOf } from '../bpmn/graph.ts';
 import { GATEWAYS } from '../bpmn/vocabulary.ts';
 import { attribute, extensions, type XmlElement, zeebeChildren } from '../xml/xml-element.ts';
 import { kindOf } from './event-rules.ts';
-import { absentOrReadable, expect, NO_PROBLEMS, presentAndReadable, presentExpression, type Rule, readable, repeated } from './rule.ts';
+import { absentOrReadable, compiled, expect, NO_PROBLEMS, presentAndReadable, presentExpression, type Rule, readable, repeated } from './rule.ts';
 
 /** Names with dots between them. */
 const TARGET = /^[a-zA-Z_]\w*(?:\.[a-zA-Z_]\w*)*$/;
@@ -82,5 +83,8 @@ const listenerMoments: Rule = (node) => {
   ];
 };
 
+/** It is checked below its feature level too, because it counts as soon as the level is raised. */
+const backoff: Rule = ({ xml }) => compiled(xml, '', backoffOf(xml, { readsExtension: true }));
+
 /** Rules of shared extensions. */
-export const extensionRules: readonly Rule[] = [mappings, listeners, listenerMoments];
+export const extensionRules: readonly Rule[] = [mappings, listeners, listenerMoments, backoff];
