@@ -94,7 +94,9 @@ export function serviceTask(id: string, options: ServiceTaskOptions<string, unkn
   if (attempts !== undefined && options.retries !== undefined)
     throw new RangeError(`Expected either attempts or retries of '${id}', but got both. They mean the same`);
   if (retries !== undefined && !(Number.isInteger(retries) && retries >= 1))
-    throw new RangeError(`Expected the ${attempts === undefined ? 'retries' : 'attempts'} of '${id}' to be a whole number from 1, but got ${retries}`);
+    throw new RangeError(
+      `Expected the ${attempts === undefined ? 'retries' : 'attempts'} of '${id}' to be a whole number from 1, but got ${retries}`,
+    );
   const list = (tag: string, items: readonly Xml[]) => (items.length === 0 ? undefined : xml(tag, {}, ...items));
   const mappings = Object.entries(inputs).map(([name, source], at) => {
     // An expression sees the inputs before it, but a name means the variable of the process.

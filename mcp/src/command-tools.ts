@@ -44,7 +44,8 @@ const reading: readonly Omit<CommandTool, 'annotations'>[] = [
   {
     name: 'explain_instance',
     title: 'Explain a process instance',
-    description: 'Says where an instance stands, why it waits or is stuck and what can be done, with its history and variables.',
+    description:
+      'Says where an instance stands, why it waits or is stuck and what can be done, with its history, its variables, and the progress and latest log lines of its jobs.',
     command: 'show',
     argument: 'instance',
     properties: { instance, json },

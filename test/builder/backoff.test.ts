@@ -1,4 +1,5 @@
 /** The attempts and the stored backoff of a task, from the builder or a diagram to the waits of the engine. */
+import { inspect } from 'node:util';
 import { defineProcess } from '@millrace/bpmn';
 import { expect, test } from 'vitest';
 import { ControlledCluster } from '../../broker/src/core/engine/testing/suspension.suite.ts';
@@ -23,7 +24,14 @@ function started(instances = 1): ControlledCluster {
 
 test('the waits double within their bounds, differ among jobs, and end in an incident', () => {
   const cluster = started(20);
-  const boundsInSeconds = [[4, 5], [6, 10], [12, 20], [24, 40], [45, 60], [45, 60]] as const;
+  const boundsInSeconds = [
+    [4, 5],
+    [6, 10],
+    [12, 20],
+    [24, 40],
+    [45, 60],
+    [45, 60],
+  ] as const;
   for (const [shortest, longest] of boundsInSeconds) {
     const waits = Array.from({ length: 20 }, () => fail(cluster) / 1_000);
     expect(waits.filter((wait) => wait < shortest || wait > longest)).toEqual([]);
@@ -47,9 +55,9 @@ test('only a worker with fenced attempts is told of the backoff', () => {
 });
 
 test('below level 3 the backoff does nothing, and the deployment says so', () => {
-  const model = readBpmn(xml, 2);
-  expect(JSON.stringify(model)).toContain('millrace:backoff does nothing below feature level 3');
-  expect(JSON.stringify(model)).not.toContain('fromMs');
+  const model = inspect(readBpmn(xml, 2), { depth: null });
+  expect(model).toContain('millrace:backoff does nothing below feature level 3');
+  expect([model, inspect(readBpmn(xml, 3), { depth: null })].map((text) => text.includes('fromMs'))).toEqual([false, true]);
 });
 
 test.each([

@@ -261,11 +261,20 @@ export function suspensionRows(random: Random): Rows {
   return { suspension: rowsFrom(1, suspension, 2 * ROWS) };
 }
 
-/** Jobs with a stack trace, some of an earlier failure, and incidents with conditions. They are like those in `rows`. */
+/** Jobs with a stack trace, some of an earlier failure, and a progress; log lines; and incidents with conditions. They are like those in `rows`. */
 export function causeRows(random: Random, { job = [], incident = [] }: Rows): Rows {
   const v = new Values(random);
   return {
-    job: rowsFrom(450, (key) => ({ ...v.of(job), key, ...v.row({ text: 'stack_trace' }), failures: 2, traced_failure: 1 + (key % 2) })),
+    job: rowsFrom(450, (key) => ({ ...v.of(job), key, ...v.row({ text: 'stack_trace' }), failures: 2, traced_failure: 1 + (key % 2) })).map(
+      (row) => ({
+        ...row,
+        ...v.row({ small: 'attempt? done? total? logged_lines dropped_lines', text: 'progress_message?', time: 'reported?' }),
+      }),
+    ),
+    job_log: rowsFrom(1, () => {
+      const { key = null, instance = null, definition = null } = v.of(job);
+      return { job: key, instance, definition, level: random.integer(3), ...v.row({ small: 'attempt', text: 'message', time: 'at' }) };
+    }),
     incident: rowsFrom(350, (key) => ({ ...v.of(incident), key, conditions: v.of(['[]', '[1,2]', '[[]]']) })),
   };
 }

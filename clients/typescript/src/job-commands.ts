@@ -1,8 +1,9 @@
-/** Commands for single jobs. All of them are idempotent. */
+/** Commands for single jobs. All but `reportProgress` are idempotent. */
 import { GatewayService, type JobResult as WireResult } from '@millrace/proto/gateway';
 import { AttemptsService } from '@millrace/proto/v1/attempts';
 import { CommandsService } from '@millrace/proto/v1/commands';
 import { type Duration, parseDuration } from './duration.ts';
+import { invalidArgument } from './errors.ts';
 import { type KeyInput, keyToWire } from './keys.ts';
 import { checkNames, type NamesOf } from './known-names.ts';
 import type { CallOptions } from './options.ts';
@@ -115,6 +116,16 @@ export interface SaveCheckpointRequest extends HandOverJobRequest {
   readonly variables: object;
 }
 
+/** What an attempt shows to people. Texts are cut after 1,000 characters. */
+export interface ReportProgressRequest extends HandOverJobRequest {
+  /** Whole numbers from 0. Default: it stays as it is. */
+  readonly progress?: { readonly done: number; readonly of?: number | undefined; readonly message?: string | undefined } | undefined;
+  /** Lines for the job's log. All but the last 100 are dropped. */
+  readonly lines?: readonly { readonly level: 'INFO' | 'WARN' | 'ERROR'; readonly message: string }[] | undefined;
+  /** How many lines the caller has dropped. Default: 0. */
+  readonly droppedLines?: number | undefined;
+}
+
 /**
  * Commands for jobs. They reject with NOT_FOUND when the job does not exist any more, and with
  * FAILED_PRECONDITION when its state does not allow the command.
@@ -179,6 +190,13 @@ export interface JobCommands {
    * if (job.leaseToken) await client.handOverJob({ jobKey: job.key, leaseToken: job.leaseToken });
    */
   handOverJob(request: HandOverJobRequest, options?: CallOptions): Promise<Written>;
+  /**
+   * Writes progress and log lines to the history of a job. Millrace only; other gateways answer UNIMPLEMENTED.
+   *
+   * @example
+   * if (job.leaseToken) await client.reportProgress({ jobKey: job.key, leaseToken: job.leaseToken, progress: { done: 3, of: 8 } });
+   */
+  reportProgress(request: ReportProgressRequest, options?: CallOptions): Promise<Written>;
 }
 
 const idempotent = { idempotent: true };
@@ -242,7 +260,24 @@ export function createJobCommands(transport: Transport): JobCommands {
     async handOverJob({ jobKey, leaseToken }, options) {
       return write(transport, AttemptsService.handOverJob, { jobKey: keyToWire(jobKey), leaseToken }, idempotent, options);
     },
+    reportProgress: (request, options) => reportProgress(transport, request, options),
   };
+}
+
+async function reportProgress(transport: Transport, request: ReportProgressRequest, options?: CallOptions): Promise<Written> {
+  const { jobKey, leaseToken, progress, lines = [], droppedLines = 0 } = request;
+  const { done = 0, of = 0, message = '' } = progress ?? {};
+  if (![done, of, droppedLines].every((count) => Number.isSafeInteger(count) && count >= 0))
+    throw invalidArgument(`Expected whole numbers from 0, but the progress is ${done} of ${of}, with ${droppedLines} dropped lines`);
+  const { LogLevel, ProgressService } = await import('@millrace/proto/v1/progress');
+  const report = {
+    jobKey: keyToWire(jobKey),
+    leaseToken,
+    progress: progress && { done: BigInt(done), total: BigInt(of), message },
+    lines: lines.map(({ level, message }) => ({ level: LogLevel[`LOG_LEVEL_${level}`] ?? LogLevel.LOG_LEVEL_INFO, message })),
+    droppedLines: Math.min(droppedLines, 2 ** 32 - 1),
+  };
+  return write(transport, ProgressService.reportProgress, report, { idempotent: false }, options);
 }
 
 type ResultOf<T extends JobResult['type']> = Extract<JobResult, { readonly type: T }>;

@@ -134,6 +134,7 @@ const REQUEST_FIELDS: RequestFields = {
     operationReference: OPTIONAL,
   },
   saveCheckpoint: { jobKey: REQUIRED, leaseToken: REQUIRED, variables: REQUIRED },
+  reportProgress: { jobKey: REQUIRED, leaseToken: REQUIRED, progress: OPTIONAL, lines: OPTIONAL, droppedLines: OPTIONAL },
   handOverJob: { jobKey: REQUIRED, leaseToken: REQUIRED },
   activateJobs: { ...OF_JOBS, max: REQUIRED, requestTimeout: OPTIONAL },
   streamActivatedJobs: OF_JOBS,

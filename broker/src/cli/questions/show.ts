@@ -8,6 +8,7 @@ import type { ClientCommand, CommandCall } from '../client-command.ts';
 import { print, printResult, printTable } from '../output.ts';
 import { firstPage, ownItems } from './first-page.ts';
 import { argumentFor, findInstance, nameOf } from './instances.ts';
+import { jobReportsOf, printJobReports } from './job-progress.ts';
 import { takenPaths } from './taken-paths.ts';
 import { clockTime, count, freshness, span } from './text.ts';
 import { findWaiting, NAMELESS_WORKER, openUserTask, stateWord, type Waiting } from './waiting.ts';
@@ -24,7 +25,7 @@ async function printInstance({ client: following, positional, options, json }: C
   const client = instance.movedToKey ? following.with(AS_WRITTEN) : following;
   const { processInstanceKey } = instance;
   const ofInstance = { filter: { processInstanceKey }, pageSize: ITEMS_MAX };
-  const [waiting, page, { items: jobs }, { items: incidents }, { items: variables }, failures, paths] = await Promise.all([
+  const [waiting, page, { items: jobs }, { items: incidents }, { items: variables }, failures, paths, reports] = await Promise.all([
     findWaiting(client, [instance]).then((found) => found.get(processInstanceKey)),
     firstPage(client.elementInstances.search(ofInstance)),
     firstPage(client.jobs.search(ofInstance)),
@@ -32,10 +33,14 @@ async function printInstance({ client: following, positional, options, json }: C
     firstPage(client.variables.search(ofInstance)),
     ownItems(firstPage(client.jobFailures.search(ofInstance))),
     takenPaths(client, instance),
+    jobReportsOf(client, instance, options.isSet('logs')),
   ]);
   const elements = page.items;
   if (json) {
-    printResult({ instance, waiting: waiting ?? null, elements, jobs, incidents, variables }, true);
+    const attempts = new Map(failures.map(({ jobKey, attempt }) => [jobKey, attempt]));
+    const counted = jobs.map((job) => ({ ...job, attempt: attempts.get(job.jobKey) }));
+    const { progress, logs } = reports;
+    printResult({ instance, waiting: waiting ?? null, elements, jobs: counted, incidents, variables, progress, logs }, true);
     return true;
   }
   const { processDefinitionId, processDefinitionVersion: version } = instance;
@@ -46,6 +51,7 @@ async function printInstance({ client: following, positional, options, json }: C
   print('');
   printHistory(elements, { jobs, failures, paths, movedAt: instance.movedToKey ? instance.endDate : undefined });
   print('');
+  printJobReports(jobs, failures, reports);
   printRepaired(incidents, elements);
   printVariables(variables, options.isSet('variables'));
   return true;
@@ -202,6 +208,9 @@ export const showCommand: ClientCommand = {
   name: 'show',
   description: 'show an instance: where it stands, why it waits, its history and variables',
   arguments: '<instance>',
-  options: [['--variables', 'show all variables']],
+  options: [
+    ['--variables', 'show all variables'],
+    ['--logs', 'show up to 10,000 log lines of its jobs, not only the last 20'],
+  ],
   run: printInstance,
 };

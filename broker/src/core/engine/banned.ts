@@ -12,6 +12,7 @@ export function instanceOf(state: State, command: AnyRecord): number {
       // A banned instance can still be cancelled.
       return command.intent === 'CANCEL' || command.intent === 'TERMINATE_ELEMENT' ? -1 : command.value.processInstanceKey;
     case 'JOB':
+    case 'JOB_PROGRESS':
       return state.jobs.get(command.key)?.value.processInstanceKey ?? -1;
     case 'TIMER':
       return state.timers.get(command.key)?.value.processInstanceKey ?? -1;

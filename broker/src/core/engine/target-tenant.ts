@@ -24,6 +24,7 @@ function tenantOf(state: State, command: AnyRecord): string | undefined {
     case 'VARIABLE_DOCUMENT':
       return state.elements.get(command.value.scopeKey)?.tenantId;
     case 'JOB':
+    case 'JOB_PROGRESS':
       return state.jobs.get(key)?.value.tenantId;
     case 'INCIDENT':
       return state.incidents.get(key)?.value.tenantId;

@@ -3,8 +3,8 @@
  * never changes, and contains no XML.
  */
 import type { Expression } from '../feel/expression.ts';
-import type { ElementType, EventType } from '../protocol/values/process-instance.ts';
 import type { StoredBackoff } from '../protocol/stored-backoff.ts';
+import type { ElementType, EventType } from '../protocol/values/process-instance.ts';
 
 /** A value in a model: a fixed text, or a FEEL expression after `=`. */
 export type ModelText = { readonly kind: 'text'; readonly text: string } | { readonly kind: 'feel'; readonly expression: Expression };

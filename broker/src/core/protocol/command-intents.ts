@@ -81,6 +81,7 @@ export const commandIntents = {
   JOB_LIMIT_KEY: [],
   JOB_PERMIT: ['EXCHANGE', 'RETRY', 'SETTLE'],
   JOB_LIMIT_USE: ['INSPECT'],
+  JOB_PROGRESS: ['REPORT'],
   FLEET: [
     'JOIN',
     'ADOPT',

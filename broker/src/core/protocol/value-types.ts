@@ -14,6 +14,7 @@ import { instanceMove, keyLookup } from './values/instance-move.ts';
 import { instanceWatch } from './values/instance-watch.ts';
 import { job, jobBatch, userTask } from './values/job.ts';
 import { jobLimit, jobLimitKey, jobLimitUse, jobPermit } from './values/job-limit.ts';
+import { jobProgress } from './values/job-progress.ts';
 import { fleetDelivery, linkedCluster } from './values/linked-cluster.ts';
 import {
   forwardedCommand,
@@ -114,6 +115,7 @@ export const valueTypes = {
   JOB_LIMIT_KEY: jobLimitKey,
   JOB_PERMIT: jobPermit,
   JOB_LIMIT_USE: jobLimitUse,
+  JOB_PROGRESS: jobProgress,
   FLEET: fleet,
   FLEET_COPY: fleetCopy,
 } as const;

@@ -160,9 +160,37 @@ export interface JobFailures {
   readonly failedWorkers: readonly string[];
   /** How often the lease ended before the worker had answered. That takes no retry, so it never becomes an incident. */
   readonly timeoutCount: number;
+  /** The number of the attempt that runs or has completed the job, or else of the next one. Brokers up to 4f4a237c leave it out. */
+  readonly attempt?: number;
   readonly type: string;
   readonly processInstanceKey: ProcessInstanceKey;
   readonly elementInstanceKey: ElementInstanceKey;
+}
+
+/** The latest progress of a job. One that has only logged has null in its place. */
+export interface JobProgress {
+  readonly jobKey: JobKey;
+  readonly done: number | null;
+  readonly of: number | null;
+  readonly message: string | null;
+  /** When the last progress or log line came. */
+  readonly reportTime: string;
+  /** Log lines that the limits have dropped, or that have not reached the broker. */
+  readonly droppedLineCount: number;
+  readonly processInstanceKey: ProcessInstanceKey;
+}
+
+/** A line that a handler has logged. */
+export interface JobLogLine {
+  /** The keys of a job's lines rise. */
+  readonly lineKey: Key;
+  readonly jobKey: JobKey;
+  readonly attempt: number;
+  readonly level: 'INFO' | 'WARN' | 'ERROR';
+  readonly message: string;
+  /** When the broker got it. */
+  readonly time: string;
+  readonly processInstanceKey: ProcessInstanceKey;
 }
 
 export interface UserTask {

@@ -8,6 +8,8 @@ import type {
   ElementInstance,
   Incident,
   JobFailures,
+  JobLogLine,
+  JobProgress,
   JobState,
   MessageSubscription,
   ProcessDefinition,
@@ -76,12 +78,16 @@ export interface Questions {
   readonly jobs: Searchable<JobState>;
   /** Elements that wait for a message, with its name and correlation key. */
   readonly messageSubscriptions: Searchable<MessageSubscription>;
-  /** Elements that wait for a time. Millrace only: other gateways reject this and the next two with NOT_FOUND. */
+  /** Elements that wait for a time. Millrace only: other gateways reject this and the next four with NOT_FOUND. */
   readonly timers: Searchable<Timer>;
   /** The way that instances took through their diagram. */
   readonly sequenceFlows: Searchable<SequenceFlow>;
   /** How often jobs have failed, and at which workers. */
   readonly jobFailures: Searchable<JobFailures>;
+  /** How far jobs have come. Filter by the job or the instance. */
+  readonly jobProgress: Searchable<JobProgress>;
+  /** The last 1,000 lines that the handlers of each job have logged. */
+  readonly jobLogs: Searchable<JobLogLine>;
   readonly userTasks: Collection<UserTask, KeyInput<'userTask'>>;
   readonly processDefinitions: Collection<ProcessDefinition, KeyInput<'processDefinition'>> & {
     /** Returns the diagram as BPMN. Rejects with NOT_FOUND if there is none. */
@@ -142,6 +148,8 @@ export function createQuestions(settings: RestSettings): Questions {
     timers: own('timers'),
     sequenceFlows: own('sequenceFlows'),
     jobFailures: own('jobs'),
+    jobProgress: own('jobProgress'),
+    jobLogs: own('jobLogs'),
     userTasks: collection('user-tasks'),
     processDefinitions: {
       ...collection('process-definitions'),

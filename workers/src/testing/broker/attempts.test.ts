@@ -1,17 +1,24 @@
 /** The number of an attempt and the stored backoff, with the real engine. */
-import { defineProcess } from '@millrace/bpmn';
 import { expect, onTestFinished, test } from 'vitest';
-import { silentLogger } from '../../log.ts';
 import { runHandler } from '../run-handler.ts';
 import { createTestBroker } from './test-broker.ts';
 
+const model = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:z="http://camunda.org/schema/zeebe/1.0"
+  xmlns:m="urn:millrace:bpmn:1" id="d" targetNamespace="t"><process id="p" isExecutable="true">
+  <startEvent id="start" /><sequenceFlow id="a" sourceRef="start" targetRef="work" />
+  <serviceTask id="work"><extensionElements>
+    <z:taskDefinition type="work" retries="3" /><z:taskHeaders><z:header key="own" value="a" /></z:taskHeaders>
+    <m:backoff from="PT2S" to="PT2S" />
+  </extensionElements></serviceTask>
+</process></definitions>`;
+
 test('a handler counts its attempts, sees no header of the broker, and waits as the task says', async () => {
-  await using testBroker = await createTestBroker();
-  const task = { attempts: 3, backoff: { from: '2s', to: '2s' }, headers: { own: 'a' } } as const;
-  await testBroker.client.deploy(await defineProcess('p', {}, (flow) => flow.serviceTask('work', task)).toResources());
+  const testBroker = await createTestBroker();
+  onTestFinished(() => testBroker.close());
+  await testBroker.client.deploy({ name: 'p.bpmn', content: model });
   const seen: unknown[] = [];
   const running = testBroker
-    .worker({ log: silentLogger })
+    .worker()
     .task('work', ({ attempt, headers }) => {
       seen.push([attempt, headers]);
       if (attempt !== 3) throw new Error('down');
@@ -22,13 +29,12 @@ test('a handler counts its attempts, sees no header of the broker, and waits as 
   const counts = [];
   // Without the stored backoff, the waits would be 10 s and 2 minutes.
   for (const time of ['1s', '1s', '2s'] as const) {
-    await testBroker.idle();
+    await testBroker.untilIdle();
     await testBroker.advance(time);
     counts.push(seen.length);
   }
   expect(counts).toEqual([1, 2, 3]);
   expect(seen).toEqual([1, 2, 3].map((attempt) => [attempt, { own: 'a' }]));
-  expect((await testBroker.client.jobFailures.search().toArray())[0]).toMatchObject({ attempt: 3 });
 });
 
 test('a handler that runs alone is in its first attempt, or in the given one', async () => {

@@ -26,6 +26,7 @@ import { instanceMoveCommands } from './instance-move.ts';
 import { jobCommands } from './job.ts';
 import { jobBatchCommands } from './job-batch.ts';
 import { jobLimitCommands, jobLimitUseCommands, jobPermitCommands } from './job-limit.ts';
+import { jobProgressCommands } from './job-progress.ts';
 import { fleetDeliveryCommands, linkedClusterCommands } from './linked-cluster.ts';
 import { messageBatchCommands, messageCommands } from './message.ts';
 import { messageCorrelationCommands } from './message-correlation.ts';
@@ -113,6 +114,7 @@ const processors: { readonly [T in ValueTypeName]: Processors<T> } = {
   JOB_LIMIT_KEY: {},
   JOB_PERMIT: jobPermitCommands,
   JOB_LIMIT_USE: jobLimitUseCommands,
+  JOB_PROGRESS: jobProgressCommands,
   FLEET: fleetCommands,
   FLEET_COPY: fleetCopyCommands,
 };

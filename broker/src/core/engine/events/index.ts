@@ -51,6 +51,7 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
   JOB_LIMIT_KEY: jobLimitKeyEvents,
   JOB_PERMIT: jobPermitEvents,
   JOB_LIMIT_USE: { INSPECTED: noStateChange },
+  JOB_PROGRESS: { REPORTED: noStateChange },
   TIMER: timerEvents,
   MESSAGE_START_EVENT_SUBSCRIPTION: messageStartEventSubscriptionEvents,
   VARIABLE: variableEvents,

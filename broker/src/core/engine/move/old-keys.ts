@@ -49,6 +49,7 @@ function subjectOf(command: AnyRecord): number {
     case 'INSTANCE_SUSPENSION':
     case 'AD_HOC_SUB_PROCESS_INSTRUCTION':
     case 'JOB':
+    case 'JOB_PROGRESS':
     case 'INCIDENT':
     case 'USER_TASK':
       return command.key;

@@ -4,7 +4,17 @@ import { type BpmnNode, isCompensationBoundary, multiInstanceOf } from '../bpmn/
 import { GATEWAYS } from '../bpmn/vocabulary.ts';
 import { attribute, extensions, type XmlElement, zeebeChildren } from '../xml/xml-element.ts';
 import { kindOf } from './event-rules.ts';
-import { absentOrReadable, compiled, expect, NO_PROBLEMS, presentAndReadable, presentExpression, type Rule, readable, repeated } from './rule.ts';
+import {
+  absentOrReadable,
+  compiled,
+  expect,
+  NO_PROBLEMS,
+  presentAndReadable,
+  presentExpression,
+  type Rule,
+  readable,
+  repeated,
+} from './rule.ts';
 
 /** Names with dots between them. */
 const TARGET = /^[a-zA-Z_]\w*(?:\.[a-zA-Z_]\w*)*$/;

@@ -5,12 +5,14 @@ import { CommandStreamService } from '@millrace/proto/v1/command_stream';
 import { JobsService } from '@millrace/proto/v1/jobs';
 import { LimitsService } from '@millrace/proto/v1/limits';
 import { PartitionsService } from '@millrace/proto/v1/partitions';
+import { ProgressService } from '@millrace/proto/v1/progress';
 import { SuspensionsService } from '@millrace/proto/v1/suspensions';
 import { WorkersService } from '@millrace/proto/v1/workers';
 import { removePartitions } from '../../gateway/service/admin/removal/remove-partitions.ts';
 import { handOverJob, saveCheckpoint } from '../../gateway/service/commands/attempt-commands.ts';
 import { createDeployment } from '../../gateway/service/commands/create-deployment.ts';
 import { removeJobLimit, setJobLimit } from '../../gateway/service/commands/job-limit-commands.ts';
+import { reportProgress } from '../../gateway/service/commands/report-progress.ts';
 import { resolveIncident } from '../../gateway/service/commands/resolve-incident.ts';
 import * as suspensions from '../../gateway/service/commands/suspension-commands.ts';
 import { enqueueItem, enqueueJob, enqueueJobs, enqueueOne } from '../../gateway/service/enqueue/enqueue-jobs.ts';
@@ -49,6 +51,7 @@ const services = [
     enqueueJob: { item: enqueueOne, serve: unary(enqueueJob) },
     enqueueJobs: { item: enqueueItem, serve: unary(enqueueJobs) },
   }),
+  service(ProgressService, { reportProgress }),
   service(LimitsService, { setJobLimit, removeJobLimit, listJobLimits }),
   service(SuspensionsService, { ...suspensions, listSuspensions: unary(listSuspensions) }),
   service(WorkersService, {

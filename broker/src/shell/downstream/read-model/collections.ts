@@ -9,9 +9,13 @@
 import { BATCH_OPERATION_STATES, BATCH_OPERATION_TYPES } from '../../../core/protocol/values/batch-operation.ts';
 import { ERROR_TYPES } from '../../../core/protocol/values/incident.ts';
 import { JOB_KINDS, LISTENER_EVENT_TYPES } from '../../../core/protocol/values/job.ts';
+import { LOG_LEVELS } from '../../../core/protocol/values/job-progress.ts';
 import { ELEMENT_TYPES } from '../../../core/protocol/values/process-instance.ts';
 import { SUSPENSION_KINDS } from '../../../core/protocol/values/suspension.ts';
 import { date, filterOnly, flag, type ItemField, integer, json, key, nullable, text, textList, textMap, word } from './field.ts';
+
+/** The log of a job keeps so many lines: the latest ones. */
+export const JOB_LOG_LINES_MAX = 1_000;
 
 /** The state of a process instance or of an element instance. */
 export const INSTANCE_STATES = ['ACTIVE', 'COMPLETED', 'TERMINATED'] as const;
@@ -184,7 +188,33 @@ export const collections = {
     failedWorkers: textList,
     /** Ours: how often the lease ended before the worker had answered. */
     timeoutCount: integer,
+    /** Ours: the number of the attempt that runs or has completed it, or else of the next one. */
+    attempt: integer,
     businessId,
+  },
+  /** Ours: the latest progress of a job that has reported its progress or a log line. Filter by the job or the instance. */
+  jobProgress: {
+    jobKey: key,
+    done: nullable(integer),
+    of: nullable(integer),
+    message: nullable(text),
+    /** When the last progress or log line came. */
+    reportTime: date,
+    /** Log lines that the limits have dropped, or that have not reached the broker. */
+    droppedLineCount: integer,
+    processInstanceKey: key,
+    tenantId,
+  },
+  /** Ours: what handlers have logged. The keys of a job's lines rise. */
+  jobLogs: {
+    lineKey: key,
+    jobKey: key,
+    attempt: integer,
+    level: word(LOG_LEVELS),
+    message: text,
+    time: date,
+    processInstanceKey: key,
+    tenantId,
   },
   /** Ours: where the last failure of a job happened, if its worker has said so. Filter by the job or the instance. */
   stackTraces: { jobKey: key, stackTrace: text, processInstanceKey: key, tenantId },

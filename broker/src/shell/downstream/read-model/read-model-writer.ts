@@ -156,6 +156,7 @@ export class ReadModelWriter {
     if (known.get(WRITER) !== this.#mark(this.#batches)) throw new TargetChanged('another broker writes the history of this partition');
     yield remember(WRITER, this.#mark(this.#batches + 1));
     this.#completeSinceMs = Number(known.get(COMPLETE_SINCE) ?? 0);
+    this.#tables.marks = new Set(known.keys());
     this.#tables.variables.sharesValues = known.has(HAS_LONG_VALUES);
     const isSnapshot = snapshot !== 'no';
     // A snapshot is a state, and has no term.

@@ -4,8 +4,8 @@
  */
 import { type Dialect, isAmong } from './dialect.ts';
 import { releaseLongValues } from './long-values.ts';
-import { COMPLETE_SINCE, HAS_LONG_VALUES, readNumber, remember } from './meta.ts';
-import { TABLES_OF_INSTANCE } from './schema.ts';
+import { COMPLETE_SINCE, HAS_LONG_VALUES, readNumber, remember, remembered } from './meta.ts';
+import { tablesOfInstance } from './schema.ts';
 import { change, query, type SqlRow, type Statement, type Statements } from './statements.ts';
 
 /** How much history is kept. */
@@ -101,9 +101,9 @@ function* deleteInstances(dialect: Dialect, until: number): Statements<boolean> 
     lastEndedMs = Number(ended);
   }
   if (lastEndedMs > ((yield* readNumber(COMPLETE_SINCE)) ?? 0)) yield remember(COMPLETE_SINCE, lastEndedMs);
-  if ((yield* readNumber(HAS_LONG_VALUES)) !== undefined)
-    yield releaseLongValues({ text: isAmong(dialect, 'instance'), parameters: [JSON.stringify(deleted)] });
-  for (const table of TABLES_OF_INSTANCE) yield deleteRows(dialect, table, 'instance', deleted);
+  const marks = yield* remembered();
+  if (marks.has(HAS_LONG_VALUES)) yield releaseLongValues({ text: isAmong(dialect, 'instance'), parameters: [JSON.stringify(deleted)] });
+  for (const table of tablesOfInstance(marks)) yield deleteRows(dialect, table, 'instance', deleted);
   yield deleteRows(dialect, 'instance', 'key', deleted);
   return roots.length > 0;
 }

@@ -8,7 +8,7 @@
 import { FIRST_LEVEL } from '../../../core/protocol/levels.ts';
 import type { Dialect, RowChange } from './dialect.ts';
 import { comparedForms } from './json-value.ts';
-import { HAS_LONG_VALUES } from './meta.ts';
+import { HAS_JOB_PROGRESS, HAS_LONG_VALUES } from './meta.ts';
 import { change, query, type Statements } from './statements.ts';
 
 /**
@@ -171,6 +171,21 @@ CREATE INDEX variable_long_value ON variable (long_value) WHERE long_value IS NO
 INSERT INTO meta VALUES ('${HAS_LONG_VALUES}', '1');
 `;
 
+const JOB_PROGRESS_SCRIPT = `
+ALTER TABLE job ADD COLUMN attempt INTEGER;
+ALTER TABLE job ADD COLUMN reported INTEGER;
+ALTER TABLE job ADD COLUMN done INTEGER;
+ALTER TABLE job ADD COLUMN total INTEGER;
+ALTER TABLE job ADD COLUMN progress_message TEXT;
+ALTER TABLE job ADD COLUMN logged_lines INTEGER;
+ALTER TABLE job ADD COLUMN dropped_lines INTEGER;
+CREATE TABLE job_log (key INTEGER PRIMARY KEY, instance INTEGER, definition INTEGER, job INTEGER, attempt INTEGER, level INTEGER,
+  message TEXT, at INTEGER);
+CREATE INDEX job_log_of_instance ON job_log (instance);
+CREATE INDEX job_log_of_job ON job_log (job, key);
+INSERT INTO meta VALUES ('${HAS_JOB_PROGRESS}', '1');
+`;
+
 /** What a version of the tables has changed. */
 export interface SchemaUpgrade {
   /**
@@ -188,6 +203,7 @@ export const UPGRADES: readonly SchemaUpgrade[] = [
   { level: 2, script: CAUSES_SCRIPT },
   { level: 2, script: MOVES_SCRIPT },
   { level: 2, script: LONG_VALUES_SCRIPT },
+  { level: 3, script: JOB_PROGRESS_SCRIPT },
 ];
 
 /** The version from which these columns have the forms of `json-value.ts` beside them. */
@@ -198,7 +214,7 @@ const UPGRADE_ROWS_MAX = 5_000;
 const UPGRADE_BYTES_MAX = 4 * 1024 * 1024;
 
 /** Tables whose rows belong to a process instance and are deleted with it. */
-export const TABLES_OF_INSTANCE = [
+const TABLES_OF_INSTANCE = [
   'element',
   'variable',
   'incident',
@@ -210,6 +226,14 @@ export const TABLES_OF_INSTANCE = [
   'correlation',
   'evaluation',
 ] as const;
+
+/** More such tables, each with the mark in the table `meta` from which it exists. */
+const LATER_TABLES_OF_INSTANCE = [['job_log', HAS_JOB_PROGRESS]] as const;
+
+/** The tables whose rows are deleted with their instance, in a database with these marks. */
+export function tablesOfInstance(marks: Pick<ReadonlySet<string>, 'has'>): readonly string[] {
+  return [...TABLES_OF_INSTANCE, ...LATER_TABLES_OF_INSTANCE.flatMap(([table, mark]) => (marks.has(mark) ? table : []))];
+}
 
 /**
  * Creates the tables in an empty database, and upgrades older ones with their content as far as the feature

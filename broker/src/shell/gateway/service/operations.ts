@@ -152,6 +152,7 @@ const rows = {
   giveBackJob: { permission: ['work'], routing: 'key', fleet: 'key', askedBy: 'client', endsWork: true },
   extendLease: { permission: ['work'], routing: 'key', fleet: 'key', askedBy: 'client', endsWork: true },
   saveCheckpoint: { permission: ['work'], routing: 'key', fleet: 'key', askedBy: 'client' },
+  reportProgress: { permission: ['work'], routing: 'key', fleet: 'key', askedBy: 'client' },
   handOverJob: { permission: ['work'], routing: 'key', fleet: 'key', askedBy: 'client', endsWork: true },
   updateJob: { permission: ['operate', 'work'], routing: 'key', fleet: 'key', askedBy: 'client' },
   updateJobTimeout: { permission: ['operate', 'work'], routing: 'key', fleet: 'key', askedBy: 'client' },

@@ -9,6 +9,7 @@ import { noteConditions, noteStackTrace } from './causes.ts';
 import { projectDeed } from './deeds.ts';
 import { decisionRequirements, decisions, evaluations, forms, processes, resources } from './definitions.ts';
 import { began, historyDeletions, incidents, processInstanceCreations, processInstances, variables } from './instances.ts';
+import { jobProgress, noteAttempt } from './job-progress.ts';
 import { jobBatches, jobFailed, jobs, timers, userTaskBegan, userTasks } from './jobs.ts';
 import { messages, startSubscriptions, subscriptionBegan, subscriptions } from './messages.ts';
 import { instanceMoves } from './moves.ts';
@@ -21,7 +22,14 @@ const projections: { readonly [T in ValueTypeName]?: Projection<T> } = {
   PROCESS_INSTANCE_CREATION: processInstanceCreations,
   VARIABLE: variables,
   INCIDENT: { ...incidents, CREATED: both(incidents.CREATED, noteConditions) },
-  JOB: { ...jobs, FAILED: both(both(jobs.FAILED, noteStackTrace), jobFailed), ERROR_THROWN: both(jobs.ERROR_THROWN, jobFailed) },
+  JOB: {
+    ...jobs,
+    FAILED: both(both(jobs.FAILED, noteStackTrace), both(jobFailed, noteAttempt)),
+    ERROR_THROWN: both(jobs.ERROR_THROWN, both(jobFailed, noteAttempt)),
+    TIMED_OUT: both(jobs.TIMED_OUT, noteAttempt),
+    YIELDED: both(jobs.YIELDED, noteAttempt),
+  },
+  JOB_PROGRESS: jobProgress,
   JOB_BATCH: jobBatches,
   USER_TASK: userTasks,
   TIMER: timers,
@@ -49,12 +57,14 @@ const projections: { readonly [T in ValueTypeName]?: Projection<T> } = {
   },
 };
 
+const jobFound = both(jobs.CREATED, noteAttempt);
+
 /** Events of a snapshot that begin something which the log began with another event. */
 const snapshotProjections: { readonly [T in ValueTypeName]?: Projection<T> } = {
   PROCESS_INSTANCE: { ELEMENT_ACTIVATED: began },
   USER_TASK: { CREATED: userTaskBegan },
   PROCESS_MESSAGE_SUBSCRIPTION: { CREATED: subscriptionBegan },
-  JOB: { FAILED: both(jobs.CREATED, jobs.FAILED), ERROR_THROWN: both(jobs.CREATED, jobs.ERROR_THROWN) },
+  JOB: { CREATED: jobFound, FAILED: both(jobFound, jobs.FAILED), ERROR_THROWN: both(jobFound, jobs.ERROR_THROWN) },
 };
 
 function both<T extends ValueTypeName>(first: Project<T> | undefined, second: Project<T> | undefined): Project<T> {

@@ -6,7 +6,7 @@ import { ELEMENT_TYPES } from '../../../../core/protocol/values/process-instance
 import { JOB_STATES } from '../collections.ts';
 import { errorPattern } from '../error-pattern.ts';
 import { releaseLongValues } from '../long-values.ts';
-import { TABLES_OF_INSTANCE } from '../schema.ts';
+import { tablesOfInstance } from '../schema.ts';
 import { change } from '../statements.ts';
 import { textHash } from '../text-hash.ts';
 import { instanceCreated } from './deeds.ts';
@@ -116,7 +116,7 @@ export const historyDeletions: Projection<'HISTORY_DELETION'> = {
   DELETED(tables, { value: { processInstanceKey } }) {
     if (tables.variables.sharesValues)
       tables.add(releaseLongValues({ text: `instance IN (${FINISHED_TREE})`, parameters: [processInstanceKey] }));
-    for (const table of TABLES_OF_INSTANCE)
+    for (const table of tablesOfInstance(tables.marks))
       tables.add(change(`DELETE FROM ${table} WHERE instance IN (${FINISHED_TREE})`, [processInstanceKey]));
     tables.add(change(`DELETE FROM instance WHERE key IN (${FINISHED_TREE})`, [processInstanceKey]));
   },

@@ -82,6 +82,8 @@ export const ENDED_INSTANCES_MAX = 256;
 export class Tables {
   /** The feature level that the records have named; undefined once the tables are upgraded to it. */
   level: number | undefined;
+  /** The names in the table `meta`, with those that this transaction will add. */
+  marks = new Set<string>();
   readonly instances = new RowBuffer<InstanceRow>('instance', {
     own: ['key', 'parent', 'parent_element', 'root', 'started', 'ended', 'business'],
     common: ['definition', 'state', 'process', 'incidents', 'end_unknown', 'tags', 'flows'],

@@ -4,6 +4,7 @@ import { BATCH_ITEMS_MAX, BATCH_OPERATION_STATES } from '../../../../core/protoc
 import { BATCH_ITEM_STATES, type CollectionName, type Fields } from '../collections.ts';
 import { partKeySql } from '../part-keys.ts';
 import { causeSources } from './cause-sql.ts';
+import { jobProgressSources } from './job-progress-sql.ts';
 import { suspensionSource } from './suspension-sql.ts';
 
 /** How a collection is read from the tables. */
@@ -204,6 +205,7 @@ export const sources: { readonly [C in CollectionName]: Source<C> } = {
       failureCount: 'coalesce(x.failures, 0)',
       failedWorkers: 'x.failed_workers',
       timeoutCount: 'coalesce(x.timeouts, 0)',
+      attempt: ':attempt',
     },
   },
   userTasks: {
@@ -293,6 +295,7 @@ export const sources: { readonly [C in CollectionName]: Source<C> } = {
   },
   suspensions: suspensionSource,
   ...causeSources,
+  ...jobProgressSources,
   timers: {
     ...ofInstance('timer'),
     columns: { ...place, timerKey: 'x.key', dueDate: 'x.due', repetitions: 'x.repetitions' },

@@ -1,9 +1,15 @@
-/** Columns that a database below feature level 2 lacks. Questions name placeholders for them. */
+/** Columns that a database below their feature level lacks. Questions name placeholders for them. */
 import { wholeValueSql } from '../long-values.ts';
-import { HAS_CAUSES, HAS_LONG_VALUES, HAS_MOVES } from '../meta.ts';
+import { HAS_CAUSES, HAS_JOB_PROGRESS, HAS_LONG_VALUES, HAS_MOVES } from '../meta.ts';
 import type { Statements } from '../statements.ts';
 
 const NO_TEXT = 'CAST(NULL AS TEXT)';
+const NO_NUMBER = 'CAST(NULL AS BIGINT)';
+
+/** A table without rows that has these columns. */
+function noRows(numbers: string, text: string): string {
+  return `(SELECT ${numbers.replace(/\w+/g, `${NO_NUMBER} AS $&`)}, ${NO_TEXT} AS ${text} WHERE FALSE)`;
+}
 
 /** Each placeholder with its mark in the table `meta`, and its SQL before and after that. */
 const PLACEHOLDERS = [
@@ -13,6 +19,14 @@ const PLACEHOLDERS = [
   [':hasConditions', HAS_CAUSES, 'FALSE', 'conditions IS NOT NULL'],
   [':movedTo', HAS_MOVES, NO_TEXT, 'x.moved_to'],
   [':movedFrom', HAS_MOVES, NO_TEXT, 'x.moved_from'],
+  [':attempt', HAS_JOB_PROGRESS, 'CAST(1 AS BIGINT)', 'coalesce(x.attempt, 1)'],
+  [
+    ':reportedJobs',
+    HAS_JOB_PROGRESS,
+    noRows('key, instance, definition, reported, done, total, logged_lines, dropped_lines', 'progress_message'),
+    '(SELECT * FROM job WHERE reported IS NOT NULL)',
+  ],
+  [':jobLog', HAS_JOB_PROGRESS, noRows('key, instance, definition, job, attempt, level, at', 'message'), 'job_log'],
   // Only on a bare column does this function leave the text unread.
   ['octet_length(x.:value)', HAS_LONG_VALUES, 'octet_length(x.value)', wholeValueSql('x', (column) => `octet_length(${column})`)],
   ['x.:value', HAS_LONG_VALUES, 'x.value', wholeValueSql('x')],

@@ -17,6 +17,8 @@ const processes: { readonly [C in CollectionName]: string } = {
   variables: 'd.process',
   incidents: 'd.process',
   jobs: 'd.process',
+  jobProgress: 'd.process',
+  jobLogs: 'd.process',
   stackTraces: 'd.process',
   gatewayConditions: 'd.process',
   userTasks: 'd.process',

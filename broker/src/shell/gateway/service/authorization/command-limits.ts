@@ -59,6 +59,7 @@ function targetOf({ valueType, key, value }: AnyCommand): Target | undefined {
     case 'INCIDENT':
       return { collections: ['incidents'], key };
     case 'JOB':
+    case 'JOB_PROGRESS':
       return { collections: ['jobs'], key };
     case 'USER_TASK':
       return { collections: ['userTasks'], key };

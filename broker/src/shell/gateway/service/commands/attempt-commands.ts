@@ -10,7 +10,7 @@ import { operations } from '../operations.ts';
 import { refuse } from '../refusal.ts';
 import { checkedVariables } from '../request-fields.ts';
 
-const NO_TOKEN = refuse(status.INVALID_ARGUMENT, 'the lease token is missing: pass the jobLeaseToken of the activated job');
+export const NO_TOKEN = refuse(status.INVALID_ARGUMENT, 'the lease token is missing: pass the jobLeaseToken of the activated job');
 
 export const saveCheckpoint: CommandRpc<SaveCheckpointRequest, SaveCheckpointResponse> = {
   name: 'SaveCheckpoint',

@@ -1,0 +1,27 @@
+/** Records of what a handler says while it works: its progress and its log. Only the history keeps them. */
+import { definitionKey, flag, int, key, list, shape, text, word } from '../field.ts';
+import { valueType } from '../value-type.ts';
+
+export const LOG_LEVELS = ['INFO', 'WARN', 'ERROR'] as const;
+
+/** JOB_PROGRESS: a report about the job with the key of the record. The engine adds the fields from `attempt` on. */
+export const jobProgress = valueType({
+  number: 212,
+  level: 3,
+  intents: { REPORT: 0, REPORTED: 1 },
+  fields: {
+    leaseToken: text(),
+    /** Whether `done`, `total` and `message` say anything. */
+    hasProgress: flag(),
+    done: int(),
+    /** 0: unknown. */
+    total: int(),
+    message: text(),
+    lines: list(shape({ level: word(LOG_LEVELS, 'INFO'), message: text() })),
+    droppedLines: int(),
+    attempt: int(1),
+    processInstanceKey: key(),
+    processDefinitionKey: definitionKey(),
+    tenantId: text('<default>'),
+  },
+});

@@ -1,0 +1,45 @@
+/** Projects the attempt, the progress and the log of a job. They need feature level 3. */
+import type { RecordOf } from '../../../../core/protocol/record.ts';
+import { LOG_LEVELS } from '../../../../core/protocol/values/job-progress.ts';
+import { JOB_LOG_LINES_MAX } from '../collections.ts';
+import { HAS_JOB_PROGRESS } from '../meta.ts';
+import { change, type Statement } from '../statements.ts';
+import type { Projection } from './projection.ts';
+import { type Tables, textOrNull } from './tables.ts';
+
+const ADD_LINE = `INSERT INTO job_log (key, instance, definition, job, attempt, level, message, at)
+  VALUES ((SELECT coalesce(max(key), 0) + 1 FROM job_log), ?, ?, ?, ?, ?, ?, ?)`;
+
+const DELETE_OLDEST = `DELETE FROM job_log WHERE job = ?1
+  AND key <= (SELECT key FROM job_log WHERE job = ?1 ORDER BY key DESC LIMIT 1 OFFSET ${JOB_LOG_LINES_MAX})`;
+
+const COUNT_LINES = `UPDATE job SET logged_lines = coalesce(logged_lines, 0) + ?2, dropped_lines = coalesce(dropped_lines, 0) + ?3,
+  reported = ?4 WHERE key = ?1`;
+
+export function noteAttempt(tables: Tables, { key, value: { attempt } }: RecordOf<'JOB'>): void {
+  if (attempt > 1) note(tables, change('UPDATE job SET attempt = ?2 WHERE key = ?1', [key, attempt]));
+}
+
+export const jobProgress: Projection<'JOB_PROGRESS'> = {
+  REPORTED(tables, { key, value, timestampMs }) {
+    const { processInstanceKey, processDefinitionKey, attempt, lines } = value;
+    note(tables, change(COUNT_LINES, [key, lines.length, value.droppedLines, timestampMs]));
+    if (value.hasProgress) {
+      const progress = [value.done, value.total === 0 ? null : value.total, textOrNull(value.message)];
+      note(tables, change('UPDATE job SET done = ?2, total = ?3, progress_message = ?4 WHERE key = ?1', [key, ...progress]));
+    }
+    for (const { level, message } of lines)
+      note(
+        tables,
+        change(ADD_LINE, [processInstanceKey, processDefinitionKey, key, attempt, LOG_LEVELS.indexOf(level), message, timestampMs]),
+      );
+    if (lines.length > 0) note(tables, change(DELETE_OLDEST, [key]));
+  },
+};
+
+function note(tables: Tables, statement: Statement): void {
+  // An earlier build may have projected the record that raised the level, without these columns.
+  if (!tables.marks.has(HAS_JOB_PROGRESS)) tables.level = Math.max(tables.level ?? 0, 3);
+  tables.marks.add(HAS_JOB_PROGRESS);
+  tables.add(statement);
+}
