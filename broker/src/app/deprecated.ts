@@ -20,6 +20,10 @@ export interface OwnPlatform extends OnlyRequired<Omit<Platform, 'random' | 'dis
 type LaterField =
   | 'isInherited'
   | 'enqueued'
+  | 'entryKey'
+  | 'journalCalls'
+  | 'journalEntries'
+  | 'parkDelayMs'
   | 'keepsRate'
   | 'attempt'
   | 'backoffFromMs'

@@ -13,6 +13,7 @@ export function instanceOf(state: State, command: AnyRecord): number {
       return command.intent === 'CANCEL' || command.intent === 'TERMINATE_ELEMENT' ? -1 : command.value.processInstanceKey;
     case 'JOB':
     case 'JOB_PROGRESS':
+    case 'JOURNAL':
       return state.jobs.get(command.key)?.value.processInstanceKey ?? -1;
     case 'TIMER':
       return state.timers.get(command.key)?.value.processInstanceKey ?? -1;

@@ -11,7 +11,7 @@ export function missingRowsOf({ residency, elements, jobs, userTasks }: State, r
     if (residency.isUnknown(key) && [jobs, elements, userTasks].every(({ table }) => !table.has(key))) keys.add(key);
   };
   for (const record of records) {
-    if (record.valueType === 'JOB' || record.valueType === 'USER_TASK') add(record.key);
+    if (record.valueType === 'JOB' || record.valueType === 'JOURNAL' || record.valueType === 'USER_TASK') add(record.key);
     else if (record.valueType === 'JOB_BATCH') for (const key of record.value.jobKeys) add(key);
     else if (record.valueType === 'PROCESS_INSTANCE' && record.intent === 'CANCEL') add(record.key);
     else if ('processInstanceKey' in record.value && typeof record.value.processInstanceKey === 'number')

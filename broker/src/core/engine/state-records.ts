@@ -11,6 +11,7 @@ import type { BatchOperations } from './state/batch-operations.ts';
 import type { ElementInstanceRow } from './state/element-instances.ts';
 import type { PageRow } from './state/instance-pages.ts';
 import { isDelayed, type JobRow, type UserTaskRow } from './state/jobs.ts';
+import type { EntryRow } from './state/journals.ts';
 import type { State } from './state/state.ts';
 import { completeRow } from './state/stored-rows.ts';
 import type { SuspensionRow } from './state/suspensions.ts';
@@ -75,6 +76,7 @@ export function pageRecords(rows: readonly PageRow[], moment: Moment): Records {
       elements: of<ElementInstanceRow>('element-instances'),
       variables: of<VariableRow>('variables'),
       jobs: of<JobRow>('jobs'),
+      entries: of<EntryRow>('journal-entries'),
       userTasks: of<UserTaskRow>('user-tasks'),
     },
     moment,
@@ -91,6 +93,7 @@ export function instanceRecords(state: State, moment: Moment): Records {
         elements: elements.table.entries(),
         variables: variables.table.entries(),
         jobs: jobs.table.entries(),
+        entries: state.journals.entries.entries(),
         userTasks: userTasks.table.entries(),
       },
       moment,
@@ -118,6 +121,7 @@ export function arrivedRecords(arrived: Moment & { readonly value: Value<'INSTAN
     elements: keyed(rows.elements.map(elementRowOf)),
     variables: keyed(rows.variables.map((row) => variableRowOf(row.key, row))),
     jobs: keyed(rows.jobs),
+    entries: keyed(rows.journalEntries),
     userTasks: rows.userTasks.map((entry) => [entry.key, userTaskRowOf(entry)]),
   };
   return chain([
@@ -150,10 +154,11 @@ interface RunningRows {
   readonly elements: Iterable<readonly [number, ElementInstanceRow]>;
   readonly variables: Iterable<readonly [number, VariableRow]>;
   readonly jobs: Iterable<readonly [number, JobRow]>;
+  readonly entries: Iterable<readonly [number, EntryRow]>;
   readonly userTasks: Iterable<readonly [number, UserTaskRow]>;
 }
 
-function runningRecords({ elements, variables, jobs, userTasks }: RunningRows, moment: Moment): Records {
+function runningRecords({ elements, variables, jobs, entries, userTasks }: RunningRows, moment: Moment): Records {
   const tell = tellAt(moment);
   const scopes = new Map(elements);
   return chain([
@@ -163,12 +168,13 @@ function runningRecords({ elements, variables, jobs, userTasks }: RunningRows, m
       return valueTypes.VARIABLE.codec.complete({ ...row, ...(scope && ownerOf(scope)) });
     }),
     tell(jobs, 'JOB', jobIntent, jobValue),
+    tell(entries, 'JOURNAL_ENTRY', ({ value }) => (value.order === 0 ? 'OPENED' : 'SETTLED'), valueOfRow),
     tell(userTasks, 'USER_TASK', 'CREATED', valueOfRow),
   ]);
 }
 
-function jobIntent(row: JobRow): 'CREATED' | 'FAILED' | 'ERROR_THROWN' {
-  return (row.state === 'FAILED' && !isDelayed(row)) || row.state === 'ERROR_THROWN' ? row.state : 'CREATED';
+function jobIntent(row: JobRow): 'CREATED' | 'FAILED' | 'ERROR_THROWN' | 'PARKED' {
+  return (row.state === 'FAILED' && !isDelayed(row)) || row.state === 'ERROR_THROWN' || row.state === 'PARKED' ? row.state : 'CREATED';
 }
 
 /** A job whose outcome is held has no lease. */

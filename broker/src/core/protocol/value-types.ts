@@ -15,6 +15,7 @@ import { instanceWatch } from './values/instance-watch.ts';
 import { job, jobBatch, userTask } from './values/job.ts';
 import { jobLimit, jobLimitKey, jobLimitUse, jobPermit } from './values/job-limit.ts';
 import { jobProgress } from './values/job-progress.ts';
+import { journal, journalEntry } from './values/journal.ts';
 import { fleetDelivery, linkedCluster } from './values/linked-cluster.ts';
 import {
   forwardedCommand,
@@ -111,6 +112,8 @@ export const valueTypes = {
   FLEET_DELIVERY: fleetDelivery,
   REQUEST_BATCH: requestBatch,
   TIMELINE: timeline,
+  JOURNAL: journal,
+  JOURNAL_ENTRY: journalEntry,
   JOB_LIMIT: jobLimit,
   JOB_LIMIT_KEY: jobLimitKey,
   JOB_PERMIT: jobPermit,

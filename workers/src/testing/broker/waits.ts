@@ -98,13 +98,14 @@ function applyJob(jobs: Map<string, WaitingJob>, record: TestRecord): void {
   }
   const free = { state: 'waiting', worker: '', dueAtMs: Number.POSITIVE_INFINITY } as const;
   const { key } = record;
-  if (record.intent === 'CREATED') jobs.set(key, { ...describe(record), ...free });
+  // A parked job waits for its timer, its message or its call, and not for a worker.
+  if (record.intent === 'CREATED' || record.intent === 'UNPARKED') jobs.set(key, { ...describe(record), ...free });
   else if (record.intent === 'FAILED') change(jobs, key, failed(record));
   else if (record.intent === 'TIMEOUT_UPDATED') change(jobs, key, { dueAtMs: numberOf(record, 'deadline') });
   else if (/^(TIMED_OUT|YIELDED|RECURRED_AFTER_BACKOFF)$/.test(record.intent)) change(jobs, key, free);
   // Nobody has caught the error: the incident can bring the job back.
   else if (textOf(record, 'elementId') === 'NO_CATCH_EVENT_FOUND') change(jobs, key, { ...free, state: 'stopped' });
-  else if (/^(COMPLETED|CANCELED|ERROR_THROWN)$/.test(record.intent)) jobs.delete(key);
+  else if (/^(COMPLETED|CANCELED|ERROR_THROWN|PARKED)$/.test(record.intent)) jobs.delete(key);
 }
 
 function applyUserTask(userTasks: Map<string, OpenUserTask>, record: TestRecord): void {

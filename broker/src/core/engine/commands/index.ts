@@ -27,6 +27,7 @@ import { jobCommands } from './job.ts';
 import { jobBatchCommands } from './job-batch.ts';
 import { jobLimitCommands, jobLimitUseCommands, jobPermitCommands } from './job-limit.ts';
 import { jobProgressCommands } from './job-progress.ts';
+import { journalCommands } from './journal.ts';
 import { fleetDeliveryCommands, linkedClusterCommands } from './linked-cluster.ts';
 import { messageBatchCommands, messageCommands } from './message.ts';
 import { messageCorrelationCommands } from './message-correlation.ts';
@@ -112,6 +113,8 @@ const processors: { readonly [T in ValueTypeName]: Processors<T> } = {
   TIMELINE: timelineCommands,
   JOB_LIMIT: jobLimitCommands,
   JOB_LIMIT_KEY: {},
+  JOURNAL: journalCommands,
+  JOURNAL_ENTRY: {},
   JOB_PERMIT: jobPermitCommands,
   JOB_LIMIT_USE: jobLimitUseCommands,
   JOB_PROGRESS: jobProgressCommands,

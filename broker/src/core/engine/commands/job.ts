@@ -16,6 +16,8 @@ import { contextOf, failure } from '../lifecycle/element-context.ts';
 import { raiseIncident } from '../lifecycle/incident.ts';
 import { bytesProblem } from '../lifecycle/instance-limits.ts';
 import { announceJob, NO_RETRIES, revokeJob } from '../lifecycle/jobs.ts';
+import { withdrawEntries } from '../lifecycle/journal.ts';
+import { instanceCalledByJob, throwToJob } from '../lifecycle/journal-calls.ts';
 import { isOfEndedAttempt, refuseStaleLease, tokenAfterAttempt } from '../lifecycle/lease-tokens.ts';
 import { isPostponed, loseLease } from '../lifecycle/lost-leases.ts';
 import { canTrigger, storeTrigger, triggerEvent } from '../lifecycle/trigger.ts';
@@ -67,6 +69,7 @@ function completeJob(p: Processing, command: Command): Rejection | undefined {
       : undefined;
   if (unknown !== undefined) return rejection('INVALID_ARGUMENT', unknown);
   if (holdOutcome(context, command, row.value)) return undefined;
+  withdrawEntries(p, command.key);
   const completed = job.codec.copy(row.value);
   completed.variables = variables;
   completed.result = result;
@@ -285,6 +288,7 @@ function cancelJobCommand(p: Processing, command: Command): Rejection | undefine
   const row = openJob(p, command, 'cancel', ANY);
   if (isProblem(row)) return row;
   revokeJob(p, command.key, row);
+  withdrawEntries(p, command.key);
   p.answer(p.emit('JOB', 'CANCELED', command.key, row.value));
   return undefined;
 }
@@ -307,7 +311,8 @@ export function throwJobError(p: Processing, command: RecordOf<'JOB'>): Rejectio
   const { errorCode, errorMessage, variables } = command.value;
   const thrown = { ...row.value, errorCode, errorMessage, variables };
   const caught = findErrorCatch(context, errorCode);
-  if (caught === undefined) {
+  const called = caught === undefined ? instanceCalledByJob(context) : undefined;
+  if (caught === undefined && called === undefined) {
     const ended = { attempt: attemptAfter(p, row), leaseToken: tokenAfterAttempt(row.value), lostLeases: 0, recurringTime: -1 };
     p.answer(p.emit('JOB', 'ERROR_THROWN', command.key, { ...thrown, ...ended, elementId: NO_CATCH_EVENT_FOUND }));
     raiseIncident(
@@ -318,8 +323,10 @@ export function throwJobError(p: Processing, command: RecordOf<'JOB'>): Rejectio
     );
     return undefined;
   }
+  withdrawEntries(p, command.key);
   p.answer(p.emit('JOB', 'ERROR_THROWN', command.key, thrown));
-  triggerEvent(caught.context, caught.event, variables);
+  if (caught !== undefined) triggerEvent(caught.context, caught.event, variables);
+  if (called !== undefined) throwToJob(p, called, errorCode, errorMessage.slice(0, ERROR_MESSAGE_MAX), variables);
   return undefined;
 }
 
@@ -342,6 +349,7 @@ export function completeTaskListenerJob(p: Processing, command: RecordOf<'JOB'>,
   if (problem !== undefined)
     return rejection('INVALID_ARGUMENT', `Expected to complete task listener job with key '${name}', but ${problem}`);
   if (holdOutcome(context, command, row.value)) return undefined;
+  withdrawEntries(p, command.key);
   p.answer(p.emit('JOB', 'COMPLETED', command.key, { ...row.value, variables, result }));
   if (result.denied) {
     denyTransition(context, result.deniedReason);
@@ -380,7 +388,7 @@ function openJob(p: Processing, command: Command, verb: string, states: readonly
   // For all but the engine, a job whose outcome is held has ended, and one that is set aside still waits.
   if (row === undefined || row.state === 'REPORTED') return refused('NOT_FOUND', 'no such job was found');
   if (isOfEndedAttempt(command, row.value)) return refused('NOT_FOUND', 'the attempt of this lease token has ended: drop it');
-  const isWaiting = row.state === 'SUSPENDED' || isPostponed(row);
+  const isWaiting = row.state === 'SUSPENDED' || row.state === 'PARKED' || isPostponed(row);
   if (states.includes(row.state) || (isWaiting && states.includes('ACTIVATABLE'))) return refuseStaleLease(p, command, row.value) ?? row;
   return refused('INVALID_STATE', `it is in state '${row.state}'`);
 }

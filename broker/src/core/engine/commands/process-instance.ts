@@ -26,7 +26,7 @@ function cancelInstance(p: Processing, command: RecordOf<'PROCESS_INSTANCE'>): R
   if (context === undefined || context.instance.elementType !== 'PROCESS' || context.instance.state === 'TERMINATING') {
     return rejection('NOT_FOUND', `Expected to cancel a process instance with key '${key}', but no such process was found`);
   }
-  if (context.instance.parentProcessInstanceKey >= 0) {
+  if (context.instance.parentProcessInstanceKey >= 0 && !p.state.journals.isCalled(command.key)) {
     const root = wireKey(p.config.partition, rootOf(p, command.key));
     return rejection(
       'INVALID_STATE',

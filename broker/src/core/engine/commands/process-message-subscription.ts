@@ -6,6 +6,7 @@
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { contextOf, type ElementContext } from '../lifecycle/element-context.ts';
+import { overflowOf, settleEntry } from '../lifecycle/journal.ts';
 import { isOfPairing } from '../lifecycle/pairing.ts';
 import { closeSiblings } from '../lifecycle/subscription-copies.ts';
 import { answerOffer, sendSubscription } from '../lifecycle/subscription-kinds.ts';
@@ -57,9 +58,10 @@ function correlate(p: Processing, command: Command): Rejection | undefined {
   }
   const context = contextOf(p, value.elementInstanceKey);
   const event = context && p.models.element(context.instance.processDefinitionKey, found.row.value.elementId);
-  if (found.row.state === 'DELETING' || context === undefined || !canTrigger(context, event) || isPreempted(context))
-    answerOffer(p, 'REJECT', value, offeredBy);
-  else take(p, found, value, context);
+  if (found.row.state === 'DELETING' || context === undefined || isPreempted(context)) answerOffer(p, 'REJECT', value, offeredBy);
+  else if (found.row.value.entryKey >= 0) takeForJob(p, found, value);
+  else if (canTrigger(context, event)) take(p, found, value, context);
+  else answerOffer(p, 'REJECT', value, offeredBy);
   return undefined;
 }
 
@@ -79,18 +81,35 @@ function wasOffered(
   return offer > 0 ? offer <= subscription.offer : messageKey === subscription.messageKey;
 }
 
-function take(p: Processing, { key, row }: Found, offered: Value<'PROCESS_MESSAGE_SUBSCRIPTION'>, context: ElementContext): void {
-  const { messageKey, variables, offer } = offered;
+function accept(p: Processing, { key, row }: Found, { messageKey, variables, offer }: Command['value']): Command['value'] {
   const value = { ...row.value, messageKey, variables, offer };
-  const event = p.models.element(context.instance.processDefinitionKey, value.elementId);
   p.emit('PROCESS_MESSAGE_SUBSCRIPTION', 'CORRELATED', key, value);
   if (value.interrupting) closeSiblings(p, { ...value, subscriptionKey: key });
-  triggerOrHold(context, event, variables, offered);
+  return value;
+}
+
+/** Settles a wait in a journal. A message that the job will never see is left to others. */
+function takeForJob(p: Processing, found: Found, offered: Command['value']): void {
+  const { entryKey } = found.row.value;
+  const offeredBy = senderOf(p, offered);
+  const entry = p.state.journals.openEntry(entryKey);
+  if (entry === undefined || p.state.jobs.get(entry.jobKey)?.state === 'REPORTED') return answerOffer(p, 'REJECT', offered, offeredBy);
+  const settlement = { value: offered.variables };
+  const taken = overflowOf(p, entry, settlement) === undefined ? accept(p, found, offered) : undefined;
+  settleEntry(p, entryKey, entry, settlement);
+  if (taken === undefined) answerOffer(p, 'REJECT', offered, offeredBy);
+  else answerOffer(p, 'CORRELATE', taken, offeredBy, found.row.value);
+}
+
+function take(p: Processing, found: Found, offered: Value<'PROCESS_MESSAGE_SUBSCRIPTION'>, context: ElementContext): void {
+  const value = accept(p, found, offered);
+  const event = p.models.element(context.instance.processDefinitionKey, value.elementId);
+  triggerOrHold(context, event, value.variables, offered);
   const { processInstanceKey, tenantId, messageName: name, correlationKey } = value;
   // Only a subscription that stays open can bring more.
   if (!value.interrupting && offered.pairing === 0 && isQueueFull(p.state, processInstanceKey))
     reportFullQueue(p, offered.subscriptionPartitionId, processInstanceKey, { kind: 'MESSAGE', tenantId, name, correlationKey });
-  answerOffer(p, 'CORRELATE', value, senderOf(p, offered), row.value);
+  answerOffer(p, 'CORRELATE', value, senderOf(p, offered), found.row.value);
 }
 
 /** Processes that the partition of the message has closed the subscription. */

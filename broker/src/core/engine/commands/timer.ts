@@ -3,6 +3,7 @@ import { nextDueMs } from '../../model/time/timer-value.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { contextOf } from '../lifecycle/element-context.ts';
+import { settleByTimer } from '../lifecycle/journal.ts';
 import { startByEvent } from '../lifecycle/start.ts';
 import { timerOf } from '../lifecycle/subscription-kinds.ts';
 import { canTrigger, triggerEvent } from '../lifecycle/trigger.ts';
@@ -14,6 +15,7 @@ function triggerTimer(p: Processing, command: RecordOf<'TIMER'>): Rejection | un
   const row = p.state.timers.get(command.key);
   if (row === undefined) return rejection('NOT_FOUND', `Expected to trigger timer ${command.key}, but no such timer was found`);
   if (row.value.elementInstanceKey < 0) return startByTimer(p, command, row.value);
+  if (row.value.entryKey >= 0) return void settleByTimer(p, command.key);
   const context = contextOf(p, row.value.elementInstanceKey);
   // Without its element the timer must be removed, or it would be due for ever.
   if (context === undefined) return cancelTimer(p, command);

@@ -7,6 +7,7 @@ import { keepId } from '../enqueue/held-ids.ts';
 import { returnToCaller } from '../lifecycle/call.ts';
 import { deleteCompensation } from '../lifecycle/compensation.ts';
 import type { ElementContext } from '../lifecycle/element-context.ts';
+import { returnToJob } from '../lifecycle/journal-calls.ts';
 import { releaseLock } from '../lifecycle/messages.ts';
 import { deleteProcessWhenUnused } from '../lifecycle/process-definition.ts';
 import { isEmpty } from '../lifecycle/scope.ts';
@@ -28,6 +29,7 @@ export const process: ElementBehavior = {
   finishing(context) {
     answerResult(context);
     keepId(context.p, context.key);
+    returnToJob(context);
   },
   mapped(context) {
     deleteCompensation(context.p, context.key);
@@ -36,7 +38,7 @@ export const process: ElementBehavior = {
   leave(context) {
     deleteProcessWhenUnused(context.p, context.instance.processDefinitionKey);
     releaseLock(context);
-    returnToCaller(context);
+    if (!context.isCalledByJob) returnToCaller(context);
   },
   terminating({ p, key }) {
     p.awaited.delete(key);

@@ -13,11 +13,13 @@ import { type Catch, findErrorCatch, findEscalationCatch, uncaughtErrorText } fr
 import { compensate } from '../lifecycle/compensation.ts';
 import { contextOf, type ElementContext, type Failure, failure } from '../lifecycle/element-context.ts';
 import { createJob, type JobPlan, planJob } from '../lifecycle/jobs.ts';
+import { instanceCalledByJob, throwToJob } from '../lifecycle/journal-calls.ts';
 import { publishFromElement, type ThrownMessage } from '../lifecycle/messages.ts';
 import { childEnded } from '../lifecycle/scope.ts';
 import { emptySignalName } from '../lifecycle/subscription-kinds.ts';
 import { queueChildTermination } from '../lifecycle/termination.ts';
 import { triggerEvent } from '../lifecycle/trigger.ts';
+import type { ElementInstanceRow } from '../state/element-instances.ts';
 import type { ElementBehavior, Progress } from './behavior.ts';
 
 /**
@@ -127,19 +129,23 @@ export const signalThrow: ThrowPart<SignalPlan> = {
 
 /**
  * Throws an error. The event never completes, because the catch interrupts its scope. An error that
- * nothing catches is an incident.
+ * nothing catches goes to the job that has called the instance, or is an incident.
  */
-export const errorThrow: ThrowPart<Catch> = {
+export const errorThrow: ThrowPart<Catch | { readonly called: ElementInstanceRow; readonly code: string }> = {
   prepare(context) {
     const { p, element } = context;
     if (element.trigger?.kind !== 'error' || element.trigger.code === undefined)
       throw new Error(`Expected element ${element.id} to have an error code, but it has none`);
     const code = stringOf(p, element.trigger.code, scopeOf(p, context.key));
     if (isProblem(code)) return code;
-    return findErrorCatch(context, code) ?? failure('UNHANDLED_ERROR_EVENT', uncaughtErrorText(context, code, ''));
+    const caught = findErrorCatch(context, code);
+    if (caught !== undefined) return caught;
+    const called = instanceCalledByJob(context);
+    return called !== undefined ? { called, code } : failure('UNHANDLED_ERROR_EVENT', uncaughtErrorText(context, code, ''));
   },
-  activated(_context, caught) {
-    triggerEvent(caught.context, caught.event, '{}');
+  activated({ p }, plan) {
+    if ('called' in plan) throwToJob(p, plan.called, plan.code, '', '{}');
+    else triggerEvent(plan.context, plan.event, '{}');
     return 'wait';
   },
 };

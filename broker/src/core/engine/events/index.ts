@@ -18,6 +18,7 @@ import { fleetEvents } from './fleet.ts';
 import { instanceMoveEvents } from './instance-move.ts';
 import { incidentEvents, jobBatchEvents, jobEvents, userTaskEvents } from './job.ts';
 import { jobLimitEvents, jobLimitKeyEvents, jobPermitEvents } from './job-limit.ts';
+import { journalEntryEvents } from './journal.ts';
 import { fleetDeliveryEvents, linkedClusterEvents } from './linked-cluster.ts';
 import {
   messageEvents,
@@ -47,6 +48,8 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
   MESSAGE_SUBSCRIPTION: messageSubscriptionEvents,
   PROCESS_MESSAGE_SUBSCRIPTION: processMessageSubscriptionEvents,
   JOB_BATCH: jobBatchEvents,
+  JOURNAL: { WRITTEN: noStateChange },
+  JOURNAL_ENTRY: journalEntryEvents,
   JOB_LIMIT: jobLimitEvents,
   JOB_LIMIT_KEY: jobLimitKeyEvents,
   JOB_PERMIT: jobPermitEvents,

@@ -54,6 +54,8 @@ export const jobEvents: Appliers<'JOB'> = {
   HANDED_OVER: updateValue,
   DELAYED: (state, record) => updateJob(state, record, 'FAILED'),
   POSTPONED: (state, record) => updateJob(state, record, 'FAILED'),
+  PARKED: (state, record) => updateJob(state, record, 'PARKED'),
+  UNPARKED: (state, record) => updateJob(state, record, 'ACTIVATABLE'),
 };
 
 /** Appliers of JOB_BATCH. */
@@ -85,6 +87,7 @@ function updateValue(state: State, record: Record): void {
 
 function removeJob(state: State, record: Record): void {
   state.jobs.delete(record.key);
+  state.journals.removeJob(record.key);
   const element = state.elements.get(record.value.elementInstanceKey);
   if (element === undefined) return;
   const isListener = record.value.jobKind === 'EXECUTION_LISTENER' && record.intent === 'COMPLETED';

@@ -49,7 +49,7 @@ function activating(state: State, record: Record): void {
   const undone = value.bpmnEventType === 'COMPENSATION' ? state.compensations.ofHandler(record.key) : undefined;
   if (undone !== undefined) state.compensations.put(undone.key, 'HANDLING', undone.value);
   if (value.flowScopeKey < 0 && value.parentElementInstanceKey >= 0) {
-    state.elements.change(value.parentElementInstanceKey, { calledInstanceKey: record.key });
+    if (!state.journals.isCalled(record.key)) state.elements.change(value.parentElementInstanceKey, { calledInstanceKey: record.key });
     state.creations.addCalled(record.key, value.bpmnProcessId, value.parentProcessInstanceKey);
     if (value.callRootKey >= 0) state.sizes.addCalled(record.key, value.callRootKey);
   }
@@ -117,7 +117,8 @@ function ended(state: State, record: Record): void {
   state.suspensions.instanceEnded(record.key);
   state.partition.banned.delete(record.key);
   state.messageStarts.locks.delete(record.key);
-  if (value.parentElementInstanceKey >= 0 && state.elements.get(value.parentElementInstanceKey) !== undefined) {
+  if (state.journals.isCalled(record.key)) state.journals.calls.delete(record.key);
+  else if (value.parentElementInstanceKey >= 0 && state.elements.get(value.parentElementInstanceKey) !== undefined) {
     state.elements.change(value.parentElementInstanceKey, { calledInstanceKey: -1 });
   }
 }
@@ -128,7 +129,7 @@ function ended(state: State, record: Record): void {
  */
 function completed(state: State, record: Record): void {
   const { value, key } = record;
-  const caller = value.flowScopeKey < 0 ? state.elements.get(value.parentElementInstanceKey) : undefined;
+  const caller = value.flowScopeKey < 0 && !state.journals.isCalled(key) ? state.elements.get(value.parentElementInstanceKey) : undefined;
   if (value.flowScopeKey < 0) forgetCompensations(state, record);
   if (caller?.state === 'ACTIVATED') {
     const variables = documentOfVariables([...state.variables.of(key).values()].filter(({ isInherited }) => !isInherited));

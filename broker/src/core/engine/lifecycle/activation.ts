@@ -16,6 +16,7 @@ import { contextOf, ElementContext, type Failure, innerScopeOf, valueInScope } f
 import { raiseIncident } from './incident.ts';
 import { sizeProblem } from './instance-limits.ts';
 import { isJoinReady } from './joins.ts';
+import { awaitingEntry } from './journal-calls.ts';
 import { createListenerJob, nextListener } from './listeners.ts';
 import { applyInputs } from './mappings.ts';
 import { openSubscriptions } from './subscriptions.ts';
@@ -96,9 +97,10 @@ function activateHandler(p: Processing, command: RecordOf<'PROCESS_INSTANCE'>): 
   return undefined;
 }
 
-/** Whether the call activity has ended before the process that it called began. */
+/** Whether the call activity or the job has ended before the process that it called began. */
 function isCallerGone(p: Processing, command: RecordOf<'PROCESS_INSTANCE'>): boolean {
   const { parentElementInstanceKey } = command.value;
+  if (p.state.journals.isCalled(command.key)) return awaitingEntry(p, command.key, parentElementInstanceKey) === undefined;
   return parentElementInstanceKey >= 0 && p.state.elements.get(parentElementInstanceKey)?.state !== 'ACTIVATED';
 }
 

@@ -40,7 +40,8 @@ function* errorScopesOf(origin: ElementContext): Generator<ElementContext> {
 /** The scope of an element instance, or the call activity of a called process. */
 function parentContext(context: ElementContext): ElementContext | undefined {
   const { flowScopeKey, parentElementInstanceKey } = context.instance;
-  return contextOf(context.p, flowScopeKey >= 0 ? flowScopeKey : parentElementInstanceKey);
+  if (flowScopeKey >= 0) return contextOf(context.p, flowScopeKey);
+  return context.p.state.journals.isCalled(context.key) ? undefined : contextOf(context.p, parentElementInstanceKey);
 }
 
 /**

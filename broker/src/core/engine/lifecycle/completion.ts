@@ -42,7 +42,7 @@ function isHeld({ p, key, instance }: ElementContext): boolean {
 
 /** Whether the caller of a process is terminating. The process must not complete then. */
 function isCallerEnding({ p, instance }: ElementContext): boolean {
-  if (instance.flowScopeKey >= 0 || instance.parentElementInstanceKey < 0) return false;
+  if (instance.flowScopeKey >= 0 || instance.parentElementInstanceKey < 0 || p.state.journals.isCalled(instance.key)) return false;
   return contextOf(p, instance.parentElementInstanceKey)?.instance.state === 'TERMINATING';
 }
 

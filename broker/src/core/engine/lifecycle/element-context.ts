@@ -38,6 +38,8 @@ export class ElementContext {
   endsLoop = false;
   /** For a child of a large loop: its output as JSON. It is written to the collection later. */
   loopOutput = '';
+  /** For a process that ends: a job has called it, and no call activity. The state forgets that with the last event. */
+  isCalledByJob = false;
   readonly #cell: Cell<ElementInstanceRow>;
   #value: Value<'PROCESS_INSTANCE'> | undefined;
 

@@ -2,6 +2,8 @@
 
 import type { Value } from '../../protocol/value-types.ts';
 import { JOB_ID_HEADER } from '../../protocol/values/job.ts';
+import type { Entry } from '../state/journals.ts';
+import { journalHeader } from './journal-header.ts';
 
 type Job = Value<'JOB'>;
 type Headers = Job['customHeaders'];
@@ -15,10 +17,11 @@ const OWN_HEADERS: readonly string[] = [JOB_ID_HEADER, ATTEMPT_HEADER, BACKOFF_H
 const HEADER_OVERHEAD_BYTES = 6;
 
 /** The headers that a worker with fenced attempts gets. Only the answer has them, and only those that differ from their default. */
-export function fencedHeaders(job: Job): Headers {
+export function fencedHeaders(job: Job, settled: readonly Entry[]): Headers {
   let headers = job.customHeaders;
   if (job.attempt > 1) headers = { ...headers, [ATTEMPT_HEADER]: String(job.attempt) };
   if (job.backoffFromMs > 0) headers = { ...headers, [BACKOFF_HEADER]: `${job.backoffFromMs}-${job.backoffToMs}` };
+  if (settled.length > 0 || job.parkDelayMs > 0) headers = { ...headers, [JOURNAL_HEADER]: journalHeader(settled, job.parkDelayMs) };
   return headers;
 }
 

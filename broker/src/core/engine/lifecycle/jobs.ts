@@ -14,6 +14,7 @@ import type { JobRow } from '../state/jobs.ts';
 import { bindingText, boundVersion } from './bound-version.ts';
 import { type ElementContext, type Failure, failure } from './element-context.ts';
 import { withoutOwnHeaders } from './job-headers.ts';
+import { withdrawEntries } from './journal.ts';
 
 /**
  * Most retries of a job: a signed number of 32 bits on the wire. Larger values cannot be delivered.
@@ -106,6 +107,7 @@ export function cancelJob(p: Processing, jobKey: number): void {
   const job = p.state.jobs.get(jobKey);
   if (job === undefined) return;
   revokeJob(p, jobKey, job);
+  withdrawEntries(p, jobKey);
   p.emit('JOB', 'CANCELED', jobKey, job.value);
   const incidentKey = p.state.incidents.ofJob(jobKey);
   const incident = incidentKey === undefined ? undefined : p.state.incidents.get(incidentKey);

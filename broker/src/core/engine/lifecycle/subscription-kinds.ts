@@ -87,24 +87,33 @@ function evaluateKey(context: ElementContext, event: ExecutableElement): { reado
 }
 
 function messageOpening(context: ElementContext, event: ExecutableElement, messageName: string, correlationKey: string): Opening {
-  return () => {
-    const { p, instance } = context;
-    const subscriptionKey = p.nextKey();
-    const value = p.emit('PROCESS_MESSAGE_SUBSCRIPTION', 'CREATING', subscriptionKey, {
-      subscriptionKey,
-      processInstanceKey: instance.processInstanceKey,
-      elementInstanceKey: context.key,
-      messageName,
-      correlationKey,
-      interrupting: waitsOnce(event),
-      bpmnProcessId: instance.bpmnProcessId,
-      elementId: event.id,
-      subscriptionPartitionId: partitionOf(p, correlationKey),
-      tenantId: instance.tenantId,
-    }).value;
-    sendSubscription(p, 'CREATE', value);
-    openCopies(p, value);
-  };
+  return () => subscribeToMessage(context, { messageName, correlationKey, interrupting: waitsOnce(event), elementId: event.id });
+}
+
+type Subscription = Value<'PROCESS_MESSAGE_SUBSCRIPTION'>;
+
+/** Opens a subscription of an element instance, here and in the other clusters of a fleet. */
+export function subscribeToMessage(
+  { p, instance }: ElementContext,
+  wish: Pick<Subscription, 'messageName' | 'correlationKey' | 'elementId'> & Partial<Pick<Subscription, 'interrupting' | 'entryKey'>>,
+): void {
+  const { messageName, correlationKey, elementId, interrupting = true, entryKey = -1 } = wish;
+  const subscriptionKey = p.nextKey();
+  const { value } = p.emit('PROCESS_MESSAGE_SUBSCRIPTION', 'CREATING', subscriptionKey, {
+    subscriptionKey,
+    processInstanceKey: instance.processInstanceKey,
+    elementInstanceKey: instance.key,
+    messageName,
+    correlationKey,
+    interrupting,
+    bpmnProcessId: instance.bpmnProcessId,
+    elementId,
+    subscriptionPartitionId: partitionOf(p, correlationKey),
+    tenantId: instance.tenantId,
+    entryKey,
+  });
+  sendSubscription(p, 'CREATE', value);
+  openCopies(p, value);
 }
 
 /**
@@ -212,19 +221,28 @@ export const timerSubscriptions: SubscriptionKind = {
 
 function timerOpening(context: ElementContext, event: ExecutableElement, timer: TimerValue): Opening {
   return () => {
-    const { p, instance } = context;
-    const dueDate = firstDueMs(timer, p.nowMs, p.state.partition.timeZone);
-    if (dueDate === undefined) return;
-    p.emit('TIMER', 'CREATED', p.nextKey(), {
-      elementInstanceKey: context.key,
-      processInstanceKey: instance.processInstanceKey,
-      dueDate,
-      targetElementId: event.id,
-      repetitions: timer.kind === 'cycle' ? timer.repetitions : 1,
-      processDefinitionKey: instance.processDefinitionKey,
-      tenantId: instance.tenantId,
-    });
+    const dueDate = firstDueMs(timer, context.p.nowMs, context.p.state.partition.timeZone);
+    if (dueDate !== undefined)
+      openTimer(context, { dueDate, targetElementId: event.id, repetitions: timer.kind === 'cycle' ? timer.repetitions : 1 });
   };
+}
+
+/** Creates a timer of an element instance. */
+export function openTimer(
+  { p, instance }: ElementContext,
+  wish: Pick<Value<'TIMER'>, 'dueDate' | 'targetElementId'> & Partial<Pick<Value<'TIMER'>, 'repetitions' | 'entryKey'>>,
+): void {
+  const { dueDate, targetElementId, repetitions = 1, entryKey = -1 } = wish;
+  p.emit('TIMER', 'CREATED', p.nextKey(), {
+    elementInstanceKey: instance.key,
+    processInstanceKey: instance.processInstanceKey,
+    dueDate,
+    targetElementId,
+    repetitions,
+    processDefinitionKey: instance.processDefinitionKey,
+    tenantId: instance.tenantId,
+    entryKey,
+  });
 }
 
 /** Evaluates the timer of an event. `scopeKey` is -1 for start events of a process. */

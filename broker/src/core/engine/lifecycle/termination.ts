@@ -13,6 +13,7 @@ import { compensationHandled, deleteCompensation } from './compensation.ts';
 import { contextOf, type ElementContext, instanceValue } from './element-context.ts';
 import { raiseIncident, resolveIncidents } from './incident.ts';
 import { cancelJob } from './jobs.ts';
+import { tellJobOfCancellation } from './journal-calls.ts';
 import { createListenerJob, nextListener } from './listeners.ts';
 import { releaseLock } from './messages.ts';
 import { deleteProcessWhenUnused } from './process-definition.ts';
@@ -145,6 +146,7 @@ export function finishTermination(context: ElementContext): void {
   if (isListening(context)) return;
   resolveIncidents(p, context.key);
   const pending = pendingBoundary(context);
+  if (context.instance.flowScopeKey < 0) tellJobOfCancellation(context);
   p.emitWhole('PROCESS_INSTANCE', 'ELEMENT_TERMINATED', context.key, context.value);
   if (context.instance.flowScopeKey < 0) {
     deleteProcessWhenUnused(p, context.instance.processDefinitionKey);
@@ -179,7 +181,7 @@ function isListening(context: ElementContext): boolean {
 function terminateCaller(context: ElementContext): void {
   const { p, instance } = context;
   const caller = contextOf(p, instance.parentElementInstanceKey);
-  if (caller?.instance.state !== 'TERMINATING') return;
+  if (caller?.instance.state !== 'TERMINATING' || context.isCalledByJob) return;
   if (instance.callDepth % CALLERS_AT_ONCE_MAX !== 0) terminateByKey(p, caller.key);
   else p.followWhole('PROCESS_INSTANCE', 'TERMINATE_ELEMENT', caller.key, caller.value);
 }

@@ -14,6 +14,8 @@ import { type MigrationPlan, refuseMigration } from './plan.ts';
 /** One open subscription of an element instance. */
 interface OpenCatch {
   readonly kind: Trigger['kind'];
+  /** It belongs to the journal of the element's job, and goes on whatever the mapping says. */
+  readonly isOfJournal?: boolean;
   readonly eventId: string;
   /** The name of the message; empty for other kinds. */
   readonly messageName: string;
@@ -32,6 +34,10 @@ export function migrateCatches(plan: MigrationPlan, context: ElementContext, sou
   const closed: OpenCatch[] = [];
   const going: (() => void)[] = [];
   for (const one of openCatches(plan, context)) {
+    if (one.isOfJournal === true) {
+      going.push(() => one.goOn?.(context.element));
+      continue;
+    }
     const event = one.eventId === sourceId ? context.element : plan.targets.get(one.eventId);
     if (event !== undefined && !possible.includes(event))
       return invalid(plan, `catch event '${one.eventId}' is mapped to '${event.id}', which is not attached to '${context.element.id}'`);
@@ -115,11 +121,12 @@ function openMessages({ definition }: MigrationPlan, p: Processing, elementInsta
     return [
       {
         kind: 'message' as const,
+        isOfJournal: value.entryKey >= 0,
         eventId: value.elementId,
         messageName: value.messageName,
         goOn(event: ExecutableElement) {
           const { bpmnProcessId } = definition.value;
-          const isFree = event.type === 'BOUNDARY_EVENT' || event.type === 'START_EVENT';
+          const isFree = value.entryKey < 0 && (event.type === 'BOUNDARY_EVENT' || event.type === 'START_EVENT');
           const interrupting = isFree ? event.interrupting : true;
           const next = { ...value, elementId: event.id, bpmnProcessId, interrupting };
           p.emit('PROCESS_MESSAGE_SUBSCRIPTION', 'MIGRATED', key, next);
@@ -142,6 +149,7 @@ function openTimers({ definition }: MigrationPlan, p: Processing, elementInstanc
     return [
       {
         kind: 'timer' as const,
+        isOfJournal: value.entryKey >= 0,
         eventId: value.targetElementId,
         messageName: '',
         goOn: (event: ExecutableElement) =>

@@ -36,6 +36,8 @@ function elementsOf(state: State, rootKey: number): ElementInstanceRow[] | undef
       if (found.push(row) > MOVE_ELEMENTS_MAX || row.callDepth > MOVE_DEPTH_MAX) return undefined;
       for (const child of state.elements.children(key)) keys.push(child);
       if (row.calledInstanceKey >= 0) called.push(row.calledInstanceKey);
+      for (const [, { calledInstanceKey }] of state.journals.of(row.jobKey).open())
+        if (calledInstanceKey >= 0) called.push(calledInstanceKey);
     }
     keys = called;
   }
@@ -72,6 +74,8 @@ function rowsOf(state: State, elements: readonly ElementInstanceRow[]): Instance
       (row) => ({ ...row, isInherited: row.isInherited === true }),
     ),
     jobs: find(state.jobs, jobOwners, ({ jobKey }) => jobKey).map(({ bucket: _, ...job }) => job),
+    journalEntries: find(state.journals.entries, jobOwners, ({ jobKey }) => state.journals.of(jobKey).keys()),
+    journalCalls: find(state.journals.calls, instances, itself),
     userTasks: find(state.userTasks, elements, (row) => row.userTaskKey).map((row) => ({ ...row, draft: row.draft ? [row.draft] : [] })),
     incidents,
     triggers: find(state.triggers.table, scopes, (key) => state.triggers.ofScope(key)),

@@ -12,6 +12,8 @@ export const MOVED_TABLES: Readonly<Record<TableName, keyof InstanceRows | 'stay
   'taken-flows': 'flows',
   variables: 'variables',
   jobs: 'jobs',
+  'journal-entries': 'journalEntries',
+  'journal-calls': 'journalCalls',
   'user-tasks': 'userTasks',
   incidents: 'incidents',
   'event-triggers': 'triggers',

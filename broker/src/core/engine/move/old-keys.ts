@@ -50,6 +50,7 @@ function subjectOf(command: AnyRecord): number {
     case 'AD_HOC_SUB_PROCESS_INSTRUCTION':
     case 'JOB':
     case 'JOB_PROGRESS':
+    case 'JOURNAL':
     case 'INCIDENT':
     case 'USER_TASK':
       return command.key;

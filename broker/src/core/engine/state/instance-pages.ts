@@ -5,6 +5,7 @@
 import type { ElementInstanceRow, ElementInstances } from './element-instances.ts';
 import { laneOf } from './job-lanes.ts';
 import { isDelayed, type JobRow, type Jobs, queueName, type UserTasks } from './jobs.ts';
+import type { Journals } from './journals.ts';
 import type { WaitingJob } from './paged-jobs.ts';
 import { PagedMap } from './paged-map.ts';
 import type { Residency } from './residency.ts';
@@ -14,6 +15,8 @@ import type { Variables } from './variables.ts';
 
 /** Rows of the largest page. Larger instances stay in memory, and a change writes only the changed rows. */
 const ROWS_MAX = 100;
+/** Entries of journals in the largest page, beside its other rows. A parked job rarely changes. */
+const ENTRY_ROWS_MAX = 10_000;
 
 /** One row in a page, with the number of its table. */
 export interface PageRow {
@@ -48,7 +51,7 @@ export interface PageChange {
   readonly inTables: readonly PageRow[];
 }
 
-/** A job or a user task. */
+/** A job, an entry of its journal, or a user task. */
 interface WorkRow {
   readonly value: { readonly processInstanceKey: number };
 }
@@ -58,6 +61,7 @@ interface PagedTables {
   readonly elements: ElementInstances;
   readonly variables: Variables;
   readonly jobs: Jobs;
+  readonly journals: Journals;
   readonly userTasks: UserTasks;
 }
 
@@ -80,10 +84,13 @@ export class InstancePages {
   #isMoving = false;
 
   constructor(residency: Residency, of: PagedTables) {
-    const { elements, variables, jobs, userTasks } = of;
+    const { elements, variables, jobs, journals, userTasks } = of;
     this.#residency = residency;
     this.#of = of;
-    const tables = [elements.table, elements.flows, variables.table, jobs.table, userTasks.table] as unknown as Table<number, object>[];
+    const tables = [elements.table, elements.flows, variables.table, jobs.table, journals.entries, userTasks.table] as unknown as Table<
+      number,
+      object
+    >[];
     this.#tables = new Map(tables.map((table) => [table.id, table]));
     elements.table.watch((key, before, after) => {
       const instance = (after ?? before)?.processInstanceKey ?? -1;
@@ -100,6 +107,7 @@ export class InstancePages {
     };
     jobs.table.watch(changed);
     userTasks.table.watch(changed);
+    journals.entries.watch((_key, before, after) => this.#touch((after ?? before)?.value.processInstanceKey ?? -1));
   }
 
   /** Number of instances that have changed, are alive and have no page in the store. */
@@ -224,15 +232,19 @@ export class InstancePages {
 
   /** What was in the page and is no longer, but still exists, gets rows of its own. */
   #storeRest({ keys }: PageIndex, paged: ReadonlySet<number>): void {
-    const { elements, jobs, userTasks } = this.#of;
-    for (const key of keys)
-      if (!paged.has(key)) for (const { table } of [elements, jobs, userTasks]) if (table.has(key)) table.leavePage(key);
+    const { elements, jobs, journals, userTasks } = this.#of;
+    for (const key of keys) {
+      if (paged.has(key)) continue;
+      for (const { table } of [elements, jobs, userTasks]) if (table.has(key)) table.leavePage(key);
+      for (const entryKey of journals.of(key).keys()) journals.entries.leavePage(entryKey);
+    }
   }
 
   /** All rows of an instance, a scope before what lies in it. Undefined: it has ended, or has more than `max`. */
   #rowsOf(instance: number, max: number): PageRow[] | undefined {
-    const { elements, variables, jobs, userTasks } = this.#of;
+    const { elements, variables, jobs, journals, userTasks } = this.#of;
     const rows: PageRow[] = [];
+    const entries: number[] = [];
     const add = (table: Table<number, never>, key: number, row: object | undefined): void => {
       if (row !== undefined) rows.push({ table: table.id, key, row });
     };
@@ -245,10 +257,14 @@ export class InstancePages {
       add(elements.flows as never, key, elements.flows.get(key));
       for (const variable of variables.of(key).values()) add(variables.table as never, variable.key, variable);
       add(jobs.table as never, element.jobKey, jobs.table.get(element.jobKey));
+      const journal = journals.of(element.jobKey);
+      if (journal.size > 0) entries.push(...journal.keys());
+      if (entries.length > ENTRY_ROWS_MAX && Number.isFinite(max)) return undefined;
       add(userTasks.table as never, element.userTaskKey, userTasks.table.get(element.userTaskKey));
       for (const child of elements.children(key)) scopes.push(child);
       if (rows.length + scopes.length - next > max) return undefined;
     }
+    for (const key of entries) add(journals.entries as never, key, journals.entries.get(key));
     return rows;
   }
 

@@ -1,5 +1,6 @@
 /** How large each process instance is, with the instances that it has called. */
 import type { ElementInstances, TakenFlowsRow } from './element-instances.ts';
+import { entryBytes, type Journals } from './journals.ts';
 import { PagedMap } from './paged-map.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
@@ -9,7 +10,7 @@ import type { Variables } from './variables.ts';
 export interface InstanceSize {
   /** Active element instances, and tokens on sequence flows. */
   readonly elements: number;
-  /** UTF-16 units of the names and JSON values of its variables. */
+  /** UTF-16 units of the names and JSON values of its variables, and the bytes of its journals. */
   readonly bytes: number;
 }
 
@@ -52,7 +53,7 @@ export class InstanceSizes {
   readonly #own = new Sums();
   readonly #calledByRoot = new Sums();
 
-  constructor(undoLog: UndoLog, elements: ElementInstances, variables: Variables) {
+  constructor(undoLog: UndoLog, elements: ElementInstances, variables: Variables, journals: Journals) {
     this.called = new Table('called-instances', undoLog);
     this.called.watch((_key, before, after) => {
       if (before !== undefined) this.#calledByRoot.add(before.rootKey, -before.elements, -before.bytes);
@@ -74,6 +75,10 @@ export class InstanceSizes {
     };
     elements.flows.watch((scopeKey, before, after) => addToScope(scopeKey, tokensOf(after) - tokensOf(before), 0));
     variables.watchBytes((scopeKey, bytes) => addToScope(scopeKey, 0, bytes));
+    journals.entries.watch((_key, before, after) => {
+      if (before !== undefined) this.#own.add(before.value.processInstanceKey, 0, -entryBytes(before.value));
+      if (after !== undefined) this.#own.add(after.value.processInstanceKey, 0, entryBytes(after.value));
+    });
   }
 
   /** The size of an instance in memory, and of all called instances below the same root. */

@@ -11,8 +11,11 @@ import { Table } from './table.ts';
 import { type TenantName, tenantNames } from './tenant-names.ts';
 import type { UndoLog } from './undo-log.ts';
 
-/** Where a job stands; completed and cancelled ones are gone. SUSPENDED and REPORTED: it, or its outcome, waits for a resume. */
-export type JobState = 'ACTIVATABLE' | 'ACTIVATED' | 'FAILED' | 'ERROR_THROWN' | 'SUSPENDED' | 'REPORTED';
+/**
+ * Where a job stands; completed and cancelled ones are gone. SUSPENDED and REPORTED: it, or its outcome, waits for a resume.
+ * PARKED: it waits for an open entry of its journal.
+ */
+export type JobState = 'ACTIVATABLE' | 'ACTIVATED' | 'FAILED' | 'ERROR_THROWN' | 'SUSPENDED' | 'REPORTED' | 'PARKED';
 
 /** One open job. */
 export interface JobRow {

@@ -14,6 +14,7 @@ import { InstanceSizes } from './instance-sizes.ts';
 import { JobLanes } from './job-lanes.ts';
 import { JobLimits } from './job-limits.ts';
 import { Incidents, Jobs, UserTasks } from './jobs.ts';
+import { Journals } from './journals.ts';
 import { FleetDeliveries, LinkedClusters } from './linked-clusters.ts';
 import {
   MessageStartSubscriptions,
@@ -64,7 +65,8 @@ export class State {
   readonly residency = new Residency();
   readonly elements = new ElementInstances(this.undoLog, this.residency);
   readonly variables = new Variables(this.undoLog, (scopeKey) => this.elements.require(scopeKey));
-  readonly sizes = new InstanceSizes(this.undoLog, this.elements, this.variables);
+  readonly journals = new Journals(this.undoLog);
+  readonly sizes = new InstanceSizes(this.undoLog, this.elements, this.variables, this.journals);
   readonly jobLimits = new JobLimits(this.undoLog);
   readonly permitPools = new PermitPools(this.undoLog, this.jobLimits);
   readonly permitLinks = new PermitLinks(this.undoLog);

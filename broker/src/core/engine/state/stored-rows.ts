@@ -74,6 +74,8 @@ const COMPLETIONS: Readonly<Record<TableName, Complete | undefined>> = {
   variables: undefined,
   jobs: keeping('JOB'),
   'delayed-jobs': undefined,
+  'journal-entries': keeping('JOURNAL_ENTRY'),
+  'journal-calls': undefined,
   incidents: keeping('INCIDENT'),
   'event-triggers': undefined,
   processes: keeping('PROCESS'),

@@ -65,6 +65,8 @@ export const TABLES = {
   'settled-moves': 113,
   'released-moves': 114,
   'delayed-jobs': 120,
+  'journal-entries': 127,
+  'journal-calls': 128,
   fleet: 80,
   'start-schedule': 81,
   'linked-clusters': 85,

@@ -52,6 +52,8 @@ function holdTimer(p: Processing, command: RecordOf<'TIMER'>): Verdict {
   const timer = p.state.timers.get(command.key);
   // Only a release queues such a command.
   if (timer === undefined || command !== p.command) return undefined;
+  // Its entry settles, and the job is set aside when a worker asks for it.
+  if (timer.value.entryKey >= 0) return undefined;
   if (timer.isHeld === true) return rejection('INVALID_STATE', `Expected to trigger timer ${command.key}, but it is held already`);
   const heldBy = holderOf(p.state, timer.value.processInstanceKey);
   const context = heldBy === undefined ? undefined : contextOf(p, timer.value.elementInstanceKey);

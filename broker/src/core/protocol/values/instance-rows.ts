@@ -19,6 +19,7 @@ import {
 } from '../field.ts';
 import { incident } from './incident.ts';
 import { job, userTask } from './job.ts';
+import { journalEntry } from './journal.ts';
 import { processMessageSubscription } from './message.ts';
 import { ELEMENT_TYPES, EVENT_TYPES, processInstanceCreation } from './process-instance.ts';
 import { heldCommand, instanceSuspension } from './suspension.ts';
@@ -55,7 +56,9 @@ const element = shape({
   userTaskKey: key(),
 });
 
-const jobState = word(['ACTIVATABLE', 'ACTIVATED', 'FAILED', 'ERROR_THROWN', 'SUSPENDED', 'REPORTED'], 'ACTIVATABLE');
+const jobState = word(['ACTIVATABLE', 'ACTIVATED', 'FAILED', 'ERROR_THROWN', 'SUSPENDED', 'REPORTED', 'PARKED'], 'ACTIVATABLE', {
+  PARKED: 3,
+});
 const taskState = word(['CREATING', 'CREATED', 'ASSIGNING', 'UPDATING', 'COMPLETING', 'CANCELING'], 'CREATED');
 
 /** Each list is ordered by key, so the root is the first element. */
@@ -80,6 +83,8 @@ export const instanceRows = shape({
   creations: list(shape({ key: key(), value: processInstanceCreation.codec, isCalled: flag() })),
   locks: list(shape({ key: key(), tenantId: text('<default>'), bpmnProcessId: text(), correlationKey: text() })),
   formerKeys: list(shape({ key: key(), pairs: list(keyPair), leased: list(key()) })),
+  journalEntries: since(3, list(shape({ key: key(), value: journalEntry.codec }))),
+  journalCalls: since(3, list(shape({ key: key(), entryKey: key() }))),
 });
 
 export type InstanceRows = FieldValue<typeof instanceRows>;

@@ -85,6 +85,8 @@ export const jobFields = {
   /** The stored backoff: the first and the longest wait after a failure. 0: the job has none. */
   backoffFromMs: since(3, int(0)),
   backoffToMs: since(3, int(0)),
+  /** How long its handler must have been idle before the worker parks it. */
+  parkDelayMs: since(3, int(0)),
 };
 
 /** JOB: a unit of work for a worker, from its creation to its outcome. */
@@ -120,8 +122,20 @@ export const job = valueType({
     HANDED_OVER: 26,
     POSTPONED: 27,
     DELAYED: 28,
+    PARKED: 36,
+    UNPARKED: 37,
   },
-  intentLevels: { PRIORITY_UPDATED: 2, SAVE_CHECKPOINT: 3, CHECKPOINT_SAVED: 3, HAND_OVER: 3, HANDED_OVER: 3, POSTPONED: 3, DELAYED: 3 },
+  intentLevels: {
+    PRIORITY_UPDATED: 2,
+    SAVE_CHECKPOINT: 3,
+    CHECKPOINT_SAVED: 3,
+    HAND_OVER: 3,
+    HANDED_OVER: 3,
+    POSTPONED: 3,
+    DELAYED: 3,
+    PARKED: 3,
+    UNPARKED: 3,
+  },
   fields: jobFields,
 });
 

@@ -137,6 +137,8 @@ export const processMessageSubscription = valueType({
     isConsumed: since(2, flag()),
     timeToLive: since(2, int()),
     ...formerAddress,
+    /** The wait that takes the message, in the journal of the element's job. */
+    entryKey: since(3, key()),
   },
 });
 

@@ -42,6 +42,8 @@ export const timer = valueType({
     repetitions: int(1),
     processDefinitionKey: definitionKey(),
     tenantId: text('<default>'),
+    /** The sleep or wait that it ends, in the journal of the element's job. */
+    entryKey: since(3, key()),
   },
 });
 

@@ -3,6 +3,7 @@
 import { AttemptsService } from '@millrace/proto/v1/attempts';
 import { CommandStreamService } from '@millrace/proto/v1/command_stream';
 import { JobsService } from '@millrace/proto/v1/jobs';
+import { JournalService } from '@millrace/proto/v1/journal';
 import { LimitsService } from '@millrace/proto/v1/limits';
 import { PartitionsService } from '@millrace/proto/v1/partitions';
 import { ProgressService } from '@millrace/proto/v1/progress';
@@ -15,6 +16,7 @@ import { removeJobLimit, setJobLimit } from '../../gateway/service/commands/job-
 import { reportProgress } from '../../gateway/service/commands/report-progress.ts';
 import { resolveIncident } from '../../gateway/service/commands/resolve-incident.ts';
 import * as suspensions from '../../gateway/service/commands/suspension-commands.ts';
+import { journalCommand, writeJournal } from '../../gateway/service/commands/write-journal.ts';
 import { enqueueItem, enqueueJob, enqueueJobs, enqueueOne } from '../../gateway/service/enqueue/enqueue-jobs.ts';
 import { watchInstance } from '../../gateway/service/enqueue/instance-watches.ts';
 import { deployJobType } from '../../gateway/service/enqueue/job-definitions.ts';
@@ -52,6 +54,7 @@ const services = [
     enqueueJobs: { item: enqueueItem, serve: unary(enqueueJobs) },
   }),
   service(ProgressService, { reportProgress }),
+  service(JournalService, { writeJournal: { item: journalCommand, serve: unary(writeJournal) } }),
   service(LimitsService, { setJobLimit, removeJobLimit, listJobLimits }),
   service(SuspensionsService, { ...suspensions, listSuspensions: unary(listSuspensions) }),
   service(WorkersService, {

@@ -13,6 +13,7 @@ import {
 } from '@millrace/proto/v1/command_stream';
 import { CommandsService } from '@millrace/proto/v1/commands';
 import { JobsService } from '@millrace/proto/v1/jobs';
+import { JournalService } from '@millrace/proto/v1/journal';
 import { status } from '../../../core/protocol/status.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Credentials, DuplexCall, Failure, HandlersOf, ServiceHost, Trailer, UnaryHandler } from '../wire/calls.ts';
@@ -32,6 +33,7 @@ const NUMBERS: ReadonlyMap<string, StreamedMethod> = new Map<string, StreamedMet
   [CommandsService.publishMessage.path, StreamedMethod.STREAMED_METHOD_V1_PUBLISH_MESSAGE],
   [JobsService.enqueueJob.path, StreamedMethod.STREAMED_METHOD_V1_ENQUEUE_JOB],
   [JobsService.enqueueJobs.path, StreamedMethod.STREAMED_METHOD_V1_ENQUEUE_JOBS],
+  [JournalService.writeJournal.path, StreamedMethod.STREAMED_METHOD_WRITE_JOURNAL],
 ]);
 
 const service = {

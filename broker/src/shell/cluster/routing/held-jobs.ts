@@ -54,8 +54,13 @@ export class HeldJobs {
    * Must be called with each answer to a command about a job. `deadlineMs`: what {@link deadlineOf} said when the command
    * was sent. A worker may have got the job again since. A lease that is renewed here is held here, whoever gave the job.
    */
-  answered({ intent, key, value }: CommandOf<'JOB'>, answer: Answer, deadlineMs: number | undefined): void {
-    if (answer.kind !== 'record' || this.#deadlines.get(key) !== deadlineMs) return;
+  answered(command: CommandOf<'JOB'> | CommandOf<'JOURNAL'>, answer: Answer, deadlineMs: number | undefined): void {
+    if (answer.kind !== 'record' || this.#deadlines.get(command.key) !== deadlineMs) return;
+    if (command.valueType === 'JOURNAL') {
+      if (answer.record.valueType === 'JOURNAL' && answer.record.value.isParked) this.#deadlines.delete(command.key);
+      return;
+    }
+    const { intent, key, value } = command;
     const { recordType, rejectionType, timestampMs } = answer.record;
     const isRejected = recordType === 'COMMAND_REJECTION';
     // The answer to a command that changes several attributes may not have the new deadline.

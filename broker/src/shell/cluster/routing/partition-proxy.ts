@@ -58,7 +58,7 @@ export class PartitionProxy implements Partition {
     const plain = refusal && withoutDispensable(command);
     if (plain !== undefined) return this.submit(plain, options);
     if (refusal !== undefined) return { kind: 'record', record: refusal, position: 0 };
-    if (command.valueType !== 'JOB') return this.#sender.submit(command, options);
+    if (command.valueType !== 'JOB' && command.valueType !== 'JOURNAL') return this.#sender.submit(command, options);
     const deadlineMs = this.held.deadlineOf(command.key);
     const answer = await this.#sender.submit(command, options);
     this.held.answered(command, answer, deadlineMs);

@@ -3,6 +3,7 @@
 import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { Partition } from '../../partition/replica/partition.ts';
+import type { Caller } from './authorization/caller.ts';
 import type { CommandCodec } from './command-codec.ts';
 import type { GatewayContext } from './gateway-context.ts';
 import type { CarriedRouting, FleetRouting, Operation } from './operations.ts';
@@ -47,6 +48,8 @@ export interface CommandSteps<Request, Response> {
   resultTimeoutOf?(request: Request): bigint | undefined;
   /** Checks the request and makes the command. Nothing was written when it returns a refusal. */
   prepare(request: Request, context: GatewayContext): AnyCommand | Refusal;
+  /** For a command that does more than its operation says: refuses it, or returns it limited to what the caller may do. */
+  authorize?(command: AnyCommand, caller: Caller): AnyCommand | Refusal;
   /**
    * Makes the response from the record that answers the command. `position` is where the command
    * was written: a later read that must see its effect has to wait for it.

@@ -153,6 +153,8 @@ const rows = {
   extendLease: { permission: ['work'], routing: 'key', fleet: 'key', askedBy: 'client', endsWork: true },
   saveCheckpoint: { permission: ['work'], routing: 'key', fleet: 'key', askedBy: 'client' },
   reportProgress: { permission: ['work'], routing: 'key', fleet: 'key', askedBy: 'client' },
+  // A step that is refused has run in vain, and a job that cannot park keeps its worker's slot.
+  writeJournal: { permission: ['work'], routing: 'key', fleet: 'key', askedBy: 'client', endsWork: true },
   handOverJob: { permission: ['work'], routing: 'key', fleet: 'key', askedBy: 'client', endsWork: true },
   updateJob: { permission: ['operate', 'work'], routing: 'key', fleet: 'key', askedBy: 'client' },
   updateJobTimeout: { permission: ['operate', 'work'], routing: 'key', fleet: 'key', askedBy: 'client' },

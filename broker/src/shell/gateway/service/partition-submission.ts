@@ -100,7 +100,9 @@ export class PartitionSubmission<Request, Response> extends Submission<Request, 
   #authorize(prepared: AnyCommand, partition: Partition, caller: Caller): void {
     const { refusal, tenantIds, limits, actor } = caller.grant(this.rpc.permissionOf?.(this.request) ?? this.rpc.operation);
     if (refusal !== undefined) return this.end(refusal, undefined);
-    const command = withActor(prepared, actor);
+    const allowed = this.rpc.authorize?.(prepared, caller) ?? prepared;
+    if (isProblem(allowed)) return this.end(allowed, undefined);
+    const command = withActor(allowed, actor);
     if (limits === undefined) return this.#try(command, partition);
     if (tenantIds === undefined)
       return void refusalOfTarget({ partition, command }, limits, this.context.readModel?.()).then((denied) => {

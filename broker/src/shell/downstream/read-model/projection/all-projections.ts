@@ -64,7 +64,12 @@ const snapshotProjections: { readonly [T in ValueTypeName]?: Projection<T> } = {
   PROCESS_INSTANCE: { ELEMENT_ACTIVATED: began },
   USER_TASK: { CREATED: userTaskBegan },
   PROCESS_MESSAGE_SUBSCRIPTION: { CREATED: subscriptionBegan },
-  JOB: { CREATED: jobFound, FAILED: both(jobFound, jobs.FAILED), ERROR_THROWN: both(jobFound, jobs.ERROR_THROWN) },
+  JOB: {
+    CREATED: jobFound,
+    PARKED: both(jobFound, jobs.PARKED),
+    FAILED: both(jobFound, jobs.FAILED),
+    ERROR_THROWN: both(jobFound, jobs.ERROR_THROWN),
+  },
 };
 
 function both<T extends ValueTypeName>(first: Project<T> | undefined, second: Project<T> | undefined): Project<T> {

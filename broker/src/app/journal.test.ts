@@ -1,0 +1,140 @@
+/** The journal on each way to a partition, with its bytes as a worker reads them. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createClient } from '@millrace/client';
+import type { ActivatedJob } from '@millrace/proto/gateway';
+import { type DeepPartial, JournalService, JournalState, type NewEntry, WriteJournalRequest } from '@millrace/proto/v1/journal';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { Fleet } from '../../../test/cluster/fleet.ts';
+import { inProcess } from '../../../test/cluster/in-process.ts';
+import { between, file, serviceTask } from '../core/model/testing/bpmn-xml.ts';
+import { hashPassword } from '../shell/api/access/password.ts';
+import { firstOf, ProtocolWorker } from './attempts.suite.ts';
+
+const timeout = 60_000;
+const fleet = new Fleet(inProcess());
+const addresses = new Map<string, string>();
+
+beforeAll(async () => {
+  addresses.set('a broker', (await fleet.addCluster({})).gatewayAddress);
+  addresses.set('a proxy', (await fleet.addProxy()).gatewayAddress);
+}, timeout);
+
+afterAll(() => fleet.stop(), timeout);
+
+/** A process with one task, both named `id`. */
+function model(id: string): { name: string; content: string } {
+  return {
+    name: `${id}.bpmn`,
+    content: file(between('task', serviceTask('task').replace('type="task"', `type="${id}"`))).replace('id="process"', `id="${id}"`),
+  };
+}
+
+async function begin(way: string, type: string) {
+  const address = addresses.get(way) ?? '';
+  const [client, worker] = [createClient({ address, env: {} }), new ProtocolWorker(address)];
+  onTestFinished(() => (worker.close(), client.close()));
+  await client.deploy(model(type));
+  await client.createInstance({ processId: type });
+  return { client, worker, job: await worker.take('poll', type, 5) };
+}
+
+function write(worker: ProtocolWorker, job: ActivatedJob, entries: DeepPartial<NewEntry>[], more: Partial<WriteJournalRequest> = {}) {
+  const named = entries.map((entry) => ({ name: 'n', occurrence: 1, ...entry }));
+  const request = WriteJournalRequest.fromPartial({ jobKey: job.key, leaseToken: job.jobLeaseToken ?? '', entries: named, ...more });
+  return worker.call(JournalService.writeJournal, request);
+}
+
+function journalOf({ customHeaders }: ActivatedJob): JournalState {
+  return JournalState.decode(Buffer.from((JSON.parse(customHeaders) as Record<string, string>)['millrace:journal'] ?? '', 'base64'));
+}
+
+test.each(['a broker', 'a proxy'])('through %s, a parked job comes back with its journal', { timeout }, async (way) => {
+  const type = way.replace(' ', '-');
+  const { client, worker, job } = await begin(way, type);
+  const failure = { type: 'Error', message: 'größer <b>', code: 'E' };
+  const steps = [{ step: { value: '{"é":"😀"}' } }, { occurrence: 300, step: { failure } }, { name: 'bare', step: { failure: {} } }];
+  expect(await write(worker, job, steps)).toBe('OK');
+  const open = [{ sleep: { durationMs: 3_600_000n } }, { name: 'paid', wait: { correlationKey: type } }];
+  expect(await write(worker, job, open, { known: 3, park: true })).toBe('OK');
+  expect(await write(worker, job, [], { known: 3, resumeWithParkDelayMs: 4_000_000 })).toBe('OK');
+  const resumed = await worker.take('poll', type, 5);
+  expect(await write(worker, resumed, open, { known: 3, park: true })).toBe('OK');
+  await client.publishMessage({ name: 'paid', correlationKey: type, variables: { n: 1 }, timeToLive: '1m' });
+  const next = await worker.take('job stream', type, 5);
+  expect(journalOf(next)).toEqual({
+    settled: [
+      { kind: 1, name: 'n', occurrence: 1, value: '{"é":"😀"}' },
+      { kind: 1, name: 'n', occurrence: 300, value: '', failure },
+      { kind: 1, name: 'bare', occurrence: 1, value: '', failure: { type: '', message: '', code: '' } },
+      { kind: 3, name: 'paid', occurrence: 1, value: '{"n":1}' },
+    ],
+    parkDelayMs: 3_600_000,
+  });
+  expect(await write(worker, job, [])).toBe('NOT_FOUND');
+});
+
+test.each(['a broker', 'a proxy'])(
+  'through %s, a job is called without a deployment, and its result is what it returned',
+  { timeout },
+  async (way) => {
+    const type = `calls-${way.slice(2)}`;
+    const { worker, job } = await begin(way, type);
+    const calls = ['one', 'two'].map((name) => ({ name, call: { jobType: `${type} ${name}`, variables: '{"n":1}', attempts: 7 } }));
+    expect(await write(worker, job, calls, { park: true })).toBe('OK');
+    const called = await worker.take('poll', `${type} two`, 5);
+    expect(called).toMatchObject({ variables: '{"n":1}', retries: 7 });
+    await worker.report(called, { complete: { variables: '{"done":true}' } });
+    expect(journalOf(await worker.take('poll', type, 5)).settled).toEqual([
+      { kind: 4, name: 'two', occurrence: 1, value: '{"done":true}' },
+    ]);
+  },
+);
+
+test('a malformed entry is refused', { timeout }, async () => {
+  const { worker, job } = await begin('a broker', 'malformed');
+  const entries: DeepPartial<NewEntry>[] = [
+    {},
+    { name: '', step: {} },
+    { name: 'x'.repeat(257), step: {} },
+    { occurrence: 0, step: {} },
+    { step: { value: '{' } },
+    { sleep: {} },
+    { call: {} },
+    { call: { jobType: 'a', attempts: -1 } },
+    { call: { processId: 'missing' } },
+    { call: { processId: 'malformed', variables: '[]' } },
+  ];
+  expect(await Promise.all(entries.map((entry) => write(worker, job, [entry])))).toEqual(entries.map(() => 'INVALID_ARGUMENT'));
+  expect(await write(worker, job, [{ name: '😀'.repeat(256), sleep: { untilMs: 2n ** 62n } }])).toBe('OK');
+});
+
+test('a worker calls only the processes that it may start in the tenant of its job', { timeout }, async () => {
+  const [own, folder, hash] = [new Fleet(inProcess()), mkdtempSync(join(tmpdir(), 'millrace-journal-')), await hashPassword('secret')];
+  onTestFinished(() => own.stop().then(() => rmSync(folder, { recursive: true })));
+  const rules = [
+    { who: ['admin'], may: ['deploy', 'operate', 'work'] },
+    { who: ['stranger'], may: ['work'], tenants: ['b'] },
+    { who: ['owner'], may: ['work'] },
+    { who: ['owner'], may: ['operate'], processes: ['allowed'], tenants: ['a'] },
+    { who: ['owner'], may: ['operate'], processes: ['elsewhere'], tenants: ['b'] },
+  ];
+  const names = ['admin', 'stranger', 'owner'];
+  writeFileSync(join(folder, 'access'), JSON.stringify({ users: Object.fromEntries(names.map((name) => [name, hash])), rules }));
+  const { gatewayAddress: address } = await own.addCluster({ multiTenancy: 'on', access: join(folder, 'access') });
+  const client = createClient({ address, auth: { kind: 'basic', username: 'admin', password: 'secret' }, env: {} });
+  const [admin, stranger, owner] = names.map((name) => new ProtocolWorker(address, `${name}:secret`)) as [
+    ProtocolWorker,
+    ProtocolWorker,
+    ProtocolWorker,
+  ];
+  onTestFinished(() => (admin.close(), stranger.close(), owner.close(), client.close()));
+  const called = ['allowed', 'elsewhere', 'other'];
+  await client.deploy(['caller', ...called].map(model), { tenantId: 'a' });
+  await client.createInstance({ processId: 'caller', tenantId: 'a' });
+  const job = await firstOf({ jobs: await admin.poll({ type: 'caller', tenantIds: ['a'] }, '5') });
+  expect(await write(stranger, job, [{ step: {} }])).toBe('NOT_FOUND');
+  const statuses = await Promise.all(called.map((processId) => write(owner, job, [{ name: processId, call: { processId } }])));
+  expect(statuses).toEqual(['OK', 'PERMISSION_DENIED', 'PERMISSION_DENIED']);
+});

@@ -1,0 +1,28 @@
+/** Appliers of the entries of journals. */
+import type { RecordOf } from '../../protocol/record.ts';
+import type { State } from '../state/state.ts';
+import type { Appliers } from './applier.ts';
+
+export const journalEntryEvents: Appliers<'JOURNAL_ENTRY'> = {
+  OPENED(state, record) {
+    putEntry(state, record);
+    if (record.value.calledInstanceKey >= 0) state.journals.calls.put(record.value.calledInstanceKey, { entryKey: record.key });
+  },
+  SETTLED(state, record) {
+    putEntry(state, record);
+    const { kind, jobKey } = record.value;
+    const job = kind === 'STEP' ? state.jobs.get(jobKey) : undefined;
+    // A job that gets on is not the one that kills its workers.
+    if (job?.state === 'ACTIVATED' && job.value.lostLeases > 0) state.jobs.put(jobKey, job.state, { ...job.value, lostLeases: 0 });
+  },
+  WITHDRAWN(state, { key, value }) {
+    state.elements.require(value.processInstanceKey);
+    state.journals.entries.delete(key);
+  },
+};
+
+function putEntry(state: State, { key, value }: RecordOf<'JOURNAL_ENTRY'>): void {
+  state.elements.require(value.processInstanceKey);
+  state.journals.entries.put(key, { value });
+  state.sizes.note(value.processInstanceKey);
+}

@@ -1,0 +1,53 @@
+/** A journal as a worker gets it with its job: `JournalState` of journal.proto, in base64. */
+import { encodeBase64 } from '../../protocol/base64.ts';
+import { ByteWriter } from '../../protocol/bytes.ts';
+import { ENTRY_KINDS } from '../../protocol/values/journal.ts';
+import type { Entry } from '../state/journals.ts';
+
+/** Field numbers and wire types. */
+const STATE = { settled: 0x0a, parkDelayMs: 0x10 } as const;
+const ENTRY = { kind: 0x08, name: 0x12, occurrence: 0x18, value: 0x22, failure: 0x2a } as const;
+const FAILURE = { type: 0x0a, message: 0x12, code: 0x1a } as const;
+
+const [stateOut, entryOut, failureOut] = [new ByteWriter(), new ByteWriter(), new ByteWriter()];
+
+export function journalHeader(settled: readonly Entry[], parkDelayMs: number): string {
+  stateOut.reset();
+  for (const entry of settled) {
+    writeEntry(entry);
+    writeMessage(stateOut, STATE.settled, entryOut);
+  }
+  writeNumber(stateOut, STATE.parkDelayMs, parkDelayMs);
+  return encodeBase64(stateOut.view(0, stateOut.length));
+}
+
+function writeEntry(entry: Entry): void {
+  entryOut.reset();
+  writeNumber(entryOut, ENTRY.kind, ENTRY_KINDS.indexOf(entry.kind) + 1);
+  writeText(entryOut, ENTRY.name, entry.name);
+  writeNumber(entryOut, ENTRY.occurrence, entry.occurrence);
+  writeText(entryOut, ENTRY.value, entry.value);
+  if (!entry.isFailed) return;
+  failureOut.reset();
+  writeText(failureOut, FAILURE.type, entry.failureType);
+  writeText(failureOut, FAILURE.message, entry.failureMessage);
+  writeText(failureOut, FAILURE.code, entry.failureCode);
+  writeMessage(entryOut, ENTRY.failure, failureOut);
+}
+
+function writeNumber(out: ByteWriter, tag: number, value: number): void {
+  if (value === 0) return;
+  out.byte(tag);
+  out.varint(value);
+}
+
+function writeText(out: ByteWriter, tag: number, text: string): void {
+  if (text === '') return;
+  out.byte(tag);
+  out.text(text);
+}
+
+function writeMessage(out: ByteWriter, tag: number, message: ByteWriter): void {
+  out.byte(tag);
+  out.bytes(message.view(0, message.length));
+}

@@ -1,0 +1,91 @@
+/**
+ * The open entries of a journal: how they settle, and how they end with their job. A sleep or wait has an ordinary timer or
+ * subscription on the element of the job, which names the entry in `entryKey`.
+ */
+import type { Processing } from '../processing.ts';
+import { type Entry, entryBytes } from '../state/journals.ts';
+import { instanceValue } from './element-context.ts';
+import { announceJob } from './jobs.ts';
+import { sendSubscription } from './subscription-kinds.ts';
+
+/** A job brings its journal in base64, and its variables must fit into the message, too. */
+const JOURNAL_BYTES_MAX = 2 * 1024 * 1024;
+
+/** How an entry has ended. */
+export type Settlement = Partial<Pick<Entry, 'value' | 'isFailed' | 'failureType' | 'failureMessage' | 'failureCode'>>;
+
+export function journalBytesMax(p: Processing): number {
+  return Math.min(JOURNAL_BYTES_MAX, Math.floor(p.config.messageBytesMax / 2));
+}
+
+/** Returns the failure that takes the place of a settlement for which the journal has no room; undefined if it has. */
+export function overflowOf(p: Processing, entry: Entry, settlement: Settlement): Settlement | undefined {
+  const more = entryBytes({ ...entry, ...settlement }) - entryBytes(entry);
+  const max = journalBytesMax(p);
+  if (more === 0 || p.state.journals.of(entry.jobKey).bytes + more <= max) return undefined;
+  const what = entry.kind === 'WAIT' ? 'message' : 'result';
+  const failureMessage = `Expected a journal of at most ${max} bytes, but it has no room for a ${what} of ${more} bytes. Keep large data outside of it.`;
+  return { isFailed: true, failureType: 'JournalFull', failureMessage };
+}
+
+/** Settles an open entry, and offers its job again if that is parked. */
+export function settleEntry(p: Processing, key: number, entry: Entry, settlement: Settlement = {}): void {
+  const { jobKey } = entry;
+  if (entry.kind === 'WAIT') closeWaiting(p, entry.elementInstanceKey, (entryKey) => entryKey === key);
+  p.emitWhole('JOURNAL_ENTRY', 'SETTLED', key, {
+    ...entry,
+    ...(overflowOf(p, entry, settlement) ?? settlement),
+    order: p.state.journals.of(jobKey).settledCount + 1,
+    endTime: p.nowMs,
+    dueDate: -1,
+    calledInstanceKey: -1,
+  });
+  const job = p.state.jobs.get(jobKey);
+  if (job?.state !== 'PARKED') return;
+  p.emitWhole('JOB', 'UNPARKED', jobKey, job.value);
+  announceJob(p, job.value);
+}
+
+/** Ends a sleep, or a wait that has timed out. */
+export function settleByTimer(p: Processing, timerKey: number): void {
+  const timer = p.state.timers.get(timerKey)?.value;
+  if (timer === undefined) return;
+  p.state.elements.require(timer.elementInstanceKey);
+  const entry = p.state.journals.openEntry(timer.entryKey);
+  p.emitWhole('TIMER', entry === undefined ? 'CANCELED' : 'TRIGGERED', timerKey, timer);
+  if (entry !== undefined) settleEntry(p, timer.entryKey, entry);
+}
+
+/** Must be called before the event that ends a job. Its called instances are canceled, and the job does not wait for their end. */
+export function withdrawEntries(p: Processing, jobKey: number): void {
+  const journal = p.state.journals.of(jobKey);
+  if (journal.openCount === 0) return;
+  const open = journal.open();
+  closeWaiting(p, open[0]?.[1].elementInstanceKey ?? -1, (entryKey) => entryKey >= 0);
+  for (const [key, entry] of open) {
+    p.emitWhole('JOURNAL_ENTRY', 'WITHDRAWN', key, { ...entry, endTime: p.nowMs });
+    cancelCalled(p, entry.calledInstanceKey);
+  }
+}
+
+/** An instance that has not begun yet finds its entry closed, and ends by itself. */
+export function cancelCalled(p: Processing, instanceKey: number): void {
+  const called = p.state.elements.get(instanceKey);
+  if (called !== undefined && called.state !== 'TERMINATING')
+    p.followWhole('PROCESS_INSTANCE', 'TERMINATE_ELEMENT', called.key, instanceValue(called));
+}
+
+/** A message that is on its way to a subscription which closes is refused, and so goes to the next one. */
+function closeWaiting(p: Processing, elementInstanceKey: number, closes: (entryKey: number) => boolean): void {
+  const { timers, processMessageSubscriptions: subscriptions } = p.state;
+  for (const key of timers.ofElement(elementInstanceKey)) {
+    const timer = timers.get(key)?.value;
+    if (timer !== undefined && closes(timer.entryKey)) p.emitWhole('TIMER', 'CANCELED', key, timer);
+  }
+  for (const key of subscriptions.ofElement(elementInstanceKey)) {
+    const row = subscriptions.get(key);
+    if (row === undefined || row.state === 'DELETING' || !closes(row.value.entryKey)) continue;
+    p.emitWhole('PROCESS_MESSAGE_SUBSCRIPTION', 'DELETING', key, row.value);
+    sendSubscription(p, 'DELETE', row.value);
+  }
+}
