@@ -25,7 +25,11 @@ const long = [
  */
 const units = [
   '{bpmn,broker/src/core}/**/*.test.ts',
-  'broker/src/shell/{cluster,gateway,partition/{replica,store},downstream/{archive,read-model,restore},api/wire}/**/*.test.ts',
+  'broker/src/shell/{cluster,gateway,partition/{replica,store},downstream/{archive,read-model,restore},api}/**/*.test.ts',
+  'http-tasks/src/**/*.test.ts',
+  // Those that are left out replace modules, the environment or the clock, or count the memory or the handles of their process.
+  'clients/typescript/src/**/!(finished-calls|freed-requests|gateway-list|proxy|rest-calls|stream-watch).test.ts',
+  'workers/src/**/!(day|errors|handler-context|sigterm|test-broker|timing).test.ts',
   'test/scenarios/*.test.ts',
 ];
 
