@@ -6,6 +6,8 @@ import { contextWith } from './handler-context.ts';
 import type { Job } from './job.ts';
 import type { Logger } from './log.ts';
 import type { Outcome } from './outcome.ts';
+import type { HandlerRun } from './steps/handler-run.ts';
+import type { Journal } from './steps/journal.ts';
 import type { Cancel, Timing } from './timing.ts';
 
 /** How long the worker waits for a handler that it has told to stop, in milliseconds. */
@@ -18,6 +20,12 @@ export interface AttemptScope {
   readonly lost: LeaseLost | undefined;
   /** Code of the user has read `ctx.signal`. */
   readonly isWatched: boolean;
+  /** The worker stops, so no further step begins. */
+  readonly isDraining: boolean;
+  /** The only call of the handler that may use steps. */
+  latestRun: HandlerRun | undefined;
+  /** Returns the same journal each time. */
+  openJournal(): Journal;
   /** Sets {@link lost} if the lease is over. */
   checkLease(): void;
   /** The job as it was delivered, or a copy of `from`, with the checkpoints so far. */

@@ -11,6 +11,7 @@ import type { Handler } from './handler.ts';
 import { peekSignal } from './handler-context.ts';
 import type { Job, Variables } from './job.ts';
 import { type Outcome, outcome, outcomeOfError, outcomeOfValue } from './outcome.ts';
+import { refusingSteps } from './steps/handler-run.ts';
 import { type TaskOptions, taskOptionNames } from './task.ts';
 import type { Cancel, Timing } from './timing.ts';
 
@@ -51,6 +52,8 @@ export type BatchResult<O> = ReadonlyMap<string, O | Outcome<O> | undefined> | v
 
 /** Default size and wait of a batch. */
 export const batchDefaults = { size: 100, lingerMs: 200, max: 1 } as const;
+
+const noSteps = refusingSteps('a batch handler');
 
 interface Waiting {
   readonly job: Job<never>;
@@ -140,6 +143,7 @@ async function work(batch: readonly Waiting[], handler: BatchHandler<never>, tim
   const { signal, forget } = allAborted(batch.map(({ ctx }) => peekSignal(ctx)));
   let isWatched = false;
   const context: BatchContext = {
+    ...noSteps,
     get signal() {
       isWatched = true;
       return signal;

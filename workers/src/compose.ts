@@ -5,22 +5,28 @@ import type { JobContext } from './context.ts';
 import { type AnyInterceptor, type BuiltIn, builtInOf, type Conversion, inLayerOrder } from './interceptor.ts';
 import { isUnread, type Job } from './job.ts';
 import { copyOfJob } from './job-copy.ts';
-import { isOutcome, type Outcome, outcome, outcomeOfError, outcomeOfValue } from './outcome.ts';
+import { isOutcome, type Outcome, outcome, outcomeOfError } from './outcome.ts';
+import { HandlerRun, type StepMembers } from './steps/handler-run.ts';
 
 /** The work on a job, ending in an outcome; it never throws or rejects. A bare handler that does not wait costs no promise. */
 export type Work = (job: Job, ctx: JobContext, scope: AttemptScope) => Outcome | Promise<Outcome>;
 
 /**
  * Makes one function of interceptors, by their layers and then outermost first, and what they wrap.
- * Whatever one of them throws becomes the outcome of those outside it.
+ * Whatever one of them throws becomes the outcome of those outside it. `noSteps` takes the place of durable steps.
  */
-export function compose(interceptors: readonly AnyInterceptor[], innermost: (job: Job, ctx: JobContext) => unknown): Work {
+export function compose(
+  interceptors: readonly AnyInterceptor[],
+  innermost: (job: Job, ctx: JobContext) => unknown,
+  noSteps?: StepMembers,
+): Work {
   const handle: Work = (job, ctx, scope) => {
+    const run = new HandlerRun(job, ctx, scope, noSteps);
     try {
-      const result = innermost(job, ctx);
-      return isThenable(result) ? outcomeAfter(result, ctx, scope) : decided(outcomeOfValue(result), ctx, scope);
+      const result = innermost(job, run.context());
+      return isThenable(result) || run.hasSteps ? outcomeAfter(result, run, ctx, scope) : decided(run.returned(result), ctx, scope);
     } catch (error) {
-      return decided(outcomeOfError(error), ctx, scope);
+      return run.hasSteps ? outcomeAfter(Promise.reject(error), run, ctx, scope) : decided(run.threw(error), ctx, scope);
     }
   };
   if (interceptors.length === 0) return handle;
@@ -74,12 +80,15 @@ function isThenable(value: unknown): value is PromiseLike<unknown> {
   return typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function';
 }
 
-async function outcomeAfter(result: PromiseLike<unknown>, ctx: JobContext, scope: AttemptScope): Promise<Outcome> {
-  try {
-    return decided(outcomeOfValue(await result), ctx, scope);
-  } catch (error) {
-    return decided(outcomeOfError(error), ctx, scope);
-  }
+/** A run with steps can end while its handler still waits, as when the job is parked. */
+function outcomeAfter(result: unknown, run: HandlerRun, ctx: JobContext, scope: AttemptScope): Promise<Outcome> {
+  return new Promise((resolve) => {
+    run.onEnd = (end) => resolve(decided(end, ctx, scope));
+    void Promise.resolve(result).then(
+      (value) => run.returned(value),
+      (error: unknown) => run.threw(error),
+    );
+  });
 }
 
 function decided(end: Outcome, ctx: JobContext, scope: AttemptScope): Outcome {

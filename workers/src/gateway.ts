@@ -1,5 +1,5 @@
 /** The interface between the worker and one cluster. It says nothing about the transport. */
-import type { Job as ClientJob, JobResult, PoolMembership } from '@millrace/client';
+import type { Job as ClientJob, JobResult, PoolMembership, WriteJournalRequest, WrittenJournal } from '@millrace/client';
 import { messageOf } from './errors.ts';
 
 /** Names of the gRPC statuses. */
@@ -194,6 +194,8 @@ export interface JobGateway {
   saveCheckpoint?(jobKey: RawJob['key'], leaseToken: string, variables: object, limits: CallLimits): Promise<void>;
   /** Says that another program will report the outcome of a job with a lease token. */
   handOver?(jobKey: RawJob['key'], leaseToken: string, limits: CallLimits): Promise<void>;
+  /** Writes the journal of a job with a lease token. Without it, handlers have no durable steps. */
+  writeJournal?(request: WriteJournalRequest, limits: CallLimits): Promise<WrittenJournal>;
   /** Closes what the gateway opened. The worker waits for it for a limited time only. */
   close(): Promise<void>;
 }

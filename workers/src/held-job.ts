@@ -62,6 +62,8 @@ export class HeldJob {
    * ended, and the broker is being told.
    */
   phase: 'waiting' | 'working' | 'reporting' = 'waiting';
+  /** Those of the latest delivery, which has the newest journal. */
+  headersJson: string;
   /** The leak detector has reported it. */
   leaked = false;
   /**
@@ -75,6 +77,7 @@ export class HeldJob {
   constructor(id: string, { raw, credits, task, cluster, sinceMs }: Delivery, attempt: number, lease: Lease) {
     this.id = id;
     this.raw = new JobSummary(raw);
+    this.headersJson = raw.headersJson;
     this.credits = credits;
     this.task = task;
     this.cluster = cluster;

@@ -82,6 +82,8 @@ export type { RunningWorker } from './running-worker.ts';
 export { type Drainable, type DrainOnSignalOptions, drainOnSignal } from './sigterm.ts';
 export type { SourceMode } from './sources/source.ts';
 export type { ClusterStatus, SourceStatus, WorkerState, WorkerStatus } from './status.ts';
+export { StepFailed } from './steps/step-failed.ts';
+export type { CallTarget, Jsonified, RunningStep, StepContext, StepOptions, Steps, WaitOptions, WithSteps } from './steps/steps.ts';
 export type { TaskOptions } from './task.ts';
 export { type Cancel, realTiming, type Timing } from './timing.ts';
 export type { Rate } from './token-bucket.ts';

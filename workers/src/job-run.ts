@@ -10,12 +10,15 @@ import type { Lease } from './lease.ts';
 import type { Logger } from './log.ts';
 import { type Outcome, outcome } from './outcome.ts';
 import { ProgressWriter } from './progress-writer.ts';
+import type { HandlerRun } from './steps/handler-run.ts';
+import { Journal } from './steps/journal.ts';
 import type { Cancel, Timing } from './timing.ts';
 
 interface Subject {
   readonly task: { readonly fetch: readonly string[] };
   readonly cluster: Pick<Cluster, 'id' | 'gateway'>;
   readonly lease: Lease;
+  readonly headersJson: string;
 }
 
 interface Surroundings {
@@ -23,6 +26,7 @@ interface Surroundings {
   readonly log: Logger;
   /** Cancels the calls that are under way. */
   readonly stop: AbortSignal;
+  readonly draining: AbortSignal;
 }
 
 export class JobRun implements AttemptScope {
@@ -37,6 +41,9 @@ export class JobRun implements AttemptScope {
   cancelWait: Cancel | undefined;
   /** The incident that takes the place of the handler's outcome, if JSON could not hold a checkpoint. */
   refusal: Outcome | undefined;
+  latestRun: HandlerRun | undefined;
+  /** Undefined until the handler uses a step. */
+  journal: Journal | undefined;
 
   constructor(held: Subject, raw: RawJob, worker: Surroundings) {
     this.#held = held;
@@ -57,6 +64,19 @@ export class JobRun implements AttemptScope {
     return this.#held.lease.isWatched;
   }
 
+  get isDraining(): boolean {
+    return this.#worker.draining.aborted;
+  }
+
+  openJournal(): Journal {
+    const { timing, log, stop } = this.#worker;
+    const { cluster, lease, headersJson } = this.#held;
+    const checkpointsWritten = () => this.#writer?.written;
+    this.journal ??= new Journal({ job: this.#raw, gateway: cluster.gateway, lease, timing, log, stop, checkpointsWritten }, headersJson);
+    if (this.#hasEnded) this.journal.close();
+    return this.journal;
+  }
+
   checkLease(): void {
     this.#held.lease.expire(this.timing.now());
   }
@@ -72,7 +92,7 @@ export class JobRun implements AttemptScope {
 
   progress(variables: object): void {
     // A handler that outlives its attempt must not overwrite the checkpoints of the next one.
-    if (this.#hasEnded) return;
+    if (this.#hasEnded || this.journal?.isParked) return;
     const { log, stop } = this.#worker;
     const { cluster, lease } = this.#held;
     try {
@@ -93,6 +113,7 @@ export class JobRun implements AttemptScope {
   end(): Promise<void> | undefined {
     this.#hasEnded = true;
     this.cancelWait?.();
+    this.journal?.close();
     return this.#writer?.written;
   }
 }

@@ -44,6 +44,8 @@ export interface GiveBackOutcome extends Marked {
   readonly kind: 'giveBack';
   /** Wait before the broker offers the job again; default none. */
   readonly backoff?: Duration;
+  /** The handler waits for a sleep, a message or a call. The broker has the job already, whatever an interceptor returns. */
+  readonly parked?: true;
 }
 
 /** The job will be completed elsewhere. */
@@ -122,6 +124,11 @@ export const outcome = {
    */
   later: (credit: LaterOutcome['credit'] = 'release'): LaterOutcome => ({ [outcomeMark]: true, kind: 'later', credit }),
 } as const;
+
+/** How a run of a handler ends whose job is parked. */
+export function parkedOutcome(): GiveBackOutcome {
+  return { ...outcome.giveBack(), parked: true };
+}
 
 /** True for what `outcome.*` made. */
 export function isOutcome(value: unknown): value is Outcome {

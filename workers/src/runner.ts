@@ -65,6 +65,9 @@ const unintendedKinds: ReadonlySet<Settled['kind']> = new Set(['unknown', 'refus
 /** A job that is not ours any more needs no command. */
 const gone = (problem: string): Settled => ({ kind: 'gone', attempts: 0, ambiguous: false, problem });
 
+/** The broker has taken the job back already. */
+const parked: Settled = { kind: 'given-back', attempts: 0, ambiguous: false, problem: undefined };
+
 /** Runs the jobs of a worker. No method throws. */
 export class Runner {
   readonly #context: RunnerContext;
@@ -100,10 +103,12 @@ export class Runner {
     if (!earlier) return this.#begin(id, delivery);
     // A job that was failed or given back may arrive again before the result of that command,
     // because jobs and results take different ways. That is no duplicate.
-    if (earlier.phase !== 'reporting') {
+    if (earlier.phase !== 'reporting' && !earlier.run?.journal?.isParked) {
       metrics.duplicates += 1;
       if (task.onDuplicate === 'join' && !earlier.lease.lost) {
         earlier.lease.restart(raw.leaseToken);
+        earlier.headersJson = raw.headersJson;
+        earlier.run?.journal?.merge(raw.headersJson);
         return credits.release(1);
       }
       earlier.lease.abort('replaced', `Job ${raw.key} came again, and its handler starts anew`);
@@ -242,6 +247,7 @@ export class Runner {
     const nowMs = timing.now();
     metricsOf(held.task.type).handlerMs += nowMs - run.beganAtMs;
     const written = run.end();
+    if (run.journal?.isParked) return this.#abandon(held, parked);
     // The next attempt must find the last checkpoint.
     if (written) this.#after(held, written, () => this.#settle(held, end, timing.now()));
     else this.#settle(held, end, nowMs);
@@ -309,7 +315,7 @@ export class Runner {
       attempts === 0 ? lease.lost?.why !== 'gone' || redelivery !== undefined : (redelivery?.raw.leaseToken ?? lease.token) !== lease.token;
     const isFinal = kind === 'completed' || kind === 'error-thrown' || (kind === 'gone' && !isSuperseded);
     if (this.#held.get(id) === held) this.#held.delete(id);
-    this.#rememberAttempt(id, isFinal ? undefined : held.attempt);
+    this.#rememberAttempt(id, isFinal ? 0 : held.attempt - (settled === parked ? 1 : 0));
     metricsOf(task.type).settled[kind] += 1;
     credits.release(1);
     if (unintendedKinds.has(kind)) {
@@ -325,11 +331,11 @@ export class Runner {
     else if (redelivery) this.#begin(id, redelivery);
   }
 
-  /** Remembers the attempts of a job that may come again; undefined forgets the job. */
-  #rememberAttempt(id: string, attempt: number | undefined): void {
+  /** Remembers the attempts of a job that may come again; 0 forgets the job. */
+  #rememberAttempt(id: string, attempt: number): void {
     const attempts = this.#attempts;
     attempts.delete(id);
-    if (attempt === undefined) return;
+    if (attempt === 0) return;
     attempts.set(id, attempt);
     const oldest = attempts.size > ATTEMPTS_MAX ? attempts.keys().next().value : undefined;
     if (oldest !== undefined) attempts.delete(oldest);

@@ -13,6 +13,7 @@ import { validation } from './interceptors/validation.ts';
 import type { Job } from './job.ts';
 import type { FailurePolicy } from './report.ts';
 import { dropsOtherVariables, fieldsOf } from './schema-fields.ts';
+import { noStepsKey, type StepMembers } from './steps/handler-run.ts';
 import type { Timing } from './timing.ts';
 import { createTokenBucket, type Rate, readRate } from './token-bucket.ts';
 
@@ -153,7 +154,7 @@ export function createTask(
   const isFetchInferred = options.fetch === undefined && !seesAll && dropsOtherVariables(options.input);
   // The types were checked where the task was declared; from here on a handler is a function of a
   // job and a context.
-  const run = handler as unknown as (job: Job, ctx: JobContext) => unknown;
+  const run = handler as unknown as { (job: Job, ctx: JobContext): unknown; readonly [noStepsKey]?: StepMembers };
   return {
     type,
     max: Math.max(1, Math.min(options.max ?? defaults.max, defaults.max)),
@@ -168,7 +169,7 @@ export function createTask(
     tenants: options.tenants ?? defaults.tenants,
     failure: options.retry ?? {},
     onDuplicate: options.onDuplicate ?? 'join',
-    work: compose(interceptors, (job, ctx) => settle(run(job, ctx), ctx)),
+    work: compose(interceptors, (job, ctx) => settle(run(job, ctx), ctx), run[noStepsKey]),
     waiting,
   };
 }

@@ -9,16 +9,21 @@ import type { AnyInterceptor, HandlerContext, Interceptor } from './interceptor.
 import type { Variables } from './job.ts';
 import { clusterOptionNames, sourceChoices, type WorkerOptions, workerDefaults, workerOptionNames } from './options.ts';
 import { type RunningWorker, runWorker } from './running-worker.ts';
+import type { WithSteps } from './steps/steps.ts';
 import { createTask, type Task, type TaskDefaults, type TaskOptions, taskOptionNames } from './task.ts';
 import { realTiming } from './timing.ts';
 
-/** A worker being declared. `C` is the context its handlers get. */
+/** A worker being declared. `C` is the context of its interceptors; handlers get durable steps as well. */
 export interface WorkerBuilder<C extends object = JobContext> {
   /** Adds an interceptor inside those before it, for the tasks declared after it. */
   use<Needs extends object, Adds extends object>(interceptor: C extends Needs ? Interceptor<Needs, Adds> : never): WorkerBuilder<C & Adds>;
   /** Adds a task. Throws for a blank type, or one that was added before. */
-  task<I = Variables, O extends object = object>(type: string, handler: Handler<I, O, C>): WorkerBuilder<C>;
-  task<I = Variables, O extends object = object>(type: string, options: TaskOptions<I, O>, handler: Handler<I, O, C>): WorkerBuilder<C>;
+  task<I = Variables, O extends object = object>(type: string, handler: Handler<I, O, WithSteps<C>>): WorkerBuilder<C>;
+  task<I = Variables, O extends object = object>(
+    type: string,
+    options: TaskOptions<I, O>,
+    handler: Handler<I, O, WithSteps<C>>,
+  ): WorkerBuilder<C>;
   /** Adds a task whose handler gets many jobs at once. */
   batch<I = Variables, O extends object = object>(type: string, handler: BatchHandler<I, O>): WorkerBuilder<C>;
   batch<I = Variables, O extends object = object>(type: string, options: BatchOptions<I, O>, handler: BatchHandler<I, O>): WorkerBuilder<C>;
@@ -88,8 +93,8 @@ function builder<C extends object>(
   return {
     use: <Needs extends object, Adds extends object>(interceptor: C extends Needs ? Interceptor<Needs, Adds> : never) =>
       builder<C & Adds>(options, tasks, [...use, interceptor]),
-    task<I, O extends object>(type: string, first: TaskOptions<I, O> | Handler<I, O, C>, second?: Handler<I, O, C>) {
-      const [taskOptions, handler] = split<TaskOptions<I, O>, Handler<I, O, C>>(first, second, {});
+    task<I, O extends object>(type: string, first: TaskOptions<I, O> | Handler<I, O, never>, second?: Handler<I, O, never>) {
+      const [taskOptions, handler] = split<TaskOptions<I, O>, Handler<I, O, never>>(first, second, {});
       checkNames(`options of the task '${type}'`, taskOptions, taskOptionNames);
       return add(type, () => createTask(type, taskOptions, handler, defaults));
     },

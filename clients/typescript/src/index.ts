@@ -44,6 +44,7 @@ export type {
   RevokeReason,
   SubscribeRequest,
 } from './job-stream-types.ts';
+export type { JournalEntry, JournalFailure, NewJournalEntry, WriteJournalRequest, WrittenJournal } from './journal.ts';
 export { type JsonValue, parseJson, stringifyJson } from './json.ts';
 export {
   type ElementInstanceKey,

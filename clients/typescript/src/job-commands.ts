@@ -4,6 +4,7 @@ import { AttemptsService } from '@millrace/proto/v1/attempts';
 import { CommandsService } from '@millrace/proto/v1/commands';
 import { type Duration, parseDuration } from './duration.ts';
 import { invalidArgument } from './errors.ts';
+import type { WriteJournalRequest, WrittenJournal } from './journal.ts';
 import { type KeyInput, keyToWire } from './keys.ts';
 import { checkNames, type NamesOf } from './known-names.ts';
 import type { CallOptions } from './options.ts';
@@ -197,9 +198,19 @@ export interface JobCommands {
    * if (job.leaseToken) await client.reportProgress({ jobKey: job.key, leaseToken: job.leaseToken, progress: { done: 3, of: 8 } });
    */
   reportProgress(request: ReportProgressRequest, options?: CallOptions): Promise<Written>;
+  /**
+   * Adds entries to the journal of a job, returns what has settled, and parks the job if asked to. A worker's `ctx.step` is built
+   * on it. FAILED_PRECONDITION when the journal is full. Millrace only; other gateways answer UNIMPLEMENTED.
+   *
+   * @example
+   * if (job.leaseToken) console.log((await client.writeJournal({ jobKey: job.key, leaseToken: job.leaseToken })).settled);
+   */
+  writeJournal(request: WriteJournalRequest, options?: CallOptions): Promise<WrittenJournal>;
 }
 
 const idempotent = { idempotent: true };
+/** Loaded with the first write. */
+let journal: typeof import('./journal.ts') | undefined;
 
 /** Creates the commands on top of a transport. */
 export function createJobCommands(transport: Transport): JobCommands {
@@ -261,6 +272,10 @@ export function createJobCommands(transport: Transport): JobCommands {
       return write(transport, AttemptsService.handOverJob, { jobKey: keyToWire(jobKey), leaseToken }, idempotent, options);
     },
     reportProgress: (request, options) => reportProgress(transport, request, options),
+    async writeJournal(request, options) {
+      journal ??= await import('./journal.ts');
+      return journal.writeJournal(transport, request, options);
+    },
   };
 }
 

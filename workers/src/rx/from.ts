@@ -4,12 +4,14 @@
  */
 import { Observable } from 'rxjs';
 import { type Duration, durationMs } from '../duration.ts';
+import type { Handler } from '../handler.ts';
 import { peekSignal } from '../handler-context.ts';
 import type { AnyInterceptor, HandlerContext } from '../interceptor.ts';
 import type { Variables } from '../job.ts';
 import { type ClusterOptions, type SourceChoice, type WorkerOptions, workerDefaults } from '../options.ts';
 import { type Outcome, outcome } from '../outcome.ts';
 import { type DrainPipeline, pipelines } from '../pipelines.ts';
+import { noStepsKey, refusingSteps } from '../steps/handler-run.ts';
 import type { TaskOptions } from '../task.ts';
 import { realTiming } from '../timing.ts';
 import { worker } from '../worker.ts';
@@ -77,14 +79,17 @@ function from<V, C extends object, O>(
     // `repeat` and `concat` subscribe when a source completes, but the process is about to end.
     if (pipelines().draining > 0) return undefined;
     const jobs = new OpenJobs(timing ?? realTiming, durationMs(task.lease ?? workerDefaults.lease));
+    const emit: Handler<V> = (job, ctx) => {
+      if (subscriber.closed || peekSignal(ctx).aborted) return outcome.giveBack();
+      return new Promise<Outcome<object>>((resolve) => {
+        // The interceptors have added to the context what their types say.
+        subscriber.next(jobs.lease(job, ctx, (end) => resolve(end as Outcome<object>)) as LeasedJob<V, C, O>);
+      });
+    };
+    // The handler of a parked job never returns, so it would block operators such as `concatMap`.
+    Object.assign(emit, { [noStepsKey]: refusingSteps('an RxJS pipeline') });
     const running = worker({ ...present, clusters, source })
-      .task<V>(type, task as TaskOptions<V, object>, (job, ctx) => {
-        if (subscriber.closed || peekSignal(ctx).aborted) return outcome.giveBack();
-        return new Promise<Outcome<object>>((resolve) => {
-          // The interceptors have added to the context what their types say.
-          subscriber.next(jobs.lease(job, ctx, (end) => resolve(end as Outcome<object>)) as LeasedJob<V, C, O>);
-        });
-      })
+      .task<V>(type, task as TaskOptions<V, object>, emit)
       .run();
     const drain: DrainPipeline = (drainOptions) => {
       const drained = running.drain(drainOptions);

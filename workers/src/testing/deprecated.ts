@@ -67,6 +67,7 @@ export function createMemoryGateway(timing: Timing, { work, workMs, ...options }
     openPush: gateway.openPush.bind(gateway),
     extendLease: gateway.extendLease.bind(gateway),
     close: gateway.close.bind(gateway),
+    ...(options.steps && gateway.writeJournal && { writeJournal: gateway.writeJournal.bind(gateway) }),
     ...(openJobStream && {
       openJobStream,
       openWork: async (events) => renamed<WorkStream>(await openJobStream(events), { answer: 'sendCommand' }),

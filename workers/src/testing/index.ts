@@ -21,5 +21,6 @@ export {
 export { type RecordedGateway, recordedGateway } from './fault-gateway/recorded-gateway.ts';
 export type { Phase, Rpc, RpcBehavior, Script, ScriptJobs } from './fault-gateway/script.ts';
 export type { WireCall, WireLog } from './fault-gateway/wire-log.ts';
+export type { StepAnswers } from './memory-journal.ts';
 export { type RunHandlerOptions, runHandler, testJob } from './run-handler.ts';
 export { createVirtualTiming, type VirtualTiming } from './virtual-timing.ts';

@@ -1,4 +1,5 @@
 /** A gateway in memory, with faults on demand: for tests of workers without a network. */
+import type { WriteJournalRequest, WrittenJournal } from '@millrace/client';
 import {
   type CallLimits,
   GatewayError,
@@ -16,6 +17,7 @@ import {
 import { pause, type Timing } from '../timing.ts';
 import { MemoryJobStream } from './memory-job-stream.ts';
 import { type JobConsumer, MemoryJobs } from './memory-jobs.ts';
+import type { StepAnswers } from './memory-journal.ts';
 
 /** A command that a worker sent. */
 export interface ReceivedCommand {
@@ -70,6 +72,8 @@ export interface MemoryGatewayOptions {
   readonly jobStreamDelayMs?: number;
   /** Takes jobs back whose lease has ended; default false: they stay where they are. */
   readonly leases?: boolean;
+  /** Gives jobs lease tokens and journals, so that handlers can use durable steps. Sleeps follow the gateway's clock. Default: neither. */
+  readonly steps?: StepAnswers;
 }
 
 /** Opens a gateway without jobs. */
@@ -95,7 +99,7 @@ class InMemoryGateway implements MemoryGateway {
   constructor(timing: Timing, options: MemoryGatewayOptions) {
     this.#timing = timing;
     this.#options = options;
-    this.#jobs = new MemoryJobs(timing, options.leases ?? false);
+    this.#jobs = new MemoryJobs(timing, options.leases ?? false, options.steps);
     if (options.jobStream !== undefined) this.openJobStream = async (events) => this.#openJobStream(events);
   }
 
@@ -189,6 +193,11 @@ class InMemoryGateway implements MemoryGateway {
     await this.#failIfAsked('extend', limits);
     if (!this.#jobs.isHeld(jobKey)) throw new GatewayError('NOT_FOUND', 'no such job');
     this.#extendLease(jobKey, leaseMs);
+  }
+
+  async writeJournal(request: WriteJournalRequest, limits: CallLimits): Promise<WrittenJournal> {
+    await this.#failIfAsked('command', limits);
+    return this.#jobs.writeJournal(request);
   }
 
   async close(): Promise<void> {

@@ -1,8 +1,10 @@
 /**
  * The jobs of the gateway in memory: those that wait, those that a worker holds, and their leases.
  */
+import type { WriteJournalRequest, WrittenJournal } from '@millrace/client';
 import { GatewayError, type JobCommand, type RawJob, type Subscription } from '../gateway.ts';
 import type { Cancel, Timing } from '../timing.ts';
+import { MemoryJournal, type StepAnswers } from './memory-journal.ts';
 
 /** An open stream that takes jobs of one type as they become available. */
 export interface JobConsumer {
@@ -44,11 +46,16 @@ export class MemoryJobs {
   readonly #leases = new Map<string, Cancel>();
   readonly #consumers = new Set<JobConsumer>();
   readonly #pollers = new Set<() => void>();
+  readonly #steps: StepAnswers | undefined;
+  /** With the token of the latest activation. */
+  readonly #journals = new Map<string, { readonly journal: MemoryJournal; readonly leaseToken: string }>();
+  #lastToken = 0;
   #lastKey = 1_000;
   #heldMax = 0;
 
   /** Without `endsLeases` a job stays with its worker for ever. */
-  constructor(timing: Timing, endsLeases: boolean) {
+  constructor(timing: Timing, endsLeases: boolean, steps?: StepAnswers) {
+    this.#steps = steps;
     this.#timing = timing;
     this.#endsLeases = endsLeases;
   }
@@ -77,7 +84,21 @@ export class MemoryJobs {
       this.#startLease(job.key, leaseMs);
     }
     this.#heldMax = Math.max(this.#heldMax, this.#held.size);
-    return jobs;
+    const steps = this.#steps;
+    return steps ? jobs.map((job) => this.#withJournal(job, steps)) : jobs;
+  }
+
+  /** Throws NOT_FOUND for the token of an earlier activation. */
+  writeJournal(request: WriteJournalRequest): WrittenJournal {
+    if (!this.#steps) throw new GatewayError('UNIMPLEMENTED', 'This gateway has no journals: give it the option `steps`');
+    const key = String(request.jobKey);
+    const { journal, leaseToken } = this.#journals.get(key) ?? {};
+    if (!journal || leaseToken !== request.leaseToken)
+      throw new GatewayError('NOT_FOUND', `Expected job ${key}, but no such job was found`);
+    const written = journal.write(request);
+    const job = this.#held.get(key);
+    if (job && written.parked) this.#park(job, journal);
+    return written;
   }
 
   /** Gives waiting jobs to those who want them. */
@@ -120,7 +141,7 @@ export class MemoryJobs {
     if (!job) throw new GatewayError('NOT_FOUND', `Expected to ${command.kind} job ${key}, but no such job was found`);
     this.#held.delete(key);
     this.#endLease(key);
-    if (command.kind !== 'giveBack' && (command.kind !== 'fail' || command.retries === 0)) return;
+    if (command.kind !== 'giveBack' && (command.kind !== 'fail' || command.retries === 0)) return void this.#journals.delete(key);
     const retry = () => {
       this.#queueOf(job.type).unshift({ ...job, retries: command.retries });
       this.deliver();
@@ -136,7 +157,36 @@ export class MemoryJobs {
 
   /** Takes jobs away from their workers. */
   revoke(keys: readonly string[]): void {
-    for (const key of keys) this.#held.delete(key);
+    for (const key of keys) {
+      this.#held.delete(key);
+      this.#journals.delete(key);
+    }
+  }
+
+  #withJournal(job: RawJob, steps: StepAnswers): RawJob {
+    const journal = this.#journals.get(job.key)?.journal ?? new MemoryJournal(steps, () => this.#timing.now());
+    const leaseToken = String(++this.#lastToken);
+    this.#journals.set(job.key, { journal, leaseToken });
+    return { ...job, leaseToken, headersJson: journal.headersJson(job.headersJson) };
+  }
+
+  #park(job: RawJob, journal: MemoryJournal): void {
+    this.#held.delete(job.key);
+    this.#endLease(job.key);
+    let cancel: Cancel | undefined;
+    // A timer may come early, as it does after more than 24 days.
+    const watch = () => {
+      journal.settleDue();
+      const { dueInMs } = journal;
+      if (journal.isParked && dueInMs !== undefined) cancel = this.#timing.after(dueInMs, watch);
+    };
+    journal.onWake = () => {
+      cancel?.();
+      if (!this.#journals.has(job.key)) return;
+      this.#queueOf(job.type).push(job);
+      this.#timing.soon(() => this.deliver());
+    };
+    watch();
   }
 
   #queueOf(type: string): RawJob[] {

@@ -9,8 +9,12 @@ import type { AnyInterceptor } from '../interceptor.ts';
 import type { Job, Variables } from '../job.ts';
 import { copyOf, copyOfJob } from '../job-copy.ts';
 import { silentLogger } from '../log.ts';
-import { comparable, type Outcome } from '../outcome.ts';
+import { comparable, type Outcome, outcome } from '../outcome.ts';
+import type { Journal } from '../steps/journal.ts';
+import type { StepContext } from '../steps/steps.ts';
 import { realTiming, type Timing } from '../timing.ts';
+import { HandlerJournal } from './handler-journal.ts';
+import type { StepAnswers } from './memory-journal.ts';
 
 /** The circumstances of a run. */
 export interface RunHandlerOptions {
@@ -19,6 +23,8 @@ export interface RunHandlerOptions {
   /** Parts of the context to replace. */
   readonly ctx?: Partial<JobContext>;
   readonly timing?: Timing;
+  /** Answers the handler's waits and calls. Sleeps and time-outs take no time, and the handler is replayed after each. */
+  readonly steps?: StepAnswers;
 }
 
 /** A job with defaults for everything that is not given. */
@@ -55,15 +61,47 @@ export function testJob<V = Variables>(job: Partial<Job<V>> = {}): Job<V> {
  * const outcome = await runHandler(chargeCard, { variables: { total: 12 } });
  * expect(outcome).toEqual({ kind: 'complete', variables: { charged: 12 } });
  */
-export async function runHandler<V = Variables, C extends object = JobContext>(
+export async function runHandler<V = Variables, C extends object = StepContext>(
   handler: Handler<V, object, C>,
   job: Partial<Job<V>> = {},
   options: RunHandlerOptions = {},
 ): Promise<Outcome> {
   const timing = options.timing ?? realTiming;
-  let deadlineMs = timing.now() + 60_000;
   const checkpoints = {};
-  const ctx: JobContext = {
+  const journals = new HandlerJournal(options.steps ?? {}, timing);
+  const first = testJob<V>(job) as unknown as Job;
+  const delivered = copyOfJob(first);
+  const run = handler as unknown as (job: Job, ctx: JobContext) => unknown;
+  const handle = compose(options.use ?? [], (attempt, context) => settle(run(attempt, context), context));
+  for (let given = first; ; given = copyOfJob(delivered, checkpoints)) {
+    const ctx = testContext(first, options, timing, checkpoints);
+    let journal: Journal | undefined;
+    const beganAtMs = realTiming.now();
+    // The caller only awaits the outcome, so nobody would move a virtual clock on. Steps need one that goes.
+    const now = () => timing.now() + (journal && timing !== realTiming ? realTiming.now() - beganAtMs : 0);
+    const scope: AttemptScope = {
+      timing: { ...realTiming, now },
+      get lost() {
+        return LeaseLost.is(ctx.signal.reason) ? ctx.signal.reason : undefined;
+      },
+      isWatched: true,
+      isDraining: false,
+      latestRun: undefined,
+      openJournal: () => (journal ??= journals.open(first, scope.timing, ctx.log)),
+      checkLease() {},
+      readAgain: (from = delivered) => copyOfJob(from, checkpoints),
+    };
+    const end = await handle(given, ctx, scope);
+    journal?.close();
+    if (!journal?.isParked && !journal?.needsReplay) return comparable(end);
+    const problem = await journals.wake();
+    if (problem !== undefined) return comparable(outcome.fail(problem, { retries: 0 }));
+  }
+}
+
+function testContext(job: Job, options: RunHandlerOptions, timing: Timing, checkpoints: object): JobContext {
+  let deadlineMs = timing.now() + 60_000;
+  return {
     signal: new AbortController().signal,
     lease: {
       deadline: () => deadlineMs,
@@ -80,19 +118,4 @@ export async function runHandler<V = Variables, C extends object = JobContext>(
       options.ctx?.progress?.(variables);
     },
   };
-  const given = testJob<V>(job) as unknown as Job;
-  const delivered = copyOfJob(given);
-  const scope: AttemptScope = {
-    // The caller only awaits the outcome, so nobody would move a virtual clock on.
-    timing: { ...realTiming, now: () => timing.now() },
-    get lost() {
-      return LeaseLost.is(ctx.signal.reason) ? ctx.signal.reason : undefined;
-    },
-    isWatched: true,
-    checkLease() {},
-    readAgain: (from = delivered) => copyOfJob(from, checkpoints),
-  };
-  const run = handler as unknown as (job: Job, ctx: JobContext) => unknown;
-  const handle = compose(options.use ?? [], (attempt, context) => settle(run(attempt, context), context));
-  return comparable(await handle(given, ctx, scope));
 }

@@ -1,0 +1,90 @@
+/** Checks what a handler passes to its steps, and makes entries of it. Each function throws for what cannot be. */
+import { checkNames, checkVariables, type JournalEntry, type NamesOf, type NewJournalEntry, stringifyJson } from '@millrace/client';
+import { checkNumber } from '../check-number.ts';
+import { type Duration, durationMs } from '../duration.ts';
+import type { CallTarget, StepOptions, WaitOptions } from './steps.ts';
+
+/** Longest name of an entry, in UTF-16 units. */
+const NAME_LENGTH_MAX = 256;
+/** More doublings would overflow. */
+const DOUBLINGS_MAX = 64;
+
+type Without<Entry, Name extends string> = Entry extends unknown ? Omit<Entry, Name> : never;
+/** A sleep, wait or call before it has its name. */
+export type Opening = Without<Exclude<NewJournalEntry, { readonly kind: 'step' }>, 'name' | 'occurrence'>;
+
+const stepOptionNames: NamesOf<StepOptions> = { attempts: true, backoff: true };
+const waitOptionNames: NamesOf<WaitOptions> = { correlationKey: true, timeout: true, message: true };
+
+const shown = (value: unknown): string => (typeof value === 'string' ? `'${value.slice(0, 40)}'` : value === null ? 'null' : typeof value);
+
+export function checkName(kind: JournalEntry['kind'], name: unknown): void {
+  // Half of a surrogate pair would come back from the broker as another character.
+  if (typeof name === 'string' && name !== '' && name.length <= NAME_LENGTH_MAX && !/\p{Surrogate}/u.test(name)) return;
+  throw new TypeError(`Expected the name of the ${kind} first, a text of 1 to ${NAME_LENGTH_MAX} whole characters, but got ${shown(name)}`);
+}
+
+/** How a step is repeated. */
+export interface Tries {
+  readonly attempts: number;
+  /** The sleep after so many failures, in milliseconds. */
+  pauseMs(failures: number): number;
+}
+
+const once: Tries = { attempts: 1, pauseMs: () => 0 };
+
+export function triesOf(code: unknown, options: StepOptions | undefined): Tries {
+  if (typeof code !== 'function') throw new TypeError(`Expected a function, such as () => send(mail), but got ${shown(code)}`);
+  if (options === undefined) return once;
+  const { attempts = 1, backoff = {} } = options;
+  checkNames('options of a step', options, stepOptionNames);
+  checkNumber('attempts', attempts, 1);
+  if (typeof backoff !== 'object') throw new TypeError(`Expected a backoff such as { from: '1s', to: '1m' }, but got ${shown(backoff)}`);
+  checkNames('options of a backoff', backoff, { from: true, to: true });
+  const givenToMs = backoff.to === undefined ? undefined : durationMs(backoff.to);
+  const fromMs = backoff.from === undefined ? Math.min(1_000, givenToMs ?? 1_000) : durationMs(backoff.from);
+  const toMs = givenToMs ?? Math.max(60_000, fromMs);
+  if (toMs < fromMs) throw new RangeError(`Expected a backoff that rises, but it goes from ${fromMs} ms to ${toMs} ms`);
+  return { attempts: Math.floor(attempts), pauseMs: (failures) => Math.min(toMs, fromMs * 2 ** Math.min(failures - 1, DOUBLINGS_MAX)) };
+}
+
+/** The JSON text of a result; empty for none. */
+export function resultText(result: unknown): string {
+  if (typeof result === 'function') throw new TypeError('Expected a result that can be written as JSON, but got a function: call it');
+  if (typeof result === 'object' || typeof result === 'symbol') checkVariables({ result });
+  return stringifyJson(result) ?? '';
+}
+
+export function variablesText(variables: object | undefined): string {
+  if (variables !== undefined) checkVariables(variables);
+  return stringifyJson(variables) ?? '';
+}
+
+export function sleepOf(time: Duration | Date): Opening {
+  if (typeof time !== 'object') return { kind: 'sleep', durationMs: safe(durationMs(time)) };
+  const untilMs = typeof time?.getTime === 'function' ? time.getTime() : Number.NaN;
+  if (Number.isNaN(untilMs)) throw new TypeError("Expected a duration such as '14d', or a valid Date");
+  return { kind: 'sleep', untilMs: Math.max(0, untilMs) };
+}
+
+export function waitOf(name: string, options: WaitOptions | undefined): Opening {
+  checkNames('options of waitFor', options ?? {}, waitOptionNames);
+  const { correlationKey, timeout, message = name } = options ?? {};
+  if (typeof correlationKey !== 'string') throw new TypeError(`Expected a text as correlationKey, but got ${shown(correlationKey)}`);
+  if (typeof message !== 'string' || message === '') throw new TypeError(`Expected the name of a message, but got ${shown(message)}`);
+  return { kind: 'wait', messageName: message, correlationKey, timeoutMs: timeout === undefined ? undefined : safe(durationMs(timeout)) };
+}
+
+export function callOf(target: CallTarget, variables: object | undefined): Opening {
+  const { job, process } = Object(target) as { readonly job?: unknown; readonly process?: unknown };
+  const given = job ?? process;
+  if (typeof given !== 'string' || given === '' || (job !== undefined && process !== undefined))
+    throw new TypeError(`Expected a job's definition, { job: TYPE } or { process: ID }, but got ${shown(target)}`);
+  checkNames('members of the target', target, { job: true, process: true });
+  return { kind: 'call', ...(job === undefined ? { processId: given } : { jobType: given }), variables: variablesText(variables) };
+}
+
+function safe(milliseconds: number): number {
+  if (Number.isSafeInteger(milliseconds)) return milliseconds;
+  throw new RangeError(`Expected a duration of at most ${Number.MAX_SAFE_INTEGER} ms, but got ${milliseconds}`);
+}

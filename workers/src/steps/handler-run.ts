@@ -1,0 +1,119 @@
+/** One call of a handler. It adds durable steps to the context, and makes nothing else until the handler uses one. */
+import type { AttemptScope } from '../attempt.ts';
+import type { JobContext } from '../context.ts';
+import { NonRetryable } from '../errors.ts';
+import { peekSignal } from '../handler-context.ts';
+import type { Job } from '../job.ts';
+import { type Outcome, outcome, outcomeOfError, outcomeOfValue } from '../outcome.ts';
+import { DurableSteps } from './durable-steps.ts';
+import { callOf, sleepOf, waitOf } from './entries.ts';
+import { Replay } from './replay.ts';
+import type { Steps } from './steps.ts';
+
+export type StepMembers = { readonly [Name in keyof Steps]: (...given: Parameters<Steps[Name]>) => Promise<unknown> };
+
+const NAMES = ['step', 'sleep', 'waitFor', 'call'] as const;
+
+/** The members of a context that has no steps. Each throws. */
+export function refusingSteps(place: string): StepMembers {
+  const refuse = (): never => {
+    throw new NonRetryable(`Durable steps do not work in ${place}. Use worker().task(type, handler) for this job type`);
+  };
+  return { step: refuse, sleep: refuse, waitFor: refuse, call: refuse };
+}
+
+/** The member of a handler that has what its context gets in place of steps. */
+export const noStepsKey: unique symbol = Symbol.for('millrace.noSteps');
+
+const never = (): Promise<never> => new Promise(() => {});
+
+export class HandlerRun {
+  readonly #job: Job;
+  readonly #ctx: JobContext;
+  readonly #scope: AttemptScope;
+  readonly #earlier: HandlerRun | undefined;
+  readonly #members: StepMembers;
+  #replay: Replay | undefined;
+  #steps: DurableSteps | undefined;
+  #handlerEnd: Outcome['kind'] | undefined;
+  /** Gets the outcome of a handler that waits or has used steps. Only the first call counts. */
+  onEnd: (end: Outcome) => void = ignore;
+
+  constructor(job: Job, ctx: JobContext, scope: AttemptScope, members?: StepMembers) {
+    this.#job = job;
+    this.#ctx = ctx;
+    this.#scope = scope;
+    this.#members = members ?? {
+      step: (name, code, options) => this.#use()?.step(name, code, options) ?? never(),
+      sleep: (name, time) => this.#use()?.open('sleep', name, () => sleepOf(time)) ?? never(),
+      waitFor: (name, options) => this.#use()?.open('wait', name, () => waitOf(name, options)) ?? never(),
+      call: (name, target, variables) => this.#use()?.open('call', name, () => callOf(target, variables)) ?? never(),
+    };
+    this.#earlier = scope.latestRun;
+    scope.latestRun = this;
+    if (this.#earlier) this.#earlier.#replay?.supersede();
+  }
+
+  get hasSteps(): boolean {
+    return this.#steps !== undefined;
+  }
+
+  /**
+   * The context for the handler. Interceptors never see the steps on their way in, so members of their own with these names
+   * are kept. It is the object that they passed, unless an earlier run may still use that.
+   */
+  context(): JobContext {
+    const given = this.#ctx as JobContext & { -readonly [Name in keyof StepMembers]?: unknown };
+    const members = this.#members;
+    if (!this.#earlier && Object.isExtensible(given)) {
+      // Most jobs pass here. With a name in a variable, each access would be a search.
+      if (!('step' in given)) given.step = members.step;
+      if (!('sleep' in given)) given.sleep = members.sleep;
+      if (!('waitFor' in given)) given.waitFor = members.waitFor;
+      if (!('call' in given)) given.call = members.call;
+      return given;
+    }
+    const own: PropertyDescriptorMap = {};
+    let mustCopy = !Object.isExtensible(given);
+    for (const name of NAMES) {
+      let owner = this.#earlier;
+      while (owner && owner.#members[name] !== given[name]) owner = owner.#earlier;
+      if (name in given && !owner) continue;
+      mustCopy ||= owner !== undefined && (owner.hasSteps || owner.#handlerEnd === undefined);
+      own[name] = { value: members[name], enumerable: true, writable: true, configurable: true };
+    }
+    if (!mustCopy) return Object.defineProperties(given, own);
+    return Object.create(Object.getPrototypeOf(given), { ...Object.getOwnPropertyDescriptors(given), ...own }) as JobContext;
+  }
+
+  /** Returns the outcome, which is final unless the handler has used steps. */
+  returned(value: unknown): Outcome {
+    const end = outcomeOfValue(value);
+    return this.#ended(this.#steps?.outcomeOfReturn(end) ?? end);
+  }
+
+  /** Like {@link returned}. */
+  threw(error: unknown): Outcome {
+    return this.#ended(this.#steps?.outcomeOfThrow(error) ?? outcomeOfError(error));
+  }
+
+  #ended(end: Outcome): Outcome {
+    this.#handlerEnd = end.kind;
+    if (this.#replay) this.#replay.handlerEnded(end);
+    else this.onEnd(end);
+    return end;
+  }
+
+  /** Undefined: this run may begin nothing any more. */
+  #use(): DurableSteps | undefined {
+    const scope = this.#scope;
+    if (this.#handlerEnd === 'complete')
+      this.#ctx.log.warn('step not run: the handler has returned without awaiting it', { code: 'worker-step-dropped' });
+    if (this.#steps || this.#handlerEnd) return this.#steps;
+    if (scope.latestRun !== this) return void this.onEnd(outcome.giveBack());
+    this.#replay = new Replay(scope.openJournal(), scope, peekSignal(this.#ctx), (end) => this.onEnd(end));
+    return (this.#steps = new DurableSteps(this.#replay, this.#job.id ?? this.#job.key, scope.timing));
+  }
+}
+
+function ignore(): void {}

@@ -1,0 +1,337 @@
+/**
+ * Drives one run of a handler over its journal: docs/reference/worker-protocol.md, "Durable steps". It hands results over in the
+ * journal's order, writes what is new, and parks the job. A handler that must not go on stands still: its promises never settle.
+ */
+import type { JournalEntry, NewJournalEntry } from '@millrace/client';
+import { type AttemptScope, isFinished } from '../attempt.ts';
+import { type Outcome, outcome, outcomeOfError, parkedOutcome } from '../outcome.ts';
+import type { Cancel } from '../timing.ts';
+import { idOf, type Journal } from './journal.ts';
+
+/** Longest time between two writes while the handler has an open entry and is not parked, in milliseconds. */
+const POLL_MS_MAX = 1_000;
+/** Shortest such time, in milliseconds. */
+const POLL_MS_MIN = 10;
+
+export type StepEntry = Extract<NewJournalEntry, { readonly kind: 'step' }>;
+
+/** What the handler waits for. */
+export interface Request {
+  readonly id: string;
+  /** A sleep, wait or call, which only the broker can end. */
+  readonly isOpen: boolean;
+  readonly handOver: (entry: JournalEntry) => void;
+}
+
+export class Replay {
+  readonly #journal: Journal;
+  readonly #scope: AttemptScope;
+  readonly #signal: AbortSignal;
+  readonly #onEnd: (end: Outcome) => void;
+  /** Requests whose entries have not settled, by id. */
+  readonly #waiting = new Map<string, Request>();
+  /** The others with their positions in the journal. When sorted, the first one is at the end. */
+  readonly #ready: { readonly position: number; readonly request: Request }[] = [];
+  #isSorted = true;
+  /** How many settled entries were compared with the requests. */
+  #seen: number;
+  #openCount = 0;
+  /** New entries, in the order in which they came about. */
+  #unsent: NewJournalEntry[] = [];
+  /** The failures among them that go to the handler first. The journal gets them only if the handler goes on. */
+  readonly #withheld = new Set<NewJournalEntry>();
+  /** Such failures that the handler has got. */
+  #unwritten: StepEntry[] = [];
+  /** Such failures that are being written. */
+  #committing: readonly StepEntry[] = [];
+  /** The handler has got a settled entry after a failure that is not written. */
+  #isOvertaken = false;
+  /** What the handler has asked for, and may not begin yet. */
+  readonly #held: (() => void)[] = [];
+  /** A write decides whether this run may begin anything: one that parks, or one of an earlier run. */
+  #blockedBy: 'park' | 'earlier run' | undefined;
+  /** After the park was sent, the handler has gone on. It had been idle for so many milliseconds. */
+  #wentOnAfterMs: number | undefined;
+  #mayResume = true;
+  #isTickDue = false;
+  #cancelTimer: Cancel | undefined;
+  #activeAtMs: number;
+  #wroteAtMs = 0;
+  #controller: AbortController | undefined;
+  #keepsResults = true;
+  #hasHandlerEnded = false;
+  /** The outcome, once running steps and writes have ended. */
+  #ending: Outcome | undefined;
+  #hasEnded = false;
+  /** Steps whose code runs. */
+  running = 0;
+  /** Counts the moments at which the handler was idle. */
+  turn = 0;
+
+  constructor(journal: Journal, scope: AttemptScope, signal: AbortSignal, onEnd: (end: Outcome) => void) {
+    this.#journal = journal;
+    this.#scope = scope;
+    this.#signal = signal;
+    this.#onEnd = onEnd;
+    this.#seen = journal.settled.length;
+    this.#blockedBy = journal.writing || journal.isParked ? 'earlier run' : undefined;
+    this.#activeAtMs = scope.timing.now();
+    journal.onChange = this.#onChange;
+    signal.addEventListener('abort', this.#onAbort);
+    if (signal.aborted) this.#onAbort();
+  }
+
+  /** Aborts when the results of running steps are not wanted any more. */
+  get stepSignal(): AbortSignal {
+    this.#controller ??= new AbortController();
+    if (!this.#keepsResults) this.dropRunningSteps();
+    return this.#controller.signal;
+  }
+
+  /** Whether the next attempt would run this failed step again. */
+  isUnwritten(entry: JournalEntry): boolean {
+    return this.#unwritten.includes(entry as StepEntry);
+  }
+
+  /** The handler makes a step, sleep, wait or call. Returns a promise if that may not begin at once; it may never resolve. */
+  admit(): Promise<void> | undefined {
+    this.#noteActivity();
+    const { refusal, isClosed } = this.#journal;
+    const mustWait = this.#ending || this.#blockedBy || refusal || isClosed || this.#unwritten.length + this.#committing.length > 0;
+    return mustWait ? new Promise((resolve) => this.#held.push(resolve)) : undefined;
+  }
+
+  /** Returns whether the entry has settled already. */
+  request(request: Request): boolean {
+    const position = this.#journal.positionOf(request.id);
+    if (request.isOpen) this.#openCount += 1;
+    if (position === undefined) this.#waiting.set(request.id, request);
+    else this.#makeReady(position, request);
+    return position !== undefined;
+  }
+
+  send(entry: NewJournalEntry): void {
+    this.#unsent.push(entry);
+  }
+
+  /** Returns whether the code of a step may run. If so, {@link stepEnded} must follow. */
+  stepBegins(): boolean {
+    this.#scope.checkLease();
+    // Another worker can go on from here, so no step is cut off at the deadline of the drain.
+    if (this.#scope.isDraining || this.#scope.lost) this.end(outcome.giveBack());
+    if (this.#ending) return false;
+    this.running += 1;
+    return true;
+  }
+
+  stepEnded(entry: StepEntry | undefined, isWithheld = false): void {
+    this.running -= 1;
+    if (entry && this.#keepsResults) this.#unsent.push(entry);
+    if (entry && isWithheld) this.#withheld.add(entry);
+    this.#noteActivity();
+  }
+
+  /** The handler has returned or thrown. */
+  handlerEnded(end: Outcome): void {
+    this.#hasHandlerEnded = true;
+    // The losers of a race are dropped. After an error, the next attempt needs the results of the other steps.
+    if (end.kind === 'complete' || end.kind === 'later') {
+      this.#unsent = [];
+      this.dropRunningSteps();
+    }
+    this.#ending ??= end;
+    const isAllDone = isFinished(end) && !this.#hasEnded && !this.#blockedBy && !this.#journal.writing;
+    if (isAllDone && this.running + this.#unsent.length === 0) this.#finish(this.#ending);
+    else this.#noteActivity();
+  }
+
+  /** Nothing more begins or is handed over. The first outcome counts. */
+  end(end: Outcome): void {
+    this.#ending ??= end;
+    this.#noteActivity();
+  }
+
+  /** A later run of the handler takes over. */
+  supersede(): void {
+    this.#mayResume = false;
+    this.dropRunningSteps();
+    this.#finish(outcome.giveBack());
+  }
+
+  readonly #onAbort = (): void => {
+    // A step that obeys its signal may return half of its work.
+    this.dropRunningSteps();
+    this.#ending ??= outcomeOfError(this.#signal.reason);
+    this.#schedule();
+  };
+
+  /** Their signal aborts, and their results are not written. */
+  dropRunningSteps(): void {
+    this.#keepsResults = false;
+    this.#controller?.abort(this.#signal.aborted ? this.#signal.reason : new Error('The result of this step is not needed any more'));
+  }
+
+  #noteActivity(): void {
+    const nowMs = this.#scope.timing.now();
+    if (this.#blockedBy === 'park') this.#wentOnAfterMs ??= nowMs - this.#activeAtMs;
+    this.#activeAtMs = nowMs;
+    this.#resumeIfParkedEarly();
+    this.#schedule();
+  }
+
+  #resumeIfParkedEarly(): void {
+    if (!this.#journal.isParked || this.#wentOnAfterMs === undefined || !this.#mayResume) return;
+    this.#mayResume = false;
+    void this.#journal.resume(this.#wentOnAfterMs);
+  }
+
+  /** The tick comes when the handler has done all that it can do without input. */
+  #schedule(): void {
+    if (this.#isTickDue || this.#hasEnded) return;
+    this.#isTickDue = true;
+    this.#scope.timing.soon(this.#tick);
+  }
+
+  readonly #tick = (): void => {
+    this.#isTickDue = false;
+    this.turn += 1;
+    this.#advance();
+  };
+
+  readonly #onChange = (): void => {
+    if (!this.#isTickDue) this.#advance();
+  };
+
+  /** Takes the next action. The handler is idle. */
+  #advance(): void {
+    if (this.#hasEnded) return;
+    const journal = this.#journal;
+    this.#cancelTimer?.();
+    this.#resumeIfParkedEarly();
+    if (journal.isParked) return this.#finish(parkedOutcome());
+    this.#takeSettled();
+    if (journal.refusal) this.#ending ??= outcomeOfError(journal.refusal);
+    if (this.#scope.lost || journal.isClosed) this.#ending ??= outcome.giveBack();
+    if (!journal.writing) this.#blockedBy = this.#wentOnAfterMs = undefined;
+    if (this.#ending) return this.#windDown(this.#ending);
+    if (this.#blockedBy) return;
+    if (this.#held.length > 0) this.#commitFailures();
+    if (this.#committing.length > 0) return this.#goOnCommitting();
+    if (this.#held.length > 0) return this.#release();
+    if (this.#ready.length > 0) return this.#handOver();
+    if (journal.writing) return;
+    const [first] = this.#unsent;
+    if (first?.kind === 'step' && this.#withheld.delete(first)) return this.#handOverFailure(first);
+    this.#writeOrWait();
+  }
+
+  #takeSettled(): void {
+    const { settled } = this.#journal;
+    for (; this.#seen < settled.length; this.#seen += 1) {
+      const request = this.#waiting.get(idOf(settled[this.#seen] as JournalEntry));
+      if (request) this.#makeReady(this.#seen, request);
+    }
+  }
+
+  #makeReady(position: number, request: Request): void {
+    this.#waiting.delete(request.id);
+    this.#isSorted = this.#ready.push({ position, request }) === 1;
+  }
+
+  #handOver(): void {
+    if (!this.#isSorted) this.#ready.sort((one, other) => other.position - one.position);
+    this.#isSorted = true;
+    const next = this.#ready.pop();
+    if (!next) return;
+    if (next.request.isOpen) this.#openCount -= 1;
+    this.#isOvertaken ||= this.#unwritten.length > 0;
+    this.#noteActivity();
+    next.request.handOver(this.#journal.settled[next.position] as JournalEntry);
+  }
+
+  #handOverFailure(entry: StepEntry): void {
+    this.#unsent.shift();
+    this.#noteActivity();
+    const request = this.#waiting.get(idOf(entry));
+    // Another worker may have finished the step meanwhile.
+    if (!request) return;
+    this.#waiting.delete(request.id);
+    this.#unwritten.push(entry);
+    request.handOver(entry);
+  }
+
+  #commitFailures(): void {
+    if (this.#unwritten.length === 0) return;
+    this.#committing = this.#unwritten;
+    this.#unwritten = [];
+    this.#unsent = [...this.#committing, ...this.#unsent];
+  }
+
+  /**
+   * Writes the failures that the handler has caught. It got them before they had a place in the journal. If a replay would see
+   * another order, this run must not act on its own, so the job is given back.
+   */
+  #goOnCommitting(): void {
+    const journal = this.#journal;
+    if (journal.writing) return;
+    if (this.#unsent[0] === this.#committing[0]) return this.#write(false);
+    const positions = this.#committing.map((entry) => journal.positionOf(idOf(entry)) ?? -1);
+    const isSame = this.#committing.every(({ failure }, at) => {
+      const position = positions[at] ?? -1;
+      return position > (positions[at - 1] ?? -1) && journal.settled[position]?.failure?.type === failure?.type;
+    });
+    const isPreceded = this.#ready.some(({ position }) => position < (positions.at(-1) ?? -1));
+    journal.needsReplay = this.#isOvertaken || isPreceded || !isSame;
+    if (journal.needsReplay) return this.end(outcome.giveBack());
+    this.#committing = [];
+    this.#release();
+  }
+
+  #release(): void {
+    for (const resolve of this.#held.splice(0)) resolve();
+    this.#noteActivity();
+  }
+
+  #writeOrWait(): void {
+    const { timing } = this.#scope;
+    const { parkDelayMs, nextDueAtMs } = this.#journal;
+    const nowMs = timing.now();
+    const onlyWaits = this.#openCount > 0 && this.running === 0 && !this.#unsent.some(({ kind }) => kind === 'step');
+    const parkAtMs = onlyWaits ? this.#activeAtMs + parkDelayMs : Number.POSITIVE_INFINITY;
+    if (nowMs >= parkAtMs && this.#unwritten.length === 0) return this.#write(true);
+    if (nowMs >= parkAtMs) this.#commitFailures();
+    if (this.#unsent.length > 0) return this.#write(false);
+    if (this.#openCount === 0) return;
+    const pollAtMs = Math.max(this.#wroteAtMs + POLL_MS_MIN, Math.min(this.#wroteAtMs + POLL_MS_MAX, nextDueAtMs));
+    if (nowMs >= pollAtMs) return this.#write(false);
+    this.#cancelTimer = timing.after(Math.min(pollAtMs, parkAtMs) - nowMs, this.#onChange);
+  }
+
+  #write(park: boolean): void {
+    const withheldAt = this.#unsent.findIndex((entry) => this.#withheld.has(entry));
+    const entries = this.#unsent.splice(0, withheldAt < 0 ? this.#unsent.length : withheldAt);
+    this.#wroteAtMs = this.#scope.timing.now();
+    if (park) this.#blockedBy = 'park';
+    this.#journal.write(entries, park);
+  }
+
+  #windDown(ending: Outcome): void {
+    const journal = this.#journal;
+    if (journal.writing) return;
+    this.#unsent = this.#unsent.filter((entry) => entry.kind === 'step' && !this.#withheld.has(entry) && !journal.refusal);
+    if (this.#unsent.length > 0) return this.#write(false);
+    // After a signal the next attempt should not run beside code of this one. The worker limits that wait.
+    const isInOwnCode = !this.#hasHandlerEnded && this.#waiting.size + this.#ready.length + this.#held.length === 0;
+    const mustWait = this.#signal.aborted ? this.running > 0 || isInOwnCode : this.running > 0 && this.#keepsResults;
+    if (!mustWait) this.#finish(ending);
+  }
+
+  #finish(end: Outcome): void {
+    if (this.#hasEnded) return;
+    this.#hasEnded = true;
+    this.#ending ??= end;
+    this.#cancelTimer?.();
+    this.#signal.removeEventListener('abort', this.#onAbort);
+    this.#onEnd(end);
+  }
+}

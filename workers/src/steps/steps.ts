@@ -1,0 +1,88 @@
+/** The types of durable steps, as a handler sees them: docs/guide/steps.md. */
+import type { JsonValue } from '@millrace/client';
+import type { JobContext } from '../context.ts';
+import type { Duration } from '../duration.ts';
+import type { Variables } from '../job.ts';
+
+type Callable = (...args: never[]) => unknown;
+
+/** What JSON makes of a value: a `Date` becomes a string, methods are gone, and a small `bigint` becomes a number. */
+export type Jsonified<T> = unknown extends T
+  ? T
+  : T extends string | number | boolean | null | undefined | void
+    ? T
+    : T extends bigint
+      ? number | bigint
+      : T extends { toJSON(): infer Written }
+        ? Jsonified<Written>
+        : T extends Callable | symbol | ReadonlyMap<unknown, unknown> | ReadonlySet<unknown>
+          ? never
+          : // A type that has itself as an item would be unfolded without end.
+            JsonValue[] extends T
+            ? T
+            : T extends readonly unknown[]
+              ? { [K in keyof T]: Jsonified<Exclude<T[K], undefined>> | (undefined extends T[K] ? null : never) }
+              : {
+                  [K in keyof T as K extends symbol ? never : 0 extends 1 & T[K] ? K : T[K] extends Callable ? never : K]: Jsonified<T[K]>;
+                };
+
+/** What the code of a step gets. */
+export interface RunningStep {
+  /** The idempotency key: the same for each try of this step, in every attempt and on every worker. */
+  readonly id: string;
+  /** Aborts like `ctx.signal`, and when the handler has returned without this step. The result is then dropped. */
+  readonly signal: AbortSignal;
+}
+
+/** How often a step is tried before the handler sees its failure. */
+export interface StepOptions {
+  /** Tries in all. They use none of the job's attempts. `NonRetryable` and `BpmnError` end them. Default: 1. */
+  readonly attempts?: number;
+  /** The durable sleep between two tries doubles from `from` (default '1s') to `to` (default '1m'). */
+  readonly backoff?: { readonly from?: Duration; readonly to?: Duration };
+}
+
+/** Which message a handler waits for. */
+export interface WaitOptions {
+  readonly correlationKey: string;
+  /** Longest wait. Default: no limit. */
+  readonly timeout?: Duration;
+  /** Name of the message. Default: the name of the wait. */
+  readonly message?: string;
+}
+
+/** A job type, or the id of a process whose latest version is started. */
+export type CallTarget = { readonly job: string } | { readonly process: string };
+
+/**
+ * Durable steps. Their results are kept in the job's journal by name. Whenever the job comes again, the handler runs from the
+ * top, and what has finished returns at once. They need a Millrace broker at feature level 3.
+ */
+export interface Steps {
+  /**
+   * Runs `code` unless the journal has its result, and resolves with that result as JSON has it. The code runs at least once.
+   * Rejects with `StepFailed`, or with the `BpmnError` that the code threw.
+   *
+   * @example
+   * const account = await ctx.step('create', ({ id }) => crm.create(user, { idempotencyKey: id }));
+   */
+  readonly step: <T>(name: string, code: (step: RunningStep) => T, options?: StepOptions) => Promise<Jsonified<Awaited<T>>>;
+  /** Waits for a duration or until a date, by the broker's clock. Meanwhile the job is parked in the broker. */
+  readonly sleep: (name: string, time: Duration | Date) => Promise<void>;
+  /** Waits for a message, and resolves with its variables; with undefined after the `timeout`. */
+  readonly waitFor: {
+    <V extends object = Variables>(name: string, options: WaitOptions & { readonly timeout?: undefined }): Promise<V>;
+    <V extends object = Variables>(name: string, options: WaitOptions): Promise<V | undefined>;
+  };
+  /**
+   * Starts a job or a process, and resolves with its result. Rejects with a `BpmnError` that it has not caught, or with
+   * `StepFailed` if it is canceled. An incident keeps the caller waiting.
+   */
+  readonly call: <O extends object = Variables>(name: string, target: CallTarget, variables?: object) => Promise<O>;
+}
+
+/** A context with durable steps. Members that an interceptor has added under the same names come first. */
+export type WithSteps<C extends object> = C & Omit<Steps, keyof C>;
+
+/** What the handler of a task gets beside its job. */
+export interface StepContext extends JobContext, Steps {}

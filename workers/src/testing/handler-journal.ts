@@ -1,0 +1,41 @@
+/** The journal of a handler that runs alone. Its clock jumps to the next due time whenever the job is parked. */
+import type { Job } from '../job.ts';
+import type { Logger } from '../log.ts';
+import { Journal } from '../steps/journal.ts';
+import { realTiming, type Timing, within } from '../timing.ts';
+import { MemoryJournal, type StepAnswers } from './memory-journal.ts';
+
+/** How long a handler that nothing can wake gets to go on by itself, in milliseconds. */
+const GO_ON_MS_MAX = 1_000;
+
+export class HandlerJournal {
+  readonly #broker: MemoryJournal;
+  #skippedMs = 0;
+
+  constructor(answers: StepAnswers, timing: Timing) {
+    this.#broker = new MemoryJournal(answers, () => timing.now() + this.#skippedMs);
+  }
+
+  /** The journal of one more delivery. */
+  open(job: Job, timing: Timing, log: Logger): Journal {
+    const lease = { token: 'test', lost: undefined, deadline: () => Number.POSITIVE_INFINITY, refused() {}, expire() {}, stop() {} };
+    const gateway = { writeJournal: async (request: Parameters<MemoryJournal['write']>[0]) => this.#broker.write(request) };
+    const parts = { job, gateway, lease, timing, log, stop: new AbortController().signal, checkpointsWritten: () => undefined };
+    return new Journal(parts, this.#broker.headersJson('{}'));
+  }
+
+  /** Resolves when the job is not parked any more, or with the reason why it would be for ever. */
+  async wake(): Promise<string | undefined> {
+    const broker = this.#broker;
+    const woken = new Promise<void>((resolve) => (broker.onWake = resolve));
+    while (broker.isParked && broker.promised.size > 0) await Promise.race([woken, ...broker.promised]);
+    if (!broker.isParked) return undefined;
+    if (broker.dueInMs !== undefined) {
+      this.#skippedMs += Math.ceil(broker.dueInMs);
+      broker.settleDue();
+    }
+    if (await within(realTiming, GO_ON_MS_MAX, woken)) return undefined;
+    const open = broker.open.map(({ kind, name }) => `the ${kind} '${name}'`).join(' or ');
+    return `The handler waits for ${open}, which nothing ends. Answer it in the option steps of runHandler: onWait or onCall`;
+  }
+}
