@@ -1,5 +1,5 @@
 /** What interceptors and operators share of the model of an attempt: docs/reference/worker-protocol.md, "Attempts". */
-import type { JobContext } from './context.ts';
+import type { JobContext, ProgressReport } from './context.ts';
 import type { LeaseLost } from './errors.ts';
 import { GatewayError } from './gateway.ts';
 import { contextWith } from './handler-context.ts';
@@ -26,6 +26,8 @@ export interface AttemptScope {
   latestRun: HandlerRun | undefined;
   /** Returns the same journal each time. */
   openJournal(): Journal;
+  /** Absent where no broker takes the progress. */
+  report?(progress: ProgressReport): void;
   /** Sets {@link lost} if the lease is over. */
   checkLease(): void;
   /** The job as it was delivered, or a copy of `from`, with the checkpoints so far. */

@@ -85,6 +85,7 @@ export function gatewayOf(client: Client): JobGateway {
     saveCheckpoint: (jobKey, leaseToken, variables, limits) =>
       client.saveCheckpoint({ jobKey, leaseToken, variables }, once(limits)).then(nothing, rethrow),
     handOver: (jobKey, leaseToken, limits) => client.handOverJob({ jobKey, leaseToken }, once(limits)).then(nothing, rethrow),
+    reportProgress: (request, limits) => client.reportProgress(request, once(limits)).catch(rethrow),
     writeJournal: (request, limits) => client.writeJournal(request, once(limits)).catch(rethrow),
     close: () => client.close(),
   };

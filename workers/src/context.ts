@@ -19,7 +19,10 @@ export interface JobContext {
   readonly signal: AbortSignal;
   /** How long the job is ours, and how to have it longer. */
   readonly lease: ContextLease;
-  /** The worker's logger with the job's fields. */
+  /**
+   * The worker's logger with the job's fields. What a task's handler logs from `info` on also goes to the broker, where `millrace show`
+   * prints it, unless the worker has `sendLogs: false`.
+   */
   readonly log: Logger;
   /** How often this process has been handed the job, from 1. */
   readonly attempt: number;
@@ -31,4 +34,26 @@ export interface JobContext {
    * A value that JSON cannot hold, such as a `Map`, causes an incident when the handler ends.
    */
   progress(variables: object): void;
+}
+
+/** How far a job has come, in units of the handler's choice. */
+export interface ProgressReport {
+  /** A whole number from 0. */
+  readonly done: number;
+  /** A whole number from 0. Default: unknown. */
+  readonly of?: number | undefined;
+  /** For people. It is cut after 1,000 characters. */
+  readonly message?: string | undefined;
+}
+
+/** What the handler of a task can tell people, besides its log. */
+export interface Reports {
+  /**
+   * Shows the job's progress in `millrace show` and the API. It changes no variable, and may be called at any rate: the latest one is
+   * sent once a second. It never throws; a report without whole numbers is ignored with a warning. With Zeebe it does nothing.
+   *
+   * @example
+   * ctx.report({ done: 40, of: 100, message: 'importing rows' });
+   */
+  readonly report: (progress: ProgressReport) => void;
 }

@@ -1,5 +1,12 @@
 /** The interface between the worker and one cluster. It says nothing about the transport. */
-import type { Job as ClientJob, JobResult, PoolMembership, WriteJournalRequest, WrittenJournal } from '@millrace/client';
+import type {
+  Job as ClientJob,
+  JobResult,
+  PoolMembership,
+  ReportProgressRequest,
+  WriteJournalRequest,
+  WrittenJournal,
+} from '@millrace/client';
 import { messageOf } from './errors.ts';
 
 /** Names of the gRPC statuses. */
@@ -196,6 +203,8 @@ export interface JobGateway {
   handOver?(jobKey: RawJob['key'], leaseToken: string, limits: CallLimits): Promise<void>;
   /** Writes the journal of a job with a lease token. Without it, handlers have no durable steps. */
   writeJournal?(request: WriteJournalRequest, limits: CallLimits): Promise<WrittenJournal>;
+  /** Sends the progress and the log lines of a job with a lease token. */
+  reportProgress?(request: ReportProgressRequest, limits: CallLimits): Promise<void>;
   /** Closes what the gateway opened. The worker waits for it for a limited time only. */
   close(): Promise<void>;
 }

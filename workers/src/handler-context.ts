@@ -2,6 +2,7 @@
 import type { JobContext } from './context.ts';
 import { durationMs } from './duration.ts';
 import type { RawJob } from './gateway.ts';
+import { type JobReporter, withCopies } from './job-reporter.ts';
 import type { Lease } from './lease.ts';
 import { type Logger, withFields } from './log.ts';
 
@@ -12,6 +13,8 @@ interface Subject {
   readonly cluster: { readonly id: string };
   readonly lease: Lease;
   readonly attempt: number;
+  /** Undefined once the work on the job has ended. */
+  readonly run?: Pick<JobReporter, 'addLine'> | undefined;
 }
 
 const SOURCE = Symbol('context');
@@ -43,9 +46,12 @@ const lazyLog: PropertyDescriptor = {
   configurable: true,
   get(this: LazyContext): Logger {
     const source = this[SOURCE];
-    const { raw, task, cluster } = source.job;
+    if (source.jobLog) return source.jobLog;
+    const { job } = source;
+    const { raw, task, cluster } = job;
     const { key: jobKey, processInstanceKey } = raw;
-    return (source.jobLog ??= withFields(source.workerLog, { type: task.type, jobKey, processInstanceKey, cluster: cluster.id }));
+    const log = withFields(source.workerLog, { type: task.type, jobKey, processInstanceKey, cluster: cluster.id });
+    return (source.jobLog = withCopies(log, (level, message, fields) => job.run?.addLine(level, message, fields)));
   },
 };
 

@@ -5,7 +5,7 @@ export { type BackoffOptions, backoffMs } from './backoff.ts';
 export type { BatchContext, BatchHandler, BatchOptions, BatchResult } from './batch.ts';
 export type { ClusterRole } from './cluster.ts';
 export type { HealthState } from './cluster-health.ts';
-export type { ContextLease, JobContext } from './context.ts';
+export type { ContextLease, JobContext, ProgressReport, Reports } from './context.ts';
 export type { DemandLimit } from './demand-limit.ts';
 export {
   type Answer,

@@ -2,20 +2,22 @@
 import { checkVariables, parseJson, stringifyJson } from '@millrace/client';
 import type { AttemptScope } from './attempt.ts';
 import type { Cluster } from './cluster.ts';
+import type { ProgressReport } from './context.ts';
 import { type LeaseLost, messageOf } from './errors.ts';
 import type { RawJob } from './gateway.ts';
 import { type Job, readJob } from './job.ts';
 import { copyOfJob } from './job-copy.ts';
+import { JobReporter, type LogLevel } from './job-reporter.ts';
 import type { Lease } from './lease.ts';
-import type { Logger } from './log.ts';
+import type { LogFields, Logger } from './log.ts';
 import { type Outcome, outcome } from './outcome.ts';
 import { ProgressWriter } from './progress-writer.ts';
 import type { HandlerRun } from './steps/handler-run.ts';
-import { Journal } from './steps/journal.ts';
+import { hasJournal, Journal } from './steps/journal.ts';
 import type { Cancel, Timing } from './timing.ts';
 
 interface Subject {
-  readonly task: { readonly fetch: readonly string[] };
+  readonly task: { readonly fetch: readonly string[]; readonly sendsLogs: boolean };
   readonly cluster: Pick<Cluster, 'id' | 'gateway'>;
   readonly lease: Lease;
   readonly headersJson: string;
@@ -34,6 +36,7 @@ export class JobRun implements AttemptScope {
   readonly #raw: RawJob;
   readonly #worker: Surroundings;
   #writer: ProgressWriter | undefined;
+  #reporter: JobReporter | undefined;
   #checkpoints: object | undefined;
   #hasEnded = false;
   readonly beganAtMs: number;
@@ -71,8 +74,8 @@ export class JobRun implements AttemptScope {
   openJournal(): Journal {
     const { timing, log, stop } = this.#worker;
     const { cluster, lease, headersJson } = this.#held;
-    const checkpointsWritten = () => this.#writer?.written;
-    this.journal ??= new Journal({ job: this.#raw, gateway: cluster.gateway, lease, timing, log, stop, checkpointsWritten }, headersJson);
+    const flush = () => this.#flush();
+    this.journal ??= new Journal({ job: this.#raw, gateway: cluster.gateway, lease, timing, log, stop, flush }, headersJson);
     if (this.#hasEnded) this.journal.close();
     return this.journal;
   }
@@ -109,11 +112,37 @@ export class JobRun implements AttemptScope {
     this.#writer.write(saved);
   }
 
-  /** Takes no more checkpoints. Returns a promise while some are being written. */
-  end(): Promise<void> | undefined {
+  report(progress: ProgressReport): void {
+    this.#openReporter()?.report(progress);
+  }
+
+  /** Takes what the handler logs. It leaves out lines of interceptors, which may be written for each job, and those that a replay repeats. */
+  addLine(level: LogLevel, message: string, fields: LogFields | undefined): void {
+    const { task, headersJson } = this.#held;
+    if (!task.sendsLogs || !this.latestRun?.isRunning) return;
+    if (level !== 'INFO' || (this.latestRun.isPastJournal ?? !hasJournal(headersJson)))
+      this.#openReporter()?.addLine(level, message, fields);
+  }
+
+  /** Undefined if the broker would take no report. */
+  #openReporter(): JobReporter | undefined {
+    const { cluster, lease } = this.#held;
+    if (this.#hasEnded || this.journal?.isParked || lease.token === undefined) return undefined;
+    const { timing, log, stop } = this.#worker;
+    return (this.#reporter ??= new JobReporter({ jobKey: this.#raw.key, gateway: cluster.gateway, lease, timing, log, stop }));
+  }
+
+  #flush(): Promise<unknown> | undefined {
+    const checkpoints = this.#writer?.written;
+    const reports = this.#reporter?.flush();
+    return reports ? Promise.all([checkpoints, reports]) : checkpoints;
+  }
+
+  /** Takes no more checkpoints and reports. Returns a promise while some are being written. */
+  end(): Promise<unknown> | undefined {
     this.#hasEnded = true;
     this.cancelWait?.();
     this.journal?.close();
-    return this.#writer?.written;
+    return this.#flush();
   }
 }

@@ -76,6 +76,8 @@ export interface WorkerOptions<U extends readonly AnyInterceptor[] = readonly An
    * true.
    */
   readonly logFailures?: boolean;
+  /** Send what handlers write to `ctx.log`, from `info` on, to the broker, where `millrace show` prints it. Default true. */
+  readonly sendLogs?: boolean;
   /** Look for credits that outlive their lease; default true unless NODE_ENV is `production`. */
   readonly leakDetection?: boolean;
   /** Time that running handlers get when the worker drains; default '10s'. */
@@ -109,6 +111,7 @@ export const workerOptionNames: NamesOf<WorkerOptions> = {
   use: true,
   log: true,
   logFailures: true,
+  sendLogs: true,
   leakDetection: true,
   drainDeadline: true,
   timing: true,

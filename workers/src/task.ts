@@ -91,6 +91,7 @@ export interface TaskDefaults {
   readonly max: number;
   readonly lease: Duration;
   readonly maxLostLeases: number;
+  readonly sendsLogs: boolean;
   readonly tenants: readonly string[];
   readonly use: readonly AnyInterceptor[];
 }
@@ -123,6 +124,7 @@ export interface Task {
   readonly createTenantLimit: (() => DemandLimit) | undefined;
   readonly tenants: readonly string[];
   readonly failure: FailurePolicy;
+  readonly sendsLogs: boolean;
   readonly onDuplicate: 'join' | 'restart';
   readonly work: Work;
   /** Jobs that have come and wait to begin. */
@@ -168,6 +170,8 @@ export function createTask(
     createTenantLimit: rate?.perTenant ? () => createTokenBucket(rate, timing) : undefined,
     tenants: options.tenants ?? defaults.tenants,
     failure: options.retry ?? {},
+    // The lines of a batch are about several jobs, which may belong to different tenants.
+    sendsLogs: defaults.sendsLogs && waiting === nobodyWaits,
     onDuplicate: options.onDuplicate ?? 'join',
     work: compose(interceptors, (job, ctx) => settle(run(job, ctx), ctx), run[noStepsKey]),
     waiting,

@@ -79,6 +79,7 @@ function builder<C extends object>(
     timing,
     max: options.max ?? workerDefaults.max,
     lease: options.lease ?? workerDefaults.lease,
+    sendsLogs: options.sendLogs !== false,
     maxLostLeases: options.maxLostLeases ?? workerDefaults.maxLostLeases,
     tenants: options.tenants ?? tenantsFromEnvironment(options.connect?.env ?? process.env),
     use,

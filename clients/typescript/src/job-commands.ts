@@ -192,12 +192,12 @@ export interface JobCommands {
    */
   handOverJob(request: HandOverJobRequest, options?: CallOptions): Promise<Written>;
   /**
-   * Writes progress and log lines to the history of a job. Millrace only; other gateways answer UNIMPLEMENTED.
+   * Writes progress and log lines to the history of a job, which has them a moment later. Millrace only; other gateways answer UNIMPLEMENTED.
    *
    * @example
    * if (job.leaseToken) await client.reportProgress({ jobKey: job.key, leaseToken: job.leaseToken, progress: { done: 3, of: 8 } });
    */
-  reportProgress(request: ReportProgressRequest, options?: CallOptions): Promise<Written>;
+  reportProgress(request: ReportProgressRequest, options?: CallOptions): Promise<void>;
   /**
    * Adds entries to the journal of a job, returns what has settled, and parks the job if asked to. A worker's `ctx.step` is built
    * on it. FAILED_PRECONDITION when the journal is full. Millrace only; other gateways answer UNIMPLEMENTED.
@@ -279,7 +279,7 @@ export function createJobCommands(transport: Transport): JobCommands {
   };
 }
 
-async function reportProgress(transport: Transport, request: ReportProgressRequest, options?: CallOptions): Promise<Written> {
+async function reportProgress(transport: Transport, request: ReportProgressRequest, options?: CallOptions): Promise<void> {
   const { jobKey, leaseToken, progress, lines = [], droppedLines = 0 } = request;
   const { done = 0, of = 0, message = '' } = progress ?? {};
   if (![done, of, droppedLines].every((count) => Number.isSafeInteger(count) && count >= 0))
@@ -292,7 +292,7 @@ async function reportProgress(transport: Transport, request: ReportProgressReque
     lines: lines.map(({ level, message }) => ({ level: LogLevel[`LOG_LEVEL_${level}`] ?? LogLevel.LOG_LEVEL_INFO, message })),
     droppedLines: Math.min(droppedLines, 2 ** 32 - 1),
   };
-  return write(transport, ProgressService.reportProgress, report, { idempotent: false }, options);
+  await transport.unary(ProgressService.reportProgress, report, { idempotent: false }, options);
 }
 
 type ResultOf<T extends JobResult['type']> = Extract<JobResult, { readonly type: T }>;

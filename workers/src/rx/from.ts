@@ -21,7 +21,7 @@ import { OpenJobs } from './open-jobs.ts';
 /** How jobs are asked for. `timeout` limits the time from when an operator takes a job up to its `settle`. */
 export interface FromOptions
   extends Omit<TaskOptions, 'input' | 'output' | 'use'>,
-    Pick<WorkerOptions, 'name' | 'log' | 'longPoll' | 'timing' | 'leakDetection'> {
+    Pick<WorkerOptions, 'name' | 'log' | 'sendLogs' | 'longPoll' | 'timing' | 'leakDetection'> {
   /** How long jobs in hand may take when the last subscriber has left; default '10s'. */
   readonly drainDeadline?: Duration;
 }
@@ -71,8 +71,8 @@ function from<V, C extends object, O>(
   source: SourceChoice,
   options: PipelineOptions<V, O, readonly AnyInterceptor[]> = {},
 ): Observable<LeasedJob<V, C, O>> {
-  const { name, log, longPoll, timing, leakDetection, drainDeadline, ...task } = options;
-  const given = { name, log, longPoll, timing, leakDetection, drainDeadline, max: task.max };
+  const { name, log, sendLogs, longPoll, timing, leakDetection, drainDeadline, ...task } = options;
+  const given = { name, log, sendLogs, longPoll, timing, leakDetection, drainDeadline, max: task.max };
   // Absent options must stay absent, or they would hide the defaults.
   const present = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined)) as WorkerOptions;
   return new Observable((subscriber) => {

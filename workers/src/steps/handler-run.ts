@@ -1,6 +1,6 @@
-/** One call of a handler. It adds durable steps to the context, and makes nothing else until the handler uses one. */
+/** One call of a handler. It adds durable steps and `report` to the context, and makes nothing else until the handler uses one. */
 import type { AttemptScope } from '../attempt.ts';
-import type { JobContext } from '../context.ts';
+import type { JobContext, Reports } from '../context.ts';
 import { NonRetryable } from '../errors.ts';
 import { peekSignal } from '../handler-context.ts';
 import type { Job } from '../job.ts';
@@ -12,7 +12,7 @@ import type { Steps } from './steps.ts';
 
 export type StepMembers = { readonly [Name in keyof Steps]: (...given: Parameters<Steps[Name]>) => Promise<unknown> };
 
-const NAMES = ['step', 'sleep', 'waitFor', 'call'] as const;
+const NAMES = ['step', 'sleep', 'waitFor', 'call', 'report'] as const;
 
 /** The members of a context that has no steps. Each throws. */
 export function refusingSteps(place: string): StepMembers {
@@ -32,7 +32,7 @@ export class HandlerRun {
   readonly #ctx: JobContext;
   readonly #scope: AttemptScope;
   readonly #earlier: HandlerRun | undefined;
-  readonly #members: StepMembers;
+  readonly #members: StepMembers & Reports;
   #replay: Replay | undefined;
   #steps: DurableSteps | undefined;
   #handlerEnd: Outcome['kind'] | undefined;
@@ -43,15 +43,29 @@ export class HandlerRun {
     this.#job = job;
     this.#ctx = ctx;
     this.#scope = scope;
-    this.#members = members ?? {
-      step: (name, code, options) => this.#use()?.step(name, code, options) ?? never(),
-      sleep: (name, time) => this.#use()?.open('sleep', name, () => sleepOf(time)) ?? never(),
-      waitFor: (name, options) => this.#use()?.open('wait', name, () => waitOf(name, options)) ?? never(),
-      call: (name, target, variables) => this.#use()?.open('call', name, () => callOf(target, variables)) ?? never(),
-    };
+    const report: Reports['report'] = (progress) => (scope.latestRun === this ? scope.report?.(progress) : undefined);
+    this.#members = members
+      ? { ...members, report }
+      : {
+          report,
+          step: (name, code, options) => this.#use()?.step(name, code, options) ?? never(),
+          sleep: (name, time) => this.#use()?.open('sleep', name, () => sleepOf(time)) ?? never(),
+          waitFor: (name, options) => this.#use()?.open('wait', name, () => waitOf(name, options)) ?? never(),
+          call: (name, target, variables) => this.#use()?.open('call', name, () => callOf(target, variables)) ?? never(),
+        };
     this.#earlier = scope.latestRun;
     scope.latestRun = this;
     if (this.#earlier) this.#earlier.#replay?.supersede();
+  }
+
+  /** Whether the handler has neither returned nor thrown. */
+  get isRunning(): boolean {
+    return this.#handlerEnd === undefined;
+  }
+
+  /** Whether the handler does what no earlier run has done. Undefined before its first step. */
+  get isPastJournal(): boolean | undefined {
+    return this.#replay?.isPastJournal;
   }
 
   get hasSteps(): boolean {
@@ -63,7 +77,7 @@ export class HandlerRun {
    * are kept. It is the object that they passed, unless an earlier run may still use that.
    */
   context(): JobContext {
-    const given = this.#ctx as JobContext & { -readonly [Name in keyof StepMembers]?: unknown };
+    const given = this.#ctx as JobContext & { -readonly [Name in (typeof NAMES)[number]]?: unknown };
     const members = this.#members;
     if (!this.#earlier && Object.isExtensible(given)) {
       // Most jobs pass here. With a name in a variable, each access would be a search.
@@ -71,6 +85,7 @@ export class HandlerRun {
       if (!('sleep' in given)) given.sleep = members.sleep;
       if (!('waitFor' in given)) given.waitFor = members.waitFor;
       if (!('call' in given)) given.call = members.call;
+      if (!('report' in given)) given.report = members.report;
       return given;
     }
     const own: PropertyDescriptorMap = {};

@@ -43,8 +43,13 @@ export interface JournalParts {
   readonly log: Logger;
   /** Cancels the calls that are under way. */
   readonly stop: AbortSignal;
-  /** Returns a promise while checkpoints are being written. */
-  checkpointsWritten(): Promise<void> | undefined;
+  /** Returns a promise while checkpoints, progress or log lines are being written. */
+  flush(): Promise<unknown> | undefined;
+}
+
+/** Whether a job has come with a journal. */
+export function hasJournal(headersJson: string): boolean {
+  return headersJson.includes(JOURNAL_HEADER);
 }
 
 export class Journal {
@@ -92,7 +97,7 @@ export class Journal {
 
   /** Takes over what the headers of a delivery know. */
   merge(headersJson: string): void {
-    if (!headersJson.includes(JOURNAL_HEADER)) return;
+    if (!hasJournal(headersJson)) return;
     try {
       const header = (parseJson(headersJson) as Readonly<Record<string, string | undefined>>)[JOURNAL_HEADER];
       const { settled, parkDelayMs } = JournalState.decode(Buffer.from(header ?? '', 'base64'));
@@ -147,7 +152,7 @@ export class Journal {
   async #write(entries: readonly NewJournalEntry[], park: boolean): Promise<void> {
     const { job, lease, timing } = this.#parts;
     // A parked job takes no checkpoints.
-    if (park) await this.#parts.checkpointsWritten();
+    if (park) await this.#parts.flush();
     for (let tries = 0; !this.isClosed; tries += 1) {
       lease.expire(timing.now());
       if (lease.lost && lease.lost.why !== 'closing') return;

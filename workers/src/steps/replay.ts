@@ -63,6 +63,10 @@ export class Replay {
   /** The outcome, once running steps and writes have ended. */
   #ending: Outcome | undefined;
   #hasEnded = false;
+  /** How many settled entries the journal had when this run began. */
+  readonly #replayedCount: number;
+  /** The handler has got the last of those, or the code of a step has begun. */
+  isPastJournal: boolean;
   /** Steps whose code runs. */
   running = 0;
   /** Counts the moments at which the handler was idle. */
@@ -74,6 +78,8 @@ export class Replay {
     this.#signal = signal;
     this.#onEnd = onEnd;
     this.#seen = journal.settled.length;
+    this.#replayedCount = journal.settled.length;
+    this.isPastJournal = this.#replayedCount === 0;
     this.#blockedBy = journal.writing || journal.isParked ? 'earlier run' : undefined;
     this.#activeAtMs = scope.timing.now();
     journal.onChange = this.#onChange;
@@ -121,6 +127,7 @@ export class Replay {
     if (this.#scope.isDraining || this.#scope.lost) this.end(outcome.giveBack());
     if (this.#ending) return false;
     this.running += 1;
+    this.isPastJournal = true;
     return true;
   }
 
@@ -244,6 +251,7 @@ export class Replay {
     const next = this.#ready.pop();
     if (!next) return;
     if (next.request.isOpen) this.#openCount -= 1;
+    this.isPastJournal ||= next.position >= this.#replayedCount - 1;
     this.#isOvertaken ||= this.#unwritten.length > 0;
     this.#noteActivity();
     next.request.handOver(this.#journal.settled[next.position] as JournalEntry);

@@ -1,6 +1,6 @@
 /** The types of durable steps, as a handler sees them: docs/guide/steps.md. */
 import type { JsonValue } from '@millrace/client';
-import type { JobContext } from '../context.ts';
+import type { JobContext, Reports } from '../context.ts';
 import type { Duration } from '../duration.ts';
 import type { Variables } from '../job.ts';
 
@@ -81,8 +81,8 @@ export interface Steps {
   readonly call: <O extends object = Variables>(name: string, target: CallTarget, variables?: object) => Promise<O>;
 }
 
-/** A context with durable steps. Members that an interceptor has added under the same names come first. */
-export type WithSteps<C extends object> = C & Omit<Steps, keyof C>;
+/** A context with durable steps and `report`. Members that an interceptor has added under the same names come first. */
+export type WithSteps<C extends object> = C & Omit<Steps & Reports, keyof C>;
 
 /** What the handler of a task gets beside its job. */
-export interface StepContext extends JobContext, Steps {}
+export interface StepContext extends JobContext, Steps, Reports {}

@@ -20,7 +20,7 @@ export class HandlerJournal {
   open(job: Job, timing: Timing, log: Logger): Journal {
     const lease = { token: 'test', lost: undefined, deadline: () => Number.POSITIVE_INFINITY, refused() {}, expire() {}, stop() {} };
     const gateway = { writeJournal: async (request: Parameters<MemoryJournal['write']>[0]) => this.#broker.write(request) };
-    const parts = { job, gateway, lease, timing, log, stop: new AbortController().signal, checkpointsWritten: () => undefined };
+    const parts = { job, gateway, lease, timing, log, stop: new AbortController().signal, flush: () => undefined };
     return new Journal(parts, this.#broker.headersJson('{}'));
   }
 

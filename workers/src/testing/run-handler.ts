@@ -1,7 +1,7 @@
 /** Runs a handler on a made-up job, without worker or broker, and returns its outcome. */
 import type { AttemptScope } from '../attempt.ts';
 import { compose } from '../compose.ts';
-import type { JobContext } from '../context.ts';
+import type { JobContext, Reports } from '../context.ts';
 import { durationMs } from '../duration.ts';
 import { LeaseLost } from '../errors.ts';
 import { type Handler, settle } from '../handler.ts';
@@ -20,8 +20,8 @@ import type { StepAnswers } from './memory-journal.ts';
 export interface RunHandlerOptions {
   /** Interceptors around the handler, outermost first. */
   readonly use?: readonly AnyInterceptor[];
-  /** Parts of the context to replace. */
-  readonly ctx?: Partial<JobContext>;
+  /** Parts of the context to replace. A `report` of your own gets the handler's progress. */
+  readonly ctx?: Partial<JobContext & Reports>;
   readonly timing?: Timing;
   /** Answers the handler's waits and calls. Sleeps and time-outs take no time, and the handler is replayed after each. */
   readonly steps?: StepAnswers;

@@ -1,5 +1,5 @@
-/** The number of an attempt and the stored backoff, with the real engine. */
-import { expect, onTestFinished, test } from 'vitest';
+/** The number of an attempt, its reports and the stored backoff, with the real engine. */
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { runHandler } from '../run-handler.ts';
 import { createTestBroker } from './test-broker.ts';
 
@@ -12,14 +12,16 @@ const model = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" 
   </extensionElements></serviceTask>
 </process></definitions>`;
 
-test('a handler counts its attempts, sees no header of the broker, and waits as the task says', async () => {
+test('a handler counts its attempts, reports in each, sees no header of the broker, and waits as the task says', async () => {
   const testBroker = await createTestBroker();
   onTestFinished(() => testBroker.close());
   await testBroker.client.deploy({ name: 'p.bpmn', content: model });
   const seen: unknown[] = [];
   const running = testBroker
     .worker()
-    .task('work', ({ attempt, headers }) => {
+    .task('work', ({ attempt, headers }, ctx) => {
+      ctx.log.info('begins');
+      ctx.report({ done: 1, of: 2 });
       seen.push([attempt, headers]);
       if (attempt !== 3) throw new Error('down');
     })
@@ -35,9 +37,18 @@ test('a handler counts its attempts, sees no header of the broker, and waits as 
   }
   expect(counts).toEqual([1, 2, 3]);
   expect(seen).toEqual([1, 2, 3].map((attempt) => [attempt, { own: 'a' }]));
+  const reports = (await testBroker.records()).filter(({ intent }) => intent === 'REPORTED').map(({ value }) => value);
+  expect(reports).toMatchObject([1, 2, 3].map((attempt) => ({ attempt, done: 1, total: 2, lines: [{ message: 'begins' }] })));
 });
 
 test('a handler that runs alone is in its first attempt, or in the given one', async () => {
   const outcomes = await Promise.all([{}, { attempt: 4 }].map((job) => runHandler(({ attempt }) => ({ attempt }), job)));
   expect(outcomes).toMatchObject([{ variables: { attempt: 1 } }, { variables: { attempt: 4 } }]);
+});
+
+test('a handler that runs alone reports to the test, or to nobody', async () => {
+  const report = vi.fn();
+  for (const options of [{ ctx: { report } }, {}])
+    expect(await runHandler((_job, ctx) => ctx.report({ done: 1 }), {}, options)).toEqual({ kind: 'complete' });
+  expect(report.mock.calls).toEqual([[{ done: 1 }]]);
 });

@@ -273,6 +273,7 @@ describe('a move to another cluster', () => {
     const [job = -1n] = fleet.keysIn('jobs');
     expect(fleet.to(job, 'JOB', 'FAIL', { leaseToken: late })?.rejectionType).toBe('NOT_FOUND');
     expect(fleet.to(job, 'JOB', 'SAVE_CHECKPOINT', { leaseToken: current })?.intent).toBe('CHECKPOINT_SAVED');
+    expect(fleet.to(job, 'JOB_PROGRESS', 'REPORT', { leaseToken: current })).toMatchObject({ intent: 'REPORTED', value: { attempt: 2 } });
     fleet.pass(31);
     expect(fleet.engine(1).state.incidents.ofJob(counterOfKey(job))).toBeDefined();
     fleet.checkReplay();
