@@ -2,8 +2,9 @@
  * A broker for test kits. It runs in the process of the test, keeps everything in memory and has a
  * clock that the test moves.
  */
-import { type Broker, startBroker } from './app/broker.ts';
+import { type Broker, startBrokerWith } from './app/broker.ts';
 import { resolveConfig } from './app/config/config.ts';
+import { loggedOutcomes } from './app/parts/logged-outcomes.ts';
 import { isProblem } from './core/protocol/problem.ts';
 import { recordJson, recordOrigin } from './core/protocol/record-json.ts';
 import type { OpenedPartition, OpenPartitionOptions } from './shell/partition/replica/open-options.ts';
@@ -89,7 +90,7 @@ export async function startInProcessBroker({ partitions = 1, timeZone = 'UTC' }:
     file: undefined,
   });
   const demands = new Demands();
-  const broker = await startBroker(config, {
+  const broker = await startBrokerWith(loggedOutcomes, config, {
     platform: { ...systemPlatform, disk: createSimDisk() },
     openPartition: async (options: OpenPartitionOptions) => {
       const inMemory = { ...options, segmentBytes: SEGMENT_BYTES };

@@ -77,6 +77,16 @@ const reading: readonly Omit<CommandTool, 'annotations'>[] = [
     required: ['job'],
   },
   {
+    name: 'get_result',
+    title: 'Get a result',
+    description: 'Waits for the end of an enqueued job or a process instance, and returns its result or says why it has none.',
+    command: 'result',
+    argument: 'instance',
+    properties: { instance: key('Key of an enqueued job or a process instance'), timeout: text('How long to wait; default 30s') },
+    required: ['instance'],
+    options: { timeout: '30s' },
+  },
+  {
     name: 'list_user_tasks',
     title: 'List user tasks',
     description: 'Lists the open user tasks, oldest first.',
@@ -143,6 +153,21 @@ const writing: readonly CommandTool[] = [
       variables,
     },
     required: ['name'],
+  },
+  {
+    name: 'enqueue_job',
+    title: 'Enqueue a job',
+    description: 'Enqueues a job for the workers of its type, and returns its key for get_result. list_jobs shows types that are in use.',
+    annotations: writes({ destructive: true, idempotent: false, openWorld: true }),
+    command: 'enqueue',
+    argument: 'type',
+    properties: {
+      type: text('The job type'),
+      variables,
+      id: text('A second call with this id gets the first run'),
+      delay: text('Time until workers get the job, such as 10m'),
+    },
+    required: ['type'],
   },
   {
     name: 'complete_user_task',

@@ -1,6 +1,6 @@
 /** The public API of @millrace/worker. */
 
-export type { Schema, SchemaIssue, SchemaResult } from '@millrace/client';
+export { defineJob, type JobDefinition, type Schema, type SchemaIssue, type SchemaResult } from '@millrace/client';
 export { type BackoffOptions, backoffMs } from './backoff.ts';
 export type { BatchContext, BatchHandler, BatchOptions, BatchResult } from './batch.ts';
 export type { ClusterRole } from './cluster.ts';

@@ -1,5 +1,5 @@
 /** How a worker is declared: options, then tasks, then `run`. Nothing is connected before that. */
-import { checkNames } from '@millrace/client';
+import { checkNames, type JobDefinition } from '@millrace/client';
 import { type BatchHandler, type BatchOptions, batchDefaults, batchOptionNames, createBatcher } from './batch.ts';
 import { checkCount, checkNumber } from './check-number.ts';
 import type { JobContext } from './context.ts';
@@ -17,6 +17,13 @@ import { realTiming } from './timing.ts';
 export interface WorkerBuilder<C extends object = JobContext> {
   /** Adds an interceptor inside those before it, for the tasks declared after it. */
   use<Needs extends object, Adds extends object>(interceptor: C extends Needs ? Interceptor<Needs, Adds> : never): WorkerBuilder<C & Adds>;
+  /** Adds the task of a definition, whose types and schemas it takes. */
+  task<I, O>(job: JobDefinition<I, O, unknown>, handler: Handler<NoInfer<I>, NoInfer<O>, WithSteps<C>>): WorkerBuilder<C>;
+  task<I, O>(
+    job: JobDefinition<I, O, unknown>,
+    options: TaskOptions<I, O>,
+    handler: Handler<NoInfer<I>, NoInfer<O>, WithSteps<C>>,
+  ): WorkerBuilder<C>;
   /** Adds a task. Throws for a blank type, or one that was added before. */
   task<I = Variables, O extends object = object>(type: string, handler: Handler<I, O, WithSteps<C>>): WorkerBuilder<C>;
   task<I = Variables, O extends object = object>(
@@ -63,6 +70,8 @@ function tenantsFromEnvironment(env: Readonly<Record<string, string | undefined>
     .filter(Boolean);
 }
 
+type AnyHandler = Handler<never, unknown, never>;
+
 /** A declared task. Each worker makes its own, so that none of them gives back what waits for another's batch. */
 interface DeclaredTask {
   readonly type: string;
@@ -94,10 +103,12 @@ function builder<C extends object>(
   return {
     use: <Needs extends object, Adds extends object>(interceptor: C extends Needs ? Interceptor<Needs, Adds> : never) =>
       builder<C & Adds>(options, tasks, [...use, interceptor]),
-    task<I, O extends object>(type: string, first: TaskOptions<I, O> | Handler<I, O, never>, second?: Handler<I, O, never>) {
-      const [taskOptions, handler] = split<TaskOptions<I, O>, Handler<I, O, never>>(first, second, {});
+    task(job: string | JobDefinition<unknown, unknown>, first: TaskOptions | AnyHandler, second?: AnyHandler) {
+      const [own, handler] = split<TaskOptions, AnyHandler>(first, second, {});
+      const { type, input, output }: Omit<JobDefinition<unknown, unknown>, 'defaults'> = typeof job === 'string' ? { type: job } : job;
+      const taskOptions = input || output ? { ...(input && { input }), ...(output && { output }), ...own } : own;
       checkNames(`options of the task '${type}'`, taskOptions, taskOptionNames);
-      return add(type, () => createTask(type, taskOptions, handler, defaults));
+      return add(type, () => createTask(type, taskOptions, handler as Handler<never, object, never>, defaults));
     },
     batch<I, O extends object>(type: string, first: BatchOptions<I, O> | BatchHandler<I, O>, second?: BatchHandler<I, O>) {
       const [batchOptions, handler] = split<BatchOptions<I, O>, BatchHandler<I, O>>(first, second, {});

@@ -95,6 +95,11 @@ export async function startBroker(config: Config, parts: BrokerParts = {}): Prom
   return await start(BROKER, config, parts);
 }
 
+/** Starts a broker with a further part, which comes before all others. */
+export async function startBrokerWith(part: Part, config: Config, parts: BrokerParts): Promise<Broker> {
+  return await start([part, ...BROKER], config, parts);
+}
+
 /**
  * Starts a gateway without partitions of its own. It finds the brokers of its cluster by the contact
  * points, and sends each request to the leader of its partition. Rejects with {@link StartError}.

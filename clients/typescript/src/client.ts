@@ -24,6 +24,7 @@ import { GrpcTransport } from './grpc-transport.ts';
 import { createInstanceCommands, type InstanceCommands } from './instance-commands.ts';
 import { composeInterceptors } from './interceptor.ts';
 import { createJobCommands, type JobCommands } from './job-commands.ts';
+import { createEnqueueCommands, type EnqueueCommands } from './job-definition.ts';
 import { createJobSources, type JobSources } from './job-sources.ts';
 import type { JobStream, JobStreamOptions } from './job-stream-types.ts';
 import { checkNames, checkNamesOfCall, type NamesOf } from './known-names.ts';
@@ -54,6 +55,7 @@ export interface Client
     MessageCommands,
     JobCommands,
     JobSources,
+    EnqueueCommands,
     UserTaskCommands,
     ClusterCommands,
     PartitionCommands,
@@ -189,6 +191,7 @@ function clientOver(
   return withDeprecatedMembers({
     ...shared,
     ...createQuestions(rest),
+    ...createEnqueueCommands(transport),
     ...withCheckedRequests({
       ...createInstanceCommands(transport),
       ...createResourceCommands(transport),

@@ -26,6 +26,9 @@ const METHODS: ReadonlyMap<string, StreamedMethod> = new Map<string, StreamedMet
   [CommandsService.createProcessInstance.path, StreamedMethod.STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCE],
   [CommandsService.createProcessInstances.path, StreamedMethod.STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCES],
   [CommandsService.publishMessage.path, StreamedMethod.STREAMED_METHOD_V1_PUBLISH_MESSAGE],
+  // The code of this service is loaded only by programs that use it.
+  ['/millrace.v1.Jobs/EnqueueJob', StreamedMethod.STREAMED_METHOD_V1_ENQUEUE_JOB],
+  ['/millrace.v1.Jobs/EnqueueJobs', StreamedMethod.STREAMED_METHOD_V1_ENQUEUE_JOBS],
   // The code of this service is loaded only by workers with steps.
   ['/millrace.v1.Journal/WriteJournal', StreamedMethod.STREAMED_METHOD_WRITE_JOURNAL],
 ]);

@@ -94,6 +94,7 @@ function describeFailure(span: CommandSpan, { code, details }: MillraceError): v
 const CARRYING_METHODS: ReadonlySet<string> = new Set([
   'CreateProcessInstance',
   'CreateProcessInstanceWithResult',
+  'EnqueueJob',
   'PublishMessage',
   'CorrelateMessage',
   'BroadcastSignal',

@@ -44,6 +44,10 @@ export interface ErrorDetails {
   readonly connect?: 'failed' | 'timedOut' | undefined;
   /** The caller or its tenant has exceeded its commands a second, and may try again after so many ms. */
   readonly retryAfterMs?: number | undefined;
+  /** Of `result`: the incident that stops the instance. It may be in a called one. */
+  readonly incident?:
+    | Readonly<Record<'incidentKey' | 'processInstanceKey' | 'elementId' | 'errorType' | 'errorMessage', string>>
+    | undefined;
 }
 
 /** Codes by the number of their gRPC status. */

@@ -154,7 +154,7 @@ export class GrpcTransport implements Transport {
   }
 
   /** One attempt, on a connection for commands or on one for long calls. */
-  async #attempt<Q, A>(method: Method<Q, A>, call: Call<Q>, { waitMs = 0, answered }: CallTraits): Promise<A> {
+  async #attempt<Q, A>(method: Method<Q, A>, call: Call<Q>, { waitMs = 0, answered, failed }: CallTraits): Promise<A> {
     const { connections } = this.#options;
     const isLong = waitMs !== 0;
     const slot = isLong ? connections.reserve() : undefined;
@@ -163,7 +163,9 @@ export class GrpcTransport implements Transport {
       answered?.(found);
       return found.answer;
     } catch (error) {
-      throw MillraceError.from(error, { method: call.method });
+      const failure = MillraceError.from(error, { method: call.method });
+      failed?.(failure);
+      throw failure;
     } finally {
       slot?.release();
     }

@@ -32,6 +32,17 @@ export type {
   UpdateJobTimeoutRequest,
   UserTaskChanges,
 } from './job-commands.ts';
+export {
+  defineJob,
+  type EnqueueCommands,
+  type EnqueueItem,
+  type EnqueueOptions,
+  type JobDefaults,
+  type JobDefinition,
+  type JobRun,
+  type ResultOptions,
+  type RunKey,
+} from './job-definition.ts';
 export type { ActivateJobsRequest, JobRequest, JobSources } from './job-sources.ts';
 export type {
   JobOutcome,

@@ -233,7 +233,9 @@ function createdFromWire(answer: WireCreated, positions: readonly PositionToken[
   };
 }
 
-function itemError(method: string, { code: number, message: reason, statusDetails }: CreateProcessInstancesResult): MillraceError {
+/** The error of one item of a batch. */
+export function itemError(method: string, result: Omit<CreateProcessInstancesResult, 'instance'>): MillraceError {
+  const { code: number, message: reason, statusDetails } = result;
   const code = codeOf(number);
   const details = { method, reason, ...decodeReason(statusDetails) };
   return new MillraceError(code, `${method} ${code}: ${reason}`, { retryable: code === 'RESOURCE_EXHAUSTED', details });

@@ -53,7 +53,10 @@ export class JoinedCreations<R> {
   #isMillrace = false;
   /** A gateway or a proxy does not let such calls through. */
   #isRefused = false;
-  #waiting: Waiting<R>[] = [];
+  readonly #join = joinTurn<Waiting<R>>(
+    ({ instance }) => instance.variables.length,
+    (group) => void this.#send(group),
+  );
 
   constructor(transport: Transport, answers: Answers<R>) {
     this.#transport = transport;
@@ -66,9 +69,7 @@ export class JoinedCreations<R> {
       return this.#sendAlone(instance, options);
     // The fast encoder would cut a version that does not fit its field. A call of its own refuses it.
     if ((instance.version | 0) !== instance.version) return this.#sendAlone(instance);
-    return new Promise((resolve, reject) => {
-      if (this.#waiting.push({ instance, resolve, reject }) === 1) setImmediate(() => this.#sendAll());
-    });
+    return new Promise((resolve, reject) => this.#join({ instance, resolve, reject }));
   }
 
   async #sendAlone(instance: WireCreate, options?: CallOptions): Promise<R> {
@@ -76,23 +77,6 @@ export class JoinedCreations<R> {
     // Only Millrace tells positions.
     this.#isMillrace = answer.positions.length > 0;
     return this.#answers.createdOf(answer, answer.positions);
-  }
-
-  #sendAll(): void {
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    let group: Waiting<R>[] = [];
-    let length = 0;
-    for (const one of waiting) {
-      const isFull = group.length === ITEMS_MAX || length + one.instance.variables.length > VARIABLES_LENGTH_MAX;
-      if (isFull && group.length > 0) {
-        void this.#send(group);
-        [group, length] = [[], 0];
-      }
-      group.push(one);
-      length += one.instance.variables.length;
-    }
-    void this.#send(group);
   }
 
   async #send(group: readonly Waiting<R>[]): Promise<void> {
@@ -124,4 +108,28 @@ export class JoinedCreations<R> {
     // Nothing was written for it, so it can be tried again alone.
     return error.retryable ? one?.resolve(this.#sendAlone(one.instance)) : one?.reject(error);
   }
+}
+
+/** Returns a function that collects items. At the end of the turn, `send` gets them in groups that fit one call. */
+export function joinTurn<T>(lengthOf: (item: T) => number, send: (group: readonly T[]) => void): (item: T) => void {
+  const waiting: T[] = [];
+  const sendAll = (): void => {
+    for (const group of groupsOf(waiting.splice(0), lengthOf)) send(group);
+  };
+  return (item) => void (waiting.push(item) === 1 && setImmediate(sendAll));
+}
+
+/** Divides items into groups that fit one call. `lengthOf` gives the length of their variables. */
+export function* groupsOf<T>(items: readonly T[], lengthOf: (item: T) => number): Generator<readonly T[]> {
+  let group: T[] = [];
+  let length = 0;
+  for (const item of items) {
+    if (group.length === ITEMS_MAX || (group.length > 0 && length + lengthOf(item) > VARIABLES_LENGTH_MAX)) {
+      yield group;
+      [group, length] = [[], 0];
+    }
+    group.push(item);
+    length += lengthOf(item);
+  }
+  if (group.length > 0) yield group;
 }

@@ -7,6 +7,7 @@ const LENGTH_DELIMITED = 2;
 
 /** The members of error details that a reason and its metadata give. */
 export function reasonDetails(typedReason: string, retryAfterMs: unknown): ErrorDetails {
+  if (typedReason === 'NOT_WRITTEN') return { typedReason, notWritten: true };
   return retryAfterMs === undefined ? { typedReason } : { typedReason, retryAfterMs: Number(retryAfterMs) };
 }
 

@@ -3,6 +3,7 @@
  */
 import type { ClientDuplexStream, ClientReadableStream } from '@grpc/grpc-js';
 import type { Duration } from './duration.ts';
+import type { MillraceError } from './errors.ts';
 import type { CallOptions } from './options.ts';
 import type { Trailer } from './unary-call.ts';
 
@@ -26,6 +27,8 @@ export interface CallTraits {
    * Default: 0.
    */
   readonly waitMs?: number;
+  /** Called when an attempt has failed. It may change the request for the next one. */
+  readonly failed?: (error: MillraceError) => void;
   /** Called when a gateway has answered. */
   readonly answered?: (by: AnsweredBy) => void;
 }

@@ -1,4 +1,5 @@
 /** Tests that both Node clients must pass with our broker. */
+import { createClient } from '@millrace/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type OurBroker, PARTITIONS, startBroker } from '../runner/our-broker.ts';
 import { decision, messageProcess, signalProcess, taskProcess, twoTaskProcess } from './models.ts';
@@ -38,6 +39,7 @@ export function nodeClientSuite(open: (address: string) => NodeClient): () => No
     await stage?.broker.stop();
   });
   basics(now);
+  enqueuedJobs(now);
   events(now);
   failures(now);
   changes(now);
@@ -66,6 +68,17 @@ async function withWorker<T>({ client }: NodeStage, config: NodeWorkerConfig, du
   } finally {
     await worker.close();
   }
+}
+
+function enqueuedJobs(now: Now): void {
+  test('a worker serves an enqueued job as any other, with its stored backoff', async () => {
+    await using own = createClient({ address: now().broker.gatewayAddress, env: {} });
+    const { key } = await own.enqueue('enqueued:mail', { to: 'ada' }, { attempts: 2, backoff: { from: 10 } });
+    const taskHandler = (job: NodeJob): Promise<string> =>
+      job.retries === 2 ? job.fail({ errorMessage: 'not yet' }) : job.complete({ input: job.variables, headers: job.customHeaders });
+    const result = await withWorker(now(), { taskType: 'enqueued:mail', taskHandler }, () => own.result(key));
+    expect(result).toEqual({ input: { to: 'ada' }, headers: {} });
+  });
 }
 
 function basics(now: Now): void {

@@ -2,6 +2,7 @@
 
 import type { ClientCommand } from '../client-command.ts';
 import { moveCommand } from '../clusters/move-command.ts';
+import { enqueueCommands } from '../enqueue-commands.ts';
 import { limitCommands } from '../limit-commands.ts';
 import { suspensionCommands } from '../suspension-commands.ts';
 import { incidentsCommand } from './incidents.ts';
@@ -21,6 +22,7 @@ export const questionCommands: readonly ClientCommand[] = [
   retryCommand,
   moveCommand,
   ...suspensionCommands,
+  ...enqueueCommands,
   ...limitCommands,
 ].map(withWarning);
 

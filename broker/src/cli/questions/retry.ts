@@ -25,7 +25,7 @@ import { checkProcess } from './known-processes.ts';
 import { haveNoLeader, leaderlessPartitions } from './leaderless.ts';
 import { ofOwnTenant } from './own-tenant.ts';
 import { count } from './text.ts';
-import { findWaitingJobs, offerNow } from './waiting-jobs.ts';
+import { findWaitingJobs, kindOf, offerNow } from './waiting-jobs.ts';
 
 /** New tries that a failed job gets, as on the web page. */
 const NEW_TRIES = 3;
@@ -91,7 +91,7 @@ async function retry(question: CommandCall): Promise<boolean> {
   const outcome = await withClient(addresses, retryBy, question.clientOptions);
   if (json) printResult(outcome, true);
   else {
-    if (jobs.length > 0) print(`${count(outcome.offered, 'failed job')} offered to workers now`);
+    if (jobs.length > 0) print(`${count(outcome.offered, kindOf(jobs))} offered to workers now`);
     if (incidents.length === 0) return true;
     print(`${outcome.wentOn} continued, ${outcome.failedAgain} failed again, ${outcome.notDone} not done yet, ${outcome.refused} refused`);
     for (const reason of outcome.reasons) print(reason);
@@ -156,7 +156,7 @@ type FailedStep = Pick<Incident, 'processDefinitionId' | 'elementId'> & { readon
 
 function preview(incidents: readonly Incident[], jobs: readonly JobState[]): void {
   if (incidents.length > 0) printSteps(`${count(incidents.length, 'incident')} to retry:`, incidents);
-  if (jobs.length > 0) printSteps(`${count(jobs.length, 'failed job')} to try now, without waiting:`, jobs);
+  if (jobs.length > 0) printSteps(`${count(jobs.length, kindOf(jobs))} to try now, without waiting:`, jobs);
 }
 
 function printSteps(title: string, steps: readonly FailedStep[]): void {

@@ -1,5 +1,7 @@
 /** Failed jobs that wait for their next try, for `millrace retry`. */
-import { type Client, type FieldFilter, type Incident, type JobState, MillraceError } from '@millrace/client';
+import { type Client, type FieldFilter, type Incident, type JobState, MillraceError, type Timer } from '@millrace/client';
+import { JOB_TASK_ID } from '../../core/protocol/job-definition.ts';
+import { firstPage, ownItems } from './first-page.ts';
 
 const PAGE_SIZE = 1_000;
 /** Most jobs that are changed at the same time. */
@@ -18,7 +20,20 @@ export async function findWaitingJobs(client: Client, filter: FieldFilter<Incide
     found.push(job);
     if (found.length === max) break;
   }
-  return found;
+  const named = filter.rootProcessInstanceKey ?? filter.processInstanceKey;
+  return found.length > 0 || named === undefined ? found : await findDelayedJob(client, named);
+}
+
+/** A delay is meant, so it ends only for an instance that is named. The history has it as a timer with the key of the job. */
+async function findDelayedJob(client: Client, processInstanceKey: unknown): Promise<readonly JobState[]> {
+  const filter = { processInstanceKey, elementId: JOB_TASK_ID };
+  const [timer] = await ownItems(firstPage(client.timers.search({ filter: filter as FieldFilter<Timer>, pageSize: 1 })));
+  return timer === undefined ? [] : (await firstPage(client.jobs.search({ filter: { jobKey: String(timer.timerKey) } }))).items;
+}
+
+/** What the jobs of {@link findWaitingJobs} are called. */
+export function kindOf([first]: readonly JobState[]): string {
+  return first?.state === 'FAILED' ? 'failed job' : 'delayed job';
 }
 
 /** Offers jobs to workers now. Resolves with the number of those that had still been waiting. */

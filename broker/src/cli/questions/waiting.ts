@@ -146,6 +146,8 @@ function reason(
   if (incident !== undefined) return incident.errorMessage || incident.errorType;
   const task = openUserTask({ userTask, job });
   if (task !== undefined) return `waits for ${task.assignee ?? (task.candidateGroups.join(', ') || 'a person')}`;
+  const delay = timers.find(({ timerKey }) => timerKey === job?.jobKey);
+  if (delay !== undefined) return `is delayed until ${clockTime(delay.dueDate)}`;
   if (job !== undefined)
     return jobReason(job, queueReason) + (timeouts === 0 ? '' : `; timed out ${count(timeouts, 'time')} without an answer`);
   if (element === undefined) return '';

@@ -45,7 +45,7 @@ export class MessagesLeft {
     return {
       bufferedMessages: messages.table.size,
       deliveries: signals.table.size + messageDeliveries.table.size + fleetDeliveries.pendingCount + unanswered + moves.openCount,
-      requestIds: requests.creates.size + requests.table.size,
+      requestIds: requests.creates.size + requests.table.size + this.#state.enqueueRequests.table.size,
       ...this.#held(),
       behind: ids.filter((id) => this.#isBehind(id, nowMs)),
       owed: ids.filter((id) => fleetDeliveries.owes(id - clusterIdOf(this.#config)) || moves.isOpenToCluster(id)),

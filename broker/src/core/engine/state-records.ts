@@ -173,8 +173,9 @@ function runningRecords({ elements, variables, jobs, entries, userTasks }: Runni
   ]);
 }
 
-function jobIntent(row: JobRow): 'CREATED' | 'FAILED' | 'ERROR_THROWN' | 'PARKED' {
-  return (row.state === 'FAILED' && !isDelayed(row)) || row.state === 'ERROR_THROWN' || row.state === 'PARKED' ? row.state : 'CREATED';
+function jobIntent(row: JobRow): 'CREATED' | 'DELAYED' | 'FAILED' | 'ERROR_THROWN' | 'PARKED' {
+  if (isDelayed(row)) return 'DELAYED';
+  return row.state === 'FAILED' || row.state === 'ERROR_THROWN' || row.state === 'PARKED' ? row.state : 'CREATED';
 }
 
 /** A job whose outcome is held has no lease. */

@@ -161,7 +161,8 @@ function applyVariable(draft: Draft, record: TestRecord): void {
   if (record.intent === 'MIGRATED') return;
   const scopeKey = textOf(record, 'scopeKey');
   const scope = draft.scopes.get(scopeKey) ?? {};
-  scope[textOf(record, 'name')] = parseJson(textOf(record, 'value'));
+  if (record.intent === 'DELETED') delete scope[textOf(record, 'name')];
+  else scope[textOf(record, 'name')] = parseJson(textOf(record, 'value'));
   draft.scopes.set(scopeKey, scope);
 }
 

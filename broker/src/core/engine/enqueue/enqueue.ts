@@ -23,7 +23,7 @@ type Creation = Command['value'];
 export function enqueue(p: Processing, command: Command): Rejection | undefined {
   const { value } = command;
   const { businessId: id, enqueued: options } = value;
-  if (answerRepeat(p, command)) return undefined;
+  if (options.requestPart > 0 ? answerPart(p, value) : answerRepeat(p, command)) return undefined;
   if (id !== '' && (options.debounceMs > 0 ? debounce(p, value) : join(p, value))) return undefined;
   // While held ids move to another partition, none decides about them.
   const elsewhere = (id === '' ? redirectRequest(p, value.requestId) : redirectMessage(p, id)) ?? refuseEra(p, value);
@@ -50,6 +50,13 @@ export function enqueue(p: Processing, command: Command): Rejection | undefined 
   if (holdsId) holdId(p, created);
   startJob(p, instance, options);
   return undefined;
+}
+
+/** Answers a repeated command of a job without an id, and returns true, if it is one. */
+function answerPart(p: Processing, value: Creation): boolean {
+  const processInstanceKey = p.state.enqueueRequests.find(value);
+  if (processInstanceKey >= 0) p.answer(p.compose('PROCESS_INSTANCE_CREATION', 'CREATED', -1, { processInstanceKey }));
+  return processInstanceKey >= 0;
 }
 
 /** Answers with the run that has the id, and returns true, if there is one. */

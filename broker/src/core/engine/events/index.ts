@@ -62,7 +62,7 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
   PROCESS_INSTANCE_CREATION: {
     CREATED(state, record) {
       state.creations.add(record.value.processInstanceKey, record.value);
-      state.requests.remember(record);
+      (record.value.enqueued.requestPart > 0 ? state.enqueueRequests : state.requests).remember(record);
     },
     JOINED: (state, record) => state.requests.remember(record),
   },

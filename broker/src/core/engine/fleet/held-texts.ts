@@ -4,6 +4,7 @@
  */
 import { HELD_HASHES_MAX, hashOf, ownerOf, type TextHolders, textOfMessage } from '../../protocol/text-owner.ts';
 import { PIECES } from '../state/counter-pieces.ts';
+import { requestIdOf } from '../state/enqueue-requests.ts';
 import type { RequestRow } from '../state/requests.ts';
 import type { State } from '../state/state.ts';
 import type { Table } from '../state/table.ts';
@@ -53,11 +54,12 @@ export class HeldTextSearch {
   }
 }
 
-function* heldTexts({ creations, messageStarts, messages, requests }: State): Generator<HeldText> {
+function* heldTexts({ creations, messageStarts, messages, requests, enqueueRequests }: State): Generator<HeldText> {
   yield* textsOf(creations.table, ({ value, isCalled }) => (isCalled === true ? '' : value.businessId));
   yield* textsOf(messageStarts.locks, ({ correlationKey }) => correlationKey);
   yield* textsOf(messages.table, ({ value }) => (value.messageId === '' ? '' : textOfMessage(value)));
   for (const table of [requests.creates, requests.table]) for (const [name] of table.entries()) yield () => textOfRequest(table.get(name));
+  for (const [name] of enqueueRequests.table.entries()) yield () => (enqueueRequests.table.has(name) ? requestIdOf(name) : '');
 }
 
 function* textsOf<R extends object>(table: Table<number, R>, textOf: (row: R) => string): Generator<HeldText> {

@@ -36,6 +36,7 @@ export const MOVED_TABLES: Readonly<Record<TableName, keyof InstanceRows | 'stay
   counters: 'stays',
   'banned-instances': 'stays',
   'create-requests': 'stays',
+  'enqueue-requests': 'stays',
   configuration: 'stays',
   messages: 'stays',
   'message-subscriptions': 'stays',

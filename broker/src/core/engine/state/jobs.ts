@@ -1,5 +1,6 @@
 /** What waits for work or for a person: jobs, user tasks and incidents. */
 import type { Value } from '../../protocol/value-types.ts';
+import { isUntried } from '../../protocol/values/job.ts';
 import { GroupIndex, indexBy } from './group-index.ts';
 import { DueIndex, Heap } from './heap.ts';
 import { type JobLanes, laneOf } from './job-lanes.ts';
@@ -27,7 +28,7 @@ export interface JobRow {
 
 /** Whether an enqueued job waits for its time. It is FAILED like one that backs off, but was never leased and has not failed. */
 export function isDelayed({ state, value }: JobRow): boolean {
-  return state === 'FAILED' && value.recurringTime >= 0 && value.timeout < 0 && value.retryBackoff <= 0;
+  return state === 'FAILED' && value.recurringTime >= 0 && isUntried(value);
 }
 
 /** What stays in memory of a delayed job, so that its instance can be paged out. */

@@ -7,6 +7,7 @@ import { Decisions } from './decisions.ts';
 import { Definitions } from './definitions.ts';
 import { Distributions } from './distributions.ts';
 import { ElementInstances } from './element-instances.ts';
+import { EnqueueRequests } from './enqueue-requests.ts';
 import { FleetState } from './fleet.ts';
 import { FullQueues } from './full-queues.ts';
 import { InstancePages } from './instance-pages.ts';
@@ -90,8 +91,9 @@ export class State {
   readonly messageDeliveries = new Deliveries(this.undoLog, 'message-deliveries', 'MESSAGE');
   readonly handledRequests = new HandledRequests(this.undoLog);
   readonly requests = new Requests(this.undoLog);
+  readonly enqueueRequests = new EnqueueRequests(this.undoLog);
   /** All requests that are remembered for a while. */
-  readonly requestAges = [this.requests.createsByAge, this.requests.byAge];
+  readonly requestAges = [this.requests.createsByAge, this.requests.byAge, this.enqueueRequests.byAge];
   readonly signals = new Deliveries(this.undoLog, 'signal-deliveries', 'SIGNAL');
   readonly routing = new Routing(this.undoLog);
   readonly removal = new PartitionRemoval(this.undoLog);

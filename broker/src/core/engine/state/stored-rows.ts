@@ -74,6 +74,7 @@ const COMPLETIONS: Readonly<Record<TableName, Complete | undefined>> = {
   variables: undefined,
   jobs: keeping('JOB'),
   'delayed-jobs': undefined,
+  'enqueue-requests': undefined,
   'journal-entries': keeping('JOURNAL_ENTRY'),
   'journal-calls': undefined,
   incidents: keeping('INCIDENT'),

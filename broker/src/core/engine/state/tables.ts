@@ -65,6 +65,7 @@ export const TABLES = {
   'settled-moves': 113,
   'released-moves': 114,
   'delayed-jobs': 120,
+  'enqueue-requests': 121,
   'journal-entries': 127,
   'journal-calls': 128,
   fleet: 80,

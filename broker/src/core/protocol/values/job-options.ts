@@ -18,6 +18,8 @@ export const jobOptions = shape({
   runKey: remoteKey(),
   /** Of a job with an id: its generated process, within which the id is unique. A migration does not change it. */
   idScope: text(),
+  /** Of a job without an id: which of the jobs with its request id it is, from 1. */
+  requestPart: int(),
 });
 
 export type JobOptions = FieldValue<typeof jobOptions>;

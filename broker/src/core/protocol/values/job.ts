@@ -166,6 +166,11 @@ export const jobBatch = valueType({
   },
 });
 
+/** Whether a job was never leased, and has never backed off. */
+export function isUntried({ timeout, retryBackoff }: FieldsValue<typeof jobFields>): boolean {
+  return timeout < 0 && retryBackoff <= 0;
+}
+
 /** Returns a copy of a job that a worker has from `nowMs` on. */
 export function leasedJob(
   value: FieldsValue<typeof jobFields>,

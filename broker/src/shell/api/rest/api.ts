@@ -7,6 +7,7 @@ import { batchOperations, ownBatchOperations } from './operations/batch-operatio
 import { clusterOperations } from './operations/cluster.ts';
 import { deploymentOperations } from './operations/deployments.ts';
 import { elementCommands } from './operations/element-commands.ts';
+import { enqueueOperations } from './operations/enqueued-jobs.ts';
 import { evaluations } from './operations/evaluation.ts';
 import { fleetOperations } from './operations/fleet.ts';
 import { instanceDeletion } from './operations/instance-deletion.ts';
@@ -41,6 +42,7 @@ export const apis: Readonly<Record<string, readonly Operation[]>> = {
   '/v2': operations,
   '/millrace/v1': [
     ...ownQuestions,
+    ...enqueueOperations,
     ...ownSuspensions,
     ...jobLimitOperations,
     ...workerOperations,

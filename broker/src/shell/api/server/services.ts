@@ -2,7 +2,6 @@
 
 import { AttemptsService } from '@millrace/proto/v1/attempts';
 import { CommandStreamService } from '@millrace/proto/v1/command_stream';
-import { JobsService } from '@millrace/proto/v1/jobs';
 import { JournalService } from '@millrace/proto/v1/journal';
 import { LimitsService } from '@millrace/proto/v1/limits';
 import { PartitionsService } from '@millrace/proto/v1/partitions';
@@ -17,7 +16,6 @@ import { reportProgress } from '../../gateway/service/commands/report-progress.t
 import { resolveIncident } from '../../gateway/service/commands/resolve-incident.ts';
 import * as suspensions from '../../gateway/service/commands/suspension-commands.ts';
 import { journalCommand, writeJournal } from '../../gateway/service/commands/write-journal.ts';
-import { enqueueItem, enqueueJob, enqueueJobs, enqueueOne } from '../../gateway/service/enqueue/enqueue-jobs.ts';
 import { watchInstance } from '../../gateway/service/enqueue/instance-watches.ts';
 import { deployJobType } from '../../gateway/service/enqueue/job-definitions.ts';
 import type { GatewayContext, ServiceContext } from '../../gateway/service/gateway-context.ts';
@@ -35,6 +33,7 @@ import { commandsService } from '../v1/commands.ts';
 import { fleetService } from '../v1/fleet.ts';
 import { recordsService } from '../v1/follow-records.ts';
 import { jobStreamService } from '../v1/job-stream.ts';
+import { jobsService } from '../v1/jobs.ts';
 import type { ServiceHost } from '../wire/calls.ts';
 import { gatewayService } from '../zeebe/gateway-service.ts';
 import { rpcs } from '../zeebe/rpc/rpcs.ts';
@@ -49,10 +48,7 @@ const services = [
   adminService,
   fleetService,
   service(AttemptsService, { saveCheckpoint, handOverJob }),
-  service(JobsService, {
-    enqueueJob: { item: enqueueOne, serve: unary(enqueueJob) },
-    enqueueJobs: { item: enqueueItem, serve: unary(enqueueJobs) },
-  }),
+  jobsService,
   service(ProgressService, { reportProgress }),
   service(JournalService, { writeJournal: { item: journalCommand, serve: unary(writeJournal) } }),
   service(LimitsService, { setJobLimit, removeJobLimit, listJobLimits }),

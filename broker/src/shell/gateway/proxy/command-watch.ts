@@ -11,6 +11,8 @@ import { PROBE_MS } from './cluster-health.ts';
 const PROMPT_OPERATIONS: ReadonlySet<Operation> = new Set([
   operations.createProcessInstance,
   operations.createProcessInstances,
+  operations.enqueueJob,
+  operations.enqueueJobs,
   operations.publishMessage,
 ]);
 

@@ -35,6 +35,8 @@ const REFUSED: ReadonlySet<string> = new Set([
 const PART_OF: Readonly<Record<string, string>> = {
   giveBackJob: 'work',
   extendLease: 'work',
+  deployJobType: 'enqueueJob',
+  watchInstance: 'getResult',
   moveReplicas: 'balanceReplicas',
   processMetrics: 'metrics',
   updateJobPriority: 'updateJob',

@@ -47,6 +47,7 @@ export interface ContextOptions {
   readonly link?: GatewayContext['link'];
   /** See {@link GatewayContext.readModel}. */
   readonly readModel?: GatewayContext['readModel'];
+  readonly outcomeInLog?: GatewayContext['outcomeInLog'];
   /** Default {@link COMMAND_TIMEOUT_MS}. */
   readonly commandTimeoutMs?: number;
   /** Default {@link SHUTDOWN_GRACE_MS}. */
@@ -78,6 +79,7 @@ export function createGatewayContext(options: ContextOptions, shuttingDown: Abor
     clockControl: options.clockControl,
     log: options.log,
     readModel: options.readModel,
+    outcomeInLog: options.outcomeInLog,
     archive: options.archive,
     fleet: options.fleet,
     postRefresh: options.postRefresh,

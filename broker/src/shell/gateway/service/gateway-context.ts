@@ -1,6 +1,7 @@
 /** Types that describe the gateway and the cluster to the handlers of calls. */
 
 import type { PinClockResponse } from '@millrace/proto/v1/commands';
+import type { GetResultResponse } from '@millrace/proto/v1/jobs';
 import type { Problem } from '../../../core/protocol/problem.ts';
 import type { MemberBuild } from '../../cluster/upgrade/feature-level.ts';
 import type { BrokerView } from '../../cluster/view/broker-view.ts';
@@ -69,6 +70,8 @@ export interface ServiceContext {
   readonly isMultiTenant: boolean;
   /** The history of instances. Rules that limit callers to some processes need it. */
   readonly readModel?: (() => ReadModel | undefined) | undefined;
+  /** Stands in for the history in results. Only the broker of the test kit has it, whose logs keep everything. */
+  readonly outcomeInLog?: ((key: bigint) => Promise<GetResultResponse | undefined>) | undefined;
   /** Reads and changes the list of clusters. Undefined in tests. */
   readonly fleet?: FleetService | undefined;
   /** Agrees with the other brokers or proxies on who refreshes a session. Undefined in tests. */

@@ -66,6 +66,7 @@ const snapshotProjections: { readonly [T in ValueTypeName]?: Projection<T> } = {
   PROCESS_MESSAGE_SUBSCRIPTION: { CREATED: subscriptionBegan },
   JOB: {
     CREATED: jobFound,
+    DELAYED: both(jobFound, jobs.DELAYED),
     PARKED: both(jobFound, jobs.PARKED),
     FAILED: both(jobFound, jobs.FAILED),
     ERROR_THROWN: both(jobFound, jobs.ERROR_THROWN),

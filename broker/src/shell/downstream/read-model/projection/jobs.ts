@@ -1,6 +1,6 @@
 /** Projects jobs, user tasks and timers. */
 import type { RecordOf } from '../../../../core/protocol/record.ts';
-import { JOB_KINDS, LISTENER_EVENT_TYPES } from '../../../../core/protocol/values/job.ts';
+import { isUntried, JOB_KINDS, LISTENER_EVENT_TYPES } from '../../../../core/protocol/values/job.ts';
 import { JOB_STATES, USER_TASK_STATES } from '../collections.ts';
 import { dateMs } from '../date-text.ts';
 import { change } from '../statements.ts';
@@ -73,7 +73,10 @@ export const jobs: Projection<'JOB'> = {
     jobEnded(tables, record, 'COMPLETED');
     if (type === 'userTask') tables.jobs.change(record.key, { denied: denied ? 1 : 0, denied_reason: textOrNull(deniedReason) });
   },
-  CANCELED: (tables, record) => jobEnded(tables, record, 'CANCELED'),
+  CANCELED(tables, record) {
+    jobEnded(tables, record, 'CANCELED');
+    if (record.value.recurringTime >= 0) delayEnded(tables, record);
+  },
   ERROR_THROWN(tables, record) {
     const { errorCode, errorMessage } = record.value;
     jobEnded(tables, record, 'ERROR_THROWN');
@@ -92,9 +95,16 @@ export const jobs: Projection<'JOB'> = {
     tables.add(change('UPDATE job SET timeouts = coalesce(timeouts, 0) + 1 WHERE key = ?1', [record.key]));
   },
   RETRIES_UPDATED: jobChanged('RETRIES_UPDATED'),
-  DELAYED: (tables, { key, value: { retries, priority } }) => tables.jobs.change(key, { retries, priority }),
+  // Its age counts from its due time, so that no alert takes it for a job that lacks a worker. The wait shows as a timer.
+  DELAYED(tables, { key, value }) {
+    tables.jobs.change(key, { retries: value.retries, priority: value.priority, created: value.recurringTime });
+    tables.timers.create(key, { key, ...placeOf(value), due: value.recurringTime, repetitions: 1 });
+  },
   YIELDED: jobChanged('CREATED'),
-  RECURRED_AFTER_BACKOFF: jobChanged('CREATED'),
+  RECURRED_AFTER_BACKOFF(tables, record) {
+    jobChanged('CREATED')(tables, record);
+    delayEnded(tables, record);
+  },
   TIMEOUT_UPDATED: (tables, { key, value, timestampMs }) => tables.jobs.change(key, { deadline: value.deadline, updated: timestampMs }),
   PRIORITY_UPDATED: (tables, { key, value, timestampMs }) => tables.jobs.change(key, { priority: value.priority, updated: timestampMs }),
   UPDATED(tables, { key, value, timestampMs }) {
@@ -118,6 +128,12 @@ export function jobFailed(tables: Tables, { position, intent, value, timestampMs
     failures: 1,
     at: timestampMs,
   });
+}
+
+function delayEnded(tables: Tables, { key, value, timestampMs }: RecordOf<'JOB'>): void {
+  if (!isUntried(value)) return;
+  tables.timers.delete(key);
+  tables.jobs.change(key, { created: timestampMs });
 }
 
 function jobEnded(tables: Tables, { key, value, timestampMs }: RecordOf<'JOB'>, state: JobState): void {

@@ -32,6 +32,9 @@ import { ensureJobDefinition, lacksJobDefinition } from './job-definitions.ts';
 
 type Enqueue = CommandRpc<EnqueueJobRequest, EnqueueJobResponse>;
 
+/** Most jobs that share a request id. They all go to one partition. */
+const PARTS_MAX = 100;
+
 const codec = commandCodec(EnqueueJobRequest, EnqueueJobResponse);
 const textOf = ({ id, requestId }: EnqueueJobRequest): string => id || requestId;
 
@@ -61,9 +64,10 @@ export async function enqueueJob(
   requester: Requester,
 ): Promise<EnqueueJobResponse | Refusal> {
   const result = await submitCommand(enqueueOne, request, context, requester);
-  if (!lacksJobDefinition(result)) return result;
+  if (!lacksJobDefinition(result)) return marked(result);
   return (
-    (await ensureJobDefinition(context, request.type, request.tenantId)) ?? (await submitCommand(enqueueOne, request, context, requester))
+    (await ensureJobDefinition(context, request.type, request.tenantId)) ??
+    marked(await submitCommand(enqueueOne, request, context, requester))
   );
 }
 
@@ -100,13 +104,14 @@ export function jobOptionsOf(options: WireOptions | undefined): JobOptions {
 }
 
 function prepare(request: EnqueueJobRequest, context: GatewayContext): AnyCommand | Refusal {
-  const { type, id, requestId } = request;
+  const { type, id, requestPart } = request;
+  // Jobs with an id go to many partitions, so each has a row of its own.
+  const requestId = id === '' || request.requestId === '' ? request.requestId : `${request.requestId}\n${requestPart}`;
   const bpmnProcessId = jobProcessId(type);
   const enqueued = optionsOf(request, bpmnProcessId);
-  const problem =
-    jobTypeProblem(type) ?? (enqueued === jobOptions.initial ? undefined : (jobOptionsProblem(enqueued) ?? idProblem(request)));
+  const problem = jobTypeProblem(type) ?? jobOptionsProblem(enqueued) ?? idProblem(request);
   if (problem !== undefined) return refuse(status.INVALID_ARGUMENT, problem);
-  const variables = requestIdRefusal(requestId) ?? checkedVariables(request.variables);
+  const variables = requestIdRefusal(request.requestId) ?? checkedVariables(request.variables);
   if (isProblem(variables)) return variables;
   const tenantId = checkedTenant('EnqueueJob', request.tenantId, context);
   if (isProblem(tenantId)) return tenantId;
@@ -114,18 +119,19 @@ function prepare(request: EnqueueJobRequest, context: GatewayContext): AnyComman
   return { valueType: 'PROCESS_INSTANCE_CREATION', intent: 'ENQUEUE', key: -1, value };
 }
 
-function optionsOf({ options, id, delayMs, debounceMs, keepIdMs }: EnqueueJobRequest, processId: string): JobOptions {
-  const stored = jobOptionsOf(options);
-  if (id === '' && delayMs === 0n && debounceMs === 0n && keepIdMs === undefined) return stored;
-  const all = jobOptions.copy(stored);
-  all.delayMs = durationMs(delayMs);
-  all.debounceMs = durationMs(debounceMs);
+function optionsOf(request: EnqueueJobRequest, processId: string): JobOptions {
+  const { id, delayMs, debounceMs, keepIdMs } = request;
+  const all = jobOptions.copy(jobOptionsOf(request.options));
+  if (delayMs !== 0n) all.delayMs = durationMs(delayMs);
+  if (debounceMs !== 0n) all.debounceMs = durationMs(debounceMs);
   if (keepIdMs !== undefined) all.keepIdMs = durationMs(keepIdMs);
   if (id !== '') all.idScope = processId;
+  else if (request.requestId !== '') all.requestPart = request.requestPart + 1;
   return all;
 }
 
-function idProblem({ id, debounceMs }: EnqueueJobRequest): string | undefined {
+function idProblem({ id, debounceMs, requestPart }: EnqueueJobRequest): string | undefined {
+  if (requestPart < 0 || requestPart >= PARTS_MAX) return `Expected a request part from 0 to ${PARTS_MAX - 1}, but it is ${requestPart}`;
   if (id.length > BUSINESS_ID_MAX) return `Expected an id of at most ${BUSINESS_ID_MAX} characters, but it has ${id.length}`;
   return id === '' && debounceMs > 0n ? 'Expected an id that says which calls the debounce joins, but there is none' : undefined;
 }
@@ -142,7 +148,14 @@ function responseOf(record: AnyRecord, partition: Partition, positions: Position
   };
 }
 
-function resultOf(result: EnqueueJobResponse | Refusal): EnqueueJobsResult {
+/** A request id binds a job to one partition and cluster. With this reason, an SDK may draw another id, which leads elsewhere. */
+function marked(result: EnqueueJobResponse | Refusal): EnqueueJobResponse | Refusal {
+  const isUnwritten = isProblem(result) && result.code === status.UNAVAILABLE && result.isUnwritten === true;
+  return isUnwritten ? { ...result, reason: { name: 'NOT_WRITTEN' } } : result;
+}
+
+function resultOf(answer: EnqueueJobResponse | Refusal): EnqueueJobsResult {
+  const result = marked(answer);
   return isProblem(result)
     ? { code: result.code, message: result.problem, ...itemDetails(result) }
     : { code: status.OK, message: '', run: result };

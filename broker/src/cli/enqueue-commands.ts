@@ -1,0 +1,60 @@
+/** `millrace enqueue` and `millrace result`. */
+import { type Duration, stringifyJson } from '@millrace/client';
+import { jsonObject, keyOf, positiveNumber, wholeNumber } from './arguments.ts';
+import type { ClientCommand, CommandCall } from './client-command.ts';
+import { print, printResult } from './output.ts';
+
+const TIMEOUT = ['--timeout <duration>', 'how long to wait for the result; default 1m'] as const;
+
+async function enqueue(call: CommandCall): Promise<boolean> {
+  const { client, positional, options, json } = call;
+  // The client checks durations.
+  const duration = (name: string): Duration | undefined => options.text(name) as Duration | undefined;
+  const run = await client.enqueue(positional[0] ?? '', jsonObject(options.text('variables'), '--variables'), {
+    id: options.text('id'),
+    keepId: duration('keepId'),
+    delay: duration('delay'),
+    debounce: duration('debounce'),
+    priority: wholeNumber(options.text('priority'), '--priority'),
+    attempts: positiveNumber(options.text('attempts'), '--attempts'),
+    backoff: { from: duration('backoffFrom'), to: duration('backoffTo') },
+  });
+  if (options.isSet('result')) return await printOutcome(call, run.key);
+  printResult({ key: run.key, repeated: run.repeated }, json);
+  return true;
+}
+
+/** A result is JSON in any case, so that its values keep their types. */
+async function printOutcome({ client, options }: CommandCall, key: string): Promise<boolean> {
+  print(stringifyJson(await client.result(key, { timeout: options.text('timeout') as Duration | undefined })) ?? '{}');
+  return true;
+}
+
+export const enqueueCommands: readonly ClientCommand[] = [
+  {
+    name: 'enqueue',
+    description: 'enqueue a job, which needs no deployment',
+    arguments: '<type>',
+    options: [
+      ['--variables <json>', 'the input: a JSON object, or @FILE with one'],
+      ['--id <id>', 'a second call with this id gets the first run'],
+      ['--keep-id <duration>', 'how long the id stays taken after the end; default 24h'],
+      ['--delay <duration>', 'time until workers get the job'],
+      ['--debounce <duration>', 'with --id: the last call within this time wins'],
+      ['--priority <n>', 'jobs with a higher number come first; default 0'],
+      ['--attempts <n>', 'attempts before an incident; default 20'],
+      ['--backoff-from <duration>', 'wait after the first failure; default 1s'],
+      ['--backoff-to <duration>', 'longest wait after a failure; default 1h'],
+      ['--result', 'wait for the end, and print the result'],
+      TIMEOUT,
+    ],
+    run: enqueue,
+  },
+  {
+    name: 'result',
+    description: 'wait for the end of a job or another instance, and print its result as JSON',
+    arguments: '<key>',
+    options: [TIMEOUT],
+    run: (call) => printOutcome(call, keyOf(call.positional[0] ?? '')),
+  },
+];

@@ -1,0 +1,51 @@
+/**
+ * The request ids of enqueued jobs without an id. SDKs send one with every job, so a row has only what an answer needs, and the
+ * jobs of one call share it.
+ */
+import type { RecordOf } from '../../protocol/record.ts';
+import type { Value } from '../../protocol/value-types.ts';
+import { AgeIndex } from './heap.ts';
+import { REQUEST_KEPT_MS } from './requests.ts';
+import { Table } from './table.ts';
+import type { UndoLog } from './undo-log.ts';
+
+export interface EnqueueRequestRow {
+  /** When its last job came. */
+  readonly atMs: number;
+  /** The key of the instance of each part, from the first; -1 for one that has not come. */
+  readonly keys: readonly number[];
+}
+
+export class EnqueueRequests {
+  readonly table: Table<string, EnqueueRequestRow>;
+  readonly byAge: AgeIndex<EnqueueRequestRow>;
+
+  constructor(undoLog: UndoLog) {
+    this.table = new Table('enqueue-requests', undoLog);
+    this.byAge = new AgeIndex(this.table, REQUEST_KEPT_MS);
+  }
+
+  /** The instance that an earlier command with the same request id and part has started; -1 if there is none. */
+  find(value: Value<'PROCESS_INSTANCE_CREATION'>): number {
+    return this.table.get(nameOf(value))?.keys[value.enqueued.requestPart - 1] ?? -1;
+  }
+
+  remember({ value, timestampMs: atMs }: RecordOf<'PROCESS_INSTANCE_CREATION'>): void {
+    const name = nameOf(value);
+    const before = this.table.get(name)?.keys;
+    if (before === undefined) this.byAge.expireFew(atMs);
+    const index = value.enqueued.requestPart - 1;
+    const keys = before ?? [];
+    const padded = index < keys.length ? keys : keys.concat(Array<number>(index + 1 - keys.length).fill(-1));
+    this.table.put(name, { atMs, keys: padded.with(index, value.processInstanceKey) });
+  }
+}
+
+/** The request id in the name of a row. */
+export function requestIdOf(name: string): string {
+  return name.slice(name.indexOf('\n') + 1);
+}
+
+function nameOf({ tenantId, requestId }: Value<'PROCESS_INSTANCE_CREATION'>): string {
+  return `${tenantId}\n${requestId}`;
+}

@@ -1,0 +1,106 @@
+/** Enqueues jobs, and waits for the results of instances. */
+import { type EnqueueJobRequest, ResultState } from '@millrace/proto/v1/jobs';
+import type { PositionToken } from '@millrace/proto/v1/position';
+import { status } from '../../../../core/protocol/status.ts';
+import { enqueueJob, enqueueJobs } from '../../../gateway/service/enqueue/enqueue-jobs.ts';
+import { getResult } from '../../../gateway/service/enqueue/get-result.ts';
+import { receivedRefusal } from '../../../gateway/service/status-details.ts';
+import { POSITION_HEADER, positionText } from '../../http/position-header.ts';
+import { accepted, invalidRequest, refusedRequest } from '../../http/problem-document.ts';
+import { JsonText, type Operation, readBody, requesterOf, writeJson } from '../operation.ts';
+import { document, flag, integer, key, list, object, optional, text, word } from '../shape.ts';
+import { tenantId } from './common-members.ts';
+
+/** In the order of `ResultState`. */
+const STATES = ['RUNNING', 'COMPLETED', 'CANCELED', 'INCIDENT'] as const;
+
+const number = optional(integer);
+const job = object({
+  type: text,
+  variables: optional(document),
+  tenantId,
+  id: optional(text),
+  keepIdMs: number,
+  delayMs: number,
+  debounceMs: number,
+  priority: number,
+  attempts: number,
+  backoffFromMs: number,
+  backoffToMs: number,
+  requestId: optional(text),
+});
+const jobs = object({ items: list(job) });
+const item = object({
+  processInstanceKey: optional(key),
+  repeated: optional(flag),
+  problem: optional(object({ status: integer, title: text, detail: text })),
+});
+const outcome = object({
+  processInstanceKey: key,
+  state: word(STATES),
+  result: optional(document),
+  incident: optional(object({ incidentKey: key, processInstanceKey: key, elementId: text, errorType: text, errorMessage: text })),
+});
+
+export const enqueueOperations: readonly Operation[] = [
+  {
+    id: 'enqueueJob',
+    method: 'POST',
+    path: '/enqueued-jobs',
+    summary: 'Enqueues a job, which needs no deployment. With an id that a run has, answers with that run.',
+    body: job.schema,
+    answer: object({ processInstanceKey: key, repeated: flag }).schema,
+    async run(request, bytes, { gateway }) {
+      const { positions, ...run } = accepted(await enqueueJob(requestOf(readBody(job, bytes)), gateway, requesterOf(request)));
+      return { headers: headersOf(positions), body: writeJson(run) };
+    },
+  },
+  {
+    id: 'enqueueJobs',
+    method: 'POST',
+    path: '/enqueued-jobs/batch',
+    summary: 'Enqueues up to 1,000 jobs. Each item of the answer is a run or a problem.',
+    body: jobs.schema,
+    answer: object({ items: list(item) }).schema,
+    async run(request, bytes, { gateway }) {
+      const asked = { items: readBody(jobs, bytes).items.map(requestOf) };
+      const { results, positions } = accepted(await enqueueJobs(asked, gateway, requesterOf(request)));
+      const items = results.map(({ code, message, statusDetails, run }) => {
+        if (code === status.OK) return { processInstanceKey: run?.processInstanceKey, repeated: run?.repeated };
+        const { httpStatus, title } = refusedRequest(receivedRefusal(code, message, statusDetails));
+        return { problem: { status: httpStatus, title, detail: message } };
+      });
+      return { headers: headersOf(positions), body: writeJson({ items }) };
+    },
+  },
+  {
+    id: 'getResult',
+    method: 'GET',
+    path: '/process-instances/{processInstanceKey}/result',
+    summary: 'Gets the result of a job or another instance. Waits up to waitMs, at most 50,000, for its end or an incident.',
+    query: { waitMs: integer.schema },
+    answer: outcome.schema,
+    async run(request, _body, { gateway }) {
+      const wait = request.query.get('waitMs') ?? '0';
+      if (!/^\d{1,15}$/.test(wait)) throw invalidRequest(`waitMs is '${wait}': use a whole number of milliseconds`);
+      const asked = { processInstanceKey: BigInt(request.path['processInstanceKey'] ?? 0), waitMs: BigInt(wait) };
+      const { state, result, ...rest } = accepted(await getResult(asked, gateway, requesterOf(request)));
+      return { body: writeJson({ ...rest, state: STATES[state - ResultState.RESULT_STATE_RUNNING], result: result === '' ? undefined : new JsonText(result) }) };
+    },
+  },
+];
+
+function requestOf(body: ReturnType<typeof job.read>): EnqueueJobRequest {
+  const { type, variables = '', id = '', requestId = '', attempts, priority = 0 } = body;
+  const outside = [attempts ?? 0, priority].find((value) => (value | 0) !== value);
+  if (outside !== undefined) throw invalidRequest(`'attempts' and 'priority' have 32 bits, which ${outside} does not fit`);
+  const ms = (value: number | undefined): bigint | undefined => (value === undefined ? undefined : BigInt(value));
+  const options = { attempts, priority, backoffFromMs: ms(body.backoffFromMs), backoffToMs: ms(body.backoffToMs) };
+  const times = { keepIdMs: ms(body.keepIdMs), delayMs: BigInt(body.delayMs ?? 0), debounceMs: BigInt(body.debounceMs ?? 0) };
+  return { type, variables, tenantId: body.tenantId ?? '', id, requestId, requestPart: 0, options, ...times };
+}
+
+function headersOf(positions: readonly PositionToken[]): Readonly<Record<string, string>> {
+  const texts = positions.map(({ partitionId, position }) => positionText({ partitionNumber: partitionId, position: Number(position) }));
+  return texts.length === 0 ? {} : { [POSITION_HEADER]: texts.join(',') };
+}

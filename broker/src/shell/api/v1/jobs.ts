@@ -1,0 +1,28 @@
+/** The service millrace.v1.Jobs: enqueues jobs, and waits for results. */
+import { encodeMessage } from '@millrace/proto/fast-writer';
+import { EnqueueJobsResponse, JobsService } from '@millrace/proto/v1/jobs';
+import { enqueueItem, enqueueJob, enqueueJobs, enqueueOne } from '../../gateway/service/enqueue/enqueue-jobs.ts';
+import { getResult } from '../../gateway/service/enqueue/get-result.ts';
+import { service, unary } from '../grpc/service.ts';
+import { PING_INTERVAL_MS } from '../wire/keepalive.ts';
+
+/** The generated service, with a faster encoder for its busiest response. */
+const definition = {
+  ...JobsService,
+  enqueueJobs: {
+    ...JobsService.enqueueJobs,
+    responseSerialize: (response: EnqueueJobsResponse): Buffer => encodeMessage(EnqueueJobsResponse, response),
+  },
+};
+
+export const jobsService = service(definition, {
+  enqueueJob: { item: enqueueOne, serve: unary(enqueueJob) },
+  enqueueJobs: { item: enqueueItem, serve: unary(enqueueJobs) },
+  getResult(context) {
+    const handle = unary(getResult)(context);
+    return (call, respond) => {
+      if (call.request.waitMs > PING_INTERVAL_MS) call.sendHeaders();
+      handle(call, respond);
+    };
+  },
+});

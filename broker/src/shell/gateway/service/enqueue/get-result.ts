@@ -1,0 +1,103 @@
+/** Waits for the result of a process instance. The leader of its partition says when it is there, and the history says what it is. */
+import { type GetResultRequest, type GetResultResponse, ResultState } from '@millrace/proto/v1/jobs';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import { Backoff } from '../../../platform/backoff.ts';
+import { sleep } from '../../../platform/timers.ts';
+import type { ServiceContext } from '../gateway-context.ts';
+import { followKeys } from '../moved-keys.ts';
+import { NO_HISTORY } from '../queries.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import { durationMs } from '../request-fields.ts';
+import type { Requester } from '../submit.ts';
+import { type Outcome, outcomeInHistory } from './instance-outcome.ts';
+import { outcomeNoticed } from './instance-watches.ts';
+
+/** Longest wait of one call, ms. Load balancers end calls that are silent for a minute, and a caller may have gone unnoticed. */
+const RESULT_WAIT_MS_MAX = 50_000;
+/** Most moves of one instance that are followed. */
+const MOVES_MAX = 1_000;
+/** Pauses after a look that has failed, or that has found nothing new. */
+const PAUSES = { firstMs: 20, maxMs: 1_000 };
+/** After these, the next try may work. */
+const PASSING: ReadonlySet<number> = new Set([status.UNAVAILABLE, status.DEADLINE_EXCEEDED, status.RESOURCE_EXHAUSTED]);
+
+const NO_RESULTS = refuse(NO_HISTORY.code, 'this broker keeps no history, which results need: use one with --read-model sqlite');
+
+/** Answers when the instance has ended or has an incident, or else when the wait is over. */
+export async function getResult(
+  { processInstanceKey, waitMs }: GetResultRequest,
+  context: ServiceContext,
+  { caller }: Requester,
+): Promise<GetResultResponse | Refusal> {
+  const { timers, shuttingDown, outcomeInLog } = context;
+  const readModel = context.readModel?.();
+  const look = readModel === undefined ? outcomeInLog : (key: bigint) => outcomeInHistory(key, readModel, context, caller);
+  if (look === undefined) return NO_RESULTS;
+  const over = new AbortController();
+  const end = (): void => over.abort();
+  const cancelTimer = timers.schedule(Math.max(0, Math.min(durationMs(waitMs), RESULT_WAIT_MS_MAX)), end);
+  shuttingDown.addEventListener('abort', end);
+  if (waitMs <= 0n || shuttingDown.aborted) end();
+  try {
+    return await new ResultWait(processInstanceKey, look, context, over.signal).result();
+  } finally {
+    cancelTimer();
+    shuttingDown.removeEventListener('abort', end);
+  }
+}
+
+class ResultWait {
+  readonly #askedKey: bigint;
+  readonly #look: (key: bigint) => Promise<Outcome>;
+  readonly #context: ServiceContext;
+  readonly #over: AbortSignal;
+  #key: bigint;
+
+  constructor(key: bigint, look: (key: bigint) => Promise<Outcome>, context: ServiceContext, over: AbortSignal) {
+    this.#askedKey = key;
+    this.#key = key;
+    this.#look = look;
+    this.#context = context;
+    this.#over = over;
+  }
+
+  async result(): Promise<GetResultResponse | Refusal> {
+    const { timers, random, shuttingDown } = this.#context;
+    const backoff = new Backoff(PAUSES, random);
+    for (let round = 0; ; round++) {
+      const outcome = await this.#present();
+      const hasFailed = isProblem<Refusal>(outcome);
+      if (hasFailed ? !PASSING.has(outcome.code) : outcome.state !== ResultState.RESULT_STATE_RUNNING) return outcome;
+      // A frozen instance, or a partition without a leader, ends each watch at once.
+      if (!this.#over.aborted && (hasFailed || round > 0)) await sleep(timers, backoff.nextMs());
+      const refusal = hasFailed ? undefined : await outcomeNoticed(this.#context, this.#key, this.#over);
+      if (refusal !== undefined && !PASSING.has(refusal.code) && refusal.code !== status.NOT_FOUND) return refusal;
+      if (shuttingDown.aborted) return refuse(status.UNAVAILABLE, 'the gateway is shutting down: ask another one');
+      if (this.#over.aborted) return outcome;
+    }
+  }
+
+  /** Looks where the instance is now. */
+  async #present(): Promise<GetResultResponse | Refusal> {
+    for (let moves = 0; moves < MOVES_MAX; moves++) {
+      const outcome = (await this.#look(this.#key)) ?? (await this.#locate());
+      if (outcome === undefined) break;
+      if (!('movedTo' in outcome)) return outcome;
+      this.#key = outcome.movedTo;
+    }
+    return refuse(
+      status.NOT_FOUND,
+      `the history has no process instance with key ${this.#askedKey}: there never was one, or it has ended and was deleted (see --keep)`,
+    );
+  }
+
+  /** The history of a former partition or cluster may be gone, while the instance runs and knows its former keys. */
+  async #locate(): Promise<Outcome> {
+    const { repairs, timers, random } = this.#context;
+    const request = { processInstanceKey: this.#key };
+    const found = await followKeys(request, this.#key, { locate: repairs.locate, timers, random, isOver: () => false });
+    if (found === undefined || isProblem<Refusal>(found)) return found;
+    return found.request.processInstanceKey === this.#key ? undefined : { movedTo: found.request.processInstanceKey };
+  }
+}

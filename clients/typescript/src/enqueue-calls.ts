@@ -1,0 +1,198 @@
+/** Sends jobs: alone, or with the others of a list or of one turn of the event loop. Each has a request id, so it is safe to repeat. */
+import { randomUUID } from 'node:crypto';
+import { decodeMessage } from '@millrace/proto/fast-reader';
+import { encodeMessage } from '@millrace/proto/fast-writer';
+import {
+  type EnqueueJobRequest,
+  type EnqueueJobResponse,
+  EnqueueJobsRequest,
+  EnqueueJobsResponse,
+  type EnqueueJobsResult,
+  type JobOptions,
+  JobsService,
+} from '@millrace/proto/v1/jobs';
+import { type Duration, parseDuration } from './duration.ts';
+import { invalidArgument, MillraceError } from './errors.ts';
+import { itemError } from './instance-creation.ts';
+import { awaitResult } from './instance-result.ts';
+import { type EnqueueCommands, type EnqueueItem, type EnqueueOptions, JOB_DEFAULT_NAMES, type JobRun } from './job-definition.ts';
+import { groupsOf, joinTurn } from './joined-creations.ts';
+import { keyFromWire } from './keys.ts';
+import { checkNames } from './known-names.ts';
+import type { CallOptions } from './options.ts';
+import { type PositionToken, tokensFromWire } from './position-token.ts';
+import { CALL_OPTION_NAMES } from './request-fields.ts';
+import { mayRetry } from './retry.ts';
+import { describeIssues } from './standard-schema.ts';
+import type { Transport } from './transport.ts';
+import { encodeVariables } from './variables.ts';
+
+const ENQUEUE_MANY = {
+  ...JobsService.enqueueJobs,
+  requestSerialize: (message: EnqueueJobsRequest) => encodeMessage(EnqueueJobsRequest, message),
+  responseDeserialize: (bytes: Buffer) => decodeMessage(EnqueueJobsResponse, bytes),
+};
+
+const OPTION_NAMES = { ...JOB_DEFAULT_NAMES, id: true, ...CALL_OPTION_NAMES };
+const ITEM_NAMES = { ...JOB_DEFAULT_NAMES, id: true, job: true, variables: true };
+const NO_OPTIONS: EnqueueOptions = {};
+
+type Job = EnqueueItem['job'];
+type Run = JobRun<never>;
+
+/** A job that waits for the end of the turn, and then for its answer. */
+interface Waiting {
+  readonly request: EnqueueJobRequest;
+  readonly resolve: (run: Run | Promise<Run>) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+export function enqueueCalls(transport: Transport): EnqueueCommands {
+  const lengthOf = ({ request }: Waiting): number => request.variables.length;
+  const join = joinTurn(lengthOf, (group) => void sendGroup(transport, group));
+  const send = (request: EnqueueJobRequest, options: CallOptions | undefined): Promise<Run> =>
+    options !== undefined || transport.hasInterceptors
+      ? sendAlone(transport, request, options)
+      : new Promise((resolve, reject) => join({ request, resolve, reject }));
+  return {
+    enqueue(job, variables, options) {
+      try {
+        if (options !== undefined) checkNames('options of enqueue', options, OPTION_NAMES);
+        const request = requestOf(job as Job, variables as object, options ?? NO_OPTIONS, transport.tenantId);
+        const { deadline, signal, headers, retry } = options ?? {};
+        const ofCall = (deadline ?? signal ?? headers ?? retry) === undefined ? undefined : { deadline, signal, headers, retry };
+        const checking = checkInput(job as Job, variables);
+        return checking === undefined ? send(request, ofCall) : checking.then(() => send(request, ofCall));
+      } catch (error) {
+        return Promise.reject(MillraceError.from(error));
+      }
+    },
+    enqueueAll: (items, options) => enqueueAll(transport, items as readonly EnqueueItem[], options),
+    result: (key, options) => awaitResult(transport, key, options),
+  };
+}
+
+/** The calls follow each other, so the jobs keep their order. */
+async function enqueueAll(transport: Transport, items: readonly EnqueueItem[], options?: CallOptions): Promise<(Run | MillraceError)[]> {
+  if (!Array.isArray(items as unknown)) throw invalidArgument(`Expected enqueueAll to get a list of items, but got ${typeof items}`);
+  checkNames('options of enqueueAll', options ?? {}, CALL_OPTION_NAMES);
+  const requests = items.map(async (item) => {
+    checkNames('fields of an item of enqueueAll', item, ITEM_NAMES);
+    const request = requestOf(item.job, item.variables, item, transport.tenantId);
+    await checkInput(item.job, item.variables);
+    return request;
+  });
+  const valid: Waiting[] = [];
+  const runs = (await Promise.allSettled(requests)).map((settled) =>
+    new Promise<Run>((resolve, reject) =>
+      settled.status === 'fulfilled' ? valid.push({ request: settled.value, resolve, reject }) : reject(MillraceError.from(settled.reason)),
+    ).catch((error: unknown) => MillraceError.from(error)),
+  );
+  let failure: MillraceError | undefined;
+  for (const group of groupsOf(valid, ({ request }) => request.variables.length)) {
+    // Each further call would take as long to fail.
+    const unsent = failure && new MillraceError(failure.code, `Not sent after: ${failure.message}`, { details: { notWritten: true } });
+    if (unsent === undefined) failure = await sendGroup(transport, group, options);
+    else for (const { reject } of group) reject(unsent);
+  }
+  return Promise.all(runs);
+}
+
+/** Settles each job. Resolves with the error of a call that has failed as a whole. */
+async function sendGroup(transport: Transport, group: readonly Waiting[], options?: CallOptions): Promise<MillraceError | undefined> {
+  if (group.length === 1) return void group[0]?.resolve(sendAlone(transport, group[0].request, options));
+  const requestId = randomUUID();
+  const items = group.map(({ request }, index) => {
+    request.requestId = requestId;
+    request.requestPart = index;
+    return request;
+  });
+  let isUnwritten = true;
+  const failed = (error: MillraceError): void => void (isUnwritten &&= mayRetry(error, false));
+  try {
+    const answer = await transport.unary(ENQUEUE_MANY, { items }, { idempotent: true, failed }, options);
+    const positions = tokensFromWire(answer.positions);
+    for (const [index, { request, resolve, reject }] of group.entries()) {
+      const result = answer.results[index] as EnqueueJobsResult;
+      if (result.run !== undefined) {
+        resolve(runOf(result.run, positions));
+        continue;
+      }
+      const error = itemError('EnqueueJob', result);
+      if (mayRetry(error, true)) resolve(sendAlone(transport, request, options, isUnwritten && mayRetry(error, false)));
+      else reject(error);
+    }
+    return undefined;
+  } catch (error) {
+    for (const { reject } of group) reject(error);
+    return MillraceError.from(error);
+  }
+}
+
+/** While no try can have been written, each has a new request id: that leads past a partition or a cluster that is down. */
+async function sendAlone(transport: Transport, request: EnqueueJobRequest, options?: CallOptions, isNew = true): Promise<Run> {
+  let isUnwritten = isNew;
+  const renew = (): void => void (isUnwritten && Object.assign(request, { requestId: randomUUID(), requestPart: 0 }));
+  const failed = (error: MillraceError): void => {
+    isUnwritten &&= mayRetry(error, false);
+    renew();
+  };
+  renew();
+  const answer = await transport.unary(JobsService.enqueueJob, request, { idempotent: true, failed }, options);
+  return runOf(answer, tokensFromWire(answer.positions));
+}
+
+function runOf({ processInstanceKey, repeated }: EnqueueJobResponse, positions: readonly PositionToken[]): Run {
+  return { key: keyFromWire<'processInstance'>(processInstanceKey), repeated, positions };
+}
+
+/** Throws, or returns a promise if the schema does. So calls with the usual schemas keep their order. */
+function checkInput(job: Job, variables: unknown): Promise<void> | undefined {
+  if (typeof job === 'string' || job.input === undefined) return undefined;
+  const judge = ({ issues }: Awaited<typeof checked>): undefined => {
+    if (issues) throw invalidArgument(`Expected variables that fit the input schema of '${job.type}', but ${describeIssues(issues)}`);
+  };
+  const checked = job.input['~standard'].validate(variables ?? {});
+  return 'then' in checked ? checked.then(judge) : judge(checked);
+}
+
+function requestOf(job: Job, variables: object | undefined, own: EnqueueOptions, tenantId: string): EnqueueJobRequest {
+  const [type, defaults = NO_OPTIONS] = typeof job === 'string' ? [job] : [job?.type, job?.defaults];
+  if (typeof type !== 'string') throw invalidArgument(`Expected a job type or a definition of defineJob, but got ${typeof job}`);
+  const { id = '' } = own;
+  if (typeof id !== 'string' || own.id === '') throw invalidArgument(`Expected an id that is a text and not empty, but got '${id}'`);
+  return {
+    type,
+    variables: encodeVariables(variables),
+    tenantId: own.tenantId ?? defaults.tenantId ?? tenantId,
+    requestId: '',
+    requestPart: 0,
+    id,
+    keepIdMs: msOf(own.keepId ?? defaults.keepId),
+    delayMs: msOf(own.delay ?? defaults.delay) ?? 0n,
+    debounceMs: msOf(own.debounce ?? defaults.debounce) ?? 0n,
+    options: jobOptionsToWire(own, defaults),
+  };
+}
+
+/** Undefined if all have their defaults. */
+function jobOptionsToWire(own: EnqueueOptions, defaults: EnqueueOptions): JobOptions | undefined {
+  const [attempts, priority] = [own.attempts ?? defaults.attempts, own.priority ?? defaults.priority];
+  if (attempts === undefined && priority === undefined && (own.backoff ?? defaults.backoff) === undefined) return undefined;
+  for (const [name, value = 0] of Object.entries({ attempts, priority }))
+    if ((value | 0) !== value) throw invalidArgument(`Expected ${name} to be a whole number of 32 bits, but got ${value}`);
+  for (const backoff of [own.backoff ?? {}, defaults.backoff ?? {}]) {
+    if (typeof backoff !== 'object')
+      throw invalidArgument(`Expected a backoff such as { from: '1s', to: '1h' }, but got a ${typeof backoff}`);
+    checkNames('options of backoff', backoff, { from: true, to: true });
+  }
+  const [from, to] = [own.backoff?.from ?? defaults.backoff?.from, own.backoff?.to ?? defaults.backoff?.to];
+  return { attempts, priority: priority ?? 0, backoffFromMs: msOf(from), backoffToMs: msOf(to) };
+}
+
+function msOf(duration: Duration | undefined): bigint | undefined {
+  if (duration === undefined) return undefined;
+  const ms = parseDuration(duration);
+  if (Number.isSafeInteger(ms)) return BigInt(ms);
+  throw invalidArgument(`Expected a duration below 2^53 ms, but got ${duration}`);
+}

@@ -1,0 +1,47 @@
+/** Waits for the result of an instance. The gateway holds each call until there is one, for up to 50 s. */
+import { JobsService, type ResultIncident, ResultState } from '@millrace/proto/v1/jobs';
+import { parseDuration } from './duration.ts';
+import { MillraceError } from './errors.ts';
+import type { ResultOptions } from './job-definition.ts';
+import { type KeyInput, keyFromWire, keyToWire } from './keys.ts';
+import { checkNames } from './known-names.ts';
+import { CALL_OPTION_NAMES } from './request-fields.ts';
+import type { Transport } from './transport.ts';
+import { decodeVariables } from './variables.ts';
+
+const TIMEOUT_DEFAULT = '1m';
+/** Longest wait of a gateway, ms. */
+const WAIT_MS_MAX = 50_000;
+const method = 'GetResult';
+
+export async function awaitResult<Out>(transport: Transport, key: KeyInput, options: ResultOptions = {}): Promise<Out> {
+  checkNames('options of result', options, { ...CALL_OPTION_NAMES, timeout: true });
+  const { timeout = TIMEOUT_DEFAULT, ...ofCall } = options;
+  const timeoutMs = parseDuration(timeout);
+  const untilMs = performance.now() + timeoutMs;
+  const request = { processInstanceKey: keyToWire(key), waitMs: 0n };
+  // A deadline of the caller's own must leave time for the answer.
+  const sliceMs = Math.min(WAIT_MS_MAX, parseDuration(ofCall.deadline ?? transport.deadline ?? 2 * WAIT_MS_MAX) / 2);
+  const waitMs = (): number => Math.ceil(Math.max(0, Math.min(untilMs - performance.now(), sliceMs)));
+  const renew = (): void => void (request.waitMs = BigInt(waitMs()));
+  do {
+    renew();
+    const answer = await transport.unary(JobsService.getResult, request, { idempotent: true, waitMs: waitMs(), failed: renew }, ofCall);
+    if (answer.state === ResultState.RESULT_STATE_COMPLETED) return decodeVariables(answer.result) as Out;
+    if (answer.incident !== undefined) throw incidentError(key, answer.incident);
+    if (answer.state === ResultState.RESULT_STATE_CANCELED)
+      throw new MillraceError('ABORTED', `Expected a result of instance ${key}, but it was canceled`, { details: { method } });
+    request.processInstanceKey = answer.processInstanceKey;
+  } while (waitMs() > 0);
+  const reason = `Expected a result of instance ${key} within ${timeoutMs} ms, but it still runs: ask again, or set a longer timeout`;
+  throw new MillraceError('DEADLINE_EXCEEDED', reason, { retryable: true, details: { method, reason } });
+}
+
+function incidentError(key: KeyInput, { elementId, errorType, errorMessage, ...keys }: ResultIncident): MillraceError {
+  const incidentKey = keyFromWire<'incident'>(keys.incidentKey);
+  const processInstanceKey = keyFromWire<'processInstance'>(keys.processInstanceKey);
+  const owner = processInstanceKey === String(key) ? 'it' : `instance ${processInstanceKey}`;
+  const message = `Expected a result of instance ${key}, but ${owner} has an incident at '${elementId}': ${errorMessage}`;
+  const incident = { incidentKey, processInstanceKey, elementId, errorType, errorMessage };
+  return new MillraceError('FAILED_PRECONDITION', message, { details: { method, reason: errorMessage, incident } });
+}

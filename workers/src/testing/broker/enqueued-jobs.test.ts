@@ -1,0 +1,83 @@
+/** Tests defined jobs from their producer to their result, on the broker of the test kit. */
+import { MillraceError } from '@millrace/client';
+import { afterAll, expect, expectTypeOf, onTestFinished, test } from 'vitest';
+import { z } from 'zod';
+import { defineJob } from '../../index.ts';
+import type { WorkerBuilder } from '../../worker.ts';
+import { createTestBroker } from './test-broker.ts';
+
+const testBroker = await createTestBroker({ partitions: 2 });
+const { client, advance, worker } = testBroker;
+afterAll(testBroker.close);
+
+function serve(declared: Pick<WorkerBuilder, 'run'>): void {
+  const running = declared.run();
+  onTestFinished(async () => void (await running.drain()));
+}
+
+test('a definition gives handler and result their types, and the result is only what the handler returned', async () => {
+  const sendMail = defineJob<{ to: string }, { id: string }>('send-mail');
+  serve(worker().task(sendMail, ({ variables }) => ({ id: variables.to.toUpperCase() })));
+  const run = await client.enqueue(sendMail, { to: 'ada' });
+  const result = await client.result(run.key);
+  expectTypeOf(result).toEqualTypeOf<{ id: string }>();
+  expect(result).toEqual({ id: 'ADA' });
+  // @ts-expect-error The result lacks `id`.
+  worker().task(sendMail, () => ({ other: 1 }));
+  // @ts-expect-error The input lacks `to`.
+  void (() => client.enqueue(sendMail, { from: 'ada' }));
+});
+
+test('schemas refuse an input before it is sent, and convert it for the handler', async () => {
+  const measure = defineJob('measure', {
+    input: z.object({ text: z.string().transform((text) => text.length) }),
+    output: z.object({ n: z.number() }),
+  });
+  serve(worker().task(measure, ({ variables }) => ({ n: variables.text + 1, dropped: true })));
+  const [bad, good] = await client.enqueueAll([
+    { job: measure, variables: { text: 7 as never } },
+    { job: measure, variables: { text: 'abc' } },
+  ]);
+  expect(bad).toMatchObject({ code: 'INVALID_ARGUMENT', message: expect.stringContaining("input schema of 'measure'") });
+  if (good === undefined || MillraceError.is(good)) throw new Error('Expected a run');
+  expect(await client.result(good.key)).toEqual({ n: 4 });
+});
+
+test('the clock of the kit drives delay, debounce and backoff up to the incident', async () => {
+  const flaky = defineJob<{ n: number; first?: true }>('flaky', { attempts: 2, backoff: { from: '1h', to: '1h' }, debounce: '10m' });
+  const seen: unknown[] = [];
+  const startMs = testBroker.nowMs();
+  serve(
+    worker().task(flaky, ({ variables }) => {
+      seen.push([(testBroker.nowMs() - startMs) / 60_000, variables]);
+      throw new Error('no luck');
+    }),
+  );
+  const { key } = await client.enqueue(flaky, { n: 1, first: true }, { id: 'a' });
+  await advance('5m');
+  expect(await client.enqueue(flaky, { n: 2 }, { id: 'a' })).toMatchObject({ key, repeated: true });
+  await expect(client.result(key, { timeout: 0 })).rejects.toMatchObject({ code: 'DEADLINE_EXCEEDED' });
+  const failure = client.result(key).catch((error: unknown) => error);
+  await advance('3h');
+  expect(seen).toEqual([15, 75].map((minute) => [minute, { n: 2 }]));
+  expect(await failure).toMatchObject({
+    code: 'FAILED_PRECONDITION',
+    details: { incident: { errorMessage: expect.stringContaining('no luck') } },
+  });
+  await client.cancelInstance({ processInstanceKey: key });
+  await expect(client.result(key)).rejects.toMatchObject({ code: 'ABORTED' });
+});
+
+test.each([
+  [{ attempts: 0 }, 'at least 1 attempt'],
+  [{ attempts: 1.5 }, 'whole number'],
+  [{ delay: -1 }, 'delay of 0 ms or more'],
+  [{ debounce: '1s' }, 'Expected an id'],
+  [{ id: '' }, 'not empty'],
+  [{ backoff: { from: '2s', to: '1s' } }, "'to' is at least"],
+  [{ backoff: '1s' }, 'a backoff such as'],
+  [{ retries: 3 }, "but got 'retries'"],
+])('the options %j are refused', async (options, text) => {
+  const refused = { code: 'INVALID_ARGUMENT', message: expect.stringContaining(text) };
+  await expect(client.enqueue('refused', {}, options as object)).rejects.toMatchObject(refused);
+});
