@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { type Client, type Job, MillraceError } from '@millrace/client';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { Broker } from '../../broker/src/app/broker.ts';
+import { firstPage } from '../../broker/src/cli/questions/first-page.ts';
 import { runCommand } from '../../broker/src/cli/run-command.ts';
 import { clusterOfKey } from '../../broker/src/core/protocol/key.ts';
 import { hashPassword } from '../../broker/src/shell/api/access/password.ts';
@@ -114,8 +115,8 @@ describe('through a proxy', () => {
       state: 'COMPLETED',
       result: { ok: true },
     });
-    const names = (await Array.fromAsync(ada.variables.search({ filter: { processInstanceKey } }))).map(({ name }) => name);
-    expect(names).toEqual(['n', 'millrace:result']);
+    const { items: variables } = await firstPage(ada.variables.search({ filter: { processInstanceKey } }));
+    expect(variables.map(({ name }) => name)).toEqual(['n', 'millrace:result']);
   });
 
   test('jobs without an id go past a cluster that is down', async () => {
@@ -140,7 +141,7 @@ test('a result is awaited across a change of the leader, and a list with lost an
   const runs = await twice.enqueueAll(Array.from({ length: 150 }, (_, n) => ({ job: `listed-${n % 2}`, variables: { n } })));
   expect(new Set(runs.map((run) => (MillraceError.is(run) || run.repeated ? '' : run.key))).size).toBe(150);
   const after = runs.flatMap((run) => (MillraceError.is(run) ? [] : run.positions)).slice(-1);
-  expect(await Array.fromAsync(client.instances.search({ after }))).toHaveLength(151);
+  expect((await firstPage(client.instances.search({ after }))).totalItems).toBe(151);
   await cluster.stopBroker(leader);
   await finish(client, 'awaited', { done: true });
   expect(await result).toEqual({ done: true });
