@@ -151,13 +151,15 @@ export class Journal {
 
   async #write(entries: readonly NewJournalEntry[], park: boolean): Promise<void> {
     const { job, lease, timing } = this.#parts;
+    // Entries that a duplicate brings meanwhile were not known when the handler decided to park.
+    const known = this.settled.length;
     // A parked job takes no checkpoints.
     if (park) await this.#parts.flush();
     for (let tries = 0; !this.isClosed; tries += 1) {
       lease.expire(timing.now());
       if (lease.lost && lease.lost.why !== 'closing') return;
       const leaseToken = lease.token ?? '';
-      const request = { jobKey: job.key, leaseToken, known: this.settled.length, entries, park };
+      const request = { jobKey: job.key, leaseToken, known, entries, park };
       try {
         return this.#accept(await this.#call(request, Math.min(WRITE_MS_MAX, lease.deadline() - timing.now())), leaseToken);
       } catch (error) {

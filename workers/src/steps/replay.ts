@@ -275,24 +275,27 @@ export class Replay {
     this.#unsent = [...this.#committing, ...this.#unsent];
   }
 
-  /**
-   * Writes the failures that the handler has caught. It got them before they had a place in the journal. If a replay would see
-   * another order, this run must not act on its own, so the job is given back.
-   */
+  /** Writes the failures that the handler has caught. If a replay would go another way, this run must not act on what it has seen. */
   #goOnCommitting(): void {
     const journal = this.#journal;
     if (journal.writing) return;
     if (this.#unsent[0] === this.#committing[0]) return this.#write(false);
+    journal.needsReplay = !this.agreesWithJournal();
+    if (journal.needsReplay) return this.end(outcome.giveBack());
+    this.#committing = [];
+    this.#release();
+  }
+
+  /** The handler got its failures before they had a place in the journal. Whether a replay would see them at the same place. */
+  agreesWithJournal(): boolean {
+    const journal = this.#journal;
     const positions = this.#committing.map((entry) => journal.positionOf(idOf(entry)) ?? -1);
     const isSame = this.#committing.every(({ failure }, at) => {
       const position = positions[at] ?? -1;
       return position > (positions[at - 1] ?? -1) && journal.settled[position]?.failure?.type === failure?.type;
     });
     const isPreceded = this.#ready.some(({ position }) => position < (positions.at(-1) ?? -1));
-    journal.needsReplay = this.#isOvertaken || isPreceded || !isSame;
-    if (journal.needsReplay) return this.end(outcome.giveBack());
-    this.#committing = [];
-    this.#release();
+    return isSame && !isPreceded && !this.#isOvertaken;
   }
 
   #release(): void {

@@ -118,6 +118,18 @@ test('a job that wakes and comes again before the answer that parked it goes on'
   expect(commands()).toMatchObject([{ kind: 'complete', leaseToken: '2' }]);
 });
 
+test('a park that is repeated after its job has woken and come again does not park it anew', async () => {
+  const { timing, start, commands, wire, sound, writes } = setUp();
+  wire.write = async (request, limits) => {
+    const written = await sound(request, limits);
+    if (writes.length === 1) throw new GatewayError('UNAVAILABLE', 'lost');
+    return written;
+  };
+  start((ctx) => ctx.sleep('short', 10));
+  await timing.advance(1_000);
+  expect(commands()).toMatchObject([{ kind: 'complete', leaseToken: '2' }]);
+});
+
 test('a job that comes again while its handler runs brings the steps of another worker', async () => {
   const { timing, gateway, start, wait, commands, sound } = setUp({ max: 2 }, { steps: {}, jobStream: true });
   start(async (ctx) => ({ a: await ctx.step('a', () => wait(500, 'own')), b: await ctx.step('b', () => 'own') }));
