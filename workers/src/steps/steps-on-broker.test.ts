@@ -1,0 +1,79 @@
+/** Durable steps on a real broker: its clock, its messages and calls, and a worker that is killed in the middle of a step. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createInterface } from 'node:readline';
+import { expect, onTestFinished, test } from 'vitest';
+import { straightProcess } from '../../../test/bench/load/straight-process.ts';
+import { BpmnError } from '../errors.ts';
+import { createTestBroker } from '../testing/broker/test-broker.ts';
+import { StepFailed } from './step-failed.ts';
+
+// The first test loads the broker.
+const timeout = 180_000;
+
+async function begin() {
+  const broker = await createTestBroker({ partitions: 2, timeout: '30s' });
+  onTestFinished(broker.close);
+  await broker.client.deploy({ name: 'main.bpmn', content: String(straightProcess('main', [{ task: 'onboard' }])) });
+  const create = async () => (await broker.client.createInstance({ processId: 'main' })).processInstanceKey;
+  return { broker, create };
+}
+
+test('a task of a diagram takes an early message, calls jobs, and sleeps for 14 days', { timeout }, async () => {
+  const { broker, create } = await begin();
+  const ran: string[] = [];
+  const running = broker
+    .worker()
+    .task('onboard', async (_job, ctx) => {
+      const at = await ctx.step('create', () => ran.push('create') && new Date(0));
+      const paid = await ctx.waitFor('paid', { correlationKey: 'a', timeout: '3d' });
+      const late = await ctx.waitFor('late', { correlationKey: 'a', timeout: '3d' });
+      const sent = await ctx.call('remind', { job: 'mail' }, { to: 'ada' });
+      const refused = await ctx.call('remind', { job: 'mail' }).catch((error: BpmnError) => error.code);
+      const failed = await ctx.step('charge', () => Promise.reject(ran.push('charge')), { attempts: 2 }).catch(StepFailed.is);
+      await ctx.sleep('grace', '14d');
+      return { at, paid, late, sent, refused, failed, attempt: ctx.attempt };
+    })
+    .task('mail', ({ variables: { to } }) => (to ? { id: `to ${String(to)}` } : Promise.reject(new BpmnError('NOBODY'))))
+    .run();
+  onTestFinished(async () => void (await running.drain()));
+  await broker.client.publishMessage({ name: 'paid', correlationKey: 'a', timeToLive: '1h', variables: { total: 12 } });
+  const key = await create();
+  await broker.advance('17 days');
+  expect([(await broker.history(key)).variables, running.metrics().held]).toEqual([{}, 0]);
+  await broker.advance('1s');
+  await broker.expectInstance(key).toHaveCompleted();
+  const expected = { at: new Date(0).toJSON(), paid: { total: 12 }, sent: { id: 'to ada' }, refused: 'NOBODY', failed: true, attempt: 1 };
+  expect([(await broker.history(key)).variables, ran]).toEqual([expected, ['create', 'charge', 'charge']]);
+});
+
+const DOOMED_WORKER = `
+  import { worker } from '@millrace/worker';
+  worker({ address: process.argv[1] })
+    .task('onboard', async (_job, ctx) => {
+      await ctx.step('confirmed', () => 'by the first');
+      await ctx.step('cut off', ({ id }) => new Promise(() => console.log(id)));
+    })
+    .run();`;
+
+test('after a worker is killed, only its unconfirmed step runs again, with the same idempotency key', { timeout }, async () => {
+  const { broker, create } = await begin();
+  const options = { cwd: import.meta.dirname, env: {} };
+  const doomed = spawn(process.execPath, ['--input-type=module', '-e', DOOMED_WORKER, broker.address], options);
+  onTestFinished(() => void doomed.kill('SIGKILL'));
+  const key = await create();
+  const [firstId] = await once(createInterface(doomed.stdout), 'line');
+  doomed.kill('SIGKILL');
+  await once(doomed, 'exit');
+  const running = broker
+    .worker()
+    .task('onboard', async (_job, ctx) => ({
+      confirmed: await ctx.step('confirmed', () => 'by the second'),
+      id: await ctx.step('cut off', ({ id }) => id),
+    }))
+    .run();
+  onTestFinished(async () => void (await running.drain()));
+  await broker.advance('61s', { ignore: ['onboard'] });
+  await broker.expectInstance(key).toHaveCompleted();
+  expect((await broker.history(key)).variables).toEqual({ confirmed: 'by the first', id: firstId });
+});
