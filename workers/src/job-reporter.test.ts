@@ -77,7 +77,7 @@ test('lines from info on are sent with their plain fields, and the logger gets t
 });
 
 test('lines beyond the limit and those of a failed call are counted', async () => {
-  const answer = vi.fn(async () => {}).mockRejectedValueOnce(new GatewayError('UNAVAILABLE', 'down'));
+  const answer = vi.fn<() => Promise<void>>(async () => {}).mockRejectedValueOnce(new GatewayError('UNAVAILABLE', 'down'));
   const { timing, reports, run } = reporting({ answer });
   await run(async (_job, ctx) => {
     for (let line = 0; line < 130; line++) ctx.log.info(String(line));

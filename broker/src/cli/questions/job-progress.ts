@@ -1,5 +1,13 @@
 /** The part of `millrace show` about the attempts, the progress and the logs of an instance's jobs. */
-import type { Client, JobFailures, JobLogLine, JobProgress, JobState, ProcessInstance } from '@millrace/client';
+import {
+  type Client,
+  type JobFailures,
+  type JobLogLine,
+  type JobProgress,
+  type JobState,
+  MillraceError,
+  type ProcessInstance,
+} from '@millrace/client';
 import { print } from '../output.ts';
 import { firstPage, ownItems } from './first-page.ts';
 import { clockTime, count } from './text.ts';
@@ -15,12 +23,26 @@ export interface JobReports {
   /** The latest lines, oldest first. */
   readonly logs: readonly JobLogLine[];
   readonly hasEarlierLogs: boolean;
+  /** Why they could not be read. */
+  readonly problem?: string;
 }
 
-export async function jobReportsOf(client: Client, { processInstanceKey }: ProcessInstance, isAll: boolean): Promise<JobReports> {
+const NONE: JobReports = { progress: [], logs: [], hasEarlierLogs: false };
+
+/** During an upgrade, a member of an older build cannot answer. The rest of the instance is shown all the same, and without a wait. */
+export async function jobReportsOf(client: Client, instance: ProcessInstance, isAll: boolean): Promise<JobReports> {
+  try {
+    return await readReports(client.with({ retry: false }), instance, isAll);
+  } catch (error) {
+    if (!MillraceError.is(error)) throw error;
+    return { ...NONE, problem: error.message };
+  }
+}
+
+async function readReports(client: Client, { processInstanceKey }: ProcessInstance, isAll: boolean): Promise<JobReports> {
   const filter = { processInstanceKey };
   const progress = await ownItems(firstPage(client.jobProgress.search({ filter, pageSize: ITEMS_MAX })));
-  if (progress.length === 0) return { progress, logs: [], hasEarlierLogs: false };
+  if (progress.length === 0) return NONE;
   const sort = [{ field: 'lineKey', order: 'DESC' }] as const;
   const { items, totalItems } = await firstPage(client.jobLogs.search({ filter, sort, pageSize: isAll ? ITEMS_MAX : LINES_SHOWN }));
   return { progress, logs: items.toReversed(), hasEarlierLogs: totalItems > items.length };
@@ -41,7 +63,8 @@ export function printJobReports(jobs: readonly JobState[], failures: readonly Jo
   }
   if (reports.hasEarlierLogs)
     print(`These are the last ${count(reports.logs.length, 'log line')}.${reports.logs.length > LINES_SHOWN ? '' : ' More: --logs'}`);
-  if (shown.length > 0) print('');
+  if (reports.problem !== undefined) print(`The progress and the logs of its jobs cannot be read: ${reports.problem}`);
+  if (shown.length > 0 || reports.problem !== undefined) print('');
 }
 
 /** A job that no worker has, has the number of its next attempt. */

@@ -47,7 +47,7 @@ test('a handler that runs alone is in its first attempt, or in the given one', a
 });
 
 test('a handler that runs alone reports to the test, or to nobody', async () => {
-  const report = vi.fn();
+  const report = vi.fn<(progress: object) => void>();
   for (const options of [{ ctx: { report } }, {}])
     expect(await runHandler((_job, ctx) => ctx.report({ done: 1 }), {}, options)).toEqual({ kind: 'complete' });
   expect(report.mock.calls).toEqual([[{ done: 1 }]]);

@@ -208,6 +208,7 @@ if (server !== undefined) {
   await import('./read-model.test.ts');
   await import('./suspensions.test.ts');
   await import('./causes.test.ts');
+  await import('./job-progress.test.ts');
   await import('./long-values.test.ts');
   await import('./projection/ended-instances.test.ts');
   await import('./moves.test.ts');
