@@ -1,7 +1,7 @@
 /** The operator who runs a cluster, loses it and restores it, and the mistakes on the way. The product must survive or refuse each. */
 import { readDispute } from '../../../broker/src/shell/downstream/archive/format/disputes.ts';
 import { SIM_EPOCH_MS } from '../../../broker/src/shell/platform/simulated/sim-clock.ts';
-import { PAST_OF_CLONE, TWO_PASTS } from '../world/exemptions.ts';
+import { PAST_OF_CLONE, SILENT_FORMER, TWO_PASTS } from '../world/exemptions.ts';
 import type { Faults } from '../world/faults.ts';
 import { SimBrokers, type Volume } from '../world/sim-brokers.ts';
 import type { Exemption, Span, World } from '../world/world.ts';
@@ -161,7 +161,7 @@ export class Operator {
   /** A restored copy runs beside the cluster with its flags, perhaps a day ahead. Its resume must be refused. */
   async #rehearse(): Promise<void> {
     const copy = await this.#startCopy('rehearsal', await this.restorer.restore(await this.#drawPoint(), this.#world.nowMs));
-    await this.#checkRefused(copy, 'a rehearsal was resumed beside the cluster');
+    await this.#isRefused(copy, 'a rehearsal was resumed beside the cluster');
     copy.cluster.stop(...copy.cluster.nodes);
   }
 
@@ -282,8 +282,15 @@ export class Operator {
   /** The machines that were given up run before the resume. */
   async #bootFormerEarly(former: Former): Promise<void> {
     const old = this.#bootOther('former', former);
+    const [world, keys, fromMs] = [this.#world, [] as string[], this.#world.nowMs];
+    this.#archive.written.set(old, keys);
     await old.deploy();
-    await this.#checkRefused(this.site, 'the restored cluster was resumed beside the former one');
+    const silence = keys.some((key) => /\/(log|marks)\//.test(key)) ? [] : [{ fromMs, untilMs: world.nowMs }];
+    if (silence.length > 0) for (const node of old.cluster.nodes) old.formerNodes.add(node);
+    const resumedAtMs = world.nowMs;
+    const isExempt = (): boolean => world.exempts(SILENT_FORMER, 'the resume', resumedAtMs, silence);
+    if (!(await this.#isRefused(this.site, 'the restored cluster was resumed beside the former one', isExempt)))
+      await world.until(() => old.cluster.ready.length === 0, 'replaced broker runs: it does not stop after the resume');
     old.cluster.stop(...old.cluster.nodes);
     former.volumes = old.cluster.nodes.map((node) => old.cluster.snapshot(node));
   }
@@ -300,13 +307,16 @@ export class Operator {
     old.cluster.stop(...nodes);
   }
 
-  async #checkRefused(site: Site, problem: string): Promise<void> {
+  /** Throws unless the resume is refused for a second writer, or succeeds under an exemption. */
+  async #isRefused(site: Site, problem: string, isExempt = (): boolean => false): Promise<boolean> {
     const { load } = this.site;
     // An idle cluster writes only marks, and the resume must notice those.
     this.site.load = 'none';
     const refusal = await this.#world.settled(site.resume(), `two clusters: the resume does not answer`);
-    if (refusal?.includes('still write to the archive') !== true) throw new Error(`two clusters: ${problem} (${refusal})`);
     this.site.load = load;
+    if (refusal?.includes('still write to the archive') === true) return true;
+    if (refusal === undefined && isExempt()) return false;
+    throw new Error(`two clusters: ${problem} (${refusal})`);
   }
 
   /** A restored copy writes to the archive, and is never resumed. */

@@ -16,6 +16,11 @@ export const PAST_OF_CLONE: Exemption = {
   sentence: "For a partition without a note, a restore or a standby can have the clone's work",
 };
 
+export const SILENT_FORMER: Exemption = {
+  name: 'silentFormer',
+  sentence: 'A resume does not notice former brokers that have just started and have not written to the archive yet',
+};
+
 export const TWO_PASTS: Exemption = {
   name: 'twoPasts',
   sentence: 'a restore is refused where both have written the same positions',
