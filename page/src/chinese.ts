@@ -353,6 +353,7 @@ export const chinese = {
   'The job {type} waits for a worker again.': '作业 {type} 再次等待 Worker。',
   'Activations that timed out: {n}.': 'Worker 领取后未响应的次数：{n}。',
   'The worker {worker} has the job {type} until {time}.': 'Worker {worker} 持有作业 {type}，直到 {time}。',
+  'The job {type} sleeps, or waits for a message or a call.': '作业 {type} 正在休眠，或在等待消息或调用。',
   'No worker has taken the job {type} yet.': '还没有 Worker 取走作业 {type}。',
   'It continues at {time}.': '将在 {time} 继续。',
   'It waits for the instance that it called.': '等待它调用的实例。',

@@ -261,7 +261,7 @@ export function suspensionRows(random: Random): Rows {
   return { suspension: rowsFrom(1, suspension, 2 * ROWS) };
 }
 
-/** Jobs with a stack trace, some of an earlier failure, and a progress; log lines; and incidents with conditions. They are like those in `rows`. */
+/** Jobs with a stack trace, some of an earlier failure, and a progress; log lines; entries; and incidents with conditions. They are like those in `rows`. */
 export function causeRows(random: Random, { job = [], incident = [] }: Rows): Rows {
   const v = new Values(random);
   return {
@@ -274,6 +274,12 @@ export function causeRows(random: Random, { job = [], incident = [] }: Rows): Ro
     job_log: rowsFrom(1, () => {
       const { key = null, instance = null, definition = null } = v.of(job);
       return { job: key, instance, definition, level: random.integer(3), ...v.row({ small: 'attempt', text: 'message', time: 'at' }) };
+    }),
+    journal_entry: rowsFrom(1, () => {
+      const { key = null, instance = null } = v.of(job);
+      const text = 'name value? failure_type? failure_message? failure_code? target? correlation?';
+      const row = v.row({ text, bit: 'is_cut', small: 'kind state occurrence place?', time: 'started ended? due?' });
+      return { ...row, job: key, instance, called: v.of([null, instance]) };
     }),
     incident: rowsFrom(350, (key) => ({ ...v.of(incident), key, conditions: v.of(['[]', '[1,2]', '[[]]']) })),
   };

@@ -29,7 +29,7 @@ const QUIET_GAP_MS = 20;
 /** An answer that takes longer may wait for the clock. */
 const ANSWER_WAIT_MS = 1_000;
 /** What a result says about the elements in front of it; see `resultOf`. */
-const PART = /^(.*?)( terminated| migrated| resolved| timed out| can be activated again| created| completed)?$/;
+const PART = /^(.*?)( terminated| migrated| resolved| withdrawn| unparked| timed out| can be activated again| created| completed)?$/;
 /** Scenarios that are left out, and why. Most are about an order that holds within one partition only. */
 const LEFT_OUT: Readonly<Record<string, string>> = {
   'timer-start-cycles': 'it names a date that the clock of these brokers has passed',

@@ -12,9 +12,12 @@ import {
 } from '@millrace/proto/v1/commands';
 import { type Command, type CommandContext, commands, key, list, word } from '../conformance/runner/commands.ts';
 import { ask, type Outcome } from '../conformance/runner/gateway.ts';
+import { journalCommands } from './journal-commands.ts';
 
 /** All of them. */
 export const ownCommands: Readonly<Record<string, Command>> = {
+  ...journalCommands,
+
   /** `create PROCESS [tags=A,B business=ID]`, else as usual. */
   create(step, context) {
     const tags = list(step.named.get('tags'));

@@ -1,17 +1,21 @@
 /** The journal on each way to a partition, with its bytes as a worker reads them. */
+import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { createClient } from '@millrace/client';
 import type { ActivatedJob } from '@millrace/proto/gateway';
 import { type DeepPartial, JournalService, JournalState, type NewEntry, WriteJournalRequest } from '@millrace/proto/v1/journal';
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { Fleet } from '../../../test/cluster/fleet.ts';
 import { inProcess } from '../../../test/cluster/in-process.ts';
 import { between, file, serviceTask } from '../core/model/testing/bpmn-xml.ts';
 import { hashPassword } from '../shell/api/access/password.ts';
-import { firstOf, ProtocolWorker } from './attempts.suite.ts';
+import { firstOf, ProtocolWorker, WAIT } from './attempts.suite.ts';
 
+const PROGRAM = fileURLToPath(new URL('../../../bin/millrace.js', import.meta.url));
 const timeout = 60_000;
 const fleet = new Fleet(inProcess());
 const addresses = new Map<string, string>();
@@ -91,6 +95,20 @@ test.each(['a broker', 'a proxy'])(
     ]);
   },
 );
+
+test("'millrace show' says through a proxy what a parked job waits for, and prints the texts of its steps as text", {
+  timeout,
+}, async () => {
+  const { worker, job } = await begin('a proxy', 'shown');
+  await write(worker, job, [{ name: 'first\u001b[2J', step: { value: '"done"' } }]);
+  await write(worker, job, [{ name: 'payment', wait: { messageName: 'paid', correlationKey: 'a' } }], { known: 1, park: true });
+  const words = [PROGRAM, 'show', String(job.processInstanceKey), '--address', addresses.get('a proxy') ?? ''];
+  const show = async (): Promise<string> => (await promisify(execFile)(process.execPath, words).catch(() => ({ stdout: '' }))).stdout;
+  const shown = await vi.waitUntil(async () => show().then((text) => text.includes('is parked') && text), WAIT);
+  expect(shown).toContain("the job shown is parked at 'payment', which waits for message paid with correlation key 'a'.");
+  expect(shown).toMatch(/^first\S+\[2J +step .*"done"$/m);
+  expect(shown).not.toContain('\u001b');
+});
 
 test('a malformed entry is refused', { timeout }, async () => {
   const { worker, job } = await begin('a broker', 'malformed');

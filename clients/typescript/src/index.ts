@@ -91,6 +91,7 @@ export type {
   JobLogLine,
   JobProgress,
   JobState,
+  JournalEntryState,
   MessageSubscription,
   ProcessDefinition,
   ProcessInstance,

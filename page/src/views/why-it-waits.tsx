@@ -141,7 +141,8 @@ function jobText(job: Item<'jobs'>): string {
   return n === 0 ? jobStateText(job) : `${jobStateText(job)} ${t('Activations that timed out: {n}.', { n })}`;
 }
 
-function jobStateText({ state, type, deadline, retries, worker, errorMessage }: Item<'jobs'>): string {
+function jobStateText({ state, type, deadline, retries, worker, errorMessage, isParked }: Item<'jobs'>): string {
+  if (isParked) return t('The job {type} sleeps, or waits for a message or a call.', { type });
   if (state === 'FAILED')
     return t('The job failed and will be retried, {n} retries left: {error}', { n: retries, error: headOf(errorMessage ?? '') });
   if (deadline !== null && Date.parse(deadline) > Date.now())
@@ -189,7 +190,7 @@ function ElementReason({
     <Reason>
       <p>
         <WaitsAt {...element} /> {job !== undefined && jobText(job)}{' '}
-        {job?.deadline === null && job.state !== 'FAILED' && <TypeControl {...job} />}
+        {job?.deadline === null && job.state !== 'FAILED' && !job.isParked && <TypeControl {...job} />}
         {job === undefined && timer !== undefined && t('It continues at {time}.', { time: clock(timer.dueDate) })}
         {child !== undefined && (
           <a href={link(`/instances/${child.processInstanceKey}`)}>{t('It waits for the instance that it called.')}</a>

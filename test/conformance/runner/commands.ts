@@ -24,8 +24,7 @@ import {
   UpdateJobRetriesRequest,
   UpdateJobTimeoutRequest,
 } from '@millrace/proto/gateway';
-import type { CommandsClient } from '@millrace/proto/v1/commands';
-import { ask, nameOfStatus, type Outcome } from './gateway.ts';
+import { ask, nameOfStatus, type Outcome, type OwnClient } from './gateway.ts';
 import type { Names } from './names.ts';
 import type { Step } from './scenario.ts';
 
@@ -35,7 +34,7 @@ export interface CommandContext {
   readonly names: Names;
   readonly modelsUrls: readonly URL[];
   /** Our own services. Undefined for Zeebe 8.6. */
-  readonly own: CommandsClient | undefined;
+  readonly own: OwnClient | undefined;
 }
 
 /** One command. The answer still contains keys, which `drive.ts` replaces by names. */

@@ -3,9 +3,8 @@
  * is at rest.
  */
 import { CancelProcessInstanceRequest, DeleteResourceRequest, type GatewayClient } from '@millrace/proto/gateway';
-import type { CommandsClient } from '@millrace/proto/v1/commands';
 import { type Command, commands } from './commands.ts';
-import { ask, type Outcome } from './gateway.ts';
+import { ask, type Outcome, type OwnClient } from './gateway.ts';
 import { createNames, type Names } from './names.ts';
 import { normalise, type TraceEvent, withoutDigits, withoutKeys } from './normalise.ts';
 import type { LogRecord } from './record.ts';
@@ -16,7 +15,7 @@ import type { Trace, TracedStep } from './trace.ts';
 export interface Target {
   readonly client: GatewayClient;
   /** Our own services. Undefined for Zeebe 8.6. */
-  readonly own?: CommandsClient;
+  readonly own?: OwnClient;
   /** Folders with models, in the order in which they are searched. */
   readonly modelsUrls: readonly URL[];
   /**

@@ -2,6 +2,7 @@
 import { type CallOptions, credentials, Metadata, type ServiceError, status } from '@grpc/grpc-js';
 import { GatewayClient } from '@millrace/proto/gateway';
 import { CommandsClient } from '@millrace/proto/v1/commands';
+import { JournalClient } from '@millrace/proto/v1/journal';
 
 /**
  * The result of a call: the name of the gRPC status, its message, and the answer if there is one.
@@ -24,9 +25,14 @@ export function openGateway(address: string): GatewayClient {
   return new GatewayClient(address, credentials.createInsecure());
 }
 
+/** Our own services, as far as scenarios use them. */
+export type OwnClient = CommandsClient & Pick<JournalClient, 'writeJournal'>;
+
 /** Opens a client of our own services. */
-export function openOwn(address: string): CommandsClient {
-  return new CommandsClient(address, credentials.createInsecure());
+export function openOwn(address: string): OwnClient {
+  const commands = new CommandsClient(address, credentials.createInsecure());
+  const journal = new JournalClient(address, credentials.createInsecure(), { channelOverride: commands.getChannel() });
+  return Object.assign(commands, { writeJournal: journal.writeJournal.bind(journal) });
 }
 
 /** Performs one unary call with a deadline of 15 s. */

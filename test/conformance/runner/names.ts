@@ -23,6 +23,7 @@ export interface Names {
 // The part of a name after the colon: a field with the key of the owner, or a field with a text.
 const anchors: Readonly<Record<string, readonly [prefix: string, ...fields: string[]]>> = {
   JOB: ['job', 'elementInstanceKey'],
+  JOURNAL_ENTRY: ['entry', 'elementInstanceKey', 'name'],
   TIMER: ['timer', 'elementInstanceKey', 'targetElementId'],
   INCIDENT: ['incident', 'elementInstanceKey'],
   VARIABLE: ['variable', 'scopeKey', 'name'],

@@ -32,6 +32,7 @@ export const keptFields: Readonly<Record<string, readonly string[]>> = {
     'errorMessage',
     'variables',
   ],
+  JOURNAL_ENTRY: ['kind', 'order', 'value', 'failureType'],
   VARIABLE: ['name', 'value', 'scopeKey'],
   VARIABLE_DOCUMENT: ['scopeKey', 'updateSemantics', 'variables'],
   TIMER: ['targetElementId', 'elementInstanceKey', 'repetitions'],

@@ -10,6 +10,8 @@ const SHOWN_EVENTS: Readonly<Record<string, string>> = {
   'PROCESS_INSTANCE ELEMENT_TERMINATED': 'terminated',
   'PROCESS_INSTANCE ELEMENT_MIGRATED': 'migrated',
   'INCIDENT RESOLVED': 'resolved',
+  'JOURNAL_ENTRY WITHDRAWN': 'withdrawn',
+  'JOB UNPARKED': 'unparked',
   'JOB TIMED_OUT': 'timed out',
   'JOB RECURRED_AFTER_BACKOFF': 'can be activated again',
   'JOB CREATED': 'created',

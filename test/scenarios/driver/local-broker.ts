@@ -4,7 +4,6 @@
  */
 
 import type { GatewayClient } from '@millrace/proto/gateway';
-import type { CommandsClient } from '@millrace/proto/v1/commands';
 import type { State } from '../../../broker/src/core/engine/state/state.ts';
 import type { AnyCommand } from '../../../broker/src/core/protocol/record.ts';
 import { recordJson } from '../../../broker/src/core/protocol/record-json.ts';
@@ -16,6 +15,7 @@ import { createSeededRandom } from '../../../broker/src/shell/platform/random.ts
 import { createSimClock } from '../../../broker/src/shell/platform/simulated/sim-clock.ts';
 import { createSimScheduler } from '../../../broker/src/shell/platform/simulated/sim-scheduler.ts';
 import { createSimTimers } from '../../../broker/src/shell/platform/simulated/sim-timers.ts';
+import type { OwnClient } from '../../conformance/runner/gateway.ts';
 import type { LogRecord } from '../../conformance/runner/record.ts';
 import { type CheckedEngine, createCheckedEngine, type Tamper } from './checked-engine.ts';
 import { leftovers } from './leftovers.ts';
@@ -65,7 +65,7 @@ export interface LocalBrokerOptions {
 /** A broker in this thread. */
 export interface LocalBroker {
   readonly client: GatewayClient;
-  readonly own: CommandsClient;
+  readonly own: OwnClient;
   readonly partitions: readonly MemoryPartition[];
   readonly engines: readonly CheckedEngine[];
   /**
@@ -73,6 +73,7 @@ export interface LocalBroker {
    * last call.
    */
   settle(): Promise<readonly LogRecord[]>;
+  raiseLevel(level: number): void;
   /** Moves the clock. Milliseconds. */
   wait(ms: number): Promise<void>;
   /** Waits for an answer, and moves the clock if it does not come at once. */
@@ -106,9 +107,11 @@ export function openLocalBroker(options: LocalBrokerOptions = {}): LocalBroker {
     timers.schedule(linkMs, () => (underWay.shift() ?? deliver)());
   };
   const partitions: readonly MemoryPartition[] = engines.map(({ engine }) => openMemoryPartition({ engine, clock, timers, random, send }));
-  const value = valueTypes.PARTITION.codec.complete({ level: options.level ?? 0 });
-  if (value.level > 0)
+  const raiseLevel = (level: number): void => {
+    const value = valueTypes.PARTITION.codec.complete({ level });
     for (const partition of partitions) partition.receive({ valueType: 'PARTITION', intent: 'CONFIGURE', key: -1, value });
+  };
+  if (options.level !== undefined && options.level > 0) raiseLevel(options.level);
   const parts = {
     cluster: cluster(count, options.level ?? 0),
     partitions: new PartitionList(partitions),
@@ -123,6 +126,7 @@ export function openLocalBroker(options: LocalBrokerOptions = {}): LocalBroker {
     own: localCommands(context),
     partitions,
     engines,
+    raiseLevel,
     async settle() {
       await advance(0);
       return partitions.flatMap((partition) =>

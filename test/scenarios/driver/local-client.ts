@@ -5,11 +5,13 @@
 import { EventEmitter } from 'node:events';
 import { type Metadata, type ServiceDefinition, type ServiceError, status } from '@grpc/grpc-js';
 import { type GatewayClient, GatewayService } from '@millrace/proto/gateway';
-import type { CommandsClient } from '@millrace/proto/v1/commands';
 import { handlersOf } from '../../../broker/src/shell/api/grpc/service.ts';
 import { zeebeService } from '../../../broker/src/shell/api/server/services.ts';
 import { commandsService } from '../../../broker/src/shell/api/v1/commands.ts';
+import { journalService } from '../../../broker/src/shell/api/v1/journal.ts';
+import { LOST_LEASES_HEADER } from '../../../broker/src/shell/api/wire/calls.ts';
 import type { GatewayContext } from '../../../broker/src/shell/gateway/service/gateway-context.ts';
+import type { OwnClient } from '../../conformance/runner/gateway.ts';
 
 type Callback = (error: Partial<ServiceError> | null, answer?: unknown) => void;
 type Unary = (call: unknown, respond: Callback) => void;
@@ -21,8 +23,9 @@ export function localGateway(context: GatewayContext): GatewayClient {
 }
 
 /** The client of our own commands. */
-export function localCommands(context: GatewayContext): CommandsClient {
-  return clientOf(commandsService.definition, handlersOf(commandsService, context)) as CommandsClient;
+export function localCommands(context: GatewayContext): OwnClient {
+  const handlers = { ...handlersOf(commandsService, context), ...handlersOf(journalService, context) };
+  return clientOf({ ...commandsService.definition, ...journalService.definition }, handlers) as OwnClient;
 }
 
 function clientOf(definition: ServiceDefinition, handlers: object): unknown {
@@ -32,7 +35,10 @@ function clientOf(definition: ServiceDefinition, handlers: object): unknown {
     if (handler === undefined) continue;
     const sent = (request: unknown): unknown => method.requestDeserialize(method.requestSerialize(request));
     if (method.responseStream) {
-      methods[name] = (request) => stream(handler as unknown as (call: unknown) => void, sent(request), method.responseDeserialize);
+      methods[name] = (request, metadata) => {
+        const credentials = { lostLeasesMax: metadata?.get(LOST_LEASES_HEADER)[0] };
+        return stream(handler as unknown as (call: unknown) => void, { request: sent(request), credentials }, method.responseDeserialize);
+      };
     } else {
       methods[name] = (request, _metadata, _options, callback) => {
         handler({ request: sent(request) }, (error, answer) => {
@@ -47,10 +53,10 @@ function clientOf(definition: ServiceDefinition, handlers: object): unknown {
 }
 
 /** The server's side and the client's side of one stream of job batches, which come as bytes. */
-function stream(handler: (call: unknown) => void, request: unknown, read: (bytes: Buffer) => unknown): EventEmitter {
+function stream(handler: (call: unknown) => void, call: object, read: (bytes: Buffer) => unknown): EventEmitter {
   const client = new EventEmitter();
   const server = Object.assign(new EventEmitter(), {
-    request,
+    ...call,
     cancelled: false,
     write(bytes: Buffer, written?: () => void) {
       client.emit('data', read(bytes));

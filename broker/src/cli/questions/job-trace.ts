@@ -20,6 +20,8 @@ const STEPS: Readonly<Record<string, string>> = {
   'EVENT YIELDED': 'given back: no worker is known to have it, so another one can get it',
   'EVENT CHECKPOINT_SAVED': 'the worker saved a checkpoint',
   'EVENT HANDED_OVER': 'the worker left the outcome to another program',
+  'EVENT PARKED': 'parked: its handler sleeps, or waits for a message or a call',
+  'EVENT UNPARKED': 'no longer parked: a worker can get it',
   'EVENT POSTPONED': 'postponed, to keep it apart from other jobs that lost their leases',
   'EVENT RECURRED_AFTER_BACKOFF': 'the wait before the next try is over',
   'EVENT RETRIES_UPDATED': 'got new retries',

@@ -9,6 +9,7 @@ import { print, printResult, printTable } from '../output.ts';
 import { firstPage, ownItems } from './first-page.ts';
 import { argumentFor, findInstance, nameOf } from './instances.ts';
 import { jobReportsOf, printJobReports } from './job-progress.ts';
+import { journalOf, printJournals } from './journal.ts';
 import { takenPaths } from './taken-paths.ts';
 import { clockTime, count, freshness, span } from './text.ts';
 import { findWaiting, NAMELESS_WORKER, openUserTask, stateWord, type Waiting } from './waiting.ts';
@@ -25,22 +26,25 @@ async function printInstance({ client: following, positional, options, json }: C
   const client = instance.movedToKey ? following.with(AS_WRITTEN) : following;
   const { processInstanceKey } = instance;
   const ofInstance = { filter: { processInstanceKey }, pageSize: ITEMS_MAX };
-  const [waiting, page, { items: jobs }, { items: incidents }, { items: variables }, failures, paths, reports] = await Promise.all([
-    findWaiting(client, [instance]).then((found) => found.get(processInstanceKey)),
-    firstPage(client.elementInstances.search(ofInstance)),
-    firstPage(client.jobs.search(ofInstance)),
-    firstPage(client.incidents.search(ofInstance)),
-    firstPage(client.variables.search(ofInstance)),
-    ownItems(firstPage(client.jobFailures.search(ofInstance))),
-    takenPaths(client, instance),
-    jobReportsOf(client, instance, options.isSet('logs')),
-  ]);
+  const [waiting, page, { items: jobs }, { items: incidents }, { items: variables }, failures, paths, reports, journal] = await Promise.all(
+    [
+      findWaiting(client, [instance]).then((found) => found.get(processInstanceKey)),
+      firstPage(client.elementInstances.search(ofInstance)),
+      firstPage(client.jobs.search(ofInstance)),
+      firstPage(client.incidents.search(ofInstance)),
+      firstPage(client.variables.search(ofInstance)),
+      ownItems(firstPage(client.jobFailures.search(ofInstance))),
+      takenPaths(client, instance),
+      jobReportsOf(client, instance, options.isSet('logs')),
+      journalOf(client, instance),
+    ],
+  );
   const elements = page.items;
   if (json) {
     const attempts = new Map(failures.map(({ jobKey, attempt }) => [jobKey, attempt]));
     const counted = jobs.map((job) => ({ ...job, attempt: attempts.get(job.jobKey) }));
     const { progress, logs } = reports;
-    printResult({ instance, waiting: waiting ?? null, elements, jobs: counted, incidents, variables, progress, logs }, true);
+    printResult({ instance, waiting: waiting ?? null, elements, jobs: counted, incidents, variables, progress, logs, journal }, true);
     return true;
   }
   const { processDefinitionId, processDefinitionVersion: version } = instance;
@@ -51,6 +55,7 @@ async function printInstance({ client: following, positional, options, json }: C
   print('');
   printHistory(elements, { jobs, failures, paths, movedAt: instance.movedToKey ? instance.endDate : undefined });
   print('');
+  printJournals(jobs, journal, options.isSet('steps'));
   printJobReports(jobs, failures, reports);
   printRepaired(incidents, elements);
   printVariables(variables, options.isSet('variables'));
@@ -102,7 +107,8 @@ async function explain(
   const place = `at ${element.elementName} since ${clockTime(element.startDate)} (${lasted(element.startDate, null)})`;
   if (incident === undefined) {
     const next = userTask === undefined ? [] : [`Complete the task: millrace complete-task ${userTask.userTaskKey}`];
-    const called = element.type === 'CALL_ACTIVITY' ? await explainCalled(client, element) : [];
+    const called =
+      element.type === 'CALL_ACTIVITY' || waiting.awaited.some(({ kind }) => kind === 'CALL') ? await explainCalled(client, element) : [];
     return [`It is ${place}: ${why}.`, ...next, ...called];
   }
   const failed = failures.find(({ jobKey }) => jobKey === incident.jobKey)?.failureCount ?? 0;
@@ -210,6 +216,7 @@ export const showCommand: ClientCommand = {
   arguments: '<instance>',
   options: [
     ['--variables', 'show all variables'],
+    ['--steps', 'show up to 10,000 steps of its jobs, not only the last 20'],
     ['--logs', 'show up to 10,000 log lines of its jobs, not only the last 20'],
   ],
   run: printInstance,

@@ -4,6 +4,7 @@ import type {
   ElementInstance,
   Incident,
   JobState,
+  JournalEntryState,
   MessageSubscription,
   ProcessInstance,
   SearchResult,
@@ -12,6 +13,7 @@ import type {
 } from '@millrace/client';
 import { firstPage, ownItems } from './first-page.ts';
 import { type QueueReason, queueReasons } from './job-type-controls.ts';
+import { awaitedEntries, parkedReason } from './journal.ts';
 import { clockTime, count } from './text.ts';
 
 /** Most elements, jobs and tasks that are read for one table. */
@@ -45,6 +47,8 @@ export interface Waiting {
   readonly messages: readonly MessageSubscription[];
   /** The times at which it would go on. */
   readonly timers: readonly Timer[];
+  /** Of a parked job: the open entries of its journal. */
+  readonly awaited: readonly JournalEntryState[];
 }
 
 /** The state of an instance in one word. */
@@ -62,7 +66,7 @@ export async function findWaiting(client: Client, instances: readonly ProcessIns
   const keys = running.map(({ processInstanceKey }) => processInstanceKey);
   if (keys.length === 0) return new Map();
   const processInstanceKey = { $in: keys };
-  const [elements, incidents, jobs, timedOut, userTasks, messages, timers] = await Promise.all([
+  const [elements, incidents, jobs, timedOut, userTasks, messages, timers, awaited] = await Promise.all([
     itemsOf(client.elementInstances.search({ filter: { processInstanceKey, state: 'ACTIVE' }, pageSize: ITEMS_MAX })),
     itemsOf(client.incidents.search({ filter: { processInstanceKey, state: 'ACTIVE' }, pageSize: ITEMS_MAX })),
     itemsOf(client.jobs.search({ filter: { processInstanceKey, endTime: { $exists: false } }, pageSize: ITEMS_MAX })),
@@ -70,6 +74,7 @@ export async function findWaiting(client: Client, instances: readonly ProcessIns
     itemsOf(client.userTasks.search({ filter: { processInstanceKey, completionDate: { $exists: false } }, pageSize: ITEMS_MAX })),
     itemsOf(client.messageSubscriptions.search({ filter: { processInstanceKey, ...OPEN_SUBSCRIPTION }, pageSize: ITEMS_MAX })),
     ownItems(firstPage(client.timers.search({ filter: { processInstanceKey }, sort: [{ field: 'dueDate' }], pageSize: ITEMS_MAX }))),
+    awaitedEntries(client, keys),
   ]);
   const queueReason = await queueReasons(client, jobs);
   const of = <T extends { readonly elementInstanceKey: string | null }>(
@@ -93,6 +98,7 @@ export async function findWaiting(client: Client, instances: readonly ProcessIns
         userTask: of(userTasks, element)[0],
         messages: of(messages, element),
         timers: of(timers, element),
+        awaited: of(awaited, element),
       };
       const timeouts = timedOut.find(({ jobKey }) => jobKey === found.job?.jobKey)?.timeoutCount ?? 0;
       const isHeld = Boolean(instance.suspendedDate) && found.incident === undefined && !found.job?.deadline;
@@ -139,7 +145,7 @@ async function itemsOf<T>(result: SearchResult<T>): Promise<readonly T[]> {
 
 /** `timeouts`: how often the lease of the job has ended. */
 function reason(
-  { element, incident, job, userTask, messages, timers }: Omit<Waiting, 'why'>,
+  { element, incident, job, userTask, messages, timers, awaited }: Omit<Waiting, 'why'>,
   timeouts: number,
   queueReason: QueueReason,
 ): string {
@@ -148,6 +154,8 @@ function reason(
   if (task !== undefined) return `waits for ${task.assignee ?? (task.candidateGroups.join(', ') || 'a person')}`;
   const delay = timers.find(({ timerKey }) => timerKey === job?.jobKey);
   if (delay !== undefined) return `is delayed until ${clockTime(delay.dueDate)}`;
+  const [entry, ...others] = awaited;
+  if (job !== undefined && entry !== undefined) return parkedReason(job, [entry, ...others]);
   if (job !== undefined)
     return jobReason(job, queueReason) + (timeouts === 0 ? '' : `; timed out ${count(timeouts, 'time')} without an answer`);
   if (element === undefined) return '';

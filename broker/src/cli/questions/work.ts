@@ -76,7 +76,14 @@ async function printJobs({ client, positional, json }: CommandCall): Promise<boo
   const open = groups.reduce((sum, { waiting }) => sum + waiting, 0);
   const stopped = groups.reduce((sum, { failed }) => sum + failed, 0);
   const suspended = groups.reduce((sum, group) => sum + (group.suspended ?? 0), 0);
-  const held = suspended === 0 ? '' : `, ${suspended.toLocaleString('en-US')} suspended`;
+  const parked = groups.reduce((sum, group) => sum + (group.parked ?? 0), 0);
+  const aside = (
+    [
+      ['suspended', suspended],
+      ['parked', parked],
+    ] as const
+  ).filter(([, number]) => number > 0);
+  const held = aside.map(([name, number]) => `, ${number.toLocaleString('en-US')} ${name}`).join('');
   print(`${count(open, 'open job')}${held}, ${stopped.toLocaleString('en-US')} stopped by incidents, oldest first${freshness(answer)}`);
   const byAge = [...groups].sort((left, right) => (left.oldestCreationTime ?? '~').localeCompare(right.oldestCreationTime ?? '~'));
   const rows = byAge.map((group) => [
@@ -85,11 +92,11 @@ async function printJobs({ client, positional, json }: CommandCall): Promise<boo
     group.oldestCreationTime === null ? '' : span(Math.max(0, Date.now() - Date.parse(group.oldestCreationTime))),
     group.retrying.toLocaleString('en-US'),
     group.failed.toLocaleString('en-US'),
-    ...(suspended === 0 ? [] : [(group.suspended ?? 0).toLocaleString('en-US')]),
+    ...aside.map(([name]) => (group[name] ?? 0).toLocaleString('en-US')),
     group.processDefinitionId,
     group.workers.join(', ') || 'no worker has come yet',
   ]);
-  const numbers = ['OPEN', 'OLDEST', 'RETRYING', 'STOPPED', ...(suspended === 0 ? [] : ['SUSPENDED'])];
+  const numbers = ['OPEN', 'OLDEST', 'RETRYING', 'STOPPED', ...aside.map(([name]) => name.toUpperCase())];
   printTable(['TYPE', ...numbers, 'PROCESS', 'LAST WORKERS'], rows, { right: numbers, isCompact: true });
   return true;
 }

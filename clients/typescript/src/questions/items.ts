@@ -162,6 +162,8 @@ export interface JobFailures {
   readonly timeoutCount: number;
   /** The number of the attempt that runs or has completed the job, or else of the next one. Brokers up to 4f4a237c leave it out. */
   readonly attempt?: number;
+  /** It sleeps, or waits for a message or a call. Those brokers leave this out, too. */
+  readonly isParked?: boolean;
   readonly type: string;
   readonly processInstanceKey: ProcessInstanceKey;
   readonly elementInstanceKey: ElementInstanceKey;
@@ -190,6 +192,34 @@ export interface JobLogLine {
   readonly message: string;
   /** When the broker got it. */
   readonly time: string;
+  readonly processInstanceKey: ProcessInstanceKey;
+}
+
+/** A step, sleep, wait or call in the journal of a job. Its texts are cut after 1,000 characters. */
+export interface JournalEntryState {
+  readonly entryKey: Key;
+  readonly kind: 'STEP' | 'SLEEP' | 'WAIT' | 'CALL';
+  readonly name: string;
+  readonly occurrence: number;
+  /** WITHDRAWN: the job has ended first. */
+  readonly state: 'OPEN' | 'COMPLETED' | 'FAILED' | 'TIMED_OUT' | 'WITHDRAWN';
+  /** Its place among the settled entries of its job, from 1. */
+  readonly order: number | null;
+  readonly startTime: string;
+  readonly endTime: string | null;
+  /** JSON text, or its beginning. */
+  readonly value: string | null;
+  readonly isValueCut: boolean;
+  readonly failureType: string | null;
+  readonly failureMessage: string | null;
+  readonly failureCode: string | null;
+  /** The message of a wait, or the process of a call. */
+  readonly target: string | null;
+  readonly correlationKey: string | null;
+  readonly dueDate: string | null;
+  readonly calledInstanceKey: ProcessInstanceKey | null;
+  readonly jobKey: JobKey;
+  readonly elementInstanceKey: ElementInstanceKey;
   readonly processInstanceKey: ProcessInstanceKey;
 }
 

@@ -11,6 +11,7 @@ import type {
   JobLogLine,
   JobProgress,
   JobState,
+  JournalEntryState,
   MessageSubscription,
   ProcessDefinition,
   ProcessInstance,
@@ -78,7 +79,7 @@ export interface Questions {
   readonly jobs: Searchable<JobState>;
   /** Elements that wait for a message, with its name and correlation key. */
   readonly messageSubscriptions: Searchable<MessageSubscription>;
-  /** Elements that wait for a time. Millrace only: other gateways reject this and the next four with NOT_FOUND. */
+  /** Elements that wait for a time. Millrace only: other gateways reject this and the next five with NOT_FOUND. */
   readonly timers: Searchable<Timer>;
   /** The way that instances took through their diagram. */
   readonly sequenceFlows: Searchable<SequenceFlow>;
@@ -88,6 +89,8 @@ export interface Questions {
   readonly jobProgress: Searchable<JobProgress>;
   /** The last 1,000 lines that the handlers of each job have logged. */
   readonly jobLogs: Searchable<JobLogLine>;
+  /** The steps, sleeps, waits and calls of handlers. Filter by the job or the instance. */
+  readonly journalEntries: Searchable<JournalEntryState>;
   readonly userTasks: Collection<UserTask, KeyInput<'userTask'>>;
   readonly processDefinitions: Collection<ProcessDefinition, KeyInput<'processDefinition'>> & {
     /** Returns the diagram as BPMN. Rejects with NOT_FOUND if there is none. */
@@ -150,6 +153,7 @@ export function createQuestions(settings: RestSettings): Questions {
     jobFailures: own('jobs'),
     jobProgress: own('jobProgress'),
     jobLogs: own('jobLogs'),
+    journalEntries: own('journalEntries'),
     userTasks: collection('user-tasks'),
     processDefinitions: {
       ...collection('process-definitions'),

@@ -49,6 +49,8 @@ export interface Statistics {
       readonly failed: number;
       /** Jobs that do not count as waiting, because their instance or type is suspended. Older gateways do not send it. */
       readonly suspended?: number;
+      /** Jobs that sleep, or wait for a message or a call. They are in no other number. Absent: none. */
+      readonly parked?: number;
       readonly oldestCreationTime: string | null;
     };
   };

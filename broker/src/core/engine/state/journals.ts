@@ -16,9 +16,8 @@ const ENTRY_OVERHEAD_BYTES = 32;
 
 /** What an entry counts towards the limits of its journal and its instance. */
 export function entryBytes({ name, value, failureType, failureMessage, failureCode, target, correlationKey }: Entry): number {
-  let bytes = ENTRY_OVERHEAD_BYTES;
-  for (const text of [name, value, failureType, failureMessage, failureCode, target, correlationKey]) bytes += utf8Length(text);
-  return bytes;
+  const others = failureType + failureMessage + failureCode + target + correlationKey;
+  return ENTRY_OVERHEAD_BYTES + utf8Length(name) + utf8Length(value) + utf8Length(others);
 }
 
 type Identity = Pick<Entry, 'kind' | 'name' | 'occurrence'>;

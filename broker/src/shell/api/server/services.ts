@@ -2,7 +2,6 @@
 
 import { AttemptsService } from '@millrace/proto/v1/attempts';
 import { CommandStreamService } from '@millrace/proto/v1/command_stream';
-import { JournalService } from '@millrace/proto/v1/journal';
 import { LimitsService } from '@millrace/proto/v1/limits';
 import { PartitionsService } from '@millrace/proto/v1/partitions';
 import { ProgressService } from '@millrace/proto/v1/progress';
@@ -15,7 +14,6 @@ import { removeJobLimit, setJobLimit } from '../../gateway/service/commands/job-
 import { reportProgress } from '../../gateway/service/commands/report-progress.ts';
 import { resolveIncident } from '../../gateway/service/commands/resolve-incident.ts';
 import * as suspensions from '../../gateway/service/commands/suspension-commands.ts';
-import { journalCommand, writeJournal } from '../../gateway/service/commands/write-journal.ts';
 import { watchInstance } from '../../gateway/service/enqueue/instance-watches.ts';
 import { deployJobType } from '../../gateway/service/enqueue/job-definitions.ts';
 import type { GatewayContext, ServiceContext } from '../../gateway/service/gateway-context.ts';
@@ -34,6 +32,7 @@ import { fleetService } from '../v1/fleet.ts';
 import { recordsService } from '../v1/follow-records.ts';
 import { jobStreamService } from '../v1/job-stream.ts';
 import { jobsService } from '../v1/jobs.ts';
+import { journalService } from '../v1/journal.ts';
 import type { ServiceHost } from '../wire/calls.ts';
 import { gatewayService } from '../zeebe/gateway-service.ts';
 import { rpcs } from '../zeebe/rpc/rpcs.ts';
@@ -50,7 +49,7 @@ const services = [
   service(AttemptsService, { saveCheckpoint, handOverJob }),
   jobsService,
   service(ProgressService, { reportProgress }),
-  service(JournalService, { writeJournal: { item: journalCommand, serve: unary(writeJournal) } }),
+  journalService,
   service(LimitsService, { setJobLimit, removeJobLimit, listJobLimits }),
   service(SuspensionsService, { ...suspensions, listSuspensions: unary(listSuspensions) }),
   service(WorkersService, {

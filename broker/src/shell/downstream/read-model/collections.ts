@@ -13,6 +13,7 @@ import { LOG_LEVELS } from '../../../core/protocol/values/job-progress.ts';
 import { ELEMENT_TYPES } from '../../../core/protocol/values/process-instance.ts';
 import { SUSPENSION_KINDS } from '../../../core/protocol/values/suspension.ts';
 import { date, filterOnly, flag, type ItemField, integer, json, key, nullable, text, textList, textMap, word } from './field.ts';
+import { journalEntries } from './journal-collection.ts';
 
 /** The log of a job keeps so many lines: the latest ones. */
 export const JOB_LOG_LINES_MAX = 1_000;
@@ -32,6 +33,9 @@ export const JOB_STATES = [
   'ERROR_THROWN',
   'MIGRATED',
 ] as const;
+/** Stored states of a job that is parked, and of one that is offered again. Items show them as CREATED: Camunda's API has no others. */
+export const PARKED_JOB = 100;
+export const UNPARKED_JOB = 101;
 export const USER_TASK_STATES = [
   'CREATING',
   'CREATED',
@@ -190,8 +194,12 @@ export const collections = {
     timeoutCount: integer,
     /** Ours: the number of the attempt that runs or has completed it, or else of the next one. */
     attempt: integer,
+    /** Ours: it waits for an open entry of its journal, and not for a worker. */
+    isParked: flag,
     businessId,
   },
+  /** Ours: the steps, sleeps, waits and calls of handlers. Filter by the job or the instance. */
+  journalEntries,
   /** Ours: the latest progress of a job that has reported its progress or a log line. Filter by the job or the instance. */
   jobProgress: {
     jobKey: key,

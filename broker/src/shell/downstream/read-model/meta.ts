@@ -15,6 +15,8 @@ export const HAS_MOVES = 'has-moves';
 export const HAS_LONG_VALUES = 'has-long-values';
 /** There from the upgrade that adds the table `job_log`, and the columns for a job's attempt and progress. */
 export const HAS_JOB_PROGRESS = 'has-job-progress';
+/** There from the upgrade that adds the table `journal_entry`. */
+export const HAS_JOURNALS = 'has-journals';
 
 /** Returns everything that is remembered, by name. `locking`: see `Dialect`. */
 export function* remembered(locking = ''): Statements<ReadonlyMap<string, string>> {

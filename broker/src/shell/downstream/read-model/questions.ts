@@ -325,7 +325,9 @@ export interface Statistics {
       readonly failed: number;
       /** Jobs that do not count as waiting, because their instance or type is suspended. */
       readonly suspended: number;
-      /** When the oldest waiting job was created. Null: none waits. */
+      /** Jobs that wait for an open entry of their journal. They are in no other number. Absent: none. */
+      readonly parked?: number;
+      /** When the oldest waiting job was created, or offered again after it was parked. Null: none waits. */
       readonly oldestCreationTime: string | null;
     };
   };

@@ -8,7 +8,7 @@
 import { FIRST_LEVEL } from '../../../core/protocol/levels.ts';
 import type { Dialect, RowChange } from './dialect.ts';
 import { comparedForms } from './json-value.ts';
-import { HAS_JOB_PROGRESS, HAS_LONG_VALUES } from './meta.ts';
+import { HAS_JOB_PROGRESS, HAS_JOURNALS, HAS_LONG_VALUES } from './meta.ts';
 import { change, query, type Statements } from './statements.ts';
 
 /**
@@ -186,6 +186,14 @@ CREATE INDEX job_log_of_job ON job_log (job, key);
 INSERT INTO meta VALUES ('${HAS_JOB_PROGRESS}', '1');
 `;
 
+const JOURNALS_SCRIPT = `
+CREATE TABLE journal_entry (key INTEGER PRIMARY KEY, instance INTEGER, job INTEGER, kind INTEGER, name TEXT, occurrence INTEGER,
+  state INTEGER, place INTEGER, started INTEGER, ended INTEGER, value TEXT, is_cut INTEGER, failure_type TEXT, failure_message TEXT,
+  failure_code TEXT, target TEXT, correlation TEXT, due INTEGER, called INTEGER);
+CREATE INDEX journal_entry_of_job ON journal_entry (instance, job);
+INSERT INTO meta VALUES ('${HAS_JOURNALS}', '1');
+`;
+
 /** What a version of the tables has changed. */
 export interface SchemaUpgrade {
   /**
@@ -204,6 +212,7 @@ export const UPGRADES: readonly SchemaUpgrade[] = [
   { level: 2, script: MOVES_SCRIPT },
   { level: 2, script: LONG_VALUES_SCRIPT },
   { level: 3, script: JOB_PROGRESS_SCRIPT },
+  { level: 3, script: JOURNALS_SCRIPT },
 ];
 
 /** The version from which these columns have the forms of `json-value.ts` beside them. */
@@ -228,7 +237,10 @@ const TABLES_OF_INSTANCE = [
 ] as const;
 
 /** More such tables, each with the mark in the table `meta` from which it exists. */
-const LATER_TABLES_OF_INSTANCE = [['job_log', HAS_JOB_PROGRESS]] as const;
+const LATER_TABLES_OF_INSTANCE = [
+  ['job_log', HAS_JOB_PROGRESS],
+  ['journal_entry', HAS_JOURNALS],
+] as const;
 
 /** The tables whose rows are deleted with their instance, in a database with these marks. */
 export function tablesOfInstance(marks: Pick<ReadonlySet<string>, 'has'>): readonly string[] {

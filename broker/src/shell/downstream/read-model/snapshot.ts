@@ -7,12 +7,14 @@ import { BATCH_OPERATION_STATES } from '../../../core/protocol/values/batch-oper
 import { ELEMENT_TYPES } from '../../../core/protocol/values/process-instance.ts';
 import { BATCH_ITEM_STATES } from './collections.ts';
 import type { Dialect } from './dialect.ts';
-import { HAS_SUSPENSIONS, readNumber } from './meta.ts';
+import { ENTRY_STATES } from './journal-collection.ts';
+import { HAS_JOURNALS, HAS_SUSPENSIONS, readNumber } from './meta.ts';
 import { change, type Statements } from './statements.ts';
 
 /** Bodies of multi-instance activities are not counted, see `element-counts.ts`. */
 const BODY = ELEMENT_TYPES.indexOf('MULTI_INSTANCE_BODY');
 const ITEM_DONE = BATCH_ITEM_STATES.indexOf('COMPLETED');
+const WITHDRAWN = ENTRY_STATES.indexOf('WITHDRAWN');
 const OPERATION_DONE = BATCH_OPERATION_STATES.indexOf('COMPLETED');
 
 /** A called instance takes its root from its caller, but in a snapshot the caller may come later. */
@@ -51,6 +53,8 @@ export function* endSnapshot(nowMs: number): Statements<void> {
   yield change(`UPDATE element SET state = 1, ended = ?, incidents = 0, incident = NULL WHERE state = 0 AND ${isGone('element')}`, [nowMs]);
   yield change(`UPDATE incident SET state = 1, resolved = ? WHERE state = 0 AND ${isGone('incident')}`, [nowMs]);
   yield change(`UPDATE job SET state = 1, ended = ? WHERE ended IS NULL AND ${isGone('job')}`, [nowMs]);
+  if ((yield* readNumber(HAS_JOURNALS)) !== undefined)
+    yield change(`UPDATE journal_entry SET state = ${WITHDRAWN}, ended = ? WHERE state = 0 AND ${isGone('journal_entry')}`, [nowMs]);
   yield change(`UPDATE user_task SET state = 5, ended = ? WHERE ended IS NULL AND ${isGone('user_task')}`, [nowMs]);
   yield change(`UPDATE message SET state = 1 WHERE state = 0 AND ${isGone('message')}`);
   yield change(`UPDATE subscription SET state = 2, updated = ? WHERE state = 0 AND ${isGone('subscription')}`, [nowMs]);

@@ -11,6 +11,7 @@ import { decisionRequirements, decisions, evaluations, forms, processes, resourc
 import { began, historyDeletions, incidents, processInstanceCreations, processInstances, variables } from './instances.ts';
 import { jobProgress, noteAttempt } from './job-progress.ts';
 import { jobBatches, jobFailed, jobs, timers, userTaskBegan, userTasks } from './jobs.ts';
+import { foundEntries, journalEntries } from './journal.ts';
 import { messages, startSubscriptions, subscriptionBegan, subscriptions } from './messages.ts';
 import { instanceMoves } from './moves.ts';
 import type { Project, Projection } from './projection.ts';
@@ -31,6 +32,7 @@ const projections: { readonly [T in ValueTypeName]?: Projection<T> } = {
   },
   JOB_PROGRESS: jobProgress,
   JOB_BATCH: jobBatches,
+  JOURNAL_ENTRY: journalEntries,
   USER_TASK: userTasks,
   TIMER: timers,
   SUSPENSION: suspensions,
@@ -62,6 +64,7 @@ const jobFound = both(jobs.CREATED, noteAttempt);
 /** Events of a snapshot that begin something which the log began with another event. */
 const snapshotProjections: { readonly [T in ValueTypeName]?: Projection<T> } = {
   PROCESS_INSTANCE: { ELEMENT_ACTIVATED: began },
+  JOURNAL_ENTRY: foundEntries,
   USER_TASK: { CREATED: userTaskBegan },
   PROCESS_MESSAGE_SUBSCRIPTION: { CREATED: subscriptionBegan },
   JOB: {

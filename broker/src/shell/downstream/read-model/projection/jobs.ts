@@ -1,7 +1,7 @@
 /** Projects jobs, user tasks and timers. */
 import type { RecordOf } from '../../../../core/protocol/record.ts';
 import { isUntried, JOB_KINDS, LISTENER_EVENT_TYPES } from '../../../../core/protocol/values/job.ts';
-import { JOB_STATES, USER_TASK_STATES } from '../collections.ts';
+import { JOB_STATES, PARKED_JOB, UNPARKED_JOB, USER_TASK_STATES } from '../collections.ts';
 import { dateMs } from '../date-text.ts';
 import { change } from '../statements.ts';
 import type { Project, Projection } from './projection.ts';
@@ -105,6 +105,8 @@ export const jobs: Projection<'JOB'> = {
     jobChanged('CREATED')(tables, record);
     delayEnded(tables, record);
   },
+  PARKED: (tables, { key, timestampMs }) => tables.jobs.change(key, { state: PARKED_JOB, deadline: null, updated: timestampMs }),
+  UNPARKED: (tables, { key, timestampMs }) => tables.jobs.change(key, { state: UNPARKED_JOB, deadline: null, updated: timestampMs }),
   TIMEOUT_UPDATED: (tables, { key, value, timestampMs }) => tables.jobs.change(key, { deadline: value.deadline, updated: timestampMs }),
   PRIORITY_UPDATED: (tables, { key, value, timestampMs }) => tables.jobs.change(key, { priority: value.priority, updated: timestampMs }),
   UPDATED(tables, { key, value, timestampMs }) {

@@ -121,6 +121,11 @@ export class Tables {
     own: ['key', 'instance', 'error_message', 'at'],
     common: ['definition', 'type', 'worker', 'error_code', 'failures'],
   });
+  readonly journalEntries = new RowBuffer<Row>('journal_entry', {
+    own: ['key', 'instance', 'job', 'name', 'occurrence', 'place', 'started', 'ended', 'value', 'correlation', 'due', 'called'],
+    common: ['kind', 'state', 'is_cut', 'failure_type', 'failure_message', 'failure_code', 'target'],
+    kept: ['due', 'called'],
+  });
   readonly userTasks = placed(
     'user_task',
     ['state', 'groups', 'users', 'priority', 'form', 'external_form', 'headers'],
@@ -197,7 +202,7 @@ export class Tables {
     this.#ended = new Set();
     yield* this.#addedFirst.splice(0);
     for (const buffer of this.#buffers) yield* buffer.write(dialect, isSnapshot);
-    yield* this.moves.write(dialect, this.counts);
+    yield* this.moves.write(dialect, this.counts, this.marks);
     yield* this.counts.write(dialect);
     yield* this.#added;
     this.#added = [];

@@ -1,10 +1,11 @@
 /** Where the fields of the collections are in the database. */
 
 import { BATCH_ITEMS_MAX, BATCH_OPERATION_STATES } from '../../../../core/protocol/values/batch-operation.ts';
-import { BATCH_ITEM_STATES, type CollectionName, type Fields } from '../collections.ts';
+import { BATCH_ITEM_STATES, type CollectionName, type Fields, PARKED_JOB } from '../collections.ts';
 import { partKeySql } from '../part-keys.ts';
 import { causeSources } from './cause-sql.ts';
 import { jobProgressSources } from './job-progress-sql.ts';
+import { journalSource } from './journal-sql.ts';
 import { suspensionSource } from './suspension-sql.ts';
 
 /** How a collection is read from the tables. */
@@ -186,7 +187,7 @@ export const sources: { readonly [C in CollectionName]: Source<C> } = {
       jobKey: 'x.key',
       type: 'x.type',
       worker: 'x.worker',
-      state: 'x.state',
+      state: `CASE WHEN x.state >= ${PARKED_JOB} THEN 0 ELSE x.state END`,
       retries: 'x.retries',
       kind: 'x.kind',
       listenerEventType: 'x.listener',
@@ -206,6 +207,7 @@ export const sources: { readonly [C in CollectionName]: Source<C> } = {
       failedWorkers: 'x.failed_workers',
       timeoutCount: 'coalesce(x.timeouts, 0)',
       attempt: ':attempt',
+      isParked: `x.state = ${PARKED_JOB}`,
     },
   },
   userTasks: {
@@ -296,6 +298,7 @@ export const sources: { readonly [C in CollectionName]: Source<C> } = {
   suspensions: suspensionSource,
   ...causeSources,
   ...jobProgressSources,
+  journalEntries: journalSource,
   timers: {
     ...ofInstance('timer'),
     columns: { ...place, timerKey: 'x.key', dueDate: 'x.due', repetitions: 'x.repetitions' },

@@ -1,14 +1,14 @@
 /** Columns that a database below their feature level lacks. Questions name placeholders for them. */
 import { wholeValueSql } from '../long-values.ts';
-import { HAS_CAUSES, HAS_JOB_PROGRESS, HAS_LONG_VALUES, HAS_MOVES } from '../meta.ts';
+import { HAS_CAUSES, HAS_JOB_PROGRESS, HAS_JOURNALS, HAS_LONG_VALUES, HAS_MOVES } from '../meta.ts';
 import type { Statements } from '../statements.ts';
 
 const NO_TEXT = 'CAST(NULL AS TEXT)';
 const NO_NUMBER = 'CAST(NULL AS BIGINT)';
 
 /** A table without rows that has these columns. */
-function noRows(numbers: string, text: string): string {
-  return `(SELECT ${numbers.replace(/\w+/g, `${NO_NUMBER} AS $&`)}, ${NO_TEXT} AS ${text} WHERE FALSE)`;
+function noRows(numbers: string, texts: string): string {
+  return `(SELECT ${numbers.replace(/\w+/g, `${NO_NUMBER} AS $&`)}, ${texts.replace(/\w+/g, `${NO_TEXT} AS $&`)} WHERE FALSE)`;
 }
 
 /** Each placeholder with its mark in the table `meta`, and its SQL before and after that. */
@@ -27,6 +27,15 @@ const PLACEHOLDERS = [
     '(SELECT * FROM job WHERE reported IS NOT NULL)',
   ],
   [':jobLog', HAS_JOB_PROGRESS, noRows('key, instance, definition, job, attempt, level, at', 'message'), 'job_log'],
+  [
+    ':journalEntries',
+    HAS_JOURNALS,
+    noRows(
+      'key, instance, job, kind, occurrence, state, place, started, ended, is_cut, due, called',
+      'name, value, failure_type, failure_message, failure_code, target, correlation',
+    ),
+    'journal_entry',
+  ],
   // Only on a bare column does this function leave the text unread.
   ['octet_length(x.:value)', HAS_LONG_VALUES, 'octet_length(x.value)', wholeValueSql('x', (column) => `octet_length(${column})`)],
   ['x.:value', HAS_LONG_VALUES, 'x.value', wholeValueSql('x')],

@@ -4,7 +4,7 @@ import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { ERROR_TYPES } from '../../../../core/protocol/values/incident.ts';
 import { ELEMENT_TYPES } from '../../../../core/protocol/values/process-instance.ts';
-import { collections, JOB_STATES } from '../collections.ts';
+import { collections, JOB_STATES, PARKED_JOB, UNPARKED_JOB } from '../collections.ts';
 import { errorPattern } from '../error-pattern.ts';
 import type { QuestionProblem, Statistics } from '../questions.ts';
 import { query, type SqlRow, type SqlValue } from '../statements.ts';
@@ -193,6 +193,13 @@ function leasedSql(condition: string): string {
     ORDER BY n.created LIMIT ${LEASES_LOOKED_AT_MAX}) o)`;
 }
 
+const FREE_JOBS = `${alike(KIND.length)} AND NOT :jobIsSuspended AND n.key NOT IN (SELECT key FROM stopped) ORDER BY n.created`;
+
+/** SQL for the time since which the jobs of the kind of the job `j` wait. The days for which one was parked do not count. */
+const OLDEST = `CASE j.state WHEN ${PARKED_JOB} THEN NULL
+  WHEN ${UNPARKED_JOB} THEN (SELECT min(o.updated) FROM (SELECT n.updated ${FREE_JOBS} LIMIT ${LEASES_LOOKED_AT_MAX}) o)
+  ELSE (SELECT n.created ${FREE_JOBS} LIMIT 1) END`;
+
 function* jobs(_numbers: PartitionNumbers, { type, withLeases }: Statistics['jobs']['about'], condition: Condition): Items<'jobs'> {
   const found = yield* condition('processDefinitions', {});
   if (isProblem<QuestionProblem>(found)) return found;
@@ -202,20 +209,19 @@ function* jobs(_numbers: PartitionNumbers, { type, withLeases }: Statistics['job
     SELECT f.key FROM (SELECT key FROM job WHERE ended IS NULL ${isOfType} ORDER BY ${KIND.join(', ')} LIMIT 1) f
     UNION ALL SELECT ${NEXT_KIND} FROM kind JOIN job j ON j.key = kind.key ${isOfType})`;
   const groups = `SELECT j.type, j.definition, j.state = ${FAILED} AND j.retries <= 0 AS is_failed, j.state = ${FAILED} AND j.retries > 0 AS is_retrying,
-    (SELECT count(*) ${alike(KIND.length)}) AS jobs, coalesce(s.jobs, 0) AS halted,
+    j.state = ${PARKED_JOB} AS is_parked, (SELECT count(*) ${alike(KIND.length)}) AS jobs, coalesce(s.jobs, 0) AS halted,
     (SELECT count(*) ${alike(KIND.length)} AND :jobIsSuspended) - coalesce(s.held, 0) AS held,
-    (SELECT n.created ${alike(KIND.length)} AND NOT :jobIsSuspended AND n.key NOT IN (SELECT key FROM stopped)
-      ORDER BY n.created LIMIT 1) AS oldest,
+    ${OLDEST} AS oldest,
     ${withLeases === true ? leasedSql('NOT :jobIsSuspended') : 0} AS leased, ${withLeases === true ? leasedSql(':jobIsSuspended') : 0} AS leased_held
     FROM kind JOIN job j ON j.key = kind.key ${type === undefined ? '' : 'AND j.type = ?'}
     LEFT JOIN (${STOPPED_KINDS}) s ON ${KIND.map((column) => `s.${column} = j.${column}`).join(' AND ')}`;
   const isStopped = isTypeSuspended('g.type', 'x.tenant');
-  const free = `CASE WHEN is_failed OR ${isStopped} THEN 0 ELSE jobs - halted - held END`;
+  const free = `CASE WHEN is_failed OR is_parked OR ${isStopped} THEN 0 ELSE jobs - halted - held END`;
   // MATERIALIZED: otherwise each count is made again wherever it is named.
   const sql = `${kinds}, stopped AS MATERIALIZED (${STOPPED}), g AS MATERIALIZED (${groups})
     SELECT g.type, x.process, x.tenant, sum(${free}) AS waiting,
     sum(CASE WHEN is_retrying THEN ${free} ELSE 0 END) AS retrying, sum(CASE WHEN is_failed THEN jobs ELSE halted END) AS failed,
-    sum(jobs) AS jobs, min(CASE WHEN NOT is_failed AND NOT ${isStopped} THEN oldest END) AS oldest,
+    sum(CASE WHEN is_parked THEN jobs ELSE 0 END) AS parked, sum(jobs) AS jobs, min(CASE WHEN NOT is_failed AND NOT ${isStopped} THEN oldest END) AS oldest,
     sum(CASE WHEN is_failed OR ${isStopped} THEN 0 ELSE leased END) AS leased, sum(CASE WHEN is_failed THEN 0 ELSE leased + leased_held END) AS leases
     FROM g JOIN definition x ON x.key = g.definition WHERE ${found.text} GROUP BY g.type, x.process, x.tenant ORDER BY oldest`;
   const rows = yield query(sql, [...(type === undefined ? [] : [type, type, type]), ...found.parameters]);
@@ -226,7 +232,8 @@ function* jobs(_numbers: PartitionNumbers, { type, withLeases }: Statistics['job
     waiting: Number(row['waiting']),
     retrying: Number(row['retrying']),
     failed: Number(row['failed']),
-    suspended: Number(row['jobs']) - Number(row['failed']) - Number(row['waiting']),
+    suspended: Number(row['jobs']) - Number(row['failed']) - Number(row['waiting']) - Number(row['parked']),
+    ...(Number(row['parked']) > 0 && { parked: Number(row['parked']) }),
     oldestCreationTime: dateOf(row['oldest']),
     ...(withLeases === true && { leased: Number(row['leased']), leasedSuspended: Number(row['leases']) - Number(row['leased']) }),
   }));

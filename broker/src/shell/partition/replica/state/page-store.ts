@@ -33,6 +33,8 @@ const WAITING_IN_MEMORY_MAX = 10_000;
 const REFUSED_FACTOR = 3;
 /** Pages that are written, or removed from memory, before other work gets a turn: about 10 ms. */
 const PAGES_PER_TURN = 400;
+/** The same for their rows: a page with a long journal has thousands. */
+const ROWS_PER_TURN = 10_000;
 /** Instances that are read together: some milliseconds of work. */
 const KEYS_PER_READ = 500;
 /** Jobs of a queue that are read together. */
@@ -132,8 +134,9 @@ export class PageStore {
     const counted = new Set<string>();
     // The batch was collected in this turn. It may have thousands of rows, also without a page.
     await turn();
-    for (const [index, { before, after, inTables }] of pages.entries()) {
-      if (index > 0 && index % PAGES_PER_TURN === 0) await turn();
+    const isTurnOver = turnCounter();
+    for (const { before, after, inTables } of pages) {
+      if (isTurnOver(after)) await turn();
       for (const { table, key } of inTables) changes.push({ table, key, row: null });
       changes.push(...linksOf(before, after?.index));
       if (before !== undefined) this.#count(before, -1, counted);
@@ -156,8 +159,9 @@ export class PageStore {
 
   /** The store has these pages. Removes instances from memory if there are too many. */
   async stored(pages: readonly PageChange[]): Promise<void> {
-    for (const [index, { before, after }] of pages.entries()) {
-      if (index % PAGES_PER_TURN === PAGES_PER_TURN - 1) await turn();
+    const isTurnOver = turnCounter();
+    for (const { before, after } of pages) {
+      if (isTurnOver(after)) await turn();
       if (after !== undefined) this.#pageOut(after);
       else if (before !== undefined) {
         this.#state.pages.pageRemoved(before.instance);
@@ -265,6 +269,18 @@ export class PageStore {
     }
     return undefined;
   }
+}
+
+/** Returns the function that is asked before each page whether other work gets a turn first. */
+function turnCounter(): (page: InstancePage | undefined) => boolean {
+  let [pages, rows] = [0, 0];
+  return (page) => {
+    const isOver = pages >= PAGES_PER_TURN || rows >= ROWS_PER_TURN;
+    if (isOver) [pages, rows] = [0, 0];
+    pages++;
+    rows += page?.rows.length ?? 0;
+    return isOver;
+  };
 }
 
 function rowsOf({ rows }: StoredPage): PageRow[] {

@@ -1,0 +1,78 @@
+/** The part of `millrace show` about the journals of an instance's jobs. */
+import type { Client, JobState, JournalEntryState, ProcessInstance } from '@millrace/client';
+import { print, printTable } from '../output.ts';
+import { firstPage, ownItems } from './first-page.ts';
+import { clockTime, count, span } from './text.ts';
+
+/** The latest entries that are shown without --steps. */
+const ENTRIES_SHOWN = 20;
+/** Most entries that are read. */
+const ITEMS_MAX = 10_000;
+/** Characters of a value or a failure in the table. */
+const TEXT_LENGTH_MAX = 120;
+
+/** The latest entries of all jobs, the oldest first. */
+export async function journalOf(client: Client, { processInstanceKey }: ProcessInstance): Promise<readonly JournalEntryState[]> {
+  const sort = [{ field: 'entryKey', order: 'DESC' }] as const;
+  return (
+    await ownItems(firstPage(client.journalEntries.search({ filter: { processInstanceKey }, sort, pageSize: ITEMS_MAX })))
+  ).toReversed();
+}
+
+/** The open entries of the parked jobs of some instances. */
+export async function awaitedEntries(
+  client: Client,
+  keys: readonly ProcessInstance['processInstanceKey'][],
+): Promise<readonly JournalEntryState[]> {
+  const processInstanceKey = { $in: keys };
+  const open = await ownItems(
+    firstPage(client.journalEntries.search({ filter: { processInstanceKey, state: 'OPEN' }, pageSize: ITEMS_MAX })),
+  );
+  if (open.length === 0) return open;
+  const { items } = await firstPage(client.jobFailures.search({ filter: { processInstanceKey, isParked: true }, pageSize: ITEMS_MAX }));
+  const parked = new Set(items.map(({ jobKey }) => jobKey));
+  return open.filter(({ jobKey }) => parked.has(jobKey));
+}
+
+/** What a parked job waits for, as one sentence part. */
+export function parkedReason({ type }: JobState, [first, ...others]: readonly [JournalEntryState, ...JournalEntryState[]]): string {
+  const more = others.length === 0 ? '' : `, and ${count(others.length, 'more step')}`;
+  return `the job ${type} is parked at '${first.name}', which ${awaitedText(first)}${more}`;
+}
+
+function awaitedText({ kind, target, correlationKey, dueDate, calledInstanceKey }: JournalEntryState): string {
+  const until = dueDate === null ? '' : ` until ${clockTime(dueDate)}`;
+  if (kind === 'SLEEP') return `sleeps${until}`;
+  if (kind === 'WAIT') return `waits for message ${target} with correlation key '${correlationKey}'${until}`;
+  return `waits for ${target}, key ${calledInstanceKey}`;
+}
+
+/** Prints a table for each job that has a journal. */
+export function printJournals(jobs: readonly JobState[], entries: readonly JournalEntryState[], isAll: boolean): void {
+  const shown = isAll ? entries : entries.slice(-ENTRIES_SHOWN);
+  const rows = new Map(shown.map(({ jobKey }) => [jobKey, [] as string[][]]));
+  for (const entry of shown) rows.get(entry.jobKey)?.push(rowOf(entry));
+  for (const { jobKey, type } of jobs) {
+    const own = rows.get(jobKey);
+    if (own === undefined) continue;
+    print(`Steps of job ${type} ${jobKey}:`);
+    printTable(['STEP', 'KIND', 'STARTED', 'TOOK', ''], own, { right: ['TOOK'], isCompact: true });
+  }
+  if (shown.length < entries.length) print(`${count(entries.length - shown.length, 'earlier step')}: --steps`);
+  if (shown.length > 0) print('');
+}
+
+function rowOf(entry: JournalEntryState): string[] {
+  const { name, occurrence, kind, startTime, endTime } = entry;
+  const took = span((endTime === null ? Date.now() : Date.parse(endTime)) - Date.parse(startTime));
+  return [occurrence === 1 ? name : `${name} #${occurrence}`, kind.toLowerCase(), clockTime(startTime), took, outcomeText(entry)];
+}
+
+function outcomeText(entry: JournalEntryState): string {
+  const { state, value, failureType, failureCode, failureMessage } = entry;
+  if (state === 'OPEN') return awaitedText(entry);
+  if (state === 'TIMED_OUT') return 'timed out';
+  if (state === 'WITHDRAWN') return 'ended with its job';
+  const text = state === 'FAILED' ? `failed: ${[failureType, failureCode, failureMessage].filter(Boolean).join(': ')}` : (value ?? '');
+  return text.length <= TEXT_LENGTH_MAX ? text : `${[...text].slice(0, TEXT_LENGTH_MAX).join('')}…`;
+}

@@ -1,0 +1,35 @@
+/** The collection of the entries of journals. `collections.ts` explains how a collection is declared. */
+import { ENTRY_KINDS } from '../../../core/protocol/values/journal.ts';
+import { date, flag, integer, key, nullable, text, word } from './field.ts';
+
+/** WITHDRAWN: the job has ended before the entry. */
+export const ENTRY_STATES = ['OPEN', 'COMPLETED', 'FAILED', 'TIMED_OUT', 'WITHDRAWN'] as const;
+/** Characters that the history keeps of each text of an entry. */
+export const ENTRY_TEXT_LENGTH_MAX = 1_000;
+
+export const journalEntries = {
+  entryKey: key,
+  kind: word(ENTRY_KINDS),
+  name: text,
+  occurrence: integer,
+  state: word(ENTRY_STATES),
+  /** Its place among the settled entries of its job, from 1. */
+  order: nullable(integer),
+  startTime: date,
+  endTime: nullable(date),
+  /** JSON text, or its beginning. */
+  value: nullable(text),
+  isValueCut: flag,
+  failureType: nullable(text),
+  failureMessage: nullable(text),
+  failureCode: nullable(text),
+  /** The message of a wait, or the process of a call. */
+  target: nullable(text),
+  correlationKey: nullable(text),
+  dueDate: nullable(date),
+  calledInstanceKey: nullable(key),
+  jobKey: key,
+  elementInstanceKey: key,
+  processInstanceKey: key,
+  tenantId: text,
+} as const;

@@ -1,0 +1,69 @@
+/** Projects the entries of journals. A step is one small row, which is written once. */
+
+import { wellFormed } from '../../../../core/protocol/text-encoding.ts';
+import type { Value } from '../../../../core/protocol/value-types.ts';
+import { ENTRY_KINDS, JOURNAL_LEVEL } from '../../../../core/protocol/values/journal.ts';
+import { ENTRY_STATES, ENTRY_TEXT_LENGTH_MAX } from '../journal-collection.ts';
+import { HAS_JOURNALS } from '../meta.ts';
+import type { Project, Projection } from './projection.ts';
+import { keyOrNull, textOrNull } from './tables.ts';
+
+type Entry = Value<'JOURNAL_ENTRY'>;
+
+const create: Project<'JOURNAL_ENTRY'> = (tables, { key, value: entry }) => {
+  // An earlier build may have projected the record that raised the level, without this table.
+  if (!tables.marks.has(HAS_JOURNALS)) tables.level = Math.max(tables.level ?? 0, JOURNAL_LEVEL);
+  tables.marks.add(HAS_JOURNALS);
+  tables.journalEntries.create(key, {
+    key,
+    instance: entry.processInstanceKey,
+    job: entry.jobKey,
+    kind: ENTRY_KINDS.indexOf(entry.kind),
+    name: entry.name,
+    occurrence: entry.occurrence,
+    started: entry.startTime,
+    target: cut(entry.target),
+    correlation: entry.kind === 'WAIT' ? (cut(entry.correlationKey) ?? '') : null,
+    due: entry.dueDate < 0 ? null : entry.dueDate,
+    called: keyOrNull(entry.calledInstanceKey),
+    ...outcomeOf(entry),
+  });
+};
+
+export const journalEntries: Projection<'JOURNAL_ENTRY'> = {
+  OPENED: create,
+  SETTLED(tables, record) {
+    const { kind, startTime, endTime } = record.value;
+    // Only steps and sleeps without a length have never been open.
+    if (kind === 'STEP' || (kind === 'SLEEP' && endTime === startTime)) create(tables, record);
+    else tables.journalEntries.change(record.key, outcomeOf(record.value));
+  },
+  WITHDRAWN: (tables, { key, value }) =>
+    tables.journalEntries.change(key, { state: ENTRY_STATES.indexOf('WITHDRAWN'), ended: value.endTime }),
+};
+
+/** A snapshot or an arrival tells each entry once. */
+export const foundEntries: Projection<'JOURNAL_ENTRY'> = { SETTLED: create };
+
+function outcomeOf(entry: Entry) {
+  return {
+    state: ENTRY_STATES.indexOf(stateOf(entry)),
+    place: entry.order === 0 ? null : entry.order,
+    ended: entry.order === 0 ? null : entry.endTime,
+    value: cut(entry.value),
+    is_cut: entry.value.length > ENTRY_TEXT_LENGTH_MAX ? 1 : 0,
+    failure_type: entry.isFailed ? entry.failureType : null,
+    failure_message: cut(entry.failureMessage),
+    failure_code: cut(entry.failureCode),
+  };
+}
+
+function stateOf({ order, isFailed, kind, value }: Entry): (typeof ENTRY_STATES)[number] {
+  if (order === 0) return 'OPEN';
+  if (isFailed) return 'FAILED';
+  return kind === 'WAIT' && value === '' ? 'TIMED_OUT' : 'COMPLETED';
+}
+
+function cut(text: string): string | null {
+  return textOrNull(text.length <= ENTRY_TEXT_LENGTH_MAX ? text : wellFormed(text.slice(0, ENTRY_TEXT_LENGTH_MAX)));
+}

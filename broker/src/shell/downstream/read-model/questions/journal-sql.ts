@@ -1,0 +1,30 @@
+/** Where the entries of journals are. They have the place of their job. `later-columns.ts` fills in the placeholder. */
+
+export const journalSource = {
+  from: 'job xj JOIN :journalEntries x ON x.instance = xj.instance AND x.job = xj.key LEFT JOIN definition d ON d.key = xj.definition',
+  key: 'x.key',
+  tenant: 'd.tenant',
+  columns: {
+    entryKey: 'x.key',
+    kind: 'x.kind',
+    name: 'x.name',
+    occurrence: 'x.occurrence',
+    state: 'x.state',
+    order: 'x.place',
+    startTime: 'x.started',
+    endTime: 'x.ended',
+    value: 'x.value',
+    isValueCut: 'x.is_cut = 1',
+    failureType: 'x.failure_type',
+    failureMessage: 'x.failure_message',
+    failureCode: 'x.failure_code',
+    target: 'x.target',
+    correlationKey: 'x.correlation',
+    dueDate: 'x.due',
+    calledInstanceKey: 'x.called',
+    jobKey: 'xj.key',
+    elementInstanceKey: 'xj.element_instance',
+    processInstanceKey: 'xj.instance',
+    tenantId: 'd.tenant',
+  },
+};
