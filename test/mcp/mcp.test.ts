@@ -132,6 +132,15 @@ test('a caller who may only read is refused, and callers at the same time keep t
   expect(await olga.call('cancel_instance', { instance: 'shared' })).toEqual({ isError: false, text: 'process instance shared cancelled' });
 });
 
+test('a job is enqueued once for its id, and its outcome can be asked for', async () => {
+  const olga = await overHttp('olga');
+  const { text } = await olga.call('enqueue_job', { type: 'report', id: 'daily', variables: { day: 1 } });
+  expect((await olga.call('enqueue_job', { type: 'report', id: 'daily' })).text).toBe(`${text}\nrepeated: true`);
+  const instance = text.replace('key: ', '');
+  await olga.call('cancel_instance', { instance });
+  expect(await olga.call('get_result', { instance })).toMatchObject({ isError: true, text: expect.stringContaining('was canceled') });
+});
+
 test('without --allow-writes there are only tools that read, even for an administrator', async () => {
   const [readOnly, writing] = await Promise.all([overStdio('admin'), overHttp('admin')]);
   const offered = await readOnly.tools();
@@ -143,6 +152,7 @@ test('without --allow-writes there are only tools that read, even for an adminis
     ['set_variables', false, true],
     ['cancel_instance', false, true],
     ['publish_message', false, false],
+    ['enqueue_job', false, false],
     ['complete_user_task', false, true],
     ['deploy_model', false, true],
     ['start_quote', false, false],

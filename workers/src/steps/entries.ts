@@ -1,5 +1,5 @@
 /** Checks what a handler passes to its steps, and makes entries of it. Each function throws for what cannot be. */
-import { checkNames, checkVariables, type JournalEntry, type NamesOf, type NewJournalEntry, stringifyJson } from '@millrace/client';
+import { checkNames, checkVariables, type JobDefinition, type JournalEntry, type NamesOf, type NewJournalEntry, stringifyJson } from '@millrace/client';
 import { checkNumber } from '../check-number.ts';
 import { type Duration, durationMs } from '../duration.ts';
 import type { CallTarget, StepOptions, WaitOptions } from './steps.ts';
@@ -75,7 +75,12 @@ export function waitOf(name: string, options: WaitOptions | undefined): Opening 
   return { kind: 'wait', messageName: message, correlationKey, timeoutMs: timeout === undefined ? undefined : safe(durationMs(timeout)) };
 }
 
-export function callOf(target: CallTarget, variables: object | undefined): Opening {
+export function callOf(target: CallTarget | JobDefinition<unknown, unknown, unknown>, variables: object | undefined): Opening {
+  if (typeof target === 'object' && target !== null && 'defaults' in target) {
+    const { attempts, priority, backoff: { from, to } = {} } = target.defaults;
+    const [backoffFromMs, backoffToMs] = [from, to].map((time) => (time === undefined ? undefined : safe(durationMs(time))));
+    return { kind: 'call', jobType: target.type, variables: variablesText(variables), attempts, priority, backoffFromMs, backoffToMs };
+  }
   const { job, process } = Object(target) as { readonly job?: unknown; readonly process?: unknown };
   const given = job ?? process;
   if (typeof given !== 'string' || given === '' || (job !== undefined && process !== undefined))

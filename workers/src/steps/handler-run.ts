@@ -51,7 +51,7 @@ export class HandlerRun {
           step: (name, code, options) => this.#use()?.step(name, code, options) ?? never(),
           sleep: (name, time) => this.#use()?.open('sleep', name, () => sleepOf(time)) ?? never(),
           waitFor: (name, options) => this.#use()?.open('wait', name, () => waitOf(name, options)) ?? never(),
-          call: (name, target, variables) => this.#use()?.open('call', name, () => callOf(target, variables)) ?? never(),
+          call: (name, target, variables) => this.#use()?.open('call', name, () => callOf(target, variables as object)) ?? never(),
         };
     this.#earlier = scope.latestRun;
     scope.latestRun = this;

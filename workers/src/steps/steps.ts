@@ -1,4 +1,5 @@
 /** The types of durable steps, as a handler sees them: docs/guide/steps.md. */
+import type { JobDefinition } from '@millrace/client';
 import type { JsonValue } from '@millrace/client';
 import type { JobContext, Reports } from '../context.ts';
 import type { Duration } from '../duration.ts';
@@ -76,9 +77,13 @@ export interface Steps {
   };
   /**
    * Starts a job or a process, and resolves with its result. Rejects with a `BpmnError` that it has not caught, or with
-   * `StepFailed` if it is canceled. An incident keeps the caller waiting.
+   * `StepFailed` if it is canceled. An incident keeps the caller waiting. A definition gives its attempts, backoff and priority.
    */
-  readonly call: <O extends object = Variables>(name: string, target: CallTarget, variables?: object) => Promise<O>;
+  readonly call: <O extends object = Variables, Given = object>(
+    name: string,
+    target: CallTarget | JobDefinition<unknown, O, Given>,
+    variables?: NoInfer<Given>,
+  ) => Promise<O>;
 }
 
 /** A context with durable steps and `report`. Members that an interceptor has added under the same names come first. */

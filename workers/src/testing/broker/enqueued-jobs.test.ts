@@ -68,6 +68,16 @@ test('the clock of the kit drives delay, debounce and backoff up to the incident
   await expect(client.result(key)).rejects.toMatchObject({ code: 'ABORTED' });
 });
 
+test('a handler calls a definition with its types and attempts', async () => {
+  const double = defineJob<{ n: number }, { n: number; retries: number }>('double', { attempts: 3 });
+  serve(
+    worker()
+      .task(double, ({ variables, retries }) => ({ n: 2 * variables.n, retries }))
+      .task(defineJob('outer'), async (_job, ctx) => ({ retries: (await ctx.call('twice', double, { n: 2 })).retries })),
+  );
+  expect(await client.result((await client.enqueue('outer')).key)).toEqual({ retries: 3 });
+});
+
 test.each([
   [{ attempts: 0 }, 'at least 1 attempt'],
   [{ attempts: 1.5 }, 'whole number'],
