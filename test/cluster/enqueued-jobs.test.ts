@@ -137,7 +137,7 @@ test('a result is awaited across a change of the leader, and a list with lost an
   const client = connect(other);
   const { key } = await client.enqueue('awaited');
   const result = client.result(key);
-  const twice = connect(other, { interceptors: [(call, next) => next(call).then(() => next(call))] });
+  const twice = connect(other, { interceptors: [async (call, next) => (await Promise.all([next(call), next(call)]))[1]] });
   const runs = await twice.enqueueAll(Array.from({ length: 150 }, (_, n) => ({ job: `listed-${n % 2}`, variables: { n } })));
   expect(new Set(runs.map((run) => (MillraceError.is(run) || run.repeated ? '' : run.key))).size).toBe(150);
   const after = runs.flatMap((run) => (MillraceError.is(run) ? [] : run.positions)).slice(-1);
@@ -149,6 +149,15 @@ test('a result is awaited across a change of the leader, and a list with lost an
     code: 'NOT_FOUND',
     message: expect.stringContaining('--keep'),
   });
+});
+
+test('a list is not sent on when no gateway answers, and each item says so', async () => {
+  const cluster = await startCluster(inProcess(), { flags: { 'read-model': 'off' } });
+  const client = connect(cluster.broker(0), { retry: false });
+  await cluster.stop();
+  const runs = await client.enqueueAll(Array.from({ length: 101 }, () => ({ job: 'mail' })));
+  expect(runs).toMatchObject(Array(101).fill({ code: 'UNAVAILABLE', details: { notWritten: true } }));
+  expect(runs[100]).toMatchObject({ message: expect.stringContaining('was not sent') });
 });
 
 test('a broker without a history enqueues, and says why it has no result', async () => {

@@ -74,7 +74,8 @@ export function enqueueCalls(transport: Transport): EnqueueCommands {
 
 /** The calls follow each other, so the jobs keep their order. */
 async function enqueueAll(transport: Transport, items: readonly EnqueueItem[], options?: CallOptions): Promise<(Run | MillraceError)[]> {
-  if (!Array.isArray(items as unknown)) throw invalidArgument(`Expected enqueueAll to get a list of items, but got ${typeof items}`);
+  const given: unknown = items;
+  if (!Array.isArray(given)) throw invalidArgument(`Expected enqueueAll to get a list of items, but got ${typeof items}`);
   checkNames('options of enqueueAll', options ?? {}, CALL_OPTION_NAMES);
   const requests = items.map(async (item) => {
     checkNames('fields of an item of enqueueAll', item, ITEM_NAMES);
@@ -82,25 +83,39 @@ async function enqueueAll(transport: Transport, items: readonly EnqueueItem[], o
     await checkInput(item.job, item.variables);
     return request;
   });
-  const valid: Waiting[] = [];
-  const runs = (await Promise.allSettled(requests)).map((settled) =>
-    new Promise<Run>((resolve, reject) =>
-      settled.status === 'fulfilled' ? valid.push({ request: settled.value, resolve, reject }) : reject(MillraceError.from(settled.reason)),
-    ).catch((error: unknown) => MillraceError.from(error)),
-  );
-  let failure: MillraceError | undefined;
+  const runs: (Run | MillraceError)[] = [];
+  const valid: { readonly index: number; readonly request: EnqueueJobRequest }[] = [];
+  for (const [index, settled] of (await Promise.allSettled(requests)).entries())
+    if (settled.status === 'fulfilled') valid.push({ index, request: settled.value });
+    else runs[index] = MillraceError.from(settled.reason);
+  let unsent: MillraceError | undefined;
   for (const group of groupsOf(valid, ({ request }) => request.variables.length)) {
+    const waiting: Waiting[] = [];
+    const send = (request: EnqueueJobRequest): Promise<Run | MillraceError> =>
+      new Promise<Run>((resolve, reject) => waiting.push({ request, resolve, reject })).catch((error: unknown) =>
+        MillraceError.from(error),
+      );
+    const answers = group.map(async ({ index, request }) => (runs[index] = unsent ?? (await send(request))));
+    if (unsent === undefined) await sendGroup(transport, waiting, options);
+    const outcomes = await Promise.all(answers);
     // Each further call would take as long to fail.
-    const unsent = failure && new MillraceError(failure.code, `Not sent after: ${failure.message}`, { details: { notWritten: true } });
-    if (unsent === undefined) failure = await sendGroup(transport, group, options);
-    else for (const { reject } of group) reject(unsent);
+    if (outcomes.every((run): run is MillraceError => MillraceError.is(run) && run.retryable)) unsent ??= unsentAfter(outcomes[0]);
   }
-  return Promise.all(runs);
+  return runs;
 }
 
-/** Settles each job. Resolves with the error of a call that has failed as a whole. */
-async function sendGroup(transport: Transport, group: readonly Waiting[], options?: CallOptions): Promise<MillraceError | undefined> {
-  if (group.length === 1) return void group[0]?.resolve(sendAlone(transport, group[0].request, options));
+function unsentAfter(failure: MillraceError | undefined): MillraceError {
+  const settings = { retryable: true, details: { notWritten: true }, cause: failure };
+  return new MillraceError(
+    failure?.code ?? 'UNAVAILABLE',
+    `The job was not sent, because those before it failed: ${failure?.message}`,
+    settings,
+  );
+}
+
+/** Settles each job, and never rejects. */
+async function sendGroup(transport: Transport, group: readonly Waiting[], options?: CallOptions): Promise<void> {
+  if (group.length === 1) return group[0]?.resolve(sendAlone(transport, group[0].request, options));
   const requestId = randomUUID();
   const items = group.map(({ request }, index) => {
     request.requestId = requestId;
@@ -122,10 +137,8 @@ async function sendGroup(transport: Transport, group: readonly Waiting[], option
       if (mayRetry(error, true)) resolve(sendAlone(transport, request, options, isUnwritten && mayRetry(error, false)));
       else reject(error);
     }
-    return undefined;
   } catch (error) {
     for (const { reject } of group) reject(error);
-    return MillraceError.from(error);
   }
 }
 

@@ -75,7 +75,9 @@ function enqueuedJobs(now: Now): void {
     await using own = createClient({ address: now().broker.gatewayAddress, env: {} });
     const { key } = await own.enqueue('enqueued:mail', { to: 'ada' }, { attempts: 2, backoff: { from: 10 } });
     const taskHandler = (job: NodeJob): Promise<string> =>
-      job.retries === 2 ? job.fail({ errorMessage: 'not yet', retries: 1 }) : job.complete({ input: job.variables, headers: job.customHeaders });
+      job.retries === 2
+        ? job.fail({ errorMessage: 'not yet', retries: 1 })
+        : job.complete({ input: job.variables, headers: job.customHeaders });
     const result = await withWorker(now(), { taskType: 'enqueued:mail', taskHandler }, () => own.result(key));
     expect(result).toEqual({ input: { to: 'ada' }, headers: {} });
   });

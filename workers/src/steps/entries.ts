@@ -1,5 +1,13 @@
 /** Checks what a handler passes to its steps, and makes entries of it. Each function throws for what cannot be. */
-import { checkNames, checkVariables, type JobDefinition, type JournalEntry, type NamesOf, type NewJournalEntry, stringifyJson } from '@millrace/client';
+import {
+  checkNames,
+  checkVariables,
+  type JobDefinition,
+  type JournalEntry,
+  type NamesOf,
+  type NewJournalEntry,
+  stringifyJson,
+} from '@millrace/client';
 import { checkNumber } from '../check-number.ts';
 import { type Duration, durationMs } from '../duration.ts';
 import type { CallTarget, StepOptions, WaitOptions } from './steps.ts';

@@ -1,6 +1,5 @@
 /** The types of durable steps, as a handler sees them: docs/guide/steps.md. */
-import type { JobDefinition } from '@millrace/client';
-import type { JsonValue } from '@millrace/client';
+import type { JobDefinition, JsonValue } from '@millrace/client';
 import type { JobContext, Reports } from '../context.ts';
 import type { Duration } from '../duration.ts';
 import type { Variables } from '../job.ts';

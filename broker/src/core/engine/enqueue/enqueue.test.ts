@@ -5,7 +5,6 @@ import { counterOfKey, wireKey } from '../../protocol/key.ts';
 import type { AnyRecord } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { type JobOptions, jobOptions } from '../../protocol/values/job-options.ts';
-import type { Engine } from '../engine.ts';
 import { MovingFleet } from '../testing/moving-fleet.suite.ts';
 import { ControlledCluster } from '../testing/suspension.suite.ts';
 import { JOB_TYPES_MAX } from './job-definitions.ts';
@@ -104,10 +103,10 @@ test('jobs that share a request id start once each, in any order, and are forgot
   const [third, first] = [enqueue(3), enqueue(1)];
   expect([enqueue(1), enqueue(3), cluster.count('JOB', 'CREATED')]).toEqual([first, third, 2]);
   enqueue(2);
-  const { table } = (cluster.engines[0] as Engine).state.enqueueRequests;
-  expect([cluster.count('JOB', 'CREATED'), table.size]).toEqual([3, 1]);
+  const table = cluster.engines[0]?.state.enqueueRequests.table;
+  expect([cluster.count('JOB', 'CREATED'), table?.size]).toEqual([3, 1]);
   cluster.skip(HOUR_MS);
-  expect(table.size).toBe(0);
+  expect(table?.size).toBe(0);
 });
 
 describe('a delayed job', () => {

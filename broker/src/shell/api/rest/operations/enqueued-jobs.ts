@@ -85,7 +85,13 @@ export const enqueueOperations: readonly Operation[] = [
       if (!/^\d{1,15}$/.test(wait)) throw invalidRequest(`waitMs is '${wait}': use a whole number of milliseconds`);
       const asked = { processInstanceKey: BigInt(request.path['processInstanceKey'] ?? 0), waitMs: BigInt(wait) };
       const { state, result, ...rest } = accepted(await getResult(asked, gateway, requesterOf(request)));
-      return { body: writeJson({ ...rest, state: STATES[state - ResultState.RESULT_STATE_RUNNING], result: result === '' ? undefined : new JsonText(result) }) };
+      return {
+        body: writeJson({
+          ...rest,
+          state: STATES[state - ResultState.RESULT_STATE_RUNNING],
+          result: result === '' ? undefined : new JsonText(result),
+        }),
+      };
     },
   },
 ];
