@@ -12,7 +12,7 @@ import {
   JobsService,
 } from '@millrace/proto/v1/jobs';
 import { type Duration, parseDuration } from './duration.ts';
-import { invalidArgument, MillraceError } from './errors.ts';
+import { invalidArgument, MillraceError, withRetryable } from './errors.ts';
 import { itemError } from './instance-creation.ts';
 import { awaitResult } from './instance-result.ts';
 import { type EnqueueCommands, type EnqueueItem, type EnqueueOptions, JOB_DEFAULT_NAMES, type JobRun } from './job-definition.ts';
@@ -99,7 +99,7 @@ async function enqueueAll(transport: Transport, items: readonly EnqueueItem[], o
     if (unsent === undefined) await sendGroup(transport, waiting, options);
     const outcomes = await Promise.all(answers);
     // Each further call would take as long to fail.
-    if (outcomes.every((run): run is MillraceError => MillraceError.is(run) && run.retryable)) unsent ??= unsentAfter(outcomes[0]);
+    if (outcomes.every((run): run is MillraceError => MillraceError.is(run) && mayRetry(run, true))) unsent ??= unsentAfter(outcomes[0]);
   }
   return runs;
 }
@@ -138,7 +138,7 @@ async function sendGroup(transport: Transport, group: readonly Waiting[], option
       else reject(error);
     }
   } catch (error) {
-    for (const { reject } of group) reject(error);
+    for (const { request, reject } of group) reject(finalError(error, request, isUnwritten));
   }
 }
 
@@ -151,8 +151,18 @@ async function sendAlone(transport: Transport, request: EnqueueJobRequest, optio
     renew();
   };
   renew();
-  const answer = await transport.unary(JobsService.enqueueJob, request, { idempotent: true, failed }, options);
-  return runOf(answer, tokensFromWire(answer.positions));
+  try {
+    const answer = await transport.unary(JobsService.enqueueJob, request, { idempotent: true, failed }, options);
+    return runOf(answer, tokensFromWire(answer.positions));
+  } catch (error) {
+    throw finalError(error, request, isUnwritten);
+  }
+}
+
+/** A new call of the program has a new request id. So only an id makes it harmless after an unknown outcome. */
+function finalError(thrown: unknown, { id }: EnqueueJobRequest, isUnwritten: boolean): MillraceError {
+  const error = MillraceError.from(thrown);
+  return isUnwritten || id !== '' || !error.retryable ? error : withRetryable(error, false, { maybeWritten: true });
 }
 
 function runOf({ processInstanceKey, repeated }: EnqueueJobResponse, positions: readonly PositionToken[]): Run {
