@@ -88,6 +88,7 @@ describe('through a proxy', () => {
     const [key = ''] = /\d+/.exec((await command('enqueue', 'later', { delay: '1d', variables: '{"a":1}' })).text) ?? [];
     const result = command('result', key);
     await until(async () => (await command('show', key)).text.includes('is delayed until'));
+    expect((await ada.getJobBacklog({ types: ['later'] })).backlog).toBe(0);
     const from = clusterOfKey(BigInt(key));
     expect(await command('move', key, { from, to: 1 - from, yes: true })).toMatchObject({ succeeded: true });
     await until(async () => (await command('retry', key, { yes: true })).text.includes('1 delayed job offered'));

@@ -89,7 +89,7 @@ async function printJobs({ client, positional, json }: CommandCall): Promise<boo
   const rows = byAge.map((group) => [
     group.type,
     group.waiting.toLocaleString('en-US'),
-    group.oldestCreationTime === null ? '' : span(Math.max(0, Date.now() - Date.parse(group.oldestCreationTime))),
+    group.oldestCreationTime === null ? '' : span(Date.now() - Date.parse(group.oldestCreationTime)),
     group.retrying.toLocaleString('en-US'),
     group.failed.toLocaleString('en-US'),
     ...aside.map(([name]) => (group[name] ?? 0).toLocaleString('en-US')),

@@ -75,7 +75,7 @@ export const jobs: Projection<'JOB'> = {
   },
   CANCELED(tables, record) {
     jobEnded(tables, record, 'CANCELED');
-    if (record.value.recurringTime >= 0) delayEnded(tables, record);
+    if (record.value.recurringTime >= 0 && isUntried(record.value)) tables.timers.delete(record.key);
   },
   ERROR_THROWN(tables, record) {
     const { errorCode, errorMessage } = record.value;
@@ -95,15 +95,17 @@ export const jobs: Projection<'JOB'> = {
     tables.add(change('UPDATE job SET timeouts = coalesce(timeouts, 0) + 1 WHERE key = ?1', [record.key]));
   },
   RETRIES_UPDATED: jobChanged('RETRIES_UPDATED'),
-  // Its age counts from its due time, so that no alert takes it for a job that lacks a worker. The wait shows as a timer.
+  // It counts as parked, so that no alert or autoscaler takes it for a job that lacks a worker. The wait shows as a timer.
   DELAYED(tables, { key, value }) {
-    tables.jobs.change(key, { retries: value.retries, priority: value.priority, created: value.recurringTime });
+    tables.jobs.change(key, { state: PARKED_JOB, retries: value.retries, priority: value.priority });
     tables.timers.create(key, { key, ...placeOf(value), due: value.recurringTime, repetitions: 1 });
   },
   YIELDED: jobChanged('CREATED'),
   RECURRED_AFTER_BACKOFF(tables, record) {
     jobChanged('CREATED')(tables, record);
-    delayEnded(tables, record);
+    if (!isUntried(record.value)) return;
+    tables.timers.delete(record.key);
+    tables.jobs.change(record.key, { state: UNPARKED_JOB });
   },
   PARKED: (tables, { key, timestampMs }) => tables.jobs.change(key, { state: PARKED_JOB, deadline: null, updated: timestampMs }),
   UNPARKED: (tables, { key, timestampMs }) => tables.jobs.change(key, { state: UNPARKED_JOB, deadline: null, updated: timestampMs }),
@@ -130,12 +132,6 @@ export function jobFailed(tables: Tables, { position, intent, value, timestampMs
     failures: 1,
     at: timestampMs,
   });
-}
-
-function delayEnded(tables: Tables, { key, value, timestampMs }: RecordOf<'JOB'>): void {
-  if (!isUntried(value)) return;
-  tables.timers.delete(key);
-  tables.jobs.change(key, { created: timestampMs });
 }
 
 function jobEnded(tables: Tables, { key, value, timestampMs }: RecordOf<'JOB'>, state: JobState): void {
