@@ -57,6 +57,10 @@ export interface ExecutableElement {
   readonly outputs: readonly Mapping[];
   /** `millrace:propagateResult`: the result of an activity passes its local variables, and a boundary event passes on those of an error. */
   readonly propagatesResult?: boolean;
+  /** `millrace:propagateErrors`: this event sub-process catches before the boundary events of its scope, and they can catch its errors. */
+  readonly propagatesErrors?: boolean;
+  /** `millrace:keepCompensation`: what has completed in this sub-process can be compensated after its termination, too. */
+  readonly keepsCompensation?: boolean;
   /** `millrace:joinBranches` of an inclusive gateway: it does not wait for tokens that have yet to pass the gateway with this id. */
   readonly splitId?: string | undefined;
   /**

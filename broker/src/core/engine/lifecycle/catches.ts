@@ -17,11 +17,14 @@ export interface Catch {
 /**
  * Finds the nearest event that catches `code`, from `origin` itself upwards; undefined if there is
  * none. From inside an interrupting event sub-process the search continues at the call activity of
- * the process, as in Zeebe 8.6.
+ * the process, as in Zeebe 8.6, unless it has `millrace:propagateErrors`.
  */
 export function findErrorCatch(origin: ElementContext, code: string): Catch | undefined {
   for (const context of errorScopesOf(origin)) {
-    const event = bestCatch(catchesOf(context), 'error', code);
+    const events = errorCatchesOf(context);
+    // With the extension, an event sub-process without a code comes before a boundary event with one, as an inner catch does in code.
+    const inner = events.filter(({ attachedTo, scope }) => attachedTo === undefined && scope?.propagatesErrors);
+    const event = bestCatch(inner, 'error', code) ?? bestCatch(events, 'error', code);
     if (event !== undefined) return { context, event };
   }
   return undefined;
@@ -32,9 +35,19 @@ function* errorScopesOf(origin: ElementContext): Generator<ElementContext> {
   let context: ElementContext | undefined = origin;
   while (context !== undefined) {
     const instance: ElementInstanceRow = context.instance;
-    if (instance.state === 'ACTIVATED' && instance.interruptedBy === '') yield context;
-    context = instance.interruptedBy === '' ? parentContext(context) : callerOf(context);
+    const isOpen: boolean = instance.interruptedBy === '' || propagatesErrors(context);
+    if (instance.state === 'ACTIVATED' && isOpen) yield context;
+    context = isOpen ? parentContext(context) : callerOf(context);
   }
+}
+
+function propagatesErrors({ element, instance }: ElementContext): boolean {
+  return element.eventSubProcesses.some((one) => one.propagatesErrors && one.startEvents.some(({ id }) => id === instance.interruptedBy));
+}
+
+/** In an interrupted scope no event sub-process starts any more. */
+function errorCatchesOf(context: ElementContext): readonly ExecutableElement[] {
+  return catchesOf(context).filter((event) => context.instance.interruptedBy === '' || event.attachedTo !== undefined);
 }
 
 /** The scope of an element instance, or the call activity of a called process. */
@@ -77,7 +90,7 @@ const LISTED_CODES_MAX = 50;
 
 /** The text of the incident of an uncaught error. It lists the codes that would be caught, as Zeebe 8.6 does. */
 export function uncaughtErrorText(origin: ElementContext, code: string, message: string): string {
-  const events = [...errorScopesOf(origin)].flatMap(catchesOf).filter((event) => event.trigger?.kind === 'error');
+  const events = [...errorScopesOf(origin)].flatMap(errorCatchesOf).filter((event) => event.trigger?.kind === 'error');
   const codes = [...new Set(events.map(codeOf))];
   const listed = codes.length > LISTED_CODES_MAX ? [...codes.slice(0, LISTED_CODES_MAX), '...'] : codes;
   const available =

@@ -5,7 +5,7 @@
 import type { ExecutableElement } from '../../model/executable.ts';
 import type { Processing } from '../processing.ts';
 import type { CompensationRow } from '../state/triggers.ts';
-import { type ElementContext, instanceValue } from './element-context.ts';
+import { contextOf, type ElementContext, instanceValue } from './element-context.ts';
 import { isInnerInstance } from './subscriptions.ts';
 
 /**
@@ -26,11 +26,27 @@ export const DELETED_EVENTS_MAX = 1_000;
  * body.
  */
 export function openCompensation(context: ElementContext): void {
-  const { p, element, instance, key } = context;
+  const { element, instance } = context;
   if (instance.elementType === 'PROCESS' || instance.elementType === 'EVENT_SUB_PROCESS') return;
   const isPart = isInnerInstance(context) || instance.elementType === 'AD_HOC_SUB_PROCESS_INNER_INSTANCE';
-  const handler = isPart ? undefined : element.compensationHandler;
-  if (handler === undefined && !p.state.compensations.hasAnyIn(key)) return;
+  subscribe(context, isPart ? undefined : element.compensationHandler);
+}
+
+/**
+ * Leaves what has completed in a terminated sub-process to the scope around it, unless that ends too and keeps nothing. The
+ * handler of the sub-process itself never runs.
+ */
+export function keepCompensation(context: ElementContext): void {
+  const { p, key, instance } = context;
+  const scope = contextOf(p, instance.flowScopeKey);
+  const isWanted = scope?.instance.state !== 'TERMINATING' || scope.element.keepsCompensation;
+  if (isWanted && p.state.compensations.hasOpenIn(key)) subscribe(context, undefined);
+  else deleteCompensation(p, key);
+}
+
+function subscribe({ p, element, instance, key }: ElementContext, handler: ExecutableElement | undefined): void {
+  // The subscription of a handler that was interrupted stays, but nothing starts it again or waits for it.
+  if (handler === undefined && !p.state.compensations.hasOpenIn(key)) return;
   p.emit('COMPENSATION_SUBSCRIPTION', 'CREATED', p.nextKey(), {
     tenantId: instance.tenantId,
     processInstanceKey: instance.processInstanceKey,
@@ -151,7 +167,8 @@ export function compensationHandled(handler: ElementContext): void {
     p.emit('COMPENSATION_SUBSCRIPTION', 'COMPLETED', row.key, row.value);
     const scopeKey: number = row.value.compensableActivityScopeKey;
     const outer = p.state.compensations.ofActivity(scopeKey);
-    const isSettled = outer?.state === 'TRIGGERED' && outer.value.compensationHandlerId === '' && !p.state.compensations.hasAnyIn(scopeKey);
+    const isWaiting = outer?.state === 'TRIGGERED' && outer.value.compensationHandlerId === '';
+    const isSettled = isWaiting && !p.state.compensations.isAwaitedIn(scopeKey, outer.value.throwEventInstanceKey);
     row = isSettled ? outer : undefined;
   }
   const thrower = p.state.elements.get(throwerKey);

@@ -9,7 +9,7 @@ import { behaviorOf } from '../elements/index.ts';
 import type { Processing } from '../processing.ts';
 import type { ElementInstanceRow } from '../state/element-instances.ts';
 import { terminateCalled } from './call.ts';
-import { compensationHandled, deleteCompensation } from './compensation.ts';
+import { compensationHandled, deleteCompensation, keepCompensation } from './compensation.ts';
 import { contextOf, type ElementContext, instanceValue } from './element-context.ts';
 import { raiseIncident, resolveIncidents } from './incident.ts';
 import { cancelJob } from './jobs.ts';
@@ -75,7 +75,7 @@ export function terminateElement(context: ElementContext): void {
   cancelJob(p, context.instance.jobKey);
   const progress = behaviorOf(context.instance.elementType).terminating?.(context);
   closeSubscriptions(p, key);
-  deleteCompensation(p, key);
+  if (!context.element.keepsCompensation) deleteCompensation(p, key);
   if (progress === 'wait') return;
   if (p.state.elements.childCount(key) > 0) return queueChildTermination(context);
   if (context.instance.calledInstanceKey >= 0) return terminateCalled(context);
@@ -145,6 +145,7 @@ export function finishTermination(context: ElementContext): void {
   const { p } = context;
   if (isListening(context)) return;
   resolveIncidents(p, context.key);
+  if (context.element.keepsCompensation) keepCompensation(context);
   const pending = pendingBoundary(context);
   if (context.instance.flowScopeKey < 0) tellJobOfCancellation(context);
   p.emitWhole('PROCESS_INSTANCE', 'ELEMENT_TERMINATED', context.key, context.value);

@@ -266,9 +266,19 @@ export class CompensationSubscriptions {
     return this.#ofScope.keys(scopeKey);
   }
 
-  /** Whether anything was left in a scope. */
-  hasAnyIn(scopeKey: number): boolean {
-    return this.#ofScope.has(scopeKey);
+  /** Whether anything was left in a scope that no throw event has asked for. */
+  hasOpenIn(scopeKey: number): boolean {
+    return this.#ofScope.has(scopeKey) && this.#hasIn(scopeKey, (row) => row.state === 'OPEN');
+  }
+
+  /** Whether a throw event waits for anything in a scope. */
+  isAwaitedIn(scopeKey: number, throwEventInstanceKey: number): boolean {
+    return this.#hasIn(scopeKey, (row) => row.value.throwEventInstanceKey === throwEventInstanceKey);
+  }
+
+  #hasIn(scopeKey: number, fits: (row: CompensationRow) => boolean): boolean {
+    for (const key of this.#ofScope.each(scopeKey)) if (fits(this.table.get(key) as CompensationRow)) return true;
+    return false;
   }
 
   /** What an activity left that has completed. */

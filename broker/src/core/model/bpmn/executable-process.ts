@@ -65,6 +65,8 @@ function draft(node: BpmnNode, context: ReadContext): Draft {
     inputs: mappingsOf(node, 'input', context).map((mapping) => withSecretPlaceholders(mapping, node.xml, context)),
     outputs: mappingsOf(node, 'output', context),
     propagatesResult: ownExtension(node.xml, 'propagateResult', context) !== undefined,
+    propagatesErrors: ownExtension(node.xml, 'propagateErrors', context) !== undefined,
+    keepsCompensation: ownExtension(node.xml, 'keepCompensation', context) !== undefined,
     splitId: join && attribute(join, 'split'),
     loop: loopOf(node, context),
     boundaryEvents: [],

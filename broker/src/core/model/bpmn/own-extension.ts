@@ -4,7 +4,7 @@
  */
 import type { Expression } from '../../feel/expression.ts';
 import { about, type ModelProblem } from '../problem.ts';
-import { attribute, BPMN, bpmnChild, bpmnChildren, extension, type XmlElement, ZEEBE } from '../xml/xml-element.ts';
+import { attribute, BPMN, bpmnChild, bpmnChildren, extension, flag, type XmlElement, ZEEBE } from '../xml/xml-element.ts';
 import { ACTIVITIES } from './vocabulary.ts';
 
 const MILLRACE = 'urn:millrace:bpmn:1';
@@ -24,6 +24,8 @@ const PLACES = {
   isolatePasses: (owner: XmlElement) => owner.name === 'subProcess' && isLoop(owner),
   returnChanges: (owner: XmlElement) => owner.name === 'callActivity',
   propagateResult: (owner: XmlElement) => owner.name === 'boundaryEvent' || (ACTIVITIES.has(owner.name) && !isLoop(owner)),
+  propagateErrors: (owner: XmlElement) => owner.name === 'subProcess' && flag(owner, 'triggeredByEvent', false),
+  keepCompensation: (owner: XmlElement) => owner.name === 'subProcess' && !flag(owner, 'triggeredByEvent', false) && !isLoop(owner),
   joinBranches: (owner: XmlElement) => owner.name === 'inclusiveGateway',
   backoff: (owner: XmlElement) => extension(owner, 'taskDefinition') !== undefined,
 };
