@@ -1,5 +1,8 @@
 /** Turns nested steps into the flat graph of BPMN: elements, joining gateways and sequence flows. */
+import { handlersOf, refuseFaultyCompensation } from './compensation.ts';
 import { refuseEndlessJoins } from './endings.ts';
+import { refuseRivals } from './event-steps.ts';
+import { separateRuns } from './overlapping-runs.ts';
 import type { Element, Path, Step } from './steps.ts';
 import { type Xml, xml, xmlText } from './xml.ts';
 
@@ -20,8 +23,9 @@ const NAMESPACES = {
 /** Writes a process as BPMN without a diagram, and lists the definitions that it calls. */
 export function writeDefinitions(process: Element, start: Element, steps: readonly Step[]): { text: string; called: readonly object[] } {
   const file = new Definitions(process.id, [process.id, start.id, ...idsOf(steps)]);
-  const content = new Scope(file).write(start, steps, 'end');
+  const content = new Scope(file, true).write(start, steps, 'end');
   refuseEndlessJoins(steps);
+  refuseFaultyCompensation(steps);
   const attributes = { id: process.id, name: process.name, isExecutable: 'true' };
   const id = file.freeId(`${process.id}-definitions`);
   const parts = [xml('bpmn:process', attributes, ...content), ...file.roots.values()];
@@ -37,14 +41,14 @@ function usesExtension(part: Xml | string): boolean {
 }
 
 function idsOf(steps: readonly Step[]): string[] {
-  return steps.flatMap(({ element, boundaries = [], body = [], paths = [], loop }) => [
+  return steps.flatMap(({ element, boundaries = [], body = [], paths = [], loop, undo }) => [
     element.id,
-    ...boundaries.flatMap((boundary) => [boundary.event.id, ...idsOf(boundary.steps)]),
+    ...[...boundaries, ...(undo ? [undo] : [])].flatMap((boundary) => [boundary.event.id, ...idsOf(boundary.steps)]),
     ...idsOf([...body, ...paths.flatMap((path) => path.steps), ...(loop?.steps ?? [])]),
   ]);
 }
 
-/** What all scopes of a file share: ids, messages and errors. */
+/** What all scopes of a file share: ids, messages, signals and errors. */
 class Definitions {
   readonly #ids = new Set<string>();
   readonly roots = new Map<string, Xml>();
@@ -68,8 +72,10 @@ class Definitions {
     return id;
   }
 
-  /** The event definition of an element that refers to a message or an error. */
-  eventDefinition({ id, message, error }: Element): Xml | undefined {
+  /** The event definition of an element that refers to a message, a signal or an error. */
+  eventDefinition({ id, message, signal, error }: Element): Xml | undefined {
+    if (signal !== undefined)
+      return xml('bpmn:signalEventDefinition', { signalRef: this.#root(`${id}-signal`, xml('bpmn:signal', { name: signal })) });
     if (message !== undefined) {
       const { name } = message;
       const subscription = message.subscription && xml('bpmn:extensionElements', {}, message.subscription);
@@ -90,19 +96,26 @@ class Definitions {
 /** The content of a process or sub-process. */
 class Scope {
   readonly #file: Definitions;
+  readonly #isProcess: boolean;
   readonly #elements: { readonly element: Element; readonly content: readonly Xml[] }[] = [];
   readonly #flows: Xml[] = [];
+  readonly #associations: Xml[] = [];
   /** The default flow of each gateway that has one. */
   readonly #defaults = new Map<string, string>();
   /** The loops and the tags of the gateways around the step that is being written, the outermost first. */
   readonly #around: string[] = [];
 
-  constructor(file: Definitions) {
+  constructor(file: Definitions, isProcess = false) {
     this.#file = file;
+    this.#isProcess = isProcess;
   }
 
   write(start: Element, steps: readonly Step[], endId: string): Xml[] {
-    this.#close(this.#sequence(this.#add(start, []), steps), endId);
+    const first = steps.findIndex(({ trigger }) => trigger === undefined);
+    const handlers = first < 0 ? steps : steps.slice(0, first);
+    this.#close(this.#sequence(this.#add(start, []), steps.slice(handlers.length)), endId);
+    refuseRivals(handlers.flatMap(({ trigger }) => trigger?.event ?? []));
+    for (const handler of handlers) this.#activity(handler, []);
     const elements = this.#elements.map(({ element, content }) => {
       const { tag, id, name, attributes, extensions, detail } = element;
       return xml(
@@ -113,7 +126,7 @@ class Scope {
         ...content,
       );
     });
-    return [...elements, ...this.#flows];
+    return [...elements, ...this.#flows, ...this.#associations];
   }
 
   /** Returns the tail behind the steps; undefined when all their paths have ended. */
@@ -121,6 +134,10 @@ class Scope {
     let tail: Tail | undefined = first;
     for (const step of steps) {
       if (tail === undefined) throw new RangeError(`Expected a path to '${step.element.id}', but all paths before it have ended`);
+      if (step.trigger)
+        throw new RangeError(
+          `Expected the event sub-process '${step.element.id}' before the first step of a process, subProcess or forEach, because it is active during that whole block. To cover only some steps, put it and them into a subProcess`,
+        );
       if (step.paths) tail = this.#split(tail, step.element, step.paths);
       else if (step.loop) tail = this.#loop(tail, step.element, step.loop);
       else tail = this.#single(tail, step);
@@ -128,23 +145,56 @@ class Scope {
     return tail;
   }
 
-  #single(before: Tail, { element, boundaries = [], body, called }: Step): Tail | undefined {
+  #single(before: Tail, step: Step): Tail | undefined {
+    const { element, boundaries = [], undo } = step;
     const { id } = element;
-    if (called) this.#file.called.add(called);
-    const content = body && new Scope(this.#file).write(this.#unnamed('startEvent', `${id}-start`), body, `${id}-end`);
-    const tails: (Tail | undefined)[] = [this.#add(element, [before], content)];
+    const tails: (Tail | undefined)[] = [this.#activity(step, [before])];
     if (element.tag === 'endEvent') return undefined;
-    for (const { event, isInterrupting, steps } of boundaries) {
+    refuseRivals(boundaries.map(({ event }) => event).filter(({ signal }) => signal));
+    for (const boundary of boundaries) {
+      const { event, isInterrupting, steps } = boundary;
       const attributes = { attachedToRef: id, cancelActivity: isInterrupting ? undefined : 'false' };
-      const tail = this.#sequence(this.#add({ ...event, attributes }, []), steps);
+      const repeats = !isInterrupting && ((event.message ?? event.signal) !== undefined || this.#around.includes('loop'));
+      const own = repeats ? separateRuns(boundary, (tag, wanted) => this.#unnamed(tag, wanted)) : steps;
+      const tail = this.#sequence(this.#add({ ...event, attributes }, []), own);
       if (isInterrupting) tails.push(tail);
       else this.#close(tail, `${event.id}-end`);
     }
+    if (undo) this.#compensation(id, undo);
     return this.#join('exclusiveGateway', id, tails);
+  }
+
+  /** Adds an element with its content. */
+  #activity({ element, body, called, trigger }: Step, before: readonly Tail[]): Tail {
+    if (called) this.#file.called.add(called);
+    if (body === undefined) return this.#add(element, before);
+    const start = this.#unnamed('startEvent', `${element.id}-start`);
+    const content = new Scope(this.#file).write({ ...trigger?.event, ...start }, body, `${element.id}-end`);
+    // By Zeebe's rules, a cancelled block forgets its completed steps, and the errors of an interruption skip the blocks around it.
+    const keeps = !trigger && !element.detail && handlersOf(body).length > 0;
+    const passes = trigger?.isInterrupting === true && !this.#isProcess;
+    const extensions = keeps || passes ? [xml(keeps ? 'millrace:keepCompensation' : 'millrace:propagateErrors')] : undefined;
+    return this.#add({ ...element, ...(extensions && { extensions }) }, before, content);
+  }
+
+  /** BPMN's handler is one activity without boundary events, so anything else goes into a sub-process. */
+  #compensation(attachedToRef: string, { event, steps }: NonNullable<Step['undo']>): void {
+    const [only] = steps;
+    const isOneTask = steps.length === 1 && only !== undefined && /Task|callActivity/.test(only.element.tag) && !only.boundaries;
+    const handler = isOneTask ? only : { element: this.#unnamed('subProcess', `${event.id}-handler`), body: steps };
+    const { from: sourceRef } = this.#add({ ...event, attributes: { attachedToRef } }, []);
+    const { from: targetRef } = this.#activity(
+      { ...handler, element: { ...handler.element, attributes: { isForCompensation: 'true' } } },
+      [],
+    );
+    const id = this.#file.freeId(`${sourceRef}-to-${targetRef}`);
+    this.#associations.push(xml('bpmn:association', { id, associationDirection: 'One', sourceRef, targetRef }));
   }
 
   #split(before: Tail, gateway: Element, paths: readonly Path[]): Tail | undefined {
     const { from } = this.#add(gateway, [before]);
+    if (gateway.tag === 'eventBasedGateway')
+      refuseRivals(paths.flatMap(({ steps: [first] }) => (first?.element.signal ? first.element : [])));
     // The layout puts the first way out in the main row. The default flow has no rank among the conditions, so it may go first.
     const goesOn = ({ isDefault, steps }: Path) => isDefault === true && steps.at(-1)?.element.tag !== 'endEvent';
     const isOnlyWayOn = paths.every((path) => path.isDefault || path.steps.at(-1)?.element.tag === 'endEvent');

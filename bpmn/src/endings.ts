@@ -10,10 +10,13 @@ interface Fates {
 
 const ARRIVES: Fates = { arrives: true, endsAt: undefined };
 
-/** Throws RangeError for such a join. `isRescued`: a timer, a message or another path will end the scope anyway. */
-export function refuseEndlessJoins(steps: readonly Step[], isRescued = false): void {
+/** Throws RangeError for such a join. `isRescuedAround`: a timer, a message or another path will end the scope anyway. */
+export function refuseEndlessJoins(steps: readonly Step[], isRescuedAround = false): void {
+  const isInterrupted = steps.some(({ trigger }) => trigger?.isInterrupting && !trigger.event.error);
   for (const step of steps) {
-    const { element, boundaries = [], body = [], paths = [], loop } = step;
+    const { element, boundaries = [], body = [], paths = [], loop, undo, trigger } = step;
+    // A block is interrupted only once.
+    const isRescued = isRescuedAround || (isInterrupted && !trigger?.isInterrupting);
     const isParallel = element.tag === 'parallelGateway';
     const isStopped = isRescued || (isParallel && paths.some((path) => alwaysStops(path.steps)));
     const joined = isParallel ? paths.filter((path) => isConnected(path.steps)) : [];
@@ -24,12 +27,14 @@ export function refuseEndlessJoins(steps: readonly Step[], isRescued = false): v
       );
     const isCancelled = boundaries.some(({ event, isInterrupting, steps: own }) => !event.error && (isInterrupting || alwaysStops(own)));
     refuseEndlessJoins(body, isRescued || isCancelled);
+    // A handler runs when the blocks around its step may be over.
+    if (undo) refuseEndlessJoins(undo.steps);
     for (const branch of [...possible(step), ...boundaries, ...(loop ? [loop] : [])]) refuseEndlessJoins(branch.steps, isStopped);
   }
 }
 
 /** Whether a sequence flow leaves the steps. */
-function isConnected(steps: readonly Step[]): boolean {
+export function isConnected(steps: readonly Step[]): boolean {
   const last = steps.at(-1);
   return last?.paths?.some((path) => isConnected(path.steps)) ?? last?.element.tag !== 'endEvent';
 }

@@ -1,13 +1,18 @@
 /** The typed builder: each method returns a new flow with one more step. */
+import * as events from './event-steps.ts';
 import type {
   CallOptions,
+  CompensateOptions,
   DecisionOptions,
   ElementOptions,
+  EventSubProcessOptions,
   Expression,
   ForEachOptions,
   MessageOptions,
   ScriptOptions,
   ServiceTaskOptions,
+  SignalOptions,
+  ThrowSignalOptions,
   TimerOptions,
   UserTaskOptions,
 } from './options.ts';
@@ -125,6 +130,37 @@ export class Flow<V, J> implements Built<V, J> {
     return this.#next({ element: make.timerEvent('intermediateCatchEvent', id, options) });
   }
 
+  /** Waits for a signal. One that was broadcast before the wait began is not received. */
+  signal<O = None>(id: string, options: SignalOptions<O> = {}): Flow<With<V, O>, J> {
+    return this.#next({ element: events.signalEvent('intermediateCatchEvent', id, options) });
+  }
+
+  /** Broadcasts a signal to all instances of the tenant that wait for it, and goes on. It carries only `inputs`. */
+  throwSignal(id: string, options: ThrowSignalOptions<Readonly<Record<string, Expression<V>>>> = {}): Flow<V, J> {
+    return this.#next({ element: events.signalThrow(id, options) });
+  }
+
+  /**
+   * Runs the `onCompensate` handlers of the completed steps of this process or block, all at once, and waits for them. In an
+   * event sub-process, also those of the block that it belongs to. A step is undone only once.
+   */
+  compensate<O = None>(id: string, options: CompensateOptions<O> = {}): Flow<OneOf<V | With<V, O>>, J> {
+    return this.#next(events.compensationThrow(id, options));
+  }
+
+  /**
+   * Runs the body when the event happens at any time during this process, sub-process or pass. It stands before the first
+   * step of that block. The rest of the block is cancelled, and the block completes with the body. With `interrupting: false`
+   * the body runs beside it, once for each event.
+   */
+  eventSubProcess<After, Jobs, O = None>(
+    id: string,
+    options: EventSubProcessOptions<V, O>,
+    body: Branch<With<V, O>, After, Jobs>,
+  ): Flow<OneOf<V | With<V, O> | After>, J | Jobs> {
+    return this.#next(events.eventSubProcess(id, options as EventSubProcessOptions<never, unknown>, stepsOf(body, id)));
+  }
+
   /** Takes the first branch whose condition holds. Without one and without `otherwise`, an incident is raised. */
   exclusiveGateway<After, Jobs>(
     id: string,
@@ -230,10 +266,34 @@ export class Activity<V, J, Before> extends Flow<V, J> {
     return this.#attach(make.messageEvent('boundaryEvent', id, options), interrupting, branch);
   }
 
+  /** Cancels the step when the signal is broadcast. With `interrupting: false` the step goes on beside the branch. */
+  onSignal<After, Jobs, O = None>(
+    id: string,
+    { interrupting = true, ...options }: SignalOptions<O> & { readonly interrupting?: boolean },
+    branch: Branch<With<Before, O>, After, Jobs>,
+  ): Activity<OneOf<V | After>, J | Jobs, Before> {
+    return this.#attach(events.signalEvent('boundaryEvent', id, options), interrupting, branch);
+  }
+
+  /**
+   * Says how to undo the step. The handler runs at a `compensate`, if the step has completed. It reads and writes the
+   * variables as they are then. Throws RangeError for a second handler.
+   */
+  onCompensate<Jobs>(id: string, handler: Branch<V, unknown, Jobs>, options: ElementOptions = {}): Activity<V, J | Jobs, Before> {
+    const undo = { event: events.compensationBoundary(id, options), steps: stepsOf(handler, id) };
+    return this.#change((step) => {
+      if (step.undo) throw new RangeError(`Expected one onCompensate at '${step.element.id}', but got '${step.undo.event.id}' and '${id}'`);
+      return { ...step, undo };
+    });
+  }
+
   #attach<In, After, Jobs>(event: make.Element, isInterrupting: boolean, branch: Branch<In>): Activity<After, Jobs, Before> {
     const boundary = { event, isInterrupting, steps: stepsOf(branch, event.id) };
-    const last = this.steps.length - 1;
-    return new Activity(this.steps.map((step, at) => (at < last ? step : { ...step, boundaries: [...(step.boundaries ?? []), boundary] })));
+    return this.#change((step) => ({ ...step, boundaries: [...(step.boundaries ?? []), boundary] }));
+  }
+
+  #change<After, Jobs>(changed: (last: make.Step) => make.Step): Activity<After, Jobs, Before> {
+    return new Activity(this.steps.map((step, at) => (at < this.steps.length - 1 ? step : changed(step))));
   }
 }
 
@@ -293,6 +353,15 @@ export class Events<V, After, J> {
     branch?: Branch<V, Own, Jobs>,
   ): Events<V, After | NoInfer<Own>, J | NoInfer<Jobs>> {
     return this.#with(make.timerEvent('intermediateCatchEvent', id, options), branch);
+  }
+
+  /** A branch that begins with a signal. */
+  signal<O = None, Own = With<V, O>, Jobs = never>(
+    id: string,
+    options: SignalOptions<O> = {},
+    branch?: Branch<With<V, O>, Own, Jobs>,
+  ): Events<V, After | NoInfer<Own>, J | NoInfer<Jobs>> {
+    return this.#with(events.signalEvent('intermediateCatchEvent', id, options), branch);
   }
 
   #with<In, All, Jobs>(element: make.Element, branch: Branch<In> | undefined): Events<V, All, Jobs> {

@@ -3,9 +3,11 @@ export type { Activity, Branch, Conditions, Events, Flow } from './flow.ts';
 export { type LayoutOptions, layOut } from './layout.ts';
 export type {
   CallOptions,
+  CompensateOptions,
   DecisionOptions,
   Duration,
   ElementOptions,
+  EventSubProcessOptions,
   Expression,
   FixedDuration,
   ForEachOptions,
@@ -13,6 +15,9 @@ export type {
   ProcessOptions,
   ScriptOptions,
   ServiceTaskOptions,
+  SignalOptions,
+  SignalStartOptions,
+  ThrowSignalOptions,
   TimerOptions,
   UserTaskOptions,
 } from './options.ts';

@@ -20,6 +20,8 @@ interface Node extends FlowElement {
   readonly id: string;
   readonly name?: string;
   readonly flowElements?: readonly Node[];
+  readonly artifacts?: readonly Node[];
+  readonly $parent?: Node;
   readonly sourceRef?: Node;
   readonly targetRef?: Node;
   readonly plane?: Node;
@@ -32,8 +34,8 @@ interface Node extends FlowElement {
 
 /**
  * Returns the model with a new diagram of one process, in place of any that it had. Sub-processes are drawn open. Pools,
- * lanes, annotations and associations are not drawn. Rejects when the XML is no BPMN, and with RangeError when the process
- * is not in it or has more than 1,000 elements.
+ * lanes, annotations, and associations other than those of compensation are not drawn. Rejects when the XML is no BPMN, and
+ * with RangeError when the process is not in it or has more than 1,000 elements.
  */
 export async function layOut(xml: string, { processId }: LayoutOptions = {}): Promise<string> {
   const moddle = new BpmnModdle();
@@ -41,6 +43,7 @@ export async function layOut(xml: string, { processId }: LayoutOptions = {}): Pr
   const roots = definitions.get('rootElements');
   const process = roots.find((root) => root.$instanceOf('bpmn:Process') && (processId ?? root.id) === root.id);
   if (process === undefined) throw new RangeError(`Expected a process${processId ? ` '${processId}'` : ''} in the model, but found none`);
+  const standIns = addStandIns(moddle, process, xml);
   const all = contentOf(process);
   const count = all.filter((one) => !one.$instanceOf('bpmn:SequenceFlow')).length;
   if (count > ELEMENTS_MAX)
@@ -56,12 +59,46 @@ export async function layOut(xml: string, { processId }: LayoutOptions = {}): Pr
   const plane = moddle.create('bpmndi:BPMNPlane', { bpmnElement: process, planeElement });
   definitions.set('diagrams', [moddle.create('bpmndi:BPMNDiagram', { plane })]);
   const drawn = (await drawnByLibrary(moddle, definitions, all)) ?? withPlainDiagram(moddle, definitions, process);
+  removeStandIns(drawn, standIns);
   for (const shape of partsOf(drawn)) {
     const bounds = labelBounds(shape);
     if (bounds) shape.set('label', moddle.create('bpmndi:BPMNLabel', { bounds: moddle.create('dc:Bounds', bounds) }));
   }
   // The writer leaves these two as they are, and a parser would read them as spaces in an attribute.
   return (await moddle.toXML(drawn, { format: true })).xml.replace(/[\t\r]/g, (character) => `&#${character.charCodeAt(0)};`);
+}
+
+/**
+ * Both layouts follow only sequence flows, so one stands in for each association from a boundary event to its handler.
+ * Returns the id of each association by that of its flow.
+ */
+function addStandIns(moddle: BpmnModdle, process: Node, xml: string): ReadonlyMap<string, string> {
+  let suffix = '-flow';
+  while (xml.includes(suffix)) suffix += suffix;
+  const standIns = new Map<string, string>();
+  for (const scope of [process, ...contentOf(process)])
+    for (const { id, sourceRef, targetRef } of scope.artifacts ?? []) {
+      const isBeside = (end: Node | undefined, type: string) => end?.$parent === scope && end.$instanceOf(type);
+      if (!id || !isBeside(sourceRef, 'bpmn:BoundaryEvent') || !isBeside(targetRef, 'bpmn:Activity')) continue;
+      scope.get('flowElements').push(moddle.create('bpmn:SequenceFlow', { id: id + suffix, sourceRef, targetRef }) as Node);
+      standIns.set(id + suffix, id);
+    }
+  return standIns;
+}
+
+/** Gives the edge of each such flow to its association. */
+function removeStandIns(definitions: Node, standIns: ReadonlyMap<string, string>): void {
+  for (const edge of partsOf(definitions)) {
+    const flow = edge.bpmnElement;
+    const id = standIns.get(flow?.id ?? '');
+    if (flow === undefined || id === undefined) continue;
+    const scope = flow.sourceRef?.$parent;
+    for (const list of [scope?.get('flowElements'), flow.sourceRef?.get('outgoing'), flow.targetRef?.get('incoming')])
+      list?.splice(list.indexOf(flow), 1);
+    const association = scope?.artifacts?.find((one) => one.id === id);
+    edge.set('bpmnElement', association);
+    edge.set('id', `${id}_di`);
+  }
 }
 
 /** The shapes and edges of the diagram. */

@@ -3,7 +3,7 @@
  * mappings cannot always say. Then an attribute of Millrace's extension stands beside Zeebe's, with the text as it was given.
  */
 import { isSurelyFeel, KEYWORDS } from './feel-syntax.ts';
-import type { Xml } from './xml.ts';
+import { type Xml, xml } from './xml.ts';
 
 const PLAIN = /^[A-Za-z_]\w*$/;
 /** One word, or words with hyphens, which FEEL would read as subtractions. */
@@ -24,8 +24,24 @@ export function reading(name: string, text: string, isExact = false): Xml['attri
 }
 
 /** The attributes that make a variable the target of an input. */
-export function target(name: string): Xml['attributes'] {
+function target(name: string): Xml['attributes'] {
   const isValid = name.split('.').every((part) => PLAIN.test(part)) && !REFUSED_TARGETS.includes(name);
   if (isValid && !name.includes('.')) return { target: name };
   return { target: isValid ? name : `_${name.replace(/\W/g, '_')}`, 'millrace:target': name };
+}
+
+/** Throws RangeError unless the value is a string that is not blank. */
+export function required(value: unknown, what: string): string {
+  if (typeof value === 'string' && value.trim() !== '') return value;
+  throw new RangeError(`Expected ${what} as a string that is not blank, but got ${JSON.stringify(value) ?? typeof value}`);
+}
+
+/** Undefined without inputs. */
+export function inputMapping(id: string, inputs: Readonly<Record<string, string>>): Xml | undefined {
+  const mappings = Object.entries(inputs).map(([name, source], at) => {
+    // An expression sees the inputs before it, but a name means the variable of the process.
+    const isShadowed = Object.keys(inputs).slice(0, at).includes(source);
+    return xml('zeebe:input', { ...reading('source', required(source, `the input '${name}' of '${id}'`), isShadowed), ...target(name) });
+  });
+  return mappings.length === 0 ? undefined : xml('zeebe:ioMapping', {}, ...mappings);
 }

@@ -27,6 +27,12 @@ export interface ProcessOptions<V> extends ElementOptions {
   readonly start?: { readonly message: string } | { readonly cycle: string };
 }
 
+/** The options of `defineProcess` for a process that a signal starts. */
+export interface SignalStartOptions<V> extends Omit<ProcessOptions<V>, 'start'> {
+  /** Each broadcast of this name starts an instance, with the variables of the signal. */
+  readonly start: { readonly signal: string };
+}
+
 /** What job a service task creates, and what its handler gets and returns. */
 export interface ServiceTaskOptions<Type, Outputs, Headers, Inputs> extends ElementOptions {
   /** The job type. Default: the id of the task. */
@@ -94,6 +100,43 @@ export interface MessageOptions<V, Outputs> extends ElementOptions {
 
 /** The options of a timer: how long it waits, or until when (ISO 8601 with an offset, or `=` and FEEL). */
 export type TimerOptions = ElementOptions & ({ readonly duration: Duration } | { readonly date: string });
+
+/** The options of an event that waits for a signal. */
+export interface SignalOptions<Outputs> extends ElementOptions {
+  /** The name of the signal. Default: the id of the event. */
+  readonly signal?: string;
+  /** The variables that the signal brings. */
+  readonly returns?: VariableTypes<Outputs>;
+}
+
+/** The options of an event that broadcasts a signal. */
+export interface ThrowSignalOptions<Inputs> extends ElementOptions {
+  /** The name of the signal. Default: the id of the event. */
+  readonly signal?: string;
+  /** The variables that the signal carries, each with its expression. Default: none. */
+  readonly inputs?: Inputs;
+}
+
+/** The options of an event that starts compensation. */
+export interface CompensateOptions<Outputs> extends ElementOptions {
+  /** The id of the one step to undo, in the same process or block. Default: all. */
+  readonly activity?: string;
+  /** The variables that the handlers return. They are optional afterwards, because a handler may not run. */
+  readonly returns?: VariableTypes<Outputs>;
+}
+
+/**
+ * What starts an event sub-process: a message, a signal, a BPMN error (its code, or `true` for every one), or a timer that
+ * counts from the start of the block. `returns` declares the variables that the event brings. With `interrupting: false`
+ * the block goes on beside it; a `cycle` (ISO 8601 such as `R/PT1H`, or cron) needs that.
+ */
+export type EventSubProcessOptions<V, Outputs> = ElementOptions & { readonly interrupting?: boolean } & (
+    | (MessageOptions<V, Outputs> & { readonly message: string })
+    | (SignalOptions<Outputs> & { readonly signal: string })
+    | { readonly error: string | true; readonly returns?: VariableTypes<Outputs>; readonly interrupting?: true }
+    | TimerOptions
+    | { readonly cycle: string; readonly interrupting: false }
+  );
 
 /** The options of a multi-instance sub-process. */
 export interface ForEachOptions<Collection, Element, Output> extends ElementOptions {

@@ -2,7 +2,8 @@
 import { writeDefinitions } from './definitions.ts';
 import { type Branch, stepsOf } from './flow.ts';
 import { layOut } from './layout.ts';
-import type { ProcessOptions } from './options.ts';
+import { required } from './names.ts';
+import type { ProcessOptions, SignalStartOptions } from './options.ts';
 import { type Element, element, timerDefinition } from './steps.ts';
 import type { JobUse, None, OneOf } from './variables.ts';
 
@@ -40,8 +41,8 @@ export type JobTypesOf<P> = {
 
 /**
  * Defines a process. It begins with the start event `start`, and a path without an end event gets one. Throws RangeError
- * for an id that is used twice, a step that no path reaches, a parallel join that would wait for ever, and invalid options.
- * The broker checks FEEL at deployment.
+ * for an id that is used twice, a step that no path reaches, a parallel join that would wait for ever, compensation that cannot
+ * work, and invalid options. The broker checks FEEL at deployment.
  *
  * @example
  * const order = defineProcess('order', { variables: variables<{ total: number }>() }, (flow) =>
@@ -51,7 +52,7 @@ export type JobTypesOf<P> = {
  */
 export function defineProcess<V = None, J = never>(
   id: string,
-  options: ProcessOptions<V>,
+  options: ProcessOptions<V> | SignalStartOptions<V>,
   body: Branch<NoInfer<V>, unknown, J>,
 ): ProcessDefinition<V, J> {
   const process = element('process', id, options, ['variables', 'start']);
@@ -73,10 +74,11 @@ export function defineProcess<V = None, J = never>(
   };
 }
 
-function startEvent({ start }: ProcessOptions<unknown>): Element {
+function startEvent({ start }: ProcessOptions<unknown> | SignalStartOptions<unknown>): Element {
   const event = element('startEvent', 'start', { name: '' });
   if (start === undefined) return event;
   if ('message' in start) return { ...event, name: start.message, message: { name: start.message } };
+  if ('signal' in start) return { ...event, name: start.signal, signal: required(start.signal, 'the signal of start') };
   if ('cycle' in start) return { ...event, name: start.cycle, detail: timerDefinition('timeCycle', start.cycle) };
-  throw new RangeError(`Expected start to have a message or a cycle, but got ${JSON.stringify(start)}`);
+  throw new RangeError(`Expected start to have a message, a signal or a cycle, but got ${JSON.stringify(start)}`);
 }

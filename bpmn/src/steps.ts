@@ -1,5 +1,5 @@
 /** The steps of a process as plain values, made from the checked options of the builder. */
-import { reading, target } from './names.ts';
+import { inputMapping, reading, required } from './names.ts';
 import type {
   DecisionOptions,
   ElementOptions,
@@ -23,6 +23,8 @@ export interface Element {
   /** An event definition that refers to nothing, or loop characteristics. */
   readonly detail?: Xml;
   readonly message?: { readonly name: string; readonly subscription?: Xml };
+  /** The name of a signal. */
+  readonly signal?: string;
   /** Without a code, a catch event takes every error. */
   readonly error?: { readonly code: string | undefined };
 }
@@ -54,6 +56,12 @@ export interface Step {
   readonly loop?: { readonly until: string; readonly steps: readonly Step[] };
   /** The definition that a call activity starts. */
   readonly called?: object;
+  /** The start event of an event sub-process. */
+  readonly trigger?: Omit<Boundary, 'steps'>;
+  /** The compensation boundary event of an activity, and its handler. */
+  readonly undo?: Omit<Boundary, 'isInterrupting'>;
+  /** What a compensation throw event undoes. Without an activity: its whole block. */
+  readonly compensates?: { readonly activity: string | undefined };
 }
 
 /** An XML name, in the ASCII subset that modelers accept. */
@@ -81,11 +89,6 @@ export function feel(expression: string, what: string): string {
   return text.startsWith('=') ? text : `=${text}`;
 }
 
-function required(value: unknown, what: string): string {
-  if (typeof value === 'string' && value.trim() !== '') return value;
-  throw new RangeError(`Expected ${what} as a string that is not blank, but got ${JSON.stringify(value) ?? typeof value}`);
-}
-
 type Strings = Readonly<Record<string, string>>;
 
 export function serviceTask(id: string, options: ServiceTaskOptions<string, unknown, Strings, Strings>): Element {
@@ -97,17 +100,13 @@ export function serviceTask(id: string, options: ServiceTaskOptions<string, unkn
     throw new RangeError(
       `Expected the ${attempts === undefined ? 'retries' : 'attempts'} of '${id}' to be a whole number from 1, but got ${retries}`,
     );
-  const list = (tag: string, items: readonly Xml[]) => (items.length === 0 ? undefined : xml(tag, {}, ...items));
-  const mappings = Object.entries(inputs).map(([name, source], at) => {
-    // An expression sees the inputs before it, but a name means the variable of the process.
-    const isShadowed = Object.keys(inputs).slice(0, at).includes(source);
-    return xml('zeebe:input', { ...reading('source', required(source, `the input '${name}' of '${id}'`), isShadowed), ...target(name) });
-  });
+  const mapping = inputMapping(id, inputs);
   const constants = Object.entries(headers).map(([key, value]) => xml('zeebe:header', { key, value: String(value) }));
+  const taskHeaders = constants.length === 0 ? undefined : xml('zeebe:taskHeaders', {}, ...constants);
   const definition = xml('zeebe:taskDefinition', { type: required(type, `the job type of '${id}'`), retries: retries?.toString() });
-  const result = mappings.length === 0 ? undefined : xml('millrace:propagateResult');
+  const result = mapping && xml('millrace:propagateResult');
   const waits = backoff === undefined ? undefined : storedBackoff(id, backoff);
-  return { ...task, extensions: [definition, list('zeebe:ioMapping', mappings), list('zeebe:taskHeaders', constants), result, waits] };
+  return { ...task, extensions: [definition, mapping, taskHeaders, result, waits] };
 }
 
 const BACKOFF_MS_MAX = 365 * 86_400_000;

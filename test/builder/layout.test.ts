@@ -66,6 +66,6 @@ test('no shapes overlap and no flow passes through one where the library fails',
   expect([boxes.length, edges.length, hits]).toEqual([7, 9, []]);
 });
 
-test.each([1, 5, 7, 13, 24, 26, 47, 1249])('the random program %i keeps its meaning through the layout', async (seed) => {
+test.each([1, 5, 7, 13, 24, 26, 47, 1249, 2011, 2027])('the random program %i keeps its meaning through the layout', async (seed) => {
   expect(await play(seed)).toEqual({ verdict: 'agrees', report: '' });
 });

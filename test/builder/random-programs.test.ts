@@ -39,6 +39,15 @@ test.each([
   ['an output is read as FEEL', 13, without(/ millrace:outputElement="[^"]*"/g)],
   ['a correlation key is read as FEEL', 1, without(/ millrace:correlationKey="[^"]*"/g)],
   ['a path ends without terminating', 7, without(/<bpmn:terminateEventDefinition><\/bpmn:terminateEventDefinition>/g)],
+  ['a cancelled block forgets its steps', 2027, without(/<millrace:keepCompensation><\/millrace:keepCompensation>/g)],
+  ['an error skips the blocks around an event sub-process', 2381, without(/<millrace:propagateErrors><\/millrace:propagateErrors>/g)],
+  ['each event sub-process interrupts', 2011, without(/ isInterrupting="false"/g)],
+  ['all steps are undone instead of one', 2101, without(/ activityRef="[^"]*"/g)],
+  [
+    'a signal carries nothing',
+    2078,
+    without(/(?<=<bpmn:intermediateThrowEvent [^>]*>)<bpmn:extensionElements>.*?<\/bpmn:extensionElements>/g),
+  ],
 ])('finds a planted bug: %s', async (_name, seed, tamper) => {
   expect((await play(seed)).verdict).toBe('agrees');
   expect((await play(seed, tamper)).report).toMatch(/interpreter |never ends/);

@@ -6,7 +6,7 @@ import type { Variables } from './program.ts';
 
 /** Something that the instance waits for. */
 export interface Open {
-  readonly kind: 'JOB' | 'USER_TASK' | 'TIMER' | 'MESSAGE';
+  readonly kind: 'JOB' | 'USER_TASK' | 'TIMER' | 'MESSAGE' | 'SIGNAL';
   readonly key: number;
   readonly id: string;
   /** The calls and passes around it, and its id. */
@@ -37,6 +37,11 @@ export class EngineInstance {
     this.#key = this.#send('PROCESS_INSTANCE_CREATION', 'CREATE', -1, value).processInstanceKey;
   }
 
+  startBySignal(signalName: string, variables: Variables): void {
+    this.#send('SIGNAL', 'BROADCAST', -1, { signalName, variables: JSON.stringify(variables) });
+    this.#key = this.cluster.records.find(({ record }) => record.valueType === 'PROCESS_INSTANCE')?.record.key ?? -1;
+  }
+
   /** Migrates to the latest version of the process. Each element keeps its id. */
   migrate(): void {
     const { elements, definitions } = this.#state;
@@ -62,9 +67,16 @@ export class EngineInstance {
 
   /** The oldest first. */
   get open(): Open[] {
-    const { jobs, userTasks, timers, processMessageSubscriptions: messages } = this.#state;
-    const at = (id: string, owner: number) => ({ id, address: `${this.#pathOf(owner)}${id}` });
+    const { jobs, userTasks, timers, processMessageSubscriptions: messages, signalSubscriptions: signals } = this.#state;
+    const at = (elementId: string, owner: number) => {
+      // The start event of an event sub-process waits inside its owner, which may be a pass.
+      const id = elementId.replace(/-start$/, '');
+      return { id, address: `${this.#pathOf(owner, id !== elementId)}${id}` };
+    };
     return [
+      ...[...signals.table.entries()]
+        .filter(([, { value }]) => value.catchEventInstanceKey >= 0)
+        .map(([key, { value }]): Open => ({ kind: 'SIGNAL', key, ...at(value.catchEventId, value.catchEventInstanceKey) })),
       ...[...jobs.table.entries()].map(
         ([key, { value }]): Open => ({ kind: 'JOB', key, ...at(value.elementId, value.elementInstanceKey) }),
       ),
@@ -85,10 +97,10 @@ export class EngineInstance {
     ].sort((one, other) => one.key - other.key);
   }
 
-  #pathOf(key: number): string {
+  #pathOf(key: number, isInside = false): string {
     const { elements } = this.#state;
     const row = elements.get(key);
-    const outer = row && elements.get(row.flowScopeKey < 0 ? row.parentElementInstanceKey : row.flowScopeKey);
+    const outer = isInside ? row : row && elements.get(row.flowScopeKey < 0 ? row.parentElementInstanceKey : row.flowScopeKey);
     if (outer === undefined) return '';
     const isPass = outer.elementType === 'SUB_PROCESS' && outer.loopCounter > 0;
     const step = isPass ? `${outer.elementId}#${outer.loopCounter}/` : outer.elementType === 'CALL_ACTIVITY' ? `${outer.elementId}/` : '';
@@ -126,6 +138,7 @@ export class EngineInstance {
       this.cluster.nowMs += 3_600_000;
       this.#send(kind, 'TRIGGER', key, this.#state.timers.table.get(key)?.value ?? {});
     } else if (kind === 'MESSAGE') this.#send(kind, 'PUBLISH', -1, { name: id, correlationKey, timeToLive: 0, variables });
+    else if (kind === 'SIGNAL') this.#send(kind, 'BROADCAST', -1, { signalName: id, variables });
     else this.#send(kind, 'COMPLETE', key, { variables });
     const isTaken = ({ valueType, intent }: AnyRecord) => valueType === 'PROCESS_MESSAGE_SUBSCRIPTION' && intent === 'CORRELATED';
     return this.cluster.records.slice(from).find(({ record }) => isTaken(record))?.record.key ?? key;

@@ -4,7 +4,7 @@
  */
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
 import { chance, pick, weighted } from '../../fuzz/choice.ts';
-import { type Block, type ForEach, goesOn, type Handler, type Statement, type Work } from './program.ts';
+import { type Block, type Event, type ForEach, goesOn, type Handler, type Statement, type Work } from './program.ts';
 import { COLLECTIONS, CONDITIONS, EXPRESSIONS, KEYS, LISTS } from './vocabulary.ts';
 
 /** What may stand at a place of the program. */
@@ -17,28 +17,100 @@ interface Place {
   readonly mayEnd: boolean;
   /** An inclusive join goes on as soon as this path turns to an end. */
   readonly isAwaited: boolean;
+  /** This path may compensate and run several times at once, so no join may stand here. */
+  readonly overlaps?: boolean;
+  /** Whether a `compensate` around reaches steps here. Where it does and cannot undo them, no compensation may stand. */
+  readonly undo: 'unreached' | 'reached' | 'barred';
+  /** A step with a compensation handler that a `compensate` here reaches. */
+  readonly undoable: string | undefined;
+  /** The errors that something around the process or pass catches. A compensation handler may throw them wherever it runs. */
+  readonly outerCodes: readonly string[];
 }
 
 const DEPTH_MAX = 4;
 const CODES = ['E1', 'E2'];
+
+/** The place in a loop, or in a branch that can run several times. */
+function repeating(place: Place): Place {
+  return place.undo === 'reached' ? { ...place, undo: 'barred' } : place;
+}
+
+function caughtBy(handlers: readonly Pick<Handler, 'on' | 'text'>[]): string[] {
+  return handlers.flatMap(({ on, text }) => (on !== 'error' ? [] : text === undefined ? CODES : [text]));
+}
 
 export class Generator {
   /** A path may end although a join waits for it, so the builder may refuse the program. */
   hasTrap = false;
   readonly #random: Random;
   readonly #names: readonly string[];
+  readonly #hasEvents: boolean;
+  /** The signals that the program waits for so far. */
+  readonly #signals: string[] = [];
   #count = 0;
   /** Containers and gateways that may still be added. */
   #left: number;
 
-  constructor(random: Random, names: readonly string[]) {
+  /** `hasEvents`: with signals, compensation and event sub-processes. */
+  constructor(random: Random, names: readonly string[], hasEvents: boolean) {
+    this.#hasEvents = hasEvents;
     this.#random = random;
     this.#names = names;
     this.#left = 2 + random.integer(5);
   }
 
   program(): Block {
-    return this.#block({ depth: 0, codes: [], lists: LISTS, mayEnd: true, isAwaited: false }, false, 2);
+    const compensation = { undo: 'unreached', undoable: undefined, outerCodes: [] } as const;
+    return this.#scope({ depth: 0, codes: [], lists: LISTS, mayEnd: true, isAwaited: false, ...compensation }, false, 2);
+  }
+
+  #addsEvent(share: number): boolean {
+    return this.#hasEvents && chance(this.#random, share);
+  }
+
+  #task(): Statement & Work & { readonly handlers: readonly Handler[] } {
+    return { id: this.#id('task'), kind: 'task', inputs: {}, codes: [], handlers: [] };
+  }
+
+  /** The content of a process, sub-process or pass. A saga begins with a step to undo, and has a `compensate` that reaches all. */
+  #scope(around: Place, waits: boolean, lengthMin = 1): Block {
+    const nests = around.depth < DEPTH_MAX - 1;
+    const first = nests && around.undo !== 'barred' && this.#addsEvent(around.undo === 'reached' ? 0.6 : 0.25) ? this.#task() : undefined;
+    const triggers = nests && this.#addsEvent(first || around.codes.length > 0 ? 0.5 : 0.2) ? this.#triggers() : [];
+    const place: Place = { ...around, ...(first && { undo: 'reached', undoable: first.id }) };
+    const inner = { ...place, codes: [...place.codes, ...caughtBy(triggers)] };
+    const handlers = triggers.map((trigger): Statement => {
+      const id = this.#id('on');
+      const own: Place = { ...(trigger.interrupting ? place : inner), undo: 'barred', undoable: first?.id, depth: place.depth + 1 };
+      const isBlock = first === undefined && trigger.on !== 'signal' && chance(this.#random, 0.3);
+      const body = isBlock ? this.#scope(own, false) : this.#reaction(own, trigger.on === 'signal' ? id : undefined);
+      const undoes = first ? [{ ...this.#task(), ...(chance(this.#random, 0.2) && { undo: this.#undo(own) }) }, this.#compensate()] : [];
+      return { kind: 'eventSubProcess', ...trigger, id, body: [...undoes, ...body] };
+    });
+    const block = this.#block(inner, waits && !first, lengthMin);
+    if (first === undefined) return [...handlers, ...block];
+    const steps = [{ ...first, undo: this.#undo(place) }, ...block];
+    if (goesOn(steps)) return [...handlers, ...steps, this.#compensate()];
+    const last = { id: this.#id('on'), on: 'timer', text: undefined, interrupting: true, body: [this.#compensate()] } as const;
+    return [...handlers, { kind: 'eventSubProcess', ...last }, ...steps];
+  }
+
+  #compensate(activity?: string): Statement {
+    return { id: this.#id('compensate'), kind: 'compensate', ...(activity !== undefined && { activity }) };
+  }
+
+  #undo({ outerCodes, lists, depth }: Place): Block {
+    const place = { depth: depth + 1, lists, outerCodes, codes: outerCodes, mayEnd: true, isAwaited: false };
+    const own: Place = { ...place, undo: 'barred', undoable: undefined };
+    return chance(this.#random, 0.5) ? this.#statements({ ...own, depth: depth + 2 }, true) : this.#scope(own, true);
+  }
+
+  /** What follows an event. One signal can reach several passes at once, so after it they wait. */
+  #reaction(place: Place, signal: string | undefined): Block {
+    const body = this.#branch(place, false);
+    if (signal === undefined) return body;
+    this.#signals.push(signal);
+    return [this.#task(), ...body];
   }
 
   #id(kind: string): string {
@@ -64,8 +136,26 @@ export class Generator {
   #block(place: Place, waits: boolean, lengthMin = 1): Block {
     const block: Statement[] = [];
     for (let left = lengthMin + this.#random.integer(2); left > 0 && goesOn(block); left--)
-      block.push(this.#statement({ ...place, depth: place.depth + 1 }, waits && block.length === 0));
+      block.push(...this.#statements({ ...place, depth: place.depth + 1 }, waits && block.length === 0));
     return block;
+  }
+
+  /** One statement. Tasks around a signal keep its sender and its receivers from running at the same moment. */
+  #statements(place: Place, waits: boolean): Block {
+    if (!waits && place.undoable !== undefined && chance(this.#random, 0.2))
+      return [this.#compensate(chance(this.#random, 0.3) ? place.undoable : undefined)];
+    if (this.#signals.length > 0 && chance(this.#random, 0.15)) {
+      const inputs = Object.fromEntries(this.#several(0, 2, () => [this.#name(), this.#source()] as const));
+      return [
+        this.#task(),
+        { id: this.#id('throw'), kind: 'throwSignal', signal: pick(this.#random, this.#signals), inputs },
+        this.#task(),
+      ];
+    }
+    if (!this.#addsEvent(0.05)) return [this.#statement(place, waits)];
+    const id = this.#id('signal');
+    this.#signals.push(id);
+    return [{ id, kind: 'event', key: undefined, isSignal: true }, this.#task()];
   }
 
   /** A block that may be empty, and may finish with an end event. */
@@ -89,6 +179,7 @@ export class Generator {
   #statement(place: Place, waits: boolean): Statement {
     const nests = place.depth < DEPTH_MAX && this.#left > 0 ? 1 : 0;
     const isFree = waits ? 0 : 1;
+    const joins = place.overlaps ? 0 : nests;
     const kind = weighted(this.#random, [
       [6, 'task'],
       [0.5, 'userTask'],
@@ -97,12 +188,12 @@ export class Generator {
       [0.3 * isFree, 'decision'],
       [3 * nests, 'forEach'],
       [2 * nests, 'call'],
-      [nests, 'subProcess'],
-      [2.5 * nests, 'parallel'],
+      [place.undo === 'reached' ? 8 * nests : nests, 'subProcess'],
+      [2.5 * joins, 'parallel'],
       [0.5 * nests, 'race'],
       [1.5 * nests, 'loop'],
       [nests * isFree, 'exclusive'],
-      [2 * nests * isFree, 'inclusive'],
+      [2 * joins * isFree, 'inclusive'],
     ] as const);
     const id = this.#id(kind);
     if (kind === 'event') return { id, kind, key: this.#key() };
@@ -111,25 +202,29 @@ export class Generator {
     if (kind !== 'task' && kind !== 'userTask') this.#left--;
     if (kind === 'loop') return this.#loop(id, place, waits);
     if (kind === 'parallel' || kind === 'race' || kind === 'exclusive' || kind === 'inclusive') return this.#gateway(id, kind, place);
-    const handlers = place.depth < DEPTH_MAX && chance(this.#random, 0.3) ? this.#handlers(place) : [];
-    const caught = handlers.flatMap(({ on, text }) => (on !== 'error' ? [] : text === undefined ? CODES : [text]));
-    return { id, handlers, ...this.#work(kind, { ...place, codes: [...place.codes, ...caught], mayEnd: true, isAwaited: false }, waits) };
+    const handlers =
+      place.depth < DEPTH_MAX && chance(this.#random, this.#hasEvents && kind === 'subProcess' ? 0.9 : 0.3) ? this.#handlers(place) : [];
+    const inner = {
+      ...place,
+      codes: [...place.codes, ...caughtBy(handlers)],
+      mayEnd: true,
+      isAwaited: false,
+      overlaps: false,
+      undoable: undefined,
+    };
+    const undo = place.undo === 'reached' && chance(this.#random, 0.5) ? this.#undo(place) : undefined;
+    return { id, handlers, ...this.#work(kind, inner, waits), ...(undo && { undo }) };
   }
 
   #loop(id: string, place: Place, waits: boolean): Statement {
     const until = `${id}IsDone`;
-    const body = this.#block(place, waits);
+    const body = this.#block(repeating(place), waits);
     const last: Statement = { id: this.#id('task'), kind: 'task', inputs: {}, codes: [], decides: until, handlers: [] };
     return { id, kind: 'loop', until, body: goesOn(body) ? [...body, last] : [...body.slice(0, -1), last] };
   }
 
   #gateway(id: string, kind: 'parallel' | 'race' | 'exclusive' | 'inclusive', place: Place): Statement {
-    if (kind === 'race')
-      return {
-        id,
-        kind,
-        branches: this.#several(2, 2, () => ({ id: this.#id('event'), key: this.#key(), body: this.#branch(place, false) })),
-      };
+    if (kind === 'race') return { id, kind, branches: this.#several(2, 2, () => this.#racer(place)) };
     if (kind === 'parallel') {
       const joined = { ...place, mayEnd: false };
       return {
@@ -143,16 +238,30 @@ export class Generator {
     return { id, kind, branches: conditions.map((one) => ({ ...one, body: this.#branch(inner, false) })) };
   }
 
-  #handlers(place: Place): Handler[] {
+  #racer(place: Place): Event & { readonly body: Block } {
+    const id = this.#id('event');
+    if (this.#addsEvent(0.3)) return { id, key: undefined, isSignal: true, body: this.#reaction(place, id) };
+    return { id, key: this.#key(), body: this.#branch(place, false) };
+  }
+
+  #triggers(): Omit<Handler, 'id' | 'body'>[] {
     const all = [
       { on: 'error', text: pick(this.#random, CODES), interrupting: true },
       { on: 'error', text: undefined, interrupting: true },
       { on: 'timer', text: undefined, interrupting: chance(this.#random, 0.5) },
       { on: 'message', text: pick(this.#random, KEYS), interrupting: chance(this.#random, 0.5) },
     ] as const;
-    return all
-      .filter(() => chance(this.#random, 0.35))
-      .map((one) => ({ ...one, id: this.#id('on'), body: this.#branch({ ...place, mayEnd: place.mayEnd || !one.interrupting }, false) }));
+    const signals = this.#addsEvent(0.35) ? [{ on: 'signal', text: undefined, interrupting: chance(this.#random, 0.5) } as const] : [];
+    return [...all.filter(() => chance(this.#random, 0.35)), ...signals];
+  }
+
+  #handlers(place: Place): Handler[] {
+    return this.#triggers().map((one) => {
+      const id = this.#id('on');
+      const overlaps = place.overlaps === true || place.undoable !== undefined;
+      const own = one.interrupting ? place : { ...(one.on === 'timer' ? place : repeating(place)), mayEnd: true, overlaps };
+      return { ...one, id, body: this.#reaction(own, one.on === 'signal' ? id : undefined) };
+    });
   }
 
   #work(kind: Work['kind'], place: Place, waits: boolean): Work {
@@ -161,10 +270,11 @@ export class Generator {
       const inputs = chance(this.#random, 0.4) ? this.#several(1, 3, () => [this.#name(), this.#source()] as const) : [];
       return { kind, inputs: Object.fromEntries(inputs), codes: place.codes };
     }
-    if (kind !== 'forEach') return { kind, body: this.#block(place, waits) };
+    if (kind === 'subProcess') return { kind, body: this.#scope(place, waits) };
+    if (kind === 'call') return { kind, body: this.#scope({ ...place, undo: 'unreached', outerCodes: place.codes }, waits) };
     const options = this.#forEach(place, waits);
     const lists = place.lists.filter((name) => name !== options.element);
-    return { kind, options, body: this.#block({ ...place, lists }, waits || !options.sequential) };
+    return { kind, options, body: this.#scope({ ...repeating(place), lists, outerCodes: place.codes }, waits || !options.sequential) };
   }
 
   #forEach({ lists }: Place, waits: boolean): ForEach {

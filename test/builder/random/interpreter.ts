@@ -55,6 +55,7 @@ class Terminated extends Error {}
 
 /** Something that the program waits for. */
 export interface Wait {
+  readonly id: string;
   /** The calls and passes around it, and its id. */
   readonly address: string;
   readonly task: Extract<Work, { kind: 'task' }> | undefined;
@@ -63,11 +64,49 @@ export interface Wait {
   finish(outcome: Variables | Thrown): void;
 }
 
+/** A step of a block that has begun, and what there is to undo of it. */
+interface Deed {
+  readonly id: string;
+  readonly inner: Deed[];
+  /** Set when the step completes, and cleared when it is undone. */
+  undo: Block | undefined;
+  isOver(): boolean;
+}
+
+/** Takes the compensation handlers of steps that are over. */
+function takeUndos(deeds: readonly Deed[]): Block[] {
+  return deeds
+    .filter((deed) => deed.isOver())
+    .flatMap((deed) => {
+      const { undo } = deed;
+      deed.undo = undefined;
+      return [...(undo ? [undo] : []), ...takeUndos(deed.inner)];
+    });
+}
+
+/** The handler of an error among some: one with its code comes first. */
+function catcherOf(handlers: readonly Handler[], error: unknown): Handler | undefined {
+  const catching = handlers.filter(({ on }) => on === 'error');
+  return error instanceof Thrown
+    ? (catching.find(({ text }) => text === error.code) ?? catching.find(({ text }) => text === undefined))
+    : undefined;
+}
+
+function inputsOf(sources: Readonly<Record<string, string>>, before: ReadonlyMap<string, unknown>): Map<string, unknown> {
+  const inputs = new Map<string, unknown>();
+  for (const [name, source] of Object.entries(sources))
+    inputs.set(name, evaluate(source, before.has(source) ? before : new Map([...before, ...inputs])));
+  return inputs;
+}
+
 interface Context {
   readonly scope: Scope;
   readonly path: string;
   /** Whatever waits under one of these is cancelled when it is aborted. */
   readonly signals: readonly AbortSignal[];
+  /** The steps of the block, and in an event sub-process those of the block around it. */
+  readonly deeds: Deed[];
+  readonly outerDeeds: readonly Deed[];
   /** Runs a block beside this one. The process or sub-process waits for it. */
   readonly detach: (block: Block, context: Context) => void;
 }
@@ -87,7 +126,12 @@ export class Interpreter {
 
   constructor(program: Block, variables: Variables) {
     const scope = new Scope(Object.entries(variables));
-    void this.#group(program, { scope, path: '', signals: [], detach: () => {} }).then(() => (this.result = Object.fromEntries(scope.own)));
+    const context = { scope, path: '', signals: [], deeds: [], outerDeeds: [], detach: () => {} };
+    void this.#group(program, context).then(() => (this.result = Object.fromEntries(scope.own)));
+  }
+
+  broadcast(signal: string, variables: Variables): void {
+    for (const wait of this.waits) if (wait.id === signal) wait.finish(variables);
   }
 
   /** The oldest first. */
@@ -102,7 +146,7 @@ export class Interpreter {
         if (outcome instanceof Thrown) reject(outcome);
         else resolve(outcome);
       };
-      this.#waits.push({ wait: { address: `${path}${id}`, task, sees, finish }, signals });
+      this.#waits.push({ wait: { id, address: `${path}${id}`, task, sees, finish }, signals });
     });
   }
 
@@ -111,24 +155,36 @@ export class Interpreter {
     return this.#wait(id, context, () => value);
   }
 
-  /** A process, sub-process or pass: it is over when all its paths are. */
-  #group(block: Block, outer: Context): Promise<void> {
+  /** A process, sub-process or pass: it is over when all its paths are, or the event sub-process that interrupts them. */
+  async #group(block: Block, outer: Context): Promise<void> {
     const [inner, cancel] = cancellable(outer);
-    return new Promise((resolve, reject) => {
+    const handlers = block.filter((statement) => statement.kind === 'eventSubProcess');
+    const react = ({ body }: Handler, context: Context) => this.#group(body, { ...context, deeds: [], outerDeeds: outer.deeds });
+    const ending = new Promise<Handler | undefined>((resolve, reject) => {
       let open = 0;
-      const detach = (path: Block, context: Context) => {
-        open++;
-        this.#block(path, { ...context, detach }).then(
-          () => --open === 0 && resolve(),
-          (error: Error) => {
-            cancel();
-            if (error instanceof Terminated) resolve();
-            else reject(error);
-          },
-        );
+      const fail = (error: Error) => {
+        cancel();
+        const handler = catcherOf(handlers, error);
+        if (handler && error instanceof Thrown) outer.scope.assignAll(error.variables);
+        if (handler || error instanceof Terminated) resolve(handler);
+        else reject(error);
       };
-      detach(block, inner);
+      const track = (path: Promise<unknown>) => {
+        open++;
+        path.then(() => --open === 0 && resolve(undefined), fail);
+      };
+      const detach = (path: Block, context: Context) => track(this.#block(path, { ...context, detach }));
+      for (const handler of handlers)
+        if (handler.on !== 'error') void this.#listen(handler, inner, () => track(react(handler, inner))).then(resolve);
+      detach(block.slice(handlers.length), inner);
     });
+    const interruption = await ending.finally(cancel);
+    if (interruption) await react(interruption, outer);
+  }
+
+  async #compensate(activity: string | undefined, context: Context): Promise<void> {
+    const deeds = [...context.deeds, ...context.outerDeeds].filter(({ id }) => (activity ?? id) === id);
+    await Promise.all(takeUndos(deeds).map((undo) => this.#group(undo, { ...context, deeds: [], outerDeeds: [] })));
   }
 
   /** Returns false if the path has ended. */
@@ -152,6 +208,8 @@ export class Interpreter {
     if (statement.kind === 'terminate') throw new Terminated();
     if (statement.kind === 'script') scope.assign(statement.result, evaluate(statement.expression, scope.all()));
     if (statement.kind === 'decision') scope.assign(statement.result, evaluate('=[a, b]', scope.all()));
+    if (statement.kind === 'compensate') await this.#compensate(statement.activity, context);
+    if (statement.kind === 'throwSignal') this.broadcast(statement.signal, Object.fromEntries(inputsOf(statement.inputs, scope.all())));
     if (statement.kind === 'event') scope.assignAll(await this.#event(statement, context));
     if (statement.kind !== 'loop') return statement.kind !== 'end';
     do if (!(await this.#block(statement.body, context))) return false;
@@ -181,14 +239,16 @@ export class Interpreter {
   async #guarded(statement: Extract<Statement, { handlers: unknown }>, context: Context): Promise<boolean> {
     const [inner, cancel] = cancellable(context);
     const { handlers } = statement;
-    const events = handlers.filter(({ on }) => on !== 'error').map((handler) => this.#listen(handler, inner, context));
-    const work = this.#work(statement.id, statement, inner).then(
-      () => undefined,
+    const deed: Deed = { id: statement.id, inner: [], undo: undefined, isOver: () => inner.signals.some(({ aborted }) => aborted) };
+    context.deeds.push(deed);
+    const events = handlers
+      .filter(({ on }) => on !== 'error')
+      .map((handler) => this.#listen(handler, inner, () => context.detach(handler.body, context)));
+    const work = this.#work(statement.id, statement, { ...inner, deeds: deed.inner, outerDeeds: [] }).then(
+      () => void (deed.undo = statement.undo),
       (error: unknown) => {
-        if (!(error instanceof Thrown)) throw error;
-        const catching = handlers.filter(({ on }) => on === 'error');
-        const handler = catching.find(({ text }) => text === error.code) ?? catching.find(({ text }) => text === undefined);
-        if (handler === undefined) throw error;
+        const handler = catcherOf(handlers, error);
+        if (handler === undefined || !(error instanceof Thrown)) throw error;
         context.scope.assignAll(error.variables);
         return handler;
       },
@@ -197,14 +257,14 @@ export class Interpreter {
     return handler === undefined || this.#branch(handler.body, context);
   }
 
-  /** Resolves when the handler interrupts. */
-  async #listen(handler: Handler, inner: Context, outer: Context): Promise<Handler> {
-    const key = handler.text === undefined ? undefined : outer.scope.all().get(handler.text);
+  /** Resolves when the handler interrupts. One that does not is run by `runBeside`. */
+  async #listen(handler: Handler, context: Context, runBeside: () => void): Promise<Handler> {
+    const key = handler.text === undefined ? undefined : context.scope.all().get(handler.text);
     do {
-      outer.scope.assignAll(await this.#wait(handler.id, inner, () => key));
+      context.scope.assignAll(await this.#wait(handler.id, context, () => key));
       if (handler.interrupting) return handler;
-      outer.detach(handler.body, outer);
-    } while (handler.on === 'message');
+      runBeside();
+    } while (handler.on !== 'timer');
     return NEVER();
   }
 
@@ -213,15 +273,12 @@ export class Interpreter {
     if (work.kind === 'userTask') return scope.assignAll(await this.#wait(id, context, () => undefined));
     if (work.kind === 'forEach') return this.#forEach(id, work.options, work.body, context);
     if (work.kind === 'task') {
-      const before = scope.all();
-      const inputs = new Map<string, unknown>();
-      for (const [name, source] of Object.entries(work.inputs))
-        inputs.set(name, evaluate(source, before.has(source) ? before : new Map([...before, ...inputs])));
+      const inputs = inputsOf(work.inputs, scope.all());
       return scope.assignAll(await this.#wait(id, context, () => Object.fromEntries([...scope.all(), ...inputs]), work));
     }
     if (work.kind === 'subProcess') return this.#group(work.body, context);
     const called = new Scope(scope.all());
-    await this.#group(work.body, { ...context, scope: called, path: `${context.path}${id}/` });
+    await this.#group(work.body, { ...context, scope: called, deeds: [], path: `${context.path}${id}/` });
     for (const name of called.assigned) scope.assign(name, called.own.get(name));
   }
 
@@ -230,7 +287,7 @@ export class Interpreter {
     const pass = async (item: unknown, index: number) => {
       const own = new Map<string, unknown>([['loopCounter', index + 1]]).set(element, item);
       const scope = new Scope(own, context.scope, shared);
-      await this.#group(body, { ...context, scope, path: `${context.path}${id}#${index + 1}/` });
+      await this.#group(body, { ...context, scope, deeds: [], path: `${context.path}${id}#${index + 1}/` });
       return output && evaluate(output.element, scope.all());
     };
     const outputs: unknown[] = [];

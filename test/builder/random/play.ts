@@ -14,6 +14,9 @@ import { DECISION, namesOf, resultOf, startOf } from './vocabulary.ts';
 /** A run that is still right after so many completions is given up. */
 const COMPLETIONS_MAX = 300;
 
+/** Lower seeds make programs without signals, compensation and event sub-processes. */
+const EVENTS_FROM_SEED = 2_000;
+
 export interface Played {
   readonly verdict: 'agrees' | 'refused' | 'too long' | 'fault';
   /** For a fault: what is wrong, the completions, and the program. */
@@ -24,15 +27,20 @@ export interface Played {
 export async function play(seed: number, tamper = (xml: string) => xml): Promise<Played> {
   const random = createSeededRandom(seed);
   const names = namesOf(random);
-  const generator = new Generator(random, names);
+  const generator = new Generator(random, names, seed >= EVENTS_FROM_SEED);
   const program = generator.program();
   const variables = startOf(random, names);
+  const signal = seed >= EVENTS_FROM_SEED && chance(random, 0.2) ? 'go' : undefined;
   const log = [`start ${JSON.stringify(variables)}`];
   try {
-    const files: Resource[] = (await define('main', program).toResources()).map((one) => ({ ...one, content: tamper(one.content) }));
+    const files: Resource[] = (await define('main', program, signal).toResources()).map((one) => ({
+      ...one,
+      content: tamper(one.content),
+    }));
     const engine = new EngineInstance(LEVELS.max);
     expectSame('the warnings', engine.deploy([...files, { name: 'pair.dmn', content: DECISION }]), []);
-    engine.start('main', variables);
+    if (signal === undefined) engine.start('main', variables);
+    else engine.startBySignal(signal, variables);
     return { verdict: await run({ random, names, engine, interpreter: new Interpreter(program, variables), log }), report: '' };
   } catch (error) {
     if (generator.hasTrap && error instanceof RangeError && error.message.includes('for ever')) return { verdict: 'refused', report: '' };
@@ -67,7 +75,7 @@ async function run(both: Run): Promise<Played['verdict']> {
   return 'too long';
 }
 
-function complete({ random, names, engine, log }: Run, open: readonly Open[], waits: readonly Wait[]): void {
+function complete({ random, names, engine, interpreter, log }: Run, open: readonly Open[], waits: readonly Wait[]): void {
   // Those with one address are in the same order in both lists.
   const waitOf = (key: number): Wait | undefined => {
     const address = open.find((one) => one.key === key)?.address;
@@ -86,6 +94,10 @@ function complete({ random, names, engine, log }: Run, open: readonly Open[], wa
   const brought = chosen.kind === 'TIMER' ? {} : { ...resultOf(random, names), ...(decides && { [decides]: chance(random, 0.6) }) };
   const code = codes.length > 0 && chance(random, 0.3) ? pick(random, codes) : undefined;
   log.push(`${chosen.address} ${code ?? 'done'} ${JSON.stringify(brought)}`);
+  if (chosen.kind === 'SIGNAL') {
+    engine.finish(chosen, brought);
+    return interpreter.broadcast(chosen.id, brought);
+  }
   if (code === undefined) return waitOf(engine.finish(chosen, brought))?.finish(brought);
   engine.throwError(chosen, code, brought);
   wait?.finish(new Thrown(code, brought));

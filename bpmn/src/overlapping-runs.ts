@@ -1,0 +1,45 @@
+/** A join takes any token of its scope. So a branch that can run several times at once gets a scope for each run, if it has a join. */
+import { isConnected } from './endings.ts';
+import type { Boundary, Element, Step } from './steps.ts';
+
+/** The steps of the branch, in a sub-process if they need one. Throws RangeError if a `compensate` would lose its reach by that. */
+export function separateRuns({ event, steps }: Boundary, unnamed: (tag: string, id: string) => Element): readonly Step[] {
+  const all = inScope(steps);
+  const split = all.find(isJoined);
+  if (split === undefined) return steps;
+  if (all.some(({ compensates }) => compensates))
+    throw new RangeError(
+      `Expected '${split.element.id}' inside a subProcess, because the branch of '${event.id}' compensates, and several runs of it would meet at the join`,
+    );
+  // A terminate end event must still end the outer scope, so an error leads to it from the sub-process.
+  const boundaries: Boundary[] = [];
+  const leaving = (sequence: readonly Step[]): Step[] =>
+    sequence.map((step) => {
+      const { tag, id, detail } = step.element;
+      if (tag === 'endEvent' && detail) {
+        const error = { code: `terminate:${id}` };
+        boundaries.push({ event: { ...unnamed('boundaryEvent', `${id}-catch`), error }, isInterrupting: true, steps: [step] });
+        return { element: { ...unnamed('endEvent', `${id}-throw`), error } };
+      }
+      const inside = <Branch extends Pick<Boundary, 'steps'>>(branch: Branch): Branch => ({ ...branch, steps: leaving(branch.steps) });
+      const { paths, boundaries: own, loop } = step;
+      return {
+        ...step,
+        ...(paths && { paths: paths.map(inside) }),
+        ...(own && { boundaries: own.map(inside) }),
+        ...(loop && { loop: inside(loop) }),
+      };
+    });
+  return [{ element: unnamed('subProcess', `${event.id}-run`), body: leaving(steps), boundaries }];
+}
+
+function inScope(steps: readonly Step[]): Step[] {
+  return steps.flatMap((step) => {
+    const { paths = [], boundaries = [], loop } = step;
+    return [step, ...[...paths, ...boundaries, ...(loop ? [loop] : [])].flatMap((branch) => inScope(branch.steps))];
+  });
+}
+
+function isJoined({ element: { tag }, paths = [] }: Step): boolean {
+  return (tag === 'parallelGateway' || tag === 'inclusiveGateway') && paths.filter(({ steps }) => isConnected(steps)).length > 1;
+}
