@@ -1,5 +1,6 @@
 /** The part of `millrace show` about the journals of an instance's jobs. */
 import type { Client, JobState, JournalEntryState, ProcessInstance } from '@millrace/client';
+import { wellFormed } from '../../core/protocol/text-encoding.ts';
 import { print, printTable } from '../output.ts';
 import { firstPage, ownItems } from './first-page.ts';
 import { clockTime, count, span } from './text.ts';
@@ -74,5 +75,5 @@ function outcomeText(entry: JournalEntryState): string {
   if (state === 'TIMED_OUT') return 'timed out';
   if (state === 'WITHDRAWN') return 'ended with its job';
   const text = state === 'FAILED' ? `failed: ${[failureType, failureCode, failureMessage].filter(Boolean).join(': ')}` : (value ?? '');
-  return text.length <= TEXT_LENGTH_MAX ? text : `${[...text].slice(0, TEXT_LENGTH_MAX).join('')}…`;
+  return text.length <= TEXT_LENGTH_MAX ? text : `${wellFormed(text.slice(0, TEXT_LENGTH_MAX))}…`;
 }

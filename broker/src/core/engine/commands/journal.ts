@@ -31,8 +31,10 @@ function write(p: Processing, command: Command): Rejection | undefined {
   const context = contextOfAttempt(p, command);
   if (isProblem(context)) return context;
   const lacking = request.entries.find((entry) => lacksDefinition(context, entry) && !p.state.journals.of(jobKey).has(entry));
-  if (lacking !== undefined)
-    return void p.answer(p.compose('JOURNAL', 'WRITTEN', jobKey, { lackingJobType: lacking.jobType, tenantId: context.instance.tenantId }));
+  if (lacking !== undefined) {
+    p.answer(p.compose('JOURNAL', 'WRITTEN', jobKey, { lackingJobType: lacking.jobType, tenantId: context.instance.tenantId }));
+    return undefined;
+  }
   settleDue(context, jobKey);
   for (const entry of request.entries) {
     if (p.state.journals.of(jobKey).has(entry)) continue;

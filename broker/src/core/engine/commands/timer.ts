@@ -15,7 +15,10 @@ function triggerTimer(p: Processing, command: RecordOf<'TIMER'>): Rejection | un
   const row = p.state.timers.get(command.key);
   if (row === undefined) return rejection('NOT_FOUND', `Expected to trigger timer ${command.key}, but no such timer was found`);
   if (row.value.elementInstanceKey < 0) return startByTimer(p, command, row.value);
-  if (row.value.entryKey >= 0) return void settleByTimer(p, command.key);
+  if (row.value.entryKey >= 0) {
+    settleByTimer(p, command.key);
+    return undefined;
+  }
   const context = contextOf(p, row.value.elementInstanceKey);
   // Without its element the timer must be removed, or it would be due for ever.
   if (context === undefined) return cancelTimer(p, command);

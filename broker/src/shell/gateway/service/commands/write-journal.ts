@@ -114,7 +114,7 @@ function entryMessage(entry: Value<'JOURNAL_ENTRY'>): proto.JournalEntry {
 }
 
 function checkedEntry({ name, occurrence, step, sleep, wait, call }: proto.NewEntry): NewEntry | Refusal {
-  if (name === '' || (name.length > NAME_LENGTH_MAX && [...name].length > NAME_LENGTH_MAX))
+  if (name === '' || (name.length > NAME_LENGTH_MAX && Array.from(name).length > NAME_LENGTH_MAX))
     return invalid(`its name must have 1 to ${NAME_LENGTH_MAX} characters`);
   if (occurrence < 1) return invalid('its occurrence counts from 1');
   const given = [step && stepOf(step), sleep && sleepOf(sleep), wait && waitOf(wait, name), call && callOf(call)].filter(Boolean);
