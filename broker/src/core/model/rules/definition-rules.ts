@@ -94,7 +94,7 @@ function timerText(element: XmlElement, kind: (typeof TIMERS)[number], text: str
   if (isExpression(text)) return compiled(element, 'its text to be ', compiler.text(text));
   const parsed = PARSERS[kind](text);
   if (isProblem(parsed) && kind === 'timeCycle') {
-    const forms = `a repeating interval such as 'R3/PT10S' (three times) or 'R/PT1H' (for ever), or a cron expression of six fields`;
+    const forms = `a repeating interval such as 'R3/PT10S' (three times) or 'R/PT1H' (for ever), or a cron expression of five or six fields, such as '30 2 * * * Europe/Berlin'`;
     return [problem(element, `its text to be ${forms}`, `there is '${text.slice(0, 100)}'`)];
   }
   return isProblem(parsed) ? compiled(element, 'its text to be ', { problem: parsed.problem.replace(/^Expected /, '') }) : NO_PROBLEMS;

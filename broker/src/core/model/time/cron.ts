@@ -1,10 +1,10 @@
 /**
- * Cron expressions of six fields as Spring reads them: seconds, minutes, hours, day of month,
- * month, day of week.
+ * Cron expressions: seconds, minutes, hours, day of month, month, day of week. Timers of six fields are read as Spring reads them.
+ * Schedules, and timers without seconds, follow crontab(5).
  */
 import { DAY_MS, dateOfEpochDay, daysInMonth, weekdayOf } from '../../feel/calendar.ts';
 import type { Problem } from '../../protocol/problem.ts';
-import { offsetMsAt } from './date-time.ts';
+import { instantOf, offsetMsAt } from './date-time.ts';
 
 /** A parsed expression. Fields are sets of bits: bit n is set if the value n matches. */
 export interface Cron {
@@ -15,6 +15,8 @@ export interface Cron {
   /** The day matches if one of these rules matches. */
   readonly daysOfMonth: readonly DayRule[];
   readonly daysOfWeek: readonly DayRule[];
+  /** A day needs to match only one of the two fields. */
+  readonly isEitherDay: boolean;
 }
 
 /** A rule for days. Weekdays count from 0 for Sunday. */
@@ -66,8 +68,27 @@ const WEEKDAY: Field = { first: 0, last: 7, names: WEEKDAYS };
  * names. Days can also have `?`, `L`, `W` and `#`.
  */
 export function parseCron(text: string): Cron | Problem {
-  const problem = { problem: `Expected a cron expression of six fields, but there is '${text.slice(0, 100)}'` };
-  const fields = (SHORTHANDS.get(text.trim()) ?? text).trim().toUpperCase().split(/\s+/);
+  return cronOf(fieldsOf(text), false, text);
+}
+
+/**
+ * The same, but the seconds can be left out. As in crontab(5), a day needs to match only one of the two day fields if neither
+ * has a `*`.
+ */
+export function parseCrontab(text: string): Cron | Problem {
+  const fields = fieldsOf(text);
+  const six = fields.length === 5 ? ['0', ...fields] : fields;
+  return cronOf(six, !/[*?]/.test(`${six[3]}${six[5]}`), text);
+}
+
+function fieldsOf(text: string): readonly string[] {
+  return (SHORTHANDS.get(text.trim()) ?? text).trim().toUpperCase().split(/\s+/);
+}
+
+function cronOf(fields: readonly string[], isEitherDay: boolean, text: string): Cron | Problem {
+  const problem = {
+    problem: `Expected a cron expression of five or six fields, such as '30 2 * * MON-FRI', but there is '${text.slice(0, 100)}'`,
+  };
   const [second = '', minute = '', hour = '', day = '', month = '', dayOfWeek = ''] = fields;
   if (fields.length !== 6) return problem;
   const [seconds, minutes, hours, months] = [bits(second, SECOND), bits(minute, SECOND), bits(hour, HOUR), bits(month, MONTH)];
@@ -75,7 +96,7 @@ export function parseCron(text: string): Cron | Problem {
   const weekdays = dayRules(dayOfWeek, dayOfWeekRule);
   if (seconds === undefined || minutes === undefined || hours === undefined || months === undefined) return problem;
   if (days === undefined || weekdays === undefined) return problem;
-  return { seconds, minutes, hours, months, daysOfMonth: days, daysOfWeek: weekdays };
+  return { seconds, minutes, hours, months, daysOfMonth: days, daysOfWeek: weekdays, isEitherDay };
 }
 
 function dayRules(text: string, rule: (part: string) => DayRule | undefined): readonly DayRule[] | undefined {
@@ -171,6 +192,30 @@ export function nextCronMs(cron: Cron, afterMs: number, zone: string): number | 
   }
 }
 
+const ALL_HOURS = (1n << 24n) - 1n;
+
+/**
+ * The same as {@link nextCronMs} for times of the day: one that occurs twice matches the first time, and one that the zone skips
+ * matches at the end of the gap. An expression for all hours keeps its intervals instead.
+ */
+export function nextWallClockMs(cron: Cron, afterMs: number, zone: string): number | undefined {
+  if (cron.hours === ALL_HOURS) return nextCronMs(cron, afterMs, zone);
+  const localMs = nextAtOffset(cron, latestLocalMs(zone, afterMs), 0);
+  if (localMs === undefined) return undefined;
+  const dueMs = instantOf(zone, localMs);
+  const beforeMs = localMs - offsetMsAt(zone, dueMs);
+  return beforeMs === dueMs ? dueMs : lastMsOf(zone, offsetMsAt(zone, beforeMs), beforeMs - 1, dueMs) + 1;
+}
+
+/** The latest local time that the clocks of a zone have shown until `ms`. */
+function latestLocalMs(zone: string, ms: number): number {
+  const localMs = ms + offsetMsAt(zone, ms);
+  const firstMs = instantOf(zone, localMs);
+  if (firstMs >= ms) return localMs;
+  const offsetMs = localMs - firstMs;
+  return lastMsOf(zone, offsetMs, firstMs - 1, ms) + offsetMs;
+}
+
 /**
  * The last millisecond before an offset of a zone ends. The zone has it at `fromMs + 1`, but not at
  * `toMs`.
@@ -228,7 +273,8 @@ function has(set: bigint, value: number): boolean {
 }
 
 function fitsDay(cron: Cron, day: number): boolean {
-  return cron.daysOfMonth.some((rule) => fits(rule, day)) && cron.daysOfWeek.some((rule) => fits(rule, day));
+  const fitsOne = (rules: readonly DayRule[]): boolean => rules.some((rule) => fits(rule, day));
+  return cron.isEitherDay ? fitsOne(cron.daysOfMonth) || fitsOne(cron.daysOfWeek) : fitsOne(cron.daysOfMonth) && fitsOne(cron.daysOfWeek);
 }
 
 function fits(rule: DayRule, days: number): boolean {

@@ -232,7 +232,9 @@ describe('cron', () => {
 
   it.each([
     '',
-    '* * * * *',
+    '* * * *',
+    '* * * * * Europe/Bonn',
+    'CRON_TZ=Europe/Bonn * * * * *',
     '* * * * * * *',
     '60 * * * * *',
     '* * 24 * * *',

@@ -3,8 +3,9 @@
  * of expressions when they are evaluated.
  */
 import { DAY_MS } from '../../feel/calendar.ts';
+import { isZoneId } from '../../feel/zone.ts';
 import { isProblem, type Problem } from '../../protocol/problem.ts';
-import { type Cron, nextCronMs, parseCron } from './cron.ts';
+import { type Cron, nextCronMs, nextWallClockMs, parseCron, parseCrontab } from './cron.ts';
 import { parseDateTime, type ZonedInstant } from './date-time.ts';
 import { addPeriod, isPositive, type Period, parsePeriod } from './period.ts';
 
@@ -18,8 +19,18 @@ export interface TimerCycle {
    * fires after one interval, in the zone of the partition.
    */
   readonly start: ZonedInstant | undefined;
-  readonly interval: { readonly kind: 'period'; readonly period: Period } | { readonly kind: 'cron'; readonly cron: Cron };
+  readonly interval: { readonly kind: 'period'; readonly period: Period } | CronInterval;
 }
+
+interface CronInterval {
+  readonly kind: 'cron';
+  readonly cron: Cron;
+  /** Only of an expression with five fields or a zone, which follows the wall clock. Empty: the zone of the partition. */
+  readonly zone?: string;
+}
+
+/** The first feature level of cron expressions with five fields or a zone. */
+export const WALL_CLOCK_LEVEL = 3;
 
 /** The meaning of a timer's text. */
 export type TimerValue =
@@ -48,15 +59,35 @@ export function parseTimerDuration(text: string): (TimerValue & { readonly kind:
 }
 
 /**
- * Parses `R[n]/[start/]duration` or a cron expression of six fields. `R` and `R-1` mean no limit.
+ * Parses `R[n]/[start/]duration` or a cron expression. `R` and `R-1` mean no limit. A zone can follow the expression, or stand
+ * before it as in a crontab: `CRON_TZ=Europe/Berlin 30 2 * * *`.
  */
 export function parseTimerCycle(text: string): TimerCycle | Problem {
   if (text.length > TIMER_TEXT_CHARACTERS_MAX)
     return { problem: `Expected a repeating interval or cron expression, but the text is too long` };
   if (text.startsWith('R')) return parseRepeatingInterval(text);
-  const parsed = parseCron(text);
-  if (isProblem(parsed)) return parsed;
-  return { kind: 'cycle', repetitions: -1, start: undefined, interval: { kind: 'cron', cron: parsed } };
+  const interval = parseCronInterval(text.trim().split(/\s+/));
+  return isProblem(interval) ? interval : { kind: 'cycle', repetitions: -1, start: undefined, interval };
+}
+
+function parseCronInterval(words: readonly string[]): CronInterval | Problem {
+  const leading = /^(?:CRON_)?TZ=(.*)$/.exec(words[0] ?? '')?.[1];
+  if (leading !== undefined && !isZoneId(leading))
+    return { problem: `Expected a time zone such as 'Europe/Berlin', but there is '${shortened(leading)}'` };
+  const zone = leading ?? words.slice(-1).find(isZoneId);
+  const fields = zone === undefined ? words : leading === undefined ? words.slice(0, -1) : words.slice(1);
+  const cron = (fields.length === 5 ? parseCrontab : parseCron)(fields.join(' '));
+  if (isProblem(cron)) return cron;
+  return fields.length === 5 || zone !== undefined ? { kind: 'cron', cron, zone: zone ?? '' } : { kind: 'cron', cron };
+}
+
+/** Whether a timer needs {@link WALL_CLOCK_LEVEL}. */
+export function followsWallClock(timer: TimerValue | Problem): boolean {
+  return !isProblem(timer) && timer.kind === 'cycle' && timer.interval.kind === 'cron' && timer.interval.zone !== undefined;
+}
+
+function nextOfCron({ cron, zone }: CronInterval, afterMs: number, partitionZone: string): number | undefined {
+  return zone === undefined ? nextCronMs(cron, afterMs, partitionZone) : nextWallClockMs(cron, afterMs, zone || partitionZone);
 }
 
 function parseRepeatingInterval(text: string): TimerCycle | Problem {
@@ -82,7 +113,7 @@ export function firstDueMs(timer: TimerValue, nowMs: number, zone: string): numb
     case 'duration':
       return addPeriod(nowMs, timer.period, zone);
     case 'cycle':
-      if (timer.interval.kind === 'cron') return nextCronMs(timer.interval.cron, nowMs, zone);
+      if (timer.interval.kind === 'cron') return nextOfCron(timer.interval, nowMs, zone);
       return timer.start?.ms ?? addPeriod(nowMs, timer.interval.period, zone);
   }
 }
@@ -93,7 +124,7 @@ export function firstDueMs(timer: TimerValue, nowMs: number, zone: string): numb
  * one interval from now. A cron expression always counts from now.
  */
 export function nextDueMs({ interval, start }: TimerCycle, lastDueMs: number, nowMs: number, zone: string): number | undefined {
-  if (interval.kind === 'cron') return nextCronMs(interval.cron, Math.max(nowMs, lastDueMs), zone);
+  if (interval.kind === 'cron') return nextOfCron(interval, Math.max(nowMs, lastDueMs), zone);
   const { period } = interval;
   if (!isPositive(period)) return nowMs;
   const due = addPeriod(lastDueMs, period, start?.zone ?? zone);
