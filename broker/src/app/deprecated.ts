@@ -32,6 +32,7 @@ type LaterField =
   | 'lostLeasesMax'
   | 'rowsOfLevel3'
   | 'schedule'
+  | 'schedules'
   | 'releasedMoves'
   | 'keptZone'
   | 'keepsReceived'

@@ -15,6 +15,8 @@ import { callerObstacle } from './move/obstacles.ts';
 import { markedIfMoved } from './move/old-keys.ts';
 import { missingRowsOf } from './paging.ts';
 import { type EngineConfig, OversizedRecord, Processing, RecordAboveLevel } from './processing.ts';
+import { DueSchedules } from './schedules/placement.ts';
+import { noteRunEnds, skipFailedTime } from './schedules/schedule-draft.ts';
 import type { MissingRows } from './state/residency.ts';
 import { State } from './state/state.ts';
 import { Callers, type Step } from './step.ts';
@@ -41,6 +43,7 @@ export class Engine {
   readonly config: EngineConfig;
   readonly #levels: FeatureLevels;
   readonly #models: Models;
+  readonly #schedules: DueSchedules;
   #callers: Callers;
 
   constructor(config: EngineConfig) {
@@ -48,6 +51,7 @@ export class Engine {
     this.#levels = config.levels ?? LEVELS;
     this.state = new State(config.partition === config.deploymentPartition);
     this.#models = new Models(this.state);
+    this.#schedules = new DueSchedules(this);
     this.#callers = new Callers(this.state.undoLog);
   }
 
@@ -138,7 +142,8 @@ export class Engine {
    * were sent before `lostBeforeMs` are due now. Default: none is. With `isHeld`, nothing but these requests is due.
    */
   due(nowMs: number, max: number, lostBeforeMs = -1, isHeld = false): AnyCommand[] {
-    return dueCommands(this.state, nowMs, max, lostBeforeMs, isHeld).map((command) => {
+    const ofSchedules = isHeld ? [] : this.#schedules.commands(nowMs, max);
+    return [...dueCommands(this.state, nowMs, max, lostBeforeMs, isHeld), ...ofSchedules].map((command) => {
       if (command.valueType !== 'INSTANCE_MOVE') return command;
       const caller = this.#callers.results.get(command.value.processInstanceKey);
       return { ...command, value: { ...command.value, ...callerObstacle(caller, nowMs) } };
@@ -147,7 +152,8 @@ export class Engine {
 
   /** The time of the next due command; undefined if there is none. Milliseconds since 1970. */
   nextDueAtMs(isHeld = false): number | undefined {
-    return nextDueAtMs(this.state, isHeld);
+    const [first, ofSchedules] = [nextDueAtMs(this.state, isHeld), isHeld ? undefined : this.#schedules.next()];
+    return ofSchedules === undefined ? first : Math.min(first ?? ofSchedules, ofSchedules);
   }
 
   /** Returns the commands that did not fit into the step. */
@@ -186,6 +192,7 @@ export class Engine {
     const from = p.records.length;
     const refusal = processorOf(command.valueType, command.intent)(p, command);
     if (refusal === undefined) testConditions(p, from);
+    noteRunEnds(p, from);
     return refusal;
   }
 
@@ -204,6 +211,7 @@ export class Engine {
       errorEventPosition: command.position,
       processInstanceKey: instance,
     });
+    if (command.valueType === 'SCHEDULE' && command.intent === 'TRIGGER') skipFailedTime(p, command.key, message);
     this.state.partition.commitKeys();
     const unexpected = `Expected to process command '${command.intent}' without errors, but an unexpected error occurred: ${message}`;
     if (fault instanceof OversizedRecord) p.reject(rejection('EXCEEDED_BATCH_RECORD_SIZE', message));

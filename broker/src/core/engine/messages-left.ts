@@ -9,7 +9,7 @@ import type { State } from './state/state.ts';
 export interface MessagesReport {
   /** Messages whose time to live has not ended. */
   readonly bufferedMessages: number;
-  /** Signals, messages, offers, subscriptions and moves that another partition has not answered. */
+  /** Signals, messages, offers, subscriptions and moves that another partition has not answered, and the schedules of a draining cluster. */
   readonly deliveries: number;
   /** Request ids that the partition remembers. */
   readonly requestIds: number;
@@ -41,10 +41,12 @@ export class MessagesLeft {
     const { messages, requests, signals, messageDeliveries, fleetDeliveries, messageSubscriptions, linkedClusters } = this.#state;
     const { processMessageSubscriptions: subscriptions, moves } = this.#state;
     const ids = linkedClusters.all.map(({ clusterId }) => clusterId);
+    const { fleet, schedules } = this.#state;
+    const leaving = fleet.list && entryOf(fleet.list, clusterIdOf(this.#config))?.state === 'draining' ? schedules.size : 0;
     const unanswered = ids.reduce((sum, id) => sum + subscriptions.unanswered(id), messageSubscriptions.offeredAbroad);
     return {
       bufferedMessages: messages.table.size,
-      deliveries: signals.table.size + messageDeliveries.table.size + fleetDeliveries.pendingCount + unanswered + moves.openCount,
+      deliveries: signals.table.size + messageDeliveries.table.size + fleetDeliveries.pendingCount + unanswered + moves.openCount + leaving,
       requestIds: requests.creates.size + requests.table.size + this.#state.enqueueRequests.table.size,
       ...this.#held(),
       behind: ids.filter((id) => this.#isBehind(id, nowMs)),

@@ -51,7 +51,7 @@ export function removalReport(state: State, partition: number): RemovalReport {
 function hasOpenRequests(state: State, partition: number, stayingCount: number): boolean {
   const isRemoved = (id: number): boolean => id > stayingCount;
   if (isRemoved(partition % PARTITIONS_PER_CLUSTER))
-    return state.moves.openCount > 0 || state.repeatIndexes.some((index) => index.next() !== undefined);
+    return state.moves.openCount + state.schedules.size > 0 || state.repeatIndexes.some((index) => index.next() !== undefined);
   const first = partitionNumber(Math.floor(partition / PARTITIONS_PER_CLUSTER), 0);
   for (let id = stayingCount + 1; id < PARTITIONS_PER_CLUSTER; id++)
     if (state.moves.isOpenTo(first + id) || state.distributions.oldestFor(id) !== undefined) return true;

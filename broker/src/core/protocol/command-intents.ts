@@ -105,6 +105,8 @@ export const commandIntents = {
     'DISTRIBUTE',
   ],
   FLEET_COPY: ['APPLY'],
+  SCHEDULE: ['SET', 'GET', 'PAUSE', 'RESUME', 'RUN', 'BACKFILL', 'REMOVE', 'TRIGGER', 'MOVE'],
+  SCHEDULE_LIST: ['LIST'],
 } as const satisfies { readonly [T in ValueTypeName]: readonly Intent<T>[] };
 
 /** What may be asked of a value type. */

@@ -1,11 +1,11 @@
 /** Parts of commands that are dropped below their feature level, because the command means something without them. */
 import type { AnyCommand } from './record.ts';
-import { instanceRows } from './values/instance-rows.ts';
+import { instanceRows, isEmpty } from './values/instance-rows.ts';
 
 /** Returns the command without such a part; undefined if it has none. */
 export function withoutDispensable(command: AnyCommand): AnyCommand | undefined {
   if (command.valueType === 'JOB' && command.value.stackTrace !== '') return { ...command, value: { ...command.value, stackTrace: '' } };
-  if (command.valueType === 'INSTANCE_MOVE' && command.value.rowsOfLevel3.elements.length > 0)
+  if (command.valueType === 'INSTANCE_MOVE' && !isEmpty(command.value.rowsOfLevel3))
     return { ...command, value: { ...command.value, rowsOfLevel3: instanceRows.initial } };
   return undefined;
 }

@@ -38,6 +38,7 @@ import {
   processInstanceModification,
   processInstanceResult,
 } from './values/process-instance.ts';
+import { schedule, scheduleList } from './values/schedule.ts';
 import { fullQueue, heldCommand, instanceSuspension, suspension } from './values/suspension.ts';
 import { timeline } from './values/timeline.ts';
 import {
@@ -121,6 +122,8 @@ export const valueTypes = {
   JOB_PROGRESS: jobProgress,
   FLEET: fleet,
   FLEET_COPY: fleetCopy,
+  SCHEDULE: schedule,
+  SCHEDULE_LIST: scheduleList,
 } as const;
 
 export type ValueTypeName = keyof typeof valueTypes;

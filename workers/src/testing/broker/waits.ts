@@ -37,7 +37,7 @@ export interface DueDate {
 export interface Waits {
   readonly jobs: ReadonlyMap<string, WaitingJob>;
   readonly userTasks: ReadonlyMap<string, OpenUserTask>;
-  /** Timers, ends of backoffs and of leases, ends of buffered messages. */
+  /** Timers, schedules, ends of backoffs and of leases, ends of buffered messages. */
   dues(): readonly DueDate[];
   /** Conversations between partitions that are under way. */
   readonly remoteRequests: ReadonlySet<string>;
@@ -61,6 +61,7 @@ export function createWaits(): Waits {
       const id = `${record.valueType}/${record.partitionId}/${record.key}`;
       if (record.valueType === 'TIMER') applyDue(timers, id, record, 'dueDate', ['CREATED']);
       else if (record.valueType === 'MESSAGE') applyDue(messages, id, record, 'deadline', ['PUBLISHED']);
+      else if (record.valueType === 'SCHEDULE') applySchedule(timers, id, record);
       else if (record.valueType === 'INCIDENT') applyIncident(jobs, record);
       else if (record.valueType === 'JOB' || record.valueType === 'JOB_BATCH') applyJob(jobs, record);
       else if (record.valueType === 'USER_TASK') applyUserTask(userTasks, record);
@@ -81,6 +82,12 @@ function applyDue(dues: Map<string, DueDate>, id: string, record: TestRecord, me
     const name = textOf(record, 'targetElementId') || textOf(record, 'name');
     dues.set(id, { what: `${record.valueType.toLowerCase()} of '${name}'`, atMs: numberOf(record, member) });
   }
+}
+
+function applySchedule(dues: Map<string, DueDate>, id: string, record: TestRecord): void {
+  const atMs = Number((record.value['progress'] as { readonly dueAtMs: number }).dueAtMs);
+  if (atMs < 0) dues.delete(id);
+  else dues.set(id, { what: `schedule '${textOf(record, 'scheduleId')}'`, atMs });
 }
 
 /** A resolved incident lets its job be worked on again. */

@@ -8,6 +8,7 @@ import type { ValueTypeName } from '../../protocol/value-types.ts';
 import { instanceWatchCommands } from '../enqueue/watches.ts';
 import { keyLookupCommands } from '../move/old-keys.ts';
 import type { Processing, Processors } from '../processing.ts';
+import { scheduleListCommands } from '../schedules/views.ts';
 import { fullQueueCommands } from '../suspension/full-queues.ts';
 import { adHocSubProcessInstructionCommands } from './ad-hoc-sub-process-instruction.ts';
 import { batchOperationCommands } from './batch-operation.ts';
@@ -45,6 +46,7 @@ import { processMessageSubscriptionCommands } from './process-message-subscripti
 import { requestBatchCommands } from './request-batch.ts';
 import { resourceDeletionCommands } from './resource-deletion.ts';
 import { routingCommands } from './routing.ts';
+import { scheduleCommands } from './schedule.ts';
 import { signalCommands } from './signal.ts';
 import { instanceSuspensionCommands, suspensionCommands } from './suspension.ts';
 import { timelineCommands } from './timeline.ts';
@@ -120,6 +122,8 @@ const processors: { readonly [T in ValueTypeName]: Processors<T> } = {
   JOB_PROGRESS: jobProgressCommands,
   FLEET: fleetCommands,
   FLEET_COPY: fleetCopyCommands,
+  SCHEDULE: scheduleCommands,
+  SCHEDULE_LIST: scheduleListCommands,
 };
 
 const findProcessor = compileLookup(processors as unknown as Record<string, Record<string, AnyProcessor>>);

@@ -29,6 +29,7 @@ import {
   processMessageSubscriptionEvents,
 } from './message.ts';
 import { processInstanceEvents, variableEvents } from './process-instance.ts';
+import { scheduleEvents } from './schedule.ts';
 import { fullQueueEvents, heldCommandEvents, instanceSuspensionEvents, suspensionEvents } from './suspension.ts';
 import {
   compensationSubscriptionEvents,
@@ -185,6 +186,8 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
   },
   FLEET: fleetEvents,
   FLEET_COPY: {},
+  SCHEDULE: scheduleEvents,
+  SCHEDULE_LIST: { LISTED: noStateChange },
 };
 
 const applierOf = compileLookup(appliers as Record<string, Record<string, Applier<ValueTypeName>>>);

@@ -3,6 +3,7 @@
  * each row needs one look, and what was found only shrinks. It only reads the state.
  */
 import { HELD_HASHES_MAX, hashOf, ownerOf, type TextHolders, textOfMessage } from '../../protocol/text-owner.ts';
+import { scheduleName, scheduleText } from '../../protocol/values/schedule.ts';
 import { PIECES } from '../state/counter-pieces.ts';
 import { requestIdOf } from '../state/enqueue-requests.ts';
 import type { RequestRow } from '../state/requests.ts';
@@ -54,7 +55,12 @@ export class HeldTextSearch {
   }
 }
 
-function* heldTexts({ creations, messageStarts, messages, requests, enqueueRequests }: State): Generator<HeldText> {
+function* heldTexts({ creations, messageStarts, messages, requests, enqueueRequests, schedules }: State): Generator<HeldText> {
+  // By name, because a schedule leaves its table while it moves, and may return.
+  for (const { tenantId, scheduleId } of [...schedules.all()]) {
+    const name = scheduleName(tenantId, scheduleId);
+    yield () => ((schedules.keyOf(name) ?? schedules.frozen(name)) === undefined ? '' : scheduleText(scheduleId));
+  }
   yield* textsOf(creations.table, ({ value, isCalled }) => (isCalled === true ? '' : value.businessId));
   yield* textsOf(messageStarts.locks, ({ correlationKey }) => correlationKey);
   yield* textsOf(messages.table, ({ value }) => (value.messageId === '' ? '' : textOfMessage(value)));

@@ -37,7 +37,12 @@ export function formerTimers(events: readonly ExecutableElement[], former: reado
   return pairs;
 }
 
-function textOf({ trigger }: ExecutableElement): string {
+function textOf(event: ExecutableElement): string {
+  return event.trigger?.kind === 'timer' ? `${event.trigger.timer} ${timerTextOf(event)}` : '';
+}
+
+/** The date, duration, cycle or expression of a timer event, as in the model. */
+export function timerTextOf({ trigger }: ExecutableElement): string {
   if (trigger?.kind !== 'timer') return '';
-  return `${trigger.timer} ${trigger.value.kind === 'text' ? trigger.value.text : `=${trigger.value.expression.text}`}`;
+  return trigger.value.kind === 'text' ? trigger.value.text : `=${trigger.value.expression.text}`;
 }

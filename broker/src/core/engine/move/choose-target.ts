@@ -2,6 +2,7 @@
 import { entryOf, ownersOf } from '../../protocol/fleet-list.ts';
 import { partitionOfMessage } from '../../protocol/partition-of-message.ts';
 import { hashOf, ownerOf } from '../../protocol/text-owner.ts';
+import { scheduleText } from '../../protocol/values/schedule.ts';
 import { clusterIdOf } from '../fleet/membership.ts';
 import { sharedList } from '../lifecycle/claims.ts';
 import type { Processing } from '../processing.ts';
@@ -11,11 +12,27 @@ import { type Obstacle, obstacle } from './obstacles.ts';
 
 type Target = Pick<Move, 'clusterId' | 'partitionId'>;
 
+/** A process instance, or a schedule that moves without one. */
+type Root = Pick<
+  ElementInstanceRow,
+  'key' | 'bpmnProcessId' | 'tenantId' | 'correlationLock' | 'flowScopeKey' | 'parentProcessInstanceKey'
+> & {
+  readonly scheduleText?: string;
+};
+
+export function rootOfMove({ state }: Processing, key: number): Root | undefined {
+  const schedule = state.schedules.table.get(key)?.value;
+  if (schedule === undefined) return state.elements.get(key);
+  const { tenantId, scheduleId, settings } = schedule;
+  const uncalled = { correlationLock: '', flowScopeKey: -1, parentProcessInstanceKey: -1 };
+  return { key, bpmnProcessId: settings.processId, tenantId, ...uncalled, scheduleText: scheduleText(scheduleId) };
+}
+
 /** A business id or a start lock keeps out a second instance only where calls with that text go. */
-export function chooseTarget(p: Processing, root: ElementInstanceRow, asked: Target): Target | Obstacle {
+export function chooseTarget(p: Processing, root: Root, asked: Target): Target | Obstacle {
   const ownId = clusterIdOf(p.config);
   const list = sharedList(p);
-  const text = root.correlationLock || p.state.creations.get(root.key)?.value.businessId || '';
+  const text = root.correlationLock || root.scheduleText || p.state.creations.get(root.key)?.value.businessId || '';
   const holds = (owner: string): Obstacle =>
     obstacle(
       'HOLDS_ID',

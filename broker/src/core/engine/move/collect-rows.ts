@@ -15,9 +15,11 @@ export const MOVE_DEPTH_MAX = 1_000;
 
 /** Returns undefined if the instance exceeds a limit. */
 export function collectRows(state: State, rootKey: number): { readonly rows: InstanceRows; readonly bytes: number } | undefined {
-  const elements = elementsOf(state, rootKey);
-  if (elements === undefined || state.sizes.of(rootKey).bytes > MOVE_BYTES_MAX) return undefined;
-  const rows = rowsOf(state, elements);
+  const isSchedule = state.schedules.table.has(rootKey);
+  const elements = isSchedule ? [] : elementsOf(state, rootKey);
+  if (elements === undefined || (!isSchedule && state.sizes.of(rootKey).bytes > MOVE_BYTES_MAX)) return undefined;
+  const schedules = find(state.schedules.table, [rootKey], (key) => state.schedules.ofRun(key) ?? key);
+  const rows = { ...rowsOf(state, elements), schedules };
   const out = new ByteWriter();
   instanceRows.write(out, rows);
   const bytes = out.take().length;
@@ -57,7 +59,7 @@ function find<O, R extends object>(
   });
 }
 
-function rowsOf(state: State, elements: readonly ElementInstanceRow[]): InstanceRows {
+function rowsOf(state: State, elements: readonly ElementInstanceRow[]): Omit<InstanceRows, 'schedules'> {
   const { suspensions, processMessageSubscriptions: subscriptions, signalSubscriptions: signals, conditionalSubscriptions } = state;
   const itself = (key: number): number => key;
   const instances = instanceKeysOf({ elements });

@@ -29,6 +29,7 @@ export const MOVED_TABLES: Readonly<Record<TableName, keyof InstanceRows | 'stay
   creations: 'creations',
   'message-start-locks': 'locks',
   'former-keys': 'formerKeys',
+  schedules: 'schedules',
   // Its rows come and go with those of their jobs.
   'delayed-jobs': 'stays',
   processes: 'stays',

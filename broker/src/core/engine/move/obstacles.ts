@@ -2,10 +2,13 @@
 import { entryOf, isLinked } from '../../protocol/fleet-list.ts';
 import { clusterOfKey, wireKey } from '../../protocol/key.ts';
 import type { InstanceRows } from '../../protocol/values/instance-rows.ts';
+import { scheduleText } from '../../protocol/values/schedule.ts';
 import { clusterIdOf, refuseCreate } from '../fleet/membership.ts';
 import { decides } from '../lifecycle/routing.ts';
 import type { Processing } from '../processing.ts';
+import { needsRun } from '../schedules/moving.ts';
 import type { Move } from '../state/moves.ts';
+import { nameOfSchedule } from '../state/schedules.ts';
 import { suspensionId } from '../state/suspensions.ts';
 import type { AwaitedResult } from '../step.ts';
 import { MOVE_BYTES_MAX, MOVE_DEPTH_MAX, MOVE_ELEMENTS_MAX } from './collect-rows.ts';
@@ -68,6 +71,7 @@ export function deletionObstacle(p: Processing, { rows }: Move): Obstacle | unde
 export function passingObstacle(p: Processing, { rows, bytes, clusterId }: Move): Obstacle | undefined {
   const { processMessageSubscriptions: subscriptions, jobLimits, linkedClusters, moves } = p.state;
   if (moves.frozenBytes + bytes > FROZEN_BYTES_MAX) return busy('earlier moves have not been answered');
+  if (rows.elements.length === 0 && rows.schedules.some(({ value }) => needsRun(value))) return busy('the schedule has started a run');
   const opening = rows.subscriptions.find(({ key }) => subscriptions.get(key)?.state !== 'CREATED');
   if (opening !== undefined) return busy(`a partition or cluster has not confirmed its subscription to '${opening.value.messageName}'`);
   if (rows.subscriptions.some(({ value }) => value.pairing > 0 && !linkedClusters.accepts(value.clusterId, value.pairing)))
@@ -128,6 +132,11 @@ export function targetObstacle(p: Processing, move: Move): Obstacle | undefined 
     );
   if (needs.suspensions.some((id) => !suspensions.table.has(id)))
     return obstacle('SUSPENDED', `its process or the type of a job is suspended, but not on ${here}: suspend it there, too`);
-  const text = rows.elements[0]?.correlationLock || rows.creations.find(({ isCalled }) => !isCalled)?.value.businessId;
+  const schedule = rows.schedules[0]?.value;
+  if (schedule !== undefined && p.state.schedules.frozen(nameOfSchedule(schedule)) !== undefined)
+    return busy('a copy of its schedule is moving');
+  const businessId =
+    schedule === undefined ? rows.creations.find(({ isCalled }) => !isCalled)?.value.businessId : scheduleText(schedule.scheduleId);
+  const text = rows.elements[0]?.correlationLock || businessId;
   return text && !decides(p, text) ? busy('the number of partitions is changing') : undefined;
 }

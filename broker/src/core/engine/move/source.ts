@@ -10,8 +10,9 @@ import { partitionIn } from '../lifecycle/pairing.ts';
 import { deleteProcessWhenUnused } from '../lifecycle/process-definition.ts';
 import { decides } from '../lifecycle/routing.ts';
 import type { Processing } from '../processing.ts';
+import { scheduleStays } from '../schedules/moving.ts';
 import { type DepartureRow, FORWARDING_MS, type Move, targetOf } from '../state/moves.ts';
-import { chooseTarget } from './choose-target.ts';
+import { chooseTarget, rootOfMove } from './choose-target.ts';
 import { clientKeysOf, collectRows, instanceKeysOf } from './collect-rows.ts';
 import { rootOf } from './follow-ups.ts';
 import {
@@ -114,7 +115,7 @@ function settle(p: Processing, move: Move, isReaddressed: boolean): void {
 /** Returns the move with its target, or with an obstacle. Undefined: there is no such instance. */
 function plan(p: Processing, { key, value }: Command): Move | undefined {
   const { clusterId, partitionId, allowsSignals, timeoutMs } = value;
-  const row = p.state.elements.get(key);
+  const row = rootOfMove(p, key);
   if (row === undefined || row.flowScopeKey >= 0) return undefined;
   const { bpmnProcessId, tenantId } = row;
   const asked = { processInstanceKey: key, bpmnProcessId, tenantId, clusterId, partitionId, allowsSignals, timeoutMs };
@@ -130,14 +131,17 @@ function pack(p: Processing, planned: Move): Move {
   const collected = collectRows(p.state, planned.processInstanceKey);
   if (collected === undefined) return { ...planned, ...TOO_LARGE };
   const { rows, bytes } = collected;
-  const keys = [...clientKeysOf(rows), ...rows.subscriptions.map(({ key }) => key)].map((key) => ({ key, otherKey: -1n }));
+  const keys = [...clientKeysOf(rows), ...[...rows.subscriptions, ...rows.schedules].map(({ key }) => key)].map((key) => ({
+    key,
+    otherKey: -1n,
+  }));
   const move = { ...planned, rows, bytes, keys, instanceKeys: instanceKeysOf(rows), needs: needsOf(p, planned.clusterId, rows) };
   return { ...move, ...sourceObstacle(p, move) };
 }
 
 function seal(p: Processing, row: DepartureRow, due: Move): undefined {
   const isPatient = p.nowMs < row.sinceMs + row.value.timeoutMs;
-  const root = p.state.elements.get(row.value.processInstanceKey);
+  const root = rootOfMove(p, row.value.processInstanceKey);
   if (root === undefined) return refuse(p, row, obstacle('ENDED', 'it has ended before it could move'));
   if (due.obstacle !== 'NONE') return refuse(p, row, obstacle(due.obstacle, due.reason));
   // See `follow-ups.ts`.
@@ -194,6 +198,7 @@ function refuse(p: Processing, { phase, value, sinceMs }: DepartureRow, refusal:
   offerJobs(p, value.rows);
   returnJobs(p, value);
   reopenSubscriptions(p, value.rows);
+  scheduleStays(p, { ...value, ...refusal }, phase === 'SEALED');
 }
 
 function leave(p: Processing, { value, sinceMs }: DepartureRow, { keys }: Move): void {

@@ -41,6 +41,7 @@ const PUT: { readonly [L in ListName]: (state: State, entry: Entry<L>) => void }
   held: ({ suspensions }, { key, value }) => suspensions.held.put(key, { value }),
   creations: ({ creations }, { key, value, isCalled }) => creations.table.put(key, isCalled ? { value, isCalled } : { value }),
   locks: ({ messageStarts }, { key, ...row }) => messageStarts.locks.put(key, row),
+  schedules: ({ schedules }, { key, value }) => schedules.table.put(key, { value }),
   formerKeys: ({ moves }, { key, ...row }) => moves.formerKeys.put(key, row),
 };
 

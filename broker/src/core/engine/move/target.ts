@@ -2,8 +2,9 @@
 import { counterOfKey, partitionOfKey, wireKey } from '../../protocol/key.ts';
 import type { RecordOf } from '../../protocol/record.ts';
 import { instanceMove } from '../../protocol/values/instance-move.ts';
-import type { InstanceRows, KeyPair } from '../../protocol/values/instance-rows.ts';
+import { type InstanceRows, isEmpty, type KeyPair } from '../../protocol/values/instance-rows.ts';
 import { type Processing, partitionIdOf } from '../processing.ts';
+import { adoptSchedules } from '../schedules/moving.ts';
 import type { Move } from '../state/moves.ts';
 import { clientKeysOf, instanceKeysOf } from './collect-rows.ts';
 import { CANCELED, membersOf, obstacle, targetObstacle } from './obstacles.ts';
@@ -29,10 +30,10 @@ export function importInstance(p: Processing, { value: request }: RecordOf<'INST
 }
 
 function decide(p: Processing, sent: Move): Move {
-  const isReadable = sent.rowsOfLevel3.elements.length > 0 && p.state.partition.level >= 3;
+  const isReadable = !isEmpty(sent.rowsOfLevel3) && p.state.partition.level >= 3;
   const request = isReadable ? { ...sent, rows: sent.rowsOfLevel3, rowsOfLevel3: sent.rows } : sent;
   const { moveKey, firstUnsettled } = request;
-  const refusal = request.rows.elements.length === 0 ? CANCELED : targetObstacle(p, request);
+  const refusal = isEmpty(request.rows) ? CANCELED : targetObstacle(p, request);
   if (refusal === undefined) return arrive(p, request);
   return p.emit('INSTANCE_MOVE', 'DECLINED', -1, { moveKey, firstUnsettled, ...refusal }).value;
 }
@@ -58,7 +59,8 @@ function arrive(p: Processing, request: Move): Move {
     subscriptions: adoptSubscriptions(p, source, request.rows, numbered),
     // Requests stay at the source.
     creations: numbered.creations.map((row) => ({ ...row, value: { ...row.value, requestId: '', awaitedBy: 0, fetchVariables: [] } })),
-    formerKeys: [{ key: processInstanceKey, pairs: formerKeysOf(numbered, keys), leased }],
+    formerKeys: numbered.elements.length === 0 ? [] : [{ key: processInstanceKey, pairs: formerKeysOf(numbered, keys), leased }],
+    schedules: adoptSchedules(p, numbered),
   };
   const arrived = { ...request, processInstanceKey, otherKey, instanceKeys: instanceKeysOf(rows), keys, rows };
   // The key of this event is above those of the rows, so a replay takes them all.

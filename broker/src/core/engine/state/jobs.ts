@@ -319,6 +319,11 @@ export class Incidents {
     return this.#within.count(processInstanceKey) > 0;
   }
 
+  /** The oldest of these. */
+  firstIn(processInstanceKey: number): IncidentRow | undefined {
+    return this.table.get(this.#within.first(processInstanceKey) ?? -1);
+  }
+
   get(key: number): IncidentRow | undefined {
     return this.table.get(key);
   }

@@ -35,6 +35,7 @@ import { Requests } from './requests.ts';
 import type { ResendIndex } from './resending.ts';
 import { Residency } from './residency.ts';
 import { Routing } from './routing.ts';
+import { Schedules } from './schedules.ts';
 import { Suspensions } from './suspensions.ts';
 import type { Table } from './table.ts';
 import { Timeline } from './timeline.ts';
@@ -81,6 +82,7 @@ export class State {
   readonly suspensions = new Suspensions(this.undoLog);
   readonly fullQueues = new FullQueues(this.undoLog);
   readonly moves = new Moves(this.undoLog, this.partition, this.elements);
+  readonly schedules = new Schedules(this.undoLog, this.moves);
   readonly creations = new Creations(this.undoLog);
   readonly messages = new Messages(this.undoLog);
   readonly messageSubscriptions = new MessageSubscriptions(this.undoLog);

@@ -142,6 +142,7 @@ const COMPLETIONS: Readonly<Record<TableName, Complete | undefined>> = {
   fleet: keeping('FLEET'),
   'start-schedule': keeping('FLEET'),
   'released-moves': undefined,
+  schedules: keeping('SCHEDULE'),
 };
 
 /** Returns a row of the store with all members that this release expects. Whoever reads stored rows calls it. */

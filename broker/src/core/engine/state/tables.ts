@@ -79,6 +79,7 @@ export const TABLES = {
   'permit-holdings': 92,
   'permit-pools': 93,
   'permit-links': 94,
+  schedules: 132,
 } as const;
 
 export type TableName = keyof typeof TABLES;

@@ -1,3 +1,4 @@
+/** The times of schedules and of cron timers, above all in the nights when clocks change. */
 import { describe, expect, test } from 'vitest';
 import { isProblem } from '../../protocol/problem.ts';
 import { firstTimes, lastTimes, type Recurrence, type RecurrenceSettings, recurrenceOf } from './recurrence.ts';

@@ -22,6 +22,7 @@ import { job, userTask } from './job.ts';
 import { journalEntry } from './journal.ts';
 import { processMessageSubscription } from './message.ts';
 import { ELEMENT_TYPES, EVENT_TYPES, processInstanceCreation } from './process-instance.ts';
+import { scheduleValue } from './schedule.ts';
 import { heldCommand, instanceSuspension } from './suspension.ts';
 import { compensationSubscription, conditionalSubscription, signalSubscription, timer } from './trigger.ts';
 
@@ -85,6 +86,13 @@ export const instanceRows = shape({
   formerKeys: list(shape({ key: key(), pairs: list(keyPair), leased: list(key()) })),
   journalEntries: since(3, list(shape({ key: key(), value: journalEntry.codec }))),
   journalCalls: since(3, list(shape({ key: key(), entryKey: key() }))),
+  /** The schedule whose last run the root is. It can also move without any instance. */
+  schedules: since(3, list(shape({ key: key(), value: scheduleValue }))),
 });
 
 export type InstanceRows = FieldValue<typeof instanceRows>;
+
+/** Whether a move has nothing in it. */
+export function isEmpty({ elements, schedules }: InstanceRows): boolean {
+  return elements.length + schedules.length === 0;
+}

@@ -15,6 +15,7 @@ import { jobCommands } from './operations/job-commands.ts';
 import { jobLimitOperations } from './operations/job-limits.ts';
 import { messageCommands } from './operations/message-commands.ts';
 import { processInstanceCommands } from './operations/process-instance-commands.ts';
+import { scheduleOperations } from './operations/schedules.ts';
 import { instanceSuspensions, ownSuspensions } from './operations/suspensions.ts';
 import { workerOperations } from './operations/workers.ts';
 import { ownQuestions } from './questions/own-questions.ts';
@@ -45,6 +46,7 @@ export const apis: Readonly<Record<string, readonly Operation[]>> = {
     ...enqueueOperations,
     ...ownSuspensions,
     ...jobLimitOperations,
+    ...scheduleOperations,
     ...workerOperations,
     ...ownBatchOperations,
     ...fleetOperations,

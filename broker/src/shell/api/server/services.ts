@@ -5,6 +5,7 @@ import { CommandStreamService } from '@millrace/proto/v1/command_stream';
 import { LimitsService } from '@millrace/proto/v1/limits';
 import { PartitionsService } from '@millrace/proto/v1/partitions';
 import { ProgressService } from '@millrace/proto/v1/progress';
+import { SchedulesService } from '@millrace/proto/v1/schedules';
 import { SuspensionsService } from '@millrace/proto/v1/suspensions';
 import { WorkersService } from '@millrace/proto/v1/workers';
 import { removePartitions } from '../../gateway/service/admin/removal/remove-partitions.ts';
@@ -22,6 +23,8 @@ import { extendLease } from '../../gateway/service/jobs/outcomes.ts';
 import { listJobLimits } from '../../gateway/service/list-job-limits.ts';
 import { listSuspensions } from '../../gateway/service/list-suspensions.ts';
 import type { CarriedRouting, NameWith } from '../../gateway/service/operations.ts';
+import { listSchedules } from '../../gateway/service/schedules/list-schedules.ts';
+import * as schedules from '../../gateway/service/schedules/schedule-commands.ts';
 import { getJobBacklog } from '../../gateway/service/workers/job-backlog.ts';
 import { healthHandlers, healthService } from '../grpc/health.ts';
 import { addReflection } from '../grpc/reflection.ts';
@@ -50,6 +53,16 @@ const services = [
   jobsService,
   service(ProgressService, { reportProgress }),
   journalService,
+  service(SchedulesService, {
+    setSchedule: { item: schedules.setScheduleOnce, serve: unary(schedules.setSchedule) },
+    getSchedule: schedules.getSchedule,
+    listSchedules,
+    pauseSchedule: schedules.pauseSchedule,
+    resumeSchedule: schedules.resumeSchedule,
+    runSchedule: schedules.runSchedule,
+    backfillSchedule: schedules.backfillSchedule,
+    removeSchedule: schedules.removeSchedule,
+  }),
   service(LimitsService, { setJobLimit, removeJobLimit, listJobLimits }),
   service(SuspensionsService, { ...suspensions, listSuspensions: unary(listSuspensions) }),
   service(WorkersService, {

@@ -13,7 +13,7 @@ const REMAINDERS: Readonly<Record<Exclude<keyof ClusterRemainder, 'startTimers'>
   instances: 'running process instances',
   messages: 'buffered messages',
   ids: 'remembered request ids',
-  deliveries: 'messages, signals and moves under way',
+  deliveries: 'messages, signals, schedules and moves under way',
   batchOperations: 'batch operations',
 };
 

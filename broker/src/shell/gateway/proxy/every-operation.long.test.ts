@@ -16,6 +16,8 @@ import { inProcess } from '../../../../../test/cluster/in-process.ts';
 import type { Broker } from '../../../app/broker.ts';
 import { partitionNumber, wireKey } from '../../../core/protocol/key.ts';
 import { status } from '../../../core/protocol/status.ts';
+import { ownerOf } from '../../../core/protocol/text-owner.ts';
+import { scheduleText } from '../../../core/protocol/values/schedule.ts';
 import { hashPassword } from '../../api/access/password.ts';
 import { operationOf } from '../../api/grpc/guarded-services.ts';
 import { brokerPages } from '../../api/management/management.ts';
@@ -43,6 +45,9 @@ const PART_OF: Readonly<Record<string, string>> = {
 };
 const ABSENT_KEY = wireKey(partitionNumber(1, 1), 999_999);
 const ABSENT_DEFINITION = wireKey(partitionNumber(0, 1), 999_999);
+/** A cluster refuses the ids of schedules that belong to another one. */
+const OWNERS = { era: 1, clusters: [0, 1].map((id) => ({ id, state: 'active', isForeign: false, formerSets: [], heldHashes: [] })) };
+const OWN_ID = [...'abcdefgh'].find((id) => ownerOf(OWNERS, scheduleText(id)) === 1);
 
 type Method = MethodDefinition<object, object>;
 const contracts = readdirSync(new URL('../../../../../proto/millrace/v1/', import.meta.url));
@@ -98,6 +103,7 @@ function filled(empty: object): object {
   const valueOf = (name: string, value: unknown): unknown => {
     if (name === 'clusterId') return 9;
     if (name === 'requestTimeout') return -1n;
+    if (name === 'id') return OWN_ID;
     if (name === 'resourceKey') return ABSENT_DEFINITION;
     if (typeof value === 'bigint')
       return name.endsWith('Key') && !name.endsWith('DefinitionKey') ? ABSENT_KEY : name === 'timeToLive' ? 0n : 1n;
@@ -152,6 +158,7 @@ function exampleOf(schema: Schema, name = ''): unknown {
     );
   if (type === 'array') return [exampleOf(items, name)];
   if (type === 'integer') return 1;
+  if (name === 'id') return OWN_ID;
   if (format === 'date-time') return '2026-01-01T00:00:00Z';
   return (words as string[] | undefined)?.[0] ?? (name.endsWith('Key') ? String(ABSENT_KEY) : 'x');
 }

@@ -7,6 +7,7 @@ import type { SuspendProcessResponse } from '@millrace/proto/v1/suspensions';
 import type { GetJobBacklogResponse } from '@millrace/proto/v1/workers';
 import { LISTED_KEYS_MAX } from '../../../core/protocol/values/job-limit.ts';
 import { type Coverage, concat, differs, fields, first, gaps, grouped, some, sum, top, union } from './merge.ts';
+import { mergePages } from './schedules/merge-pages.ts';
 
 /** What a rule of `--access` can allow. */
 export type Permission = 'read' | 'operate' | 'work' | 'deploy' | 'administer' | 'forward';
@@ -114,6 +115,16 @@ const rows = {
   // Steps of these, which a proxy takes in its own name.
   deployJobType: { permission: ['forward'], routing: 'home', fleet: 'home', askedBy: 'client' },
   watchInstance: { permission: ['forward'], routing: 'key', fleet: 'key', askedBy: 'client' },
+
+  // Schedules. Only a new one needs a definition, for which `anywhere` waits; its id binds it to the owner all the same.
+  setSchedule: { permission: ['operate'], routing: 'anywhere', fleet: 'anywhere', askedBy: 'client' },
+  getSchedule: { permission: ['read'], routing: 'text', fleet: 'text', askedBy: 'client' },
+  listSchedules: { ...QUERY, fleet: 'all', merge: mergePages, isPartial: true },
+  pauseSchedule: { permission: ['operate'], routing: 'text', fleet: 'text', askedBy: 'client', endsWork: true },
+  resumeSchedule: { permission: ['operate'], routing: 'text', fleet: 'text', askedBy: 'client' },
+  runSchedule: { permission: ['operate'], routing: 'text', fleet: 'text', askedBy: 'client' },
+  backfillSchedule: { permission: ['operate'], routing: 'text', fleet: 'text', askedBy: 'client' },
+  removeSchedule: { permission: ['operate'], routing: 'text', fleet: 'text', askedBy: 'client', endsWork: true },
 
   // Messages, signals and evaluations
   publishMessage: { permission: ['operate'], routing: 'text', fleet: 'text', askedBy: 'client' },

@@ -8,7 +8,7 @@ import { status } from '../../../core/protocol/status.ts';
 import { FLEET_LEVEL } from '../../../core/protocol/values/fleet.ts';
 import type { Answer, Partition } from '../../partition/replica/partition.ts';
 import type { Caller } from './authorization/caller.ts';
-import { limitedToTenants, refusalOfTarget } from './authorization/command-limits.ts';
+import { limitedToTenants, refusalOfTarget, withScopes } from './authorization/command-limits.ts';
 import type { GatewayContext } from './gateway-context.ts';
 import { hasCaughtUp } from './late-definitions.ts';
 import { followsMoves, keysOf } from './moved-keys.ts';
@@ -104,6 +104,8 @@ export class PartitionSubmission<Request, Response> extends Submission<Request, 
     if (isProblem(allowed)) return this.end(allowed, undefined);
     const command = withActor(allowed, actor);
     if (limits === undefined) return this.#try(command, partition);
+    const scoped = withScopes(command, limits);
+    if (scoped !== undefined) return this.#try(scoped, partition);
     if (tenantIds === undefined)
       return void refusalOfTarget({ partition, command }, limits, this.context.readModel?.()).then((denied) => {
         if (this.isOver) return;

@@ -37,6 +37,18 @@ export function limitedToTenants(command: AnyCommand, tenantIds: readonly string
   return { ...command, tenantIds };
 }
 
+/** Only its partition knows what a schedule starts, so its commands take the rules along. Undefined for other commands. */
+export function withScopes(command: AnyCommand, parts: readonly VisiblePart[]): AnyCommand | undefined {
+  if (command.valueType !== 'SCHEDULE' && command.valueType !== 'SCHEDULE_LIST') return undefined;
+  const scopes = parts.map(({ tenantIds, processIds }) => ({
+    isAnyTenant: tenantIds === undefined,
+    tenantIds: tenantIds ?? [],
+    isAnyProcess: processIds === undefined,
+    processIds: processIds ?? [],
+  }));
+  return { ...command, value: { ...command.value, scopes } } as AnyCommand;
+}
+
 /** Where to look for what a command is about, by its key. */
 interface Target {
   readonly collections: readonly CollectionName[];

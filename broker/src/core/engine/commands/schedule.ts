@@ -1,0 +1,210 @@
+/** Processors of SCHEDULE. The gateway has checked the form of the settings. */
+import { firstTimes } from '../../model/time/recurrence.ts';
+import { verdict } from '../../protocol/claim.ts';
+import { documentEntries } from '../../protocol/document.ts';
+import { isProblem } from '../../protocol/problem.ts';
+import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
+import { redirection } from '../../protocol/redirection.ts';
+import {
+  type ScheduleAnswer,
+  type ScheduleSettings,
+  type ScheduleValue,
+  scheduleAnswer,
+  scheduleText,
+} from '../../protocol/values/schedule.ts';
+import { clusterIdOf, refuseCreate } from '../fleet/membership.ts';
+import { refuseEra } from '../lifecycle/claims.ts';
+import { redirectMessage } from '../lifecycle/routing.ts';
+import type { Processing, Processor, Processors } from '../processing.ts';
+import { moveSchedule } from '../schedules/moving.ts';
+import { areSchedulesHeld, clusterOfSchedule } from '../schedules/placement.ts';
+import { QUEUED_MAX, ScheduleDraft, WAITING_MAX } from '../schedules/schedule-draft.ts';
+import { definitionOf, startableOf } from '../schedules/start-run.ts';
+import { isAllowed, viewOf } from '../schedules/views.ts';
+import { nameOfSchedule } from '../state/schedules.ts';
+
+type Answer = Partial<ScheduleAnswer>;
+
+/** Most schedules of one partition, and most characters in all their variables. They stay in memory. */
+const SCHEDULES_MAX = 250_000;
+const CHARACTERS_MAX = 128 * 1024 * 1024;
+/** Request ids that a schedule remembers. */
+const REQUESTS_MAX = 20;
+
+export const scheduleCommands: Processors<'SCHEDULE'> = {
+  SET: set,
+  GET: changing(() => ({})),
+  PAUSE: changing(pause),
+  RESUME: changing(resume),
+  RUN: changing(run),
+  BACKFILL: changing(backfill),
+  REMOVE: remove,
+  TRIGGER: trigger,
+  MOVE: moveSchedule,
+};
+
+function trigger(p: Processing, { key }: RecordOf<'SCHEDULE'>): undefined {
+  const draft = ScheduleDraft.of(p, key);
+  if (draft === undefined || draft.postpone()) return;
+  draft.advance();
+  draft.save();
+}
+
+/** Returns the schedule that a client names. Undefined: no partition has it, and it would belong here. */
+function find(p: Processing, asked: ScheduleValue): ScheduleDraft | Rejection | undefined {
+  const { schedules } = p.state;
+  const name = nameOfSchedule(asked);
+  const draft = ScheduleDraft.of(p, schedules.keyOf(name));
+  if (!isAllowed(asked.scopes, asked.tenantId, draft?.value.settings.processId)) return forbidden(`the schedule '${asked.scheduleId}'`);
+  if (draft !== undefined) return draft;
+  // The gateway asks again until the move has ended.
+  if (schedules.frozen(name) !== undefined) return redirection(p.config.partitionId);
+  const elsewhere = redirectMessage(p, scheduleText(asked.scheduleId)) ?? refuseEra(p, asked);
+  if (elsewhere !== undefined) return elsewhere;
+  if (asked.claim === 'IF_HELD') return verdict('notHeld');
+  const owner = clusterOfSchedule(p, asked);
+  if (owner === clusterIdOf(p.config)) return undefined;
+  return rejection(
+    'INVALID_STATE',
+    `Expected a schedule of this cluster, but '${asked.scheduleId}' belongs to cluster ${owner}: call the proxy of the fleet`,
+  );
+}
+
+function forbidden(what: string): Rejection {
+  return rejection('FORBIDDEN', `Expected the rules of --access to allow this for ${what}, but they do not`);
+}
+
+/** Makes the processor of a command about a schedule that must exist. */
+function changing(change: (p: Processing, draft: ScheduleDraft, asked: ScheduleValue) => Answer | Rejection): Processor<'SCHEDULE'> {
+  return (p, { value: asked }) => {
+    const draft = find(p, asked) ?? rejection('NOT_FOUND', `Expected to find the schedule '${asked.scheduleId}', but there is none`);
+    if (isProblem(draft)) return draft;
+    const result = change(p, draft, asked);
+    return isProblem(result) ? result : answer(p, draft.key, result);
+  };
+}
+
+/** Who may only operate does not get the variables of others. */
+function answer(p: Processing, key: number, result: Answer): undefined {
+  const value = p.state.schedules.table.get(key)?.value;
+  const view = value && { view: viewOf(p.state, value, p.command.intent === 'GET' || p.command.intent === 'SET') };
+  p.answer(p.compose('SCHEDULE', 'ANSWERED', key, { answer: scheduleAnswer.complete({ ...result, ...view }) }));
+}
+
+function set(p: Processing, { value: asked }: RecordOf<'SCHEDULE'>): Rejection | undefined {
+  const { settings } = asked;
+  if (!isAllowed(asked.scopes, asked.tenantId, settings.processId)) return forbidden(`the process '${settings.processId}'`);
+  const before = find(p, asked);
+  if (isProblem(before)) return before;
+  const old = before?.value.settings;
+  if (before !== undefined && isSame(before.value.settings, settings)) return answer(p, before.key, {});
+  const refused = (before === undefined ? refuseCreate(p) : undefined) ?? refuseSize(p, settings, old) ?? definitionOf(p, asked);
+  if (isProblem(refused)) return refused;
+  // What is due starts with the former settings.
+  before?.advance();
+  const draft = new ScheduleDraft(p, before?.key ?? p.nextKey(), { ...asked, progress: before?.progress ?? asked.progress });
+  if (draft.next(p.nowMs) === Number.POSITIVE_INFINITY)
+    return rejection('INVALID_ARGUMENT', `Expected a cron expression that matches a date, but '${settings.cron}' matches none`);
+  if (old?.cron !== settings.cron || old.timeZone !== settings.timeZone || old.everyMs !== settings.everyMs) draft.continueAfter(p.nowMs);
+  draft.progress.changedAtMs = p.nowMs;
+  draft.save();
+  return answer(p, draft.key, { isChanged: true });
+}
+
+/** The order of the variables does not count, because the maps of some languages have none. */
+function isSame(one: ScheduleSettings, other: ScheduleSettings): boolean {
+  const isSameIn = <T extends object>(left: T, right: T, ...but: (keyof T)[]): boolean =>
+    (Object.keys(left) as (keyof T)[]).every((name) => but.includes(name) || left[name] === right[name]);
+  const [variables, others] = [documentEntries(one.variables), documentEntries(other.variables)];
+  return (
+    isSameIn(one, other, 'variables', 'jobOptions') &&
+    isSameIn(one.jobOptions, other.jobOptions) &&
+    variables.size === others.size &&
+    [...variables].every(([name, value]) => others.get(name) === value)
+  );
+}
+
+function refuseSize(p: Processing, { variables }: ScheduleSettings, old: ScheduleSettings | undefined): Rejection | undefined {
+  const { size, characters } = p.state.schedules;
+  const added = variables.length - (old?.variables.length ?? 0);
+  if ((old !== undefined || size < SCHEDULES_MAX) && (added <= 0 || characters + added <= CHARACTERS_MAX)) return undefined;
+  return rejection(
+    'INVALID_STATE',
+    `Expected at most ${SCHEDULES_MAX} schedules with ${CHARACTERS_MAX} characters of variables in partition ${p.config.partitionId}, but there would be more: remove some, or add partitions`,
+  );
+}
+
+function remove(p: Processing, { value: asked }: RecordOf<'SCHEDULE'>): Rejection | undefined {
+  const draft = find(p, asked);
+  if (isProblem(draft)) return draft;
+  if (draft !== undefined) p.emit('SCHEDULE', 'REMOVED', draft.key, { scheduleId: asked.scheduleId, tenantId: asked.tenantId });
+  return answer(p, draft?.key ?? -1, { isChanged: draft !== undefined });
+}
+
+function pause(p: Processing, draft: ScheduleDraft): Answer {
+  const { isPaused, waiting } = draft.progress;
+  if (isPaused && waiting.length === 0) return {};
+  Object.assign(draft.progress, { isPaused: true, changedAtMs: p.nowMs, waiting: [] });
+  draft.save();
+  return { isChanged: true };
+}
+
+function resume(p: Processing, draft: ScheduleDraft): Answer {
+  if (!draft.progress.isPaused) return {};
+  Object.assign(draft.progress, { isPaused: false, changedAtMs: p.nowMs });
+  draft.advance(true);
+  draft.save();
+  return { isChanged: true };
+}
+
+/** Why a run that a client asks for cannot start. */
+function refuseStart(p: Processing, { value }: ScheduleDraft): Rejection | undefined {
+  if (areSchedulesHeld(p))
+    return (
+      refuseCreate(p) ??
+      rejection('INVALID_STATE', "Expected to start a run, but the cluster is paused after a restore: run 'millrace admin resume'")
+    );
+  const row = startableOf(p, value);
+  return isProblem(row) ? rejection('INVALID_STATE', row.problem) : undefined;
+}
+
+function run(p: Processing, draft: ScheduleDraft, { requestId, scheduleId }: ScheduleValue): Answer | Rejection {
+  const { progress } = draft;
+  const earlier = progress.requests.find((request) => request.requestId === requestId);
+  if (earlier !== undefined) return { timeMs: earlier.timeMs, instanceKey: earlier.instanceKey };
+  const refused = refuseStart(p, draft);
+  if (refused !== undefined) return refused;
+  const { lastRun, runKey, waiting } = progress;
+  if (!draft.offer(p.nowMs)) {
+    const cause =
+      runKey >= 0 && waiting.length < QUEUED_MAX
+        ? `its run ${lastRun.instanceKey} has not ended: wait for it, cancel it, or choose another overlap`
+        : `${waiting.length} of its times wait: let them run, or drop them with a pause`;
+    return rejection('INVALID_STATE', `Expected to run the schedule '${scheduleId}', but ${cause}`);
+  }
+  const result = { timeMs: p.nowMs, instanceKey: progress.lastRun === lastRun ? -1n : progress.lastRun.instanceKey };
+  if (requestId !== '') progress.requests = [...progress.requests, { requestId, ...result }].slice(-REQUESTS_MAX);
+  draft.save();
+  return result;
+}
+
+function backfill(p: Processing, draft: ScheduleDraft, { fromMs, toMs }: ScheduleValue): Answer | Rejection {
+  const times = firstTimes(draft.next, fromMs, Math.min(toMs, p.nowMs), WAITING_MAX + 1);
+  if (times.length > WAITING_MAX)
+    return rejection('INVALID_ARGUMENT', `Expected a span with at most ${WAITING_MAX} times, but it has more: backfill it in parts`);
+  const added = times.filter((timeMs) => !draft.has(timeMs));
+  const { waiting } = draft.progress;
+  if (waiting.length + added.length > WAITING_MAX)
+    return rejection(
+      'INVALID_STATE',
+      `Expected at most ${WAITING_MAX} times to wait, but ${waiting.length} do already: repeat the call when they have run`,
+    );
+  if (added.length > 0) {
+    const refused = refuseStart(p, draft);
+    if (refused !== undefined) return refused;
+    draft.progress.waiting = [...waiting, ...added];
+    draft.startWaiting();
+    draft.save();
+  }
+  return { added: added.length, repeated: times.length - added.length };
+}

@@ -1,0 +1,204 @@
+/** Decides which times of a schedule start, wait or are skipped. */
+import { lastTimes, type Recurrence, recurrenceOf } from '../../model/time/recurrence.ts';
+import { wireKey } from '../../protocol/key.ts';
+import { isProblem } from '../../protocol/problem.ts';
+import type { AnyRecord } from '../../protocol/record.ts';
+import { hashOf } from '../../protocol/text-owner.ts';
+import { type ScheduleProgress, type ScheduleValue, scheduleProgress } from '../../protocol/values/schedule.ts';
+import { instanceValue } from '../lifecycle/element-context.ts';
+import type { Processing } from '../processing.ts';
+import { areSchedulesHeld, mayHaveCopy } from './placement.ts';
+import { startRun } from './start-run.ts';
+import { hasStarted, withSpan } from './started-times.ts';
+
+/** Most times that wait: in all, and when the clock adds one. */
+export const WAITING_MAX = 1_000;
+export const QUEUED_MAX = 100;
+/** Most missed times that `missed: ALL` starts. */
+export const CAUGHT_UP_MAX = 100;
+/** A time that has been due for longer is missed. Milliseconds. */
+const LATE_MS = 60_000;
+/** How long missed times wait for a copy of their schedule, which may have started them. Milliseconds. */
+const COPY_WAIT_MS = 30_000;
+const STARTS_PER_STEP_MAX = 10;
+/** Longest error of a run, in UTF-16 units. */
+export const ERROR_LENGTH_MAX = 500;
+
+/** One schedule while a command changes it. {@link save} writes the result. */
+export class ScheduleDraft {
+  readonly key: number;
+  readonly value: ScheduleValue;
+  readonly progress: { -readonly [Name in keyof ScheduleProgress]: ScheduleProgress[Name] };
+  readonly next: Recurrence;
+  readonly #p: Processing;
+
+  constructor(p: Processing, key: number, value: ScheduleValue) {
+    this.#p = p;
+    this.key = key;
+    this.value = value;
+    this.progress = scheduleProgress.copy(value.progress);
+    const next = recurrenceOf(value.settings);
+    this.next = isProblem(next) ? () => Number.POSITIVE_INFINITY : next;
+    // The table of zones differs between versions of Node.
+    if (isProblem(next)) this.notStarted(p.nowMs, next.problem);
+  }
+
+  /** Undefined if the table has no such key. */
+  static of(p: Processing, key: number | undefined): ScheduleDraft | undefined {
+    if (key === undefined) return undefined;
+    const row = p.state.schedules.table.get(key);
+    return row && new ScheduleDraft(p, key, row.value);
+  }
+
+  /** Whether a new time would have to wait. */
+  get isBusy(): boolean {
+    return this.progress.runKey >= 0 || this.progress.waiting.length > 0;
+  }
+
+  /** Whether a time has started, or waits. */
+  has(timeMs: number): boolean {
+    return hasStarted(this.progress.started, timeMs) || this.progress.waiting.includes(timeMs);
+  }
+
+  /** The clock goes on with the first time after `afterMs`. */
+  continueAfter(afterMs: number): void {
+    const nextMs = this.next(afterMs);
+    this.progress.nextMs = Number.isFinite(nextMs) ? nextMs : -1;
+  }
+
+  /** Does what is due. `wasPaused`: all times that have passed are missed. */
+  advance(wasPaused = false): void {
+    const { progress } = this;
+    if (progress.runKey >= 0 && this.#p.state.creations.get(progress.runKey) === undefined) this.runEnded('UNSPECIFIED');
+    if (areSchedulesHeld(this.#p)) return;
+    progress.isPostponed = false;
+    if (!progress.isPaused) this.#passTimes(wasPaused);
+    this.startWaiting();
+  }
+
+  /** Puts missed times off once, and returns true, if another cluster may have started them. */
+  postpone(): boolean {
+    const { progress } = this;
+    const { nowMs } = this.#p;
+    if (progress.isPostponed || nowMs - progress.dueAtMs <= LATE_MS || !mayHaveCopy(this.#p, this.value)) return false;
+    progress.isPostponed = true;
+    this.save(nowMs + COPY_WAIT_MS);
+    return true;
+  }
+
+  /** Applies `overlap` to a time. Returns false if it is skipped. */
+  offer(timeMs: number): boolean {
+    const { progress } = this;
+    const { overlap } = this.value.settings;
+    if (overlap === 'ALLOW' || !this.isBusy) this.#start(timeMs);
+    else if (overlap === 'SKIP' || progress.waiting.length >= QUEUED_MAX) return false;
+    else if (overlap === 'QUEUE') progress.waiting = [...progress.waiting, timeMs];
+    else {
+      const run = this.#p.state.elements.get(progress.runKey);
+      if (run !== undefined) this.#p.followWhole('PROCESS_INSTANCE', 'TERMINATE_ELEMENT', run.key, instanceValue(run));
+      progress.waiting = [timeMs, ...progress.waiting];
+    }
+    return true;
+  }
+
+  startWaiting(): void {
+    for (let starts = 0; starts < STARTS_PER_STEP_MAX && this.#mayStartWaiting; starts++) {
+      const [timeMs = 0, ...others] = this.progress.waiting;
+      this.progress.waiting = others;
+      this.#start(timeMs);
+    }
+  }
+
+  runEnded(state: 'COMPLETED' | 'CANCELED' | 'UNSPECIFIED'): void {
+    this.progress.runKey = -1;
+    this.progress.lastRun = { ...this.progress.lastRun, state };
+  }
+
+  /** The time does not count as started, so a backfill can start it. */
+  notStarted(timeMs: number, error: string): void {
+    this.progress.runKey = -1;
+    this.progress.lastRun = { timeMs, instanceKey: -1n, state: 'NOT_STARTED', error: error.slice(0, ERROR_LENGTH_MAX) };
+  }
+
+  /** Writes the schedule if it differs from its row. `dueAtMs` replaces the date of the next TRIGGER. */
+  save(dueAtMs = this.#dueAtMs): void {
+    const { scheduleId, tenantId, settings } = this.value;
+    const progress = { ...this.progress, dueAtMs };
+    const stored = this.#p.state.schedules.table.get(this.key)?.value;
+    if (stored?.settings !== settings) this.#p.emit('SCHEDULE', 'CHANGED', this.key, { scheduleId, tenantId, settings, progress });
+    else if (Object.entries(progress).some(([name, member]) => member !== stored.progress[name as keyof ScheduleProgress]))
+      this.#p.emit('SCHEDULE', 'ADVANCED', this.key, { scheduleId, tenantId, progress });
+  }
+
+  get #dueAtMs(): number {
+    const { isPaused, nextMs } = this.progress;
+    if (this.#mayStartWaiting) return this.#p.nowMs;
+    return isPaused || nextMs < 0 ? -1 : this.#withJitter(nextMs);
+  }
+
+  get #mayStartWaiting(): boolean {
+    return this.progress.waiting.length > 0 && (this.progress.runKey < 0 || this.value.settings.overlap === 'ALLOW');
+  }
+
+  /** It is before the next time, and the same on every partition. */
+  #withJitter(timeMs: number): number {
+    const { jitterMs } = this.value.settings;
+    if (jitterMs === 0) return timeMs;
+    const share = (hashOf(`${timeMs} ${this.value.scheduleId} ${this.value.tenantId}`) >>> 0) / 2 ** 32;
+    return timeMs + Math.floor(share * Math.min(jitterMs, this.next(timeMs) - timeMs));
+  }
+
+  #passTimes(wasPaused: boolean): void {
+    const { progress } = this;
+    const { nowMs } = this.#p;
+    const { missed } = this.value.settings;
+    if (progress.nextMs < 0 || this.#withJitter(progress.nextMs) > nowMs) return;
+    // Jitter may still hold the last one back.
+    const passed = lastTimes(this.next, progress.nextMs, nowMs, (missed === 'ALL' ? CAUGHT_UP_MAX : 1) + 1);
+    const due = passed.filter((timeMs) => this.#withJitter(timeMs) <= nowMs).slice(-CAUGHT_UP_MAX);
+    const latest = due.at(-1);
+    this.continueAfter(latest ?? (passed[0] ?? nowMs + 1) - 1);
+    if (latest === undefined) return;
+    const isMissed = wasPaused || nowMs - this.#withJitter(latest) > LATE_MS;
+    if (missed === 'ALL' && (isMissed || due.length > 1)) {
+      const waiting = [...progress.waiting, ...due.filter((timeMs) => !this.has(timeMs))];
+      progress.skipped += waiting.splice(WAITING_MAX).length;
+      progress.waiting = waiting;
+    } else if (!(isMissed && missed === 'SKIP') && !this.has(latest) && !this.offer(latest)) progress.skipped++;
+  }
+
+  #start(timeMs: number): void {
+    const { progress } = this;
+    const key = startRun(this.#p, this.value, timeMs);
+    if (isProblem(key)) return this.notStarted(timeMs, key.problem);
+    progress.runKey = key;
+    progress.skipped = 0;
+    progress.lastRun = { timeMs, instanceKey: wireKey(this.#p.config.partition, key), state: 'RUNNING', error: '' };
+    // A run on request is usually at no time of the schedule.
+    if (this.next(timeMs - 1) === timeMs) progress.started = withSpan(progress.started, { fromMs: timeMs, toMs: timeMs }, this.next);
+  }
+}
+
+/** Must be called after each command with the index of its first record. What waits for a run starts in a step of its own. */
+export function noteRunEnds(p: Processing, from: number): void {
+  if (p.state.schedules.table.size === 0) return;
+  for (let at = from; at < p.records.length; at++) {
+    const { intent, key } = p.records[at] as AnyRecord;
+    if (intent !== 'ELEMENT_COMPLETED' && intent !== 'ELEMENT_TERMINATED') continue;
+    const draft = ScheduleDraft.of(p, p.state.schedules.ofRun(key));
+    draft?.runEnded(intent === 'ELEMENT_COMPLETED' ? 'COMPLETED' : 'CANCELED');
+    draft?.save();
+  }
+}
+
+/** Must be called when the engine has failed at a TRIGGER, which would otherwise be due for ever. */
+export function skipFailedTime(p: Processing, key: number, error: string): void {
+  const draft = ScheduleDraft.of(p, key);
+  if (draft === undefined) return;
+  const { progress } = draft;
+  const isDue = !progress.isPaused && progress.nextMs >= 0 && progress.nextMs <= p.nowMs;
+  draft.notStarted(isDue ? progress.nextMs : (progress.waiting[0] ?? p.nowMs), error);
+  if (isDue) draft.continueAfter(p.nowMs);
+  else progress.waiting = progress.waiting.slice(1);
+  draft.save();
+}

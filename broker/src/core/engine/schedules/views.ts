@@ -1,0 +1,82 @@
+/** What callers see of schedules, and the processor of SCHEDULE_LIST. */
+import type { Value } from '../../protocol/value-types.ts';
+import type { ScheduleScopes, ScheduleValue, ScheduleView } from '../../protocol/values/schedule.ts';
+import { startTimerKeys } from '../fleet/succession.ts';
+import { timerTextOf } from '../lifecycle/start-schedule.ts';
+import type { Processing, Processors } from '../processing.ts';
+import { nameOfSchedule } from '../state/schedules.ts';
+import type { State } from '../state/state.ts';
+import { ERROR_LENGTH_MAX } from './schedule-draft.ts';
+
+type Asked = Value<'SCHEDULE_LIST'>;
+
+const START_TIMERS_MAX = 1_000;
+
+/** Without a `processId`: whether anything in the tenant is allowed. */
+export function isAllowed(scopes: ScheduleScopes, tenantId: string, processId?: string): boolean {
+  return (
+    scopes.length === 0 ||
+    scopes.some(
+      ({ isAnyTenant, tenantIds, isAnyProcess, processIds }) =>
+        (isAnyTenant || tenantIds.includes(tenantId)) && (isAnyProcess || processId === undefined || processIds.includes(processId)),
+    )
+  );
+}
+
+export function viewOf(state: State, value: ScheduleValue, withVariables: boolean): ScheduleView {
+  const { scheduleId, tenantId, progress } = value;
+  const { isPaused, nextMs, skipped, waiting } = progress;
+  const settings = withVariables ? value.settings : { ...value.settings, variables: '' };
+  return { scheduleId, tenantId, settings, isPaused, nextMs, skipped, waiting: waiting.length, lastRun: lastRunOf(state, value) };
+}
+
+function lastRunOf({ incidents, partition }: State, { progress: { lastRun, runKey } }: ScheduleValue): ScheduleView['lastRun'] {
+  if (runKey < 0) return lastRun;
+  const error = partition.isBanned(runKey) ? 'it is banned after an error of the engine' : incidents.firstIn(runKey)?.value.errorMessage;
+  return error === undefined ? lastRun : { ...lastRun, state: 'INCIDENT', error: error.slice(0, ERROR_LENGTH_MAX) };
+}
+
+export const scheduleListCommands: Processors<'SCHEDULE_LIST'> = {
+  LIST(p, { value: asked }) {
+    const found = firstMatches(p.state, asked, asked.pageSize + 1);
+    const views = found.slice(0, asked.pageSize).map((value) => viewOf(p.state, value, false));
+    const startTimers = asked.after === '' && !asked.isFailing && p.state.ownsDefinitions ? startTimersOf(p, asked) : [];
+    p.answer(
+      p.compose('SCHEDULE_LIST', 'LISTED', -1, { pageSize: asked.pageSize, views, hasMore: found.length > views.length, startTimers }),
+    );
+    return undefined;
+  },
+};
+
+function isWanted(asked: Asked, tenantId: string, processId: string): boolean {
+  return (asked.tenantId === '' || asked.tenantId === tenantId) && isAllowed(asked.scopes, tenantId, processId);
+}
+
+/** One pass that keeps at most twice `count` candidates. */
+function firstMatches(state: State, asked: Asked, count: number): readonly ScheduleValue[] {
+  let found: { readonly name: string; readonly value: ScheduleValue }[] = [];
+  let lastName: string | undefined;
+  const first = (): typeof found => found.sort((one, other) => (one.name < other.name ? -1 : 1)).slice(0, count);
+  for (const value of state.schedules.all()) {
+    const name = nameOfSchedule(value);
+    if (name <= asked.after || (lastName !== undefined && name > lastName)) continue;
+    if (!isWanted(asked, value.tenantId, value.settings.processId)) continue;
+    if (asked.isFailing && !['INCIDENT', 'NOT_STARTED'].includes(lastRunOf(state, value).state)) continue;
+    if (found.push({ name, value }) < 2 * count) continue;
+    found = first();
+    lastName = found.at(-1)?.name;
+  }
+  return first().map(({ value }) => value);
+}
+
+function startTimersOf(p: Processing, asked: Asked): Asked['startTimers'] {
+  const timers = startTimerKeys(p.state).flatMap((key) => {
+    const timer = p.state.timers.get(key)?.value;
+    const processId = timer && p.state.definitions.get(timer.processDefinitionKey)?.value.bpmnProcessId;
+    return timer === undefined || processId === undefined || !isWanted(asked, timer.tenantId, processId) ? [] : { ...timer, processId };
+  });
+  return timers.slice(0, START_TIMERS_MAX).map(({ processId, tenantId, processDefinitionKey, targetElementId: elementId, dueDate }) => {
+    const timer = timerTextOf(p.models.element(processDefinitionKey, elementId)).slice(0, ERROR_LENGTH_MAX);
+    return { processId, tenantId, elementId, timer, dueAtMs: dueDate };
+  });
+}

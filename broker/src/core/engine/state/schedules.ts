@@ -1,0 +1,69 @@
+/** The schedules of a partition. */
+import { type ScheduleValue, scheduleName } from '../../protocol/values/schedule.ts';
+import { indexBy } from './group-index.ts';
+import { DueIndex } from './heap.ts';
+import type { Moves } from './moves.ts';
+import { Table } from './table.ts';
+import type { UndoLog } from './undo-log.ts';
+
+export interface ScheduleRow {
+  readonly value: ScheduleValue;
+}
+
+export function nameOfSchedule({ tenantId, scheduleId }: Pick<ScheduleValue, 'tenantId' | 'scheduleId'>): string {
+  return scheduleName(tenantId, scheduleId);
+}
+
+/** Schedules by key, by name, and by the run that has not ended. */
+export class Schedules {
+  readonly table: Table<number, ScheduleRow>;
+  readonly due: DueIndex<ScheduleRow>;
+  /** By name: those that are in a sealed move instead of the table. */
+  readonly #frozen = new Map<string, ScheduleValue>();
+  readonly #byName;
+  readonly #byRun;
+  #characters = 0;
+
+  constructor(undoLog: UndoLog, moves: Moves) {
+    this.table = new Table('schedules', undoLog);
+    this.due = new DueIndex(this.table, ({ value: { progress } }) => (progress.dueAtMs < 0 ? undefined : progress.dueAtMs));
+    this.#byName = indexBy(this.table, ({ value }) => nameOfSchedule(value));
+    this.#byRun = indexBy(this.table, ({ value: { progress } }) => (progress.runKey < 0 ? undefined : progress.runKey));
+    this.table.watch((_key, before, after) => {
+      this.#characters += (after?.value.settings.variables.length ?? 0) - (before?.value.settings.variables.length ?? 0);
+    });
+    moves.departures.watch((_key, before, after) => {
+      if (before?.phase === 'SEALED') for (const { value } of before.value.rows.schedules) this.#frozen.delete(nameOfSchedule(value));
+      if (after?.phase === 'SEALED') for (const { value } of after.value.rows.schedules) this.#frozen.set(nameOfSchedule(value), value);
+    });
+  }
+
+  /** With the frozen ones. */
+  get size(): number {
+    return this.table.size + this.#frozen.size;
+  }
+
+  /** The length of all variables. */
+  get characters(): number {
+    return this.#characters;
+  }
+
+  keyOf(name: string): number | undefined {
+    return this.#byName.first(name);
+  }
+
+  frozen(name: string): ScheduleValue | undefined {
+    return this.#frozen.get(name);
+  }
+
+  /** The key of the schedule whose last run this is. */
+  ofRun(processInstanceKey: number): number | undefined {
+    return this.table.size === 0 ? undefined : this.#byRun.first(processInstanceKey);
+  }
+
+  /** With the frozen ones, in any order. */
+  *all(): Generator<ScheduleValue> {
+    for (const [, { value }] of this.table.entries()) yield value;
+    yield* this.#frozen.values();
+  }
+}

@@ -1,0 +1,170 @@
+/** Records of schedules. `engine/schedules/README.md` explains them. Times are milliseconds since 1970. */
+import {
+  documentText,
+  type Field,
+  type FieldValue,
+  flag,
+  int,
+  key,
+  list,
+  remoteKey,
+  type ShapeValues,
+  shape,
+  text,
+  word,
+} from '../field.ts';
+import { valueType } from '../value-type.ts';
+import { claimFields } from './claim-fields.ts';
+import { jobOptions } from './job-options.ts';
+
+/** A shape whose value is an interface. Declarations would otherwise spell out each nested shape, which exceeds a limit of the compiler. */
+type Named<T> = Field<T> & ShapeValues<T>;
+
+export const OVERLAPS = ['SKIP', 'ALLOW', 'QUEUE', 'REPLACE'] as const;
+export const MISSED_RULES = ['ONCE', 'SKIP', 'ALL'] as const;
+/** UNSPECIFIED: the schedule has moved without it. Only answers have INCIDENT. */
+const RUN_STATES = ['UNSPECIFIED', 'RUNNING', 'INCIDENT', 'COMPLETED', 'CANCELED', 'NOT_STARTED'] as const;
+
+/** The business id of the runs of a schedule. Its owner has the schedule. */
+export function scheduleText(scheduleId: string): string {
+  return `schedule:${scheduleId}`;
+}
+
+/** Lists are sorted by it. A tenant id has no space. */
+export function scheduleName(tenantId: string, scheduleId: string): string {
+  return `${tenantId} ${scheduleId}`;
+}
+
+const settings = shape({
+  /** With a `jobType`: its generated process. */
+  processId: text(),
+  jobType: text(),
+  jobOptions,
+  cron: text(),
+  timeZone: text(),
+  everyMs: int(),
+  variables: documentText(),
+  overlap: word(OVERLAPS, 'SKIP'),
+  missed: word(MISSED_RULES, 'ONCE'),
+  jitterMs: int(),
+});
+export interface ScheduleSettings extends FieldValue<typeof settings> {}
+export const scheduleSettings: Named<ScheduleSettings> = settings;
+
+const scheduleRun = shape({ timeMs: int(-1), instanceKey: remoteKey(), state: word(RUN_STATES, 'UNSPECIFIED'), error: text() });
+
+const progress = shape({
+  isPaused: flag(),
+  /** When it was last set, paused or resumed. */
+  changedAtMs: int(),
+  /** The first time that has not been looked at; -1 for none. */
+  nextMs: int(-1),
+  /** When TRIGGER is due; -1 for never. */
+  dueAtMs: int(-1),
+  /** Its missed times have waited for a copy in another cluster. */
+  isPostponed: flag(),
+  /** Times that start next, in this order. */
+  waiting: list(int()),
+  /** Sorted spans, ends included, in which all times have started. */
+  started: list(shape({ fromMs: int(), toMs: int() })),
+  skipped: int(),
+  /** The last run, until it ends. */
+  runKey: key(),
+  lastRun: scheduleRun,
+  /** The answers to the last RUN commands with a request id. */
+  requests: list(shape({ requestId: text(), timeMs: int(), instanceKey: remoteKey() })),
+  /** Of a schedule that belongs elsewhere: when MOVE is due, how often it was tried, and how often the run was the obstacle. */
+  moveAtMs: int(),
+  moves: int(),
+  blockedMoves: int(),
+});
+export interface ScheduleProgress extends FieldValue<typeof progress> {}
+export const scheduleProgress: Named<ScheduleProgress> = progress;
+
+const view = shape({
+  scheduleId: text(),
+  tenantId: text('<default>'),
+  settings: scheduleSettings,
+  isPaused: flag(),
+  nextMs: int(-1),
+  lastRun: scheduleRun,
+  waiting: int(),
+  skipped: int(),
+});
+export interface ScheduleView extends FieldValue<typeof view> {}
+const scheduleView: Field<ScheduleView> = view;
+
+/** What the access rules allow the caller. Without an entry, everything. */
+const scopes = list(shape({ isAnyTenant: flag(), tenantIds: list(text()), isAnyProcess: flag(), processIds: list(text()) }));
+export type ScheduleScopes = FieldValue<typeof scopes>;
+
+/** `timeMs` and `instanceKey` answer RUN, `added` and `repeated` answer BACKFILL. */
+const answer = shape({
+  view: scheduleView,
+  isChanged: flag(),
+  timeMs: int(),
+  instanceKey: remoteKey(),
+  added: int(),
+  repeated: int(),
+});
+export interface ScheduleAnswer extends FieldValue<typeof answer> {}
+export const scheduleAnswer: Named<ScheduleAnswer> = answer;
+
+/**
+ * SCHEDULE: clients name a schedule by `scheduleId` and `tenantId`, and get ANSWERED, which is not written. All other records have its
+ * key. CHANGED has its settings and its progress, ADVANCED only the progress.
+ */
+export const schedule = valueType({
+  number: 216,
+  level: 3,
+  intents: {
+    SET: 0,
+    GET: 1,
+    PAUSE: 2,
+    RESUME: 3,
+    RUN: 4,
+    BACKFILL: 5,
+    REMOVE: 6,
+    TRIGGER: 7,
+    MOVE: 8,
+    CHANGED: 9,
+    ADVANCED: 10,
+    REMOVED: 11,
+    ANSWERED: 12,
+  },
+  fields: {
+    scheduleId: text(),
+    tenantId: text('<default>'),
+    settings: scheduleSettings,
+    progress: scheduleProgress,
+    /** Of RUN. */
+    requestId: text(),
+    /** Of BACKFILL. */
+    fromMs: int(),
+    toMs: int(),
+    scopes,
+    answer: scheduleAnswer,
+    ...claimFields,
+  },
+});
+
+export interface ScheduleValue extends FieldValue<typeof schedule.codec> {}
+export const scheduleValue: Field<ScheduleValue> = schedule.codec;
+
+/** SCHEDULE_LIST: asks a partition for the schedules whose names come `after` one. LISTED is only an answer. */
+export const scheduleList = valueType({
+  number: 217,
+  level: 3,
+  intents: { LIST: 0, LISTED: 1 },
+  fields: {
+    /** Empty: all. */
+    tenantId: text(),
+    isFailing: flag(),
+    after: text(),
+    pageSize: int(),
+    scopes,
+    views: list(scheduleView),
+    hasMore: flag(),
+    startTimers: list(shape({ processId: text(), tenantId: text(), elementId: text(), timer: text(), dueAtMs: int() })),
+  },
+});

@@ -1,0 +1,130 @@
+/** The commands about one schedule. */
+import * as wire from '@millrace/proto/v1/schedules';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import type { Value } from '../../../../core/protocol/value-types.ts';
+import { schedule, scheduleText } from '../../../../core/protocol/values/schedule.ts';
+import { commandCodec } from '../command-codec.ts';
+import { type CommandRpc, expectRecord } from '../command-rpc.ts';
+import { requestIdRefusal } from '../commands/request-id.ts';
+import { ensureJobDefinition, lacksJobDefinition } from '../enqueue/job-definitions.ts';
+import type { GatewayContext, ServiceContext } from '../gateway-context.ts';
+import { operations } from '../operations.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import { checkedTenant } from '../request-fields.ts';
+import { type Requester, submitCommand } from '../submit.ts';
+import { scheduleToWire, settingsOf } from './schedule-messages.ts';
+
+type Schedule = Value<'SCHEDULE'>;
+type Named = Pick<wire.GetScheduleRequest, 'id' | 'tenantId'>;
+
+/** Longest id, in UTF-16 units. With its prefix it is a business id. */
+const ID_LENGTH_MAX = 200;
+/** The year 9999 ends here. */
+const TIME_MS_MAX = 253_402_300_799_999n;
+
+/** The members that all these commands have in common. `membersOf` checks the rest of a request. */
+function steps<Request extends Named, Response>(
+  method: string,
+  intent: 'SET' | 'GET' | 'PAUSE' | 'RESUME' | 'RUN' | 'BACKFILL' | 'REMOVE',
+  responseOf: (answer: Schedule['answer']) => Response,
+  membersOf: (request: Request) => Partial<Schedule> | Refusal = () => ({}),
+) {
+  return {
+    name: `v1.${method}`,
+    textOf: ({ id }: Request): string => scheduleText(id),
+    prepare(request: Request, context: GatewayContext): AnyCommand | Refusal {
+      const { id: scheduleId } = request;
+      if (scheduleId.length === 0 || scheduleId.length > ID_LENGTH_MAX || /[\p{Cc}\p{Surrogate}]/u.test(scheduleId))
+        return refuse(
+          status.INVALID_ARGUMENT,
+          `Expected the id of a schedule to have 1 to ${ID_LENGTH_MAX} characters, and no control characters`,
+        );
+      const tenantId = checkedTenant(method, request.tenantId, context);
+      if (isProblem(tenantId)) return tenantId;
+      const members = membersOf(request);
+      if (isProblem<Refusal>(members)) return members;
+      return { valueType: 'SCHEDULE', intent, key: -1, value: schedule.codec.complete({ ...members, scheduleId, tenantId }) };
+    },
+    respond(answer: AnyRecord): Response | Refusal {
+      const record = expectRecord(answer, 'SCHEDULE');
+      return isProblem(record) ? record : responseOf(record.value.answer);
+    },
+  };
+}
+
+function changeOf({ view, isChanged }: Schedule['answer']): wire.SetScheduleResponse {
+  return { schedule: scheduleToWire(view), changed: isChanged };
+}
+
+export const setScheduleOnce: CommandRpc<wire.SetScheduleRequest, wire.SetScheduleResponse> = {
+  operation: operations.setSchedule,
+  codec: commandCodec(wire.SetScheduleRequest, wire.SetScheduleResponse),
+  ...steps('SetSchedule', 'SET', changeOf, (request: wire.SetScheduleRequest) => {
+    const settings = settingsOf(request.settings);
+    return isProblem(settings) ? settings : { settings };
+  }),
+};
+
+/** Sets a schedule, and deploys the definition of its job type if that is missing. */
+export async function setSchedule(
+  request: wire.SetScheduleRequest,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<wire.SetScheduleResponse | Refusal> {
+  const set = (): Promise<wire.SetScheduleResponse | Refusal> => submitCommand(setScheduleOnce, request, context, requester);
+  const result = await set();
+  const type = request.settings?.jobType ?? '';
+  if (type === '' || !lacksJobDefinition(result)) return result;
+  return (await ensureJobDefinition(context, type, request.tenantId)) ?? (await set());
+}
+
+export const getSchedule: CommandRpc<wire.GetScheduleRequest, wire.GetScheduleResponse> = {
+  operation: operations.getSchedule,
+  codec: commandCodec(wire.GetScheduleRequest, wire.GetScheduleResponse),
+  ...steps('GetSchedule', 'GET', ({ view }) => ({ schedule: scheduleToWire(view) })),
+};
+
+export const pauseSchedule: CommandRpc<wire.PauseScheduleRequest, wire.PauseScheduleResponse> = {
+  operation: operations.pauseSchedule,
+  codec: commandCodec(wire.PauseScheduleRequest, wire.PauseScheduleResponse),
+  ...steps('PauseSchedule', 'PAUSE', changeOf),
+};
+
+export const resumeSchedule: CommandRpc<wire.ResumeScheduleRequest, wire.ResumeScheduleResponse> = {
+  operation: operations.resumeSchedule,
+  codec: commandCodec(wire.ResumeScheduleRequest, wire.ResumeScheduleResponse),
+  ...steps('ResumeSchedule', 'RESUME', changeOf),
+};
+
+export const runSchedule: CommandRpc<wire.RunScheduleRequest, wire.RunScheduleResponse> = {
+  operation: operations.runSchedule,
+  codec: commandCodec(wire.RunScheduleRequest, wire.RunScheduleResponse),
+  ...steps(
+    'RunSchedule',
+    'RUN',
+    ({ timeMs, instanceKey }) => ({ scheduledAtMs: BigInt(timeMs), processInstanceKey: instanceKey < 0n ? undefined : instanceKey }),
+    ({ requestId }: wire.RunScheduleRequest) => requestIdRefusal(requestId) ?? { requestId },
+  ),
+};
+
+export const backfillSchedule: CommandRpc<wire.BackfillScheduleRequest, wire.BackfillScheduleResponse> = {
+  operation: operations.backfillSchedule,
+  codec: commandCodec(wire.BackfillScheduleRequest, wire.BackfillScheduleResponse),
+  ...steps(
+    'BackfillSchedule',
+    'BACKFILL',
+    ({ added, repeated }) => ({ added, repeated }),
+    ({ fromMs, toMs }: wire.BackfillScheduleRequest) =>
+      fromMs >= 0n && fromMs <= toMs && toMs <= TIME_MS_MAX
+        ? { fromMs: Number(fromMs), toMs: Number(toMs) }
+        : refuse(status.INVALID_ARGUMENT, "Expected a span within the years 1970 to 9999 whose 'from' is not after its 'to'"),
+  ),
+};
+
+export const removeSchedule: CommandRpc<wire.RemoveScheduleRequest, wire.RemoveScheduleResponse> = {
+  operation: operations.removeSchedule,
+  codec: commandCodec(wire.RemoveScheduleRequest, wire.RemoveScheduleResponse),
+  ...steps('RemoveSchedule', 'REMOVE', ({ isChanged }) => ({ removed: isChanged })),
+};

@@ -1,0 +1,87 @@
+/** Converts schedules between the contract and records. The enums of the contract have the order of the records' words. */
+import * as wire from '@millrace/proto/v1/schedules';
+import { recurrenceOf } from '../../../../core/model/time/recurrence.ts';
+import { documentEntries } from '../../../../core/protocol/document.ts';
+import { jobProcessId, jobTypeProblem } from '../../../../core/protocol/job-definition.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import { jobOptionsProblem } from '../../../../core/protocol/values/job-options.ts';
+import { MISSED_RULES, OVERLAPS, type ScheduleSettings, type ScheduleView } from '../../../../core/protocol/values/schedule.ts';
+import { jobOptionsOf } from '../enqueue/enqueue-jobs.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import { checkedVariables, durationMs } from '../request-fields.ts';
+
+/** Longest variables as JSON, in UTF-16 units. They stay in memory. */
+const VARIABLES_LENGTH_MAX = 64 * 1024;
+
+/** Checks the settings of a request, and completes them. */
+export function settingsOf(given: wire.ScheduleSettings | undefined): ScheduleSettings | Refusal {
+  if (given === undefined) return refuse(status.INVALID_ARGUMENT, "Expected 'settings' that say what starts and when, but there are none");
+  const variables = checkedVariables(given.variables);
+  if (isProblem(variables)) return variables;
+  const [overlap, missed] = [OVERLAPS[(given.overlap || 1) - 1], MISSED_RULES[(given.missed || 1) - 1]];
+  if (overlap === undefined || missed === undefined)
+    return refuse(status.INVALID_ARGUMENT, "Expected known values in 'overlap' and 'missed', but one is of a newer contract");
+  const { jobType, timeZone } = given;
+  const settings = {
+    processId: jobType === '' ? given.processId : jobProcessId(jobType),
+    jobType,
+    jobOptions: jobOptionsOf(given.jobOptions),
+    cron: given.cron.trim(),
+    timeZone,
+    everyMs: durationMs(given.everyMs),
+    variables,
+    overlap,
+    missed,
+    jitterMs: durationMs(given.jitterMs),
+  };
+  const problem = targetProblem(given) ?? settingsProblem(settings);
+  return problem === undefined ? settings : refuse(status.INVALID_ARGUMENT, problem);
+}
+
+function targetProblem({ jobType, processId, jobOptions }: wire.ScheduleSettings): string | undefined {
+  if ((jobType === '') === (processId === '')) return `Expected either a job or a process, but there is ${jobType ? 'both' : 'neither'}`;
+  if (jobType !== '') return jobTypeProblem(jobType);
+  return jobOptions && 'Expected attempts, backoff and priority only with a job: the tasks of a process have their own';
+}
+
+function settingsProblem(settings: ScheduleSettings): string | undefined {
+  const { variables, jitterMs, jobOptions } = settings;
+  const next = recurrenceOf(settings);
+  if (isProblem(next)) return next.problem;
+  if (jitterMs < 0) return `Expected a jitter of 0 ms or more, but it is ${jitterMs} ms`;
+  if (variables.length > VARIABLES_LENGTH_MAX)
+    return `Expected variables of at most ${VARIABLES_LENGTH_MAX} characters as JSON, but they have ${variables.length}: pass a reference to large data`;
+  if (documentEntries(variables).has('scheduledAt'))
+    return "Expected no variable 'scheduledAt', which each run gets from its schedule: rename it";
+  return jobOptionsProblem(jobOptions);
+}
+
+export function scheduleToWire({ scheduleId: id, settings, nextMs, lastRun, ...others }: ScheduleView): wire.Schedule {
+  const { jobType, jobOptions, cron, timeZone, variables } = settings;
+  const { attempts, priority, backoffFromMs, backoffToMs } = jobOptions;
+  const { timeMs, instanceKey, state, error } = lastRun;
+  const processInstanceKey = instanceKey < 0n ? undefined : instanceKey;
+  return {
+    id,
+    ...others,
+    settings: {
+      jobType,
+      jobOptions:
+        jobType === '' ? undefined : { attempts, priority, backoffFromMs: BigInt(backoffFromMs), backoffToMs: BigInt(backoffToMs) },
+      processId: jobType === '' ? settings.processId : '',
+      cron,
+      timeZone,
+      everyMs: BigInt(settings.everyMs),
+      variables,
+      overlap: wire.ScheduleOverlap[`SCHEDULE_OVERLAP_${settings.overlap}`],
+      missed: wire.ScheduleMissed[`SCHEDULE_MISSED_${settings.missed}`],
+      jitterMs: BigInt(settings.jitterMs),
+    },
+    nextRunAtMs: others.isPaused || nextMs < 0 ? undefined : BigInt(nextMs),
+    lastRun:
+      timeMs < 0
+        ? undefined
+        : { scheduledAtMs: BigInt(timeMs), processInstanceKey, state: wire.ScheduleRunState[`SCHEDULE_RUN_STATE_${state}`], error },
+  };
+}
