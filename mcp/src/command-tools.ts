@@ -5,8 +5,10 @@ import { key, object, READS, type Schema, type Tool, text, writes } from './tool
 
 interface CommandTool extends Pick<Tool, 'name' | 'title' | 'description' | 'annotations'> {
   readonly command: string;
-  /** The property that is the argument of the command. All others are its options, under the same name. */
-  readonly argument?: string;
+  /** The properties that are the arguments of the command, in order. All others are its options, under the same name. */
+  readonly argument?: string | readonly string[];
+  /** The argument before those. */
+  readonly action?: string;
   readonly properties: Readonly<Record<string, Schema>>;
   readonly required?: readonly string[];
   /** Options that the tool always gives. */
@@ -85,6 +87,14 @@ const reading: readonly Omit<CommandTool, 'annotations'>[] = [
     properties: { instance: key('Key of an enqueued job or a process instance'), timeout: text('How long to wait; default 30s') },
     required: ['instance'],
     options: { timeout: '30s' },
+  },
+  {
+    name: 'list_schedules',
+    title: 'List schedules',
+    description: 'Lists schedules and timer start events, with the next run and the last result.',
+    command: 'schedules',
+    properties: { failing: { type: 'boolean', description: 'Only those whose last run has an incident or could not start' }, limit, json },
+    options: { limit: 20 },
   },
   {
     name: 'list_user_tasks',
@@ -170,6 +180,43 @@ const writing: readonly CommandTool[] = [
     required: ['type'],
   },
   {
+    name: 'set_schedule',
+    title: 'Set a schedule',
+    description: 'Creates a schedule, or replaces all its settings. It needs job or process, and cron or every.',
+    annotations: writes({ destructive: true, idempotent: true, openWorld: true }),
+    command: 'schedule',
+    action: 'set',
+    argument: 'id',
+    properties: {
+      id: text('Id of the schedule'),
+      job: text('Start a job of this type'),
+      process: text('Start the process with this id'),
+      cron: text('Five fields, or six with seconds first'),
+      timeZone: text('IANA zone of cron; default UTC'),
+      every: text('An interval, such as 15m'),
+      variables,
+      overlap: { type: 'string', enum: ['skip', 'allow', 'queue', 'replace'] },
+      missed: { type: 'string', enum: ['once', 'skip', 'all'] },
+      jitter: text('Start each run up to so much later, such as 5m'),
+    },
+    required: ['id'],
+  },
+  {
+    name: 'control_schedule',
+    title: 'Control a schedule',
+    description: 'Pauses, resumes or removes a schedule, starts a run now, or backfills the times of a span that have not started.',
+    annotations: writes({ destructive: true, idempotent: false, openWorld: true }),
+    command: 'schedule',
+    argument: ['action', 'id', 'from', 'to'],
+    properties: {
+      action: { type: 'string', enum: ['pause', 'resume', 'run', 'backfill', 'remove'] },
+      id: text('Id of the schedule'),
+      from: text('Beginning of a backfill, such as 2026-03-01T00:00:00Z'),
+      to: text('End of a backfill'),
+    },
+    required: ['action', 'id'],
+  },
+  {
     name: 'complete_user_task',
     title: 'Complete a user task',
     description: 'Completes a user task in the name of the caller.',
@@ -183,17 +230,17 @@ const writing: readonly CommandTool[] = [
 
 export const commandTools: readonly Tool[] = [...reading.map((tool) => ({ ...tool, annotations: READS })), ...writing].map(toolOf);
 
-function toolOf({ command, argument = '', properties, required, options, ...described }: CommandTool): Tool {
+function toolOf({ command, action, argument = [], properties, required, options, ...described }: CommandTool): Tool {
   return {
     ...described,
     schema: object(properties, required),
-    run({ [argument]: given, json: isJson, variables: values, ...others }, connection) {
+    run({ json: isJson, variables: values, ...input }, connection) {
+      const names = [argument].flat();
+      const words = [action, ...names.map((name) => input[name])].filter((word) => typeof word === 'string');
+      const others = Object.fromEntries(Object.entries(input).filter(([name]) => !names.includes(name)));
       // As JSON of an object, the variables cannot be taken for `@FILE`.
       const all = { ...options, ...(others as CommandRequest['options']), ...(values ? { variables: stringifyJson(values) } : {}) };
-      return runCommand(
-        { name: command, arguments: typeof given === 'string' ? [given] : [], options: all, json: isJson === true },
-        connection,
-      );
+      return runCommand({ name: command, arguments: words, options: all, json: isJson === true }, connection);
     },
   };
 }

@@ -153,11 +153,21 @@ test('without --allow-writes there are only tools that read, even for an adminis
     ['cancel_instance', false, true],
     ['publish_message', false, false],
     ['enqueue_job', false, false],
+    ['set_schedule', false, true],
+    ['control_schedule', false, false],
     ['complete_user_task', false, true],
     ['deploy_model', false, true],
     ['start_quote', false, false],
   ]);
   await expect(serveMcp({ addresses: [broker.gateway], processes: ['quote'] }, AbortSignal.abort())).rejects.toThrow('--allow-writes');
+});
+
+test('an assistant sets, lists and removes a schedule', async () => {
+  const { call } = await overHttp('admin');
+  const set = await call('set_schedule', { id: 'yearly', job: 'report', cron: '@yearly', variables: { a: 1 } });
+  expect(set.text).toMatch('Schedule yearly is set');
+  expect((await call('list_schedules', {})).text).toMatch(/yearly +job report +@yearly UTC/);
+  expect((await call('control_schedule', { action: 'remove', id: 'yearly' })).text).toMatch('is removed');
 });
 
 test('a process is a tool with the schema of its start event', async () => {

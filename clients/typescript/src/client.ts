@@ -38,6 +38,7 @@ import { type RestSettings, withQuestionDefaults } from './questions/rest-calls.
 import { CALL_OPTION_NAMES, withCheckedRequests } from './request-fields.ts';
 import { createResourceCommands, type ResourceCommands } from './resource-commands.ts';
 import { retryPolicy } from './retry.ts';
+import { createSchedules, type Schedules } from './schedules.ts';
 import { createSuspensionCommands, type SuspensionCommands } from './suspension-commands.ts';
 import { credentialsSource, type TlsOptions } from './tls.ts';
 import type { Transport } from './transport.ts';
@@ -70,6 +71,8 @@ export interface Client
   readonly addresses: readonly string[];
   /** Tenant of requests that name none; '' is the default tenant of the cluster. */
   readonly tenantId: string;
+  /** Start a job or a process at given times. Millrace only. */
+  readonly schedules: Schedules;
   /**
    * Returns a client with defaults for the options of its calls. It shares the connections of this one,
    * so closing either closes both. A deadline applies to long polls and awaited results, too, but not to streams
@@ -208,6 +211,7 @@ function clientOver(
       ...createWorkerCommands(transport),
     }),
     tenantId: transport.tenantId,
+    schedules: createSchedules(transport),
     // Only workers open job streams, so other programs do not load their code.
     openJobStream: async (options) => (await import('./job-stream.ts')).openJobStream(transport, options ?? {}),
     with(defaults) {

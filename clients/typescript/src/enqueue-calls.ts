@@ -15,7 +15,14 @@ import { type Duration, parseDuration } from './duration.ts';
 import { invalidArgument, MillraceError, withRetryable } from './errors.ts';
 import { itemError } from './instance-creation.ts';
 import { awaitResult } from './instance-result.ts';
-import { type EnqueueCommands, type EnqueueItem, type EnqueueOptions, JOB_DEFAULT_NAMES, type JobRun } from './job-definition.ts';
+import {
+  type EnqueueCommands,
+  type EnqueueItem,
+  type EnqueueOptions,
+  JOB_DEFAULT_NAMES,
+  type JobDefinition,
+  type JobRun,
+} from './job-definition.ts';
 import { groupsOf, joinTurn } from './joined-creations.ts';
 import { keyFromWire } from './keys.ts';
 import { checkNames } from './known-names.ts';
@@ -170,7 +177,7 @@ function runOf({ processInstanceKey, repeated }: EnqueueJobResponse, positions: 
 }
 
 /** Throws, or returns a promise if the schema does. So calls with the usual schemas keep their order. */
-function checkInput(job: Job, variables: unknown): Promise<void> | undefined {
+export function checkInput(job: string | JobDefinition<unknown, unknown, unknown>, variables: unknown): Promise<void> | undefined {
   if (typeof job === 'string' || job.input === undefined) return undefined;
   const judge = ({ issues }: Awaited<typeof checked>): undefined => {
     if (issues) throw invalidArgument(`Expected variables that fit the input schema of '${job.type}', but ${describeIssues(issues)}`);
@@ -199,7 +206,7 @@ function requestOf(job: Job, variables: object | undefined, own: EnqueueOptions,
 }
 
 /** Undefined if all have their defaults. */
-function jobOptionsToWire(own: EnqueueOptions, defaults: EnqueueOptions): JobOptions | undefined {
+export function jobOptionsToWire(own: EnqueueOptions, defaults: EnqueueOptions): JobOptions | undefined {
   const [attempts, priority] = [own.attempts ?? defaults.attempts, own.priority ?? defaults.priority];
   if (attempts === undefined && priority === undefined && (own.backoff ?? defaults.backoff) === undefined) return undefined;
   for (const [name, value = 0] of Object.entries({ attempts, priority }))
@@ -213,7 +220,7 @@ function jobOptionsToWire(own: EnqueueOptions, defaults: EnqueueOptions): JobOpt
   return { attempts, priority: priority ?? 0, backoffFromMs: msOf(from), backoffToMs: msOf(to) };
 }
 
-function msOf(duration: Duration | undefined): bigint | undefined {
+export function msOf(duration: Duration | undefined): bigint | undefined {
   if (duration === undefined) return undefined;
   const ms = parseDuration(duration);
   if (Number.isSafeInteger(ms)) return BigInt(ms);

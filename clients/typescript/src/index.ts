@@ -127,6 +127,16 @@ export type {
   EvaluatedDecision,
   ResourceCommands,
 } from './resource-commands.ts';
+export type {
+  ListSchedulesRequest,
+  Schedule,
+  ScheduleChange,
+  ScheduleList,
+  ScheduleName,
+  ScheduleRun,
+  ScheduleSettings,
+  Schedules,
+} from './schedules.ts';
 export { describeIssues, type Schema, type SchemaIssue, type SchemaResult } from './standard-schema.ts';
 export type {
   ListSuspensionsRequest,

@@ -4,6 +4,7 @@ import type { ClientCommand } from '../client-command.ts';
 import { moveCommand } from '../clusters/move-command.ts';
 import { enqueueCommands } from '../enqueue-commands.ts';
 import { limitCommands } from '../limit-commands.ts';
+import { scheduleCommands } from '../schedule-commands.ts';
 import { suspensionCommands } from '../suspension-commands.ts';
 import { incidentsCommand } from './incidents.ts';
 import { instancesCommand } from './instances.ts';
@@ -24,6 +25,7 @@ export const questionCommands: readonly ClientCommand[] = [
   ...suspensionCommands,
   ...enqueueCommands,
   ...limitCommands,
+  ...scheduleCommands,
 ].map(withWarning);
 
 function withWarning(command: ClientCommand): ClientCommand {

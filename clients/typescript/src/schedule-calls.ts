@@ -1,0 +1,149 @@
+/** Sends the commands of schedules. The broker checks their values. */
+import { randomUUID } from 'node:crypto';
+import * as wire from '@millrace/proto/v1/schedules';
+import { checkInput, jobOptionsToWire, msOf } from './enqueue-calls.ts';
+import { invalidArgument } from './errors.ts';
+import { keyFromWire } from './keys.ts';
+import { checkNames, type NamesOf } from './known-names.ts';
+import type { CallOptions } from './options.ts';
+import { CALL_OPTION_NAMES } from './request-fields.ts';
+import type { Schedule, ScheduleChange, ScheduleList, ScheduleName, ScheduleRun, ScheduleSettings, Schedules } from './schedules.ts';
+import type { Method, Transport } from './transport.ts';
+import { decodeVariables, encodeVariables } from './variables.ts';
+
+const { SchedulesService: service } = wire;
+
+/** In the order of the contract. Its enums for settings begin with a value for the default. */
+const OVERLAPS = ['skip', 'allow', 'queue', 'replace'] as const;
+const MISSED = ['once', 'skip', 'all'] as const;
+const STATES = ['unknown', 'running', 'incident', 'completed', 'canceled', 'notStarted'] as const;
+const PAGE_SIZE = 500;
+
+const NAME_FIELDS: NamesOf<ScheduleName> = { id: true, tenantId: true };
+const SETTINGS_FIELDS: NamesOf<ScheduleSettings> = {
+  ...NAME_FIELDS,
+  ...{ job: true, process: true, cron: true, timeZone: true, every: true, variables: true },
+  ...{ overlap: true, missed: true, jitter: true, attempts: true, backoff: true, priority: true },
+};
+
+type Call = <Q, A>(method: Method<Q, A>, request: Q, options: CallOptions | undefined) => Promise<A>;
+
+export function scheduleCalls(transport: Transport): Schedules {
+  const call: Call = (method, request, options) => {
+    checkNames('options of a call', options ?? {}, CALL_OPTION_NAMES);
+    return transport.unary(method, request, { idempotent: true }, options);
+  };
+  const nameOf = (given: string | ScheduleName, known: object = NAME_FIELDS, tenantId = transport.tenantId): wire.GetScheduleRequest => {
+    const name = typeof given === 'string' ? { id: given } : given;
+    if (typeof name?.id !== 'string') throw invalidArgument('Expected the id of a schedule, but got none');
+    // Programs pass on a schedule that they have got, with all its members.
+    if (!('isPaused' in name)) checkNames('fields of a schedule', name, known);
+    return { id: name.id, tenantId: name.tenantId ?? tenantId };
+  };
+  return {
+    async set(given, options) {
+      const name = nameOf(given, SETTINGS_FIELDS, typeof given?.job === 'object' ? given.job.defaults?.tenantId : undefined);
+      const settings = settingsToWire(given);
+      if (given.job !== undefined) await checkInput(given.job, { ...given.variables, scheduledAt: new Date(0).toISOString() });
+      return changeOf(await call(service.setSchedule, { ...name, settings }, options));
+    },
+    get: async (schedule, options) => scheduleOf((await call(service.getSchedule, nameOf(schedule), options)).schedule),
+    list: (request = {}, options) => list(call, { ...request, tenantId: request.tenantId ?? transport.tenantId }, options),
+    pause: async (schedule, options) => changeOf(await call(service.pauseSchedule, nameOf(schedule), options)),
+    resume: async (schedule, options) => changeOf(await call(service.resumeSchedule, nameOf(schedule), options)),
+    run: async (schedule, options) => runOf(await call(service.runSchedule, { ...nameOf(schedule), requestId: randomUUID() }, options)),
+    backfill(request, options) {
+      const name = nameOf(request, { ...NAME_FIELDS, from: true, to: true });
+      return call(
+        service.backfillSchedule,
+        { ...name, fromMs: timeToWire(request.from, 'from'), toMs: timeToWire(request.to, 'to') },
+        options,
+      );
+    },
+    remove: (schedule, options) => call(service.removeSchedule, nameOf(schedule), options),
+  };
+}
+
+async function list(call: Call, request: NonNullable<Parameters<Schedules['list']>[0]>, options?: CallOptions): Promise<ScheduleList> {
+  checkNames('fields of schedules.list', request, { tenantId: true, failing: true, limit: true });
+  const { tenantId = '', failing: onlyFailing = false, limit = Number.MAX_SAFE_INTEGER } = request;
+  if (!Number.isSafeInteger(limit) || limit < 1) throw invalidArgument(`Expected a limit of at least 1, but got ${limit}`);
+  const [schedules, startTimers, gaps] = [[] as Schedule[], [] as wire.StartTimer[], new Set<string>()];
+  let pageToken = '';
+  do {
+    const pageSize = Math.min(PAGE_SIZE, limit - schedules.length);
+    const page = await call(service.listSchedules, { tenantId, onlyFailing, pageSize, pageToken }, options);
+    schedules.push(...page.schedules.map(scheduleOf));
+    startTimers.push(...page.startTimers);
+    for (const gap of page.gaps) gaps.add(gap);
+    pageToken = page.nextPageToken;
+  } while (pageToken !== '' && schedules.length < limit);
+  const timers = startTimers.map(({ nextRunAtMs, ...timer }) => ({ ...timer, nextRunAt: timeOf(nextRunAtMs) }));
+  return { schedules, hasMore: pageToken !== '', startTimers: timers, gaps: [...gaps] };
+}
+
+function settingsToWire(given: ScheduleSettings): wire.ScheduleSettings {
+  const { job = '', process: processId = '', cron = '', timeZone = '' } = given;
+  const [jobType, defaults = {}] = typeof job === 'string' ? [job] : [job?.type, job?.defaults];
+  for (const [name, value] of Object.entries({ job: jobType, process: processId, cron, timeZone }))
+    if (typeof value !== 'string') throw invalidArgument(`Expected '${name}' of a schedule to be a text, but got ${typeof value}`);
+  return {
+    jobType,
+    jobOptions: jobOptionsToWire(given, defaults),
+    processId,
+    cron,
+    timeZone,
+    everyMs: msOf(given.every) ?? 0n,
+    variables: encodeVariables(given.variables),
+    overlap: numberOf('overlap', OVERLAPS, given.overlap) as wire.ScheduleOverlap,
+    missed: numberOf('missed', MISSED, given.missed) as wire.ScheduleMissed,
+    jitterMs: msOf(given.jitter) ?? 0n,
+  };
+}
+
+function numberOf(name: string, words: readonly string[], word: string | undefined): number {
+  if (word === undefined || words.includes(word)) return words.indexOf(word ?? '') + 1;
+  throw invalidArgument(`Expected '${name}' to be one of ${words.join(', ')}, but got '${word}'`);
+}
+
+/** A time of day without an offset would mean that of the machine. A date alone begins at 00:00 UTC. */
+function timeToWire(time: Date | number | string, name: string): bigint {
+  const isClear = typeof time !== 'string' || /^\d{4}-\d\d-\d\d(?:T.+(?:Z|[+-]\d\d:\d\d))?$/.test(time);
+  const ms = isClear && time !== null ? new Date(time).getTime() : Number.NaN;
+  if (Number.isNaN(ms)) throw invalidArgument(`Expected '${name}' to be a time such as '2026-03-01T00:00:00Z', but got '${String(time)}'`);
+  return BigInt(ms);
+}
+
+function timeOf(ms: bigint): string {
+  return new Date(Number(ms)).toISOString();
+}
+
+function runOf({ scheduledAtMs, processInstanceKey: key }: wire.RunScheduleResponse): ScheduleRun {
+  return { scheduledAt: timeOf(scheduledAtMs), key: key === undefined ? undefined : keyFromWire<'processInstance'>(key) };
+}
+
+function changeOf({ schedule, changed }: wire.SetScheduleResponse): ScheduleChange {
+  return { ...scheduleOf(schedule), changed };
+}
+
+function scheduleOf(given: wire.Schedule | undefined): Schedule {
+  const { settings: set = wire.ScheduleSettings.create(), nextRunAtMs, lastRun, ...others } = given ?? wire.Schedule.create();
+  const { jobOptions: options } = set;
+  return {
+    ...others,
+    job: set.jobType || undefined,
+    process: set.processId || undefined,
+    attempts: options?.attempts,
+    backoff: options && { from: Number(options.backoffFromMs), to: Number(options.backoffToMs) },
+    priority: options?.priority,
+    cron: set.cron || undefined,
+    timeZone: set.timeZone || undefined,
+    every: Number(set.everyMs) || undefined,
+    variables: set.variables === '' ? undefined : decodeVariables(set.variables),
+    overlap: OVERLAPS[Math.max(0, set.overlap - 1)],
+    missed: MISSED[Math.max(0, set.missed - 1)],
+    jitter: Number(set.jitterMs),
+    nextRunAt: nextRunAtMs === undefined ? undefined : timeOf(nextRunAtMs),
+    lastRun: lastRun && { ...runOf(lastRun), state: STATES[Math.max(0, lastRun.state)] ?? 'unknown', error: lastRun.error || undefined },
+  };
+}

@@ -1,0 +1,182 @@
+/** Schedules, which start a job or a process at their times. Millrace only: other gateways answer UNIMPLEMENTED. */
+import type { Duration } from './duration.ts';
+import type { JobDefaults, JobDefinition } from './job-definition.ts';
+import type { ProcessInstanceKey } from './keys.ts';
+import type { CallOptions } from './options.ts';
+import type { Transport } from './transport.ts';
+import type { Variables } from './variables.ts';
+
+/** Names a schedule. */
+export interface ScheduleName {
+  /** 1 to 200 characters; unique in its tenant. */
+  readonly id: string;
+  /** Default: the tenant of the client. */
+  readonly tenantId?: string | undefined;
+}
+
+/** It needs `job` or `process`, and `cron` or `every`. `attempts`, `backoff` and `priority` are for a job. */
+export interface ScheduleSettings extends ScheduleName, Pick<JobDefaults, 'attempts' | 'backoff' | 'priority'> {
+  /** A job type, or a definition, of which `attempts`, `backoff`, `priority` and `tenantId` apply. */
+  readonly job?: string | JobDefinition<unknown, unknown, unknown> | undefined;
+  /** The id of a deployed process. Each run uses its latest version. */
+  readonly process?: string | undefined;
+  /** Five fields, or six with seconds first. */
+  readonly cron?: string | undefined;
+  /** An IANA name, for `cron`. Default: UTC. */
+  readonly timeZone?: string | undefined;
+  /** At least '1s'. Its times are its multiples since 1970, so '15m' runs at :00, :15, :30 and :45. */
+  readonly every?: Duration | undefined;
+  /** At most 65,536 characters as JSON. Each run also gets `scheduledAt`: its time as ISO 8601 text in UTC. */
+  readonly variables?: object | undefined;
+  /** What a time does while the run before has not ended. Default: 'skip'. */
+  readonly overlap?: 'skip' | 'allow' | 'queue' | 'replace' | undefined;
+  /** Which times start after an outage or a pause: the latest, none, or the latest 100. Default: 'once'. */
+  readonly missed?: 'once' | 'skip' | 'all' | undefined;
+  /** Each run starts up to so much later than its time, but before the next time. Default: none. */
+  readonly jitter?: Duration | undefined;
+}
+
+/** A run of a schedule. */
+export interface ScheduleRun {
+  /** ISO 8601 text in UTC, as in its variable. */
+  readonly scheduledAt: string;
+  /** Key of its process instance. Undefined if it has not started. */
+  readonly key: ProcessInstanceKey | undefined;
+}
+
+/** A schedule with its settings. Durations are milliseconds. */
+export interface Schedule extends ScheduleSettings {
+  readonly tenantId: string;
+  readonly job: string | undefined;
+  readonly every: number | undefined;
+  /** Only `set` and `get` return them. */
+  readonly variables: Variables | undefined;
+  readonly jitter: number;
+  readonly isPaused: boolean;
+  /** Its next time without jitter, as ISO 8601 text in UTC. Undefined in a pause. */
+  readonly nextRunAt: string | undefined;
+  /** 'unknown': the schedule has moved without the run. `error`: the message of the incident, or why the run could not start. */
+  readonly lastRun:
+    | (ScheduleRun & {
+        readonly state: 'running' | 'incident' | 'completed' | 'canceled' | 'notStarted' | 'unknown';
+        readonly error: string | undefined;
+      })
+    | undefined;
+  /** Times that wait for the end of a run. */
+  readonly waiting: number;
+  /** Times that `overlap` has skipped since the last run began. */
+  readonly skipped: number;
+}
+
+/** A schedule after a command. */
+export interface ScheduleChange extends Schedule {
+  /** false: it was so already. */
+  readonly changed: boolean;
+}
+
+/** Which schedules to list. */
+export interface ListSchedulesRequest {
+  /** Default: the tenant of the client; without one, all tenants. */
+  readonly tenantId?: string | undefined;
+  /** Only schedules whose last run has an incident or could not start. */
+  readonly failing?: boolean | undefined;
+  /** Most schedules. Default: all. */
+  readonly limit?: number | undefined;
+}
+
+/** Schedules, and the timer start events of deployed processes. */
+export interface ScheduleList {
+  /** Sorted by tenant and id. */
+  readonly schedules: readonly Schedule[];
+  /** Whether `limit` has left some out. */
+  readonly hasMore: boolean;
+  /** Up to 1,000. `timer` is the text in the model, and `nextRunAt` ISO 8601 text in UTC. */
+  readonly startTimers: readonly Readonly<Record<'processId' | 'tenantId' | 'elementId' | 'timer' | 'nextRunAt', string>>[];
+  /** A sentence for each partition or cluster whose schedules are missing. */
+  readonly gaps: readonly string[];
+}
+
+/**
+ * All calls are repeated after an unknown outcome, and need feature level 3. Those that name a schedule reject with NOT_FOUND if there
+ * is none, except for `set` and `remove`.
+ */
+export interface Schedules {
+  /**
+   * Creates a schedule, or replaces its settings. The same settings change nothing, and a paused schedule stays paused. Errors:
+   * INVALID_ARGUMENT; NOT_FOUND if the process is not deployed; PERMISSION_DENIED if the caller may not start it.
+   *
+   * @example
+   * await client.schedules.set({ id: 'ledger', job: 'export-ledger', cron: '30 2 * * *', timeZone: 'Europe/Berlin' });
+   */
+  set(settings: ScheduleSettings, options?: CallOptions): Promise<ScheduleChange>;
+  /**
+   * Returns a schedule with its next time and its last run.
+   *
+   * @example
+   * const { nextRunAt, lastRun } = await client.schedules.get('ledger');
+   */
+  get(schedule: string | ScheduleName, options?: CallOptions): Promise<Schedule>;
+  /**
+   * Lists the schedules that the caller may read.
+   *
+   * @example
+   * const { schedules } = await client.schedules.list({ failing: true });
+   */
+  list(request?: ListSchedulesRequest, options?: CallOptions): Promise<ScheduleList>;
+  /**
+   * Stops the times of a schedule, and drops those that wait. Runs go on.
+   *
+   * @example
+   * await client.schedules.pause('ledger');
+   */
+  pause(schedule: string | ScheduleName, options?: CallOptions): Promise<ScheduleChange>;
+  /**
+   * Ends a pause. `missed` decides about the times that have passed in it.
+   *
+   * @example
+   * await client.schedules.resume('ledger');
+   */
+  resume(schedule: string | ScheduleName, options?: CallOptions): Promise<ScheduleChange>;
+  /**
+   * Starts a run now, also in a pause. With 'queue' and 'replace' it waits for the end of the run before, and then has no `key`.
+   * FAILED_PRECONDITION if it cannot start, or would be skipped.
+   *
+   * @example
+   * const { key } = await client.schedules.run('ledger');
+   */
+  run(schedule: string | ScheduleName, options?: CallOptions): Promise<ScheduleRun>;
+  /**
+   * Starts the past times from `from` to `to`, both included, that have not started: one after another, unless `overlap` is 'allow'.
+   * `repeated` counts the others. Times are dates, milliseconds since 1970, or ISO 8601 texts with an offset. INVALID_ARGUMENT for more
+   * than 1,000 times.
+   *
+   * @example
+   * await client.schedules.backfill({ id: 'ledger', from: '2026-03-01T00:00:00Z', to: new Date() });
+   */
+  backfill(
+    request: ScheduleName & { readonly from: Date | number | string; readonly to: Date | number | string },
+    options?: CallOptions,
+  ): Promise<{ readonly added: number; readonly repeated: number }>;
+  /**
+   * Removes a schedule with the times that wait. Runs go on. `removed` is false if there was none.
+   *
+   * @example
+   * await client.schedules.remove('ledger');
+   */
+  remove(schedule: string | ScheduleName, options?: CallOptions): Promise<{ readonly removed: boolean }>;
+}
+
+/** Creates the commands on top of a transport. Their code is loaded with the first call. */
+export function createSchedules(transport: Transport): Schedules {
+  const loaded = async (): Promise<Schedules> => (await import('./schedule-calls.ts')).scheduleCalls(transport);
+  return {
+    set: async (settings, options) => (await loaded()).set(settings, options),
+    get: async (schedule, options) => (await loaded()).get(schedule, options),
+    list: async (request, options) => (await loaded()).list(request, options),
+    pause: async (schedule, options) => (await loaded()).pause(schedule, options),
+    resume: async (schedule, options) => (await loaded()).resume(schedule, options),
+    run: async (schedule, options) => (await loaded()).run(schedule, options),
+    backfill: async (request, options) => (await loaded()).backfill(request, options),
+    remove: async (schedule, options) => (await loaded()).remove(schedule, options),
+  };
+}

@@ -1,0 +1,57 @@
+/** Tests schedules from the client to a handler, with the clock of the test kit. */
+import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { z } from 'zod';
+import { defineJob } from '../../index.ts';
+import { createTestBroker } from './test-broker.ts';
+
+const testBroker = await createTestBroker({ partitions: 2 });
+const { client, advance, worker, nowMs } = testBroker;
+const { schedules } = client;
+afterAll(testBroker.close);
+
+const DAY_MS = 86_400_000;
+
+test('the clock stops at each time, and a backfill adds only the times before them', async () => {
+  const ledger = defineJob('ledger', { attempts: 3, input: z.object({ customer: z.string(), scheduledAt: z.string() }) });
+  const seen: string[] = [];
+  const running = worker()
+    .task(ledger, ({ variables }) => void seen.push(variables.scheduledAt))
+    .run();
+  onTestFinished(async () => void (await running.drain()));
+  const settings = { id: 'acme', job: ledger, every: '1d', variables: { customer: 'acme' } } as const;
+  const firstMs = (Math.floor(nowMs() / DAY_MS) + 1) * DAY_MS;
+  const days = (...numbers: number[]): string[] => numbers.map((day) => new Date(firstMs + day * DAY_MS).toISOString());
+  const set = await schedules.set(settings);
+  expect(set).toMatchObject({ changed: true, attempts: 3, overlap: 'skip', missed: 'once', nextRunAt: days(0)[0], lastRun: undefined });
+  expect([await schedules.set(settings), await schedules.set(set)]).toMatchObject([{ changed: false }, { changed: false }]);
+  await expect(schedules.set({ ...settings, variables: {} })).rejects.toThrow('input schema');
+  await advance('3d');
+  expect(seen).toEqual(days(0, 1, 2));
+  expect(await schedules.backfill({ id: 'acme', from: firstMs - 2 * DAY_MS, to: new Date(nowMs()) })).toEqual({ added: 2, repeated: 3 });
+  await schedules.pause('acme').then(() => schedules.backfill({ id: 'acme', from: firstMs - 2 * DAY_MS, to: nowMs() }));
+  await advance('2d');
+  expect(seen).toEqual(days(0, 1, 2, -2, -1));
+  expect(await schedules.get('acme')).toMatchObject({ isPaused: true, variables: { customer: 'acme' }, lastRun: { state: 'completed' } });
+  expect(await schedules.remove('acme')).toEqual({ removed: true });
+});
+
+test.each([
+  [{ cron: '@daily' }, 'either a job or a process'],
+  [{ job: 'a', cron: '@daily', timezone: 'UTC' }, "but got 'timezone'"],
+  [{ job: 'a', cron: '@daily', overlap: 'buffer' }, 'skip, allow, queue, replace'],
+  [{ job: 'a', cron: '30 2 * *' }, 'five or six fields'],
+  [{ job: 'a', every: '1m', jitter: -1 }, 'a jitter of 0 ms or more'],
+  [{ job: 'a', every: '1m', variables: { scheduledAt: 1 } }, 'rename it'],
+  [{ job: 'a', every: '1m', variables: { text: 'x'.repeat(70_000) } }, 'at most 65536 characters'],
+  [{ process: 'a', every: '1m', attempts: 2 }, 'only with a job'],
+  [{ job: 'a', every: '1m', id: 'a\nb' }, 'no control characters'],
+])('bad settings are refused with their cause (%#)', async (settings, cause) => {
+  await expect(schedules.set({ id: 'bad', ...settings } as never)).rejects.toMatchObject({
+    code: 'INVALID_ARGUMENT',
+    message: expect.stringContaining(cause),
+  });
+});
+
+test('a time of day without an offset is refused', async () => {
+  await expect(schedules.backfill({ id: 'a', from: '2027-01-01T02:00', to: '2027-01-02' })).rejects.toThrow("Expected 'from'");
+});
