@@ -6,7 +6,7 @@ import type { CallOptions } from './options.ts';
 import type { Transport } from './transport.ts';
 import type { Variables } from './variables.ts';
 
-/** Names a schedule. */
+/** Where a call takes this, the id alone will do for the tenant of the client. */
 export interface ScheduleName {
   /** 1 to 200 characters; unique in its tenant. */
   readonly id: string;
@@ -36,7 +36,7 @@ export interface ScheduleSettings extends ScheduleName, Pick<JobDefaults, 'attem
   readonly jitter?: Duration | undefined;
 }
 
-/** A run of a schedule. */
+/** One start of a job or a process, at a time or on request. */
 export interface ScheduleRun {
   /** ISO 8601 text in UTC, as in its variable. */
   readonly scheduledAt: string;

@@ -97,7 +97,11 @@ function set(p: Processing, { value: asked }: RecordOf<'SCHEDULE'>): Rejection |
   const before = find(p, asked);
   if (isProblem(before)) return before;
   const old = before?.value.settings;
-  if (before !== undefined && isSame(before.value.settings, settings)) return answer(p, before.key, {});
+  if (before !== undefined && isSame(before.value.settings, settings)) {
+    // After this refusal, the gateway deploys the generated process of a job again.
+    const definition = settings.jobType === '' ? undefined : definitionOf(p, asked);
+    return isProblem(definition) ? definition : answer(p, before.key, {});
+  }
   const refused = (before === undefined ? refuseCreate(p) : undefined) ?? refuseSize(p, settings, old) ?? definitionOf(p, asked);
   if (isProblem(refused)) return refused;
   // What is due starts with the former settings.

@@ -3,10 +3,13 @@ import { expect, test } from 'vitest';
 import { clusterOfKey, partitionOfKey } from '../../protocol/key.ts';
 import { partitionOfMessage } from '../../protocol/partition-of-message.ts';
 import { ownerOf } from '../../protocol/text-owner.ts';
-import { scheduleText } from '../../protocol/values/schedule.ts';
+import { scheduleSettings, scheduleText } from '../../protocol/values/schedule.ts';
 import { MessagesLeft } from '../messages-left.ts';
 import { randomNumbersOf } from '../random-numbers.ts';
+import { removalReport } from '../removal-report.ts';
+import { FORWARDING_MS } from '../state/moves.ts';
 import { ROUTING_SETTLE_MS } from '../state/routing.ts';
+import { EngineFleet } from '../testing/engine-fleet.suite.ts';
 import { MINUTE_MS, SchedulingFleet } from '../testing/schedules.suite.ts';
 
 const IDS = Array.from({ length: 12 }, (_, index) => `c${index}`);
@@ -30,6 +33,26 @@ test('after partitions were added, each schedule is at its new owner with its ru
   fleet.finish();
   expect(fleet.started()).toEqual([...IDS.map(() => 1), ...IDS.map(() => 2)]);
   fleet.checkReplay();
+});
+
+test('a partition that is removed is not closed before its schedules have left', () => {
+  const cluster = new EngineFleet([3], ['service-task']);
+  cluster.submit(0, 'PARTITION', 'RAISE_LEVEL', { level: 3 });
+  cluster.pass(1);
+  const settings = scheduleSettings.complete({ processId: 'service-task', everyMs: MINUTE_MS });
+  for (const scheduleId of IDS) cluster.submit(0, 'SCHEDULE', 'SET', { scheduleId, settings });
+  const sizes = (): number[] => [1, 2, 3].map((id) => cluster.engine(0, id).state.schedules.size);
+  const isAwaited = (): boolean => removalReport(cluster.engine(0, 3).state, 3).hasOpenRequests;
+  cluster.submit(0, 'PARTITION_REMOVAL', 'DRAIN', { partitionCount: 2 });
+  cluster.deliver();
+  expect([sizes().includes(0), isAwaited()]).toEqual([false, true]);
+  cluster.pass(70);
+  const owners = IDS.map((id) => partitionOfMessage(scheduleText(id), 2));
+  expect(sizes()).toEqual([1, 2, 3].map((id) => owners.filter((owner) => owner === id).length));
+  expect(cluster.events('PROCESS_INSTANCE_CREATION', 'CREATED')).toHaveLength(IDS.length);
+  cluster.nowMs += FORWARDING_MS;
+  cluster.pass(1);
+  expect(isAwaited()).toBe(false);
 });
 
 test('a schedule leaves a draining cluster, which is not empty until then', () => {
@@ -113,7 +136,7 @@ test('a restored cluster does not start the times of a schedule that has left it
 
 test.each([1, 2, 3])('each time starts once while clusters drain and packets are lost, doubled and late (seed %i)', (seed) => {
   const random = randomNumbersOf(seed, undefined);
-  const pick = <T>(items: readonly T[]): T => items[Math.floor(random() * items.length)] as T;
+  const pick = <T>(items: readonly T[]): T => items.at(Math.floor(random() * items.length)) as T;
   const fleet = new SchedulingFleet([2, 1, 2]);
   const ids = IDS.slice(0, 6);
   const set = (scheduleId: string): unknown => fleet.set({ overlap: 'QUEUE', missed: 'ALL', jitterMs: 20_000 }, { scheduleId });

@@ -43,7 +43,7 @@ test('a run gets the variables, its time and a business id, and the schedule is 
   expect([fleet.view().lastRun.state, fleet.engine(0).nextDueAtMs()]).toEqual(['COMPLETED', 2 * MINUTE_MS]);
 });
 
-test('a job runs with its options', () => {
+test('a job runs with its options, and each setting asks for its process if that is missing', () => {
   const settings = { jobType: 'mail', processId: 'job.mail', jobOptions: jobOptions.complete({ attempts: 3, priority: 7 }) };
   expect(fleet.set(settings)).toMatch(/^NOT_FOUND/);
   fleet.becomeHome();
@@ -53,6 +53,9 @@ test('a job runs with its options', () => {
   expect(fleet.events('JOB', 'CREATED')).toMatchObject([{ value: { type: 'mail', retries: 3, priority: 7 } }]);
   fleet.finish();
   expect(fleet.view().lastRun.state).toBe('COMPLETED');
+  const resourceKey = fleet.engine(0).state.definitions.latest('<default>', 'job.mail')?.value.processDefinitionKey ?? -1;
+  fleet.submit(0, 'RESOURCE_DELETION', 'DELETE', { resourceKey });
+  expect(fleet.set(settings)).toMatch(/^NOT_FOUND/);
 });
 
 test.each([

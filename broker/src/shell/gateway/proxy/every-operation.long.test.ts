@@ -47,7 +47,7 @@ const ABSENT_KEY = wireKey(partitionNumber(1, 1), 999_999);
 const ABSENT_DEFINITION = wireKey(partitionNumber(0, 1), 999_999);
 /** A cluster refuses the ids of schedules that belong to another one. */
 const OWNERS = { era: 1, clusters: [0, 1].map((id) => ({ id, state: 'active', isForeign: false, formerSets: [], heldHashes: [] })) };
-const OWN_ID = [...'abcdefgh'].find((id) => ownerOf(OWNERS, scheduleText(id)) === 1);
+const OWN_ID = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'].find((id) => ownerOf(OWNERS, scheduleText(id)) === 1);
 
 type Method = MethodDefinition<object, object>;
 const contracts = readdirSync(new URL('../../../../../proto/millrace/v1/', import.meta.url));
