@@ -141,6 +141,7 @@ test('a result is awaited across a change of the leader, and a list with lost an
   const twice = connect(other, { interceptors: [async (call, next) => (await Promise.all([next(call), next(call)]))[1]] });
   const runs = await twice.enqueueAll(Array.from({ length: 150 }, (_, n) => ({ job: `listed-${n % 2}`, variables: { n } })));
   expect(new Set(runs.map((run) => (MillraceError.is(run) || run.repeated ? '' : run.key))).size).toBe(150);
+  // The last command was a repeat, which has no event that tells a follower of its end.
   const after = runs.flatMap((run) => (MillraceError.is(run) ? [] : run.positions)).slice(-1);
   expect((await firstPage(client.instances.search({ after }))).totalItems).toBe(151);
   await cluster.stopBroker(leader);

@@ -112,6 +112,7 @@ export class ClusterConnection {
       platform,
       clusterId,
       refusalOf: (command) => featureLevel.refusalOf(command),
+      knowsLevel: () => featureLevel.isKnown,
       level: () => featureLevel.level,
     });
     replicas.observe({

@@ -94,7 +94,11 @@ export class Exporting {
     const exporter = this.exporters.get(READ_MODEL);
     if (exporter === undefined) return;
     const { folder, spec } = exporter.settings;
-    this.answers = new LocalAnswers({ exporter, timers: platform.timers });
+    this.answers = new LocalAnswers({
+      exporter,
+      timers: platform.timers,
+      leaderStatus: (number) => member.usable.all.find((partition) => partition.number === number)?.leaderStatus?.(),
+    });
     if (!spec.isForAllReplicas) return;
     this.copies = new CopySender(folder, platform.timers);
     if (others !== undefined) this.#receiver = new CopyReceiver({ folder, platform, log, others });

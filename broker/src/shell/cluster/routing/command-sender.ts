@@ -53,6 +53,8 @@ export interface ProxyParts {
   nextRequestId(): number;
   /** Returns the rejection of a command that the feature level does not allow. Default: all are allowed. */
   readonly refusalOf?: ((command: AnyCommand) => AnyRecord | undefined) | undefined;
+  /** Whether that rejection is final. Default: it is. */
+  readonly knowsLevel?: (() => boolean) | undefined;
   /** The feature level in force, as far as this member knows. Default: 0. */
   readonly level?: (() => number) | undefined;
 }

@@ -57,6 +57,12 @@ export class PartitionProxy implements Partition {
     const refusal = this.#parts.refusalOf?.(command);
     const plain = refusal && withoutDispensable(command);
     if (plain !== undefined) return this.submit(plain, options);
+    if (refusal !== undefined && this.#parts.knowsLevel?.() === false)
+      return {
+        kind: 'unavailable',
+        reason: 'the cluster is starting, and its feature level is not known yet: repeat the call',
+        written: 'no',
+      };
     if (refusal !== undefined) return { kind: 'record', record: refusal, position: 0 };
     if (command.valueType !== 'JOB' && command.valueType !== 'JOURNAL') return this.#sender.submit(command, options);
     const deadlineMs = this.held.deadlineOf(command.key);

@@ -52,6 +52,11 @@ export class FeatureLevel {
     return Math.max(FIRST_LEVEL, this.#known);
   }
 
+  /** False in the first moments of a new cluster, until a log has named its level. */
+  get isKnown(): boolean {
+    return this.#known > 0;
+  }
+
   /** The highest level that all members support. A new cluster begins with it. */
   get common(): number {
     return Math.min(this.build.levels.max, ...this.others().flatMap(({ alive, levelMax }) => (alive ? levelMax : [])));

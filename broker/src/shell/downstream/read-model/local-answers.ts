@@ -3,7 +3,7 @@
  * those that it leads if all brokers write into one database.
  */
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
-import type { Partition } from '../../partition/replica/partition.ts';
+import type { Partition, PartitionStatus } from '../../partition/replica/partition.ts';
 import type { ExportSource } from '../../partition/replica/records/export-source.ts';
 import { sleep, type Timers } from '../../platform/timers.ts';
 import type { CatchUp } from '../exporters/collection-delay.ts';
@@ -18,6 +18,8 @@ import type { PositionToken, QuestionOptions, QuestionProblem } from './question
 const WAIT_MS_DEFAULT = 10_000;
 /** Time between two looks whether a command was processed, in milliseconds. */
 const LOOK_MS = 20;
+/** After so many looks, a follower asks the leader again. */
+const LOOKS_PER_QUESTION = 10;
 
 interface Attached {
   readonly partition: Pick<Partition, 'status'>;
@@ -29,6 +31,8 @@ interface Attached {
 export interface LocalAnswersParts {
   readonly exporter: ExporterThread;
   readonly timers: Timers;
+  /** Asks the leader of the partition with this number. */
+  readonly leaderStatus?: (number: number) => Promise<PartitionStatus> | undefined;
 }
 
 /** What some partitions answer, and how old it is. */
@@ -171,10 +175,20 @@ export class LocalAnswers {
     const attached = this.#partitions.get(partitionId);
     if (attached === undefined) return;
     const { partition, source, numbers } = attached;
-    while (!ended.aborted && partition.status().processedPosition < Number(position)) await sleep(this.#parts.timers, LOOK_MS);
+    for (let looks = 0; !ended.aborted && partition.status().processedPosition < Number(position); looks++) {
+      if (looks % LOOKS_PER_QUESTION === 1 && (await this.#hasAllOfLeader(attached, Number(position)))) break;
+      await sleep(this.#parts.timers, LOOK_MS);
+    }
     const target = source.lastPosition;
     this.#parts.exporter.hurry(numbers.partitionId, target);
     await this.#exported(numbers.partitionId, target, ended);
+  }
+
+  /** A follower learns from its events that a command was processed. If the last one has none, only the leader can tell. */
+  async #hasAllOfLeader({ source, numbers }: Attached, position: number): Promise<boolean> {
+    if (source.lastPosition < position) return false;
+    const leader = await this.#parts.leaderStatus?.(numbers.number)?.catch(() => undefined);
+    return leader !== undefined && leader.processedPosition >= position && leader.lastPosition <= source.lastPosition;
   }
 
   /** Resolves when the history of a partition has a position, or the signal aborts. */
