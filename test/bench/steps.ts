@@ -20,7 +20,7 @@ const { values: flags } = parseArgs({
 const inFlight = Number(flags['in-flight']);
 
 const broker = await BenchBroker.start();
-const client = createClient({ address: broker.process.gateway, deadline: '10m' });
+const client = createClient({ address: broker.process.gateway });
 const running = worker({ client, max: inFlight })
   .task('tasks', async () => ({ done: 1 }))
   .task<{ count: number }>('steps', async ({ variables }, ctx) => {
@@ -33,16 +33,24 @@ for (const shape of flags.only.split(',')) {
   const [, task, digits] = /^(tasks|steps)-(\d+)$/.exec(shape) ?? [];
   if (task === undefined) throw new Error(`Expected tasks-N or steps-N, but got '${shape}'`);
   const count = Number(digits);
+  const jobs = task === 'tasks' ? count : 1;
   const instances = Math.ceil(Number(flags.units) / count);
-  await broker.deploy(`${shape}.bpmn`, straightProcess(shape, Array(task === 'tasks' ? count : 1).fill({ task })));
-  const round = async (): Promise<void> => {
-    let left = instances;
-    const request = { processId: shape, variables: { count }, awaitResult: true, requestTimeout: '10m' } as const;
-    const createAll = async (): Promise<void> => {
-      while (left-- > 0) await client.createInstance(request);
-    };
-    await Promise.all(Array.from({ length: inFlight }, createAll));
-  };
+  await broker.deploy(`${shape}.bpmn`, straightProcess(shape, Array(jobs).fill({ task })));
+  const round = (): Promise<void> =>
+    new Promise((resolve, reject) => {
+      let [created, ended] = [0, 0];
+      const create = (): void => {
+        if (created++ < instances) client.createInstance({ processId: shape, variables: { count } }).catch(reject);
+      };
+      const subscription = running.outcomes$.subscribe(({ kind }) => {
+        if (kind !== 'completed') reject(new Error(`Expected completed jobs, but one is ${kind}`));
+        if (++ended % jobs === 0) create();
+        if (ended < instances * jobs) return;
+        subscription.unsubscribe();
+        resolve();
+      });
+      for (let started = 0; started < inFlight; started++) create();
+    });
   // The first round compiles the code.
   await round();
   const [usage, before] = [broker.measure(), process.cpuUsage()];

@@ -1,5 +1,13 @@
 /** Writes the journal of a job. Only workers with durable steps load this file. */
-import { JournalService, type NewEntry, type JournalEntry as WireEntry } from '@millrace/proto/v1/journal';
+import { decodeMessage } from '@millrace/proto/fast-reader';
+import { encodeMessage } from '@millrace/proto/fast-writer';
+import {
+  JournalService,
+  type NewEntry,
+  type JournalEntry as WireEntry,
+  WriteJournalRequest as WireRequest,
+  WriteJournalResponse,
+} from '@millrace/proto/v1/journal';
 import { invalidArgument } from './errors.ts';
 import type { HandOverJobRequest } from './job-commands.ts';
 import { keyToWire } from './keys.ts';
@@ -66,10 +74,16 @@ export interface WrittenJournal {
   readonly nextDueInMs?: number | undefined;
 }
 
+const METHOD = {
+  path: JournalService.writeJournal.path,
+  requestSerialize: (message: WireRequest) => encodeMessage(WireRequest, message),
+  responseDeserialize: (bytes: Buffer) => decodeMessage(WriteJournalResponse, bytes),
+};
+
 export async function writeJournal(transport: Transport, request: WriteJournalRequest, options?: CallOptions): Promise<WrittenJournal> {
   const { leaseToken, known = 0, entries = [], park = false, resumeWithParkDelayMs = 0 } = request;
   const message = { jobKey: keyToWire(request.jobKey), leaseToken, known, entries: entries.map(entryToWire), park, resumeWithParkDelayMs };
-  const { settled, parked, nextDueInMs } = await transport.unary(JournalService.writeJournal, message, { idempotent: true }, options);
+  const { settled, parked, nextDueInMs } = await transport.unary(METHOD, message, { idempotent: true }, options);
   return { settled: settled.map(entryFromWire), parked, nextDueInMs: nextDueInMs === undefined ? undefined : Number(nextDueInMs) };
 }
 

@@ -97,7 +97,7 @@ export async function interpret(program: Part, runtime: Runtime): Promise<{ valu
     const running = (forced ? [forced] : parts).map((part) =>
       begin(part).then(
         (value) => (kind !== 'all' && note(part), value),
-        (error: unknown) => (note(part), Promise.reject(error)),
+        (error: Error) => (note(part), Promise.reject(error)),
       ),
     );
     if (kind === 'all') return mix(await Promise.all(running));

@@ -83,18 +83,36 @@ export function waitOf(name: string, options: WaitOptions | undefined): Opening 
   return { kind: 'wait', messageName: message, correlationKey, timeoutMs: timeout === undefined ? undefined : safe(durationMs(timeout)) };
 }
 
-export function callOf(target: CallTarget | JobDefinition<unknown, unknown, unknown>, variables: object | undefined): Opening {
-  if (typeof target === 'object' && target !== null && 'defaults' in target) {
-    const { attempts, priority, backoff: { from, to } = {} } = target.defaults;
-    const [backoffFromMs, backoffToMs] = [from, to].map((time) => (time === undefined ? undefined : safe(durationMs(time))));
-    return { kind: 'call', jobType: target.type, variables: variablesText(variables), attempts, priority, backoffFromMs, backoffToMs };
-  }
+/** `tenantId` is that of the calling job. */
+export function callOf(
+  target: CallTarget | JobDefinition<unknown, unknown, unknown>,
+  variables: object | undefined,
+  tenantId: string,
+): Opening {
+  if (typeof target === 'object' && target !== null && 'defaults' in target) return callOfDefinition(target, variables, tenantId);
   const { job, process } = Object(target) as { readonly job?: unknown; readonly process?: unknown };
   const given = job ?? process;
   if (typeof given !== 'string' || given === '' || (job !== undefined && process !== undefined))
     throw new TypeError(`Expected a job's definition, { job: TYPE } or { process: ID }, but got ${shown(target)}`);
   checkNames('members of the target', target, { job: true, process: true });
   return { kind: 'call', ...(job === undefined ? { processId: given } : { jobType: given }), variables: variablesText(variables) };
+}
+
+function callOfDefinition(
+  { type, defaults }: JobDefinition<unknown, unknown, unknown>,
+  variables: object | undefined,
+  tenantId: string,
+): Opening {
+  const { attempts, priority, backoff, delay, debounce } = defaults;
+  if (delay !== undefined || debounce !== undefined)
+    throw new TypeError(
+      `Expected a job that begins at once, but '${type}' has a delay or a debounce. Use ctx.sleep and { job: '${type}' }`,
+    );
+  if (defaults.tenantId && defaults.tenantId !== tenantId)
+    throw new TypeError(`Expected a job of the caller's tenant '${tenantId}', but '${type}' is defined for '${defaults.tenantId}'`);
+  checkNumber(`attempts of '${type}'`, attempts, 1);
+  const [backoffFromMs, backoffToMs] = [backoff?.from, backoff?.to].map((time) => (time === undefined ? time : safe(durationMs(time))));
+  return { kind: 'call', jobType: type, variables: variablesText(variables), attempts, priority, backoffFromMs, backoffToMs };
 }
 
 function safe(milliseconds: number): number {

@@ -51,7 +51,8 @@ export class HandlerRun {
           step: (name, code, options) => this.#use()?.step(name, code, options) ?? never(),
           sleep: (name, time) => this.#use()?.open('sleep', name, () => sleepOf(time)) ?? never(),
           waitFor: (name, options) => this.#use()?.open('wait', name, () => waitOf(name, options)) ?? never(),
-          call: (name, target, variables) => this.#use()?.open('call', name, () => callOf(target, variables as object)) ?? never(),
+          call: (name, target, variables) =>
+            this.#use()?.open('call', name, () => callOf(target, variables as object, job.tenantId)) ?? never(),
         };
     this.#earlier = scope.latestRun;
     scope.latestRun = this;
@@ -125,7 +126,10 @@ export class HandlerRun {
     if (this.#handlerEnd === 'complete')
       this.#ctx.log.warn('step not run: the handler has returned without awaiting it', { code: 'worker-step-dropped' });
     if (this.#steps || this.#handlerEnd) return this.#steps;
-    if (scope.latestRun !== this) return void this.onEnd(outcome.giveBack());
+    if (scope.latestRun !== this) {
+      this.onEnd(outcome.giveBack());
+      return undefined;
+    }
     this.#replay = new Replay(scope.openJournal(), scope, peekSignal(this.#ctx), (end) => this.onEnd(end));
     return (this.#steps = new DurableSteps(this.#replay, this.#job.id ?? this.#job.key, scope.timing));
   }

@@ -41,7 +41,7 @@ export interface JournalParts {
   readonly lease: Pick<Lease, 'token' | 'lost' | 'deadline' | 'refused' | 'expire' | 'stop'>;
   readonly timing: Timing;
   readonly log: Logger;
-  /** Cancels the calls that are under way. */
+  /** Aborted when no call is repeated any more. */
   readonly stop: AbortSignal;
   /** Returns a promise while checkpoints, progress or log lines are being written. */
   flush(): Promise<unknown> | undefined;
@@ -174,8 +174,9 @@ export class Journal {
   }
 
   #call(request: WriteJournalRequest, limitMs: number): Promise<WrittenJournal> {
-    const { gateway, stop } = this.#parts;
-    return (gateway as Required<typeof gateway>).writeJournal(request, { deadlineMs: Math.max(1, limitMs), signal: stop });
+    const { gateway } = this.#parts;
+    // A signal would cost each call more than its encoding. Nobody waits for a write when the worker has stopped.
+    return (gateway as Required<typeof gateway>).writeJournal(request, { deadlineMs: Math.max(1, limitMs) });
   }
 
   #backOff(tries: number, endMs: number): Promise<void> {

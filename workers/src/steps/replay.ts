@@ -227,7 +227,7 @@ export class Replay {
     if (this.#held.length > 0) return this.#release();
     if (this.#ready.length > 0) return this.#handOver();
     if (journal.writing) return;
-    const [first] = this.#unsent;
+    const first = this.#unsent[0];
     if (first?.kind === 'step' && this.#withheld.delete(first)) return this.#handOverFailure(first);
     this.#writeOrWait();
   }

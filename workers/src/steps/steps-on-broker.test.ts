@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
+import { defineJob } from '@millrace/client';
 import { expect, onTestFinished, test } from 'vitest';
 import { straightProcess } from '../../../test/bench/load/straight-process.ts';
 import { BpmnError } from '../errors.ts';
@@ -28,13 +29,13 @@ test('a task of a diagram takes an early message, calls jobs, and sleeps for 14 
       const at = await ctx.step('create', () => ran.push('create') && new Date(0));
       const paid = await ctx.waitFor('paid', { correlationKey: 'a', timeout: '3d' });
       const late = await ctx.waitFor('late', { correlationKey: 'a', timeout: '3d' });
-      const sent = await ctx.call('remind', { job: 'mail' }, { to: 'ada' });
+      const sent = await ctx.call('remind', defineJob('mail', { attempts: 7 }), { to: 'ada' });
       const refused = await ctx.call('remind', { job: 'mail' }).catch((error: BpmnError) => error.code);
-      const failed = await ctx.step('charge', () => Promise.reject(ran.push('charge')), { attempts: 2 }).catch(StepFailed.is);
+      const failed = await ctx.step('charge', () => Promise.reject(new Error(`try ${ran.push('charge')}`)), { attempts: 2 }).catch(StepFailed.is);
       await ctx.sleep('grace', '14d');
       return { at, paid, late, sent, refused, failed, attempt: ctx.attempt };
     })
-    .task('mail', ({ variables: { to } }) => (to ? { id: `to ${String(to)}` } : Promise.reject(new BpmnError('NOBODY'))))
+    .task('mail', ({ variables: { to }, retries }) => (to ? { id: `to ${String(to)}`, retries } : Promise.reject(new BpmnError('NOBODY'))))
     .run();
   onTestFinished(async () => void (await running.drain()));
   await broker.client.publishMessage({ name: 'paid', correlationKey: 'a', timeToLive: '1h', variables: { total: 12 } });
@@ -43,7 +44,14 @@ test('a task of a diagram takes an early message, calls jobs, and sleeps for 14 
   expect([(await broker.history(key)).variables, running.metrics().held]).toEqual([{}, 0]);
   await broker.advance('1s');
   await broker.expectInstance(key).toHaveCompleted();
-  const expected = { at: new Date(0).toJSON(), paid: { total: 12 }, sent: { id: 'to ada' }, refused: 'NOBODY', failed: true, attempt: 1 };
+  const expected = {
+    at: new Date(0).toJSON(),
+    paid: { total: 12 },
+    sent: { id: 'to ada', retries: 7 },
+    refused: 'NOBODY',
+    failed: true,
+    attempt: 1,
+  };
   expect([(await broker.history(key)).variables, ran]).toEqual([expected, ['create', 'charge', 'charge']]);
 });
 

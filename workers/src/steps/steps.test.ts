@@ -1,5 +1,6 @@
 /** The rules of durable steps, on a handler that runs alone. Each sleep is followed by a replay. */
 import { setTimeout as delay } from 'node:timers/promises';
+import { defineJob } from '@millrace/client';
 import { describe, expect, test } from 'vitest';
 import { BpmnError, NonRetryable, Retryable } from '../errors.ts';
 import { retry } from '../interceptors/retry.ts';
@@ -12,7 +13,7 @@ const run = (handler: (ctx: StepContext) => unknown, options?: RunHandlerOptions
   runHandler((_job, ctx) => handler(ctx) as object, { id: '7' }, options);
 const completed = (variables: object) => ({ kind: 'complete', variables });
 const incident = (message: RegExp) => ({ kind: 'fail', retries: 0, message: expect.stringMatching(message) });
-const thrower = (error: unknown) => () => Promise.reject(error);
+const thrower = (error: Error) => () => Promise.reject(error);
 const declined = Object.assign(new (class Declined extends Error {})('no funds'), { code: 51 });
 
 describe('results', () => {
@@ -56,11 +57,10 @@ describe('results', () => {
   test('a race has the same winner in a replay, whatever the order of its arguments', async () => {
     const winners: unknown[] = [];
     await run(async (ctx) => {
-      const long = async () =>
-        (await ctx
+      const long = async () => await ctx
           .step('fast', () => 'fast')
           .then((value) => value)
-          .then((value) => value)) as string;
+          .then((value) => value);
       winners.push(await Promise.race([ctx.step('slow', () => delay(20, 'slow')), long()]));
       winners.push(await Promise.race([ctx.step('slower', () => delay(60, 'step')), ctx.sleep('limit', 0).then(() => 'sleep')]));
       await ctx.sleep('replay', '1d');
@@ -155,7 +155,9 @@ describe('failures', () => {
   });
 
   test('a failure in the journal that is not caught is an incident', async () => {
-    const end = await run((ctx) => ctx.step('charge', thrower(declined)).finally(() => ctx.step('release', () => {})));
+    const end = await run(async (ctx) => {
+try { await ctx.step('charge', thrower(declined)); } finally { await ctx.step('release', () => {}); }
+});
     expect(end).toMatchObject(incident(/'charge' failed: no funds\. The failure is in the journal/));
   });
 
@@ -197,6 +199,7 @@ test.each<[string, RegExp, (ctx: StepContext) => unknown]>([
   ['a sleep deep inside a step', /sleep 'inner'.*inside a step/, (ctx) => ctx.step('outer', () => deepInside(ctx))],
   ['a step that is not awaited', /never awaited the step 'a'/, async (ctx) => (void ctx.step('a', nothing), ctx.step('b', nothing))],
   ['a step in a handler that does not wait', /never awaited the step 'a'/, (ctx) => ({ a: ctx.step('a', nothing) })],
+  // oxlint-disable-next-line typescript/no-misused-promises -- that is the mistake
   ['steps in forEach', /never awaited the step 'b'/, async (ctx) => ['a', 'b'].forEach(async (name) => await ctx.step(name, nothing))],
   ['a result that JSON cannot hold', /step 'a'.*'result.all' is a Set/, (ctx) => ctx.step('a', () => ({ all: new Set() })).catch(nothing)],
   ['a promise in place of code', /Expected a function/, (ctx) => ctx.step('a', delay(1) as never)],
@@ -207,6 +210,8 @@ test.each<[string, RegExp, (ctx: StepContext) => unknown]>([
   ['a negative duration', /0 or more/, (ctx) => ctx.sleep('a', -1)],
   ['no correlation key', /correlationKey/, (ctx) => ctx.waitFor('a', {} as never)],
   ['a text as a target', /\{ job: TYPE \}/, (ctx) => ctx.call('a', 'mail' as never)],
+  ['a call of a job with a delay', /'mail' has a delay/, (ctx) => ctx.call('a', defineJob('mail', { delay: '1h' }))],
+  ['a call of a job of another tenant', /defined for 'acme'/, (ctx) => ctx.call('a', defineJob('mail', { tenantId: 'acme' }))],
   ['a full journal', /refused to write the journal.*2 MiB/, (ctx) => ctx.step('a', () => 'x'.repeat(3e6)).catch(nothing)],
 ])('%s is an incident that says why', async (_name, message, handler) => {
   expect(await run(handler)).toMatchObject(incident(message));

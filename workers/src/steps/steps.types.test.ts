@@ -1,5 +1,5 @@
 /** What the compiler says about steps, and that contexts of programs without steps keep their types and values. */
-import type { JsonValue } from '@millrace/client';
+import { defineJob, type JsonValue } from '@millrace/client';
 import { expect, expectTypeOf, test } from 'vitest';
 import type { JobContext } from '../context.ts';
 import type { Handler } from '../handler.ts';
@@ -37,6 +37,11 @@ test('the type of a result is what JSON makes of it', () => {
     expectTypeOf(await ctx.waitFor('a', { correlationKey: 'a' })).toEqualTypeOf<Variables>();
     expectTypeOf(await ctx.waitFor<{ n: 1 }>('a', { correlationKey: 'a', timeout: '1d' })).toEqualTypeOf<{ n: 1 } | undefined>();
     expectTypeOf(await ctx.call<{ n: 1 }>('a', { process: 'a' })).toEqualTypeOf<{ n: 1 }>();
+    const mail = defineJob<{ to: string }, { id: string }>('mail');
+    expectTypeOf(await ctx.call('a', mail, { to: 'ada' })).toEqualTypeOf<{ id: string }>();
+    expectTypeOf(await ctx.call('a', { job: 'mail' })).toEqualTypeOf<Variables>();
+    // @ts-expect-error the definition has another input
+    await ctx.call('a', mail, { to: 7 });
     expectTypeOf(ctx).toExtend<StepContext>();
   });
   worker<{ a: { headers: object; inputs: object } }>().task('a', (_job, ctx) => ctx.sleep('a', new Date()));
