@@ -26,7 +26,8 @@ export function compose(
       const result = innermost(job, run.context());
       return isThenable(result) || run.hasSteps ? outcomeAfter(result, run, ctx, scope) : decided(run.returned(result), ctx, scope);
     } catch (error) {
-      return run.hasSteps ? outcomeAfter(Promise.reject(error as Error), run, ctx, scope) : decided(run.threw(error), ctx, scope);
+      // oxlint-disable-next-line typescript/prefer-promise-reject-errors -- it passes on what the handler threw
+      return run.hasSteps ? outcomeAfter(Promise.reject(error), run, ctx, scope) : decided(run.threw(error), ctx, scope);
     }
   };
   if (interceptors.length === 0) return handle;

@@ -123,7 +123,7 @@ export class DurableSteps {
     const use = new Use((resolve, reject) => (settle = { resolve, reject }));
     use.label = typeof name === 'string' ? `the ${kind} '${name}'` : `a ${kind}`;
     // Sequential steps leave nothing behind.
-    if (this.#unawaited.at(-1)?.isAwaited) this.#unawaited.pop();
+    if (this.#unawaited.at(-1)?.isAwaited) void this.#unawaited.pop();
     this.#unawaited.push(use);
     this.#last = use;
     this.#lastTurn = this.#replay.turn;

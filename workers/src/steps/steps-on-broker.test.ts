@@ -31,7 +31,9 @@ test('a task of a diagram takes an early message, calls jobs, and sleeps for 14 
       const late = await ctx.waitFor('late', { correlationKey: 'a', timeout: '3d' });
       const sent = await ctx.call('remind', defineJob('mail', { attempts: 7 }), { to: 'ada' });
       const refused = await ctx.call('remind', { job: 'mail' }).catch((error: BpmnError) => error.code);
-      const failed = await ctx.step('charge', () => Promise.reject(new Error(`try ${ran.push('charge')}`)), { attempts: 2 }).catch(StepFailed.is);
+      const failed = await ctx
+        .step('charge', () => Promise.reject(new Error(`try ${ran.push('charge')}`)), { attempts: 2 })
+        .catch(StepFailed.is);
       await ctx.sleep('grace', '14d');
       return { at, paid, late, sent, refused, failed, attempt: ctx.attempt };
     })

@@ -57,7 +57,8 @@ describe('results', () => {
   test('a race has the same winner in a replay, whatever the order of its arguments', async () => {
     const winners: unknown[] = [];
     await run(async (ctx) => {
-      const long = async () => await ctx
+      const long = async () =>
+        await ctx
           .step('fast', () => 'fast')
           .then((value) => value)
           .then((value) => value);
@@ -156,8 +157,12 @@ describe('failures', () => {
 
   test('a failure in the journal that is not caught is an incident', async () => {
     const end = await run(async (ctx) => {
-try { await ctx.step('charge', thrower(declined)); } finally { await ctx.step('release', () => {}); }
-});
+      try {
+        await ctx.step('charge', thrower(declined));
+      } finally {
+        await ctx.step('release', () => {});
+      }
+    });
     expect(end).toMatchObject(incident(/'charge' failed: no funds\. The failure is in the journal/));
   });
 
@@ -190,7 +195,7 @@ try { await ctx.step('charge', thrower(declined)); } finally { await ctx.step('r
 const nothing = () => {};
 async function deepInside(ctx: StepContext): Promise<void> {
   await delay(1);
-  await Promise.all([delay(1).then(() => ctx.sleep('inner', '1s'))]);
+  await Promise.all([delay(1), delay(1).then(() => ctx.sleep('inner', '1s'))]);
 }
 
 test.each<[string, RegExp, (ctx: StepContext) => unknown]>([
