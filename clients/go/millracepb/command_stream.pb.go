@@ -43,18 +43,27 @@ const (
 	StreamedMethod_STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCES StreamedMethod = 5
 	// millrace.v1.Commands/PublishMessage.
 	StreamedMethod_STREAMED_METHOD_V1_PUBLISH_MESSAGE StreamedMethod = 6
+	// millrace.v1.Jobs/EnqueueJob.
+	StreamedMethod_STREAMED_METHOD_V1_ENQUEUE_JOB StreamedMethod = 10
+	// millrace.v1.Jobs/EnqueueJobs.
+	StreamedMethod_STREAMED_METHOD_V1_ENQUEUE_JOBS StreamedMethod = 11
+	// millrace.v1.Journal/WriteJournal.
+	StreamedMethod_STREAMED_METHOD_WRITE_JOURNAL StreamedMethod = 20
 )
 
 // Enum value maps for StreamedMethod.
 var (
 	StreamedMethod_name = map[int32]string{
-		0: "STREAMED_METHOD_UNSPECIFIED",
-		1: "STREAMED_METHOD_CREATE_PROCESS_INSTANCE",
-		2: "STREAMED_METHOD_PUBLISH_MESSAGE",
-		3: "STREAMED_METHOD_COMPLETE_JOB",
-		4: "STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCE",
-		5: "STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCES",
-		6: "STREAMED_METHOD_V1_PUBLISH_MESSAGE",
+		0:  "STREAMED_METHOD_UNSPECIFIED",
+		1:  "STREAMED_METHOD_CREATE_PROCESS_INSTANCE",
+		2:  "STREAMED_METHOD_PUBLISH_MESSAGE",
+		3:  "STREAMED_METHOD_COMPLETE_JOB",
+		4:  "STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCE",
+		5:  "STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCES",
+		6:  "STREAMED_METHOD_V1_PUBLISH_MESSAGE",
+		10: "STREAMED_METHOD_V1_ENQUEUE_JOB",
+		11: "STREAMED_METHOD_V1_ENQUEUE_JOBS",
+		20: "STREAMED_METHOD_WRITE_JOURNAL",
 	}
 	StreamedMethod_value = map[string]int32{
 		"STREAMED_METHOD_UNSPECIFIED":                 0,
@@ -64,6 +73,9 @@ var (
 		"STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCE":  4,
 		"STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCES": 5,
 		"STREAMED_METHOD_V1_PUBLISH_MESSAGE":          6,
+		"STREAMED_METHOD_V1_ENQUEUE_JOB":              10,
+		"STREAMED_METHOD_V1_ENQUEUE_JOBS":             11,
+		"STREAMED_METHOD_WRITE_JOURNAL":               20,
 	}
 )
 
@@ -382,7 +394,7 @@ const file_millrace_v1_command_stream_proto_rawDesc = "" +
 	"\ftrailer_name\x18\x05 \x01(\tR\vtrailerName\x12#\n" +
 	"\rtrailer_value\x18\x06 \x01(\tR\ftrailerValue\x12*\n" +
 	"\x0estatus_details\x18\a \x01(\fH\x00R\rstatusDetails\x88\x01\x01B\x11\n" +
-	"\x0f_status_details*\xae\x02\n" +
+	"\x0f_status_details*\x9a\x03\n" +
 	"\x0eStreamedMethod\x12\x1f\n" +
 	"\x1bSTREAMED_METHOD_UNSPECIFIED\x10\x00\x12+\n" +
 	"'STREAMED_METHOD_CREATE_PROCESS_INSTANCE\x10\x01\x12#\n" +
@@ -390,7 +402,11 @@ const file_millrace_v1_command_stream_proto_rawDesc = "" +
 	"\x1cSTREAMED_METHOD_COMPLETE_JOB\x10\x03\x12.\n" +
 	"*STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCE\x10\x04\x12/\n" +
 	"+STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCES\x10\x05\x12&\n" +
-	"\"STREAMED_METHOD_V1_PUBLISH_MESSAGE\x10\x062n\n" +
+	"\"STREAMED_METHOD_V1_PUBLISH_MESSAGE\x10\x06\x12\"\n" +
+	"\x1eSTREAMED_METHOD_V1_ENQUEUE_JOB\x10\n" +
+	"\x12#\n" +
+	"\x1fSTREAMED_METHOD_V1_ENQUEUE_JOBS\x10\v\x12!\n" +
+	"\x1dSTREAMED_METHOD_WRITE_JOURNAL\x10\x142n\n" +
 	"\rCommandStream\x12]\n" +
 	"\x0eStreamCommands\x12\".millrace.v1.StreamCommandsRequest\x1a#.millrace.v1.StreamCommandsResponse(\x010\x01B\x96\x01\n" +
 	"\x0fcom.millrace.v1B\x12CommandStreamProtoP\x01Z\"millrace.dev/clients/go/millracepb\xa2\x02\x03MXX\xaa\x02\vMillrace.V1\xca\x02\vMillrace\\V1\xe2\x02\x17Millrace\\V1\\GPBMetadata\xea\x02\fMillrace::V1b\x06proto3"

@@ -642,6 +642,12 @@ pub enum StreamedMethod {
     V1CreateProcessInstances = 5,
     /// millrace.v1.Commands/PublishMessage.
     V1PublishMessage = 6,
+    /// millrace.v1.Jobs/EnqueueJob.
+    V1EnqueueJob = 10,
+    /// millrace.v1.Jobs/EnqueueJobs.
+    V1EnqueueJobs = 11,
+    /// millrace.v1.Journal/WriteJournal.
+    WriteJournal = 20,
 }
 impl StreamedMethod {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -657,6 +663,9 @@ impl StreamedMethod {
             Self::V1CreateProcessInstance => "STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCE",
             Self::V1CreateProcessInstances => "STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCES",
             Self::V1PublishMessage => "STREAMED_METHOD_V1_PUBLISH_MESSAGE",
+            Self::V1EnqueueJob => "STREAMED_METHOD_V1_ENQUEUE_JOB",
+            Self::V1EnqueueJobs => "STREAMED_METHOD_V1_ENQUEUE_JOBS",
+            Self::WriteJournal => "STREAMED_METHOD_WRITE_JOURNAL",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -669,6 +678,9 @@ impl StreamedMethod {
             "STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCE" => Some(Self::V1CreateProcessInstance),
             "STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCES" => Some(Self::V1CreateProcessInstances),
             "STREAMED_METHOD_V1_PUBLISH_MESSAGE" => Some(Self::V1PublishMessage),
+            "STREAMED_METHOD_V1_ENQUEUE_JOB" => Some(Self::V1EnqueueJob),
+            "STREAMED_METHOD_V1_ENQUEUE_JOBS" => Some(Self::V1EnqueueJobs),
+            "STREAMED_METHOD_WRITE_JOURNAL" => Some(Self::WriteJournal),
             _ => None,
         }
     }
@@ -1862,6 +1874,430 @@ pub struct DrainNotice {
     #[prost(string, tag="2")]
     pub reason: ::prost::alloc::string::String,
 }
+/// How a job is tried.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct JobOptions {
+    /// Attempts before an incident, at least 1. Default (absent): 20.
+    #[prost(int32, optional, tag="1")]
+    pub attempts: ::core::option::Option<i32>,
+    /// The wait after the first failure, ms. It doubles with each further one. Default (absent): 1 s, or
+    /// `backoff_to_ms` if that is less.
+    #[prost(int64, optional, tag="2")]
+    pub backoff_from_ms: ::core::option::Option<i64>,
+    /// The longest wait after a failure, ms. Default (absent): 1 hour, or `backoff_from_ms` if that is more.
+    #[prost(int64, optional, tag="3")]
+    pub backoff_to_ms: ::core::option::Option<i64>,
+    /// Jobs of a type with a higher number are activated first. Default: 0.
+    #[prost(int32, tag="4")]
+    pub priority: i32,
+}
+/// The job to enqueue.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EnqueueJobRequest {
+    /// The job type: 1 to 128 characters. Required.
+    #[prost(string, tag="1")]
+    pub r#type: ::prost::alloc::string::String,
+    /// The input: JSON text of an object. Default (empty): `{}`.
+    #[prost(string, tag="2")]
+    pub variables: ::prost::alloc::string::String,
+    /// Default: "<default>".
+    #[prost(string, tag="3")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Makes the command safe to repeat: a repeat gets the first response. Default (empty): it is not.
+    #[prost(string, tag="4")]
+    pub request_id: ::prost::alloc::string::String,
+    /// At most 256 characters. While a run of this type and tenant has the id, a call gets that run and
+    /// starts nothing. Default (empty): none.
+    #[prost(string, tag="5")]
+    pub id: ::prost::alloc::string::String,
+    /// How long the id stays taken after the end of the run, ms. Default (absent): 24 hours.
+    #[prost(int64, optional, tag="6")]
+    pub keep_id_ms: ::core::option::Option<i64>,
+    /// Time until workers get the job, ms. Default: 0.
+    #[prost(int64, tag="7")]
+    pub delay_ms: i64,
+    /// Needs an id. The job waits at least so long, ms. While it waits, a call with its id and a debounce
+    /// replaces its input and options, and the wait begins anew. Later, such a call starts a new run.
+    /// Default: 0, no debounce.
+    #[prost(int64, tag="8")]
+    pub debounce_ms: i64,
+    /// Default (absent): the defaults of all options.
+    #[prost(message, optional, tag="9")]
+    pub options: ::core::option::Option<JobOptions>,
+    /// Up to 100 jobs can share a request id, which then costs the cluster one entry for all. This number
+    /// tells them apart: 0 to 99. Default: 0.
+    #[prost(int32, tag="10")]
+    pub request_part: i32,
+}
+/// The run of the job.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct EnqueueJobResponse {
+    /// Key of the instance.
+    #[prost(int64, tag="1")]
+    pub process_instance_key: i64,
+    /// true: another call with this id has started the run.
+    #[prost(bool, tag="2")]
+    pub repeated: bool,
+    /// Where the command was written.
+    #[prost(message, repeated, tag="3")]
+    pub positions: ::prost::alloc::vec::Vec<PositionToken>,
+}
+/// The jobs to enqueue.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct EnqueueJobsRequest {
+    /// 1 to 1,000 items.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<EnqueueJobRequest>,
+}
+/// The runs of the jobs.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct EnqueueJobsResponse {
+    /// One result for each item, in the same order.
+    #[prost(message, repeated, tag="1")]
+    pub results: ::prost::alloc::vec::Vec<EnqueueJobsResult>,
+    /// The latest position of each partition that was written to.
+    #[prost(message, repeated, tag="2")]
+    pub positions: ::prost::alloc::vec::Vec<PositionToken>,
+}
+/// The result of one item.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct EnqueueJobsResult {
+    /// A google.rpc.Code; 0: enqueued.
+    #[prost(int32, tag="1")]
+    pub code: i32,
+    /// Why the job was not enqueued; empty when it was.
+    #[prost(string, tag="2")]
+    pub message: ::prost::alloc::string::String,
+    /// The run; absent when the job was not enqueued. Its `positions` are empty.
+    #[prost(message, optional, tag="3")]
+    pub run: ::core::option::Option<EnqueueJobResponse>,
+    /// The typed reason of the refusal, as in CreateProcessInstancesResult.
+    #[prost(bytes="vec", optional, tag="4")]
+    pub status_details: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
+}
+/// The instance whose result is wanted.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetResultRequest {
+    /// Key of the instance.
+    #[prost(int64, tag="1")]
+    pub process_instance_key: i64,
+    /// How long to wait while it runs, ms. More than 50 s count as 50 s. Default: 0.
+    #[prost(int64, tag="2")]
+    pub wait_ms: i64,
+}
+/// What has become of the instance.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetResultResponse {
+    /// Key of the instance; after a move, its present one.
+    #[prost(int64, tag="1")]
+    pub process_instance_key: i64,
+    /// How far it has come.
+    #[prost(enumeration="ResultState", tag="2")]
+    pub state: i32,
+    /// Of a completed instance, as JSON text of an object: what the handler of a job returned, or the
+    /// variables of another instance. Empty in other states.
+    #[prost(string, tag="3")]
+    pub result: ::prost::alloc::string::String,
+    /// Only in the state INCIDENT.
+    #[prost(message, optional, tag="4")]
+    pub incident: ::core::option::Option<ResultIncident>,
+}
+/// The incident that stops an instance.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ResultIncident {
+    /// Key of the incident.
+    #[prost(int64, tag="1")]
+    pub incident_key: i64,
+    /// Key of the instance that has it, which may be a called one.
+    #[prost(int64, tag="2")]
+    pub process_instance_key: i64,
+    /// Id of the element in its model.
+    #[prost(string, tag="3")]
+    pub element_id: ::prost::alloc::string::String,
+    /// Such as "JOB_NO_RETRIES".
+    #[prost(string, tag="4")]
+    pub error_type: ::prost::alloc::string::String,
+    /// The cause.
+    #[prost(string, tag="5")]
+    pub error_message: ::prost::alloc::string::String,
+}
+/// How far an instance has come.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum ResultState {
+    /// No state.
+    Unspecified = 0,
+    /// The wait is over, and the instance goes on.
+    Running = 1,
+    /// It has a result.
+    Completed = 2,
+    /// It was canceled or terminated.
+    Canceled = 3,
+    /// It, or an instance that it has called, has an open incident.
+    Incident = 4,
+}
+impl ResultState {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "RESULT_STATE_UNSPECIFIED",
+            Self::Running => "RESULT_STATE_RUNNING",
+            Self::Completed => "RESULT_STATE_COMPLETED",
+            Self::Canceled => "RESULT_STATE_CANCELED",
+            Self::Incident => "RESULT_STATE_INCIDENT",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "RESULT_STATE_UNSPECIFIED" => Some(Self::Unspecified),
+            "RESULT_STATE_RUNNING" => Some(Self::Running),
+            "RESULT_STATE_COMPLETED" => Some(Self::Completed),
+            "RESULT_STATE_CANCELED" => Some(Self::Canceled),
+            "RESULT_STATE_INCIDENT" => Some(Self::Incident),
+            _ => None,
+        }
+    }
+}
+/// What a handler has done since its last call.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct WriteJournalRequest {
+    /// Key of the job.
+    #[prost(int64, tag="1")]
+    pub job_key: i64,
+    /// The `jobLeaseToken` of the job.
+    #[prost(string, tag="2")]
+    pub lease_token: ::prost::alloc::string::String,
+    /// The number of settled entries that the worker knows.
+    #[prost(uint32, tag="3")]
+    pub known: u32,
+    /// Steps that have ended, and sleeps, waits and calls that begin. They are added in this order.
+    #[prost(message, repeated, tag="4")]
+    pub entries: ::prost::alloc::vec::Vec<NewEntry>,
+    /// The handler can only go on when an open entry settles. Unless the answer has settled entries, the
+    /// lease ends, and the job is offered again when one settles. That uses no attempt.
+    #[prost(bool, tag="5")]
+    pub park: bool,
+    /// Above 0: the handler has gone on after its job was parked, so the job is offered again at once,
+    /// and `park_delay_ms` of its journal is raised to this value, ms. Up to one hour.
+    #[prost(uint32, tag="6")]
+    pub resume_with_park_delay_ms: u32,
+}
+/// The state of the journal after the call.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct WriteJournalResponse {
+    /// The settled entries after the first `known`, in order, including those of this call.
+    #[prost(message, repeated, tag="1")]
+    pub settled: ::prost::alloc::vec::Vec<JournalEntry>,
+    /// true: the job is parked, and the worker sends no outcome.
+    #[prost(bool, tag="2")]
+    pub parked: bool,
+    /// Time until the next open sleep or time-out is due, ms. Absent if there is none.
+    #[prost(int64, optional, tag="3")]
+    pub next_due_in_ms: ::core::option::Option<i64>,
+}
+/// The journal as a worker gets it with the job.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct JournalState {
+    /// In the order in which they have settled.
+    #[prost(message, repeated, tag="1")]
+    pub settled: ::prost::alloc::vec::Vec<JournalEntry>,
+    /// How long the handler must have been idle before the worker parks the job, ms. Default: 0.
+    #[prost(uint32, tag="2")]
+    pub park_delay_ms: u32,
+}
+/// A settled entry. Kind, name and occurrence identify it.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct JournalEntry {
+    /// What has made it.
+    #[prost(enumeration="EntryKind", tag="1")]
+    pub kind: i32,
+    /// The name that the handler gave.
+    #[prost(string, tag="2")]
+    pub name: ::prost::alloc::string::String,
+    /// Counts the uses of this kind and name by the handler, from 1.
+    #[prost(uint32, tag="3")]
+    pub occurrence: u32,
+    /// JSON text: the result of a step or a call, or the variables of a message. Empty for a step
+    /// without a result, a sleep, and a wait that has timed out.
+    #[prost(string, tag="4")]
+    pub value: ::prost::alloc::string::String,
+    /// Why it has failed. Absent if it has not. A wait fails only with `JournalFull`.
+    #[prost(message, optional, tag="5")]
+    pub failure: ::core::option::Option<EntryFailure>,
+}
+/// A failure, as a handler in any language sees it.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EntryFailure {
+    /// The name of the error's class. `BpmnError` for a BPMN error, whose variables are the value of
+    /// the entry; `Canceled` for a call whose instance was canceled; `JournalFull` for a message or a
+    /// result for which the journal has no room. Cut after 256 characters.
+    #[prost(string, tag="1")]
+    pub r#type: ::prost::alloc::string::String,
+    /// Text for people. Cut after 10,000 characters.
+    #[prost(string, tag="2")]
+    pub message: ::prost::alloc::string::String,
+    /// The code of the error. Default: none.
+    #[prost(string, tag="3")]
+    pub code: ::prost::alloc::string::String,
+}
+/// An entry to add.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct NewEntry {
+    /// 1 to 256 characters.
+    #[prost(string, tag="1")]
+    pub name: ::prost::alloc::string::String,
+    /// Counts the uses of this kind and name by the handler, from 1.
+    #[prost(uint32, tag="2")]
+    pub occurrence: u32,
+    /// INVALID_ARGUMENT unless exactly one is set.
+    #[prost(oneof="new_entry::Kind", tags="3, 4, 5, 6")]
+    pub kind: ::core::option::Option<new_entry::Kind>,
+}
+/// Nested message and enum types in `NewEntry`.
+pub mod new_entry {
+    /// INVALID_ARGUMENT unless exactly one is set.
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Kind {
+        /// It is settled at once.
+        #[prost(message, tag="3")]
+        Step(super::StepEntry),
+        /// It is open until its time is over.
+        #[prost(message, tag="4")]
+        Sleep(super::SleepEntry),
+        /// It is open until its message comes, or its time is over.
+        #[prost(message, tag="5")]
+        Wait(super::WaitEntry),
+        /// It is open until its instance has ended.
+        #[prost(message, tag="6")]
+        Call(super::CallEntry),
+    }
+}
+/// A step that has ended.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct StepEntry {
+    /// JSON text of its result. Default (empty): none.
+    #[prost(string, tag="1")]
+    pub value: ::prost::alloc::string::String,
+    /// Why it has failed. Default: it has not.
+    #[prost(message, optional, tag="2")]
+    pub failure: ::core::option::Option<EntryFailure>,
+    /// How long it ran, ms. Default: 0.
+    #[prost(int64, tag="3")]
+    pub duration_ms: i64,
+}
+/// A sleep, by the clock of the broker. One that is over already settles at once.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SleepEntry {
+    /// INVALID_ARGUMENT unless exactly one is set.
+    #[prost(oneof="sleep_entry::End", tags="1, 2")]
+    pub end: ::core::option::Option<sleep_entry::End>,
+}
+/// Nested message and enum types in `SleepEntry`.
+pub mod sleep_entry {
+    /// INVALID_ARGUMENT unless exactly one is set.
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum End {
+        /// Its length, ms.
+        #[prost(int64, tag="1")]
+        DurationMs(i64),
+        /// Its end, ms since the epoch.
+        #[prost(int64, tag="2")]
+        UntilMs(i64),
+    }
+}
+/// A wait for a message of the job's tenant.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct WaitEntry {
+    /// Name of the message. Default (empty): the name of the entry.
+    #[prost(string, tag="1")]
+    pub message_name: ::prost::alloc::string::String,
+    /// Correlation key of the message.
+    #[prost(string, tag="2")]
+    pub correlation_key: ::prost::alloc::string::String,
+    /// Longest wait, ms. Default: no limit.
+    #[prost(int64, optional, tag="3")]
+    pub timeout_ms: ::core::option::Option<i64>,
+}
+/// A call. Its instance is canceled when the calling job ends first.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CallEntry {
+    /// JSON text of an object. Default (empty): `{}`.
+    #[prost(string, tag="3")]
+    pub variables: ::prost::alloc::string::String,
+    /// Of a job: how often it is tried. Default (0): as for an enqueued job.
+    #[prost(int32, tag="4")]
+    pub attempts: i32,
+    /// Of a job: the wait after its first failure, ms. Default (0): as for an enqueued job.
+    #[prost(int64, tag="5")]
+    pub backoff_from_ms: i64,
+    /// Of a job: the longest wait after a failure, ms. Default (0): as for an enqueued job.
+    #[prost(int64, tag="6")]
+    pub backoff_to_ms: i64,
+    /// Of a job: higher ones are served first. Default: 0.
+    #[prost(int32, tag="7")]
+    pub priority: i32,
+    /// INVALID_ARGUMENT unless exactly one is set.
+    #[prost(oneof="call_entry::Target", tags="1, 2")]
+    pub target: ::core::option::Option<call_entry::Target>,
+}
+/// Nested message and enum types in `CallEntry`.
+pub mod call_entry {
+    /// INVALID_ARGUMENT unless exactly one is set.
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Target {
+        /// A job of this type is enqueued.
+        #[prost(string, tag="1")]
+        JobType(::prost::alloc::string::String),
+        /// The latest version of this process is started.
+        #[prost(string, tag="2")]
+        ProcessId(::prost::alloc::string::String),
+    }
+}
+/// What has made an entry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum EntryKind {
+    /// No kind.
+    Unspecified = 0,
+    /// Code that the worker has run.
+    Step = 1,
+    /// A sleep.
+    Sleep = 2,
+    /// A wait for a message.
+    Wait = 3,
+    /// A call of a job or a process.
+    Call = 4,
+}
+impl EntryKind {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "ENTRY_KIND_UNSPECIFIED",
+            Self::Step => "ENTRY_KIND_STEP",
+            Self::Sleep => "ENTRY_KIND_SLEEP",
+            Self::Wait => "ENTRY_KIND_WAIT",
+            Self::Call => "ENTRY_KIND_CALL",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "ENTRY_KIND_UNSPECIFIED" => Some(Self::Unspecified),
+            "ENTRY_KIND_STEP" => Some(Self::Step),
+            "ENTRY_KIND_SLEEP" => Some(Self::Sleep),
+            "ENTRY_KIND_WAIT" => Some(Self::Wait),
+            "ENTRY_KIND_CALL" => Some(Self::Call),
+            _ => None,
+        }
+    }
+}
 /// How many jobs of a type may run, and how fast they may start. It counts over all tenants.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct JobLimit {
@@ -2035,6 +2471,89 @@ pub struct UnmovableInstance {
     #[prost(string, tag="2")]
     pub reason: ::prost::alloc::string::String,
 }
+/// What a handler has said since the last call.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ReportProgressRequest {
+    /// Key of the job.
+    #[prost(int64, tag="1")]
+    pub job_key: i64,
+    /// The `jobLeaseToken` of the job.
+    #[prost(string, tag="2")]
+    pub lease_token: ::prost::alloc::string::String,
+    /// The latest progress. Default: it stays as it is.
+    #[prost(message, optional, tag="3")]
+    pub progress: ::core::option::Option<JobProgress>,
+    /// In the order in which they were written. The broker drops all but the last 100, and counts them.
+    #[prost(message, repeated, tag="4")]
+    pub lines: ::prost::alloc::vec::Vec<LogLine>,
+    /// How many lines the worker has dropped. Default: 0.
+    #[prost(uint32, tag="5")]
+    pub dropped_lines: u32,
+}
+/// The report is written.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReportProgressResponse {
+}
+/// How far a job has come, in units of the handler's choice.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct JobProgress {
+    /// Units that are done.
+    #[prost(int64, tag="1")]
+    pub done: i64,
+    /// All units. Default (0): unknown.
+    #[prost(int64, tag="2")]
+    pub total: i64,
+    /// Text for people. Cut after 1,000 characters. Default: none.
+    #[prost(string, tag="3")]
+    pub message: ::prost::alloc::string::String,
+}
+/// A line of a job's log. Its time is that at which the broker gets it.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LogLine {
+    /// How serious it is.
+    #[prost(enumeration="LogLevel", tag="1")]
+    pub level: i32,
+    /// Text for people. Cut after 1,000 characters.
+    #[prost(string, tag="2")]
+    pub message: ::prost::alloc::string::String,
+}
+/// How serious a line is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum LogLevel {
+    /// The same as LOG_LEVEL_INFO.
+    Unspecified = 0,
+    /// Information.
+    Info = 1,
+    /// A warning.
+    Warn = 2,
+    /// An error.
+    Error = 3,
+}
+impl LogLevel {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "LOG_LEVEL_UNSPECIFIED",
+            Self::Info => "LOG_LEVEL_INFO",
+            Self::Warn => "LOG_LEVEL_WARN",
+            Self::Error => "LOG_LEVEL_ERROR",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "LOG_LEVEL_UNSPECIFIED" => Some(Self::Unspecified),
+            "LOG_LEVEL_INFO" => Some(Self::Info),
+            "LOG_LEVEL_WARN" => Some(Self::Warn),
+            "LOG_LEVEL_ERROR" => Some(Self::Error),
+            _ => None,
+        }
+    }
+}
 /// Which records to send.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct FollowRequest {
@@ -2159,6 +2678,410 @@ impl RecordType {
             "RECORD_TYPE_COMMAND" => Some(Self::Command),
             "RECORD_TYPE_EVENT" => Some(Self::Event),
             "RECORD_TYPE_COMMAND_REJECTION" => Some(Self::CommandRejection),
+            _ => None,
+        }
+    }
+}
+/// What a schedule starts, and when. It needs one of `job_type` and `process_id`, and one of `cron`
+/// and `every_ms`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ScheduleSettings {
+    /// Each run is an enqueued job of this type.
+    #[prost(string, tag="1")]
+    pub job_type: ::prost::alloc::string::String,
+    /// Only with `job_type`. Default (absent): the defaults of all options.
+    #[prost(message, optional, tag="2")]
+    pub job_options: ::core::option::Option<JobOptions>,
+    /// Each run is an instance of the latest version of this process.
+    #[prost(string, tag="3")]
+    pub process_id: ::prost::alloc::string::String,
+    /// Five fields, or six with seconds first.
+    #[prost(string, tag="4")]
+    pub cron: ::prost::alloc::string::String,
+    /// An IANA name, only with `cron`. Default (empty): UTC.
+    #[prost(string, tag="5")]
+    pub time_zone: ::prost::alloc::string::String,
+    /// An interval of at least 1 s. Its times are its multiples since 1970.
+    #[prost(int64, tag="6")]
+    pub every_ms: i64,
+    /// JSON text of an object, at most 65,536 characters. Each run also gets `scheduledAt`: its time as
+    /// ISO 8601 text in UTC. Default (empty): `{}`.
+    #[prost(string, tag="7")]
+    pub variables: ::prost::alloc::string::String,
+    /// Default: SKIP.
+    #[prost(enumeration="ScheduleOverlap", tag="8")]
+    pub overlap: i32,
+    /// Default: ONCE.
+    #[prost(enumeration="ScheduleMissed", tag="9")]
+    pub missed: i32,
+    /// Each run starts up to so much later than its time, but before the next time. Default: 0.
+    #[prost(int64, tag="10")]
+    pub jitter_ms: i64,
+}
+/// A schedule and its state.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Schedule {
+    /// Its runs have the business id `schedule:<id>`.
+    #[prost(string, tag="1")]
+    pub id: ::prost::alloc::string::String,
+    /// Its tenant.
+    #[prost(string, tag="2")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// With all defaults. Only SetSchedule and GetSchedule return `variables`.
+    #[prost(message, optional, tag="3")]
+    pub settings: ::core::option::Option<ScheduleSettings>,
+    /// Whether it is paused.
+    #[prost(bool, tag="4")]
+    pub is_paused: bool,
+    /// Its next time, without jitter. Absent in a pause.
+    #[prost(int64, optional, tag="5")]
+    pub next_run_at_ms: ::core::option::Option<i64>,
+    /// Absent before the first run.
+    #[prost(message, optional, tag="6")]
+    pub last_run: ::core::option::Option<ScheduleRun>,
+    /// Times that wait for the end of a run.
+    #[prost(int32, tag="7")]
+    pub waiting: i32,
+    /// Times that `overlap` has skipped since the last run began.
+    #[prost(int32, tag="8")]
+    pub skipped: i32,
+}
+/// One run of a schedule.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ScheduleRun {
+    /// Its time.
+    #[prost(int64, tag="1")]
+    pub scheduled_at_ms: i64,
+    /// Absent if it has not started.
+    #[prost(int64, optional, tag="2")]
+    pub process_instance_key: ::core::option::Option<i64>,
+    /// What has become of it.
+    #[prost(enumeration="ScheduleRunState", tag="3")]
+    pub state: i32,
+    /// The message of its incident, or why it could not start. At most 500 characters.
+    #[prost(string, tag="4")]
+    pub error: ::prost::alloc::string::String,
+}
+/// A timer start event of a deployed process.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct StartTimer {
+    /// BPMN id of the process.
+    #[prost(string, tag="1")]
+    pub process_id: ::prost::alloc::string::String,
+    /// The tenant of the process.
+    #[prost(string, tag="2")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Id of the start event.
+    #[prost(string, tag="3")]
+    pub element_id: ::prost::alloc::string::String,
+    /// Its date, cycle or expression.
+    #[prost(string, tag="4")]
+    pub timer: ::prost::alloc::string::String,
+    /// When it fires next.
+    #[prost(int64, tag="5")]
+    pub next_run_at_ms: i64,
+}
+/// The schedule to set.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SetScheduleRequest {
+    /// 1 to 200 characters.
+    #[prost(string, tag="1")]
+    pub id: ::prost::alloc::string::String,
+    /// Default: "<default>".
+    #[prost(string, tag="2")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Required.
+    #[prost(message, optional, tag="3")]
+    pub settings: ::core::option::Option<ScheduleSettings>,
+}
+/// The schedule is set.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SetScheduleResponse {
+    /// The schedule.
+    #[prost(message, optional, tag="1")]
+    pub schedule: ::core::option::Option<Schedule>,
+    /// False: it had these settings.
+    #[prost(bool, tag="2")]
+    pub changed: bool,
+}
+/// The schedule to return.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetScheduleRequest {
+    /// Its id.
+    #[prost(string, tag="1")]
+    pub id: ::prost::alloc::string::String,
+    /// Default: "<default>".
+    #[prost(string, tag="2")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+/// The schedule that was asked for.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetScheduleResponse {
+    /// The schedule.
+    #[prost(message, optional, tag="1")]
+    pub schedule: ::core::option::Option<Schedule>,
+}
+/// Which schedules to list.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListSchedulesRequest {
+    /// Default (empty): all tenants.
+    #[prost(string, tag="1")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Only schedules whose last run has an incident or could not start, and no timer start events.
+    #[prost(bool, tag="2")]
+    pub only_failing: bool,
+    /// Most schedules in the response. Default (0): 100. More than 500 count as 500.
+    #[prost(int32, tag="3")]
+    pub page_size: i32,
+    /// `next_page_token` of the page before. Default (empty): the first page.
+    #[prost(string, tag="4")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of schedules.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListSchedulesResponse {
+    /// Sorted by tenant and id.
+    #[prost(message, repeated, tag="1")]
+    pub schedules: ::prost::alloc::vec::Vec<Schedule>,
+    /// Empty on the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// Only on the first page: up to 1,000 timer start events that will fire.
+    #[prost(message, repeated, tag="3")]
+    pub start_timers: ::prost::alloc::vec::Vec<StartTimer>,
+    /// A sentence for each partition or cluster that has not answered, so that its schedules are missing.
+    #[prost(string, repeated, tag="4")]
+    pub gaps: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The page size in force.
+    #[prost(int32, tag="5")]
+    pub page_size: i32,
+}
+/// The schedule to pause.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PauseScheduleRequest {
+    /// Its id.
+    #[prost(string, tag="1")]
+    pub id: ::prost::alloc::string::String,
+    /// Default: "<default>".
+    #[prost(string, tag="2")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+/// The schedule is paused.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PauseScheduleResponse {
+    /// The schedule.
+    #[prost(message, optional, tag="1")]
+    pub schedule: ::core::option::Option<Schedule>,
+    /// False: it was paused, and no time waited.
+    #[prost(bool, tag="2")]
+    pub changed: bool,
+}
+/// The schedule to resume.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ResumeScheduleRequest {
+    /// Its id.
+    #[prost(string, tag="1")]
+    pub id: ::prost::alloc::string::String,
+    /// Default: "<default>".
+    #[prost(string, tag="2")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+/// The schedule is not paused.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ResumeScheduleResponse {
+    /// The schedule.
+    #[prost(message, optional, tag="1")]
+    pub schedule: ::core::option::Option<Schedule>,
+    /// False: it was not paused.
+    #[prost(bool, tag="2")]
+    pub changed: bool,
+}
+/// The schedule to run now.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RunScheduleRequest {
+    /// Its id.
+    #[prost(string, tag="1")]
+    pub id: ::prost::alloc::string::String,
+    /// Default: "<default>".
+    #[prost(string, tag="2")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Makes the command safe to repeat: a schedule remembers its last 20 request ids. Default (empty):
+    /// it is not.
+    #[prost(string, tag="3")]
+    pub request_id: ::prost::alloc::string::String,
+}
+/// The run has started, or waits.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RunScheduleResponse {
+    /// Its `scheduledAt`.
+    #[prost(int64, tag="1")]
+    pub scheduled_at_ms: i64,
+    /// Absent if it waits for the end of another run.
+    #[prost(int64, optional, tag="2")]
+    pub process_instance_key: ::core::option::Option<i64>,
+}
+/// The times to start.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct BackfillScheduleRequest {
+    /// The id of the schedule.
+    #[prost(string, tag="1")]
+    pub id: ::prost::alloc::string::String,
+    /// Default: "<default>".
+    #[prost(string, tag="2")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// The beginning of the span, included.
+    #[prost(int64, tag="3")]
+    pub from_ms: i64,
+    /// Its end, included. Times in the future are left out.
+    #[prost(int64, tag="4")]
+    pub to_ms: i64,
+}
+/// The times have started, or wait.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct BackfillScheduleResponse {
+    /// Times that this call has added.
+    #[prost(int32, tag="1")]
+    pub added: i32,
+    /// Times of the span that had started or were waiting.
+    #[prost(int32, tag="2")]
+    pub repeated: i32,
+}
+/// The schedule to remove.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RemoveScheduleRequest {
+    /// Its id.
+    #[prost(string, tag="1")]
+    pub id: ::prost::alloc::string::String,
+    /// Default: "<default>".
+    #[prost(string, tag="2")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+/// There is no such schedule any more.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RemoveScheduleResponse {
+    /// False: there was none.
+    #[prost(bool, tag="1")]
+    pub removed: bool,
+}
+/// What happens at a time while the run before has not ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum ScheduleOverlap {
+    /// The same as SKIP.
+    Unspecified = 0,
+    /// The time does not start.
+    Skip = 1,
+    /// It starts beside the other run.
+    Allow = 2,
+    /// It waits. With 100 times waiting, it is skipped.
+    Queue = 3,
+    /// The other run is canceled.
+    Replace = 4,
+}
+impl ScheduleOverlap {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "SCHEDULE_OVERLAP_UNSPECIFIED",
+            Self::Skip => "SCHEDULE_OVERLAP_SKIP",
+            Self::Allow => "SCHEDULE_OVERLAP_ALLOW",
+            Self::Queue => "SCHEDULE_OVERLAP_QUEUE",
+            Self::Replace => "SCHEDULE_OVERLAP_REPLACE",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "SCHEDULE_OVERLAP_UNSPECIFIED" => Some(Self::Unspecified),
+            "SCHEDULE_OVERLAP_SKIP" => Some(Self::Skip),
+            "SCHEDULE_OVERLAP_ALLOW" => Some(Self::Allow),
+            "SCHEDULE_OVERLAP_QUEUE" => Some(Self::Queue),
+            "SCHEDULE_OVERLAP_REPLACE" => Some(Self::Replace),
+            _ => None,
+        }
+    }
+}
+/// What happens to the times that have passed in an outage or a pause.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum ScheduleMissed {
+    /// The same as ONCE.
+    Unspecified = 0,
+    /// The latest one starts.
+    Once = 1,
+    /// None starts. Outside of a pause, a time may be a minute late.
+    Skip = 2,
+    /// The latest 100 start, as in a backfill.
+    All = 3,
+}
+impl ScheduleMissed {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "SCHEDULE_MISSED_UNSPECIFIED",
+            Self::Once => "SCHEDULE_MISSED_ONCE",
+            Self::Skip => "SCHEDULE_MISSED_SKIP",
+            Self::All => "SCHEDULE_MISSED_ALL",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "SCHEDULE_MISSED_UNSPECIFIED" => Some(Self::Unspecified),
+            "SCHEDULE_MISSED_ONCE" => Some(Self::Once),
+            "SCHEDULE_MISSED_SKIP" => Some(Self::Skip),
+            "SCHEDULE_MISSED_ALL" => Some(Self::All),
+            _ => None,
+        }
+    }
+}
+/// What has become of a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum ScheduleRunState {
+    /// The schedule has moved to another partition without its run, which could not move.
+    Unspecified = 0,
+    /// It has not ended.
+    Running = 1,
+    /// It has not ended, and has an incident.
+    Incident = 2,
+    /// It has completed.
+    Completed = 3,
+    /// It was canceled.
+    Canceled = 4,
+    /// It could not start.
+    NotStarted = 5,
+}
+impl ScheduleRunState {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "SCHEDULE_RUN_STATE_UNSPECIFIED",
+            Self::Running => "SCHEDULE_RUN_STATE_RUNNING",
+            Self::Incident => "SCHEDULE_RUN_STATE_INCIDENT",
+            Self::Completed => "SCHEDULE_RUN_STATE_COMPLETED",
+            Self::Canceled => "SCHEDULE_RUN_STATE_CANCELED",
+            Self::NotStarted => "SCHEDULE_RUN_STATE_NOT_STARTED",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "SCHEDULE_RUN_STATE_UNSPECIFIED" => Some(Self::Unspecified),
+            "SCHEDULE_RUN_STATE_RUNNING" => Some(Self::Running),
+            "SCHEDULE_RUN_STATE_INCIDENT" => Some(Self::Incident),
+            "SCHEDULE_RUN_STATE_COMPLETED" => Some(Self::Completed),
+            "SCHEDULE_RUN_STATE_CANCELED" => Some(Self::Canceled),
+            "SCHEDULE_RUN_STATE_NOT_STARTED" => Some(Self::NotStarted),
             _ => None,
         }
     }

@@ -15,6 +15,9 @@ class StreamedMethod(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCE: _ClassVar[StreamedMethod]
     STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCES: _ClassVar[StreamedMethod]
     STREAMED_METHOD_V1_PUBLISH_MESSAGE: _ClassVar[StreamedMethod]
+    STREAMED_METHOD_V1_ENQUEUE_JOB: _ClassVar[StreamedMethod]
+    STREAMED_METHOD_V1_ENQUEUE_JOBS: _ClassVar[StreamedMethod]
+    STREAMED_METHOD_WRITE_JOURNAL: _ClassVar[StreamedMethod]
 STREAMED_METHOD_UNSPECIFIED: StreamedMethod
 STREAMED_METHOD_CREATE_PROCESS_INSTANCE: StreamedMethod
 STREAMED_METHOD_PUBLISH_MESSAGE: StreamedMethod
@@ -22,6 +25,9 @@ STREAMED_METHOD_COMPLETE_JOB: StreamedMethod
 STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCE: StreamedMethod
 STREAMED_METHOD_V1_CREATE_PROCESS_INSTANCES: StreamedMethod
 STREAMED_METHOD_V1_PUBLISH_MESSAGE: StreamedMethod
+STREAMED_METHOD_V1_ENQUEUE_JOB: StreamedMethod
+STREAMED_METHOD_V1_ENQUEUE_JOBS: StreamedMethod
+STREAMED_METHOD_WRITE_JOURNAL: StreamedMethod
 
 class StreamCommandsRequest(_message.Message):
     __slots__ = ("commands",)

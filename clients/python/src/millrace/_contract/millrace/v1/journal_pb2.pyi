@@ -1,0 +1,140 @@
+from google.protobuf.internal import containers as _containers
+from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
+from google.protobuf import descriptor as _descriptor
+from google.protobuf import message as _message
+from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
+
+DESCRIPTOR: _descriptor.FileDescriptor
+
+class EntryKind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+    ENTRY_KIND_UNSPECIFIED: _ClassVar[EntryKind]
+    ENTRY_KIND_STEP: _ClassVar[EntryKind]
+    ENTRY_KIND_SLEEP: _ClassVar[EntryKind]
+    ENTRY_KIND_WAIT: _ClassVar[EntryKind]
+    ENTRY_KIND_CALL: _ClassVar[EntryKind]
+ENTRY_KIND_UNSPECIFIED: EntryKind
+ENTRY_KIND_STEP: EntryKind
+ENTRY_KIND_SLEEP: EntryKind
+ENTRY_KIND_WAIT: EntryKind
+ENTRY_KIND_CALL: EntryKind
+
+class WriteJournalRequest(_message.Message):
+    __slots__ = ("job_key", "lease_token", "known", "entries", "park", "resume_with_park_delay_ms")
+    JOB_KEY_FIELD_NUMBER: _ClassVar[int]
+    LEASE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    KNOWN_FIELD_NUMBER: _ClassVar[int]
+    ENTRIES_FIELD_NUMBER: _ClassVar[int]
+    PARK_FIELD_NUMBER: _ClassVar[int]
+    RESUME_WITH_PARK_DELAY_MS_FIELD_NUMBER: _ClassVar[int]
+    job_key: int
+    lease_token: str
+    known: int
+    entries: _containers.RepeatedCompositeFieldContainer[NewEntry]
+    park: bool
+    resume_with_park_delay_ms: int
+    def __init__(self, job_key: _Optional[int] = ..., lease_token: _Optional[str] = ..., known: _Optional[int] = ..., entries: _Optional[_Iterable[_Union[NewEntry, _Mapping]]] = ..., park: bool = ..., resume_with_park_delay_ms: _Optional[int] = ...) -> None: ...
+
+class WriteJournalResponse(_message.Message):
+    __slots__ = ("settled", "parked", "next_due_in_ms")
+    SETTLED_FIELD_NUMBER: _ClassVar[int]
+    PARKED_FIELD_NUMBER: _ClassVar[int]
+    NEXT_DUE_IN_MS_FIELD_NUMBER: _ClassVar[int]
+    settled: _containers.RepeatedCompositeFieldContainer[JournalEntry]
+    parked: bool
+    next_due_in_ms: int
+    def __init__(self, settled: _Optional[_Iterable[_Union[JournalEntry, _Mapping]]] = ..., parked: bool = ..., next_due_in_ms: _Optional[int] = ...) -> None: ...
+
+class JournalState(_message.Message):
+    __slots__ = ("settled", "park_delay_ms")
+    SETTLED_FIELD_NUMBER: _ClassVar[int]
+    PARK_DELAY_MS_FIELD_NUMBER: _ClassVar[int]
+    settled: _containers.RepeatedCompositeFieldContainer[JournalEntry]
+    park_delay_ms: int
+    def __init__(self, settled: _Optional[_Iterable[_Union[JournalEntry, _Mapping]]] = ..., park_delay_ms: _Optional[int] = ...) -> None: ...
+
+class JournalEntry(_message.Message):
+    __slots__ = ("kind", "name", "occurrence", "value", "failure")
+    KIND_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    OCCURRENCE_FIELD_NUMBER: _ClassVar[int]
+    VALUE_FIELD_NUMBER: _ClassVar[int]
+    FAILURE_FIELD_NUMBER: _ClassVar[int]
+    kind: EntryKind
+    name: str
+    occurrence: int
+    value: str
+    failure: EntryFailure
+    def __init__(self, kind: _Optional[_Union[EntryKind, str]] = ..., name: _Optional[str] = ..., occurrence: _Optional[int] = ..., value: _Optional[str] = ..., failure: _Optional[_Union[EntryFailure, _Mapping]] = ...) -> None: ...
+
+class EntryFailure(_message.Message):
+    __slots__ = ("type", "message", "code")
+    TYPE_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_FIELD_NUMBER: _ClassVar[int]
+    CODE_FIELD_NUMBER: _ClassVar[int]
+    type: str
+    message: str
+    code: str
+    def __init__(self, type: _Optional[str] = ..., message: _Optional[str] = ..., code: _Optional[str] = ...) -> None: ...
+
+class NewEntry(_message.Message):
+    __slots__ = ("name", "occurrence", "step", "sleep", "wait", "call")
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    OCCURRENCE_FIELD_NUMBER: _ClassVar[int]
+    STEP_FIELD_NUMBER: _ClassVar[int]
+    SLEEP_FIELD_NUMBER: _ClassVar[int]
+    WAIT_FIELD_NUMBER: _ClassVar[int]
+    CALL_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    occurrence: int
+    step: StepEntry
+    sleep: SleepEntry
+    wait: WaitEntry
+    call: CallEntry
+    def __init__(self, name: _Optional[str] = ..., occurrence: _Optional[int] = ..., step: _Optional[_Union[StepEntry, _Mapping]] = ..., sleep: _Optional[_Union[SleepEntry, _Mapping]] = ..., wait: _Optional[_Union[WaitEntry, _Mapping]] = ..., call: _Optional[_Union[CallEntry, _Mapping]] = ...) -> None: ...
+
+class StepEntry(_message.Message):
+    __slots__ = ("value", "failure", "duration_ms")
+    VALUE_FIELD_NUMBER: _ClassVar[int]
+    FAILURE_FIELD_NUMBER: _ClassVar[int]
+    DURATION_MS_FIELD_NUMBER: _ClassVar[int]
+    value: str
+    failure: EntryFailure
+    duration_ms: int
+    def __init__(self, value: _Optional[str] = ..., failure: _Optional[_Union[EntryFailure, _Mapping]] = ..., duration_ms: _Optional[int] = ...) -> None: ...
+
+class SleepEntry(_message.Message):
+    __slots__ = ("duration_ms", "until_ms")
+    DURATION_MS_FIELD_NUMBER: _ClassVar[int]
+    UNTIL_MS_FIELD_NUMBER: _ClassVar[int]
+    duration_ms: int
+    until_ms: int
+    def __init__(self, duration_ms: _Optional[int] = ..., until_ms: _Optional[int] = ...) -> None: ...
+
+class WaitEntry(_message.Message):
+    __slots__ = ("message_name", "correlation_key", "timeout_ms")
+    MESSAGE_NAME_FIELD_NUMBER: _ClassVar[int]
+    CORRELATION_KEY_FIELD_NUMBER: _ClassVar[int]
+    TIMEOUT_MS_FIELD_NUMBER: _ClassVar[int]
+    message_name: str
+    correlation_key: str
+    timeout_ms: int
+    def __init__(self, message_name: _Optional[str] = ..., correlation_key: _Optional[str] = ..., timeout_ms: _Optional[int] = ...) -> None: ...
+
+class CallEntry(_message.Message):
+    __slots__ = ("job_type", "process_id", "variables", "attempts", "backoff_from_ms", "backoff_to_ms", "priority")
+    JOB_TYPE_FIELD_NUMBER: _ClassVar[int]
+    PROCESS_ID_FIELD_NUMBER: _ClassVar[int]
+    VARIABLES_FIELD_NUMBER: _ClassVar[int]
+    ATTEMPTS_FIELD_NUMBER: _ClassVar[int]
+    BACKOFF_FROM_MS_FIELD_NUMBER: _ClassVar[int]
+    BACKOFF_TO_MS_FIELD_NUMBER: _ClassVar[int]
+    PRIORITY_FIELD_NUMBER: _ClassVar[int]
+    job_type: str
+    process_id: str
+    variables: str
+    attempts: int
+    backoff_from_ms: int
+    backoff_to_ms: int
+    priority: int
+    def __init__(self, job_type: _Optional[str] = ..., process_id: _Optional[str] = ..., variables: _Optional[str] = ..., attempts: _Optional[int] = ..., backoff_from_ms: _Optional[int] = ..., backoff_to_ms: _Optional[int] = ..., priority: _Optional[int] = ...) -> None: ...
