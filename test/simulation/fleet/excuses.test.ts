@@ -4,7 +4,9 @@ import { emptyWorld } from '../world/empty-world.ts';
 import { FLEET_EXEMPTIONS } from '../world/exemptions.ts';
 import { instant } from '../world/world.ts';
 import { Excuses } from './excuses.ts';
-import { dyingPeriods } from './orphaned-leases.ts';
+import type { Evidence } from './invariants.ts';
+import { dyingPeriods, endOrphanedLeases } from './orphaned-leases.ts';
+import type { SimFleet } from './sim-fleet.ts';
 
 test.each(FLEET_EXEMPTIONS)(
   '$breach during $during covers no earlier, later or unknown call, and counts each once',
@@ -28,6 +30,19 @@ test('a broker that dies orphans only the leases of its last seconds of work', (
   expect(sinceMs(killed)).toBe(14_000);
   expect(sinceMs({ ...killed, freezes: [{ fromMs: 15_000, untilMs: 18_000 }] })).toBe(11_000);
   expect(sinceMs(killed, { killedAtMs: [1_000], freezes: [] })).toBe(19_900);
+});
+
+test.each([
+  { receivedMs: 500, ended: 1 },
+  { receivedMs: 1_500, ended: 0 },
+])('a lease from 1500 ms on is orphaned only if its job has not reached a worker since: $receivedMs ms', async ({ receivedMs, ended }) => {
+  const excuses = new Excuses(emptyWorld());
+  excuses.periods = [{ kind: 'dying', fromMs: 1_000, untilMs: 2_000 }];
+  const logs = { instances: new Map([[1n, { job: { key: 2n, leasedMs: 1_500 } }]]), moves: { frozenJobs: new Set() } };
+  const workers = { receivedMs: new Map([[2n, receivedMs]]), lastOutcomes: new Map(), completed: new Set() };
+  let calls = 0;
+  await endOrphanedLeases({ call: () => calls++ } as unknown as SimFleet, { logs, workers, excuses } as unknown as Evidence);
+  expect(calls).toBe(ended);
 });
 
 test('a period excuses only the breaches that are named for it', () => {

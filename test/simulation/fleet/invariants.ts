@@ -162,7 +162,7 @@ const callsTakeEffect: Check = (evidence) => {
 const jobsEnd: Check = ({ logs, workers }) => {
   const open = [...logs.instances.values()].find(({ job, endedMs }) => job !== undefined && endedMs === undefined);
   if (open?.job === undefined) return undefined;
-  const name = workers.received.has(open.job.key)
+  const name = workers.receivedMs.has(open.job.key)
     ? 'job not completed'
     : open.job.leasedMs !== undefined
       ? 'leased to nobody'

@@ -43,9 +43,11 @@ export async function endOrphanedLeases(fleet: SimFleet, { logs, workers, excuse
     const reported = outcome !== undefined && outcome.fromMs >= leasedMs ? [outcome] : [];
     // A promotion ends the leases that it finds, so only one from after its cut can have lost its outcome.
     const isLeasedLater = excuses.periods.some(({ kind, fromMs }) => kind === 'lostSeconds' && leasedMs > fromMs);
-    const held = { fromMs: leasedMs, untilMs: reported[0]?.untilMs ?? (workers.received.has(key) ? leasedMs : Infinity) };
+    // What a worker has got under an earlier lease says nothing about this one.
+    const isReceived = (workers.receivedMs.get(key) ?? -Infinity) >= leasedMs;
+    const held = { fromMs: leasedMs, untilMs: reported[0]?.untilMs ?? (isReceived ? leasedMs : Infinity) };
     const isOrphaned =
-      (!workers.received.has(key) && excuses.covers('jobNotSent', call, [instant(leasedMs)], clusterOfKey(key))) ||
+      (!isReceived && excuses.covers('jobNotSent', call, [instant(leasedMs)], clusterOfKey(key))) ||
       (!workers.completed.has(key) && excuses.covers('keyNotFound', call, reported)) ||
       (isLeasedLater && excuses.covers('outcomeLost', call, reported)) ||
       (logs.moves.frozenJobs.has(key) && excuses.covers('movingLease', call, [held]));

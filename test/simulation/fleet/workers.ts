@@ -33,8 +33,8 @@ export type WorkerKind = (typeof WORKER_KINDS)[number];
 export class Workers {
   /** The time that each job takes, in milliseconds. Undefined: a random one. */
   jobMs: number | undefined;
-  /** Keys of the jobs that have reached a worker. */
-  readonly received = new Set<bigint>();
+  /** By job key: when the job has last reached a worker. */
+  readonly receivedMs = new Map<bigint, number>();
   readonly seenVersions: SeenVersion[] = [];
   /** Keys of the jobs whose completion was acknowledged a second time. */
   readonly completedTwice: bigint[] = [];
@@ -105,7 +105,7 @@ export class Workers {
 
   async #work(job: ActivatedJob, got?: (job: ActivatedJob) => void): Promise<void> {
     got?.(job);
-    this.received.add(job.key);
+    this.receivedMs.set(job.key, this.#fleet.times.nowMs());
     this.seenVersions.push({ ...job, version: job.processDefinitionVersion });
     await this.#fleet.pause(this.jobMs ?? this.#random.integer(JOB_MS_MAX));
     for (;;) {
