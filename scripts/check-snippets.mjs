@@ -51,6 +51,9 @@ snippets.set(jobTypes, { page: 'job-types.ts', line: 0, code: jobTypesCode });
 // Other pages import the process that the first one shows.
 const order = [...snippets.values()].find(({ page }) => page === 'docs/guide/first-process.md');
 snippets.set(join(root, 'test', 'order.process.ts'), order);
+// The process of the README imports the handler that is shown before it.
+const chargeCard = [...snippets.values()].find(({ page, code }) => page === 'README.md' && code.includes('function chargeCard'));
+snippets.set(join(root, 'test', 'charge-card.ts'), chargeCard);
 
 const host = typescript.createCompilerHost(options);
 const { getSourceFile, fileExists, readFile } = host;

@@ -1,5 +1,5 @@
 /**
- * The worker of README.md under test, word for word: only its broker is one inside this process.
+ * The worker of docs/guide/first-process.md under test, word for word: only its broker is one inside this process.
  */
 import { readFile } from 'node:fs/promises';
 import type { WorkerOptions } from '@millrace/worker';

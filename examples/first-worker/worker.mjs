@@ -1,5 +1,5 @@
 /**
- * The worker of README.md, word for word: it charges cards for the process in order.bpmn until
+ * The worker of docs/guide/first-process.md, word for word: it charges cards for the process in order.bpmn until
  * Ctrl-C or SIGTERM.
  */
 import { BpmnError, drainOnSignal, worker } from '@millrace/worker';

@@ -1,4 +1,4 @@
-/** Runs the examples of the guides: FEEL, DMN and forms in the engine, and whole programs against a broker. */
+/** Runs the examples of the README and the guides: FEEL, DMN and forms in the engine, and whole programs against a broker. */
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
@@ -9,9 +9,11 @@ import { escaped } from '../../broker/src/core/model/testing/bpmn-xml.ts';
 import { startInProcessBroker } from '../../broker/src/in-process.ts';
 import { top } from './source-file.ts';
 
-const guide = (name: string): string => readFileSync(new URL(`../../docs/guide/${name}.md`, import.meta.url), 'utf8');
-const blocks = (name: string, language: string): string[] =>
-  [...guide(name).matchAll(new RegExp(`\`\`\`${language}\n(.*?)\`\`\``, 'gs'))].map(([, text = '']) => text);
+const page = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
+const guide = (name: string): string => page(`docs/guide/${name}.md`);
+const blocksOf = (markdown: string, language: string): string[] =>
+  [...markdown.matchAll(new RegExp(`\`\`\`${language}\n(.*?)\`\`\``, 'gs'))].map(([, text = '']) => text);
+const blocks = (name: string, language: string): string[] => blocksOf(guide(name), language);
 
 function run(element: string, variables: string, files: Readonly<Record<string, string>> = {}): OnePartition {
   const partition = new OnePartition();
@@ -44,21 +46,24 @@ test('the user task starts with its form', () => {
   expect(partition.last('USER_TASK')?.value).toMatchObject({ candidateGroupsList: ['sales'], formKey: partition.last('FORM')?.key });
 });
 
-test.each(blocks('coming-from-temporal-or-bullmq', 'ts').map((program, index) => ({ program, index })))(
-  'program $index for users of Temporal and BullMQ prints what its comment says',
-  async ({ program }) => {
-    const broker = await startInProcessBroker();
-    // The broker's clock is controlled, so timers fire only when it is moved.
-    const advance = () => fetch(`http://${broker.managementAddress}/clock`, { method: 'POST', body: '{"advance":"PT0.1S"}' });
-    const ticks = setInterval(() => void advance().catch(() => {}), 100);
-    onTestFinished(async () => {
-      clearInterval(ticks);
-      await broker.stop();
-    });
-    const whole = program.replace(/^import \{ order \} .*$/m, () => blocks('first-process', 'ts')[0] ?? '');
-    const script = ts.transpile(whole, { module: ts.ModuleKind.ESNext, target: ts.ScriptTarget.ES2022 });
-    const options = { cwd: top, env: { ...process.env, MILLRACE_ADDRESS: broker.address } };
-    const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', script], options);
-    expect(stdout.trim()).toBe(/console\.log.*\/\/ (.*)/.exec(program)?.[1]);
-  },
-);
+const [job = '', handlerWithSteps = '', order = ''] = blocksOf(page('README.md'), 'ts');
+const programs = [
+  { name: 'the job of the README', program: job },
+  { name: 'the process of the README', program: order.replace(/^import \{ chargeCard \} .*$/m, () => handlerWithSteps) },
+  ...blocks('coming-from-temporal-or-bullmq', 'ts').map((program, index) => ({ name: `program ${index} for BullMQ or Temporal`, program })),
+];
+
+test.each(programs)('$name prints what its comments say', async ({ program }) => {
+  const broker = await startInProcessBroker();
+  // The broker's clock is controlled, so timers fire only when it is moved.
+  const advance = () => fetch(`http://${broker.managementAddress}/clock`, { method: 'POST', body: '{"advance":"PT0.1S"}' });
+  const ticks = setInterval(() => void advance().catch(() => {}), 100);
+  onTestFinished(async () => {
+    clearInterval(ticks);
+    await broker.stop();
+  });
+  const script = ts.transpile(program, { module: ts.ModuleKind.ESNext, target: ts.ScriptTarget.ES2022 });
+  const options = { cwd: top, env: { ...process.env, FORCE_COLOR: '0', MILLRACE_ADDRESS: broker.address } };
+  const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', script], options);
+  expect(stdout.trim().split('\n')).toEqual([...program.matchAll(/console\.log.*\/\/ (.*)/g)].map(([, printed]) => printed));
+});

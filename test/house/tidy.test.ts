@@ -46,10 +46,9 @@ describe('the house', () => {
     expect(sources.length).toBeGreaterThan(50);
   });
 
-  it('shows the worker of the pages as it runs', () => {
+  it('shows the worker of the tutorial as it runs', () => {
     const textOf = (path: string): string => files.find((file) => file.path === path)?.text ?? '';
     const program = textOf('examples/first-worker/worker.mjs').slice(textOf('examples/first-worker/worker.mjs').indexOf('import ')).trim();
-    expect(textOf('README.md')).toContain(program);
     expect(textOf('docs/guide/first-process.md')).toContain(program);
   });
 
