@@ -68,7 +68,7 @@ export function enqueueCalls(transport: Transport): EnqueueCommands {
         const request = requestOf(job as Job, variables as object, options ?? NO_OPTIONS, transport.tenantId);
         const { deadline, signal, headers, retry } = options ?? {};
         const ofCall = (deadline ?? signal ?? headers ?? retry) === undefined ? undefined : { deadline, signal, headers, retry };
-        const checking = checkInput(job as Job, variables);
+        const checking = checkInput(job, variables);
         return checking === undefined ? send(request, ofCall) : checking.then(() => send(request, ofCall));
       } catch (error) {
         return Promise.reject(MillraceError.from(error));

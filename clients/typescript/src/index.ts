@@ -55,7 +55,14 @@ export type {
   RevokeReason,
   SubscribeRequest,
 } from './job-stream-types.ts';
-export type { JournalEntry, JournalFailure, NewJournalEntry, WriteJournalRequest, WrittenJournal } from './journal.ts';
+export {
+  type JournalEntry,
+  type JournalFailure,
+  type NewJournalEntry,
+  readJournal,
+  type WriteJournalRequest,
+  type WrittenJournal,
+} from './journal.ts';
 export { type JsonValue, parseJson, stringifyJson } from './json.ts';
 export {
   type ElementInstanceKey,

@@ -4,7 +4,7 @@ import { AttemptsService } from '@millrace/proto/v1/attempts';
 import { CommandsService } from '@millrace/proto/v1/commands';
 import { type Duration, parseDuration } from './duration.ts';
 import { invalidArgument } from './errors.ts';
-import type { WriteJournalRequest, WrittenJournal } from './journal.ts';
+import { type WriteJournalRequest, type WrittenJournal, writeJournal } from './journal.ts';
 import { type KeyInput, keyToWire } from './keys.ts';
 import { checkNames, type NamesOf } from './known-names.ts';
 import type { CallOptions } from './options.ts';
@@ -209,8 +209,6 @@ export interface JobCommands {
 }
 
 const idempotent = { idempotent: true };
-/** Loaded with the first write. */
-let journal: typeof import('./journal.ts') | undefined;
 
 /** Creates the commands on top of a transport. */
 export function createJobCommands(transport: Transport): JobCommands {
@@ -272,10 +270,7 @@ export function createJobCommands(transport: Transport): JobCommands {
       return write(transport, AttemptsService.handOverJob, { jobKey: keyToWire(jobKey), leaseToken }, idempotent, options);
     },
     reportProgress: (request, options) => reportProgress(transport, request, options),
-    async writeJournal(request, options) {
-      journal ??= await import('./journal.ts');
-      return journal.writeJournal(transport, request, options);
-    },
+    writeJournal: (request, options) => writeJournal(transport, request, options),
   };
 }
 

@@ -6,7 +6,6 @@ import { checkNames, type NamesOf } from './known-names.ts';
 import type { CallOptions } from './options.ts';
 import type { Written } from './position-token.ts';
 import type { Schema } from './standard-schema.ts';
-import type { Transport } from './transport.ts';
 import type { Variables } from './variables.ts';
 
 declare const types: unique symbol;
@@ -129,20 +128,4 @@ export function defineJob<In = Variables, Out = Variables, Given = In>(
   checkNames(`options of the job '${type}'`, options, { ...JOB_DEFAULT_NAMES, input: true, output: true });
   const { input, output, ...defaults } = options;
   return { type, defaults, input, output };
-}
-
-/** Creates the commands on top of a transport. Their code is loaded with the first call. */
-export function createEnqueueCommands(transport: Transport): EnqueueCommands {
-  let loading: Promise<EnqueueCommands> | undefined;
-  let loaded: EnqueueCommands | undefined;
-  const call = <A>(use: (commands: EnqueueCommands) => Promise<A>): Promise<A> => {
-    if (loaded !== undefined) return use(loaded);
-    loading ??= import('./enqueue-calls.ts').then(({ enqueueCalls }) => (loaded = enqueueCalls(transport)));
-    return loading.then(use);
-  };
-  return {
-    enqueue: (job, variables, options) => call((commands) => commands.enqueue(job, variables, options)),
-    enqueueAll: (items, options) => call((commands) => commands.enqueueAll(items, options)),
-    result: (key, options) => call((commands) => commands.result(key, options)),
-  };
 }

@@ -1,8 +1,9 @@
-/** Writes the journal of a job. Only workers with durable steps load this file. */
+/** Reads and writes the journal of a job. */
 import { decodeMessage } from '@millrace/proto/fast-reader';
 import { encodeMessage } from '@millrace/proto/fast-writer';
 import {
   JournalService,
+  JournalState,
   type NewEntry,
   type JournalEntry as WireEntry,
   WriteJournalRequest as WireRequest,
@@ -85,6 +86,12 @@ export async function writeJournal(transport: Transport, request: WriteJournalRe
   const message = { jobKey: keyToWire(request.jobKey), leaseToken, known, entries: entries.map(entryToWire), park, resumeWithParkDelayMs };
   const { settled, parked, nextDueInMs } = await transport.unary(METHOD, message, { idempotent: true }, options);
   return { settled: settled.map(entryFromWire), parked, nextDueInMs: nextDueInMs === undefined ? undefined : Number(nextDueInMs) };
+}
+
+/** Reads the header `millrace:journal` of a job. `parkDelayMs`: how long its handler must be idle before it is parked. Throws for other text. */
+export function readJournal(header: string): { readonly settled: readonly JournalEntry[]; readonly parkDelayMs: number } {
+  const { settled, parkDelayMs } = decodeMessage(JournalState, Buffer.from(header, 'base64'));
+  return { settled: settled.map(entryFromWire), parkDelayMs };
 }
 
 /** By the numbers of `EntryKind`. */

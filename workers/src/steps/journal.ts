@@ -1,6 +1,12 @@
 /** The journal of one job in hand: the entries that have settled, and the writes that add more. All attempts of a delivery share it. */
-import { type JournalEntry, type NewJournalEntry, parseJson, type WriteJournalRequest, type WrittenJournal } from '@millrace/client';
-import { JournalState } from '@millrace/proto/v1/journal';
+import {
+  type JournalEntry,
+  type NewJournalEntry,
+  parseJson,
+  readJournal,
+  type WriteJournalRequest,
+  type WrittenJournal,
+} from '@millrace/client';
 import { backoffMs } from '../backoff.ts';
 import { classifyError } from '../error-class.ts';
 import { messageOf, NonRetryable } from '../errors.ts';
@@ -10,8 +16,6 @@ import type { Logger } from '../log.ts';
 import { pause, type Timing } from '../timing.ts';
 
 export const JOURNAL_HEADER = 'millrace:journal';
-/** By the numbers of `EntryKind`. */
-export const ENTRY_KINDS: readonly (string | undefined)[] = [undefined, 'step', 'sleep', 'wait', 'call'];
 
 /** Longest that one try of a write may take, in milliseconds. */
 const WRITE_MS_MAX = 10_000;
@@ -100,9 +104,9 @@ export class Journal {
     if (!hasJournal(headersJson)) return;
     try {
       const header = (parseJson(headersJson) as Readonly<Record<string, string | undefined>>)[JOURNAL_HEADER];
-      const { settled, parkDelayMs } = JournalState.decode(Buffer.from(header ?? '', 'base64'));
+      const { settled, parkDelayMs } = readJournal(header ?? '');
       this.parkDelayMs = Math.max(this.parkDelayMs, parkDelayMs);
-      for (const entry of settled) this.#add({ ...entry, kind: ENTRY_KINDS[entry.kind] as JournalEntry['kind'] });
+      for (const entry of settled) this.#add(entry);
     } catch (error) {
       this.refusal ??= new NonRetryable(`Expected a journal in the header ${JOURNAL_HEADER}, but it cannot be read: ${messageOf(error)}`);
     }

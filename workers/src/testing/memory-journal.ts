@@ -1,12 +1,19 @@
 /** The broker's side of one job's journal, in memory. The test answers its waits and calls. */
 import { type JournalEntry, type NewJournalEntry, parseJson, type WriteJournalRequest, type WrittenJournal } from '@millrace/client';
-import { JournalState, type JournalEntry as WireEntry } from '@millrace/proto/v1/journal';
+import { EntryKind, JournalState } from '@millrace/proto/v1/journal';
 import { BpmnError } from '../errors.ts';
 import { GatewayError } from '../gateway.ts';
 import type { Variables } from '../job.ts';
 import { variablesText } from '../steps/entries.ts';
-import { ENTRY_KINDS, idOf, JOURNAL_HEADER } from '../steps/journal.ts';
+import { idOf, JOURNAL_HEADER } from '../steps/journal.ts';
 import { journalFailureOf } from '../steps/step-failed.ts';
+
+const WIRE_KINDS: Readonly<Record<JournalEntry['kind'], EntryKind>> = {
+  step: EntryKind.ENTRY_KIND_STEP,
+  sleep: EntryKind.ENTRY_KIND_SLEEP,
+  wait: EntryKind.ENTRY_KIND_WAIT,
+  call: EntryKind.ENTRY_KIND_CALL,
+};
 
 /** What a test says to the sleeps, waits and calls of a handler. Each function is called once for each of them, also after replays. */
 export interface StepAnswers {
@@ -66,7 +73,7 @@ export class MemoryJournal {
   /** The headers of a delivery. */
   headersJson(given: string): string {
     if (this.#ids.size === 0) return given;
-    const settled = this.#settled.map((entry) => ({ ...entry, kind: ENTRY_KINDS.indexOf(entry.kind) as WireEntry['kind'] }));
+    const settled = this.#settled.map((entry) => ({ ...entry, kind: WIRE_KINDS[entry.kind] }));
     const bytes = JournalState.encode({ settled, parkDelayMs: this.#parkDelayMs }).finish();
     return JSON.stringify({ ...JSON.parse(given || '{}'), [JOURNAL_HEADER]: Buffer.from(bytes).toString('base64') });
   }

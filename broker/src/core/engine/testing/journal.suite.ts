@@ -3,7 +3,6 @@ import { between, file, serviceTask } from '../../model/testing/bpmn-xml.ts';
 import type { AnyCommand } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { type NewEntry, newEntry } from '../../protocol/values/journal.ts';
-import type { Engine } from '../engine.ts';
 import type { State } from '../state/state.ts';
 import type { Delivery } from './engine-cluster.suite.ts';
 import { ControlledCluster } from './suspension.suite.ts';
@@ -33,7 +32,7 @@ export class JournalCluster extends ControlledCluster {
   }
 
   get state(): State {
-    return (this.engines[0] as Engine).state;
+    return this.engines[0].state;
   }
 
   /** The jobs that a worker with fenced attempts gets. */

@@ -1,4 +1,5 @@
 /** Which time and which time zone count when brokers disagree. */
+import { isSameZone } from '../../platform/time-zones.ts';
 
 /** A clock that is further from the majority's is wrong. In milliseconds. */
 export const CLOCK_OFFSET_MS_MAX = 5_000;
@@ -24,28 +25,4 @@ export function majorityZone(zones: ReadonlyMap<number, string>): MajorityZone {
   const counts = ordered.map((zone) => ordered.filter((other) => isSameZone(zone, other)).length);
   const most = Math.max(...counts);
   return { zone: ordered[counts.indexOf(most)] ?? 'UTC', isMajority: most * 2 > ordered.length };
-}
-
-/** Whether two names mean one zone, as `UTC` and `Etc/UTC` do. */
-export function isSameZone(one: string, other: string): boolean {
-  return one === other || canonicalZone(one) === canonicalZone(other);
-}
-
-/** `Intl` takes a millisecond for a zone. There is one entry for each name that a broker was started with. */
-const canonicalZones = new Map<string, string>();
-
-function canonicalZone(zone: string): string {
-  const canonical = canonicalZones.get(zone) ?? resolveZone(zone);
-  canonicalZones.set(zone, canonical);
-  return canonical;
-}
-
-function resolveZone(zone: string): string {
-  if (/^(Z|[+-]00:00)$/.test(zone)) return 'UTC';
-  try {
-    return new Intl.DateTimeFormat('en', { timeZone: zone }).resolvedOptions().timeZone;
-  } catch {
-    // Node 20 knows no offsets as zones.
-    return zone;
-  }
 }

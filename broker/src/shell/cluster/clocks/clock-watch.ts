@@ -7,11 +7,12 @@ import type { ClusterTime } from '../../partition/replica/open-options.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Platform } from '../../platform/platform.ts';
+import { isSameZone } from '../../platform/time-zones.ts';
 import type { Cancel } from '../../platform/timers.ts';
 import { TrustedTime } from '../../platform/trusted-time.ts';
 import type { PeerRequests } from '../peers/peer-requests.ts';
 import type { Peers } from '../peers/peers.ts';
-import { CLOCK_OFFSET_MS_MAX, isSameZone, type MajorityZone, majorityTime, majorityZone } from './clock-majority.ts';
+import { CLOCK_OFFSET_MS_MAX, type MajorityZone, majorityTime, majorityZone } from './clock-majority.ts';
 import { RoundTrips } from './round-trips.ts';
 
 /** Time between two comparisons, in milliseconds. */

@@ -1,6 +1,6 @@
 /** Finds what does not keep a standby from following, but would do harm after its promotion. */
 import { LEVELS } from '../../../core/protocol/levels.ts';
-import { isSameZone } from '../../cluster/clocks/clock-majority.ts';
+import { isSameZone } from '../../platform/time-zones.ts';
 import type { SiteSettings } from '../archive/format/marks.ts';
 import type { StandbyParts } from './standby-parts.ts';
 
