@@ -84,6 +84,22 @@ test('a parked job is no backlog, and waits only since it was offered again', as
   expect(await counts()).toMatchObject([{ waiting: 1, oldestCreationTime: new Date(6_000).toISOString() }]);
 });
 
+test.each([true, false])('new retries leave a job parked (written in between: %s)', async (isSplit) => {
+  const { cluster, found } = await started();
+  const parked = cluster.park(sleep('nap', 5_000));
+  cluster.create();
+  const other = cluster.attempt();
+  if (isSplit) await found('jobs');
+  for (const { key } of [parked, other]) cluster.ask('JOB', 'UPDATE_RETRIES', key, { retries: 9 });
+  expect(await found('jobs')).toMatchObject([
+    { state: 'CREATED', isParked: true, retries: 9 },
+    { state: 'RETRIES_UPDATED', isParked: false, retries: 9 },
+  ]);
+  cluster.ask('JOB', 'UPDATE_RETRIES', other.key, { retries: 8 });
+  cluster.ask('JOB', 'COMPLETE', other.key);
+  expect(await found('jobs')).toMatchObject([{ isParked: true }, { state: 'COMPLETED' }]);
+});
+
 test('a snapshot tells the journals, and ends the entries that it does not have', async () => {
   const { cluster, found, skipToSnapshot } = await started();
   const gone = cluster.park(sleep('gone', 60_000));

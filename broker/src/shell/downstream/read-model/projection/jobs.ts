@@ -94,7 +94,13 @@ export const jobs: Projection<'JOB'> = {
     jobChanged('TIMED_OUT')(tables, record);
     tables.add(change('UPDATE job SET timeouts = coalesce(timeouts, 0) + 1 WHERE key = ?1', [record.key]));
   },
-  RETRIES_UPDATED: jobChanged('RETRIES_UPDATED'),
+  // The record does not say whether the job is parked, and the state must go on saying so.
+  RETRIES_UPDATED(tables, { key, value, timestampMs }) {
+    const [before, state] = [tables.jobs.written(key)?.['state'], JOB_STATES.indexOf('RETRIES_UPDATED')];
+    if (before === undefined) tables.addFirst(change(`UPDATE job SET state = ?2 WHERE key = ?1 AND state < ${PARKED_JOB}`, [key, state]));
+    else if (Number(before) < PARKED_JOB) tables.jobs.change(key, { state });
+    tables.jobs.change(key, { retries: value.retries, deadline: null, updated: timestampMs });
+  },
   // It counts as parked, so that no alert or autoscaler takes it for a job that lacks a worker. The wait shows as a timer.
   DELAYED(tables, { key, value }) {
     tables.jobs.change(key, { state: PARKED_JOB, retries: value.retries, priority: value.priority });
