@@ -1,6 +1,6 @@
 /** The public API of @millrace/worker. */
 
-export { defineJob, type JobDefinition, type Schema, type SchemaIssue, type SchemaResult } from '@millrace/client';
+export { defineJob, type JobDefinition, type Jsonified, type Schema, type SchemaIssue, type SchemaResult } from '@millrace/client';
 export { type BackoffOptions, backoffMs } from './backoff.ts';
 export type { BatchContext, BatchHandler, BatchOptions, BatchResult } from './batch.ts';
 export type { ClusterRole } from './cluster.ts';
@@ -83,7 +83,7 @@ export { type Drainable, type DrainOnSignalOptions, drainOnSignal } from './sigt
 export type { SourceMode } from './sources/source.ts';
 export type { ClusterStatus, SourceStatus, WorkerState, WorkerStatus } from './status.ts';
 export { StepFailed } from './steps/step-failed.ts';
-export type { CallTarget, Jsonified, RunningStep, StepContext, StepOptions, Steps, WaitOptions, WithSteps } from './steps/steps.ts';
+export type { CallTarget, RunningStep, StepContext, StepOptions, Steps, WaitOptions, WithSteps } from './steps/steps.ts';
 export type { TaskOptions } from './task.ts';
 export { type Cancel, realTiming, type Timing } from './timing.ts';
 export type { Rate } from './token-bucket.ts';

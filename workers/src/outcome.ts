@@ -147,7 +147,8 @@ export function outcomeOfValue(value: unknown): Outcome {
   if (value === undefined || value === null) return outcome.complete();
   if (typeof value !== 'object' || Array.isArray(value)) {
     const shape = Array.isArray(value) ? 'an array' : `a ${typeof value}`;
-    return outcome.fail(`Expected the handler to return an object of variables, but it returned ${shape}`, { retries: 0 });
+    const cure = 'Return an object such as { value }, or nothing';
+    return outcome.fail(`Expected the handler to return an object of variables, but it returned ${shape}. ${cure}`, { retries: 0 });
   }
   return outcome.complete(value);
 }

@@ -2,6 +2,7 @@
  * Workers whose tasks the compiler compares with a list of job types, such as `millrace types`
  * writes. At run time they are plain workers.
  */
+import type { JobDefinition } from '@millrace/client';
 import type { BatchHandler, BatchOptions } from './batch.ts';
 import type { JobContext } from './context.ts';
 import type { Handler } from './handler.ts';
@@ -47,6 +48,13 @@ export interface TypedWorkerBuilder<J, Open extends keyof J = keyof J, C extends
   use<Needs extends object, Adds extends object>(
     interceptor: C extends Needs ? Interceptor<Needs, Adds> : never,
   ): TypedWorkerBuilder<J, Open, C & Adds>;
+  /** Adds the task of a definition. It need not be listed; if it is, `without` ticks it off. */
+  task<I, O>(job: JobDefinition<I, O, unknown>, handler: Handler<NoInfer<I>, NoInfer<O>, WithSteps<C>>): TypedWorkerBuilder<J, Open, C>;
+  task<I, O>(
+    job: JobDefinition<I, O, unknown>,
+    options: TaskOptions<I, O>,
+    handler: Handler<NoInfer<I>, NoInfer<O>, WithSteps<C>>,
+  ): TypedWorkerBuilder<J, Open, C>;
   /** Adds the task of a listed type that has none yet. */
   task<T extends Open & string, V = InputsOf<J[T]>, O extends OutputsOf<J[T]> = OutputsOf<J[T]>>(
     type: T,
@@ -73,7 +81,7 @@ export interface TypedWorkerBuilder<J, Open extends keyof J = keyof J, C extends
  * Declares a worker. Nothing is connected before `run`. Throws for invalid options.
  *
  * With a list of job types (`worker<JobTypes>()`, written by `millrace types`) every listed type
- * needs a handler, and no other type may have one.
+ * needs a handler, and any other type needs a definition of `defineJob`.
  *
  * @example
  * import { BpmnError, worker } from '@millrace/worker';

@@ -3,7 +3,7 @@
  * declaration connects to nothing.
  */
 
-import type { Schema } from '@millrace/client';
+import { defineJob, type Schema } from '@millrace/client';
 import { expect, expectTypeOf, test } from 'vitest';
 import type { JobContext } from './context.ts';
 import { outcome } from './outcome.ts';
@@ -37,6 +37,17 @@ test('headers and inputs are known, and a schema says more', () => {
   expectTypeOf(declared.run).toEqualTypeOf<() => RunningWorker>();
   worker<JobTypes>().task('charge-card', (job) => expectTypeOf(job.variables.amount).toEqualTypeOf<unknown>() && undefined);
   expect(declared).toBeDefined();
+});
+
+test('a definition adds a task beside the listed types', () => {
+  const mail = defineJob<{ to: string }, { id: string }>('mail');
+  const declared = worker<JobTypes>()
+    .task(mail, ({ variables }) => ({ id: variables.to }))
+    .task(defineJob('other'), { max: 2 }, (_job, ctx) => ctx.sleep('a', '1s'))
+    .without('ship');
+  expectTypeOf(declared.run).toEqualTypeOf<HandlerMissingFor<'charge-card'>>();
+  // @ts-expect-error the result lacks `id`
+  worker<JobTypes>().task(mail, () => ({ other: 1 }));
 });
 
 test('a header that is not listed does not compile', () => {

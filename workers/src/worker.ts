@@ -17,7 +17,7 @@ import { realTiming } from './timing.ts';
 export interface WorkerBuilder<C extends object = JobContext> {
   /** Adds an interceptor inside those before it, for the tasks declared after it. */
   use<Needs extends object, Adds extends object>(interceptor: C extends Needs ? Interceptor<Needs, Adds> : never): WorkerBuilder<C & Adds>;
-  /** Adds the task of a definition, whose types and schemas it takes. */
+  /** Adds the task of a definition, whose types, schemas and tenant it takes. */
   task<I, O>(job: JobDefinition<I, O, unknown>, handler: Handler<NoInfer<I>, NoInfer<O>, WithSteps<C>>): WorkerBuilder<C>;
   task<I, O>(
     job: JobDefinition<I, O, unknown>,
@@ -105,8 +105,7 @@ function builder<C extends object>(
       builder<C & Adds>(options, tasks, [...use, interceptor]),
     task(job: string | JobDefinition<unknown, unknown>, first: TaskOptions | AnyHandler, second?: AnyHandler) {
       const [own, handler] = split<TaskOptions, AnyHandler>(first, second, {});
-      const { type, input, output }: Omit<JobDefinition<unknown, unknown>, 'defaults'> = typeof job === 'string' ? { type: job } : job;
-      const taskOptions = input || output ? { ...(input && { input }), ...(output && { output }), ...own } : own;
+      const [type, taskOptions] = typeof job === 'string' ? [job, own] : [job.type, { ...optionsOf(job, defaults), ...own }];
       checkNames(`options of the task '${type}'`, taskOptions, taskOptionNames);
       return add(type, () => createTask(type, taskOptions, handler as Handler<never, object, never>, defaults));
     },
@@ -130,6 +129,12 @@ function builder<C extends object>(
       );
     },
   };
+}
+
+/** The tenant of a definition comes before that of the client, as in `enqueue`, but not before a worker's list. */
+function optionsOf({ input, output, defaults }: JobDefinition<unknown, unknown>, { tenants }: TaskDefaults): TaskOptions<unknown, unknown> {
+  const tenantId = tenants.length === 0 ? defaults.tenantId : undefined;
+  return { ...(input && { input }), ...(output && { output }), ...(tenantId && { tenants: [tenantId] }) };
 }
 
 /** Options and handler of a declaration that may come without options. */

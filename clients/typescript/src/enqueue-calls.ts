@@ -32,7 +32,7 @@ import { CALL_OPTION_NAMES } from './request-fields.ts';
 import { mayRetry } from './retry.ts';
 import { describeIssues } from './standard-schema.ts';
 import type { Transport } from './transport.ts';
-import { encodeVariables } from './variables.ts';
+import { decodeVariables, encodeVariables } from './variables.ts';
 
 const ENQUEUE_MANY = {
   ...JobsService.enqueueJobs,
@@ -68,7 +68,7 @@ export function enqueueCalls(transport: Transport): EnqueueCommands {
         const request = requestOf(job as Job, variables as object, options ?? NO_OPTIONS, transport.tenantId);
         const { deadline, signal, headers, retry } = options ?? {};
         const ofCall = (deadline ?? signal ?? headers ?? retry) === undefined ? undefined : { deadline, signal, headers, retry };
-        const checking = checkInput(job, variables);
+        const checking = checkInput(job, request.variables);
         return checking === undefined ? send(request, ofCall) : checking.then(() => send(request, ofCall));
       } catch (error) {
         return Promise.reject(MillraceError.from(error));
@@ -87,7 +87,7 @@ async function enqueueAll(transport: Transport, items: readonly EnqueueItem[], o
   const requests = items.map(async (item) => {
     checkNames('fields of an item of enqueueAll', item, ITEM_NAMES);
     const request = requestOf(item.job, item.variables, item, transport.tenantId);
-    await checkInput(item.job, item.variables);
+    await checkInput(item.job, request.variables);
     return request;
   });
   const runs: (Run | MillraceError)[] = [];
@@ -176,13 +176,17 @@ function runOf({ processInstanceKey, repeated }: EnqueueJobResponse, positions: 
   return { key: keyFromWire<'processInstance'>(processInstanceKey), repeated, positions };
 }
 
-/** Throws, or returns a promise if the schema does. So calls with the usual schemas keep their order. */
-export function checkInput(job: string | JobDefinition<unknown, unknown, unknown>, variables: unknown): Promise<void> | undefined {
+/**
+ * Checks the JSON text, since a worker gets nothing else. Throws, or returns a promise if the schema does. So calls with the usual
+ * schemas keep their order.
+ */
+export function checkInput(job: string | JobDefinition<unknown, unknown, unknown>, variables: string): Promise<void> | undefined {
   if (typeof job === 'string' || job.input === undefined) return undefined;
   const judge = ({ issues }: Awaited<typeof checked>): undefined => {
-    if (issues) throw invalidArgument(`Expected variables that fit the input schema of '${job.type}', but ${describeIssues(issues)}`);
+    if (issues)
+      throw invalidArgument(`Expected variables whose JSON fits the input schema of '${job.type}', but ${describeIssues(issues)}`);
   };
-  const checked = job.input['~standard'].validate(variables ?? {});
+  const checked = job.input['~standard'].validate(decodeVariables(variables));
   return 'then' in checked ? checked.then(judge) : judge(checked);
 }
 
@@ -190,7 +194,8 @@ function requestOf(job: Job, variables: object | undefined, own: EnqueueOptions,
   const [type, defaults = NO_OPTIONS] = typeof job === 'string' ? [job] : [job?.type, job?.defaults];
   if (typeof type !== 'string') throw invalidArgument(`Expected a job type or a definition of defineJob, but got ${typeof job}`);
   const { id = '' } = own;
-  if (typeof id !== 'string' || own.id === '') throw invalidArgument(`Expected an id that is a text and not empty, but got '${id}'`);
+  if (typeof id !== 'string' || own.id === '')
+    throw invalidArgument(`Expected an id that is a text and not empty, but got ${id === '' ? "''" : typeof id}`);
   return {
     type,
     variables: encodeVariables(variables),

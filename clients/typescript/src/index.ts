@@ -63,7 +63,7 @@ export {
   type WriteJournalRequest,
   type WrittenJournal,
 } from './journal.ts';
-export { type JsonValue, parseJson, stringifyJson } from './json.ts';
+export { type Jsonified, type JsonValue, parseJson, stringifyJson } from './json.ts';
 export {
   type ElementInstanceKey,
   type IncidentKey,

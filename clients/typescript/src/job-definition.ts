@@ -1,6 +1,7 @@
 /** Jobs without a deployment: their definitions, and the commands that enqueue them and wait for results. Millrace only. */
 import type { Duration } from './duration.ts';
-import type { MillraceError } from './errors.ts';
+import { invalidArgument, type MillraceError } from './errors.ts';
+import type { Jsonified } from './json.ts';
 import type { ProcessInstanceKey } from './keys.ts';
 import { checkNames, type NamesOf } from './known-names.ts';
 import type { CallOptions } from './options.ts';
@@ -38,7 +39,7 @@ export interface EnqueueOptions extends JobDefaults {
 export interface JobDefinition<In = Variables, Out = Variables, Given = In> {
   readonly type: string;
   readonly defaults: JobDefaults;
-  /** `enqueue` refuses variables that do not fit, and a worker converts them. */
+  /** `enqueue` refuses variables whose JSON does not fit, and a worker converts them. */
   readonly input?: Schema<unknown, In> | undefined;
   /** A worker checks and converts the result. */
   readonly output?: Schema<unknown, Out> | undefined;
@@ -93,7 +94,7 @@ export interface EnqueueCommands {
     options?: CallOptions,
   ): Promise<readonly (JobRun<Out> | MillraceError)[]>;
   /**
-   * Resolves with what the handler of a job returned, or with the variables of another instance at its end. Errors:
+   * Resolves with the JSON of what the handler of a job returned, or with the variables of another instance at its end. Errors:
    * FAILED_PRECONDITION with `details.incident`; ABORTED after a cancellation; DEADLINE_EXCEEDED when the instance still runs after
    * `timeout`; NOT_FOUND when the history does not have it; UNIMPLEMENTED when the broker keeps no history.
    *
@@ -101,7 +102,7 @@ export interface EnqueueCommands {
    * const run = await client.enqueue('send-mail', { to: 'ada@example.com' });
    * const result = await client.result(run.key, { timeout: '5m' });
    */
-  result<Out = Variables>(key: RunKey<Out> | bigint, options?: ResultOptions): Promise<Out>;
+  result<Out = Variables>(key: RunKey<Out> | bigint, options?: ResultOptions): Promise<Jsonified<Out>>;
 }
 
 export const JOB_DEFAULT_NAMES: NamesOf<JobDefaults> = {
@@ -116,15 +117,29 @@ export const JOB_DEFAULT_NAMES: NamesOf<JobDefaults> = {
 
 /**
  * Names a job type with the types of its input and result, and its defaults. It has no handler, so producers and workers can share
- * it. Throws MillraceError INVALID_ARGUMENT for an unknown option.
+ * it. The result is an object, or nothing. Throws MillraceError INVALID_ARGUMENT for an unknown option.
  *
  * @example
  * const sendMail = defineJob<{ to: string }, { id: string }>('send-mail', { attempts: 8 });
  */
-export function defineJob<In = Variables, Out = Variables, Given = In>(
+export function defineJob<In = Variables, Out extends object | void = Variables, Given = In>(
   type: string,
-  options: JobDefaults & { readonly input?: Schema<Given, In> | undefined; readonly output?: Schema<unknown, Out> | undefined } = {},
-): JobDefinition<In, Out, Given> {
+  options: JobDefaults & { readonly input: Schema<Given, In>; readonly output?: Schema<unknown, Out> | undefined },
+): JobDefinition<In, Out, Given>;
+/** Without an input schema, a handler gets what JSON makes of the input: a `Date` is a string. */
+export function defineJob<In = Variables, Out extends object | void = Variables, Given = In>(
+  type: string,
+  options?: JobDefaults & { readonly input?: undefined; readonly output?: Schema<unknown, Out> | undefined },
+): JobDefinition<Jsonified<In>, Out, Given>;
+export function defineJob(
+  type: string,
+  options: JobDefaults & Pick<JobDefinition<unknown, unknown>, 'input' | 'output'> = {},
+): JobDefinition<unknown, unknown> {
+  if (typeof type !== 'string') throw invalidArgument(`Expected the job type first, but got ${typeof type}`);
+  if (typeof options !== 'object')
+    throw invalidArgument(
+      `Expected options of the job '${type}', but got ${typeof options}. A handler belongs in worker().task(job, handler)`,
+    );
   checkNames(`options of the job '${type}'`, options, { ...JOB_DEFAULT_NAMES, input: true, output: true });
   const { input, output, ...defaults } = options;
   return { type, defaults, input, output };

@@ -3,6 +3,28 @@
 /** A value that JSON can hold, with bigint for integers that do not fit into a number. */
 export type JsonValue = null | boolean | number | bigint | string | readonly JsonValue[] | { readonly [name: string]: JsonValue };
 
+type Callable = (...args: never[]) => unknown;
+
+/** What JSON makes of a value: a `Date` becomes a string, methods are gone, and a small `bigint` becomes a number. */
+export type Jsonified<T> = unknown extends T
+  ? T
+  : T extends string | number | boolean | null | undefined | void
+    ? T
+    : T extends bigint
+      ? number | bigint
+      : T extends { toJSON(): infer Written }
+        ? Jsonified<Written>
+        : T extends Callable | symbol | ReadonlyMap<unknown, unknown> | ReadonlySet<unknown>
+          ? never
+          : // A type that has itself as an item would be unfolded without end.
+            JsonValue[] extends T
+            ? T
+            : T extends readonly unknown[]
+              ? { [K in keyof T]: Jsonified<Exclude<T[K], undefined>> | (undefined extends T[K] ? null : never) }
+              : {
+                  [K in keyof T as K extends symbol ? never : 0 extends 1 & T[K] ? K : T[K] extends Callable ? never : K]: Jsonified<T[K]>;
+                };
+
 /** Written out, V8 skips ahead in the text. With a count in braces, the search took nine times as long. */
 const MANY_DIGITS = new RegExp('\\d'.repeat(16));
 /** From this size on, a broker takes a number only with an exponent. JSON.stringify writes one only from 1e21 on. */

@@ -44,7 +44,7 @@ export function scheduleCalls(transport: Transport): Schedules {
     async set(given, options) {
       const name = nameOf(given, SETTINGS_FIELDS, typeof given?.job === 'object' ? given.job.defaults?.tenantId : undefined);
       const settings = settingsToWire(given);
-      if (given.job !== undefined) await checkInput(given.job, { ...given.variables, scheduledAt: new Date(0).toISOString() });
+      if (given.job !== undefined) await checkInput(given.job, encodeVariables({ ...given.variables, scheduledAt: new Date(0) }));
       return changeOf(await call(service.setSchedule, { ...name, settings }, options));
     },
     get: async (schedule, options) => scheduleOf((await call(service.getSchedule, nameOf(schedule), options)).schedule),

@@ -3,7 +3,7 @@ import { type JournalEntry, parseJson } from '@millrace/client';
 import { BpmnError, failureOf, messageOf, NonRetryable } from '../errors.ts';
 import { type Outcome, outcome, outcomeOfError } from '../outcome.ts';
 import type { Timing } from '../timing.ts';
-import { checkName, type Opening, resultText, type Tries, triesOf, variablesText } from './entries.ts';
+import { askedPauseMs, checkName, type Opening, resultText, type Tries, triesOf, variablesText } from './entries.ts';
 import { isInsideStep, runAsStep } from './inside-step.ts';
 import { idOf } from './journal.ts';
 import type { Replay, StepEntry } from './replay.ts';
@@ -58,6 +58,8 @@ interface Counter {
   readonly name: string;
   count: number;
   isInUse: boolean;
+  /** The wait that the latest try has asked for, in milliseconds. A replay has it in the sleep that follows. */
+  askedPauseMs: number;
 }
 
 export class DurableSteps {
@@ -159,7 +161,7 @@ export class DurableSteps {
 
   #take(kind: Kind, name: string): Counter {
     const key = `${kind}:${name}`;
-    const counter = this.#counters.get(key) ?? { kind, name, count: 0, isInUse: false };
+    const counter = this.#counters.get(key) ?? { kind, name, count: 0, isInUse: false, askedPauseMs: 0 };
     if (counter.isInUse)
       // biome-ignore lint/suspicious/noTemplateCurlyInString: it shows code
       throw new Error('Another one of that name has not ended. Give those that overlap different names, such as `send-${order.id}`');
@@ -194,7 +196,7 @@ export class DurableSteps {
     for (let count = 1; ; count += 1) {
       const entry = await new Promise<JournalEntry>((resolve) => this.#try(counter, code, argument, count >= attempts, resolve));
       if (!entry.failure || count >= attempts || endsTries(entry.failure)) return entry;
-      await new Promise<void>((resolve) => this.#pause(counter.name, pauseMs(count), resolve));
+      await new Promise<void>((resolve) => this.#pause(counter.name, Math.max(pauseMs(count), counter.askedPauseMs), resolve));
     }
   }
 
@@ -224,6 +226,7 @@ export class DurableSteps {
           const value = hasFailed ? variablesText(BpmnError.is(result) ? result.variables : undefined) : resultText(result);
           const entry: StepEntry = { kind: 'step', name, occurrence, value, failure, durationMs };
           if (failure) this.#originals.set(entry, result);
+          counter.askedPauseMs = failure && !isLast ? askedPauseMs(result) : 0;
           replay.stepEnded(entry, failure && (isLast || endsTries(failure)));
         } catch (error) {
           replay.stepEnded(undefined);

@@ -6,11 +6,13 @@ import {
   type JournalEntry,
   type NamesOf,
   type NewJournalEntry,
+  parseDuration,
   stringifyJson,
 } from '@millrace/client';
 import { checkNumber } from '../check-number.ts';
 import { type Duration, durationMs } from '../duration.ts';
-import type { CallTarget, StepOptions, WaitOptions } from './steps.ts';
+import { Retryable } from '../errors.ts';
+import type { StepOptions, WaitOptions } from './steps.ts';
 
 /** Longest name of an entry, in UTF-16 units. */
 const NAME_LENGTH_MAX = 256;
@@ -56,6 +58,11 @@ export function triesOf(code: unknown, options: StepOptions | undefined): Tries 
   return { attempts: Math.floor(attempts), pauseMs: (failures) => Math.min(toMs, fromMs * 2 ** Math.min(failures - 1, DOUBLINGS_MAX)) };
 }
 
+/** The wait that a step's error asks for, in milliseconds. */
+export function askedPauseMs(thrown: unknown): number {
+  return Retryable.is(thrown) ? remainingMs(thrown.options.backoff ?? 0) : 0;
+}
+
 /** The JSON text of a result; empty for none. */
 export function resultText(result: unknown): string {
   if (typeof result === 'function') throw new TypeError('Expected a result that can be written as JSON, but got a function: call it');
@@ -69,7 +76,9 @@ export function variablesText(variables: object | undefined): string {
 }
 
 export function sleepOf(time: Duration | Date): Opening {
-  if (typeof time !== 'object') return { kind: 'sleep', durationMs: safe(durationMs(time)) };
+  if (typeof time === 'string' && /^\d{4}-\d\d-/.test(time))
+    throw new TypeError(`Expected a duration or a Date, but got the text ${shown(time)}. Pass new Date(text)`);
+  if (typeof time !== 'object') return { kind: 'sleep', durationMs: remainingMs(time) };
   const untilMs = typeof time?.getTime === 'function' ? time.getTime() : Number.NaN;
   if (Number.isNaN(untilMs)) throw new TypeError("Expected a duration such as '14d', or a valid Date");
   return { kind: 'sleep', untilMs: Math.max(0, untilMs) };
@@ -80,22 +89,23 @@ export function waitOf(name: string, options: WaitOptions | undefined): Opening 
   const { correlationKey, timeout, message = name } = options ?? {};
   if (typeof correlationKey !== 'string') throw new TypeError(`Expected a text as correlationKey, but got ${shown(correlationKey)}`);
   if (typeof message !== 'string' || message === '') throw new TypeError(`Expected the name of a message, but got ${shown(message)}`);
-  return { kind: 'wait', messageName: message, correlationKey, timeoutMs: timeout === undefined ? undefined : safe(durationMs(timeout)) };
+  return { kind: 'wait', messageName: message, correlationKey, timeoutMs: timeout === undefined ? undefined : remainingMs(timeout) };
 }
 
 /** `tenantId` is that of the calling job. */
-export function callOf(
-  target: CallTarget | JobDefinition<unknown, unknown, unknown>,
-  variables: object | undefined,
-  tenantId: string,
-): Opening {
-  if (typeof target === 'object' && target !== null && 'defaults' in target) return callOfDefinition(target, variables, tenantId);
+export function callOf(target: object, variables: object | undefined, tenantId: string): Opening {
+  if (isDefinition(target)) return callOfDefinition(target, variables, tenantId);
   const { job, process } = Object(target) as { readonly job?: unknown; readonly process?: unknown };
   const given = job ?? process;
-  if (typeof given !== 'string' || given === '' || (job !== undefined && process !== undefined))
+  if (!((typeof given === 'string' && given !== '') || isDefinition(job)) || (job !== undefined && process !== undefined))
     throw new TypeError(`Expected a job's definition, { job: TYPE } or { process: ID }, but got ${shown(target)}`);
   checkNames('members of the target', target, { job: true, process: true });
+  if (typeof given !== 'string') return callOf(given as object, variables, tenantId);
   return { kind: 'call', ...(job === undefined ? { processId: given } : { jobType: given }), variables: variablesText(variables) };
+}
+
+function isDefinition(target: unknown): target is JobDefinition<unknown, unknown, unknown> {
+  return typeof target === 'object' && target !== null && 'defaults' in target;
 }
 
 function callOfDefinition(
@@ -113,6 +123,11 @@ function callOfDefinition(
   checkNumber(`attempts of '${type}'`, attempts, 1);
   const [backoffFromMs, backoffToMs] = [backoff?.from, backoff?.to].map((time) => (time === undefined ? time : safe(durationMs(time))));
   return { kind: 'call', jobType: type, variables: variablesText(variables), attempts, priority, backoffFromMs, backoffToMs };
+}
+
+/** `dueAt - Date.now()` is negative in the replay that follows its sleep or wait. */
+function remainingMs(time: Duration): number {
+  return safe(Math.max(0, parseDuration(time)));
 }
 
 function safe(milliseconds: number): number {

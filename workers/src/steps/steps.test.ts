@@ -190,6 +190,24 @@ describe('failures', () => {
     await run((ctx) => ctx.step('a', thrower(new NonRetryable('bad')), { attempts: 5 }), { steps });
     expect(slept).toHaveLength(3);
   });
+
+  test('Retryable makes the pause before the next try longer, but not shorter', async () => {
+    const errors = [new Retryable('busy', { backoff: '1h' }), new Retryable('busy', { backoff: 1 })];
+    const slept: number[] = [];
+    const steps = { onSleep: ({ durationMs }: { durationMs: number }) => slept.push(durationMs) };
+    await run((ctx) => ctx.step('a', () => Promise.reject(errors.shift() ?? declined), { attempts: 4 }), { steps });
+    expect(slept).toEqual([3_600_000, 2_000, 4_000]);
+  });
+});
+
+test('the time until a deadline may be negative in the replay after it', async () => {
+  const left = [5_000, -3, -4];
+  const end = await run(async (ctx) => {
+    const leftMs = left.shift() ?? -5;
+    await ctx.sleep('due', leftMs);
+    return { isLate: (await ctx.waitFor('paid', { correlationKey: 'a', timeout: leftMs })) === undefined };
+  });
+  expect(end).toEqual(completed({ isLate: true }));
 });
 
 const nothing = () => {};
@@ -212,7 +230,8 @@ test.each<[string, RegExp, (ctx: StepContext) => unknown]>([
   ['half a character in a name', /whole characters/, (ctx) => ctx.sleep('😀'.slice(0, 1), '1s')],
   ['an unknown option', /'retries'/, (ctx) => ctx.step('a', nothing, { retries: 3 } as never)],
   ['an invalid date', /valid Date/, (ctx) => ctx.sleep('a', new Date('soon'))],
-  ['a negative duration', /0 or more/, (ctx) => ctx.sleep('a', -1)],
+  ['a date as a text', /new Date\(text\)/, (ctx) => ctx.sleep('a', '2027-01-01T00:00:00Z' as never)],
+  ['a result that is no object', /a number.*\{ value \}/, (ctx) => ctx.step('a', () => 1)],
   ['no correlation key', /correlationKey/, (ctx) => ctx.waitFor('a', {} as never)],
   ['a text as a target', /\{ job: TYPE \}/, (ctx) => ctx.call('a', 'mail' as never)],
   ['a call of a job with a delay', /'mail' has a delay/, (ctx) => ctx.call('a', defineJob('mail', { delay: '1h' }))],

@@ -1,30 +1,8 @@
 /** The types of durable steps, as a handler sees them: docs/guide/steps.md. */
-import type { JobDefinition, JsonValue } from '@millrace/client';
+import type { JobDefinition, Jsonified } from '@millrace/client';
 import type { JobContext, Reports } from '../context.ts';
 import type { Duration } from '../duration.ts';
 import type { Variables } from '../job.ts';
-
-type Callable = (...args: never[]) => unknown;
-
-/** What JSON makes of a value: a `Date` becomes a string, methods are gone, and a small `bigint` becomes a number. */
-export type Jsonified<T> = unknown extends T
-  ? T
-  : T extends string | number | boolean | null | undefined | void
-    ? T
-    : T extends bigint
-      ? number | bigint
-      : T extends { toJSON(): infer Written }
-        ? Jsonified<Written>
-        : T extends Callable | symbol | ReadonlyMap<unknown, unknown> | ReadonlySet<unknown>
-          ? never
-          : // A type that has itself as an item would be unfolded without end.
-            JsonValue[] extends T
-            ? T
-            : T extends readonly unknown[]
-              ? { [K in keyof T]: Jsonified<Exclude<T[K], undefined>> | (undefined extends T[K] ? null : never) }
-              : {
-                  [K in keyof T as K extends symbol ? never : 0 extends 1 & T[K] ? K : T[K] extends Callable ? never : K]: Jsonified<T[K]>;
-                };
 
 /** What the code of a step gets. */
 export interface RunningStep {
@@ -38,14 +16,14 @@ export interface RunningStep {
 export interface StepOptions {
   /** Tries in all. They use none of the job's attempts. `NonRetryable` and `BpmnError` end them. Default: 1. */
   readonly attempts?: number;
-  /** The durable sleep between two tries doubles from `from` (default '1s') to `to` (default '1m'). */
+  /** The durable sleep between two tries doubles from `from` (default '1s') to `to` (default '1m'). `Retryable` can ask for more. */
   readonly backoff?: { readonly from?: Duration; readonly to?: Duration };
 }
 
 /** Which message a handler waits for. */
 export interface WaitOptions {
   readonly correlationKey: string;
-  /** Longest wait. Default: no limit. */
+  /** Longest wait; a negative one counts as 0. Default: no limit. */
   readonly timeout?: Duration;
   /** Name of the message. Default: the name of the wait. */
   readonly message?: string;
@@ -67,7 +45,7 @@ export interface Steps {
    * const account = await ctx.step('create', ({ id }) => crm.create(user, { idempotencyKey: id }));
    */
   readonly step: <T>(name: string, code: (step: RunningStep) => T, options?: StepOptions) => Promise<Jsonified<Awaited<T>>>;
-  /** Waits for a duration or until a date, by the broker's clock. Meanwhile the job is parked in the broker. */
+  /** Waits for a duration or until a date, by the broker's clock; not at all if that is negative or past. Meanwhile the job is parked. */
   readonly sleep: (name: string, time: Duration | Date) => Promise<void>;
   /** Waits for a message, and resolves with its variables; with undefined after the `timeout`. */
   readonly waitFor: {
@@ -78,11 +56,11 @@ export interface Steps {
    * Starts a job or a process, and resolves with its result. Rejects with a `BpmnError` that it has not caught, or with
    * `StepFailed` if it is canceled. An incident keeps the caller waiting. A definition gives its attempts, backoff and priority.
    */
-  readonly call: <O extends object = Variables, Given = object>(
+  readonly call: <O extends object | void = Variables, Given = object>(
     name: string,
-    target: CallTarget | JobDefinition<unknown, O, Given>,
+    target: CallTarget | JobDefinition<unknown, O, Given> | { readonly job: JobDefinition<unknown, O, Given> },
     variables?: NoInfer<Given>,
-  ) => Promise<O>;
+  ) => Promise<Jsonified<O>>;
 }
 
 /** A context with durable steps and `report`. Members that an interceptor has added under the same names come first. */

@@ -1,5 +1,5 @@
 /** What the compiler says about steps, and that contexts of programs without steps keep their types and values. */
-import { defineJob, type JsonValue } from '@millrace/client';
+import { defineJob, type Jsonified, type JsonValue } from '@millrace/client';
 import { expect, expectTypeOf, test } from 'vitest';
 import type { JobContext } from '../context.ts';
 import type { Handler } from '../handler.ts';
@@ -9,7 +9,7 @@ import { silentLogger } from '../log.ts';
 import { runHandler, testJob } from '../testing/run-handler.ts';
 import { worker } from '../typed-worker.ts';
 import type { WorkerBuilder } from '../worker.ts';
-import type { Jsonified, StepContext } from './steps.ts';
+import type { StepContext } from './steps.ts';
 
 class Money {
   cents = 1;

@@ -3,7 +3,9 @@ import { MillraceError } from '@millrace/client';
 import { afterAll, expect, expectTypeOf, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
 import { defineJob } from '../../index.ts';
-import type { WorkerBuilder } from '../../worker.ts';
+import { worker as declareWorker, type WorkerBuilder } from '../../worker.ts';
+import { createMemoryGateway } from '../memory-gateway.ts';
+import { createVirtualTiming } from '../virtual-timing.ts';
 import { createTestBroker } from './test-broker.ts';
 
 const testBroker = await createTestBroker({ partitions: 2 });
@@ -41,6 +43,47 @@ test('schemas refuse an input before it is sent, and convert it for the handler'
   expect(bad).toMatchObject({ code: 'INVALID_ARGUMENT', message: expect.stringContaining("input schema of 'measure'") });
   if (good === undefined || MillraceError.is(good)) throw new Error('Expected a run');
   expect(await client.result(good.key)).toEqual({ n: 4 });
+});
+
+test('a schema checks the input as JSON, which is what the worker gets', async () => {
+  const refused = { code: 'INVALID_ARGUMENT', message: expect.stringMatching(/whose JSON fits.*received string/) };
+  const [job, variables] = [defineJob('strict', { input: z.object({ at: z.date() }) }), { at: new Date(0) }];
+  await expect(client.enqueue(job, variables)).rejects.toMatchObject(refused);
+  expect(await client.enqueueAll([{ job, variables }])).toMatchObject([refused]);
+  await expect(client.schedules.set({ id: 'strict', job, variables, every: '1d' })).rejects.toMatchObject(refused);
+});
+
+test('a Date arrives as a string, and the types say so', async () => {
+  const remind = defineJob<{ at: Date }, { next: Date }>('remind');
+  serve(
+    worker()
+      .task(remind, ({ variables: { at } }) => ({ next: new Date(at.replace('1970', '1971')) }))
+      .task('caller', async (_job, ctx) => ({ year: (await ctx.call('a', { job: remind }, { at: new Date(0) })).next.slice(0, 4) })),
+  );
+  const { next } = await client.result((await client.enqueue(remind, { at: new Date(0) })).key);
+  expect(next.slice(0, 4)).toBe('1971');
+  expect(await client.result((await client.enqueue('caller')).key)).toEqual({ year: '1971' });
+  // @ts-expect-error A result is an object.
+  defineJob<object, number>('count');
+});
+
+test('a definition takes no handler', () => {
+  expect(() => defineJob('a', (() => {}) as never)).toThrow('worker().task');
+  expect(() => defineJob({ id: 'a' } as never)).toThrow('job type first');
+});
+
+test('a worker serves the tenant of a definition, unless it names its own', async () => {
+  const job = defineJob('bill', { tenantId: 'acme' });
+  for (const tenants of [[], ['other']]) {
+    const timing = createVirtualTiming();
+    const gateway = createMemoryGateway(timing);
+    const running = declareWorker({ gateway, timing, tenants, source: 'poll' })
+      .task(job, () => {})
+      .run();
+    await timing.advance(10);
+    expect(gateway.polls[0]?.tenantIds).toEqual([tenants[0] ?? 'acme']);
+    await Promise.all([running.drain(), timing.advance(20_000)]);
+  }
 });
 
 test('the clock of the kit drives delay, debounce and backoff up to the incident', async () => {
@@ -84,6 +127,7 @@ test.each([
   [{ delay: -1 }, 'delay of 0 ms or more'],
   [{ debounce: '1s' }, 'Expected an id'],
   [{ id: '' }, 'not empty'],
+  [{ id: 7 }, 'but got number'],
   [{ backoff: { from: '2s', to: '1s' } }, "'to' is at least"],
   [{ backoff: '1s' }, 'a backoff such as'],
   [{ retries: 3 }, "but got 'retries'"],
