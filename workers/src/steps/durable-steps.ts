@@ -216,8 +216,9 @@ export class DurableSteps {
     const { name } = counter;
     const occurrence = ++counter.count;
     const replay = this.#replay;
-    this.#whenAdmitted(() => {
-      if (replay.request({ id: idOf({ kind: 'step', name, occurrence }), isOpen: false, handOver }) || !replay.stepBegins()) return;
+    const id = idOf({ kind: 'step', name, occurrence });
+    const run = (): void => {
+      if (!replay.stepBegins(id)) return;
       const beganAtMs = this.#timing.now();
       const onEnd = (hasFailed: boolean) => (result: unknown) => {
         try {
@@ -234,6 +235,12 @@ export class DurableSteps {
         }
       };
       runAsStep(code, argument).then(onEnd(false), onEnd(true));
+    };
+    this.#whenAdmitted(() => {
+      if (replay.request({ id, isOpen: false, handOver })) return;
+      const opened = replay.waitsOpened();
+      if (opened) void opened.then(run);
+      else run();
     });
   }
 }

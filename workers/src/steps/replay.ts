@@ -23,6 +23,8 @@ export interface Request {
   readonly handOver: (entry: JournalEntry) => void;
 }
 
+const isWait = ({ kind }: NewJournalEntry): boolean => kind === 'wait';
+
 export class Replay {
   readonly #journal: Journal;
   readonly #scope: AttemptScope;
@@ -48,6 +50,9 @@ export class Replay {
   #isOvertaken = false;
   /** What the handler has asked for, and may not begin yet. */
   readonly #held: (() => void)[] = [];
+  /** Steps that may cause the message of a wait, and begin when the broker has opened that. */
+  readonly #behindWaits: (() => void)[] = [];
+  #lastWriteHasWait = false;
   /** A write decides whether this run may begin anything: one that parks, or one of an earlier run. */
   #blockedBy: 'park' | 'earlier run' | undefined;
   /** After the park was sent, the handler has gone on. It had been idle for so many milliseconds. */
@@ -120,12 +125,22 @@ export class Replay {
     this.#unsent.push(entry);
   }
 
+  /** Returns a promise while a wait of the handler is not open in the broker; it may never resolve. */
+  waitsOpened(): Promise<void> | undefined {
+    return this.#isOpeningWait() ? new Promise((resolve) => this.#behindWaits.push(resolve)) : undefined;
+  }
+
+  #isOpeningWait(): boolean {
+    return this.#openCount > 0 && ((this.#lastWriteHasWait && this.#journal.writing !== undefined) || this.#unsent.some(isWait));
+  }
+
   /** Returns whether the code of a step may run. If so, {@link stepEnded} must follow. */
-  stepBegins(): boolean {
+  stepBegins(id: string): boolean {
     this.#scope.checkLease();
     // Another worker can go on from here, so no step is cut off at the deadline of the drain.
     if (this.#scope.isDraining || this.#scope.lost) this.end(outcome.giveBack());
-    if (this.#ending) return false;
+    // Another worker may have finished the step while it was behind a wait.
+    if (this.#ending || !this.#waiting.has(id)) return false;
     this.running += 1;
     this.isPastJournal = true;
     return true;
@@ -224,7 +239,8 @@ export class Replay {
     if (this.#blockedBy) return;
     if (this.#held.length > 0) this.#commitFailures();
     if (this.#committing.length > 0) return this.#goOnCommitting();
-    if (this.#held.length > 0) return this.#release();
+    if (this.#held.length > 0) return this.#release(this.#held);
+    if (this.#behindWaits.length > 0 && !this.#isOpeningWait()) return this.#release(this.#behindWaits);
     if (this.#ready.length > 0) return this.#handOver();
     if (journal.writing) return;
     const first = this.#unsent[0];
@@ -283,7 +299,7 @@ export class Replay {
     journal.needsReplay = !this.agreesWithJournal();
     if (journal.needsReplay) return this.end(outcome.giveBack());
     this.#committing = [];
-    this.#release();
+    this.#release(this.#held);
   }
 
   /** The handler got its failures before they had a place in the journal. Whether a replay would see them at the same place. */
@@ -298,8 +314,8 @@ export class Replay {
     return isSame && !isPreceded && !this.#isOvertaken;
   }
 
-  #release(): void {
-    for (const resolve of this.#held.splice(0)) resolve();
+  #release(held: (() => void)[]): void {
+    for (const resolve of held.splice(0)) resolve();
     this.#noteActivity();
   }
 
@@ -307,7 +323,8 @@ export class Replay {
     const { timing } = this.#scope;
     const { parkDelayMs, nextDueAtMs } = this.#journal;
     const nowMs = timing.now();
-    const onlyWaits = this.#openCount > 0 && this.running === 0 && !this.#unsent.some(({ kind }) => kind === 'step');
+    const onlyWaits =
+      this.#openCount > 0 && this.running + this.#behindWaits.length === 0 && !this.#unsent.some(({ kind }) => kind === 'step');
     const parkAtMs = onlyWaits ? this.#activeAtMs + parkDelayMs : Number.POSITIVE_INFINITY;
     if (nowMs >= parkAtMs && this.#unwritten.length === 0) return this.#write(true);
     if (nowMs >= parkAtMs) this.#commitFailures();
@@ -322,6 +339,7 @@ export class Replay {
     const withheldAt = this.#unsent.findIndex((entry) => this.#withheld.has(entry));
     const entries = this.#unsent.splice(0, withheldAt < 0 ? this.#unsent.length : withheldAt);
     this.#wroteAtMs = this.#scope.timing.now();
+    this.#lastWriteHasWait = entries.some(isWait);
     if (park) this.#blockedBy = 'park';
     this.#journal.write(entries, park);
   }

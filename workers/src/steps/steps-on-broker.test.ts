@@ -57,6 +57,24 @@ test('a task of a diagram takes an early message, calls jobs, and sleeps for 14 
   expect([(await broker.history(key)).variables, ran]).toEqual([expected, ['create', 'charge', 'charge']]);
 });
 
+test('a wait gets the message without a time to live that a later step publishes', { timeout }, async () => {
+  const { broker } = await begin();
+  const running = broker
+    .worker()
+    .task('ask', async ({ variables: { n } }, ctx) => {
+      const reply = ctx.waitFor('reply', { correlationKey: String(n), timeout: '1h' });
+      const message = { name: 'reply', correlationKey: String(n), timeToLive: 0, variables: { n } };
+      await ctx.step('ask', async () => void (await broker.client.publishMessage(message)));
+      return { reply: await reply };
+    })
+    .run();
+  onTestFinished(async () => void (await running.drain()));
+  const numbers = [0, 1, 2, 3, 4, 5, 6, 7];
+  const runs = await Promise.all(numbers.map((n) => broker.client.enqueue('ask', { n })));
+  await broker.advance('2h');
+  expect(await Promise.all(runs.map(({ key }) => broker.client.result(key)))).toEqual(numbers.map((n) => ({ reply: { n } })));
+});
+
 const DOOMED_WORKER = `
   import { worker } from '@millrace/worker';
   worker({ address: process.argv[1] })
