@@ -44,6 +44,9 @@ type Job struct {
 // idHeader has the id of a job that has moved.
 const idHeader = "millrace:jobId"
 
+// brokerHeaders are hidden from handlers.
+var brokerHeaders = [...]string{idHeader, "millrace:attempt", "millrace:backoff", "millrace:journal"}
+
 // ID returns the idempotency key of the job: its first Key in decimal digits. Unlike Key, it stays the
 // same when the process instance moves to another partition or cluster.
 func (j *Job) ID() string {
@@ -117,6 +120,8 @@ func read(wire *gatewaypb.ActivatedJob, held *heldJob) (*Job, error) {
 		return nil, fmt.Errorf("expected custom headers that are a JSON object with texts, but %w", err)
 	}
 	job.id = job.Headers[idHeader]
-	delete(job.Headers, idHeader)
+	for _, name := range brokerHeaders {
+		delete(job.Headers, name)
+	}
 	return job, nil
 }

@@ -53,6 +53,8 @@ pub struct Job<T> {
 
 /// Has the id of a job that has moved.
 const ID_HEADER: &str = "millrace:jobId";
+/// The other headers of the broker. Handlers do not see them.
+const HIDDEN_HEADERS: [&str; 3] = ["millrace:attempt", "millrace:backoff", "millrace:journal"];
 
 impl<T> Job<T> {
     /// A job with these variables and nothing else, for the test of a handler.
@@ -100,6 +102,9 @@ impl Job<String> {
                 .map_err(|error| JobError::permanent(format!("expected headers that are a JSON object with texts, but {error}")))?,
         };
         let id = headers.remove(ID_HEADER).filter(|id| !id.is_empty());
+        for name in HIDDEN_HEADERS {
+            headers.remove(name);
+        }
         Ok(Self {
             key: wire.key,
             job_type: wire.r#type,
@@ -259,6 +264,14 @@ pub(super) fn result_text(result: &impl Serialize) -> Result<String, JobError> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn headers_of_the_broker_are_hidden() {
+        let text = r#"{"millrace:jobId":"7","millrace:attempt":"2","millrace:backoff":"1-2","millrace:journal":"","millrace:own":"x"}"#;
+        let wire = ActivatedJob { custom_headers: text.to_owned(), ..Default::default() };
+        let job = Job::from_wire(wire, Signal::default()).unwrap();
+        assert_eq!(job.headers, HashMap::from([("millrace:own".to_owned(), "x".to_owned())]));
+    }
 
     #[test]
     fn errors_become_outcomes() {

@@ -3,12 +3,17 @@ package dev.millrace;
 import dev.millrace.contract.gateway.ActivatedJob;
 import java.lang.reflect.Type;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /** The work at one element of a process instance. */
 public final class Job {
   /** Has the id of a job that has moved. */
   private static final String ID_HEADER = "millrace:jobId";
+
+  /** Hidden from handlers. */
+  private static final List<String> BROKER_HEADERS =
+      List.of(ID_HEADER, "millrace:attempt", "millrace:backoff", "millrace:journal");
 
   private final ActivatedJob wire;
   private final Json json;
@@ -24,7 +29,7 @@ public final class Job {
   volatile boolean isWatched;
 
   Job(ActivatedJob wire, Json json, Run run) {
-    this(wire, json, withoutId(headersOf(wire, json)), run, null);
+    this(wire, json, visible(headersOf(wire, json)), run, null);
   }
 
   private Job(
@@ -41,9 +46,9 @@ public final class Job {
     return text.length() <= "{}".length() ? Map.of() : json.read(text, Map.class);
   }
 
-  private static Map<String, String> withoutId(Map<String, String> headers) {
-    if (headers != null && headers.containsKey(ID_HEADER)) {
-      headers.remove(ID_HEADER);
+  private static Map<String, String> visible(Map<String, String> headers) {
+    if (headers != null && !headers.isEmpty()) {
+      BROKER_HEADERS.forEach(headers::remove);
     }
     return headers;
   }

@@ -3,6 +3,7 @@ package dev.millrace;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import dev.millrace.contract.gateway.ActivatedJob;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.UnknownHostException;
@@ -26,6 +27,18 @@ class JobTest {
     var job = Job.withVariables("charge-card", Map.of("total", "much", "other", 1));
     var failure = assertThrows(JobFailure.class, () -> job.variables(Order.class));
     assertEquals(0, failure.retries);
+  }
+
+  @Test
+  void headersOfTheBrokerAreHidden() {
+    var text =
+        """
+        {"millrace:jobId":"7","millrace:attempt":"2","millrace:backoff":"1-2",
+         "millrace:journal":"","millrace:own":"x"}""";
+    var wire = ActivatedJob.newBuilder().setCustomHeaders(text).build();
+    var job = new Job(wire, new Json(Json.defaultMapper()), null);
+    assertEquals(Map.of("millrace:own", "x"), job.headers());
+    assertEquals("7", job.id());
   }
 
   @Test
