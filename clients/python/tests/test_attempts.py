@@ -21,6 +21,7 @@ if TYPE_CHECKING:
 
     from millrace import CallNext, Job, LostReason, Result
 
+SECOND = '{"millrace:attempt":"2"}'
 LONG = 600.0
 """A lease or time-out that does not end during a test."""
 
@@ -199,10 +200,10 @@ async def test_a_thread_that_outlasts_its_lease_completes_with_the_newest_token(
     assert first is not None
     lose(setup, "ended")
     if comes_again == "while it stops":
-        await setup.deliver(jobLeaseToken="second")
+        await setup.deliver(jobLeaseToken="second", customHeaders=SECOND)
     await until(lambda: setup.job_type.metrics.gone)
     if comes_again == "later":
-        await setup.deliver(jobLeaseToken="second")
+        await setup.deliver(jobLeaseToken="second", customHeaders=SECOND)
     gate.set()
     await until(first.done)
     if ending != "returns":
@@ -399,7 +400,7 @@ async def test_a_job_that_comes_again_ends_with_its_new_token(
     if has_ended:
         lose(setup, "ended")
         setup.answers = ["NOT_FOUND"]
-    await setup.deliver(jobLeaseToken="second")
+    await setup.deliver(jobLeaseToken="second", customHeaders=SECOND)
     await asyncio.sleep(0.02)
     assert began == [1]
     gate.set()

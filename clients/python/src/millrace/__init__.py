@@ -12,14 +12,25 @@ from millrace.client import (
     Topology,
     Variables,
 )
-from millrace.errors import BpmnError, MillraceError, NonRetryableError, RetryableError
+from millrace.errors import (
+    BpmnError,
+    Incident,
+    MillraceError,
+    NonRetryableError,
+    RetryableError,
+    StepFailedError,
+)
 from millrace.job import Job, LostReason
+from millrace.jobs import JobDefinition, JobOptions, JobRun, NewJob
 from millrace.limits import JobKeyUse, JobLimit, JobLimits
+from millrace.schedules import Backfill, Schedule, ScheduleList, ScheduleRun, Schedules, StartTimer
 from millrace.settings import TLS, basic
+from millrace.steps import RunningStep, SyncSteps
 from millrace.worker import CallNext, Interceptor, LeftJob, Result, Worker
 
 __all__ = [
     "TLS",
+    "Backfill",
     "BpmnError",
     "Broker",
     "CallNext",
@@ -27,19 +38,32 @@ __all__ = [
     "CompletedInstance",
     "DeployedResource",
     "Deployment",
+    "Incident",
     "Interceptor",
     "Job",
+    "JobDefinition",
     "JobKeyUse",
     "JobLimit",
     "JobLimits",
+    "JobOptions",
+    "JobRun",
     "LeftJob",
     "LostReason",
     "MillraceError",
+    "NewJob",
     "NonRetryableError",
     "OAuth",
     "ProcessInstance",
     "Result",
     "RetryableError",
+    "RunningStep",
+    "Schedule",
+    "ScheduleList",
+    "ScheduleRun",
+    "Schedules",
+    "StartTimer",
+    "StepFailedError",
+    "SyncSteps",
     "Topology",
     "TypeMetrics",
     "Variables",

@@ -148,16 +148,18 @@ class Connection:
         deadline: float | None = None,
         wait: float = 0.0,
         is_repeated: bool = True,
+        failed: Callable[[MillraceError], None] | None = None,
     ) -> A:
         """Send a command. Repeat it when that can help and can do no harm.
 
         `deadline` is the limit of one attempt, `wait` the time that the gateway may wait before it
-        answers; both in seconds. Raise MillraceError only.
+        answers; both in seconds. `failed` gets the error of each attempt, and may change the
+        request. Raise MillraceError only.
         """
         process.check_usable()
         is_foreign = self._by_loop and asyncio.get_running_loop() not in self._by_loop
         if is_foreign and not process.is_in_shared_loop():
-            options: dict[str, Any] = {"deadline": deadline, "wait": wait}
+            options: dict[str, Any] = {"deadline": deadline, "wait": wait, "failed": failed}
             call = self.call(
                 method, request, is_idempotent=is_idempotent, is_repeated=is_repeated, **options
             )
@@ -176,6 +178,8 @@ class Connection:
                 # Closing a channel cancels its calls, but not the task that waits for them.
                 raise _closed() from error
             except MillraceError as error:
+                if failed is not None:
+                    failed(error)
                 # A caller who is told to slow down goes on until its budget is spent.
                 pause = error.retry_after
                 sent += not error.not_written and pause == 0

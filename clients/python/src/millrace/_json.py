@@ -134,6 +134,24 @@ def _decoder(read_number: ReadNumber) -> json.JSONDecoder:
 
 JOB_ID_HEADER = "millrace:jobId"
 """The member of a job's headers that has its id after a move."""
+ATTEMPT_HEADER = "millrace:attempt"
+BACKOFF_HEADER = "millrace:backoff"
+JOURNAL_HEADER = "millrace:journal"
+
+
+def load_headers(text: str) -> dict[str, Any]:
+    """Read the headers of a job without those of the broker. Raise MALFORMED_ANSWER."""
+    headers = load_variables(text)
+    if headers:
+        for name in (JOB_ID_HEADER, ATTEMPT_HEADER, BACKOFF_HEADER, JOURNAL_HEADER):
+            headers.pop(name, None)
+    return headers
+
+
+def broker_header(text: str, name: str) -> str | None:
+    """Return one of the broker's headers of a job. Raise MALFORMED_ANSWER."""
+    value = load_variables(text).get(name) if name in text else None
+    return str(value) if value else None
 
 
 def load_variables(text: str, read_number: ReadNumber = read_exactly) -> dict[str, Any]:

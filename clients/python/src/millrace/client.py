@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import os
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -16,7 +17,9 @@ from millrace._program import reader_for
 from millrace._suspensions import SuspensionCommands
 from millrace._time import Duration, milliseconds, seconds
 from millrace.errors import invalid_argument
+from millrace.jobs import JobCommands
 from millrace.limits import LimitCommands
+from millrace.schedules import Schedules
 from millrace.settings import TLS, Authorization, read_settings
 
 if TYPE_CHECKING:
@@ -95,7 +98,7 @@ class Topology:
     gateway_version: str
 
 
-class Client(LimitCommands, SuspensionCommands):
+class Client(JobCommands, LimitCommands, SuspensionCommands):
     """A client of one cluster.
 
         async with Client("127.0.0.1:26500") as client:
@@ -146,6 +149,11 @@ class Client(LimitCommands, SuspensionCommands):
         self._connection = Connection(settings, interceptors)
         self._exact_numbers = exact_numbers
         self._read_number = reader_for(exact_numbers)
+
+    @functools.cached_property
+    def schedules(self) -> Schedules:
+        """The schedules of the cluster."""
+        return Schedules(self._connection, self._read_number)
 
     async def __aenter__(self) -> Client:
         return self

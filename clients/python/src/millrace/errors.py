@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 import grpc
@@ -14,6 +15,19 @@ if TYPE_CHECKING:
     from millrace._time import Duration
 
 _RETRYABLE_CODES = frozenset({"RESOURCE_EXHAUSTED", "UNAVAILABLE", "DEADLINE_EXCEEDED"})
+
+
+@dataclass(frozen=True)
+class Incident:
+    """The incident that keeps an instance from its result."""
+
+    key: int
+    process_instance_key: int
+    """Key of the instance that has it, which may be a called one."""
+    element_id: str
+    error_type: str
+    """Such as `JOB_NO_RETRIES`."""
+    error_message: str
 
 
 class MillraceError(Exception):
@@ -38,6 +52,8 @@ class MillraceError(Exception):
     that it did."""
     not_written: bool
     """Whether the gateway certainly did nothing."""
+    incident: Incident | None = None
+    """Only from `Client.result`."""
     _details = b""
 
     def __init__(
@@ -151,3 +167,23 @@ class NonRetryableError(RetryableError):
 
     def __init__(self, message: str, *, variables: Mapping[str, Any] | None = None) -> None:
         super().__init__(message, retries=0, variables=variables)
+
+
+class StepFailedError(Exception):
+    """A step or a call has failed.
+
+    The first run and each replay get the same, so decide by `type` and `code`. Only the first run
+    has the original error as `__cause__`.
+    """
+
+    step: str
+    """Name of the step or the call."""
+    type: str
+    """Name of the original error's class; `NonRetryable` for a `NonRetryableError`, and `Canceled`
+    for a call whose instance was cancelled."""
+    code: str | None
+    """The `code` of the original error, as text."""
+
+    def __init__(self, step: str, type: str, message: str, code: str | None = None) -> None:
+        super().__init__(message)
+        self.step, self.type, self.code = step, type, code

@@ -5,13 +5,18 @@ from __future__ import annotations
 from datetime import datetime, timezone
 from typing import TYPE_CHECKING, Any, Generic, Literal, Protocol, TypeVar
 
-from millrace._json import JOB_ID_HEADER, load_variables
+from millrace._job_log import JobLog, Overridable
+from millrace._json import JOB_ID_HEADER, broker_header
 from millrace._time import Duration, seconds
+from millrace.errors import NonRetryableError
+from millrace.steps import Steps
 
 if TYPE_CHECKING:
+    import logging
     from collections.abc import Mapping, Sequence
 
     from millrace._contract.gateway.gateway_pb2 import ActivatedJob
+    from millrace._steps.uses import Uses
     from millrace._values import Record
 
 V = TypeVar("V", bound="Mapping[str, Any]")
@@ -35,7 +40,7 @@ class Lease(Protocol):
         """Save a checkpoint."""
 
 
-class Job(Generic[V]):
+class Job(Steps, Generic[V]):
     """A job that this worker holds.
 
     `Job[ChargeCardVariables]` says which variables there are, for type checkers. `millrace types
@@ -50,7 +55,9 @@ class Job(Generic[V]):
     headers: Mapping[str, str]
     """Task headers in the model."""
     attempt: int
-    """How often this process has received the job, from 1."""
+    """Counts the attempts from 1, over all workers. It rises with each failure that uses a retry,
+    and with each lost lease. With Zeebe, or below feature level 3: how often this process has
+    received the job."""
 
     def __init__(
         self,
@@ -77,9 +84,7 @@ class Job(Generic[V]):
 
         It stays the same when the job comes again, also from another partition or cluster.
         """
-        text = self._wire.customHeaders
-        moved = load_variables(text).get(JOB_ID_HEADER) if JOB_ID_HEADER in text else None
-        return str(moved or self._wire.key)
+        return broker_header(self._wire.customHeaders, JOB_ID_HEADER) or str(self._wire.key)
 
     @property
     def type(self) -> str:
@@ -156,6 +161,36 @@ class Job(Generic[V]):
         before the outcome. A failure is logged as `worker-progress-failed`, and not raised.
         """
         self._lease.progress(variables)
+
+    @property
+    def is_parked(self) -> bool:
+        """Whether the handler is cancelled only because it waits. It runs again later."""
+        return getattr(self._lease, "is_parked", False)
+
+    def report(self, done: int, of: int | None = None, message: str = "") -> None:
+        """Show how far the job has come, in whole units of your choice.
+
+        It returns at once and may be called from any thread. The latest report is sent each second.
+        """
+        if (report := getattr(self._lease, "report", None)) is not None:
+            report(done, of, message)
+
+    @Overridable
+    def log(self) -> logging.LoggerAdapter[logging.Logger]:
+        """Return the logger `millrace.job`, with the fields `type` and `job_key`.
+
+        A handler's lines from the level info on also go to the broker, unless `send_logs` is off.
+        """
+        send = getattr(self._lease, "add_line", None)
+        return JobLog({"type": self.type, "job_key": self.key}, send)
+
+    def _uses(self) -> Uses:
+        if (uses_of := getattr(self._lease, "uses", None)) is None:
+            raise NonRetryableError(
+                "Expected durable steps in a handler, but this is the job of an interceptor"
+            )
+        uses: Uses = uses_of(self)
+        return uses
 
     def __repr__(self) -> str:
         return f"<Job {self.key} {self.type!r} of {self.process_id!r}>"

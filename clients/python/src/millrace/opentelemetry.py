@@ -26,6 +26,7 @@ _CARRYING_METHODS = frozenset(
     {
         "CreateProcessInstance",
         "CreateProcessInstanceWithResult",
+        "EnqueueJob",
         "PublishMessage",
         "CorrelateMessage",
         "BroadcastSignal",

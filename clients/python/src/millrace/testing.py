@@ -16,17 +16,21 @@ from millrace._connection import Method
 from millrace._contract.gateway.gateway_pb2 import ActivatedJob
 from millrace._contract.millrace.v1 import commands_pb2, records_pb2
 from millrace._names import names
+from millrace._numbers import read_exactly
+from millrace._steps.instant import InstantDriver
+from millrace._steps.uses import Uses
 from millrace._time import Duration, milliseconds, seconds
 from millrace.client import Client
 from millrace.errors import from_rpc
 from millrace.job import Job
 
 if TYPE_CHECKING:
-    from collections.abc import AsyncIterator, Mapping
+    from collections.abc import AsyncIterator, Callable, Mapping
     from datetime import datetime
 
     from millrace.client import ProcessInstance
     from millrace.job import LostReason
+    from millrace.jobs import JobRun
 
 _START_MAX = 60.0
 """Longest time until the broker is ready, in seconds."""
@@ -57,6 +61,19 @@ class _FixedLease:
 
     lost: LostReason | None = None
 
+    def __init__(
+        self,
+        on_wait: Callable[[str, str], object] | None,
+        on_call: Callable[[str, dict[str, Any]], object] | None,
+    ) -> None:
+        self._answers = (on_wait, on_call)
+        self._uses: Uses | None = None
+
+    def uses(self, job: Job[Any]) -> Uses:
+        """Return durable steps that need no broker."""
+        self._uses = self._uses or Uses(InstantDriver(*self._answers), job, read_exactly)
+        return self._uses
+
     async def extend(self, duration: float) -> None:
         """Do nothing."""
 
@@ -70,6 +87,8 @@ def make_job(
     headers: Mapping[str, str] | None = None,
     retries: int = 3,
     attempt: int = 1,
+    on_wait: Callable[[str, str], object] | None = None,
+    on_call: Callable[[str, dict[str, Any]], object] | None = None,
     **fields: Any,
 ) -> Job[Any]:
     """Make a job for a call of your handler.
@@ -77,10 +96,14 @@ def make_job(
         assert await charge_card(make_job({"total": 12})) == {"charged": 12}
 
     `fields` are those of the message `ActivatedJob`, such as `elementId`.
+
+    Steps run once, and sleeps take no time. `on_wait(message, correlation_key)` gives the variables
+    of a message, or None for a time-out. `on_call(type_or_process, variables)` gives a result.
     """
     fields["tags"] = names("tags", fields.get("tags", ()))
     wire = ActivatedJob(retries=retries, **{"key": 1, "type": "test", **fields})
-    return Job(wire, dict(variables or {}), dict(headers or {}), _FixedLease(), attempt)
+    lease = _FixedLease(on_wait, on_call)
+    return Job(wire, dict(variables or {}), dict(headers or {}), lease, attempt)
 
 
 class TestBroker:
@@ -154,7 +177,7 @@ class TestBroker:
         await self.client._connection.call(_PIN, request)
 
     async def completed(
-        self, instance: ProcessInstance | int, *, within: Duration = 10.0
+        self, instance: ProcessInstance | JobRun[Any] | int, *, within: Duration = 10.0
     ) -> tuple[str, ...]:
         """Wait until an instance has completed. Return its elements in the order of their ends.
 
@@ -163,13 +186,17 @@ class TestBroker:
         return await self._wait(instance, None, seconds(within))
 
     async def reached(
-        self, instance: ProcessInstance | int, element_id: str, *, within: Duration = 10.0
+        self,
+        instance: ProcessInstance | JobRun[Any] | int,
+        element_id: str,
+        *,
+        within: Duration = 10.0,
     ) -> None:
         """Wait until an instance is at an element, or was there. Raises like `completed`."""
         await self._wait(instance, element_id, seconds(within))
 
     async def _wait(
-        self, instance: ProcessInstance | int, element_id: str | None, limit: float
+        self, instance: ProcessInstance | JobRun[Any] | int, element_id: str | None, limit: float
     ) -> tuple[str, ...]:
         key = instance if isinstance(instance, int) else instance.key
         history = _History(key)

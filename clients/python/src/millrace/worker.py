@@ -33,6 +33,7 @@ from millrace._worker.runner import Runner
 from millrace._worker.signals import on_signals
 from millrace._worker.sources import Source, run_sources
 from millrace.client import Client
+from millrace.jobs import JobDefinition
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -117,6 +118,7 @@ class Worker:
         tenant_ids: Sequence[str] = (),
         max_lost_leases: int = 5,
         exact_numbers: bool | None = None,
+        send_logs: bool = True,
     ) -> None:
         """Declare a worker. It connects when it starts.
 
@@ -136,6 +138,7 @@ class Worker:
             max_lost_leases: a job whose lease ends this often in a row without an outcome, as when
                 it kills its worker, gets an incident. 0: never.
             exact_numbers: as in `Client`. Default: that of the client.
+            send_logs: whether the lines of `job.log` go to the broker.
 
         """
         if max_jobs < 1:
@@ -156,6 +159,7 @@ class Worker:
         _check_lost_leases(max_lost_leases)
         self._lost_leases_max = max_lost_leases
         self._exact_numbers = exact_numbers
+        self._send_logs = send_logs
         self._interceptors: list[Interceptor] = []
         self._tasks: dict[str, _Task] = {}
         self._started: _RunningWorker | None = None
@@ -170,7 +174,7 @@ class Worker:
 
     def task(
         self,
-        job_type: str,
+        job_type: str | JobDefinition[Any, Any],
         *,
         max_jobs: int | None = None,
         lease: Duration | None = None,
@@ -188,7 +192,7 @@ class Worker:
         that it returns is awaited. It may return a mapping, a dataclass, a Pydantic model or None.
 
         Args:
-            job_type: the type of the task definition in the diagram.
+            job_type: the type of the task definition in the diagram, or a `JobDefinition`.
             max_jobs: jobs of this type at a time. Default: that of the worker.
             lease: default: that of the worker.
             fetch: names of the variables to fetch, or one name. Default: all.
@@ -196,13 +200,16 @@ class Worker:
                 cancelled, and one in a thread finds `job.lost` set. An `async` handler may raise
                 a `BpmnError` within 0.8 s, which is reported in place of the failure.
             backoff: wait before the next try of a job that failed, or a function of the retries
-                that are left. Default: 1 s, then 10 s, and 2 minutes before the last try.
+                that are left. Default: 1 s, then 10 s, and 2 minutes before the last try; for a
+                job with a stored backoff, that one.
             renew: renew the lease while the handler runs.
             max_lifetime: longest time for which leases are renewed.
             interceptors: interceptors of this job type alone, inside those of the worker.
             max_lost_leases: default: that of the worker.
 
         """
+        if isinstance(job_type, JobDefinition):
+            job_type = job_type.type
         if not job_type.strip():
             raise ValueError("Expected a job type, but got a blank one")
         if job_type in self._tasks:
@@ -448,6 +455,7 @@ def _job_type(
         if task.lost_leases_max is None
         else task.lost_leases_max,
         read_number=read_number,
+        sends_logs=worker._send_logs,
     )
 
 

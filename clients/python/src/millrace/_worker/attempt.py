@@ -5,12 +5,17 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import copy
+import logging
 import sys
+import threading
 from typing import TYPE_CHECKING, Any
 
+from millrace._json import JOURNAL_HEADER
+from millrace._steps.run import StepRun
 from millrace._worker.failures import deciding
 from millrace._worker.handlers import is_async, resolved
 from millrace._worker.held import Phase
+from millrace._worker.reporter import Reporter
 from millrace._worker.threads import in_thread
 from millrace.errors import BpmnError, MillraceError
 from millrace.job import Job
@@ -18,11 +23,15 @@ from millrace.job import Job
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
+    from millrace._steps.uses import Uses
     from millrace._worker.held import HeldJob
     from millrace.job import LostReason
 
 STOP_MAX = 0.8
 """Time that a handler has to stop after its signal, in seconds. Then it is abandoned."""
+
+_first_use = threading.RLock()
+"""Threads of a handler may make its first step or report at the same time."""
 
 
 class Attempt:
@@ -34,6 +43,7 @@ class Attempt:
         "_is_abandoned",
         "_is_over",
         "_reason",
+        "_steps",
         "_thread",
         "_timeout",
         "_timeout_at",
@@ -52,6 +62,7 @@ class Attempt:
         """The task of a handler that has a time-out."""
         self._is_over = False
         self._is_abandoned = False
+        self._steps: StepRun | None = None
 
     @property
     def lost(self) -> LostReason | None:
@@ -82,10 +93,54 @@ class Attempt:
         if not self._is_over or (self._reason is not None and self._held.current is self):
             self._held.progress(variables)
 
+    @property
+    def is_parked(self) -> bool:
+        """Whether the broker has parked the job."""
+        return self._held.is_parked
+
+    def uses(self, job: Job[Any]) -> Uses:
+        """Return the durable steps of this run. Any thread may call this."""
+        with _first_use:
+            if self._steps is None:
+                if self._is_over or self._reason is not None:
+                    raise asyncio.CancelledError
+                self._steps = StepRun(self._held, job, self._main_task)
+            return self._steps.uses
+
+    def report(self, done: int, of: int | None, message: str) -> None:
+        """Show the progress of the job. Any thread may call this."""
+        if (reporter := self._reporter()) is not None:
+            reporter.report(done, of, message)
+
+    def add_line(self, level: int, text: str) -> None:
+        """Add a line to the log of the job, unless a replay only says it again."""
+        if self._steps is None:
+            is_new = JOURNAL_HEADER not in self._held.wire.customHeaders
+        else:
+            is_new = self._steps.replay.is_past_journal
+        is_sent = self._held.job_type.sends_logs and (is_new or level > logging.INFO)
+        if is_sent and (reporter := self._reporter()) is not None:
+            reporter.add_line(level, text)
+
+    def _reporter(self) -> Reporter | None:
+        held = self._held
+        if not held.wire.jobLeaseToken or held.phase is not Phase.WORKING or held.is_parked:
+            return None
+        with _first_use:
+            held.reporter = held.reporter or Reporter(held)
+        return held.reporter if held.current is self else None
+
+    def _main_task(self) -> asyncio.Task[Any] | None:
+        """Return the task that runs the handler; None while a thread does."""
+        is_in_thread = self._thread is not None and not self._thread.done()
+        return None if is_in_thread else self._apart or self._held.task
+
     def abandon(self) -> None:
         """Stop waiting for a handler that does not end."""
         if not self._is_abandoned and not self._is_over:
             self._is_abandoned = True
+            if self._steps is not None:
+                self._steps.replay.abort()
             self._reason = self._reason or self._held.lost or "timeout"
             abandoned = self._held.runner.abandoned
             abandoned.add(self._held, self._reason, self._thread, self._apart)
@@ -93,7 +148,16 @@ class Attempt:
     async def run(self, handler: Callable[..., Any], job: Job[Any], *, is_plain: bool) -> Any:
         """Call the handler. Raise TimeoutError, or CancelledError after any other signal."""
         try:
-            result = await self._call(handler, job, is_plain=is_plain)
+            try:
+                result = await self._call(handler, job, is_plain=is_plain)
+            except (KeyboardInterrupt, GeneratorExit):
+                raise
+            except BaseException as error:
+                if self._steps is not None:
+                    await self._end_steps(self._steps, error)
+                raise
+            if self._steps is not None:
+                await self._end_steps(self._steps, None)
         except (KeyboardInterrupt, GeneratorExit):
             raise
         except BaseException as error:
@@ -101,6 +165,10 @@ class Attempt:
             raise
         self._end(None)
         return result
+
+    async def _end_steps(self, steps: StepRun, error: BaseException | None) -> None:
+        left = max(0, self._timeout_at - self._held.runner.now())
+        await steps.end(error, None if self._timeout is None else left, STOP_MAX)
 
     async def _call(self, handler: Callable[..., Any], job: Job[Any], *, is_plain: bool) -> Any:
         if is_plain:
@@ -138,6 +206,8 @@ class Attempt:
         is_by_interceptor = cancelled is not None and self._held.lost is None
         if work is self._apart:
             self._was_told |= work.cancel()
+        if self._steps is not None:
+            self._steps.replay.abort()
         until = now() + STOP_MAX
         while not work.done() and now() < until:
             with contextlib.suppress(asyncio.CancelledError):

@@ -8,19 +8,24 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import TYPE_CHECKING, Any
 
+from millrace._json import ATTEMPT_HEADER, BACKOFF_HEADER, broker_header
 from millrace._loops import in_loop
+from millrace._worker.outcome import default_backoff
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
     from millrace._contract.gateway.gateway_pb2 import ActivatedJob
     from millrace._numbers import ReadNumber
+    from millrace._steps.journal import Journal
+    from millrace._time import Duration
     from millrace._worker.attempt import Attempt
     from millrace._worker.checkpoints import Checkpoints
     from millrace._worker.credit import JobTypeCredits
     from millrace._worker.log import FailureLimit
     from millrace._worker.metrics import TypeMetrics
     from millrace._worker.outcome import BackoffPolicy, Outcome
+    from millrace._worker.reporter import Reporter
     from millrace._worker.runner import Runner
     from millrace.job import Job, LostReason
 
@@ -44,6 +49,7 @@ class JobType:
     tenant_ids: tuple[str, ...]
     lost_leases_max: int
     read_number: ReadNumber
+    sends_logs: bool = True
 
     @property
     def attempt_rules(self) -> tuple[tuple[str, str], ...]:
@@ -74,6 +80,7 @@ class HeldJob:
         "has_finished",
         "is_renewing",
         "job_type",
+        "journal",
         "lost",
         "outcome",
         "phase",
@@ -81,6 +88,7 @@ class HeldJob:
         "renew_at",
         "renews",
         "reported",
+        "reporter",
         "runner",
         "task",
         "wire",
@@ -99,6 +107,8 @@ class HeldJob:
         self.task: asyncio.Task[None] | None = None
         self.outcome: Outcome | None = None
         self.checkpoints: Checkpoints | None = None
+        self.journal: Journal | None = None
+        self.reporter: Reporter | None = None
         self.reported = 0.0
         self.redelivery: tuple[ActivatedJob, float] | None = None
         """The same job, and when it came again. It begins when this one is settled."""
@@ -111,6 +121,33 @@ class HeldJob:
         self.blocking: asyncio.Future[Any] | None = None
         """An abandoned thread that keeps the credit of the job."""
         self.set_lease(arrived, job_type.lease)
+
+    @property
+    def is_parked(self) -> bool:
+        """Whether the broker has parked the job."""
+        return self.journal is not None and self.journal.is_parked
+
+    def counted_attempt(self) -> int:
+        """Return the number of the attempt. A broker that gives lease tokens counts them."""
+        if not self.wire.jobLeaseToken:
+            return self.attempt
+        count = broker_header(self.wire.customHeaders, ATTEMPT_HEADER)
+        return int(count) if count and count.isdecimal() else 1
+
+    def backoff(self, retries_left: int) -> Duration:
+        """Return the wait after a failure. A stored backoff takes the place of the default."""
+        policy = self.job_type.backoff
+        is_stored = broker_header(self.wire.customHeaders, BACKOFF_HEADER) is not None
+        if policy is default_backoff and is_stored and retries_left < self.wire.retries:
+            return 0
+        return policy(retries_left)
+
+    async def flush(self) -> None:
+        """Wait until checkpoints, progress and log lines are written."""
+        if self.checkpoints is not None:
+            await self.checkpoints.written()
+        if self.reporter is not None:
+            await self.reporter.flush()
 
     def set_lease(self, begin: float, lease: float) -> None:
         """Let the lease begin at `begin`. It is renewed after a third of it.

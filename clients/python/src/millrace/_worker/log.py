@@ -6,6 +6,8 @@ import logging
 import time
 from typing import TYPE_CHECKING, Any
 
+from millrace._json import BACKOFF_HEADER
+
 if TYPE_CHECKING:
     from millrace._contract.gateway.gateway_pb2 import ActivatedJob
     from millrace._worker.outcome import Failed
@@ -44,6 +46,7 @@ class FailureLimit:
         if left_out is None:
             return
         is_last = failure.retries == 0
+        is_stored = BACKOFF_HEADER in wire.customHeaders
         event(
             logging.ERROR if is_last else logging.WARNING,
             "worker-job-failed",
@@ -55,7 +58,7 @@ class FailureLimit:
             process_id=wire.bpmnProcessId,
             element_id=wire.elementId,
             retries_left=failure.retries,
-            next_try_in=None if is_last else failure.backoff_ms / 1_000,
+            next_try_in=None if is_last or is_stored else failure.backoff_ms / 1_000,
             failures_not_shown=left_out or None,
             problem=failure.message,
         )

@@ -40,6 +40,17 @@ _UPDATE_TIMEOUT = Method(
 _MESSAGE_MAX = 10_000
 """Characters of an error message that a broker keeps."""
 
+_REFUSED = frozenset(
+    {
+        "INVALID_ARGUMENT",
+        "FAILED_PRECONDITION",
+        "ALREADY_EXISTS",
+        "OUT_OF_RANGE",
+        "PERMISSION_DENIED",
+        "UNIMPLEMENTED",
+    }
+)
+
 _CAUSES_MAX = 5
 """Causes that a failure names, at most."""
 
@@ -199,6 +210,11 @@ def _checked(outcome: Outcome) -> Outcome:
     """Raise here what would be raised in the stream that all jobs share, such as an overflow."""
     outcome.write(pb.Outcome())
     return outcome
+
+
+def is_refusal(error: MillraceError) -> bool:
+    """Return whether the broker would refuse the same command again."""
+    return error.code in _REFUSED or error.is_too_large
 
 
 def without_variables(outcome: Outcome, reason: str) -> Failed | None:

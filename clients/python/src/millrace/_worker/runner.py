@@ -9,7 +9,7 @@ import sys
 import threading
 from typing import TYPE_CHECKING, Any
 
-from millrace._json import JOB_ID_HEADER, dump_variables, load_variables
+from millrace._json import dump_variables, load_headers, load_variables
 from millrace._time import Backoff
 from millrace._worker import checkpoints
 from millrace._worker.abandoned import Abandoned, give_up
@@ -24,6 +24,7 @@ from millrace._worker.outcome import (
     Extended,
     Failed,
     GivenBack,
+    is_refusal,
     of_error,
     of_result,
     send,
@@ -57,16 +58,6 @@ _CHECKS_PER_LEASE = 20
 """How often leases are looked at, in the time of the shortest one."""
 
 _NOT_WRITTEN = frozenset({"RESOURCE_EXHAUSTED", "UNAUTHENTICATED"})
-_REFUSED = frozenset(
-    {
-        "INVALID_ARGUMENT",
-        "FAILED_PRECONDITION",
-        "ALREADY_EXISTS",
-        "OUT_OF_RANGE",
-        "PERMISSION_DENIED",
-        "UNIMPLEMENTED",
-    }
-)
 
 
 def _start(work: Coroutine[Any, Any, None], loop: asyncio.AbstractEventLoop) -> asyncio.Task[None]:
@@ -279,9 +270,17 @@ class Runner:
         is_result = isinstance(outcome, Completed | ErrorThrown)
         if held.lost is not None and not (is_result and held.has_finished):
             outcome = GivenBack() if held.lost == "closing" else None
+        if held.checkpoints or held.reporter or held.journal:
+            await held.flush()  # The next attempt must find the checkpoints.
+        if (journal := held.journal) is not None:
+            if journal.writing is not None:
+                await asyncio.wait((journal.writing,))
+            if journal.is_parked:
+                held.phase, held.outcome = Phase.REPORTING, GivenBack()
+                return self._finish(held)
+            if journal.outcome is not None and held.lost == "closing":
+                outcome = journal.outcome
         held.outcome = outcome
-        if held.checkpoints is not None:
-            await held.checkpoints.written()  # The next attempt must find them.
         held.phase = Phase.REPORTING
         if not is_result and held.lost != "gone" and self.now() >= held.deadline:
             # Without a lease token, only this keeps a failure from the attempt of another worker.
@@ -312,14 +311,14 @@ class Runner:
             return GivenBack()
         try:
             variables = load_variables(held.wire.variables, job_type.read_number)
-            headers = load_variables(held.wire.customHeaders)
-            headers.pop(JOB_ID_HEADER, None)
+            headers = load_headers(held.wire.customHeaders)
+            attempt = held.counted_attempt()
         except MillraceError as error:
             job_type.metrics.unreadable += 1
             return Failed(error.reason)
         held.phase = Phase.WORKING
         try:
-            result = await job_type.handler(Job(held.wire, variables, headers, held, held.attempt))
+            result = await job_type.handler(Job(held.wire, variables, headers, held, attempt))
             return of_result(result)
         except asyncio.CancelledError:
             if held.lost is None:
@@ -327,11 +326,11 @@ class Runner:
                 with contextlib.suppress(asyncio.CancelledError):
                     await asyncio.sleep(0)
             cancelled = RuntimeError("The handler did not end, because something was cancelled")
-            return of_error(cancelled, held.wire.retries, job_type.backoff)
+            return of_error(cancelled, held.wire.retries, held.backoff)
         except (KeyboardInterrupt, GeneratorExit):
             raise
         except BaseException as error:
-            return of_error(error, held.wire.retries, job_type.backoff)
+            return of_error(error, held.wire.retries, held.backoff)
         finally:
             job_type.metrics.handler_seconds += self.now() - began
 
@@ -360,7 +359,7 @@ class Runner:
                     # With a token, the answer may be about the earlier activation alone.
                     held.redelivery = None
                 return self._finish(held, "gone", failure.reason, is_likely_done=maybe_written)
-            if failure.code in _REFUSED or failure.is_too_large:
+            if is_refusal(failure):
                 refusal = without_variables(held.outcome, failure.reason)
                 if refusal is None:
                     return self._finish(held, "refused", failure.reason)

@@ -12,6 +12,8 @@ from typing import TYPE_CHECKING, Any
 if TYPE_CHECKING:
     from collections.abc import Callable
 
+THREAD_NAME = "millrace-handler"
+
 
 def in_thread(function: Callable[..., Any], *arguments: object) -> asyncio.Future[Any]:
     """Call `function` in a new thread. Do not cancel the result: a thread cannot be stopped.
@@ -41,7 +43,7 @@ def in_thread(function: Callable[..., Any], *arguments: object) -> asyncio.Futur
                 loop.call_soon_threadsafe(result.set_exception, error)
 
     context = contextvars.copy_context()
-    threading.Thread(target=context.run, args=(run,), name="millrace-handler", daemon=True).start()
+    threading.Thread(target=context.run, args=(run,), name=THREAD_NAME, daemon=True).start()
     return result
 
 

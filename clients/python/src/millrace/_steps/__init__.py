@@ -1,0 +1,1 @@
+"""Durable steps: docs/reference/worker-protocol.md, "Durable steps"."""

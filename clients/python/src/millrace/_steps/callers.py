@@ -1,0 +1,111 @@
+"""The task or thread that makes a use. It waits for the worker's loop, and runs a step's code."""
+
+from __future__ import annotations
+
+import asyncio
+import concurrent.futures
+import contextvars
+import functools
+import inspect
+import queue
+from typing import TYPE_CHECKING, Any, Protocol
+
+from millrace._loops import in_loop
+from millrace._worker.handlers import is_async, resolved
+from millrace._worker.threads import in_thread
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable, Coroutine
+
+    from millrace.steps import RunningStep
+
+inside_step: contextvars.ContextVar[object] = contextvars.ContextVar("inside_step", default=None)
+"""The run whose step this code belongs to."""
+
+Ended = tuple[Any, BaseException | None]
+"""What the code of a step has returned, or raised."""
+
+
+class Caller(Protocol):
+    """Makes one use."""
+
+    identity: object
+    """Its task or thread."""
+
+    async def run(self, code: Callable[..., object], step: RunningStep) -> Ended:
+        """Run the code of a step. This is called in the loop of the worker."""
+
+
+class LoopCaller:
+    """A task, in the loop of the worker or in one that a handler's thread has made."""
+
+    def __init__(self, home: asyncio.AbstractEventLoop) -> None:
+        self._home, self._loop = home, asyncio.get_running_loop()
+        self.identity: object = asyncio.current_task()
+
+    def wait(self, use: Coroutine[Any, Any, Any]) -> Awaitable[Any]:
+        """Run the use in the loop of the worker."""
+        return use if self._loop is self._home else in_loop(self._home, use)
+
+    async def run(self, code: Callable[..., object], step: RunningStep) -> Ended:
+        """Run an `async` function in the loop of the caller, and any other in a thread."""
+        call = _bound(code, step)
+        work = _ended(call if is_async(code) else lambda: asyncio.shield(in_thread(call)), step)
+        return await (work if self._loop is self._home else in_loop(self._loop, work))
+
+
+class ThreadCaller:
+    """A thread. It runs the code of its steps itself, which so has its connections and locks."""
+
+    def __init__(self, home: asyncio.AbstractEventLoop, thread: object) -> None:
+        self._home = home
+        self.identity = thread
+        self._calls: queue.SimpleQueue[Callable[[], None] | None] = queue.SimpleQueue()
+
+    def wait(self, use: Coroutine[Any, Any, Any]) -> Any:
+        """Run the use in the loop of the worker, and block until its end."""
+        result = asyncio.run_coroutine_threadsafe(use, self._home)
+        result.add_done_callback(lambda _: self._calls.put(None))
+        while (call := self._calls.get()) is not None:
+            call()
+        if result.cancelled():
+            raise asyncio.CancelledError  # That of `concurrent.futures` is an `Exception`.
+        return result.result()
+
+    async def run(self, code: Callable[..., object], step: RunningStep) -> Ended:
+        """Pass the code to the thread. A coroutine that it returns runs in the worker's loop."""
+        result: concurrent.futures.Future[Ended] = concurrent.futures.Future()
+        context, bound = contextvars.copy_context(), _bound(code, step)
+
+        def call() -> None:
+            if result.set_running_or_notify_cancel():
+                try:
+                    result.set_result((context.run(bound), None))
+                except BaseException as error:
+                    result.set_result((None, error))
+
+        self._calls.put(call)
+        value, error = await asyncio.wrap_future(result)
+        return (None, error) if error is not None else await _ended(lambda: value, step)
+
+
+async def _ended(call: Callable[[], object], step: RunningStep) -> Ended:
+    try:
+        return await resolved(call), None
+    except (KeyboardInterrupt, GeneratorExit):
+        raise
+    except BaseException as error:
+        if step.is_dropped and isinstance(error, asyncio.CancelledError):
+            raise
+        return None, error
+
+
+def _bound(code: Callable[..., object], step: RunningStep) -> Callable[[], object]:
+    """Pass the step only to a function that needs an argument: `lambda item=item:` gets none."""
+    try:
+        inspect.signature(code).bind()
+    except TypeError:
+        return functools.partial(code, step)
+    except ValueError:  # A built-in function has no signature.
+        pass
+    return code

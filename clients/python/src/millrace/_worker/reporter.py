@@ -1,0 +1,132 @@
+"""Sends the progress and the log lines of one job to the broker."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import threading
+from collections import deque
+from typing import TYPE_CHECKING
+
+from millrace._connection import Method
+from millrace._contract.millrace.v1 import progress_pb2 as pb
+from millrace._worker.log import event, logger
+from millrace.errors import MillraceError
+
+if TYPE_CHECKING:
+    from millrace._worker.held import HeldJob
+
+_REPORT = Method(
+    pb, "Progress", "ReportProgress", pb.ReportProgressRequest, pb.ReportProgressResponse
+)
+
+_INTERVAL = 1.0
+"""Least time between two calls, in seconds. Only the last call of an attempt comes earlier."""
+_CALL_MAX = 10.0
+"""Longest time of a call, in seconds."""
+_FLUSH_MAX = 1.0
+"""Longest time for which an outcome waits for the reports before it, in seconds."""
+_LINES_MAX = 100
+"""Lines of one call. Older ones are dropped."""
+_TEXT_MAX = 1_000
+"""Characters of a text that the broker keeps. It marks one that is longer."""
+_COUNT_MAX = 2**53 - 1
+_DROPPED_MAX = 2**32 - 1
+
+
+class Reporter:
+    """Any thread may call `report` and `add_line`. A failure changes nothing for the job."""
+
+    def __init__(self, held: HeldJob) -> None:
+        self._held = held
+        self._lock = threading.RLock()
+        self._progress: pb.JobProgress | None = None
+        self._lines: deque[pb.LogLine] = deque(maxlen=_LINES_MAX)
+        self._dropped = 0
+        self._is_planned = False
+        self._timer: asyncio.TimerHandle | None = None
+        self._sending: asyncio.Task[None] | None = None
+        self._is_unsupported = False
+        self._has_warned = False
+
+    def report(self, done: int, of: int | None, message: str) -> None:
+        """Keep the latest progress."""
+        if all(isinstance(count, int) and 0 <= count <= _COUNT_MAX for count in (done, of or 0)):
+            progress = pb.JobProgress(done=int(done), total=int(of or 0), message=_cut(message))
+            with self._lock:
+                self._progress = progress
+                self._plan()
+        elif not self._has_warned:
+            self._has_warned = True
+            text, key = "progress ignored: it needs whole numbers from 0", self._held.wire.key
+            event(logging.WARNING, "worker-report-ignored", text, job_key=key, done=done, of=of)
+
+    def add_line(self, level: int, text: str) -> None:
+        """Keep a line. `level` is one of `logging`."""
+        serious = pb.LOG_LEVEL_ERROR if level >= logging.ERROR else pb.LOG_LEVEL_WARN
+        kind = serious if level >= logging.WARNING else pb.LOG_LEVEL_INFO
+        with self._lock:
+            self._dropped += len(self._lines) == _LINES_MAX
+            self._lines.append(pb.LogLine(level=kind, message=_cut(text)))
+            self._plan()
+
+    async def flush(self) -> None:
+        """Send what is left, and wait for that for a limited time."""
+        if self._sending is not None or self._has_news():
+            await asyncio.wait((self._held.runner.spawn(self._send_rest()),), timeout=_FLUSH_MAX)
+
+    async def _send_rest(self) -> None:
+        for _ in ("the call under way", "the rest"):
+            self._send()
+            if self._sending is not None:
+                await asyncio.wait((self._sending,))
+
+    def _has_news(self) -> bool:
+        return not self._is_unsupported and (self._progress is not None or bool(self._lines))
+
+    def _plan(self) -> None:
+        loop = self._held.runner.loop
+        if not self._is_planned and self._has_news() and not loop.is_closed():
+            self._is_planned = True
+            loop.call_soon_threadsafe(self._set_timer)
+
+    def _set_timer(self) -> None:
+        if self._timer is None and self._sending is None:
+            self._timer = self._held.runner.loop.call_later(_INTERVAL, self._send)
+
+    def _send(self) -> None:
+        if self._timer is not None:
+            self._timer.cancel()
+            self._timer = None
+        if self._sending is None and self._has_news() and not self._held.runner.is_aborted:
+            self._sending = self._held.runner.spawn(self._call())
+
+    async def _call(self) -> None:
+        """Make one call. It is not repeated, because it may have been written."""
+        wire = self._held.wire
+        with self._lock:
+            request = pb.ReportProgressRequest(
+                job_key=wire.key,
+                lease_token=wire.jobLeaseToken,
+                progress=self._progress,
+                lines=self._lines,
+                dropped_lines=min(self._dropped, _DROPPED_MAX),
+            )
+            self._progress, self._dropped = None, 0
+            self._lines.clear()
+        lost = 0
+        try:
+            connection = self._held.runner._connection
+            await connection.call(_REPORT, request, deadline=_CALL_MAX, is_repeated=False)
+        except MillraceError as error:
+            lost = request.dropped_lines + len(request.lines)
+            self._is_unsupported = error.code == "UNIMPLEMENTED"
+            logger.debug("progress and log lines of job %s not sent: %s", wire.key, error)
+        with self._lock:
+            self._dropped += lost
+            self._sending, self._is_planned = None, False
+            self._plan()
+
+
+def _cut(text: object) -> str:
+    return str(text)[: _TEXT_MAX + 1].encode(errors="backslashreplace").decode()

@@ -1,0 +1,344 @@
+"""Jobs without a deployment, and the results of instances."""
+
+from __future__ import annotations
+
+import time
+import uuid
+from dataclasses import dataclass, fields, replace
+from typing import TYPE_CHECKING, Any, Generic, TypeVar, overload
+
+from millrace._connection import Connection, Method
+from millrace._contract.millrace.v1 import jobs_pb2 as pb
+from millrace._json import dump_variables, load_variables
+from millrace._time import Duration, backoff_ms, checked_ms
+from millrace.errors import Incident, MillraceError, code_name, from_status, invalid_argument
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator
+
+    from millrace._numbers import ReadNumber
+    from millrace._values import Record
+
+In = TypeVar("In")
+Out = TypeVar("Out")
+
+_ITEMS_MAX = 100
+"""Jobs that share one call and its request id."""
+_VARIABLES_MAX = 256 * 1024
+"""Characters of the variables in one call, unless a single job has more."""
+_WAIT_MAX = 50.0
+"""Longest wait of a gateway for a result, in seconds."""
+_PASSING = frozenset({"RESOURCE_EXHAUSTED", "UNAVAILABLE", "DEADLINE_EXCEEDED"})
+
+
+@dataclass(frozen=True, kw_only=True)
+class JobOptions:
+    """How a job is enqueued and tried. None stands for the default."""
+
+    attempts: int | None = None
+    """Attempts before an incident. Default: 20."""
+    backoff: tuple[Duration, Duration] | None = None
+    """The wait after a failure doubles from the first to the second. Default: 1 s to 1 hour."""
+    priority: int | None = None
+    """Jobs of a type with a higher number come first. Default: 0."""
+    delay: Duration | None = None
+    """Time until workers get the job."""
+    debounce: Duration | None = None
+    """Needs an `id`. The job waits so long; a call with its id meanwhile replaces its input, and
+    the wait begins anew."""
+    keep_id: Duration | None = None
+    """How long the `id` stays taken after the end. Default: 24 hours."""
+    tenant_id: str | None = None
+    """Default: the tenant of the client."""
+
+
+@dataclass(frozen=True)
+class JobDefinition(JobOptions, Generic[In, Out]):
+    """A job type with the types of its input and result, and with defaults for its options.
+
+        send_mail = JobDefinition[Mail, Receipt]("send-mail", attempts=8)
+
+    It has no handler, so producers and workers can share it. The types, usually `TypedDict`s, are
+    for type checkers.
+    """
+
+    type: str
+
+
+@dataclass(frozen=True)
+class NewJob(JobOptions):
+    """An item of `Client.enqueue_all`. Its options override those of its definition."""
+
+    job: str | JobDefinition[Any, Any]
+    variables: Record | None = None
+    id: str | None = None
+
+
+@dataclass(frozen=True)
+class JobRun(Generic[Out]):
+    """An enqueued job."""
+
+    key: int
+    """Key of its process instance."""
+    repeated: bool
+    """Another call with the same `id` has started the run."""
+
+
+class JobCommands:
+    """The part of `Client` for enqueued jobs. Only Millrace has them, from feature level 3."""
+
+    _connection: Connection
+    _read_number: ReadNumber
+
+    @overload
+    async def enqueue(
+        self,
+        job: JobDefinition[In, Out],
+        variables: In,
+        *,
+        id: str | None = None,
+        attempts: int | None = None,
+        backoff: tuple[Duration, Duration] | None = None,
+        priority: int | None = None,
+        delay: Duration | None = None,
+        debounce: Duration | None = None,
+        keep_id: Duration | None = None,
+        tenant_id: str | None = None,
+    ) -> JobRun[Out]: ...
+
+    @overload
+    async def enqueue(
+        self,
+        job: str,
+        variables: Record | None = None,
+        *,
+        id: str | None = None,
+        attempts: int | None = None,
+        backoff: tuple[Duration, Duration] | None = None,
+        priority: int | None = None,
+        delay: Duration | None = None,
+        debounce: Duration | None = None,
+        keep_id: Duration | None = None,
+        tenant_id: str | None = None,
+    ) -> JobRun[dict[str, Any]]: ...
+
+    async def enqueue(self, job: Any, variables: Any = None, **options: Any) -> JobRun[Any]:
+        """Enqueue a job of a type or a definition. The options are `id` and those of `JobOptions`.
+
+        While a run of this type and tenant has the `id`, a call returns that run and starts
+        nothing. After an unknown outcome the call is repeated, and starts no second run. Raises
+        INVALID_ARGUMENT, or FAILED_PRECONDITION at the limit of types or ids.
+        """
+        return await self._enqueue_one(self._request_of(NewJob(job, variables, **options)))
+
+    async def enqueue_all(self, jobs: Iterable[NewJob]) -> list[JobRun[Any] | MillraceError]:
+        """Enqueue any number of jobs. Return a run or an error for each, in their order."""
+        results: dict[int, JobRun[Any] | MillraceError] = {}
+        valid: dict[int, pb.EnqueueJobRequest] = {}
+        for index, job in enumerate(jobs):
+            try:
+                valid[index] = self._request_of(job)
+            except MillraceError as error:
+                results[index] = error
+        unsent: MillraceError | None = None
+        for group in _groups(valid):
+            if unsent is not None:
+                results.update(dict.fromkeys(group, unsent))
+                continue
+            runs = await self._enqueue_group(list(group.values()))
+            results.update(zip(group, runs, strict=True))
+            errors = [run for run in runs if isinstance(run, MillraceError) and _may_pass(run)]
+            if len(errors) == len(runs):  # Each further call would take as long to fail.
+                reason = f"The job was not sent, because those before it failed: {errors[0].reason}"
+                unsent = MillraceError(errors[0].code, reason, retryable=True, not_written=True)
+        return [results[index] for index in range(len(results))]
+
+    @overload
+    async def result(self, run: JobRun[Out], *, timeout: Duration = 60.0) -> Out: ...
+
+    @overload
+    async def result(self, run: int, *, timeout: Duration = 60.0) -> dict[str, Any]: ...
+
+    async def result(self, run: JobRun[Any] | int, *, timeout: Duration = 60.0) -> Any:
+        """Wait for what the handler of a job returns, or for the last variables of an instance.
+
+        `run` is a run, or the key of any instance. Raises FAILED_PRECONDITION with `incident`,
+        ABORTED after a cancellation, DEADLINE_EXCEEDED if it still runs after `timeout`, and
+        NOT_FOUND if the history does not have it.
+        """
+        key = run.key if isinstance(run, JobRun) else run
+        limit = checked_ms("timeout", timeout) / 1_000
+        until = time.monotonic() + limit
+        request = pb.GetResultRequest(process_instance_key=key)
+
+        def renew(_: object = None) -> None:
+            request.wait_ms = round(max(0, min(_WAIT_MAX, until - time.monotonic())) * 1_000)
+
+        renew()
+        while True:
+            answer = await self._connection.call(
+                _RESULT, request, is_idempotent=True, wait=request.wait_ms / 1_000, failed=renew
+            )
+            if answer.state == pb.RESULT_STATE_COMPLETED:
+                return load_variables(answer.result, self._read_number)
+            expected = f"Expected a result of instance {key}"
+            if answer.HasField("incident"):
+                raise _incident_error(expected, answer.incident)
+            if answer.state == pb.RESULT_STATE_CANCELED:
+                raise MillraceError("ABORTED", f"{expected}, but it was cancelled")
+            request.process_instance_key = answer.process_instance_key
+            renew()
+            if request.wait_ms == 0:
+                cure = "ask again, or set a longer timeout"
+                reason = f"{expected} within {limit} s, but it still runs: {cure}"
+                raise MillraceError("DEADLINE_EXCEEDED", reason, retryable=True)
+
+    def _request_of(self, new: NewJob) -> pb.EnqueueJobRequest:
+        if not isinstance(new, NewJob):
+            raise invalid_argument(f"Expected a NewJob, but got {type(new).__name__}")
+        job = definition_of(new.job, new)
+        if new.id is not None and (not isinstance(new.id, str) or not new.id):
+            raise invalid_argument(f"Expected an id that is a text and not empty: {new.id!r}")
+        tenant_id = self._connection.settings.tenant_id if job.tenant_id is None else job.tenant_id
+        try:
+            return pb.EnqueueJobRequest(
+                type=job.type,
+                variables=dump_variables(new.variables),
+                tenant_id=tenant_id,
+                id=new.id,
+                keep_id_ms=None if job.keep_id is None else checked_ms("keep_id", job.keep_id),
+                delay_ms=checked_ms("delay", job.delay or 0),
+                debounce_ms=checked_ms("debounce", job.debounce or 0),
+                options=options_to_wire(job),
+            )
+        except (TypeError, ValueError) as error:
+            reason = f"Expected a type, an id and a tenant that are valid texts, but {error}"
+            raise invalid_argument(reason) from error
+
+    async def _enqueue_one(
+        self, request: pb.EnqueueJobRequest, *, is_unwritten: bool = True
+    ) -> JobRun[Any]:
+        def renew(error: MillraceError | None = None) -> None:
+            # A new request id leads past a partition that is down.
+            nonlocal is_unwritten
+            is_unwritten = is_unwritten and (error is None or _is_unwritten(error))
+            if is_unwritten:
+                request.request_id, request.request_part = str(uuid.uuid4()), 0
+
+        renew()
+        try:
+            answer = await self._connection.call(_ONE, request, is_idempotent=True, failed=renew)
+        except MillraceError as error:
+            raise _final(error, request, is_unwritten=is_unwritten) from error.__cause__
+        return JobRun(answer.process_instance_key, answer.repeated)
+
+    async def _enqueue_group(
+        self, items: list[pb.EnqueueJobRequest]
+    ) -> list[JobRun[Any] | MillraceError]:
+        request_id = str(uuid.uuid4())
+        for part, item in enumerate(items):
+            item.request_id, item.request_part = request_id, part
+        failures: list[MillraceError] = []
+        request = pb.EnqueueJobsRequest(items=items)
+        try:
+            answer = await self._connection.call(
+                _MANY, request, is_idempotent=True, failed=failures.append
+            )
+        except MillraceError as error:
+            is_unwritten = all(map(_is_unwritten, failures))
+            return [_final(error, item, is_unwritten=is_unwritten) for item in items]
+        runs: list[JobRun[Any] | MillraceError] = []
+        is_repeating = True
+        for item, result in zip(items, answer.results, strict=True):
+            if result.HasField("run"):
+                runs.append(JobRun(result.run.process_instance_key, result.run.repeated))
+                continue
+            refusal = from_status(code_name(result.code), result.message, result.status_details)
+            is_unwritten = all(map(_is_unwritten, [*failures, refusal]))
+            if not (is_repeating and _may_pass(refusal)):
+                runs.append(_final(refusal, item, is_unwritten=is_unwritten))
+                continue
+            try:
+                runs.append(await self._enqueue_one(item, is_unwritten=is_unwritten))
+            except MillraceError as error:
+                runs.append(error)
+                is_repeating = not _may_pass(error)
+        return runs
+
+
+def definition_of(job: str | JobDefinition[Any, Any], own: JobOptions) -> JobDefinition[Any, Any]:
+    """Return the definition of a job, with the options that `own` sets in place of its defaults."""
+    if not isinstance(job, str | JobDefinition):
+        raise invalid_argument(f"Expected a job type or a JobDefinition, but got {job!r}")
+    given = {one.name: getattr(own, one.name) for one in fields(JobOptions)}
+    chosen = {name: value for name, value in given.items() if value is not None}
+    return JobDefinition(job, **chosen) if isinstance(job, str) else replace(job, **chosen)
+
+
+def options_to_wire(job: JobOptions) -> pb.JobOptions | None:
+    """Return how a job is tried; None if all has its default. Raise INVALID_ARGUMENT."""
+    if job.attempts is None and job.priority is None and job.backoff is None:
+        return None
+    for name, number, least in (
+        ("attempts", job.attempts, 1),
+        ("priority", job.priority, -(2**31)),
+    ):
+        if number is not None and (not isinstance(number, int) or not least <= number < 2**31):
+            expected = f"Expected {name} to be a whole number from {least} to {2**31 - 1}"
+            raise invalid_argument(f"{expected}, but got {number!r}")
+    first, last = (None, None) if job.backoff is None else backoff_ms(job.backoff)
+    return pb.JobOptions(
+        attempts=job.attempts, priority=job.priority, backoff_from_ms=first, backoff_to_ms=last
+    )
+
+
+def _groups(items: dict[int, pb.EnqueueJobRequest]) -> Iterator[dict[int, pb.EnqueueJobRequest]]:
+    group: dict[int, pb.EnqueueJobRequest] = {}
+    size = 0
+    for index, item in items.items():
+        if len(group) == _ITEMS_MAX or (group and size + len(item.variables) > _VARIABLES_MAX):
+            yield group
+            group, size = {}, 0
+        group[index] = item
+        size += len(item.variables)
+    if group:
+        yield group
+
+
+def _may_pass(error: MillraceError) -> bool:
+    return error.code in _PASSING and not error.is_too_large
+
+
+def _is_unwritten(error: MillraceError) -> bool:
+    is_refused = error.code == "RESOURCE_EXHAUSTED" or error.typed_reason == "NOT_WRITTEN"
+    return error.not_written or is_refused
+
+
+def _final(
+    error: MillraceError, item: pb.EnqueueJobRequest, *, is_unwritten: bool
+) -> MillraceError:
+    """Only an id makes a new call harmless after an unknown outcome: it has a new request id."""
+    if is_unwritten or item.id or not error.retryable:
+        return error
+    final = from_status(error.code, error.reason, error._details)
+    final.retryable, final.maybe_written = False, True
+    return final
+
+
+def _incident_error(expected: str, wire: pb.ResultIncident) -> MillraceError:
+    place = f"{wire.element_id!r} of instance {wire.process_instance_key}"
+    reason = f"{expected}, but there is an incident at {place}: {wire.error_message}"
+    error = MillraceError("FAILED_PRECONDITION", reason)
+    error.incident = Incident(
+        wire.incident_key,
+        wire.process_instance_key,
+        wire.element_id,
+        wire.error_type,
+        wire.error_message,
+    )
+    return error
+
+
+_ONE = Method(pb, "Jobs", "EnqueueJob", pb.EnqueueJobRequest, pb.EnqueueJobResponse)
+_MANY = Method(pb, "Jobs", "EnqueueJobs", pb.EnqueueJobsRequest, pb.EnqueueJobsResponse)
+_RESULT = Method(pb, "Jobs", "GetResult", pb.GetResultRequest, pb.GetResultResponse)
