@@ -129,6 +129,25 @@ test.each([0, 3_600_000])('a message with a time to live of %i ms that a rolled-
   fleet.checkReplay();
 });
 
+test.each([
+  { isBackedUp: true, taken: [1] },
+  { isBackedUp: false, taken: [] },
+])('a draining cluster keeps an offer for a rolled-back one, within a limit: instance backed up $isBackedUp', ({ isBackedUp, taken }) => {
+  const fleet = twoClusters();
+  if (isBackedUp) create(fleet, 1, 'message-catch');
+  const rollBack = fleet.backUp(1);
+  if (!isBackedUp) create(fleet, 1, 'message-catch');
+  fleet.network = UNANSWERED;
+  publish(fleet, 'paid', 1);
+  fleet.change({ 0: 'draining' });
+  rollBack();
+  fleet.pass(40);
+  mend(fleet, () => undefined);
+  fleet.pass(RESUBSCRIBE_MS_MAX / 1_000);
+  expect([takenIn(fleet, 1), fleet.engine(0).state.messageSubscriptions.offeredAbroad]).toEqual([taken, 0]);
+  fleet.checkReplay();
+});
+
 test('just after a rollback, a message of a proxy that could miss its instance is refused', () => {
   const fleet = twoClusters();
   fleet.backUp(1)();

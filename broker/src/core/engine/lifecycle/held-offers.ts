@@ -80,10 +80,15 @@ function heldForMoved(p: Processing, request: Value<'MESSAGE_SUBSCRIPTION'>): re
   return [];
 }
 
-/** Takes the place of a repeat. A held offer delays a drain or a change of the routing only while its message lives and its cluster is lost. */
+/**
+ * Takes the place of a repeat. A held offer delays a drain or a change of the routing while its message lives and its cluster is lost.
+ * When the cluster is back, a drain also waits for an offer whose message the new subscription would not find in the buffer.
+ */
 export function reviewHeldOffer(p: Processing, key: number, row: MessageSubscriptionRow): void {
-  const mayDelay = pairingWith(p, clusterOfKey(row.value.subscriptionKey)) === 0 && timeLeftOf(p, row) > 0;
+  const isBack = pairingWith(p, clusterOfKey(row.value.subscriptionKey)) > 0;
+  const isDecided = decides(p, row.value.correlationKey);
+  const mayDelay = isBack ? isDecided && !outlivesPromotion(p, row) : timeLeftOf(p, row) > 0;
   if (!holdsOffer(p, row)) dropSubscription(p, key, row);
-  else if (!mayDelay && (isDraining(p) || !decides(p, row.value.correlationKey))) releaseSubscription(p, key, row);
+  else if (!mayDelay && (isDraining(p) || !isDecided)) releaseSubscription(p, key, row);
   else p.emit('MESSAGE_SUBSCRIPTION', 'CORRELATING', key, row.value);
 }
