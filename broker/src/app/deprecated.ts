@@ -35,6 +35,7 @@ type LaterField =
   | 'schedules'
   | 'releasedMoves'
   | 'keptZone'
+  | 'endedPairings'
   | 'keepsReceived'
   | 'pairedAtMs';
 

@@ -1,5 +1,7 @@
 /** Tests what becomes of messages that were offered to a cluster when it is declared lost. */
 import { expect, test } from 'vitest';
+import { type FleetEntry, pairingIn } from '../protocol/fleet-list.ts';
+import { updated } from './fleet/list-changes.ts';
 import { EngineFleet } from './testing/engine-fleet.suite.ts';
 
 const TIME_TO_LIVE_S = 300;
@@ -72,6 +74,42 @@ test('an instance that has moved while the cluster with its message was lost get
   activate(fleet);
   expect(takers(fleet)).toEqual([2]);
   fleet.checkReplay();
+});
+
+test('a pairing that the list of a forced home brings back stays ended until it is renewed, and then the offer arrives', () => {
+  const fleet = new EngineFleet([1, 1], ['message-catch']);
+  for (const id of [0, 1]) fleet.submit(id, 'PARTITION', 'CONFIGURE', { level: 3 });
+  fleet.change({ 0: 'active', 1: 'active' });
+  create(fleet, 1);
+  fleet.pass(3);
+  const forced = { ...fleet.list, epoch: 2, version: 1_000 };
+  fleet.cut.add(1);
+  fleet.submit(0, 'MESSAGE', 'PUBLISH', { name: 'paid', correlationKey: 'k', timeToLive: TIME_TO_LIVE_S * 1_000 });
+  fleet.change({ 0: 'lost' }, [0]);
+  fleet.pass(3);
+  fleet.list = forced;
+  fleet.cut.clear();
+  fleet.change({});
+  fleet.pass(40);
+  const ended = [0, 1].map((id) => fleet.engine(id).state.fleet.value?.endedPairings.filter(Boolean));
+  expect([takers(fleet), offers(fleet), ended]).toEqual([[], 1, [[], [pairingIn(forced, 0, 1)]]]);
+  const renew = (entry: FleetEntry) => updated(entry, { ...entry, joinedAt: entry.joinedAt + entry.id }, fleet.list) as FleetEntry;
+  fleet.list = { ...fleet.list, clusters: fleet.list.clusters.map(renew) };
+  fleet.change({});
+  fleet.pass(40);
+  expect([takers(fleet), offers(fleet)]).toEqual([[1], 0]);
+  fleet.checkReplay();
+});
+
+test.each([
+  { lacks: 1, outcome: /lacks deployments/ },
+  { lacks: 0, outcome: /none found/ },
+])('a cluster that is active as soon as it is back takes no creates while it lacks deployments: $lacks', ({ lacks, outcome }) => {
+  const fleet = lostWithOffer(false);
+  fleet.change({ 1: 'active' }, [1]);
+  const knownRevision = (fleet.engine(1).state.fleet.value?.revision ?? 0) + lacks;
+  fleet.submit(1, 'FLEET', 'ADOPT', { list: fleet.list, knownRevision });
+  expect(fleet.submit(1, 'PROCESS_INSTANCE_CREATION', 'CREATE', { bpmnProcessId: 'newer' })?.rejectionReason).toMatch(outcome);
 });
 
 test('the offer ends when the lost cluster is removed', () => {

@@ -26,3 +26,10 @@ export function ownersOf(list: FleetList): readonly number[] {
 export function isLinked({ state, isForeign, identity }: FleetEntry): boolean {
   return !isForeign && state !== 'lost' && identity !== '';
 }
+
+/** The version of the list since which two clusters are both members; 0 if they are not. */
+export function pairingIn(list: FleetList, oneId: number, otherId: number): number {
+  const [one, other] = [entryOf(list, oneId), entryOf(list, otherId)];
+  if (one === undefined || other === undefined || one === other || !isLinked(one) || !isLinked(other)) return 0;
+  return Math.max(one.joinedAt, other.joinedAt, 1);
+}

@@ -11,6 +11,7 @@ import { clusterIdOf, FORCED_SKIP, isHome, partKeys, refuseDecision, timelineOf 
 import { furthestOf, keepSchedule, scheduleOf } from '../fleet/schedule-copy.ts';
 import { giveUpHome, takeHome } from '../fleet/succession.ts';
 import { acknowledge, answerWhenDistributed, isProcessedDistribution, releaseCallers } from '../lifecycle/distribution.ts';
+import { endedPairings } from '../lifecycle/pairing.ts';
 import { rememberReleased } from '../move/released.ts';
 import type { Processing, Processor, Processors } from '../processing.ts';
 
@@ -120,7 +121,11 @@ function adopt(p: Processing, known: Fleet, { list, succession, knownRevision }:
   if (wasHome && !becomesHome) giveUpHome(p);
   // The revisions of two epochs cannot be compared, and the cluster may have definitions that the forced home lacks.
   const isForced = list.epoch !== known.list.epoch || list.forcedBy !== known.list.forcedBy;
-  changeFleet(p, { list, succession, ...(isForced && !becomesHome ? { revision: 0, knownRevision: 0 } : {}) });
+  const revisions = isForced && !becomesHome ? { revision: 0, knownRevision: 0 } : {};
+  // The last owner of the ids is active as soon as it joins again, so its state does not keep creates away.
+  const hasRejoined = entryOf(list, clusterIdOf(p.config))?.joinedAt !== entryOf(known.list, clusterIdOf(p.config))?.joinedAt;
+  const isBehind = known.isBehind || (hasRejoined && !becomesHome && knownRevision > (revisions.revision ?? known.revision));
+  changeFleet(p, { list, succession, ...revisions, isBehind, ...(isForced && endedPairings(p, known, list)) });
   if (!becomesHome || (wasHome && !succession.hasTimers)) return;
   if (wasHome) giveUpHome(p);
   // A restored cluster may read here that it was the home. It changes the list only after a force.
@@ -160,7 +165,7 @@ function force(p: Processing, known: Fleet, asked: Fleet): Rejection | undefined
     homeId: clusterId,
   };
   const next = { list: withEra(skipped, forced), succession: { ...taken, firstKey } };
-  changeFleet(p, { ...next, revision: firstKey, knownRevision: firstKey, isBehind: false });
+  changeFleet(p, { ...next, ...endedPairings(p, known, next.list), revision: firstKey, knownRevision: firstKey, isBehind: false });
   return undefined;
 }
 

@@ -44,10 +44,11 @@ export const lost: EntryChange = (entry, _asked, list) =>
 
 export const promoted: EntryChange = (entry) => (entry.state === 'joining' ? { ...entry, state: 'active' } : entry);
 
-/** Notes what a cluster says of itself. Identity and timeline are taken once. */
-export const updated: EntryChange = (entry, { identity, timeline, partitionCount, routedCount }) => {
+/** Notes what a cluster says of itself. Identity and timeline are taken once. A higher `joinedAt` renews its pairings. */
+export const updated: EntryChange = (entry, { identity, timeline, partitionCount, routedCount, joinedAt }, list) => {
   if (entry.identity === '') return { ...entry, identity, timeline, partitionCount, routedCount };
-  return entry.identity === identity ? { ...entry, partitionCount, routedCount } : refused(entry, 'update', 'it has another identity');
+  if (entry.identity !== identity) return refused(entry, 'update', 'it has another identity');
+  return joinedAt > entry.joinedAt ? { ...entry, joinedAt: list.version + 1 } : { ...entry, partitionCount, routedCount };
 };
 
 /** Why a cluster cannot leave the list. Whoever asks has seen that it has nothing left. */

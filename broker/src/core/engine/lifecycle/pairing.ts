@@ -2,8 +2,9 @@
  * How a partition addresses another cluster. A cluster that was lost may come back with its data, and a removed one leaves
  * its id to another. So commands between two clusters name their pairing, and count only while it lasts.
  */
-import { entryOf, isLinked } from '../../protocol/fleet-list.ts';
+import { CLUSTERS_MAX, entryOf, type FleetList, pairingIn } from '../../protocol/fleet-list.ts';
 import { clusterOfKey, PARTITIONS_PER_CLUSTER } from '../../protocol/key.ts';
+import type { Value } from '../../protocol/value-types.ts';
 import { clusterIdOf } from '../fleet/membership.ts';
 import type { Processing } from '../processing.ts';
 
@@ -12,12 +13,25 @@ export function partitionIn(distance: number, partitionId: number): number {
   return distance * PARTITIONS_PER_CLUSTER + partitionId;
 }
 
-/** The version of the list since which this cluster and another one are both members; 0 if they are not. */
+/** The pairing of this cluster with another one; 0 if there is none, or it has ended here. */
 export function pairingWith(p: Processing, clusterId: number): number {
-  const { list } = p.state.fleet;
-  const [own, other] = [list && entryOf(list, clusterIdOf(p.config)), list && entryOf(list, clusterId)];
-  if (own === undefined || other === undefined || own === other || !isLinked(own) || !isLinked(other)) return 0;
-  return Math.max(own.joinedAt, other.joinedAt, 1);
+  const { value } = p.state.fleet;
+  const pairing = value === undefined ? 0 : pairingIn(value.list, clusterIdOf(p.config), clusterId);
+  return pairing === value?.endedPairings[clusterId] ? 0 : pairing;
+}
+
+/**
+ * Before the list of a forced home is adopted. That home may not know that the former one has given a cluster up. Such a pairing
+ * stays ended until the home renews it, because the other cluster relies on rows that are deleted here.
+ */
+export function endedPairings(p: Processing, known: Value<'FLEET'>, next: FleetList): Partial<Value<'FLEET'>> {
+  const ended = Array.from({ length: CLUSTERS_MAX }, (_, clusterId) => {
+    const pairing = pairingIn(next, clusterIdOf(p.config), clusterId);
+    const hasBegun =
+      pairing <= known.list.version && [clusterIdOf(p.config), clusterId].every((id) => entryOf(known.list, id)?.identity !== '');
+    return hasBegun && pairing !== pairingWith(p, clusterId) ? pairing : 0;
+  });
+  return p.state.partition.level >= KEEPING_LEVEL && ended.some((pairing) => pairing > 0) ? { endedPairings: ended } : {};
 }
 
 /** From this level, signals and offers outlast a pairing. Earlier builds would repeat them for ever. */

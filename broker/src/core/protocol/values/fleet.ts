@@ -116,6 +116,8 @@ export const fleet = valueType({
     schedule: since(3, list(scheduledProcess)),
     releasedMoves: since(3, list(text())),
     keptZone: since(3, text()),
+    /** By cluster id: a pairing that has ended here, although the list of a forced home has it; or 0. */
+    endedPairings: since(3, list(int())),
   },
 });
 

@@ -1,5 +1,5 @@
 /** What the home changes in the list by itself, from what the clusters report. */
-import { type FleetEntry, isLinked } from '../../../core/protocol/fleet-list.ts';
+import { type FleetEntry, isLinked, pairingIn } from '../../../core/protocol/fleet-list.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import type { Fleet, Inspection } from '../service/cluster-link.ts';
 import { changeCommand } from './member-cluster.ts';
@@ -10,11 +10,13 @@ export function nextChange({ list, revision }: Fleet, seen: ReadonlyMap<number, 
     const inspection = entry.state === 'lost' ? undefined : seen.get(entry.id);
     return inspection?.fleet?.list.fleetId === list.fleetId ? { ...inspection, entry } : [];
   });
-  for (const { entry, report } of answering) {
+  for (const { entry, report, fleet } of answering) {
     const { identity, partitionCount, routedPartitionCount: routedCount } = report;
     // Both counts only grow, and a gateway may hear late of it.
     if (entry.identity === '' || partitionCount > entry.partitionCount || routedCount > entry.routedCount)
       return changeCommand('UPDATE', list, { id: entry.id, identity, timeline: Number(report.timeline), partitionCount, routedCount });
+    if (fleet?.endedPairings.some((pairing, otherId) => pairing > 0 && pairing === pairingIn(list, entry.id, otherId)))
+      return changeCommand('UPDATE', list, { ...entry, joinedAt: entry.joinedAt + 1 });
   }
   const current = answering.filter(({ entry, report }) => isLinked(entry) && report.listVersion === list.version);
   const whole = current.filter(({ report }) => report.silentPartitions.length === 0);
