@@ -79,6 +79,17 @@ test('queries and retry cover both clusters, without a warning', async () => {
   expect(await retried).toMatch(/^0 .*2 continued, 0 failed again/s);
 });
 
+test('a job is enqueued and its result fetched, and a schedule is set, listed and removed', async () => {
+  const key = /\d{16,}/.exec(await millrace('enqueue', 'mail', '--variables', '{"to":"ada"}'))?.[0] ?? '';
+  for await (const job of client.activateJobs({ type: 'mail', lease: '5m', max: 1, requestTimeout: '30s' }))
+    await client.completeJob({ jobKey: job.key, variables: { sentTo: job.variables['to'] } });
+  expect(await millrace('result', key, '--json')).toBe('0 {"sentTo":"ada"}\n');
+  expect(await millrace('schedule', 'set', 'leap-day', '--job', 'mail', '--cron', '0 0 29 2 *')).toMatch(/^0 /);
+  expect(await millrace('schedules')).toMatch(/^0 .*leap-day .* 29 Feb \d{4} 00:00/s);
+  expect(await millrace('schedule', 'remove', 'leap-day')).toMatch(/^0 /);
+  expect(await millrace('schedules')).not.toContain('leap-day');
+});
+
 const NOT_FOUND = /^1 .*NOT_FOUND/;
 const OWN_ADDRESS = /^1 .*this is a proxy.*cluster 1 is at 127/;
 
