@@ -151,6 +151,8 @@ type callPolicy struct {
 	// isAwaited: the gateway waits on purpose. When that time is over, the caller has waited as long as it
 	// wanted.
 	isAwaited bool
+	// failed learns of each attempt that has failed, before the next one. It may be nil.
+	failed func(*Error)
 }
 
 // WithoutRetry makes a call in one attempt.
@@ -161,6 +163,11 @@ func WithoutRetry() grpc.CallOption {
 // awaiting makes a call that the gateway answers after a wait.
 func awaiting(timeout time.Duration) grpc.CallOption {
 	return callSettings{change: func(policy *callPolicy) { policy.timeout, policy.isAwaited = timeout, true }}
+}
+
+// onFailure tells the caller of each attempt that has failed.
+func onFailure(failed func(*Error)) grpc.CallOption {
+	return callSettings{change: func(policy *callPolicy) { policy.failed = failed }}
 }
 
 // Invoke makes a call with one answer, and repeats it where that is safe.

@@ -55,6 +55,9 @@ func withRetries(ctx context.Context, policy callPolicy, isRepeatable bool, atte
 			return nil
 		}
 		failure.Attempts = attempts
+		if policy.failed != nil {
+			policy.failed(failure)
+		}
 		isWaitOver := policy.isAwaited && failure.Code == DeadlineExceeded
 		failure.Retryable = failure.Retryable && (failure.Unsent || failure.Code == ResourceExhausted || (isRepeatable && !isWaitOver))
 		failure.MaybeWritten = maybeWritten

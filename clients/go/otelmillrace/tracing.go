@@ -35,7 +35,7 @@ import (
 const traceVariable = "_trace"
 
 // carryingMethods are the commands that start or continue instances.
-var carryingMethods = []string{"CreateProcessInstance", "CreateProcessInstanceWithResult", "PublishMessage", "CorrelateMessage", "BroadcastSignal"}
+var carryingMethods = []string{"CreateProcessInstance", "CreateProcessInstanceWithResult", "EnqueueJob", "PublishMessage", "CorrelateMessage", "BroadcastSignal"}
 
 // Tracing makes the interceptors. The zero value is ready for use.
 type Tracing struct {

@@ -9,7 +9,7 @@ import "time"
 const abandonAfter = 800 * time.Millisecond
 
 // reasons are the names that the worker protocol has for the ends of an attempt.
-var reasons = map[error]string{ErrGone: "gone", ErrLeaseEnded: "ended", ErrClosing: "closing"}
+var reasons = map[error]string{ErrGone: "gone", ErrLeaseEnded: "ended", ErrClosing: "closing", ErrParked: "closing"}
 
 // abandon settles a job that was aborted, unless its handler and interceptors have returned.
 func (h *heldJob) abandon() {

@@ -15,10 +15,10 @@ import (
 )
 
 // Interrupted reports whether an error says that an attempt was stopped through no fault of its job:
-// [ErrGone], [ErrLeaseEnded] or [ErrClosing]. An interceptor does not count, log or repeat such an
-// attempt as a failure. A time-out is a failure.
+// [ErrGone], [ErrLeaseEnded], [ErrClosing] or [ErrParked]. An interceptor does not count, log or repeat
+// such an attempt as a failure. A time-out is a failure.
 func Interrupted(err error) bool {
-	return errors.Is(err, ErrGone) || errors.Is(err, ErrLeaseEnded) || errors.Is(err, ErrClosing)
+	return errors.Is(err, ErrGone) || errors.Is(err, ErrLeaseEnded) || errors.Is(err, ErrClosing) || errors.Is(err, ErrParked)
 }
 
 // An attempt is the context of one run of a handler. It notes whether the handler can have learnt
@@ -33,6 +33,11 @@ type attempt struct {
 	hasReturned atomic.Bool
 	// deadline is the time-out; zero without one.
 	deadline time.Time
+	held     *heldJob
+	// jobID is empty unless the job has moved.
+	jobID string
+	// steps is nil until the handler makes one.
+	steps atomic.Pointer[stepRun]
 }
 
 func (a *attempt) Done() <-chan struct{} {
@@ -50,6 +55,9 @@ func (a *attempt) Err() error {
 
 // Value is also how context.Cause finds the context that was cancelled.
 func (a *attempt) Value(key any) any {
+	if key == (attemptKey{}) {
+		return a
+	}
 	value := a.Context.Value(key)
 	if _, isContext := value.(context.Context); isContext {
 		_ = a.Err()
@@ -64,6 +72,8 @@ func (a *attempt) mayKnowItsEnd() bool {
 func (a *attempt) isTimedOut() bool {
 	return !a.deadline.IsZero() && !time.Now().Before(a.deadline)
 }
+
+func isDeadline(err error) bool { return errors.Is(err, context.DeadlineExceeded) }
 
 // isResult reports whether a handler that returns this error has done its work.
 func isResult(err error) bool { return err == nil || errors.As(err, new(*BPMNError)) }
@@ -99,11 +109,11 @@ func (t *task) attempting(handler Handler) Handler {
 		if lost := held.beginAttempt(a); lost != nil {
 			return nil, lost
 		}
-		job.attempt = a
+		job.attempt, a.held, a.jobID = a, held, job.id
 		if t.timeout > 0 {
 			return held.runTimed(a, handler, job)
 		}
-		result, err := handler(a, job)
+		result, err := a.runHandler(handler, job)
 		return held.endAttempt(a, result, explainNil(err))
 	}
 }
@@ -132,7 +142,7 @@ func (h *heldJob) endAttempt(a *attempt, result any, err error) (any, error) {
 	if !isDone {
 		h.checkLease(time.Now())
 	}
-	if h.lost != nil && (h.lost == ErrGone || !isDone || a.mayKnowItsEnd()) {
+	if h.lost != nil && (h.lost == ErrGone || h.lost == ErrParked || !isDone || a.mayKnowItsEnd()) {
 		return nil, h.lost
 	}
 	h.isDecided = isDone
@@ -163,7 +173,7 @@ func (h *heldJob) runTimed(a *attempt, handler Handler, job *Job) (any, error) {
 				end.stack = debug.Stack()
 			}
 		}()
-		end.result, end.err = handler(a, job)
+		end.result, end.err = a.runHandler(handler, job)
 		end.hasReturned = true
 	}()
 	patience := time.NewTimer(time.Until(a.deadline.Add(abandonAfter)))
@@ -217,7 +227,7 @@ func (h *heldJob) verdict(end *outcome, now time.Time) *outcome {
 	counts := end != nil && (h.lost == nil || h.isDecided)
 	h.checkLease(now)
 	switch {
-	case h.lost == ErrGone:
+	case h.lost == ErrGone, h.lost == ErrParked:
 		return nil
 	case counts && isFinished(end):
 		return end

@@ -22,7 +22,7 @@ func (s *session) run(held *heldJob) {
 				cause = fmt.Errorf("panic: %v\n%s", reason, debug.Stack())
 			}
 			fail := &millracepb.FailOutcome{Retries: max(0, held.delivery().Retries-1), Message: shortened(cause.Error())}
-			if fail.Retries > 0 {
+			if fail.Retries > 0 && !hasStoredBackoff(held.delivery()) {
 				fail.BackoffMs = defaultBackoff(int(fail.Retries)).Milliseconds()
 			}
 			end = failed(held.wire.Key, fail)

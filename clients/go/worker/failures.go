@@ -50,7 +50,11 @@ func (f *failureLog) write(held *heldJob, fail *millracepb.FailOutcome, cause er
 		level = slog.LevelError
 	}
 	wire := held.wire
-	f.log.Log(held.session.values, level, "job failed", "code", "worker-job-failed", "type", held.task.jobType, "jobKey", wire.Key,
+	fields := []any{"code", "worker-job-failed", "type", held.task.jobType, "jobKey", wire.Key,
 		"processInstanceKey", wire.ProcessInstanceKey, "processId", wire.BpmnProcessId, "elementId", wire.ElementId,
-		"retriesLeft", fail.Retries, "nextTryInMs", fail.BackoffMs, "failuresNotShown", hidden, "error", cause)
+		"retriesLeft", fail.Retries, "failuresNotShown", hidden, "error", cause}
+	if !hasStoredBackoff(wire) {
+		fields = append(fields, "nextTryInMs", fail.BackoffMs)
+	}
+	f.log.Log(held.session.values, level, "job failed", fields...)
 }

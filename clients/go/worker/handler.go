@@ -17,7 +17,7 @@ import (
 //     more.
 //
 // The context ends when the job is not this worker's any more, when the worker stops, or at the
-// timeout. context.Cause then returns [ErrGone], [ErrLeaseEnded], [ErrClosing] or
+// timeout. context.Cause then returns [ErrGone], [ErrLeaseEnded], [ErrClosing], [ErrParked] or
 // context.DeadlineExceeded, and that decides how the job ends, whatever the handler returns. Only
 // the result of a handler that has not looked at its context still counts after ErrLeaseEnded and
 // ErrClosing. A handler that does not return within 0.8 s is abandoned.

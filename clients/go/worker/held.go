@@ -56,6 +56,9 @@ type heldJob struct {
 	keepsCredit bool
 	// checkpoints are kept for interceptors that repeat the handler. It needs no lock.
 	checkpoints atomic.Pointer[checkpoints]
+	// journal and reporter are nil until the handler uses them. They need no lock.
+	journal  atomic.Pointer[journal]
+	reporter atomic.Pointer[reporter]
 	// panicStack is that of a handler in a goroutine of its own. It needs no lock.
 	panicStack atomic.Pointer[[]byte]
 	// cancel aborts the handler; nil before it has begun.

@@ -39,13 +39,39 @@ type Job struct {
 	attempt *attempt
 	// checkpoints are those that Variables has.
 	checkpoints *checkpoints
+	// attemptNumber is 0 if the broker has named none.
+	attemptNumber int
+	// hasJournal: an earlier run of the handler has made steps.
+	hasJournal bool
 }
 
-// idHeader has the id of a job that has moved.
-const idHeader = "millrace:jobId"
+const (
+	// idHeader has the id of a job that has moved.
+	idHeader      = "millrace:jobId"
+	attemptHeader = "millrace:attempt"
+	backoffHeader = "millrace:backoff"
+	journalHeader = "millrace:journal"
+)
 
 // brokerHeaders are hidden from handlers.
-var brokerHeaders = [...]string{idHeader, "millrace:attempt", "millrace:backoff", "millrace:journal"}
+var brokerHeaders = [...]string{idHeader, attemptHeader, backoffHeader, journalHeader}
+
+// brokerHeader returns one of brokerHeaders, or nothing.
+func brokerHeader(wire *gatewaypb.ActivatedJob, name string) string {
+	var headers map[string]string
+	if strings.Contains(wire.CustomHeaders, name) {
+		_ = json.Unmarshal([]byte(wire.CustomHeaders), &headers) // read refuses a job whose headers are broken.
+	}
+	return headers[name]
+}
+
+func hasStoredBackoff(wire *gatewaypb.ActivatedJob) bool {
+	return brokerHeader(wire, backoffHeader) != ""
+}
+
+// Attempt returns the number of this attempt, from 1, counted over all workers. It rises with each failure
+// that uses a retry and with each lost lease. Only Millrace counts, from feature level 3; otherwise it is 1.
+func (j *Job) Attempt() int { return max(1, j.attemptNumber) }
 
 // ID returns the idempotency key of the job: its first Key in decimal digits. Unlike Key, it stays the
 // same when the process instance moves to another partition or cluster.
@@ -119,7 +145,10 @@ func read(wire *gatewaypb.ActivatedJob, held *heldJob) (*Job, error) {
 	if err := json.Unmarshal([]byte(wire.CustomHeaders), &job.Headers); err != nil {
 		return nil, fmt.Errorf("expected custom headers that are a JSON object with texts, but %w", err)
 	}
-	job.id = job.Headers[idHeader]
+	job.id, job.hasJournal = job.Headers[idHeader], job.Headers[journalHeader] != ""
+	if text := job.Headers[attemptHeader]; text != "" {
+		job.attemptNumber, _ = strconv.Atoi(text)
+	}
 	for _, name := range brokerHeaders {
 		delete(job.Headers, name)
 	}

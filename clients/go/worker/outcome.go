@@ -116,7 +116,7 @@ func (t *task) failureOf(job *gatewaypb.ActivatedJob, err error) *outcome {
 			fail.Message = shortened(refusal.Error() + ". This failure has none of its variables: " + fail.Message)
 		}
 	}
-	if wait == 0 {
+	if wait == 0 && (t.hasOwnBackoff || fail.Retries >= job.Retries || !hasStoredBackoff(job)) {
 		wait = t.backoff(int(fail.Retries))
 	}
 	if fail.Retries > 0 {

@@ -29,6 +29,8 @@ type session struct {
 	gateway   gatewaypb.GatewayClient
 	jobStream millracepb.JobStreamClient
 	attempts  millracepb.AttemptsClient
+	journals  millracepb.JournalClient
+	reports   millracepb.ProgressClient
 	log       *slog.Logger
 	health    *health
 	pool      *pool
@@ -43,6 +45,8 @@ type session struct {
 
 	// working is the number of jobs whose handler has not ended.
 	working atomic.Int64
+	// noJournalUntil is the time until which the broker counts as one without a journal, ms since 1970.
+	noJournalUntil atomic.Int64
 
 	mu   sync.Mutex
 	held map[int64]*heldJob
@@ -216,6 +220,7 @@ func (s *session) conclude(held *heldJob, end *outcome, cause error) {
 // report tells the broker how a job has ended. end is nil when no handler has returned.
 func (s *session) report(held *heldJob, end *outcome, cause error) {
 	s.working.Add(-1)
+	held.reporter.Load().flush()
 	// A checkpoint that is under way is written first.
 	held.progress.Lock()
 	now := time.Now()
@@ -234,6 +239,10 @@ func (s *session) report(held *heldJob, end *outcome, cause error) {
 		held.cancel(context.Canceled)
 	}
 	s.mu.Unlock()
+	if lost == ErrParked {
+		s.finish(held, endGivenBack, nil)
+		return
+	}
 	if end == nil {
 		s.finish(held, endGone, lost)
 		return

@@ -94,10 +94,14 @@ func WithTimeout(timeout time.Duration) TaskOption { return func(t *task) { t.ti
 func WithVariables(names ...string) TaskOption { return func(t *task) { t.fetch = names } }
 
 // WithBackoff sets the wait after a failure. It gets the retries that are left. Default: 1 s, then
-// 10 s, and 2 minutes before the last attempt.
+// 10 s, and 2 minutes before the last attempt; none for a job with a stored backoff, which the broker
+// applies if it is longer.
 func WithBackoff(backoff func(retriesLeft int) time.Duration) TaskOption {
-	return func(t *task) { t.backoff = backoff }
+	return func(t *task) { t.backoff, t.hasOwnBackoff = backoff, true }
 }
+
+// WithoutJobLogs keeps the lines of [Job.Logger] out of the history of the job.
+func WithoutJobLogs() TaskOption { return func(t *task) { t.keepsLogs = true } }
 
 // WithInterceptors wraps the handler of this job type, inside the interceptors of the worker.
 func WithInterceptors(interceptors ...Interceptor) TaskOption {
@@ -117,6 +121,10 @@ type task struct {
 	fetch        []string
 	backoff      func(retriesLeft int) time.Duration
 	metrics      *taskMetrics
+	// hasOwnBackoff: it counts for jobs with a stored backoff, too.
+	hasOwnBackoff bool
+	// keepsLogs: the broker gets no log lines.
+	keepsLogs bool
 	// lostLeasesMax is 0 for no limit.
 	lostLeasesMax uint32
 	// hasInterceptors: of its own or of the worker, so the handler may be repeated.
@@ -228,6 +236,8 @@ func (w *Worker) open(ctx context.Context, conn grpc.ClientConnInterface, log *s
 		gateway:   gatewaypb.NewGatewayClient(conn),
 		jobStream: millracepb.NewJobStreamClient(conn),
 		attempts:  millracepb.NewAttemptsClient(conn),
+		journals:  millracepb.NewJournalClient(conn),
+		reports:   millracepb.NewProgressClient(conn),
 		log:       log,
 		pool:      &pool{max: w.options.Max},
 		failures:  failureLog{log: log, types: map[string]*shownFailures{}},

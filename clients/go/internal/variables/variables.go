@@ -13,6 +13,15 @@ import (
 // Encode writes a value as a JSON object. A nil value becomes an empty text, which the gateway reads
 // as an object without members. A value that would not arrive as it is gives an error with its place.
 func Encode(value any) (string, error) {
+	text, err := EncodeValue(value)
+	if text != "" && text[0] != '{' {
+		return "", fmt.Errorf("expected variables that are a JSON object, such as a struct or a map, but got %T", value)
+	}
+	return text, err
+}
+
+// EncodeValue is Encode for any JSON value.
+func EncodeValue(value any) (string, error) {
 	if value == nil {
 		return "", nil
 	}
@@ -28,9 +37,6 @@ func Encode(value any) (string, error) {
 	text = bytes.TrimSpace(text)
 	if string(text) == "null" {
 		return "", nil
-	}
-	if text[0] != '{' {
-		return "", fmt.Errorf("expected variables that are a JSON object, such as a struct or a map, but got %T", value)
 	}
 	if !utf8.Valid(text) {
 		return "", fmt.Errorf("expected variables in UTF-8, but the JSON of this %T has other bytes. Check its json.RawMessage or MarshalJSON", value)

@@ -1,0 +1,205 @@
+package millrace
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	statuspb "google.golang.org/genproto/googleapis/rpc/status"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+	"millrace.dev/clients/go/internal/variables"
+	"millrace.dev/clients/go/millracepb"
+)
+
+// jobsPerCall is the number of jobs that can share a request id.
+const jobsPerCall = 100
+
+// A Backoff is the wait after a failure. It doubles with each further one, from From to To.
+type Backoff struct{ From, To time.Duration }
+
+// JobOptions say how a job is tried. They are stored with it, and hold for every worker.
+type JobOptions struct {
+	// Attempts is the number of attempts before an incident. Default: 20.
+	Attempts int32
+	// Backoff has the default from 1 s to 1 hour.
+	Backoff Backoff
+	// Priority: jobs of a type with a higher number are activated first. Default: 0.
+	Priority int32
+}
+
+// An EnqueueRequest is a job that needs no deployment.
+type EnqueueRequest struct {
+	// Type is the job type: 1 to 128 characters.
+	Type string
+	// Variables are anything that encoding/json writes as an object.
+	Variables any
+	Options   JobOptions
+	// ID: while a run of this type has the id, a call gets that run and starts nothing. At most 256
+	// characters. Default: none.
+	ID string
+	// KeepID is how long the id stays taken after the end of the run. Default: 24 hours. Negative: not
+	// at all.
+	KeepID time.Duration
+	// Delay is the time until workers get the job.
+	Delay time.Duration
+	// Debounce needs an ID. The job waits so long, and a call with its id and a debounce replaces it
+	// meanwhile.
+	Debounce time.Duration
+	TenantID string
+}
+
+// A Run is the process instance of an enqueued job.
+type Run struct {
+	// Key is for [Client.Result], and for all that takes the key of an instance.
+	Key int64
+	// Repeated: an earlier call with the same ID started it.
+	Repeated bool
+}
+
+// An EnqueueResult is the run of one job of [Client.EnqueueAll], or why it has none.
+type EnqueueResult struct {
+	Run Run
+	Err error
+}
+
+// Enqueue starts a job. Its own retries never start a second one. It needs Millrace at feature level
+// 3, and fails with InvalidArgument for a type, variables or options that are not valid.
+func (c *Client) Enqueue(ctx context.Context, request EnqueueRequest) (Run, error) {
+	wire, err := c.enqueueRequest(&request)
+	if err != nil {
+		return Run{}, err
+	}
+	return c.enqueueOne(ctx, wire, true)
+}
+
+// EnqueueAll starts many jobs, 100 with each call. Each succeeds or fails by itself, and has its result
+// at its index. The error is that of the first job that has failed. If the variables of any job cannot
+// be written, none is sent, and there are no results.
+func (c *Client) EnqueueAll(ctx context.Context, requests []EnqueueRequest) ([]EnqueueResult, error) {
+	items := make([]*millracepb.EnqueueJobRequest, len(requests))
+	for index := range requests {
+		var err error
+		if items[index], err = c.enqueueRequest(&requests[index]); err != nil {
+			return nil, fmt.Errorf("job %d: %w", index, err)
+		}
+	}
+	results := make([]EnqueueResult, 0, len(items))
+	for group := range slices.Chunk(items, jobsPerCall) {
+		results = append(results, c.enqueueGroup(ctx, group)...)
+	}
+	for index, result := range results {
+		if result.Err != nil {
+			return results, fmt.Errorf("job %d: %w", index, result.Err)
+		}
+	}
+	return results, nil
+}
+
+func (c *Client) enqueueRequest(request *EnqueueRequest) (*millracepb.EnqueueJobRequest, error) {
+	text, err := variables.Encode(request.Variables)
+	if err != nil {
+		return nil, invalid("%v", err)
+	}
+	wire := &millracepb.EnqueueJobRequest{
+		Type: request.Type, Variables: text, TenantId: c.tenant(request.TenantID), Id: request.ID,
+		DelayMs: request.Delay.Milliseconds(), DebounceMs: request.Debounce.Milliseconds(), Options: request.Options.wire(),
+	}
+	if request.KeepID != 0 {
+		wire.KeepIdMs = proto.Int64(max(0, request.KeepID.Milliseconds()))
+	}
+	return wire, nil
+}
+
+// wire returns nil if all options have their defaults.
+func (o JobOptions) wire() *millracepb.JobOptions {
+	if o == (JobOptions{}) {
+		return nil
+	}
+	wire := &millracepb.JobOptions{Priority: o.Priority}
+	if o.Attempts != 0 {
+		wire.Attempts = &o.Attempts
+	}
+	if o.Backoff.From != 0 {
+		wire.BackoffFromMs = proto.Int64(o.Backoff.From.Milliseconds())
+	}
+	if o.Backoff.To != 0 {
+		wire.BackoffToMs = proto.Int64(o.Backoff.To.Milliseconds())
+	}
+	return wire
+}
+
+// enqueueOne gives each try a new request id while none can have been written: that leads past a
+// partition that is down.
+func (c *Client) enqueueOne(ctx context.Context, wire *millracepb.EnqueueJobRequest, isUnwritten bool) (Run, error) {
+	renew := func() {
+		if isUnwritten {
+			wire.RequestId, wire.RequestPart = rand.Text(), 0
+		}
+	}
+	renew()
+	answer, err := millracepb.NewJobsClient(c.connection).EnqueueJob(ctx, wire, onFailure(func(failure *Error) {
+		isUnwritten = isUnwritten && failure.isUnwritten()
+		renew()
+	}))
+	if err != nil {
+		return Run{}, enqueueError(err, wire, isUnwritten)
+	}
+	return Run{Key: answer.ProcessInstanceKey, Repeated: answer.Repeated}, nil
+}
+
+func (c *Client) enqueueGroup(ctx context.Context, group []*millracepb.EnqueueJobRequest) []EnqueueResult {
+	requestID, isUnwritten := rand.Text(), true
+	for index, item := range group {
+		item.RequestId, item.RequestPart = requestID, int32(index)
+	}
+	answer, err := millracepb.NewJobsClient(c.connection).EnqueueJobs(ctx, &millracepb.EnqueueJobsRequest{Items: group},
+		onFailure(func(failure *Error) { isUnwritten = isUnwritten && failure.isUnwritten() }))
+	if err == nil && len(answer.Results) != len(group) {
+		err = &Error{Code: MalformedAnswer, Method: "EnqueueJobs", Reason: "expected one result for each job, but got another number"}
+	}
+	results := make([]EnqueueResult, len(group))
+	var repeats sync.WaitGroup
+	for index, item := range group {
+		result := &results[index]
+		if err != nil {
+			result.Err = enqueueError(err, item, isUnwritten)
+		} else if run := answer.Results[index].Run; run != nil {
+			result.Run = Run{Key: run.ProcessInstanceKey, Repeated: run.Repeated}
+		} else if failure := itemError(answer.Results[index]); failure.Retryable {
+			repeats.Go(func() { result.Run, result.Err = c.enqueueOne(ctx, item, isUnwritten && failure.isUnwritten()) })
+		} else {
+			result.Err = failure
+		}
+	}
+	repeats.Wait()
+	return results
+}
+
+func itemError(result *millracepb.EnqueueJobsResult) *Error {
+	state := &statuspb.Status{}
+	_ = proto.Unmarshal(result.StatusDetails, state) // Without details, the code says enough.
+	state.Code, state.Message = cmp.Or(result.Code, int32(slices.Index(codeNames[:], Unknown))), result.Message
+	return errorFrom(status.ErrorProto(state), "EnqueueJob")
+}
+
+func (e *Error) isUnwritten() bool {
+	return e.Unsent || e.Code == ResourceExhausted || e.TypedReason() == "NOT_WRITTEN"
+}
+
+// enqueueError: a new call of the program has a new request id, so after an unknown outcome only an id
+// makes it harmless.
+func enqueueError(err error, wire *millracepb.EnqueueJobRequest, isUnwritten bool) error {
+	var failure *Error
+	if isUnwritten || wire.Id != "" || !errors.As(err, &failure) || !failure.Retryable {
+		return err
+	}
+	unknown := *failure
+	unknown.Retryable, unknown.MaybeWritten = false, true
+	return &unknown
+}

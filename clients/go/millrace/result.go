@@ -1,0 +1,81 @@
+package millrace
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"millrace.dev/clients/go/internal/variables"
+	"millrace.dev/clients/go/millracepb"
+)
+
+// resultWait is how long the gateway waits in one call.
+const resultWait = 50 * time.Second
+
+// A ResultError says why an instance has no result.
+type ResultError struct {
+	// Key is that of the instance.
+	Key int64
+	// Incident stops the instance until it is resolved. It is nil if the instance was canceled.
+	Incident *Incident
+}
+
+// An Incident is a problem that stops an instance.
+type Incident struct {
+	Key int64
+	// ProcessInstanceKey names the instance that has it, which may be a called one.
+	ProcessInstanceKey int64
+	ElementID          string
+	// Type is a name such as "JOB_NO_RETRIES".
+	Type    string
+	Message string
+}
+
+// Error names the instance and the cause.
+func (e *ResultError) Error() string {
+	if e.Incident == nil {
+		return fmt.Sprintf("expected a result of instance %d, but it was canceled", e.Key)
+	}
+	return fmt.Sprintf("expected a result of instance %d, but it has the incident %s: %s", e.Key, e.Incident.Type, e.Incident.Message)
+}
+
+// Result waits until an instance has completed, for as long as the context lasts. It stores what the
+// handler of an enqueued job has returned, or the variables of another instance, in result: a pointer for
+// encoding/json, or nil. It fails with a [*ResultError] at an incident or a cancellation, and with
+// NotFound if the history has no such instance.
+func (c *Client) Result(ctx context.Context, key int64, result any) error {
+	jobs := millracepb.NewJobsClient(c.connection)
+	for {
+		request := &millracepb.GetResultRequest{ProcessInstanceKey: key, WaitMs: resultWait.Milliseconds()}
+		answer, err := jobs.GetResult(ctx, request, awaiting(resultWait+c.connection.options.Timeout))
+		if err != nil {
+			return err
+		}
+		key = answer.ProcessInstanceKey
+		switch answer.State {
+		case millracepb.ResultState_RESULT_STATE_RUNNING:
+		case millracepb.ResultState_RESULT_STATE_COMPLETED:
+			return decodeResult(answer.Result, result)
+		case millracepb.ResultState_RESULT_STATE_CANCELED:
+			return &ResultError{Key: key}
+		case millracepb.ResultState_RESULT_STATE_INCIDENT:
+			wire := answer.Incident
+			return &ResultError{Key: key, Incident: &Incident{
+				Key: wire.GetIncidentKey(), ProcessInstanceKey: wire.GetProcessInstanceKey(), ElementID: wire.GetElementId(),
+				Type: wire.GetErrorType(), Message: wire.GetErrorMessage(),
+			}}
+		default:
+			return &Error{Code: MalformedAnswer, Method: "GetResult", Reason: "expected a known state, but got " + answer.State.String()}
+		}
+	}
+}
+
+func decodeResult(text string, result any) error {
+	if result == nil {
+		return nil
+	}
+	if err := variables.Decode(text, result); err != nil {
+		return &Error{Code: MalformedAnswer, Method: "GetResult", Reason: fmt.Sprintf("expected a result that fits %T, but %v", result, err), cause: err}
+	}
+	return nil
+}

@@ -1,0 +1,75 @@
+package worker
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+
+	"millrace.dev/clients/go/millracepb"
+)
+
+// A jobLog passes lines on to the logger of the worker, and to the history of the job.
+type jobLog struct {
+	next slog.Handler
+	job  *Job
+	// fields is the text of those that all lines have. group begins the names of further ones.
+	fields, group string
+}
+
+func (l *jobLog) Enabled(ctx context.Context, level slog.Level) bool {
+	return level >= slog.LevelInfo || l.next.Enabled(ctx, level)
+}
+
+func (l *jobLog) Handle(ctx context.Context, record slog.Record) error {
+	l.send(record)
+	if !l.next.Enabled(ctx, record.Level) {
+		return nil
+	}
+	return l.next.Handle(ctx, record)
+}
+
+func (l *jobLog) send(record slog.Record) {
+	r := l.job.reporter()
+	line := &millracepb.LogLine{Level: millracepb.LogLevel_LOG_LEVEL_INFO}
+	switch {
+	case r == nil || record.Level < slog.LevelInfo:
+		return
+	case record.Level >= slog.LevelError:
+		line.Level = millracepb.LogLevel_LOG_LEVEL_ERROR
+	case record.Level >= slog.LevelWarn:
+		line.Level = millracepb.LogLevel_LOG_LEVEL_WARN
+	case l.job.isReplaying():
+		return
+	}
+	text := record.Message + l.fields
+	for field := range record.Attrs {
+		text += fieldText(l.group, field)
+	}
+	line.Message = cutText(text)
+	r.change(func(next *millracepb.ReportProgressRequest) { next.Lines = append(next.Lines, line) })
+}
+
+func (l *jobLog) WithAttrs(fields []slog.Attr) slog.Handler {
+	own := *l
+	own.next = l.next.WithAttrs(fields)
+	for _, field := range fields {
+		own.fields += fieldText(l.group, field)
+	}
+	return &own
+}
+
+func (l *jobLog) WithGroup(name string) slog.Handler {
+	own := *l
+	own.next, own.group = l.next.WithGroup(name), l.group+name+"."
+	return &own
+}
+
+// fieldText leaves out the content of objects, which may be large or secret.
+func fieldText(group string, field slog.Attr) string {
+	value := field.Value.Resolve()
+	text := "[object]"
+	if _, isError := value.Any().(error); isError || value.Any() == nil || (value.Kind() != slog.KindAny && value.Kind() != slog.KindGroup) {
+		text = value.String()
+	}
+	return fmt.Sprintf(" %s%s=%s", group, field.Key, text)
+}

@@ -1,0 +1,138 @@
+package worker
+
+import (
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"millrace.dev/clients/go/gatewaypb"
+	"millrace.dev/clients/go/millrace"
+	"millrace.dev/clients/go/millracepb"
+)
+
+const (
+	stepKind  = millracepb.EntryKind_ENTRY_KIND_STEP
+	sleepKind = millracepb.EntryKind_ENTRY_KIND_SLEEP
+	waitKind  = millracepb.EntryKind_ENTRY_KIND_WAIT
+	callKind  = millracepb.EntryKind_ENTRY_KIND_CALL
+
+	// noJournalMemory is how long a broker without a journal is not asked again.
+	noJournalMemory = time.Minute
+	// resumeTimeout is how long the worker tries to wake a job that it has parked too early.
+	resumeTimeout = 10 * time.Minute
+)
+
+var errNoJournal = errors.New("expected a broker with a journal for durable steps, but this one has none. " +
+	"Use Millrace at feature level 3: upgrade it, and run millrace admin finalize")
+
+// An entryKey identifies an entry. With the occurrence 0 it stands for all entries of its kind and name.
+type entryKey struct {
+	kind       millracepb.EntryKind
+	name       string
+	occurrence uint32
+}
+
+func (k entryKey) String() string {
+	return fmt.Sprintf("the %s %q", strings.ToLower(strings.TrimPrefix(k.kind.String(), "ENTRY_KIND_")), k.name)
+}
+
+// A journal has the settled entries of a job in hand, for all its runs.
+type journal struct {
+	held *heldJob
+	// writing is locked during a write, and before mu.
+	writing sync.Mutex
+	// mu also guards the runs. It is locked before the session.
+	mu        sync.Mutex
+	settled   []*millracepb.JournalEntry
+	positions map[entryKey]int
+	parkDelay time.Duration
+	// delivery is the latest one whose header was read.
+	delivery *gatewaypb.ActivatedJob
+}
+
+// readHeader adds what the latest delivery of the job has brought.
+func (j *journal) readHeader() error {
+	delivery := j.held.delivery()
+	if delivery == j.delivery {
+		return nil
+	}
+	state := &millracepb.JournalState{}
+	data, err := base64.StdEncoding.DecodeString(brokerHeader(delivery, journalHeader))
+	if err == nil {
+		err = proto.Unmarshal(data, state)
+	}
+	if err != nil {
+		return fmt.Errorf("expected a journal that can be read, but %w", err)
+	}
+	j.delivery, j.parkDelay = delivery, time.Duration(state.ParkDelayMs)*time.Millisecond
+	j.add(state.Settled)
+	return nil
+}
+
+func (j *journal) add(entries []*millracepb.JournalEntry) {
+	for _, entry := range entries {
+		key := entryKey{entry.Kind, entry.Name, entry.Occurrence}
+		if _, isKnown := j.positions[key]; !isKnown {
+			j.positions[key] = len(j.settled)
+			j.settled = append(j.settled, entry)
+		}
+	}
+}
+
+// write repeats a request until the broker answers it or the context ends. It also returns the delivery
+// whose token was sent last.
+func (j *journal) write(ctx context.Context, request *millracepb.WriteJournalRequest) (answer *millracepb.WriteJournalResponse, sent *gatewaypb.ActivatedJob, err error) {
+	h := j.held
+	j.writing.Lock()
+	defer j.writing.Unlock()
+	if request.Park {
+		h.reporter.Load().flush()
+		// A checkpoint needs the lease.
+		h.progress.Lock()
+		defer h.progress.Unlock()
+	}
+	err = h.fenced(func(delivery *gatewaypb.ActivatedJob) (err error) {
+		sent = delivery
+		answer, err = h.session.writeJournal(ctx, delivery, request)
+		return err
+	})
+	if errors.Is(err, millrace.Unimplemented) {
+		h.session.noJournalUntil.Store(time.Now().Add(noJournalMemory).UnixMilli())
+		err = errNoJournal
+	}
+	return answer, sent, err
+}
+
+func (s *session) writeJournal(ctx context.Context, delivery *gatewaypb.ActivatedJob, request *millracepb.WriteJournalRequest) (*millracepb.WriteJournalResponse, error) {
+	request.JobKey, request.LeaseToken = delivery.Key, delivery.GetJobLeaseToken()
+	for failures := 1; ; failures++ {
+		answer, err := s.journals.WriteJournal(ctx, request, millrace.WithoutRetry())
+		if err == nil {
+			return answer, nil
+		}
+		known := asError(err)
+		if ctx.Err() != nil || s.commands.Err() != nil || known.Code == millrace.NotFound || known.Code == millrace.Unimplemented ||
+			known.IsTooLarge() || (concernsOneCall(known) && known.Code != millrace.Canceled) {
+			return nil, err
+		}
+		pause(ctx, backoffAfter(failures, known.Unsent))
+	}
+}
+
+// resume wakes a job whose handler has gone on after it was parked.
+func (h *heldJob) resume(parked *gatewaypb.ActivatedJob, delay time.Duration) {
+	s := h.session
+	log := s.log.With("type", h.task.jobType, "jobKey", parked.Key, "parkDelayMs", delay.Milliseconds())
+	log.Warn("handler went on after its job was parked: put slow work into steps", "code", "worker-parked-early")
+	ctx, cancel := context.WithTimeout(s.commands, resumeTimeout)
+	defer cancel()
+	_, err := s.writeJournal(ctx, parked, &millracepb.WriteJournalRequest{ResumeWithParkDelayMs: uint32(delay.Milliseconds())})
+	if err != nil && !errors.Is(err, millrace.NotFound) {
+		log.Error("parked job not resumed", "code", "worker-resume-failed", "error", err)
+	}
+}
