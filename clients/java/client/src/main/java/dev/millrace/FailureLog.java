@@ -34,19 +34,22 @@ final class FailureLog {
     if (hidden < 0) {
       return;
     }
-    log.atLevel(fail.getRetries() == 0 ? Level.ERROR : Level.WARN)
-        .addKeyValue("code", "worker-job-failed")
-        .addKeyValue("type", job.getType())
-        .addKeyValue("jobKey", job.getKey())
-        .addKeyValue("processInstanceKey", job.getProcessInstanceKey())
-        .addKeyValue("processId", job.getBpmnProcessId())
-        .addKeyValue("elementId", job.getElementId())
-        .addKeyValue("cluster", cluster)
-        .addKeyValue("retriesLeft", fail.getRetries())
-        .addKeyValue("nextTryInMs", fail.getBackoffMs())
-        .addKeyValue("failuresNotShown", hidden)
-        .setCause(cause)
-        .log("job failed");
+    var line =
+        log.atLevel(fail.getRetries() == 0 ? Level.ERROR : Level.WARN)
+            .addKeyValue("code", "worker-job-failed")
+            .addKeyValue("type", job.getType())
+            .addKeyValue("jobKey", job.getKey())
+            .addKeyValue("processInstanceKey", job.getProcessInstanceKey())
+            .addKeyValue("processId", job.getBpmnProcessId())
+            .addKeyValue("elementId", job.getElementId())
+            .addKeyValue("cluster", cluster)
+            .addKeyValue("retriesLeft", fail.getRetries())
+            .addKeyValue("failuresNotShown", hidden)
+            .setCause(cause);
+    if (!Outcomes.hasStoredBackoff(job)) {
+      line = line.addKeyValue("nextTryInMs", fail.getBackoffMs());
+    }
+    line.log("job failed");
   }
 
   /** Returns how many failures were hidden before this one, or -1 when it is hidden as well. */

@@ -66,12 +66,14 @@ final class Futures {
   }
 
   /** A {@link BpmnError} or {@link JobFailure} also counts when {@code join()} has wrapped it. */
-  private static Exception unwrapped(Exception thrown) {
+  static Exception unwrapped(Exception thrown) {
     Throwable inner = thrown;
     for (var depth = 0; depth < NESTED_MAX && isWrapper(inner); depth++) {
       inner = inner.getCause();
     }
-    return inner instanceof BpmnError || inner instanceof JobFailure ? (Exception) inner : thrown;
+    return inner instanceof BpmnError || inner instanceof JobFailure || inner instanceof StepFailed
+        ? (Exception) inner
+        : thrown;
   }
 
   private static boolean isWrapper(Throwable thrown) {

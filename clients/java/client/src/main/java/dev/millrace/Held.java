@@ -37,6 +37,9 @@ final class Held {
   /** Why the job is not ours any more, or null while it is. */
   volatile Lost lost;
 
+  /** The broker has parked the job, so it has no lease and gets no outcome. */
+  volatile boolean isParked;
+
   Held(ActivatedJob wire, int task, long arrivedAt, Duration lease, Duration lifetime) {
     this.wire = wire;
     this.task = task;
@@ -73,7 +76,7 @@ final class Held {
 
   /** Whether its attempt is over, although the handler may still run. */
   boolean hasEnded() {
-    return isReporting || lost != null || run != null && run.isTimingOut();
+    return isReporting || isParked || lost != null || run != null && run.isTimingOut();
   }
 
   /** Interrupts the handler if the lease has ended. */

@@ -1,10 +1,17 @@
 package dev.millrace;
 
 import dev.millrace.contract.gateway.ActivatedJob;
+import dev.millrace.contract.v1.EntryKind;
+import dev.millrace.contract.v1.LogLevel;
 import java.lang.reflect.Type;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import org.slf4j.Logger;
 
 /** The work at one element of a process instance. */
 public final class Job {
@@ -82,9 +89,23 @@ public final class Job {
    * comes again, also from another partition or cluster.
    */
   public String id() {
-    var id =
-        wire.getCustomHeaders().contains(ID_HEADER) ? headersOf(wire, json).get(ID_HEADER) : null;
-    return id == null || id.isEmpty() ? Long.toString(key()) : id;
+    var id = header(wire, json, ID_HEADER);
+    return id.isEmpty() ? Long.toString(key()) : id;
+  }
+
+  /** A header of the broker, or an empty text. */
+  static String header(ActivatedJob wire, Json json, String name) {
+    var value = wire.getCustomHeaders().contains(name) ? headersOf(wire, json).get(name) : null;
+    return value == null ? "" : value;
+  }
+
+  /**
+   * The number of this attempt, from 1, over all workers. It rises with each failure and each lost
+   * lease. Only Millrace counts, from feature level 3; elsewhere it is 1.
+   */
+  public int attempt() {
+    var text = header(wire, json, "millrace:attempt");
+    return text.matches("[1-9][0-9]{0,8}") ? Integer.parseInt(text) : 1;
   }
 
   /** The job type. */
@@ -183,6 +204,153 @@ public final class Job {
    */
   public boolean progress(Object variables) {
     return run == null || run.progress(attempt, variables);
+  }
+
+  /**
+   * Tells people how far the job has come. It returns at once, and never fails the job.
+   *
+   * @param of all units; 0 if that is unknown
+   * @param message text for people, or null
+   */
+  public void report(long done, long of, String message) {
+    if (attempt != null) {
+      run.reporter().report(done, of, message);
+    }
+  }
+
+  /**
+   * A logger whose lines, from the level info on, also go to the job's log at the broker. Everyone
+   * who may read the instance sees them; {@link Worker.Builder#sendLogs} switches that off.
+   */
+  public Logger log() {
+    return new JobLog(this);
+  }
+
+  void sendLine(LogLevel level, String text) {
+    if (attempt != null) {
+      run.sendLine(attempt, level, text);
+    }
+  }
+
+  /**
+   * Runs code in this thread, unless an earlier run of the handler has. Returns its result as the
+   * broker has confirmed it, read from JSON. Steps need Millrace at feature level 3.
+   *
+   * @param name finds the result in later runs; 1 to 256 characters
+   * @throws StepFailed if the code throws anything but a {@link BpmnError}
+   * @throws InterruptedException if the handler or this branch has to stop
+   */
+  public <T> T step(String name, Class<T> resultType, Step.Code<T> code)
+      throws InterruptedException {
+    return step(name, resultType, StepOptions.ONCE, code);
+  }
+
+  /** A step that is tried several times before the handler sees its failure. */
+  public <T> T step(String name, Class<T> resultType, StepOptions options, Step.Code<T> code)
+      throws InterruptedException {
+    return steps().step(name, resultType, options, code);
+  }
+
+  /** A step without a result. */
+  public void step(String name, Step.Action action) throws InterruptedException {
+    step(
+        name,
+        Void.class,
+        step -> {
+          action.run(step);
+          return null;
+        });
+  }
+
+  /** Sleeps by the clock of the broker. Meanwhile the job is {@linkplain #isParked parked}. */
+  public void sleep(String name, Duration time) throws InterruptedException {
+    steps().await(EntryKind.ENTRY_KIND_SLEEP, name, Void.class, () -> Entries.sleep(time));
+  }
+
+  /** Sleeps until a time. */
+  public void sleep(String name, Instant end) throws InterruptedException {
+    steps().await(EntryKind.ENTRY_KIND_SLEEP, name, Void.class, () -> Entries.sleep(end));
+  }
+
+  /**
+   * Waits for the message of this name. Returns its variables, or nothing after the timeout.
+   *
+   * @param timeout null for none
+   */
+  public <T> Optional<T> waitFor(
+      String name, String correlationKey, Duration timeout, Class<T> variables)
+      throws InterruptedException {
+    return waitFor(name, "", correlationKey, timeout, variables);
+  }
+
+  /** Waits for a message whose name is not that of the wait. */
+  public <T> Optional<T> waitFor(
+      String name, String message, String correlationKey, Duration timeout, Class<T> variables)
+      throws InterruptedException {
+    T value =
+        steps()
+            .await(
+                EntryKind.ENTRY_KIND_WAIT,
+                name,
+                variables,
+                () -> Entries.waitFor(message, correlationKey, timeout));
+    return Optional.ofNullable(value);
+  }
+
+  /**
+   * Starts a job without id, delay and debounce, and waits for its result.
+   *
+   * @throws StepFailed if it is cancelled
+   * @throws BpmnError if it ends with one
+   */
+  public <O> O call(String name, NewJob<O> job) throws InterruptedException {
+    return steps()
+        .await(EntryKind.ENTRY_KIND_CALL, name, job.resultType, () -> Entries.call(json, job));
+  }
+
+  /** Does the same with the latest version of a process, whose result is its variables. */
+  public <T> T call(String name, String processId, Object variables, Class<T> resultType)
+      throws InterruptedException {
+    return steps()
+        .await(
+            EntryKind.ENTRY_KIND_CALL,
+            name,
+            resultType,
+            () -> Entries.callProcess(json, processId, variables));
+  }
+
+  /**
+   * Runs branches in threads of their own, and returns their results in order. Each begins when the
+   * one before it is in a step or waits. The first exception is thrown, and ends the other branches
+   * after their present steps.
+   */
+  public <T> List<T> all(List<Callable<? extends T>> branches) throws Exception {
+    return steps().all(branches);
+  }
+
+  /**
+   * Runs branches as {@link #all} does. The first one that ends gives the result or the failure, as
+   * of a step with this name, and the others are interrupted. So each replay has the same winner.
+   */
+  public <T> T race(String name, Class<T> resultType, List<Callable<? extends T>> branches)
+      throws InterruptedException {
+    return steps().race(name, resultType, branches);
+  }
+
+  /**
+   * Whether the job waits at the broker, and this run of the handler is over. Its sleep, wait or
+   * call then throws an {@link Error}, so ask this in a {@code finally} block that undoes work.
+   */
+  public boolean isParked() {
+    return run != null && run.isParked();
+  }
+
+  private Steps steps() throws InterruptedException {
+    if (attempt == null) {
+      throw JobFailure.permanent(
+          "expected a step in the handler of a worker, not in an interceptor. In tests, use MillraceBroker");
+    }
+    return run.steps(attempt, this);
   }
 
   /** The job of an interceptor equals those that the handler gets for its attempts. */

@@ -52,7 +52,7 @@ public final class MillraceClient implements AutoCloseable {
   /** The tenants of a worker that names none. */
   final List<String> workerTenantIds;
 
-  private final Duration timeout;
+  final Duration timeout;
   private final String addresses;
 
   private MillraceClient(Builder builder) {
@@ -411,6 +411,36 @@ public final class MillraceClient implements AutoCloseable {
     return read(answer.getDecisionOutput(), resultType, "EvaluateDecision");
   }
 
+  /** Enqueues a job, which needs no deployment. Retries of the call start no second one. */
+  public <O> JobRun<O> enqueue(NewJob<O> job) {
+    return new Enqueuer(this).enqueue(job);
+  }
+
+  /** Enqueues any number of jobs. Each has its run or its error, in the same order. */
+  public <O> List<Enqueued<O>> enqueueAll(List<NewJob<O>> jobs) {
+    return new Enqueuer(this).enqueueAll(jobs);
+  }
+
+  /** Waits for what the handler of a job returns; see {@link #result(long, Class, Duration)}. */
+  public <O> O result(JobRun<O> run, Duration wait) {
+    return result(run.key(), run.resultType(), wait);
+  }
+
+  /**
+   * Returns the result of a job or the variables of another instance, before or after its end.
+   *
+   * @throws NoResult if it was cancelled or has an incident
+   * @throws MillraceException with {@link ErrorCode#DEADLINE_EXCEEDED} if it runs after the wait
+   */
+  public <T> T result(long instanceKey, Class<T> resultType, Duration wait) {
+    return new Enqueuer(this).result(instanceKey, resultType, wait);
+  }
+
+  /** Sets, controls and lists schedules. */
+  public Schedules schedules() {
+    return new Schedules(this);
+  }
+
   /** Sets, removes and lists the limits of job types. */
   public Limits limits() {
     return new Limits(this);
@@ -426,7 +456,7 @@ public final class MillraceClient implements AutoCloseable {
     return call(GatewayGrpc.getTopologyMethod(), TopologyRequest.getDefaultInstance());
   }
 
-  private String write(Object variables) {
+  String write(Object variables) {
     try {
       return json.write(variables);
     } catch (IllegalArgumentException e) {
@@ -434,7 +464,7 @@ public final class MillraceClient implements AutoCloseable {
     }
   }
 
-  private <T> T read(String text, Type type, String method) {
+  <T> T read(String text, Type type, String method) {
     try {
       return json.read(text, type);
     } catch (IllegalArgumentException e) {
@@ -442,7 +472,7 @@ public final class MillraceClient implements AutoCloseable {
     }
   }
 
-  private String tenant(String wanted) {
+  String tenant(String wanted) {
     var id = wanted == null ? tenantId : wanted;
     return id == null ? "" : id;
   }

@@ -67,11 +67,21 @@ final class Outcomes {
     if (retries <= 0) {
       return failure(cause, 0, 0);
     }
+    if (!options.hasOwnBackoff
+        && (failure == null || failure.backoff == null)
+        && hasStoredBackoff(job)) {
+      return failure(cause, retries, 0);
+    }
     var wait =
         failure == null || failure.backoff == null
             ? options.backoff.apply(retries)
             : failure.backoff;
     return failure(cause, retries, wait.toMillis());
+  }
+
+  /** Whether the broker chooses the wait after a failure. */
+  static boolean hasStoredBackoff(ActivatedJob job) {
+    return job.getCustomHeaders().contains("\"millrace:backoff\":");
   }
 
   static Verdict permanent(Throwable cause) {

@@ -2,6 +2,7 @@ package dev.millrace;
 
 import dev.millrace.Counts.Ending;
 import dev.millrace.Outcomes.Verdict;
+import dev.millrace.contract.v1.LogLevel;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.MDC;
@@ -24,6 +25,9 @@ final class Run {
 
     /** The result or BPMN error, if it counts although a signal comes. */
     private volatile Object finishedWith = UNFINISHED;
+
+    /** Null until the handler makes a step. */
+    private volatile Steps steps;
   }
 
   private static final Object UNFINISHED = new Object();
@@ -41,6 +45,14 @@ final class Run {
 
   private boolean hasReturned;
 
+  /** Both are null until the handler uses them. */
+  private Journal journal;
+
+  private volatile Reporter reporter;
+
+  /** Whether the job has come with settled entries; null until a log line asks. */
+  private volatile Boolean hasEntries;
+
   /** Gives back what an abandoned handler occupies, when it returns at last. */
   private Runnable onReturn = () -> {};
 
@@ -56,6 +68,7 @@ final class Run {
   void work() {
     var verdict = verdictSafely();
     checkpoints.close();
+    closeReports();
     boolean isAbandoned;
     session.lock.lock();
     try {
@@ -135,7 +148,7 @@ final class Run {
                 timeout.toMillis(),
                 TimeUnit.MILLISECONDS);
       }
-      result = task.handler().handle(fresh);
+      result = handle(attempt, fresh);
       return result;
     } catch (Exception | Error e) {
       thrown = e;
@@ -148,6 +161,99 @@ final class Run {
     }
   }
 
+  private Object handle(Attempt attempt, Job fresh) throws Exception {
+    Object result;
+    try {
+      result = task.handler().handle(fresh);
+    } catch (Exception | Error e) {
+      finishSteps(attempt, e);
+      throw e;
+    }
+    finishSteps(attempt, null);
+    return result;
+  }
+
+  private static void finishSteps(Attempt attempt, Throwable thrown) throws Exception {
+    if (attempt.steps != null) {
+      attempt.steps.replay.finish(thrown);
+    }
+  }
+
+  private static void stopSteps(Attempt attempt) {
+    if (attempt != null && attempt.steps != null) {
+      attempt.steps.replay.stop();
+    }
+  }
+
+  /** The steps of an attempt, which begin with the first one. */
+  Steps steps(Attempt attempt, Job caller) throws InterruptedException {
+    if (attempt.steps != null) {
+      return attempt.steps;
+    }
+    var id = caller.id();
+    session.lock.lock();
+    try {
+      if (!attempt.isRunning) {
+        Replay.dropped(session, job);
+      }
+      if (!attempt.isRunning || job.lost != null || attempt.timeout != null) {
+        throw stopped(null);
+      }
+      if (journal == null) {
+        journal = new Journal(session, job);
+      }
+      if (attempt.steps == null) {
+        attempt.steps = new Steps(new Replay(journal, attempt.thread, this::flushReports), id);
+      }
+      return attempt.steps;
+    } finally {
+      session.lock.unlock();
+    }
+  }
+
+  Reporter reporter() {
+    if (reporter == null) {
+      session.locked(
+          () -> {
+            if (reporter == null) {
+              reporter = new Reporter(session, job);
+            }
+          });
+    }
+    return reporter;
+  }
+
+  /** A replay does not repeat the information that an earlier run has sent. */
+  void sendLine(Attempt attempt, LogLevel level, String text) {
+    var steps = attempt.steps;
+    var isRepeated =
+        level == LogLevel.LOG_LEVEL_INFO
+            && (steps == null || !steps.replay.isCaughtUp)
+            && isReplay();
+    if (session.options.sendsLogs && attempt.isRunning && !isRepeated) {
+      reporter().add(level, text);
+    }
+  }
+
+  private boolean isReplay() {
+    if (hasEntries == null) {
+      hasEntries = Journal.hasEntries(job.wire, session.client.json);
+    }
+    return hasEntries;
+  }
+
+  private void flushReports() {
+    if (reporter != null) {
+      reporter.flush();
+    }
+  }
+
+  private void closeReports() {
+    if (reporter != null) {
+      reporter.close();
+    }
+  }
+
   private Attempt begin() throws InterruptedException {
     session.lock.lock();
     try {
@@ -157,6 +263,7 @@ final class Run {
         Thread.currentThread().interrupt();
         throw stopped(null);
       }
+      stopSteps(latest);
       latest = new Attempt();
       return latest;
     } finally {
@@ -169,6 +276,7 @@ final class Run {
     session.lock.lock();
     try {
       attempt.isRunning = false;
+      stopSteps(attempt);
       var isTold = job.lost != null || attempt.timeout != null;
       if (!isTold && (thrown == null || thrown instanceof BpmnError)) {
         attempt.finishedWith = thrown == null ? result : thrown;
@@ -223,6 +331,7 @@ final class Run {
     // Where the handler stands says more than where the timer does.
     failure.setStackTrace(attempt.thread.getStackTrace());
     attempt.timeout = failure;
+    stopSteps(attempt);
     attempt.thread.interrupt();
     afterStopTime(() -> abandon(attempt));
   }
@@ -232,6 +341,7 @@ final class Run {
     if (isTimingOut()) {
       earlierTimeout = latest.timeout;
     }
+    stopSteps(latest);
     thread.interrupt();
     if (latest != null && latest.isRunning) {
       // An interceptor may have handed the job to another thread.
@@ -260,6 +370,7 @@ final class Run {
               .addKeyValue("reason", failure == null ? reasonOf(job.lost) : "timeout")
               .log("handler does not stop");
           checkpoints.close();
+          closeReports();
           conclude(failure == null ? null : timedOut(failure));
         });
   }
@@ -282,6 +393,10 @@ final class Run {
 
   /** Sends what the end of the job calls for. Nothing changes {@code job.lost} any more. */
   private void conclude(Verdict own) {
+    if (job.isParked) {
+      session.finish(job, Ending.GIVEN_BACK, null, false);
+      return;
+    }
     var isWorkDone = own != null && own.failure() == null;
     // After a long pause of the process, the handler can be awake before the timer.
     var isLate = job.lost == Lost.LEASE_ENDED || System.nanoTime() - job.endsAt >= 0;
@@ -343,7 +458,11 @@ final class Run {
   }
 
   Lost lost() {
-    return job.lost;
+    return job.isParked ? Lost.CLOSING : job.lost;
+  }
+
+  boolean isParked() {
+    return job.isParked;
   }
 
   /** Saves a checkpoint, unless a later attempt has begun. */

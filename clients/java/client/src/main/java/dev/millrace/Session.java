@@ -24,6 +24,9 @@ final class Session {
   /** Surplus jobs that are given back at a time. A push stream can have buffered thousands. */
   private static final int RETURNS_MAX = 32;
 
+  /** How long steps are refused after the broker turned out to have no journal. */
+  private static final Duration NO_JOURNAL = Duration.ofMinutes(1);
+
   final MillraceClient client;
   final WorkerOptions options;
   final List<Task> tasks;
@@ -70,6 +73,8 @@ final class Session {
 
   private boolean isTurnAwaited;
 
+  private volatile long noJournalUntil = System.nanoTime();
+
   Session(
       MillraceClient client,
       WorkerOptions options,
@@ -104,6 +109,18 @@ final class Session {
 
   LoggingEventBuilder info(String code) {
     return describe(LOG.atInfo(), code);
+  }
+
+  LoggingEventBuilder about(Held job, LoggingEventBuilder line) {
+    return line.addKeyValue("type", job.wire.getType()).addKeyValue("jobKey", job.wire.getKey());
+  }
+
+  void noteNoJournal() {
+    noJournalUntil = System.nanoTime() + NO_JOURNAL.toNanos();
+  }
+
+  boolean lacksJournal() {
+    return System.nanoTime() - noJournalUntil < 0;
   }
 
   private LoggingEventBuilder describe(LoggingEventBuilder line, String code) {
@@ -187,6 +204,9 @@ final class Session {
         }
         earlier.redelivery = job;
         earlier.redeliveredAt = arrivedAt;
+        if (earlier.isParked) {
+          earlier.abort(Lost.CLOSING);
+        }
         return;
       }
       settings.counts().duplicates++;

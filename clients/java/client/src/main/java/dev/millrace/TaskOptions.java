@@ -20,6 +20,8 @@ public final class TaskOptions {
   List<String> variables = List.of();
   IntFunction<Duration> backoff = TaskOptions::defaultBackoff;
 
+  boolean hasOwnBackoff;
+
   TaskOptions() {}
 
   /** The jobs of this type that the worker holds at a time. Default: as many as it may hold. */
@@ -78,10 +80,12 @@ public final class TaskOptions {
 
   /**
    * The wait after a failure. The function gets the retries that are left. Default: 1 s, then 10 s,
-   * and 2 minutes before the last attempt.
+   * and 2 minutes before the last attempt. A job with a stored backoff waits for that, or for this
+   * one if it is set and longer.
    */
   public TaskOptions backoff(IntFunction<Duration> backoff) {
     this.backoff = backoff;
+    this.hasOwnBackoff = true;
     return this;
   }
 

@@ -44,6 +44,7 @@ public final class Tracing {
       Set.of(
           "CreateProcessInstance",
           "CreateProcessInstanceWithResult",
+          "EnqueueJob",
           "PublishMessage",
           "CorrelateMessage",
           "BroadcastSignal");

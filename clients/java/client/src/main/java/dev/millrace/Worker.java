@@ -156,6 +156,12 @@ public final class Worker implements AutoCloseable {
       return this;
     }
 
+    /** Whether what handlers write to {@link Job#log()} goes to the broker. Default: true. */
+    public Builder sendLogs(boolean isSent) {
+      options.sendsLogs = isSent;
+      return this;
+    }
+
     /** Wraps the handlers of all job types. The first interceptor is the outermost. */
     public Builder intercept(Interceptor interceptor) {
       interceptors.add(interceptor);
@@ -165,6 +171,20 @@ public final class Worker implements AutoCloseable {
     /** Adds a job type. */
     public Builder handle(String type, JobHandler handler) {
       return handle(type, handler, settings -> {});
+    }
+
+    /** Adds the job type of a definition. */
+    public <I, O> Builder handle(
+        JobDefinition<I, O> definition, JobDefinition.Handler<I, O> handler) {
+      return handle(definition, handler, settings -> {});
+    }
+
+    /** Adds the job type of a definition, with settings of its own. */
+    public <I, O> Builder handle(
+        JobDefinition<I, O> definition,
+        JobDefinition.Handler<I, O> handler,
+        Consumer<TaskOptions> customizer) {
+      return handle(definition.type(), definition.inputType, handler::handle, customizer);
     }
 
     /** Adds a job type whose variables are read as a type of their own. */

@@ -13,6 +13,7 @@ final class WorkerOptions {
   Duration longPoll = Duration.ofSeconds(30);
   Duration backlogPoll = Duration.ofSeconds(30);
   Duration drainTimeout = Duration.ofSeconds(10);
+  boolean sendsLogs = true;
   Source source = Source.AUTO;
   String name = hostName() + "-" + ProcessHandle.current().pid();
   List<String> tenants = List.of();

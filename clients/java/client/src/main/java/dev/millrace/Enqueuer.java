@@ -1,0 +1,158 @@
+package dev.millrace;
+
+import dev.millrace.contract.v1.EnqueueJobRequest;
+import dev.millrace.contract.v1.EnqueueJobResponse;
+import dev.millrace.contract.v1.EnqueueJobsRequest;
+import dev.millrace.contract.v1.EnqueueJobsResult;
+import dev.millrace.contract.v1.GetResultRequest;
+import dev.millrace.contract.v1.JobsGrpc;
+import dev.millrace.contract.v1.ResultState;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.UUID;
+
+/** Enqueues jobs, and waits for results. */
+final class Enqueuer {
+  private static final int BATCH_MAX = 1_000;
+  private static final int BATCH_BYTES_MAX = 1_000_000;
+
+  /** Jobs that can share a request id. */
+  private static final int PARTS_MAX = 100;
+
+  /** Calls for an item that the broker cannot take at the moment, at most. */
+  private static final int ROUNDS_MAX = 5;
+
+  private static final long WAIT_MAX_MS = 50_000;
+
+  private final MillraceClient client;
+
+  Enqueuer(MillraceClient client) {
+    this.client = client;
+  }
+
+  <O> JobRun<O> enqueue(NewJob<O> job) {
+    var request = requestOf(job).setRequestId(UUID.randomUUID().toString()).build();
+    return runOf(job, client.call(JobsGrpc.getEnqueueJobMethod(), request));
+  }
+
+  private EnqueueJobRequest.Builder requestOf(NewJob<?> job) {
+    return job.request
+        .clone()
+        .setVariables(client.write(job.input))
+        .setTenantId(client.tenant(null));
+  }
+
+  private static <O> JobRun<O> runOf(NewJob<O> job, EnqueueJobResponse answer) {
+    return new JobRun<>(answer.getProcessInstanceKey(), answer.getRepeated(), job.resultType);
+  }
+
+  <O> List<Enqueued<O>> enqueueAll(List<NewJob<O>> given) {
+    var jobs = List.copyOf(given);
+    var items = new ArrayList<EnqueueJobRequest>();
+    var id = UUID.randomUUID() + "-";
+    for (var job : jobs) {
+      items.add(
+          requestOf(job)
+              .setRequestId(id + items.size() / PARTS_MAX)
+              .setRequestPart(items.size() % PARTS_MAX)
+              .build());
+    }
+    var results = new ArrayList<Enqueued<O>>(Collections.nCopies(jobs.size(), null));
+    var batch = new ArrayList<Integer>();
+    var bytes = 0L;
+    for (var index = 0; index < items.size(); index++) {
+      var size = items.get(index).getSerializedSize();
+      if (batch.size() == BATCH_MAX || bytes + size > BATCH_BYTES_MAX) {
+        send(batch, jobs, items, results);
+        batch.clear();
+        bytes = 0;
+      }
+      batch.add(index);
+      bytes += size;
+    }
+    send(batch, jobs, items, results);
+    results.replaceAll(Enqueuer::forCaller);
+    return results;
+  }
+
+  private <O> void send(
+      List<Integer> batch,
+      List<NewJob<O>> jobs,
+      List<EnqueueJobRequest> items,
+      List<Enqueued<O>> results) {
+    var open = batch;
+    for (var round = 0; round < ROUNDS_MAX && !open.isEmpty(); round++) {
+      if (round > 0) {
+        new Stop().pause(Backoff.afterMs(round, false));
+      }
+      var request =
+          EnqueueJobsRequest.newBuilder().addAllItems(open.stream().map(items::get).toList());
+      try {
+        var answers =
+            client
+                .call(JobsGrpc.getEnqueueJobsMethod(), request.build())
+                .getResultsList()
+                .iterator();
+        open.forEach(index -> results.set(index, resultOf(jobs.get(index), answers.next())));
+      } catch (MillraceException e) {
+        open.forEach(index -> results.set(index, new Enqueued<>(null, e)));
+        return;
+      }
+      open =
+          open.stream()
+              .filter(
+                  index ->
+                      results.get(index).error() != null
+                          && results.get(index).error().isRetryable())
+              .toList();
+    }
+  }
+
+  private static <O> Enqueued<O> resultOf(NewJob<O> job, EnqueueJobsResult result) {
+    if (result.hasRun()) {
+      return new Enqueued<>(runOf(job, result.getRun()), null);
+    }
+    var error =
+        new MillraceException(
+            ErrorCode.of(result.getCode()), "EnqueueJobs", result.getMessage(), null);
+    return new Enqueued<>(null, error.limited(true, error.isRetryable()));
+  }
+
+  /** A new call has a new request id, so it could start a job with an unknown outcome again. */
+  private static <O> Enqueued<O> forCaller(Enqueued<O> result) {
+    var error = result.error();
+    return error == null
+        ? result
+        : new Enqueued<>(null, error.limited(false, error.isMaybeWritten()));
+  }
+
+  <T> T result(long key, Class<T> type, Duration wait) {
+    var beganAt = System.nanoTime();
+    var request = GetResultRequest.newBuilder().setProcessInstanceKey(key);
+    var left = wait;
+    do {
+      var waitMs = Math.max(0, Math.min(WAIT_MAX_MS, left.toMillis()));
+      var answer =
+          client.streams.call(
+              JobsGrpc.getGetResultMethod(),
+              request.setWaitMs(waitMs).build(),
+              client.timeout.plusMillis(waitMs),
+              true);
+      if (answer.getState() == ResultState.RESULT_STATE_COMPLETED) {
+        return Void.class.equals(type) ? null : client.read(answer.getResult(), type, "GetResult");
+      }
+      if (answer.getState() != ResultState.RESULT_STATE_RUNNING) {
+        throw new NoResult(answer);
+      }
+      request.setProcessInstanceKey(answer.getProcessInstanceKey());
+      left = wait.minusNanos(System.nanoTime() - beganAt);
+    } while (left.toMillis() > 0);
+    throw new MillraceException(
+        ErrorCode.DEADLINE_EXCEEDED,
+        "GetResult",
+        "expected a result within " + wait + ", but instance " + key + " still runs",
+        null);
+  }
+}

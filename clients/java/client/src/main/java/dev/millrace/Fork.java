@@ -1,0 +1,120 @@
+package dev.millrace;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+
+/**
+ * The branches of one call of {@link Job#all} or {@link Job#race}. Each begins when the one before
+ * it waits, so their uses are made in order. Callers hold the lock of the journal.
+ *
+ * @param <T> the type of their results
+ */
+final class Fork<T> {
+  private final Replay replay;
+  private final List<Callable<? extends T>> codes;
+  private final Branch parent = Branch.CURRENT.get();
+  private final List<Branch> started = new ArrayList<>();
+  private final List<T> results;
+
+  /** Results that are still needed. */
+  private int missing;
+
+  private T latest;
+  private Throwable thrown;
+
+  Fork(Replay replay, List<Callable<? extends T>> codes) {
+    this.replay = replay;
+    this.codes = codes;
+    this.results = new ArrayList<>(Collections.nCopies(codes.size(), null));
+  }
+
+  List<T> all() throws Exception {
+    run(codes.size(), parent == null ? "" : parent.prefix);
+    return results;
+  }
+
+  /** The prefix keeps the counts of other uses the same in a replay, which skips the branches. */
+  T first(String prefix) throws Exception {
+    try {
+      run(1, prefix);
+      return latest;
+    } finally {
+      replay.uses.stream()
+          .filter(
+              use -> use.isRunning && started.stream().anyMatch(one -> one.contains(use.branch)))
+          .forEach(use -> use.thread.interrupt());
+    }
+  }
+
+  private void run(int needed, String prefix) throws Exception {
+    missing = needed;
+    try {
+      start(prefix);
+      replay.await(() -> missing == 0);
+    } finally {
+      decide();
+    }
+    if (thrown instanceof Error error) {
+      throw error;
+    }
+    if (thrown != null) {
+      throw thrown instanceof Exception exception ? exception : new ExecutionException(thrown);
+    }
+  }
+
+  private void start(String prefix) throws InterruptedException {
+    replay.forking++;
+    try {
+      while (started.size() < codes.size() && missing > 0) {
+        var index = started.size();
+        var branch = new Branch(parent, prefix);
+        started.add(branch);
+        replay.branches.add(branch);
+        replay.journal.session.threads.execute(() -> work(branch, index));
+        replay.await(() -> missing == 0 || !replay.hasBusyBranch());
+      }
+    } finally {
+      replay.forking--;
+    }
+  }
+
+  private void work(Branch branch, int index) {
+    T result = null;
+    Throwable failure = null;
+    Branch.CURRENT.set(branch);
+    try {
+      result = codes.get(index).call();
+    } catch (Throwable e) { // NOPMD - The thread that waits for the branches throws it.
+      failure = e;
+    }
+    Branch.CURRENT.remove();
+    replay.journal.lock.lock();
+    try {
+      replay.branches.remove(branch);
+      if (missing > 0) {
+        results.set(index, result);
+        latest = result;
+        thrown = failure;
+        missing--;
+        if (missing == 0 || failure != null) {
+          decide();
+        }
+      }
+      replay.touch();
+    } finally {
+      replay.journal.lock.unlock();
+    }
+  }
+
+  private void decide() {
+    missing = 0;
+    for (var branch : started) {
+      branch.isDropped = true;
+    }
+    Branch.setBusy(parent, true);
+    replay.touch();
+  }
+}

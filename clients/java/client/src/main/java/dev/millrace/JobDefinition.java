@@ -1,0 +1,72 @@
+package dev.millrace;
+
+import dev.millrace.contract.v1.JobOptions;
+import java.time.Duration;
+
+/**
+ * A job type with the types of its input and result, and the defaults of its runs. Producers and
+ * workers share it. It is immutable.
+ *
+ * @param <I> the type of the input
+ * @param <O> the type of the result
+ */
+public final class JobDefinition<I, O> {
+  final Class<I> inputType;
+  final JobOptions options;
+  private final String type;
+  private final Class<O> resultType;
+
+  /**
+   * A {@link JobHandler} whose input and result are those of a definition.
+   *
+   * @param <I> the type of the input
+   * @param <O> the type of the result
+   */
+  @FunctionalInterface
+  public interface Handler<I, O> {
+    /** Works on a job. */
+    O handle(Job job, I input) throws Exception;
+  }
+
+  private JobDefinition(String type, Class<I> inputType, Class<O> resultType, JobOptions options) {
+    this.type = type;
+    this.inputType = inputType;
+    this.resultType = resultType;
+    this.options = options;
+  }
+
+  /** Defines a job type. Jackson must write both types as objects; {@code Void} is no result. */
+  public static <I, O> JobDefinition<I, O> of(String type, Class<I> input, Class<O> result) {
+    return new JobDefinition<>(type, input, result, JobOptions.getDefaultInstance());
+  }
+
+  /** The job type. */
+  public String type() {
+    return type;
+  }
+
+  /** A copy with this default for {@link NewJob#attempts}. */
+  public JobDefinition<I, O> withAttempts(int attempts) {
+    return copy(options.toBuilder().setAttempts(attempts));
+  }
+
+  /** A copy with this default for {@link NewJob#backoff}. */
+  public JobDefinition<I, O> withBackoff(Duration from, Duration to) {
+    return copy(
+        options.toBuilder().setBackoffFromMs(from.toMillis()).setBackoffToMs(to.toMillis()));
+  }
+
+  /** A copy with this default for {@link NewJob#priority}. */
+  public JobDefinition<I, O> withPriority(int priority) {
+    return copy(options.toBuilder().setPriority(priority));
+  }
+
+  private JobDefinition<I, O> copy(JobOptions.Builder changed) {
+    return new JobDefinition<>(type, inputType, resultType, changed.build());
+  }
+
+  /** A job with this input, to enqueue, call or schedule. */
+  public NewJob<O> job(I input) {
+    return new NewJob<>(type, input, resultType, options);
+  }
+}

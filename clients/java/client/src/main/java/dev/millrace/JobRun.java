@@ -1,0 +1,11 @@
+package dev.millrace;
+
+/**
+ * An enqueued job.
+ *
+ * @param key the key of its process instance
+ * @param isRepeated whether another call with its id has started it
+ * @param resultType what its result is read as
+ * @param <O> the type of its result
+ */
+public record JobRun<O>(long key, boolean isRepeated, Class<O> resultType) {}

@@ -1,0 +1,98 @@
+package dev.millrace;
+
+import dev.millrace.contract.v1.BackfillScheduleRequest;
+import dev.millrace.contract.v1.BackfillScheduleResponse;
+import dev.millrace.contract.v1.GetScheduleRequest;
+import dev.millrace.contract.v1.ListSchedulesRequest;
+import dev.millrace.contract.v1.ListSchedulesResponse;
+import dev.millrace.contract.v1.PauseScheduleRequest;
+import dev.millrace.contract.v1.RemoveScheduleRequest;
+import dev.millrace.contract.v1.ResumeScheduleRequest;
+import dev.millrace.contract.v1.RunScheduleRequest;
+import dev.millrace.contract.v1.RunScheduleResponse;
+import dev.millrace.contract.v1.Schedule;
+import dev.millrace.contract.v1.SchedulesGrpc;
+import dev.millrace.contract.v1.SetScheduleRequest;
+import java.time.Instant;
+import java.util.UUID;
+
+/**
+ * Sets, controls and lists the schedules of the client's tenant. All calls are safe to repeat. For
+ * an unknown id, all but {@link #set} and {@link #remove} fail with {@link ErrorCode#NOT_FOUND}.
+ * {@link MillraceClient#schedules()} returns it.
+ */
+public final class Schedules {
+  private static final int PAGE_SIZE = 500;
+
+  private final MillraceClient client;
+  private final String tenantId;
+
+  Schedules(MillraceClient client) {
+    this.client = client;
+    this.tenantId = client.tenant(null);
+  }
+
+  /** Creates a schedule, or replaces its settings. Returns false if it had these settings. */
+  public boolean set(NewSchedule schedule) {
+    var request = SetScheduleRequest.newBuilder().setId(schedule.id).setTenantId(tenantId);
+    request.setSettings(schedule.settings.clone().setVariables(client.write(schedule.variables)));
+    return client.call(SchedulesGrpc.getSetScheduleMethod(), request.build()).getChanged();
+  }
+
+  /** Returns a schedule with its next time and its last run. */
+  public Schedule get(String id) {
+    var request = GetScheduleRequest.newBuilder().setId(id).setTenantId(tenantId);
+    return client.call(SchedulesGrpc.getGetScheduleMethod(), request.build()).getSchedule();
+  }
+
+  /**
+   * Returns all pages of schedules as one, with the timer start events, and the gaps that name
+   * partitions which have not answered. A client without a tenant gets those of all tenants.
+   */
+  public ListSchedulesResponse list() {
+    var request = ListSchedulesRequest.newBuilder().setTenantId(tenantId).setPageSize(PAGE_SIZE);
+    var all = ListSchedulesResponse.newBuilder();
+    do {
+      var page = client.call(SchedulesGrpc.getListSchedulesMethod(), request.build());
+      all.mergeFrom(page);
+      request.setPageToken(page.getNextPageToken());
+    } while (!request.getPageToken().isEmpty());
+    return all.clearNextPageToken().build();
+  }
+
+  /** Stops the times of a schedule; runs go on. Returns false if that has changed nothing. */
+  public boolean pause(String id) {
+    var request = PauseScheduleRequest.newBuilder().setId(id).setTenantId(tenantId);
+    return client.call(SchedulesGrpc.getPauseScheduleMethod(), request.build()).getChanged();
+  }
+
+  /** Ends a pause. Returns false if it was not paused. */
+  public boolean resume(String id) {
+    var request = ResumeScheduleRequest.newBuilder().setId(id).setTenantId(tenantId);
+    return client.call(SchedulesGrpc.getResumeScheduleMethod(), request.build()).getChanged();
+  }
+
+  /**
+   * Starts a run now, also in a pause.
+   *
+   * @throws MillraceException with {@link ErrorCode#FAILED_PRECONDITION} if it would be skipped
+   */
+  public RunScheduleResponse run(String id) {
+    var request = RunScheduleRequest.newBuilder().setId(id).setTenantId(tenantId);
+    request.setRequestId(UUID.randomUUID().toString());
+    return client.call(SchedulesGrpc.getRunScheduleMethod(), request.build());
+  }
+
+  /** Starts the past times of a span, both ends included, that have not started: 1,000 at most. */
+  public BackfillScheduleResponse backfill(String id, Instant from, Instant to) {
+    var request = BackfillScheduleRequest.newBuilder().setId(id).setTenantId(tenantId);
+    request.setFromMs(from.toEpochMilli()).setToMs(to.toEpochMilli());
+    return client.call(SchedulesGrpc.getBackfillScheduleMethod(), request.build());
+  }
+
+  /** Removes a schedule; runs go on. Returns false if there was none. */
+  public boolean remove(String id) {
+    var request = RemoveScheduleRequest.newBuilder().setId(id).setTenantId(tenantId);
+    return client.call(SchedulesGrpc.getRemoveScheduleMethod(), request.build()).getRemoved();
+  }
+}

@@ -1,0 +1,231 @@
+package dev.millrace;
+
+import dev.millrace.contract.v1.EntryFailure;
+import dev.millrace.contract.v1.EntryKind;
+import dev.millrace.contract.v1.JournalEntry;
+import dev.millrace.contract.v1.NewEntry;
+import dev.millrace.contract.v1.StepEntry;
+import java.lang.reflect.Type;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * Runs the steps, sleeps, waits and calls of one run of a handler, in the threads that make them.
+ */
+final class Steps {
+  final Replay replay;
+
+  private final Journal journal;
+  private final Json json;
+  private final String jobId;
+
+  /** One step through all its tries. */
+  private static final class Tries {
+    final StepOptions options;
+    int count;
+    String key;
+    Exception thrown;
+
+    Tries(StepOptions options) {
+      this.options = options;
+    }
+
+    boolean endWith(EntryFailure failure) {
+      return count >= options.tries || Entries.endsTries(failure);
+    }
+  }
+
+  Steps(Replay replay, String jobId) {
+    this.replay = replay;
+    this.journal = replay.journal;
+    this.json = journal.session.client.json;
+    this.jobId = jobId;
+  }
+
+  <T> T step(String name, Type type, StepOptions options, Step.Code<T> code)
+      throws InterruptedException {
+    var tries = new Tries(options);
+    while (true) {
+      var entry = tryOnce(name, tries, use -> run(use, tries, code));
+      if (!entry.hasFailure() || tries.endWith(entry.getFailure())) {
+        return valueOf(name, entry, type);
+      }
+      await(
+          EntryKind.ENTRY_KIND_SLEEP,
+          name,
+          Void.class,
+          () -> Entries.sleep(options.pauseAfter(tries.count, tries.thrown)));
+    }
+  }
+
+  /**
+   * A race is a step whose result is that of its first branch, so a replay does not run it again.
+   */
+  <T> T race(String name, Type type, List<Callable<? extends T>> branches)
+      throws InterruptedException {
+    var tries = new Tries(StepOptions.ONCE);
+    var entry =
+        tryOnce(
+            name,
+            tries,
+            use -> {
+              use.isForked = true;
+              try {
+                if (branches.isEmpty()) {
+                  throw replay.refuse("expected a branch in the race '" + name + "'");
+                }
+                return new Fork<T>(replay, branches)
+                    .first(use.id.name() + "#" + use.id.occurrence() + "/");
+              } finally {
+                use.isForked = false;
+              }
+            });
+    return valueOf(name, entry, type);
+  }
+
+  <T> List<T> all(List<Callable<? extends T>> branches) throws Exception {
+    journal.lock.lock();
+    try {
+      replay.enter();
+      return new Fork<T>(replay, branches).all();
+    } finally {
+      journal.lock.unlock();
+    }
+  }
+
+  /** A sleep, a wait or a call. */
+  <T> T await(EntryKind kind, String name, Type type, Supplier<NewEntry.Builder> make)
+      throws InterruptedException {
+    var wanted = orRefuse(name, make);
+    JournalEntry entry;
+    journal.lock.lock();
+    try {
+      var use = replay.open(kind, name);
+      try {
+        if (journal.get(use.id) == null) {
+          replay.writer.add(use.id.named(wanted));
+        }
+        entry = replay.handOver(use);
+      } finally {
+        replay.leave(use);
+      }
+      if ("JournalFull".equals(entry.getFailure().getType())) {
+        throw replay.refuse(entry.getFailure().getMessage());
+      }
+    } finally {
+      journal.lock.unlock();
+    }
+    return valueOf(name, entry, type);
+  }
+
+  /** Gets the result of a step that is not in the journal. It has the lock, but may give it up. */
+  private interface Body {
+    Object run(Replay.Use use) throws Exception;
+  }
+
+  private JournalEntry tryOnce(String name, Tries tries, Body body) throws InterruptedException {
+    journal.lock.lock();
+    try {
+      var use = replay.open(EntryKind.ENTRY_KIND_STEP, name);
+      try {
+        tries.count++;
+        tries.thrown = null;
+        if (tries.key == null) {
+          tries.key = jobId + ":" + use.id.name() + ":" + use.id.occurrence();
+        }
+        if (journal.get(use.id) == null) {
+          record(use, name, tries, outcomeOf(use, tries, body));
+        }
+        return replay.handOver(use);
+      } finally {
+        replay.leave(use);
+      }
+    } finally {
+      journal.lock.unlock();
+    }
+  }
+
+  private StepEntry outcomeOf(Replay.Use use, Tries tries, Body body) throws InterruptedException {
+    var beganAt = System.nanoTime();
+    Supplier<StepEntry.Builder> outcome;
+    try {
+      var value = body.run(use);
+      outcome = () -> Entries.result(json, value);
+    } catch (InterruptedException e) {
+      throw e;
+    } catch (Exception e) {
+      replay.check();
+      var thrown = Futures.unwrapped(e);
+      // The failure of a race acts as that of its step would.
+      tries.thrown =
+          thrown instanceof StepFailed inner && inner.getCause() instanceof Exception cause
+              ? cause
+              : thrown;
+      outcome = () -> Entries.failure(json, thrown);
+    }
+    return orRefuse(use.id.name(), outcome)
+        .setDurationMs(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganAt))
+        .build();
+  }
+
+  /**
+   * Writes how a step has ended. Its last failure is thrown, and written if the handler goes on.
+   */
+  private void record(Replay.Use use, String name, Tries tries, StepEntry step)
+      throws InterruptedException {
+    var writer = replay.writer;
+    var entry = use.id.named(NewEntry.newBuilder().setStep(step));
+    if (!step.hasFailure() || !tries.endWith(step.getFailure())) {
+      writer.add(entry);
+      return;
+    }
+    replay.await(
+        () -> replay.isIdle() && writer.confirmed == writer.added && replay.firstSettled() == null);
+    var error = Entries.errorOf(json, name, step.getFailure(), step.getValue(), tries.thrown);
+    var seen = journal.size() + writer.failures.size();
+    writer.failures.add(new JournalWriter.Failure(use.id, entry, error, seen));
+    throw error;
+  }
+
+  private Object run(Replay.Use use, Tries tries, Step.Code<?> code) throws Exception {
+    var barrier = replay.writer.barrier;
+    replay.await(() -> replay.writer.confirmed >= barrier);
+    if (journal.session.demand.isDone()) {
+      replay.endWith(Replay.End.GIVEN_BACK);
+      replay.check();
+    }
+    replay.isCaughtUp = true;
+    use.isRunning = true;
+    journal.lock.unlock();
+    try {
+      return code.run(new Step(tries.key));
+    } finally {
+      journal.lock.lock();
+      use.isRunning = false;
+    }
+  }
+
+  private <T> T valueOf(String name, JournalEntry entry, Type type) {
+    if (entry.hasFailure()) {
+      throw Entries.errorOf(json, name, entry.getFailure(), entry.getValue(), null);
+    }
+    return orRefuse(name, () -> Entries.<T>valueOf(json, entry, type));
+  }
+
+  /** Bad arguments and values are no failure that a handler could catch. */
+  private <T> T orRefuse(String name, Supplier<T> make) {
+    try {
+      return make.get();
+    } catch (RuntimeException e) {
+      journal.lock.lock();
+      try {
+        var reason = "'" + name + "': " + JobFailure.textOf(e);
+        throw replay.refuse(reason); // NOPMD - The reason says all.
+      } finally {
+        journal.lock.unlock();
+      }
+    }
+  }
+}
