@@ -100,6 +100,17 @@ impl Error {
         self.maybe_written = is_maybe_written;
     }
 
+    /// The outcome stays unknown, and the caller can only repeat a command that has an id of its own.
+    pub(crate) fn end_unknown(&mut self, has_id: bool) {
+        self.retryable &= has_id;
+        self.maybe_written = true;
+    }
+
+    /// A copy, for each item of a call that has failed.
+    pub(crate) fn without_source(&self) -> Self {
+        Self { message: self.message.clone(), refusal: self.refusal.clone(), source: None, ..*self }
+    }
+
     pub(crate) fn from_status(status: Status, method: &'static str) -> Self {
         let mut error = Self::with_details(status.code(), method, status.message().to_owned(), status.details());
         let mut cause = status.source();

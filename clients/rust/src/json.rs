@@ -1,8 +1,9 @@
-//! Writes JSON, and refuses the numbers that serde_json would turn into `null`.
+//! Reads and writes JSON, and refuses the numbers that serde_json would turn into `null`.
 
 use std::cell::RefCell;
 use std::fmt::Display;
 
+use serde::de::DeserializeOwned;
 use serde::ser::{self, Error, Serialize, Serializer};
 
 /// The way to the value that was refused. It is put together from the inside, while the error returns.
@@ -15,6 +16,13 @@ pub(crate) fn text_of(value: &impl Serialize) -> Result<String, String> {
         "" => format!("expected variables that can be written as JSON, but {error}"),
         path => format!("expected variables that can be written as JSON, but at {}: {error}", path.strip_prefix('.').unwrap_or(path)),
     })
+}
+
+/// Reads a JSON object, for which the empty text stands, too.
+pub(crate) fn read_object<T: DeserializeOwned>(text: &str) -> serde_json::Result<T> {
+    let read = serde_json::from_str(if text.is_empty() { "{}" } else { text });
+    // The unit type says that the caller needs no variables. serde reads it from null only.
+    read.or_else(|error| if size_of::<T>() == 0 { serde_json::from_str("null").or(Err(error)) } else { Err(error) })
 }
 
 /// A value, or the serializer that takes it.

@@ -47,12 +47,15 @@ mod token_options;
 mod worker;
 
 pub use auth::{Auth, OAuth};
-pub use client::{Client, ClientBuilder, Failure, Instance, JobLimit, JobLimitUse, JobLimits, Message, NewInstance};
+pub use client::{
+    Client, ClientBuilder, Failure, Instance, JobDefinition, JobLimit, JobLimitUse, JobLimits, JobRun, Message, Missed, NewInstance,
+    NewJob, NewSchedule, Overlap, ResultError, RunState, Schedule, ScheduleList, ScheduleRun, Schedules,
+};
 pub use error::Error;
 pub use token_options::{ClientAuth, TokenOptions};
 pub use worker::{
-    DrainError, Job, JobError, JobRef, Lost, Metrics, Monitor, Next, Settled, Signal, Source, StopReason, Task, TypeMetrics, Worker,
-    shutdown_signal,
+    DrainError, Job, JobError, JobRef, LogLevel, Lost, Metrics, Monitor, Next, Settled, Signal, Source, Step, StepFailed, StopReason, Task,
+    Tries, TypeMetrics, Wait, Worker, shutdown_signal,
 };
 
 /// The generated client of the gateway, for [`Client::call`].

@@ -1,4 +1,4 @@
-//! Random waits. They need no cryptography, so the hasher of the standard library is enough.
+//! Random waits and ids. They need no cryptography, so the hasher of the standard library is enough.
 
 use std::hash::{BuildHasher, RandomState};
 use std::time::Duration;
@@ -7,6 +7,12 @@ use std::time::Duration;
 pub(crate) fn random_part(duration: Duration) -> Duration {
     let number = RandomState::new().hash_one(0) >> 11;
     duration.mul_f64(number as f64 / (1u64 << 53) as f64)
+}
+
+/// An id that no other request has: 128 bits in hexadecimal digits.
+pub(crate) fn random_id() -> String {
+    let hasher = RandomState::new();
+    format!("{:016x}{:016x}", hasher.hash_one(0), hasher.hash_one(1))
 }
 
 /// A random time between half of the duration and the whole.

@@ -9,7 +9,7 @@ use tonic::Code;
 pub(crate) const MESSAGE_TOO_LARGE: &str = "MESSAGE_TOO_LARGE";
 
 /// A typed reason with its data.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct Refusal {
     pub(crate) reason: String,
     pub(crate) retry_after: Option<Duration>,

@@ -1,6 +1,7 @@
 //! How attempts end, also for handlers that block, panic or get away. They need a real broker.
 
 mod common;
+mod ladder;
 
 use std::collections::HashMap;
 use std::future::pending;

@@ -1,12 +1,17 @@
 //! The client: connections, headers and retries.
 
 mod commands;
+mod enqueue;
 mod instances;
 mod limits;
+mod new_job;
+mod results;
+mod schedule;
+mod schedules;
 mod suspensions;
 
 use std::future::Future;
-use std::time::Duration;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use serde::Serialize;
 use tokio::time::{Instant, sleep, timeout};
@@ -16,13 +21,20 @@ use tonic::{Code, Request, Response, Status};
 use crate::LatestGateway;
 use crate::contract::gateway_protocol::gateway_client::GatewayClient;
 use crate::contract::millrace::v1::commands_client::CommandsClient;
+use crate::contract::millrace::v1::latest::journal_client::JournalClient;
+use crate::contract::millrace::v1::latest::progress_client::ProgressClient;
 use crate::contract::worker::millrace::v1::attempts_client::AttemptsClient;
 use crate::contract::worker::millrace::v1::job_stream_client::JobStreamClient;
 use crate::random::random_part;
 use crate::{Auth, Error, environment};
 pub use commands::{Failure, Message};
+pub use enqueue::JobRun;
 pub use instances::{Instance, NewInstance};
 pub use limits::{JobLimit, JobLimitUse, JobLimits};
+pub use new_job::{JobDefinition, NewJob};
+pub use results::ResultError;
+pub use schedule::{Missed, NewSchedule, Overlap, RunState, Schedule, ScheduleRun};
+pub use schedules::{ScheduleList, Schedules};
 
 /// Brokers show it in their list of workers.
 const USER_AGENT: &str = concat!("millrace-rust/", env!("CARGO_PKG_VERSION"));
@@ -361,6 +373,16 @@ impl Client {
         AttemptsClient::new(self.commands.clone())
     }
 
+    /// For durable steps.
+    pub(crate) fn journal(&self) -> JournalClient<Channel> {
+        JournalClient::new(self.commands.clone()).max_decoding_message_size(ANSWER_BYTES_MAX)
+    }
+
+    /// For the progress and the logs of jobs.
+    pub(crate) fn progress(&self) -> ProgressClient<Channel> {
+        ProgressClient::new(self.commands.clone())
+    }
+
     /// For long calls.
     pub(crate) fn stream_gateway(&self) -> GatewayClient<Channel> {
         GatewayClient::new(self.streams.clone()).max_decoding_message_size(ANSWER_BYTES_MAX)
@@ -398,6 +420,16 @@ pub(crate) fn object_text(value: &impl Serialize) -> Result<String, String> {
         Some(b'n') => Ok(String::new()),
         _ => Err(format!("expected variables that are a JSON object, such as a struct or a map, but got {text:.40}")),
     }
+}
+
+/// Whole milliseconds, rounded up so that a short time does not become none.
+pub(crate) fn millis(duration: Duration) -> i64 {
+    duration.as_nanos().div_ceil(1_000_000).try_into().unwrap_or(i64::MAX)
+}
+
+/// Milliseconds since 1970; 0 for an earlier time.
+pub(crate) fn epoch_millis(time: SystemTime) -> i64 {
+    millis(time.duration_since(UNIX_EPOCH).unwrap_or_default())
 }
 
 /// Variables of a request. A problem shows when the request is sent, so builders stay simple.

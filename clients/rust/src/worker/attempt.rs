@@ -1,7 +1,7 @@
 //! One call of a handler, inside the interceptors. The rules are those of the worker protocol, "Attempts".
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::pin::Pin;
+use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
@@ -11,6 +11,7 @@ use tokio::time::{Instant, timeout_at};
 use super::held::Claim;
 use super::job::{Job, JobError};
 use super::signal::{Signal, StopReason, WeakSignal};
+use super::steps::drive;
 use super::stop::STOP_GRACE;
 use super::task::{Handler, Work};
 
@@ -69,7 +70,7 @@ impl Drop for Watched<'_> {
 }
 
 /// Sets the signal when a handler is dropped before its end, also by an interceptor.
-struct Unfinished<'a>(&'a Signal);
+pub(super) struct Unfinished<'a>(pub(super) &'a Signal);
 
 impl Drop for Unfinished<'_> {
     fn drop(&mut self) {
@@ -93,7 +94,7 @@ pub(super) async fn attempt(handler: Handler, mut job: Job<String>, limit: Optio
     job.signal = signal.clone();
     let result = {
         let _watched = claim.as_deref().zip(times_out_at).map(|(claim, at)| Watched::until(claim, at));
-        let mut work = Contained::new(handler(job));
+        let mut work = pin!(drive(Contained::new(handler(job)), claim.as_ref(), &signal));
         let unfinished = Unfinished(&signal);
         let result = match times_out_at {
             None => Some((&mut work).await),

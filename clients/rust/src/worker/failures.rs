@@ -24,7 +24,7 @@ pub(super) struct FailureLog(Mutex<HashMap<String, Count>>);
 
 impl FailureLog {
     /// `about` are the key of the process instance, the id of the process and that of the element.
-    pub(super) fn write(&self, job_type: &str, key: i64, about: &(i64, String, String), fail: &FailOutcome) {
+    pub(super) fn write(&self, job_type: &str, key: i64, about: &(i64, String, String), fail: &FailOutcome, has_stored_backoff: bool) {
         let Some(hidden) = self.admit(job_type, Instant::now()) else { return };
         let (process_instance_key, process_id, element_id) = about;
         macro_rules! write_as {
@@ -37,7 +37,7 @@ impl FailureLog {
                     process_id,
                     element_id,
                     retries_left = fail.retries,
-                    next_try_in_ms = fail.backoff_ms,
+                    next_try_in_ms = (!has_stored_backoff).then_some(fail.backoff_ms),
                     failures_not_shown = hidden,
                     error = fail.message,
                     "job failed"

@@ -2,7 +2,7 @@
 
 use std::fmt;
 use std::panic::{RefUnwindSafe, UnwindSafe};
-use std::sync::{Arc, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use tokio::sync::oneshot;
@@ -10,11 +10,14 @@ use tokio::time::{Instant, sleep};
 use tonic::Code;
 use tracing::error;
 
+use super::job::{BACKOFF_HEADER, has_header};
+use super::job_log::JobLog;
 use super::progress::Checkpoints;
 use super::report::late;
 use super::run::Begun;
 use super::session::{Session, State};
 use super::signal::{Signal, StopReason, WeakSignal};
+use super::steps::{JOURNAL_HEADER, Journal};
 use super::stop::{STOP_GRACE, keep_awake};
 use crate::Error;
 use crate::contract::gateway_protocol::latest::ActivatedJob;
@@ -52,6 +55,12 @@ pub(super) struct Claim {
     pub(super) retries: i32,
     pub(super) element_instance_key: i64,
     pub(super) checkpoints: Checkpoints,
+    /// The broker has a stored backoff for the job.
+    pub(super) has_backoff: bool,
+    /// The job has come with a journal.
+    pub(super) has_journal: bool,
+    pub(super) journal: OnceLock<Box<Journal>>,
+    pub(super) log: OnceLock<Box<JobLog>>,
 }
 
 // No handler runs while something in here is locked, so its panic leaves nothing half changed.
@@ -104,7 +113,14 @@ impl Held {
             retries: job.retries,
             element_instance_key: job.element_instance_key,
             checkpoints: Checkpoints::default(),
+            has_backoff: has_header(&job.custom_headers, BACKOFF_HEADER),
+            has_journal: has_header(&job.custom_headers, JOURNAL_HEADER),
+            journal: OnceLock::new(),
+            log: OnceLock::new(),
         });
+        if claim.has_journal {
+            claim.journal().deliver(job.custom_headers.clone());
+        }
         let mut held = Self {
             claim: claim.clone(),
             token: job.job_lease_token.take(),

@@ -7,12 +7,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use serde::Serialize;
-use serde::de::DeserializeOwned;
+use serde::de::{DeserializeOwned, IgnoredAny};
 
 use super::held::Claim;
 use super::signal::Signal;
+use super::steps::{JOURNAL_HEADER, StepFailed};
 use crate::client::object_text;
 use crate::contract::gateway_protocol::latest::ActivatedJob;
+use crate::contract::millrace::v1::latest::{EntryFailure, EntryKind, JournalEntry};
 use crate::contract::worker::millrace::v1::outcome::Kind;
 use crate::contract::worker::millrace::v1::{FailOutcome, ThrowErrorOutcome};
 
@@ -49,12 +51,25 @@ pub struct Job<T> {
     pub(super) claim: Option<Arc<Claim>>,
     /// `None` unless the job has moved.
     pub(super) id: Option<String>,
+    /// `None` in the first attempt.
+    pub(super) attempt: Option<u32>,
 }
 
 /// Has the id of a job that has moved.
 const ID_HEADER: &str = "millrace:jobId";
-/// The other headers of the broker. Handlers do not see them.
-const HIDDEN_HEADERS: [&str; 3] = ["millrace:attempt", "millrace:backoff", "millrace:journal"];
+const ATTEMPT_HEADER: &str = "millrace:attempt";
+pub(super) const BACKOFF_HEADER: &str = "millrace:backoff";
+
+/// The types of the SDK's own errors in a journal, which are the same in all languages.
+pub(super) const BPMN_ERROR: &str = "BpmnError";
+pub(super) const NON_RETRYABLE: &str = "NonRetryable";
+/// Longest type of a failure that a journal keeps, in characters.
+const TYPE_MAX: usize = 256;
+
+/// Whether the JSON text of headers has one with this name. It reads only a text that mentions the name.
+pub(super) fn has_header(headers: &str, name: &str) -> bool {
+    headers.contains(name) && serde_json::from_str::<HashMap<String, IgnoredAny>>(headers).is_ok_and(|headers| headers.contains_key(name))
+}
 
 impl<T> Job<T> {
     /// A job with these variables and nothing else, for the test of a handler.
@@ -66,6 +81,12 @@ impl<T> Job<T> {
     /// comes again, also from another partition or cluster.
     pub fn id(&self) -> String {
         self.id.clone().unwrap_or_else(|| self.key.to_string())
+    }
+
+    /// Which attempt this is, from 1, over all workers. It rises with each failure and each lost lease, but not with parking.
+    /// Only Millrace counts it, from feature level 3; elsewhere it is 1.
+    pub fn attempt(&self) -> u32 {
+        self.attempt.unwrap_or(1)
     }
 
     fn with<U>(self, variables: U) -> Job<U> {
@@ -84,6 +105,7 @@ impl<T> Job<T> {
             signal: self.signal,
             claim: self.claim,
             id: self.id,
+            attempt: self.attempt,
         }
     }
 }
@@ -102,7 +124,8 @@ impl Job<String> {
                 .map_err(|error| JobError::permanent(format!("expected headers that are a JSON object with texts, but {error}")))?,
         };
         let id = headers.remove(ID_HEADER).filter(|id| !id.is_empty());
-        for name in HIDDEN_HEADERS {
+        let attempt = headers.remove(ATTEMPT_HEADER).and_then(|number| number.parse().ok());
+        for name in [BACKOFF_HEADER, JOURNAL_HEADER] {
             headers.remove(name);
         }
         Ok(Self {
@@ -120,6 +143,7 @@ impl Job<String> {
             signal,
             claim: None,
             id,
+            attempt,
         })
     }
 
@@ -127,11 +151,7 @@ impl Job<String> {
     /// permanent.
     pub fn read<T: DeserializeOwned>(mut self) -> Result<Job<T>, JobError> {
         let text = std::mem::take(&mut self.variables);
-        let read = serde_json::from_str(if text.is_empty() { "{}" } else { &text });
-        // The unit type says that the handler needs no variables. serde reads it from null only.
-        let is_unit = std::mem::size_of::<T>() == 0;
-        let variables = read
-            .or_else(|error| if is_unit { serde_json::from_str("null").or(Err(error)) } else { Err(error) })
+        let variables = crate::json::read_object(&text)
             .map_err(|error| JobError::permanent(format!("expected variables that fit the types, but {error}")))?;
         Ok(self.with(variables))
     }
@@ -141,14 +161,21 @@ impl Job<String> {
 ///
 /// Every error converts into a failure, so `?` works in a handler. The job then has one retry less, and
 /// the next attempt comes after 1 s with 3 or more retries left, after 10 s with 2, and after 2 minutes
-/// with 1.
+/// with 1. A job with a stored backoff waits for that instead.
 #[derive(Debug)]
 pub struct JobError(Reason);
 
 #[derive(Debug)]
 enum Reason {
     Bpmn { code: String, message: String, variables: String },
-    Failure { message: String, retries: Option<i32>, backoff: Option<Duration>, trace: String },
+    Failure { message: String, retries: Option<i32>, backoff: Option<Duration>, trace: String, origin: Origin },
+}
+
+#[derive(Debug)]
+enum Origin {
+    /// The name of an error's type, with its path.
+    Type(&'static str),
+    Step(Box<StepFailed>),
 }
 
 impl JobError {
@@ -168,17 +195,29 @@ impl JobError {
 
     /// Another attempt would not help: the broker raises an incident.
     pub fn permanent(reason: impl fmt::Display) -> Self {
-        Self(Reason::Failure { message: reason.to_string(), retries: Some(0), backoff: None, trace: backtrace() })
+        Self(Reason::Failure {
+            message: reason.to_string(),
+            retries: Some(0),
+            backoff: None,
+            trace: backtrace(),
+            origin: Origin::Type(NON_RETRYABLE),
+        })
     }
 
     /// The job has one retry less, and the next attempt comes after `backoff`.
     pub fn retry_after(backoff: Duration, reason: impl fmt::Display) -> Self {
-        Self(Reason::Failure { message: reason.to_string(), retries: None, backoff: Some(backoff), trace: backtrace() })
+        Self(Reason::Failure {
+            message: reason.to_string(),
+            retries: None,
+            backoff: Some(backoff),
+            trace: backtrace(),
+            origin: Origin::Type("Retryable"),
+        })
     }
 
     /// The job has one retry less.
     pub(super) fn failure(message: String) -> Self {
-        Self(Reason::Failure { message, retries: None, backoff: None, trace: String::new() })
+        Self(Reason::Failure { message, retries: None, backoff: None, trace: String::new(), origin: Origin::Type("Error") })
     }
 
     /// The failure of a handler that has exceeded its time.
@@ -194,13 +233,56 @@ impl JobError {
         }
     }
 
+    /// The failure of a step or a call; `None` for any other error. Their BPMN errors stay [BPMN errors](Self::bpmn_code).
+    pub fn step_failure(&self) -> Option<&StepFailed> {
+        match &self.0 {
+            Reason::Failure { origin: Origin::Step(failed), .. } => Some(failed),
+            _ => None,
+        }
+    }
+
+    /// The wait that the error asks for.
+    pub(super) fn backoff(&self) -> Option<Duration> {
+        if let Reason::Failure { backoff, .. } = self.0 { backoff } else { None }
+    }
+
+    /// The entry of a step whose code has returned this error.
+    pub(super) fn written_into(&self, entry: JournalEntry) -> JournalEntry {
+        let (error_type, message, code, value) = match &self.0 {
+            Reason::Bpmn { code, message, variables } => (BPMN_ERROR, message, code.clone(), variables.clone()),
+            Reason::Failure { message, origin, .. } => {
+                let path = if let Origin::Type(path) = origin { path } else { "StepFailed" };
+                let name = path.split('<').next().and_then(|path| path.rsplit("::").next()).unwrap_or(path);
+                (name, message, String::new(), String::new())
+            }
+        };
+        let failure = EntryFailure { r#type: error_type.chars().take(TYPE_MAX).collect(), message: shortened(message.clone()), code };
+        JournalEntry { value, failure: Some(failure), ..entry }
+    }
+
+    /// What the handler gets for an entry that has failed. Only the run in which the step failed has the original.
+    pub(super) fn of_entry(entry: JournalEntry, original: Option<Self>) -> Self {
+        let place = (entry.kind() == EntryKind::Step, entry.occurrence);
+        let EntryFailure { r#type: error_type, message, code } = entry.failure.unwrap_or_default();
+        if error_type == BPMN_ERROR {
+            return Self(Reason::Bpmn { code, message, variables: entry.value });
+        }
+        let (retries, backoff, trace) = match original {
+            Some(Self(Reason::Failure { retries, backoff, trace, .. })) => (retries, backoff, trace),
+            _ => (Some(0), None, String::new()),
+        };
+        let text = format!("'{}' failed: {message}", entry.name);
+        let failed = StepFailed { step: entry.name, error_type, message, code: Some(code).filter(|code| !code.is_empty()), place };
+        Self(Reason::Failure { message: text, retries, backoff, trace, origin: Origin::Step(Box::new(failed)) })
+    }
+
     /// How the job ends. `retries` are those that it had.
     pub(super) fn outcome(self, retries: i32, default_backoff: impl Fn(i32) -> Duration) -> Kind {
         match self.0 {
             Reason::Bpmn { code, message, variables } => {
                 Kind::ThrowError(ThrowErrorOutcome { code, message: shortened(message), variables })
             }
-            Reason::Failure { message, retries: wanted, backoff, trace } => {
+            Reason::Failure { message, retries: wanted, backoff, trace, .. } => {
                 let left = wanted.unwrap_or(retries - 1).max(0);
                 let wait = if left == 0 { Duration::ZERO } else { backoff.unwrap_or_else(|| default_backoff(left)) };
                 Kind::Fail(FailOutcome {
@@ -252,7 +334,13 @@ impl<E: std::error::Error> From<E> for JobError {
             message = format!("{message}: {one}");
             cause = one.source();
         }
-        Self(Reason::Failure { message, retries: None, backoff: None, trace: backtrace() })
+        Self(Reason::Failure {
+            message,
+            retries: None,
+            backoff: None,
+            trace: backtrace(),
+            origin: Origin::Type(std::any::type_name::<E>()),
+        })
     }
 }
 
@@ -271,6 +359,7 @@ mod tests {
         let wire = ActivatedJob { custom_headers: text.to_owned(), ..Default::default() };
         let job = Job::from_wire(wire, Signal::default()).unwrap();
         assert_eq!(job.headers, HashMap::from([("millrace:own".to_owned(), "x".to_owned())]));
+        assert_eq!(job.attempt(), 2);
     }
 
     #[test]

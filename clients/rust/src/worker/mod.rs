@@ -6,6 +6,7 @@ mod failures;
 mod health;
 mod held;
 mod job;
+mod job_log;
 mod metrics;
 mod open_calls;
 mod poll;
@@ -18,6 +19,7 @@ mod run;
 mod session;
 mod signal;
 mod sources;
+mod steps;
 mod stop;
 mod stream;
 mod task;
@@ -32,12 +34,14 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::task::JoinSet;
 
-use crate::Client;
+use crate::{Client, JobDefinition};
 pub use job::{Job, JobError};
+pub use job_log::LogLevel;
 pub use metrics::{Metrics, Monitor, Settled, TypeMetrics};
 use session::Session;
 pub use signal::{Lost, Signal, StopReason};
 pub use sources::Source;
+pub use steps::{Step, StepFailed, Tries, Wait};
 pub use task::{Next, Task};
 
 /// How long it may take after the drain timeout until the broker has the jobs of stopped handlers back.
@@ -58,6 +62,7 @@ struct Settings {
     backlog_poll: Duration,
     drain_timeout: Duration,
     source: Source,
+    send_logs: bool,
     name: String,
     tenants: Vec<String>,
 }
@@ -83,6 +88,7 @@ impl Worker {
             backlog_poll: Duration::from_secs(30),
             drain_timeout: Duration::from_secs(10),
             source: Source::default(),
+            send_logs: true,
             name: format!("{}-{}", host_name(), std::process::id()),
             tenants: Vec::new(),
         };
@@ -119,6 +125,12 @@ impl Worker {
     /// How jobs come from the broker. Default: the first source that it offers.
     pub fn source(mut self, source: Source) -> Self {
         self.settings.source = source;
+        self
+    }
+
+    /// Whether the lines of [`Job::log`] go to the broker. Default: they do.
+    pub fn send_logs(mut self, is_on: bool) -> Self {
+        self.settings.send_logs = is_on;
         self
     }
 
@@ -160,6 +172,17 @@ impl Worker {
         Fut: Future<Output = Result<Out, JobError>> + Send + 'static,
     {
         self.task(Task::new(job_type, handler))
+    }
+
+    /// Like [`handle`](Self::handle), for a handler with the types of a definition.
+    pub fn handle_job<In, Out, F, Fut>(self, definition: JobDefinition<In, Out>, handler: F) -> Self
+    where
+        In: DeserializeOwned + Send + 'static,
+        Out: Serialize,
+        F: Fn(Job<In>) -> Fut + Send + Sync + 'static,
+        Fut: Future<Output = Result<Out, JobError>> + Send + 'static,
+    {
+        self.handle(definition.job_type(), handler)
     }
 
     /// Adds a job type with settings of its own.

@@ -54,9 +54,14 @@ impl Checkpoints {
 
     /// Takes no further checkpoint, and waits until the last one is written.
     pub(super) async fn close(&self) {
+        self.lock().is_closed = true;
+        self.flush().await;
+    }
+
+    /// Waits until the last checkpoint is written.
+    pub(super) async fn flush(&self) {
         let written = {
-            let mut queue = self.lock();
-            queue.is_closed = true;
+            let queue = self.lock();
             queue.is_writing.then(|| self.written.notified())
         };
         if let Some(written) = written {

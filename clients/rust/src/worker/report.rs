@@ -78,7 +78,7 @@ impl Session {
             other => other,
         };
         if let Ok(Kind::Fail(fail)) = &outcome {
-            self.failures.write(&self.tasks[task].job_type, key, &held.about, fail);
+            self.failures.write(&self.tasks[task].job_type, key, &held.about, fail, held.claim.has_backoff);
         }
         match outcome {
             Ok(kind) => match state.outboxes.iter_mut().find(|outbox| outbox.takes(&kind)) {
@@ -87,7 +87,11 @@ impl Session {
             },
             Err(reason) => {
                 let problem = "expected to have the job, but the broker has taken it back".to_owned();
-                let ending = if reason == StopReason::Gone { Ending::TakenAway } else { Ending::Gone(problem) };
+                let ending = match reason {
+                    StopReason::Parked => Ending::Settled,
+                    StopReason::Gone => Ending::TakenAway,
+                    _ => Ending::Gone(problem),
+                };
                 self.finish(state, &report, &Kind::GiveBack(GiveBackOutcome {}), ending, false);
                 self.distribute(state);
             }
@@ -121,7 +125,7 @@ impl Session {
         if let (Ending::Refused(reason), Kind::Complete(_) | Kind::ThrowError(_)) = (&ending, &kind) {
             // Only this outcome is impossible. Without a failure the job would come again for ever.
             let fail = FailOutcome { message: format!("the broker refused the outcome: {reason}"), ..Default::default() };
-            self.failures.write(&self.tasks[report.task].job_type, report.key, &Default::default(), &fail);
+            self.failures.write(&self.tasks[report.task].job_type, report.key, &Default::default(), &fail, false);
             kind = Kind::Fail(fail);
             ending = self.send_until_settled(&report, &kind, None).await;
         }

@@ -63,6 +63,7 @@ impl Session {
         });
         if outcome.is_some() {
             claim.checkpoints.close().await;
+            claim.flush_log(true).await;
         }
         End { claim, signal, outcome, took }
     }
@@ -112,8 +113,9 @@ impl Session {
 
     /// It calls the backoff of the user, so the state must not be locked.
     pub(super) fn outcome_of(&self, claim: &Claim, error: JobError) -> Kind {
-        let backoff = &self.tasks[claim.task].backoff;
-        error.outcome(claim.retries, |left| catch_unwind(AssertUnwindSafe(|| backoff(left))).unwrap_or_else(|_| default_backoff(left)))
+        let own = |left| catch_unwind(AssertUnwindSafe(|| self.tasks[claim.task].backoff.as_ref().map(|backoff| backoff(left)))).ok()?;
+        let default = |left| if claim.has_backoff { Duration::ZERO } else { default_backoff(left) };
+        error.outcome(claim.retries, |left| own(left).unwrap_or_else(|| default(left)))
     }
 
     /// Reports the outcomes of handlers that were not told to stop.
@@ -129,5 +131,23 @@ impl Session {
                 Phase::Stopping { .. } | Phase::Reporting => {}
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Auth, Client, Worker};
+
+    /// The client connects with its first call, and makes none here.
+    #[tokio::test]
+    async fn without_a_lease_token_the_first_step_is_refused_before_it_runs() {
+        let client = Client::builder().address("grpc://127.0.0.1:1").auth(Auth::none()).build().unwrap();
+        let handler = |job: Job<()>| async move { job.step::<(), _, _>("first", |_| async { panic!("the step has run") }).await };
+        let worker = Worker::new(client).handle("work", handler);
+        let session = Session::new(worker.client, worker.settings, worker.tasks.into_iter().map(|task| task.in_attempts()).collect());
+        let begun = session.begin(&mut session.lock(), 0, ActivatedJob { retries: 3, ..Default::default() }, Instant::now()).unwrap();
+        let Some(Kind::Fail(fail)) = session.run(begun).await.outcome else { panic!("expected a failure") };
+        assert!(fail.retries == 0 && fail.message.contains("feature level 3"), "{fail:?}");
     }
 }

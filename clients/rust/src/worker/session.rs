@@ -14,10 +14,12 @@ use super::credits::{Credits, Slot, TURN};
 use super::failures::FailureLog;
 use super::health::Health;
 use super::held::{Held, Phase};
+use super::job::has_header;
 use super::metrics::{Metrics, TypeMetrics};
 use super::open_calls::OpenCalls;
 use super::run::Begun;
 use super::signal::WeakSignal;
+use super::steps::JOURNAL_HEADER;
 use super::stream::{Outbox, SUBSCRIPTIONS_MAX};
 use super::{JobRef, Settings, Task};
 use crate::contract::gateway_protocol::latest::ActivatedJob;
@@ -41,6 +43,8 @@ pub(super) struct State {
     pub(super) is_quick: Vec<bool>,
     /// The signals of handlers that go on although their attempts have ended.
     pub(super) abandoned: Vec<WeakSignal>,
+    /// When the broker last said that it keeps no journals.
+    pub(super) no_journal_at: Option<Instant>,
     is_turn_awaited: bool,
 }
 
@@ -75,6 +79,7 @@ impl Session {
             working: 0,
             is_quick: vec![false; tasks.len()],
             abandoned: Vec::new(),
+            no_journal_at: None,
             is_turn_awaited: false,
         };
         Arc::new(Self {
@@ -183,6 +188,9 @@ impl Session {
         };
         if matches!(earlier.phase, Phase::Working(_)) {
             earlier.token = job.job_lease_token;
+            if has_header(&job.custom_headers, JOURNAL_HEADER) {
+                earlier.claim.journal().deliver(job.custom_headers);
+            }
             earlier.begin_lease(arrived_at, self.lease(task), self.tasks[task].lifetime);
         } else {
             // Jobs and results take different ways: this one may have been failed or given back.

@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
 
+use super::steps::Replay;
+
 /// How often the clones of a signal are counted while the worker waits for their end.
 const COUNT_EVERY: Duration = Duration::from_millis(5);
 
@@ -30,8 +32,10 @@ pub enum StopReason {
     Gone,
     /// The lease has ended, and another worker may have the job.
     LeaseEnded,
-    /// The worker stops or was dropped, and the job is given back.
+    /// The job is given back: the worker stops or was dropped, or the handler must replay its steps.
     Closing,
+    /// The handler only sleeps, waits or calls. It runs again from the top when one of those has ended.
+    Parked,
 }
 
 /// Tells code that cannot be dropped, such as a blocking computation, that its attempt has ended. What the handler returns
@@ -52,6 +56,8 @@ struct Shared {
     times_out_at: Option<Instant>,
     /// The signal of the job, in that of an attempt.
     parent: Option<Signal>,
+    /// The durable steps of an attempt, from the first one on.
+    replay: OnceLock<Arc<Replay>>,
 }
 
 impl Signal {
@@ -64,11 +70,11 @@ impl Signal {
         Some(reason)
     }
 
-    /// Like [`reason`](Self::reason), but a timeout is [`Lost::LeaseEnded`].
+    /// Like [`reason`](Self::reason), but a timeout and parking are [`Lost::LeaseEnded`].
     pub fn lost(&self) -> Option<Lost> {
         self.reason().map(|reason| match reason {
             StopReason::Gone => Lost::Gone,
-            StopReason::Timeout | StopReason::LeaseEnded => Lost::LeaseEnded,
+            StopReason::Timeout | StopReason::LeaseEnded | StopReason::Parked => Lost::LeaseEnded,
             StopReason::Closing => Lost::Closing,
         })
     }
@@ -86,6 +92,20 @@ impl Signal {
         Self(Arc::new(Shared { times_out_at, parent: Some(self.clone()), ..Shared::default() }))
     }
 
+    /// Whether it belongs to a handler, and not to an interceptor.
+    pub(super) fn is_of_attempt(&self) -> bool {
+        self.0.parent.is_some()
+    }
+
+    /// The same for all its clones.
+    pub(super) fn identity(&self) -> usize {
+        Arc::as_ptr(&self.0).addr()
+    }
+
+    pub(super) fn replay(&self) -> &OnceLock<Arc<Replay>> {
+        &self.0.replay
+    }
+
     /// Sets the signal, unless it has a reason.
     pub(super) fn set(&self, reason: StopReason) {
         let first = self.peek().unwrap_or(reason);
@@ -97,7 +117,7 @@ impl Signal {
         match self.peek() {
             None => true,
             Some(StopReason::LeaseEnded | StopReason::Closing) => !self.0.is_seen.load(Ordering::SeqCst),
-            Some(StopReason::Gone | StopReason::Timeout) => false,
+            Some(StopReason::Gone | StopReason::Timeout | StopReason::Parked) => false,
         }
     }
 

@@ -72,10 +72,11 @@ impl Session {
             self.abandon(&claim, reason, clones);
         }
         claim.checkpoints.close().await;
+        claim.flush_log(true).await;
         let outcome = match reason {
             StopReason::Timeout => Ok(self.outcome_of(&claim, JobError::timed_out(self.tasks[claim.task].timeout.unwrap_or_default()))),
             StopReason::Closing => Ok(Kind::GiveBack(GiveBackOutcome {})),
-            StopReason::Gone | StopReason::LeaseEnded => Err(reason),
+            StopReason::Gone | StopReason::LeaseEnded | StopReason::Parked => Err(reason),
         };
         let mut state = self.lock();
         if let Some(Held { phase: Phase::Stopping { kept, .. }, .. }) = state.claimed(&claim) {
@@ -117,6 +118,7 @@ fn name_of(reason: StopReason) -> &'static str {
         StopReason::Gone => "gone",
         StopReason::LeaseEnded => "ended",
         StopReason::Closing => "closing",
+        StopReason::Parked => "parked",
     }
 }
 

@@ -52,7 +52,7 @@ pub struct Task {
     pub(super) max_lost_leases: Option<u32>,
     pub(super) timeout: Option<Duration>,
     pub(super) variables: Vec<String>,
-    pub(super) backoff: Backoff,
+    pub(super) backoff: Option<Backoff>,
 }
 
 impl Task {
@@ -79,7 +79,7 @@ impl Task {
             max_lost_leases: None,
             timeout: None,
             variables: Vec::new(),
-            backoff: Arc::new(default_backoff),
+            backoff: None,
         }
     }
 
@@ -121,9 +121,9 @@ impl Task {
     }
 
     /// The wait after a failure. The function gets the retries that are left. Default: 1 s, then 10 s, and
-    /// 2 minutes before the last attempt.
+    /// 2 minutes before the last attempt. A job with a stored backoff has no default, and waits for the longer of the two.
     pub fn backoff(mut self, backoff: impl Fn(i32) -> Duration + Send + Sync + 'static) -> Self {
-        self.backoff = Arc::new(backoff);
+        self.backoff = Some(Arc::new(backoff));
         self
     }
 

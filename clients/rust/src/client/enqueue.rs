@@ -1,0 +1,168 @@
+//! Enqueues jobs. Each has a request id, so it is safe to repeat.
+
+use std::marker::PhantomData;
+use std::sync::Mutex;
+
+use tonic::transport::Channel;
+use tonic::{Code, Request, Status};
+
+use super::{ANSWER_BYTES_MAX, Client, NewJob, Policy};
+use crate::Error;
+use crate::contract::millrace::v1::latest as wire;
+use crate::contract::millrace::v1::latest::jobs_client::JobsClient;
+use crate::random::random_id;
+use crate::refusal::Refusal;
+
+/// So many jobs can share a request id.
+const GROUP_MAX: usize = 100;
+/// Bytes of variables in one call, unless one job has more.
+const GROUP_BYTES_MAX: usize = 500_000;
+
+/// The run of an enqueued job. `Out` is the type of its result.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct JobRun<Out = serde_json::Value> {
+    /// The key of its process instance.
+    pub key: i64,
+    /// Another call with the same id has started it.
+    pub repeated: bool,
+    result: PhantomData<fn() -> Out>,
+}
+
+impl<Out> JobRun<Out> {
+    fn of(run: wire::EnqueueJobResponse) -> Self {
+        Self { key: run.process_instance_key, repeated: run.repeated, result: PhantomData }
+    }
+}
+
+impl Client {
+    /// Enqueues a job, which needs no deployment. Only Millrace can, from feature level 3.
+    ///
+    /// The client's own retries start one run. After an error that [is maybe written](Error::is_maybe_written), only a job
+    /// with an id is safe to enqueue again.
+    pub async fn enqueue<Out>(&self, job: NewJob<Out>) -> Result<JobRun<Out>, Error> {
+        self.enqueue_one(job.wire(&self.tenant_id)?).await.map(JobRun::of)
+    }
+
+    /// Enqueues any number of jobs, up to 100 with one call. Each has its own result, in the same order.
+    pub async fn enqueue_all<Out>(&self, jobs: impl IntoIterator<Item = NewJob<Out>>) -> Vec<Result<JobRun<Out>, Error>> {
+        let jobs: Vec<_> = jobs.into_iter().map(|job| job.wire(&self.tenant_id)).collect();
+        let mut groups: Vec<Vec<wire::EnqueueJobRequest>> = Vec::new();
+        let (mut places, mut bytes) = (Vec::new(), 0);
+        for job in jobs {
+            places.push(job.map(|job| {
+                bytes += job.variables.len();
+                match groups.last_mut() {
+                    Some(group) if group.len() < GROUP_MAX && bytes <= GROUP_BYTES_MAX => group.push(job),
+                    _ => {
+                        bytes = job.variables.len();
+                        groups.push(vec![job]);
+                    }
+                }
+            }));
+        }
+        let mut runs = self.enqueue_groups(groups).await.into_iter();
+        let missing = || Err(Error::new(Code::DataLoss, "EnqueueJobs", "expected a result for each job, but one is missing"));
+        places.into_iter().map(|place| place.and_then(|()| runs.next().unwrap_or_else(missing)).map(JobRun::of)).collect()
+    }
+
+    /// The calls follow each other, so the jobs keep their order.
+    async fn enqueue_groups(&self, groups: Vec<Vec<wire::EnqueueJobRequest>>) -> Vec<Result<wire::EnqueueJobResponse, Error>> {
+        let (mut runs, mut outage) = (Vec::new(), None::<Error>);
+        for mut items in groups {
+            if let Some(error) = &outage {
+                // Each further call would take as long to fail.
+                let message = format!("the job was not sent, because those before it failed: {}", error.message());
+                runs.extend(items.iter().map(|_| Err(Error::unsent(error.code(), "EnqueueJobs", &message))));
+                continue;
+            }
+            let request_id = random_id();
+            for (part, item) in (0..).zip(&mut items) {
+                (item.request_id, item.request_part) = (request_id.clone(), part);
+            }
+            let request = wire::EnqueueJobsRequest { items };
+            let send = |request| async move { self.jobs().enqueue_jobs(request).await };
+            match self.send_group(request.clone(), send).await {
+                Ok(answer) => {
+                    for (item, result) in request.items.into_iter().zip(answer.results) {
+                        runs.push(self.run_of(item, result, &mut outage).await);
+                    }
+                }
+                Err(error) => {
+                    runs.extend(request.items.iter().map(|item| Err(last_error(error.without_source(), item))));
+                    outage = Some(error).filter(Error::is_retryable);
+                }
+            }
+        }
+        runs
+    }
+
+    async fn send_group<F, Fut>(&self, request: wire::EnqueueJobsRequest, send: F) -> Result<wire::EnqueueJobsResponse, Error>
+    where
+        F: Fn(Request<wire::EnqueueJobsRequest>) -> Fut,
+        Fut: Future<Output = Result<tonic::Response<wire::EnqueueJobsResponse>, Status>>,
+    {
+        #[cfg(feature = "opentelemetry")]
+        let request = {
+            let traced =
+                |job: wire::EnqueueJobRequest| wire::EnqueueJobRequest { variables: crate::otel::with_trace(job.variables), ..job };
+            wire::EnqueueJobsRequest { items: request.items.into_iter().map(traced).collect() }
+        };
+        self.repeat(self.jobs_policy("EnqueueJobs"), request, send).await
+    }
+
+    /// Repeats an item alone if that can help, until one such repeat has failed as well.
+    async fn run_of(
+        &self,
+        item: wire::EnqueueJobRequest,
+        result: wire::EnqueueJobsResult,
+        outage: &mut Option<Error>,
+    ) -> Result<wire::EnqueueJobResponse, Error> {
+        if let Some(run) = result.run {
+            return Ok(run);
+        }
+        let status = Status::with_details(result.code.into(), result.message, result.status_details.unwrap_or_default().into());
+        let error = Error::from_status(status, "EnqueueJob");
+        if !error.is_retryable() || outage.is_some() {
+            return Err(last_error(error, &item));
+        }
+        let run = self.enqueue_one(item).await;
+        *outage = run.as_ref().err().filter(|error| error.is_retryable() || error.is_maybe_written()).map(Error::without_source);
+        run
+    }
+
+    /// While no try can have been written, each has a new request id: that leads past a partition that is down.
+    async fn enqueue_one(&self, job: wire::EnqueueJobRequest) -> Result<wire::EnqueueJobResponse, Error> {
+        let bound_id = Mutex::new(Some(job.request_id.clone()).filter(|id| !id.is_empty()));
+        let bound_id = || bound_id.lock().expect("no call panics here");
+        let send = |mut request: Request<wire::EnqueueJobRequest>| async move {
+            let is_new = bound_id().is_none();
+            request.get_mut().request_id = bound_id().get_or_insert_with(random_id).clone();
+            let answer = self.jobs().enqueue_job(request).await;
+            let refusal = answer.as_ref().err().and_then(|status| Refusal::of(status.code(), status.message(), status.details()));
+            if is_new && refusal.is_some_and(|refusal| refusal.reason == "NOT_WRITTEN") {
+                *bound_id() = None;
+            }
+            answer
+        };
+        let ids = wire::EnqueueJobRequest { id: job.id.clone(), ..Default::default() };
+        let answer = self.repeat_carrying(self.jobs_policy("EnqueueJob"), job, |job| Some(&mut job.variables), send).await;
+        answer.map_err(|error| if bound_id().is_some() { last_error(error, &ids) } else { error })
+    }
+
+    fn jobs(&self) -> JobsClient<Channel> {
+        JobsClient::new(self.commands.clone()).max_decoding_message_size(ANSWER_BYTES_MAX)
+    }
+
+    pub(super) fn jobs_policy(&self, method: &'static str) -> Policy {
+        Policy { service: "millrace.v1.Jobs", ..self.policy(method, true) }
+    }
+}
+
+/// A new call of the program has a new request id. So only an id makes it harmless after an unknown outcome.
+fn last_error(mut error: Error, job: &wire::EnqueueJobRequest) -> Error {
+    let is_unknown = error.is_retryable() && !error.is_unsent() && error.code() != Code::ResourceExhausted;
+    if is_unknown || error.is_maybe_written() {
+        error.end_unknown(!job.id.is_empty());
+    }
+    error
+}

@@ -1,0 +1,214 @@
+//! Jobs that need no deployment: their definitions and options.
+
+use std::fmt;
+use std::marker::PhantomData;
+use std::time::Duration;
+
+use serde::Serialize;
+use serde_json::Value;
+
+use super::{Variables, millis};
+use crate::Error;
+use crate::contract::millrace::v1::latest as wire;
+
+/// How a job is tried.
+#[derive(Debug, Clone, Copy)]
+struct Options {
+    attempts: Option<u32>,
+    backoff: Option<(Duration, Duration)>,
+    priority: i32,
+}
+
+impl Options {
+    const DEFAULTS: Self = Self { attempts: None, backoff: None, priority: 0 };
+
+    fn wire(self) -> wire::JobOptions {
+        wire::JobOptions {
+            attempts: self.attempts.map(|attempts| attempts.try_into().unwrap_or(i32::MAX)),
+            backoff_from_ms: self.backoff.map(|(from, _)| millis(from)),
+            backoff_to_ms: self.backoff.map(|(_, to)| millis(to)),
+            priority: self.priority,
+        }
+    }
+}
+
+/// A job type with the types of its input and result, and its defaults. It has no handler, so producers need not depend on one.
+///
+/// ```
+/// # #[derive(serde::Serialize)] struct Mail { to: String }
+/// # struct Sent;
+/// const SEND_MAIL: millrace::JobDefinition<Mail, Sent> = millrace::JobDefinition::new("send-mail").attempts(8);
+/// let job = SEND_MAIL.job(&Mail { to: "ann@example.com".into() }).id("welcome-ann");
+/// ```
+#[must_use]
+pub struct JobDefinition<In, Out> {
+    job_type: &'static str,
+    options: Options,
+    types: PhantomData<fn(In) -> Out>,
+}
+
+impl<In, Out> JobDefinition<In, Out> {
+    /// The job type has 1 to 128 characters.
+    pub const fn new(job_type: &'static str) -> Self {
+        Self { job_type, options: Options::DEFAULTS, types: PhantomData }
+    }
+
+    /// The default of [`NewJob::attempts`].
+    pub const fn attempts(mut self, attempts: u32) -> Self {
+        self.options.attempts = Some(attempts);
+        self
+    }
+
+    /// The default of [`NewJob::backoff`].
+    pub const fn backoff(mut self, from: Duration, to: Duration) -> Self {
+        self.options.backoff = Some((from, to));
+        self
+    }
+
+    /// The default of [`NewJob::priority`].
+    pub const fn priority(mut self, priority: i32) -> Self {
+        self.options.priority = priority;
+        self
+    }
+
+    /// The job type.
+    pub const fn job_type(&self) -> &'static str {
+        self.job_type
+    }
+
+    /// A job with this input, to enqueue, call or schedule.
+    pub fn job(&self, input: &In) -> NewJob<Out>
+    where
+        In: Serialize,
+    {
+        NewJob::new(self.job_type.to_owned(), self.options).variables(input)
+    }
+}
+
+impl<In, Out> Clone for JobDefinition<In, Out> {
+    fn clone(&self) -> Self {
+        *self
+    }
+}
+
+impl<In, Out> Copy for JobDefinition<In, Out> {}
+
+impl<In, Out> fmt::Debug for JobDefinition<In, Out> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("JobDefinition").field("job_type", &self.job_type).field("options", &self.options).finish()
+    }
+}
+
+/// The job to enqueue, call or schedule. `Out` is the type of its result.
+#[derive(Debug, Clone)]
+#[must_use = "nothing starts before enqueue"]
+pub struct NewJob<Out = Value> {
+    job_type: String,
+    variables: Variables,
+    options: Options,
+    id: Option<String>,
+    keep_id: Option<Duration>,
+    delay: Duration,
+    debounce: Duration,
+    tenant_id: Option<String>,
+    result: PhantomData<fn() -> Out>,
+}
+
+impl NewJob {
+    /// A job of this type. [`JobDefinition::job`] makes a typed one.
+    pub fn of(job_type: impl Into<String>) -> Self {
+        Self::new(job_type.into(), Options::DEFAULTS)
+    }
+}
+
+impl<Out> NewJob<Out> {
+    fn new(job_type: String, options: Options) -> Self {
+        let (variables, delay, debounce) = (Variables::default(), Duration::ZERO, Duration::ZERO);
+        Self { job_type, variables, options, id: None, keep_id: None, delay, debounce, tenant_id: None, result: PhantomData }
+    }
+
+    /// The input: a struct, a map, or anything else that is a JSON object.
+    pub fn variables(mut self, variables: &impl Serialize) -> Self {
+        self.variables = Variables::of(variables);
+        self
+    }
+
+    /// 1 to 256 characters. While a run of this type has the id, another call gets that run and starts nothing.
+    pub fn id(mut self, id: impl Into<String>) -> Self {
+        self.id = Some(id.into());
+        self
+    }
+
+    /// How long the id stays taken after the end of the run. Default: 24 hours.
+    pub fn keep_id(mut self, time: Duration) -> Self {
+        self.keep_id = Some(time);
+        self
+    }
+
+    /// The time until workers get the job. Default: none.
+    pub fn delay(mut self, time: Duration) -> Self {
+        self.delay = time;
+        self
+    }
+
+    /// Needs an id. The job waits so long; another call with a debounce replaces its input, and the wait begins anew.
+    pub fn debounce(mut self, time: Duration) -> Self {
+        self.debounce = time;
+        self
+    }
+
+    /// Attempts before an incident, at least 1. Default: 20.
+    pub fn attempts(mut self, attempts: u32) -> Self {
+        self.options.attempts = Some(attempts);
+        self
+    }
+
+    /// The wait after a failure doubles from `from` to `to`, with jitter. Default: from 1 s to 1 hour.
+    pub fn backoff(mut self, from: Duration, to: Duration) -> Self {
+        self.options.backoff = Some((from, to));
+        self
+    }
+
+    /// Jobs of a type with a higher number are served first. Default: 0.
+    pub fn priority(mut self, priority: i32) -> Self {
+        self.options.priority = priority;
+        self
+    }
+
+    /// The tenant of the job. Default: that of the client.
+    pub fn tenant_id(mut self, id: impl Into<String>) -> Self {
+        self.tenant_id = Some(id.into());
+        self
+    }
+
+    /// `tenant_id` is the default.
+    pub(super) fn wire(self, tenant_id: &str) -> Result<wire::EnqueueJobRequest, Error> {
+        if self.id.as_deref() == Some("") {
+            return Err(Error::invalid("expected the id of a job, but it is empty"));
+        }
+        Ok(wire::EnqueueJobRequest {
+            r#type: self.job_type,
+            variables: self.variables.text()?,
+            tenant_id: self.tenant_id.unwrap_or_else(|| tenant_id.to_owned()),
+            id: self.id.unwrap_or_default(),
+            keep_id_ms: self.keep_id.map(millis),
+            delay_ms: millis(self.delay),
+            debounce_ms: millis(self.debounce),
+            options: Some(self.options.wire()),
+            ..Default::default()
+        })
+    }
+
+    /// For a call or a schedule of this tenant, which decides itself when a run begins.
+    pub(crate) fn wire_within(self, tenant_id: &str) -> Result<wire::EnqueueJobRequest, Error> {
+        let job = self.wire(tenant_id)?;
+        if !job.id.is_empty() || job.keep_id_ms.is_some() || job.delay_ms > 0 || job.debounce_ms > 0 {
+            let cure = "Only enqueue takes these";
+            return Err(Error::invalid(format!("expected a job without id, delay and debounce, but '{}' has one. {cure}", job.r#type)));
+        }
+        if job.tenant_id != tenant_id {
+            return Err(Error::invalid(format!("expected a job of the tenant '{tenant_id}', but it is for '{}'", job.tenant_id)));
+        }
+        Ok(job)
+    }
+}

@@ -1,0 +1,127 @@
+//! Sets, controls and lists schedules.
+
+use std::time::SystemTime;
+
+use tonic::transport::Channel;
+
+use super::schedule::time_of;
+use super::{ANSWER_BYTES_MAX, Client, NewSchedule, Policy, RunState, Schedule, ScheduleRun, epoch_millis};
+use crate::Error;
+use crate::contract::millrace::v1::latest as wire;
+use crate::contract::millrace::v1::latest::schedules_client::SchedulesClient;
+use crate::random::random_id;
+
+/// The largest page of a list.
+const PAGE_SIZE: i32 = 500;
+
+/// The schedules of one tenant. Only Millrace has them, from feature level 3. All methods but `set`, `list` and `remove`
+/// fail with `NotFound` when there is no such schedule.
+#[derive(Debug, Clone)]
+#[must_use]
+pub struct Schedules<'a> {
+    client: &'a Client,
+    tenant_id: String,
+}
+
+/// The answer of [`Schedules::list`].
+#[derive(Debug, Default, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ScheduleList {
+    /// Sorted by tenant and id.
+    pub schedules: Vec<Schedule>,
+    /// A sentence for each partition or cluster that has not answered, so that its schedules are missing.
+    pub gaps: Vec<String>,
+}
+
+impl Client {
+    /// The schedules of the client's tenant.
+    pub fn schedules(&self) -> Schedules<'_> {
+        Schedules { client: self, tenant_id: self.tenant_id.clone() }
+    }
+}
+
+impl Schedules<'_> {
+    /// The schedules of another tenant.
+    pub fn tenant_id(mut self, id: impl Into<String>) -> Self {
+        self.tenant_id = id.into();
+        self
+    }
+
+    /// Creates a schedule, or replaces its settings. The same settings change nothing, so a service may set them at each start.
+    pub async fn set<Out>(&self, schedule: NewSchedule<Out>) -> Result<Schedule, Error> {
+        let send = |request| async move { self.service().set_schedule(request).await };
+        let answer = self.client.repeat(self.policy("SetSchedule"), schedule.wire(&self.tenant_id)?, send).await?;
+        Ok(Schedule::of(answer.schedule.unwrap_or_default()))
+    }
+
+    /// Returns a schedule.
+    pub async fn get(&self, id: &str) -> Result<Schedule, Error> {
+        let request = wire::GetScheduleRequest { id: id.to_owned(), tenant_id: self.tenant_id.clone() };
+        let send = |request| async move { self.service().get_schedule(request).await };
+        Ok(Schedule::of(self.client.repeat(self.policy("GetSchedule"), request, send).await?.schedule.unwrap_or_default()))
+    }
+
+    /// Lists the schedules of the tenant; without one, those of all tenants.
+    pub async fn list(&self) -> Result<ScheduleList, Error> {
+        let mut request = wire::ListSchedulesRequest { tenant_id: self.tenant_id.clone(), page_size: PAGE_SIZE, ..Default::default() };
+        let send = |request| async move { self.service().list_schedules(request).await };
+        let mut list = ScheduleList::default();
+        loop {
+            let page = self.client.repeat(self.policy("ListSchedules"), request.clone(), send).await?;
+            list.schedules.extend(page.schedules.into_iter().map(Schedule::of));
+            list.gaps.extend(page.gaps);
+            if page.next_page_token.is_empty() {
+                list.gaps.sort();
+                list.gaps.dedup();
+                return Ok(list);
+            }
+            request.page_token = page.next_page_token;
+        }
+    }
+
+    /// Stops the times of a schedule. Runs go on. Returns `false` if it was paused already.
+    pub async fn pause(&self, id: &str) -> Result<bool, Error> {
+        let request = wire::PauseScheduleRequest { id: id.to_owned(), tenant_id: self.tenant_id.clone() };
+        let send = |request| async move { self.service().pause_schedule(request).await };
+        Ok(self.client.repeat(self.policy("PauseSchedule"), request, send).await?.changed)
+    }
+
+    /// Ends a pause. Returns `false` if there was none.
+    pub async fn resume(&self, id: &str) -> Result<bool, Error> {
+        let request = wire::ResumeScheduleRequest { id: id.to_owned(), tenant_id: self.tenant_id.clone() };
+        let send = |request| async move { self.service().resume_schedule(request).await };
+        Ok(self.client.repeat(self.policy("ResumeSchedule"), request, send).await?.changed)
+    }
+
+    /// Starts a run now, also in a pause. Fails with `FailedPrecondition` if it cannot start, or its overlap skips it.
+    pub async fn run(&self, id: &str) -> Result<ScheduleRun, Error> {
+        let request = wire::RunScheduleRequest { id: id.to_owned(), tenant_id: self.tenant_id.clone(), request_id: random_id() };
+        let send = |request| async move { self.service().run_schedule(request).await };
+        let run = self.client.repeat(self.policy("RunSchedule"), request, send).await?;
+        let state = if run.process_instance_key.is_some() { RunState::Running } else { RunState::Waiting };
+        Ok(ScheduleRun { scheduled_at: time_of(run.scheduled_at_ms), key: run.process_instance_key, state, error: None })
+    }
+
+    /// Starts the past times from `from` to `to`, both included, that have not started: at most 1,000. Returns their number.
+    pub async fn backfill(&self, id: &str, from: SystemTime, to: SystemTime) -> Result<i32, Error> {
+        let (from_ms, to_ms) = (epoch_millis(from), epoch_millis(to));
+        let request = wire::BackfillScheduleRequest { id: id.to_owned(), tenant_id: self.tenant_id.clone(), from_ms, to_ms };
+        let send = |request| async move { self.service().backfill_schedule(request).await };
+        Ok(self.client.repeat(self.policy("BackfillSchedule"), request, send).await?.added)
+    }
+
+    /// Removes a schedule. Runs go on. Returns `false` if there was none.
+    pub async fn remove(&self, id: &str) -> Result<bool, Error> {
+        let request = wire::RemoveScheduleRequest { id: id.to_owned(), tenant_id: self.tenant_id.clone() };
+        let send = |request| async move { self.service().remove_schedule(request).await };
+        Ok(self.client.repeat(self.policy("RemoveSchedule"), request, send).await?.removed)
+    }
+
+    fn service(&self) -> SchedulesClient<Channel> {
+        SchedulesClient::new(self.client.commands.clone()).max_decoding_message_size(ANSWER_BYTES_MAX)
+    }
+
+    fn policy(&self, method: &'static str) -> Policy {
+        Policy { service: "millrace.v1.Schedules", ..self.client.policy(method, true) }
+    }
+}

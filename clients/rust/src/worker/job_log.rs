@@ -1,0 +1,179 @@
+//! What people see of a running job: its progress and its log. The rules are those of the worker protocol, "Progress and logs".
+
+use std::collections::VecDeque;
+use std::fmt::Display;
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
+
+use tokio::time::{sleep, timeout};
+use tonic::Code;
+use tracing::{debug, error, info, warn};
+
+use super::held::Claim;
+use super::job::Job;
+use crate::contract::millrace::v1::latest as wire;
+
+/// Lines that wait to be sent. Older ones are dropped, and counted.
+const LINES_MAX: usize = 100;
+/// One character more than the broker keeps, so that it marks the cut.
+const TEXT_MAX: usize = 1_001;
+/// The largest number that the broker takes.
+const UNITS_MAX: u64 = (1 << 53) - 1;
+const SEND_AFTER: Duration = Duration::from_secs(1);
+const SEND_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long an outcome waits for the rest.
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// How serious a line of a job's log is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum LogLevel {
+    /// Information.
+    Info,
+    /// A warning.
+    Warn,
+    /// An error.
+    Error,
+}
+
+#[derive(Default)]
+pub(super) struct JobLog {
+    unsent: Mutex<Unsent>,
+    /// One call at a time, so that lines keep their order.
+    call: tokio::sync::Mutex<()>,
+}
+
+#[derive(Default)]
+struct Unsent {
+    progress: Option<wire::JobProgress>,
+    lines: VecDeque<wire::LogLine>,
+    dropped: u32,
+    is_due: bool,
+    is_closed: bool,
+    has_warned: bool,
+}
+
+impl Unsent {
+    fn is_empty(&self) -> bool {
+        self.progress.is_none() && self.lines.is_empty()
+    }
+}
+
+impl JobLog {
+    fn lock(&self) -> MutexGuard<'_, Unsent> {
+        self.unsent.lock().expect("no call panics here")
+    }
+}
+
+fn cut(text: &str) -> String {
+    text.chars().take(TEXT_MAX).collect()
+}
+
+impl<T> Job<T> {
+    /// Says how far the job has come, for `millrace show` and the API: `done` of `total` units, and a text, which may be empty.
+    /// It returns at once; the worker sends the latest report each second. A number above 2^53 - 1 makes it ignore the report.
+    pub fn report(&self, done: u64, total: Option<u64>, message: &str) {
+        let Some(claim) = &self.claim else { return };
+        if done.max(total.unwrap_or(0)) <= UNITS_MAX {
+            let progress = wire::JobProgress { done: done as i64, total: total.unwrap_or(0) as i64, message: cut(message) };
+            claim.note(|unsent| unsent.progress = Some(progress));
+        } else if !std::mem::replace(&mut claim.log.get_or_init(Box::default).lock().has_warned, true) {
+            warn!(code = "worker-report-ignored", job_key = self.key, done, of = total, "progress ignored");
+        }
+    }
+
+    /// Writes a line to `tracing` and to the job's log at the broker, which keeps 1,000 characters of it. The worker sends
+    /// the last 100 lines each second, but no information that a replay of steps repeats.
+    pub fn log(&self, level: LogLevel, message: impl Display) {
+        let (job_type, job_key, message) = (&self.job_type, self.key, message.to_string());
+        let sent_level = match level {
+            LogLevel::Info => {
+                info!(r#type = job_type, job_key, "{message}");
+                wire::LogLevel::Info
+            }
+            LogLevel::Warn => {
+                warn!(r#type = job_type, job_key, "{message}");
+                wire::LogLevel::Warn
+            }
+            LogLevel::Error => {
+                error!(r#type = job_type, job_key, "{message}");
+                wire::LogLevel::Error
+            }
+        };
+        let Some(claim) = &self.claim else { return };
+        let is_wanted = self.signal.is_of_attempt() && claim.session.upgrade().is_some_and(|session| session.settings.send_logs);
+        if !is_wanted || (level == LogLevel::Info && self.is_replaying()) {
+            return;
+        }
+        claim.note(|unsent| {
+            if unsent.lines.len() == LINES_MAX {
+                unsent.lines.pop_front();
+                unsent.dropped = unsent.dropped.saturating_add(1);
+            }
+            unsent.lines.push_back(wire::LogLine { level: sent_level.into(), message: cut(&message) });
+        });
+    }
+}
+
+impl Claim {
+    fn note(self: &Arc<Self>, add: impl FnOnce(&mut Unsent)) {
+        let Some(session) = self.session.upgrade() else { return };
+        let mut unsent = self.log.get_or_init(Box::default).lock();
+        if unsent.is_closed {
+            return;
+        }
+        add(&mut unsent);
+        if !std::mem::replace(&mut unsent.is_due, true) {
+            session.runtime.spawn(self.clone().send_log_each_second());
+        }
+    }
+
+    async fn send_log_each_second(self: Arc<Self>) {
+        let Some(log) = self.log.get() else { return };
+        loop {
+            sleep(SEND_AFTER).await;
+            self.send_log(log).await;
+            let mut unsent = log.lock();
+            if unsent.is_empty() {
+                unsent.is_due = false;
+                return;
+            }
+        }
+    }
+
+    /// Sends the rest before the job is parked, or for the last time before its outcome.
+    pub(super) async fn flush_log(&self, is_last: bool) {
+        let Some(log) = self.log.get() else { return };
+        log.lock().is_closed |= is_last;
+        // Boxed, so that the futures of jobs without a log stay small. A log never holds a job up for long.
+        let _ = Box::pin(timeout(FLUSH_TIMEOUT, self.send_log(log))).await;
+    }
+
+    async fn send_log(&self, log: &JobLog) {
+        let _call = log.call.lock().await;
+        let (progress, lines, dropped_lines) = {
+            let mut unsent = log.lock();
+            if unsent.is_empty() {
+                return;
+            }
+            (unsent.progress.take(), Vec::from(std::mem::take(&mut unsent.lines)), std::mem::take(&mut unsent.dropped))
+        };
+        let Some(session) = self.session.upgrade() else { return };
+        let Some(lease_token) = session.lock().claimed(self).and_then(|held| held.token.clone()) else { return };
+        let count = dropped_lines.saturating_add(lines.len() as u32);
+        let request = wire::ReportProgressRequest { job_key: self.key, lease_token, progress, lines, dropped_lines };
+        let client = &session.client;
+        let call = client.once("ReportProgress", request, |_, request| async move { client.progress().report_progress(request).await });
+        let code = match timeout(SEND_TIMEOUT, call).await {
+            Ok(Ok(_)) => return,
+            Ok(Err(error)) => error.code(),
+            Err(_) => Code::DeadlineExceeded,
+        };
+        debug!(job_key = self.key, status = ?code, "progress and log lines not written");
+        let mut unsent = log.lock();
+        unsent.dropped = unsent.dropped.saturating_add(count);
+        if code == Code::Unimplemented {
+            *unsent = Unsent { is_closed: true, ..Unsent::default() };
+        }
+    }
+}

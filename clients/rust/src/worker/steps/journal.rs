@@ -1,0 +1,222 @@
+//! The journal of one job in hand: the entries that have settled, and the writes that add more. All its attempts share it.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
+
+use base64::prelude::{BASE64_STANDARD, Engine};
+use prost::Message;
+use tokio::sync::Notify;
+use tokio::time::{Instant, sleep, timeout};
+use tonic::Code;
+use tracing::{error, warn};
+
+use super::replay::Replay;
+use crate::Error;
+use crate::contract::millrace::v1::latest::{EntryKind, JournalEntry, JournalState, NewEntry, WriteJournalRequest, WriteJournalResponse};
+use crate::worker::health::{backoff_after, concerns_one_call};
+use crate::worker::held::{Claim, Phase};
+use crate::worker::report::late;
+use crate::worker::session::Session;
+use crate::worker::signal::StopReason;
+
+pub(in crate::worker) const JOURNAL_HEADER: &str = "millrace:journal";
+
+/// Longest time for one try of a write.
+const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long the worker tries to wake a job that it has parked too early.
+const RESUME_TIMEOUT: Duration = Duration::from_secs(600);
+/// The broker accepts no longer park delay.
+const PARK_DELAY_MAX: Duration = Duration::from_secs(3_600);
+/// Added to twice the time for which a handler was idle.
+const PARK_MARGIN: Duration = Duration::from_millis(100);
+/// After UNIMPLEMENTED, steps are refused for so long without running. Then the broker may have been upgraded.
+const UNSUPPORTED_FOR: Duration = Duration::from_secs(60);
+
+const NO_JOURNAL: &str = "expected a broker that keeps journals for durable steps, but this one has none. Use a Millrace broker at \
+    feature level 3 or higher ('millrace admin finalize' raises it), or take steps, sleeps, waits and calls out of the handler";
+pub(super) const AWAITS_NO_STEP: &str = "it awaited something that is no step while a sleep, wait or call was open. Put that into a step";
+
+/// Kind, name and occurrence.
+pub(super) type EntryId = (EntryKind, String, u32);
+
+pub(super) fn id_of(entry: &JournalEntry) -> EntryId {
+    (entry.kind(), entry.name.clone(), entry.occurrence)
+}
+
+#[derive(Default)]
+pub(in crate::worker) struct Journal {
+    entries: Mutex<Entries>,
+    /// A write has ended, or the job has come again.
+    pub(super) changed: Notify,
+}
+
+#[derive(Default)]
+pub(super) struct Entries {
+    /// The headers of the latest delivery, until a use needs them.
+    headers: Option<String>,
+    /// In the order in which they have settled.
+    pub(super) settled: Vec<JournalEntry>,
+    pub(super) positions: HashMap<EntryId, usize>,
+    pub(super) park_delay: Duration,
+    /// When the next open sleep or timeout is due, by the last answer.
+    pub(super) next_due_at: Option<Instant>,
+    /// It stays set when the write has ended the attempt.
+    pub(super) is_writing: bool,
+    /// Why nothing can be written.
+    pub(super) refusal: Option<String>,
+}
+
+impl Journal {
+    /// Takes the headers of a delivery that has a journal.
+    pub(in crate::worker) fn deliver(&self, headers: String) {
+        self.entries.lock().expect("no call panics here").headers = Some(headers);
+        self.changed.notify_one();
+    }
+
+    pub(super) fn lock(&self) -> MutexGuard<'_, Entries> {
+        let mut entries = self.entries.lock().expect("no call panics here");
+        match entries.headers.take().map(|headers| read_header(&headers)) {
+            Some(Ok(state)) => {
+                entries.park_delay = entries.park_delay.max(Duration::from_millis(state.park_delay_ms.into()));
+                entries.add(state.settled);
+            }
+            Some(Err(error)) => entries.refusal = Some(format!("expected a journal in the header {JOURNAL_HEADER}, but {error}")),
+            None => {}
+        }
+        entries
+    }
+}
+
+fn read_header(headers: &str) -> Result<JournalState, Box<dyn std::error::Error>> {
+    let mut headers: HashMap<String, String> = serde_json::from_str(headers)?;
+    Ok(JournalState::decode(BASE64_STANDARD.decode(headers.remove(JOURNAL_HEADER).unwrap_or_default())?.as_slice())?)
+}
+
+impl Entries {
+    fn add(&mut self, entries: Vec<JournalEntry>) {
+        for entry in entries {
+            let next = self.settled.len();
+            if *self.positions.entry(id_of(&entry)).or_insert(next) == next {
+                self.settled.push(entry);
+            }
+        }
+    }
+}
+
+/// One write.
+pub(super) struct Write {
+    pub(super) entries: Vec<NewEntry>,
+    /// A repeat keeps it: what has settled since was not known when the handler was found idle.
+    pub(super) known: u32,
+    /// If it parks the job: how long the handler has been idle.
+    pub(super) parks_after: Option<Duration>,
+}
+
+impl Claim {
+    pub(in crate::worker) fn journal(&self) -> &Journal {
+        self.journal.get_or_init(Box::default)
+    }
+}
+
+fn is_refusal(error: &Error) -> bool {
+    error.is_too_large() || (concerns_one_call(error.code()) && error.code() != Code::Cancelled)
+}
+
+impl Session {
+    /// Why this job can have no journal.
+    pub(super) fn journal_problem(&self, claim: &Claim) -> Option<String> {
+        let mut state = self.lock();
+        let is_unsupported = state.no_journal_at.is_some_and(|at| at.elapsed() < UNSUPPORTED_FOR);
+        (is_unsupported || state.claimed(claim).is_some_and(|held| held.token.is_none())).then(|| NO_JOURNAL.to_owned())
+    }
+
+    /// Repeats a write until the lease ends. It has a task of its own, so a handler that is dropped leaves no call behind that
+    /// could overtake a later one.
+    pub(super) async fn write_journal(self: Arc<Self>, claim: Arc<Claim>, replay: Arc<Replay>, write: Write) {
+        let (began_at, park) = (Instant::now(), write.parks_after.is_some());
+        if park {
+            claim.checkpoints.flush().await;
+            claim.flush_log(false).await;
+        }
+        let mut request =
+            WriteJournalRequest { job_key: claim.key, known: write.known, entries: write.entries, park, ..Default::default() };
+        let mut failures = 0;
+        while let Some(token) = self.token_of_attempt(&claim) {
+            request.lease_token = token;
+            match self.call_journal(request.clone()).await {
+                Ok(answer) => {
+                    let has_gone_on = replay.is_woken();
+                    if answer.parked && self.stop_holder(&claim, &request.lease_token, StopReason::Parked) {
+                        if has_gone_on {
+                            self.resume(&claim, request, write.parks_after.unwrap_or_default() + began_at.elapsed()).await;
+                        }
+                        return;
+                    }
+                    let mut entries = claim.journal().lock();
+                    entries.add(answer.settled);
+                    let due_in = answer.next_due_in_ms.map(|ms| Duration::from_millis(ms.try_into().unwrap_or(0)));
+                    entries.next_due_at = due_in.and_then(|time| Instant::now().checked_add(time));
+                }
+                Err(error) if error.code() == Code::NotFound => {
+                    // If the job has come again meanwhile, the next try has its new token.
+                    self.stop_holder(&claim, &request.lease_token, StopReason::Gone);
+                    continue;
+                }
+                Err(error) if error.code() == Code::Unimplemented => {
+                    self.lock().no_journal_at = Some(Instant::now());
+                    claim.journal().lock().refusal = Some(NO_JOURNAL.to_owned());
+                }
+                Err(error) if is_refusal(&error) => {
+                    claim.journal().lock().refusal = Some(format!("the broker refused to write the journal: {}", error.message()));
+                }
+                Err(_) => {
+                    failures += 1;
+                    sleep(backoff_after(failures)).await;
+                    continue;
+                }
+            }
+            claim.journal().lock().is_writing = false;
+            claim.journal().changed.notify_one();
+            return;
+        }
+    }
+
+    /// `None` when the attempt has ended.
+    fn token_of_attempt(&self, claim: &Claim) -> Option<String> {
+        claim.check_lease();
+        self.lock().claimed(claim).filter(|held| matches!(held.phase, Phase::Working(_)))?.token.clone()
+    }
+
+    /// Ends the attempt unless the job has come again with another token. Returns whether the token is the newest.
+    fn stop_holder(self: &Arc<Self>, claim: &Claim, token: &str, reason: StopReason) -> bool {
+        let mut state = self.lock();
+        state.claimed(claim).filter(|held| held.token.as_deref() == Some(token)).map(|held| self.stop(held, reason)).is_some()
+    }
+
+    async fn call_journal(&self, request: WriteJournalRequest) -> Result<WriteJournalResponse, Error> {
+        let call =
+            self.client.once("WriteJournal", request, |_, request| async move { self.client.journal().write_journal(request).await });
+        timeout(WRITE_TIMEOUT, call).await.unwrap_or_else(|_| Err(late()))
+    }
+
+    /// Wakes a parked job whose handler would have gone on.
+    async fn resume(&self, claim: &Claim, parking: WriteJournalRequest, idle: Duration) {
+        let (job_type, park_delay_ms) = (&self.tasks[claim.task].job_type, (2 * idle + PARK_MARGIN).min(PARK_DELAY_MAX).as_millis() as u32);
+        let job_key = claim.key;
+        warn!(code = "worker-parked-early", r#type = job_type, job_key, park_delay_ms, problem = AWAITS_NO_STEP, "job parked too early");
+        let request = WriteJournalRequest { entries: Vec::new(), park: false, resume_with_park_delay_ms: park_delay_ms, ..parking };
+        let began_at = Instant::now();
+        for failures in 1.. {
+            match self.call_journal(request.clone()).await {
+                Err(error) if error.code() == Code::NotFound => return,
+                Err(error) if is_refusal(&error) || self.commands.is_cancelled() || began_at.elapsed() >= RESUME_TIMEOUT => {
+                    error!(code = "worker-resume-failed", r#type = job_type, job_key, park_delay_ms, %error, "parked job not resumed");
+                    return;
+                }
+                Err(_) => sleep(backoff_after(failures)).await,
+                Ok(_) => return,
+            }
+        }
+    }
+}

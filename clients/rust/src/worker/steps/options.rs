@@ -1,0 +1,89 @@
+//! What a handler passes to its steps, and gets from them.
+
+use std::time::Duration;
+
+use crate::Signal;
+use crate::client::millis;
+use crate::contract::millrace::v1::latest::WaitEntry;
+
+/// What the code of a step gets.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Step {
+    /// The idempotency key: `<job id>:<name>:<occurrence>`. It is the same in all tries and attempts.
+    pub id: String,
+    /// For code that cannot be dropped. It is also set when the step is dropped, as after a lost race.
+    pub signal: Signal,
+}
+
+/// How often a step is tried before the handler gets its failure.
+#[derive(Debug, Clone, Copy)]
+#[must_use]
+pub struct Tries {
+    pub(super) attempts: u32,
+    from: Duration,
+    to: Duration,
+}
+
+impl Tries {
+    /// So many tries in all, at least 1.
+    pub const fn new(attempts: u32) -> Self {
+        Self { attempts, from: Duration::from_secs(1), to: Duration::from_secs(60) }
+    }
+
+    /// The pause after a failure doubles from `from` to `to`. Default: from 1 s to 1 minute.
+    pub const fn backoff(mut self, from: Duration, to: Duration) -> Self {
+        (self.from, self.to) = (from, to);
+        self
+    }
+
+    pub(super) fn problem(&self) -> Option<String> {
+        let is_valid = self.attempts > 0 && self.from <= self.to;
+        (!is_valid).then(|| format!("expected at least 1 try and a backoff that rises, but got {self:?}"))
+    }
+
+    pub(super) fn pause_after(&self, failures: u32) -> Duration {
+        self.from.saturating_mul(2u32.saturating_pow(failures - 1)).min(self.to)
+    }
+}
+
+/// The message that a handler waits for.
+#[derive(Debug, Clone)]
+#[must_use]
+pub struct Wait(pub(super) WaitEntry);
+
+impl Wait {
+    /// A message with this correlation key.
+    pub fn key(correlation_key: impl Into<String>) -> Self {
+        Self(WaitEntry { correlation_key: correlation_key.into(), ..Default::default() })
+    }
+
+    /// The longest wait. Default: no limit.
+    pub fn timeout(mut self, timeout: Duration) -> Self {
+        self.0.timeout_ms = Some(millis(timeout));
+        self
+    }
+
+    /// The name of the message. Default: the name of the wait.
+    pub fn message(mut self, name: impl Into<String>) -> Self {
+        self.0.message_name = name.into();
+        self
+    }
+}
+
+/// The failure of a step or a call. It is the same in the first run and in each replay.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct StepFailed {
+    /// The name of the step or the call.
+    pub step: String,
+    /// The name of the error's type without its path, such as `ParseIntError`. `NonRetryable` for [`permanent`](crate::JobError::permanent),
+    /// `Retryable` for [`retry_after`](crate::JobError::retry_after), and `Canceled` for a call whose instance was canceled.
+    pub error_type: String,
+    /// The text of the error.
+    pub message: String,
+    /// The code of an error from a worker in another language.
+    pub code: Option<String>,
+    /// Whether it is a step, and its occurrence.
+    pub(in crate::worker) place: (bool, u32),
+}
