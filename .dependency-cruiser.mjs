@@ -229,8 +229,9 @@ export default {
   options: {
     tsPreCompilationDeps: true,
     tsConfig: { fileName: 'tsconfig.base.json' },
-    exclude: { path: '\\.(test|suite)\\.ts$|(^|/)dist/' },
-    doNotFollow: { path: 'node_modules/' },
+    // The generated code of the contract is imported in its compiled form, and the borders hold for that.
+    exclude: { path: '\\.(test|suite)\\.ts$|(^|/)(?<!^proto/)dist/' },
+    doNotFollow: { path: 'node_modules/|^proto/dist/' },
     enhancedResolveOptions: { exportsFields: ['exports'], conditionNames: ['source', 'types', 'import', 'node', 'default'] },
     skipAnalysisNotInRules: true,
   },
