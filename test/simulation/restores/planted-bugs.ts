@@ -37,7 +37,7 @@ function forgetCause(this: PartitionLoop, command: AnyCommand): void {
 function keepKeys(this: RestoredState, events: readonly AnyRecord[]): Promise<void> {
   return apply.call(
     this,
-    events.map((event) => (event.intent === 'RESTORED' ? { ...event, key: -1 } : event)),
+    events.map((event) => (event.intent === 'RESTORED' ? { ...event, key: this.state.partition.lastKey } : event)),
   );
 }
 
