@@ -25,7 +25,6 @@ type LaterField =
   | 'journalEntries'
   | 'parkDelayMs'
   | 'keepsRate'
-  | 'attempt'
   | 'backoffFromMs'
   | 'backoffToMs'
   | 'lostLeases'
@@ -39,13 +38,16 @@ type LaterField =
   | 'keepsReceived'
   | 'pairedAtMs';
 
+/** Moves and timelines had an `attempt` before jobs got one. */
+type LaterFieldOf<T> = LaterField | (T extends { readonly retries: number } ? 'attempt' : never);
+
 /** A value as a program of that release writes it. */
 type Released<T> = T extends Uint8Array
   ? T
   : T extends readonly (infer Item)[]
     ? readonly Released<Item>[]
     : T extends object
-      ? { [Name in keyof T as Exclude<Name, LaterField>]: Released<T[Name]> }
+      ? { [Name in keyof T as Exclude<Name, LaterFieldOf<T>>]: Released<T[Name]> }
       : T;
 
 type Levels = NonNullable<OpenPartitionOptions['levels']>;

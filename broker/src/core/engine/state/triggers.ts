@@ -266,9 +266,14 @@ export class CompensationSubscriptions {
     return this.#ofScope.keys(scopeKey);
   }
 
+  /** Whether anything was left in a scope. */
+  hasAnyIn(scopeKey: number): boolean {
+    return this.#ofScope.has(scopeKey);
+  }
+
   /** Whether anything was left in a scope that no throw event has asked for. */
   hasOpenIn(scopeKey: number): boolean {
-    return this.#ofScope.has(scopeKey) && this.#hasIn(scopeKey, (row) => row.state === 'OPEN');
+    return this.hasAnyIn(scopeKey) && this.#hasIn(scopeKey, (row) => row.state === 'OPEN');
   }
 
   /** Whether a throw event waits for anything in a scope. */

@@ -32,7 +32,9 @@ export class JournalCluster extends ControlledCluster {
   }
 
   get state(): State {
-    return this.engines[0].state;
+    const [first] = this.engines;
+    if (first === undefined) throw new Error('Expected a partition, but the cluster has none');
+    return first.state;
   }
 
   /** The jobs that a worker with fenced attempts gets. */
