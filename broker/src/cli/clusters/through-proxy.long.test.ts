@@ -79,17 +79,6 @@ test('queries and retry cover both clusters, without a warning', async () => {
   expect(await retried).toMatch(/^0 .*2 continued, 0 failed again/s);
 });
 
-test('a job is enqueued and its result fetched, and a schedule is set, listed and removed', async () => {
-  const key = /\d{16,}/.exec(await millrace('enqueue', 'mail', '--variables', '{"to":"ada"}'))?.[0] ?? '';
-  for await (const job of client.activateJobs({ type: 'mail', lease: '5m', max: 1, requestTimeout: '30s' }))
-    await client.completeJob({ jobKey: job.key, variables: { sentTo: job.variables['to'] } });
-  expect(await millrace('result', key, '--json')).toBe('0 {"sentTo":"ada"}\n');
-  expect(await millrace('schedule', 'set', 'leap-day', '--job', 'mail', '--cron', '0 0 29 2 *')).toMatch(/^0 /);
-  expect(await millrace('schedules')).toMatch(/^0 .*leap-day .* 29 Feb \d{4} 00:00/s);
-  expect(await millrace('schedule', 'remove', 'leap-day')).toMatch(/^0 /);
-  expect(await millrace('schedules')).not.toContain('leap-day');
-});
-
 const NOT_FOUND = /^1 .*NOT_FOUND/;
 const OWN_ADDRESS = /^1 .*this is a proxy.*cluster 1 is at 127/;
 
@@ -176,6 +165,18 @@ test('a cluster is weighted, drained to zero, removed, and another one is added'
   const { gatewayAddress } = await fleet.addCluster();
   expect(await millrace('clusters', 'add', gatewayAddress, '--site', 'south', '--weight', '50')).toBe('0 cluster 2 is active\n');
   await expect.poll(() => millrace('clusters'), PATIENT).toMatch(/^0 .*\n0 .*\n2 +active +healthy +south +50 /);
+});
+
+// After the drain, which would wait ten minutes for the request id of the job.
+test('a job is enqueued and its result fetched, and a schedule is set, listed and removed', async () => {
+  const key = /\d{16,}/.exec(await millrace('enqueue', 'mail', '--variables', '{"to":"ada"}'))?.[0] ?? '';
+  for await (const job of client.activateJobs({ type: 'mail', lease: '5m', max: 1, requestTimeout: '30s' }))
+    await client.completeJob({ jobKey: job.key, variables: { sentTo: job.variables['to'] } });
+  expect(await millrace('result', key, '--json')).toBe('0 {"sentTo":"ada"}\n');
+  expect(await millrace('schedule', 'set', 'leap-day', '--job', 'mail', '--cron', '0 0 29 2 *')).toMatch(/^0 /);
+  expect(await millrace('schedules')).toMatch(/^0 .*leap-day .* 29 Feb \d{4} 00:00/s);
+  expect(await millrace('schedule', 'remove', 'leap-day')).toMatch(/^0 /);
+  expect(await millrace('schedules')).not.toContain('leap-day');
 });
 
 test('while the home is down, commands warn of it, and nothing is given up without consent', async () => {
