@@ -73,7 +73,9 @@ async function live(folder: string, life: number, reports: boolean, done: Done[]
     if (only(events, 'PROCESS_INSTANCE ELEMENT_COMPLETED').some(({ value }) => value['bpmnElementType'] === 'PROCESS')) return events;
     const task = only(events, 'USER_TASK CREATED')[only(events, 'USER_TASK COMPLETED').length];
     if (task === undefined) {
-      worker.send({ address: broker.gateway, reports });
+      // Parallel jobs come in any order, so counting alone could spare every tool. The first one is never reported.
+      const tool = reports && done.some(({ type }) => type !== 'diagnose');
+      worker.send({ address: broker.gateway, reports: { agent: reports, tool } });
       done.push((await once(worker, 'message'))[0] as Done);
     } else await client.completeUserTask({ userTaskKey: task.key, variables: approval });
     return undefined;

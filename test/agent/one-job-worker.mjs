@@ -1,6 +1,6 @@
 /**
  * The workers of the agent example for one job, after which the test kills this process. It gets `{ address, reports }` from its
- * parent, and says which job it has done. With `reports: false` the broker never learns of that.
+ * parent, and says which job it has done. The broker never learns of that if `reports.agent` or `reports.tool` is false for its kind.
  */
 import { once } from 'node:events';
 import { silentLogger } from '@millrace/worker';
@@ -17,7 +17,7 @@ const oneJob = async (job, ctx, next) => {
   if (done !== undefined) return await never;
   done = { type: job.type, key: job.key };
   const outcome = await next(ctx);
-  if (reports) return outcome;
+  if (job.type === 'diagnose' ? reports.agent : reports.tool) return outcome;
   process.send(done);
   return await never;
 };
