@@ -100,9 +100,11 @@ export async function startS3StandIn(...rules: readonly Rule[]): Promise<S3Stand
   return { url, objects, close: () => server.close().closeAllConnections() };
 }
 
-function serve({ method, key, query, body }: S3Request, objects: Objects): Answer {
+function serve({ method, key, query, headers, body }: S3Request, objects: Objects): Answer {
   if (key === '') return list(query, objects);
   if (method === 'GET') return objects.has(key) ? [200, objects.get(key) ?? ''] : refusal(404, 'NoSuchKey');
+  // https://docs.aws.amazon.com/AmazonS3/latest/userguide/conditional-writes.html
+  if (headers['if-none-match'] === '*' && objects.has(key)) return refusal(412, 'PreconditionFailed');
   if (method === 'PUT') objects.set(key, body);
   else objects.delete(key);
   return [method === 'PUT' ? 200 : 204, ''];

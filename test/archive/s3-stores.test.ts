@@ -189,3 +189,26 @@ test.each([
 test('an encrypted bucket gets no warning', () => {
   expect([...bucketWarnings({ ServerSideEncryption: 'AES256', VersionId: 'null' }, [], '')]).toEqual([]);
 });
+
+test.each([
+  ['412', undefined],
+  ['409', refusal(409, 'ConditionalRequestConflict')],
+])('an object that a rival creates just before is kept, after the answer %s', async (_, answer) => {
+  const { server, store } = await open(({ method, key }, objects) => {
+    if (method !== 'PUT' || objects.has(key)) return undefined;
+    objects.set(key, Buffer.from('rival'));
+    return answer;
+  });
+  await store.create('a', CONTENT);
+  expect(String(server.objects.get('a'))).toBe('rival');
+});
+
+test.each<[string, Rule]>([
+  ['refuses with 501', ({ headers }) => (headers['if-none-match'] === undefined ? undefined : refusal(501, 'NotImplemented'))],
+  ['refuses with 400', ({ headers }) => (headers['if-none-match'] === undefined ? undefined : refusal(400, 'InvalidArgument'))],
+  ['ignores', ({ headers }) => void delete headers['if-none-match']],
+])('a store that %s the condition still creates an object, and keeps it from a later call', async (_, rule) => {
+  const { server, store } = await open(rule);
+  for (const content of [CONTENT, Buffer.from('later')]) await store.create('a', content);
+  expect(server.objects.get('a')).toEqual(CONTENT);
+});

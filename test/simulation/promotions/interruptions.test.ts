@@ -160,8 +160,12 @@ test.each(PROMOTION_MODES)('of two standbys that are promoted at once, one remai
     const third = new SimSite(fleet.newBroker(cluster, 'rival'), archive, 'standby');
     third.process.start();
     await until(() => third.standby?.status().state === 'following');
-    for (const { standby } of [second, third]) void standby?.promote(mode);
+    const refusals: string[] = [];
+    for (const { standby } of [second, third])
+      void standby?.promote(mode).then((answer) => 'problem' in answer && refusals.push(answer.problem));
     await scheduler.runFor(15_000);
+    // Without the archive, both are promoted, and the broker of one stops.
+    expect(refusals, `seed ${seed}`).toEqual(mode === 'as-is' ? [] : [expect.stringContaining('another standby')]);
     const running = [first, second, third].filter(({ process }) => process.isReady);
     expect(running.map(({ process }) => process.host).join(), `seed ${seed}`).toMatch(/^(standby|rival)$/);
     for (const { promotion } of [second, third].flatMap(({ promoted }) => promoted ?? []))

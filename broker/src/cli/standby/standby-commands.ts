@@ -1,6 +1,6 @@
 /** `millrace admin promote` and `millrace status --standby`. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { getPromotion, putPromotion } from '../../shell/downstream/archive/format/promotions.ts';
+import { decidePromotion, getPromotion } from '../../shell/downstream/archive/format/promotions.ts';
 import { listTimelines, readOwner } from '../../shell/downstream/archive/format/timelines.ts';
 import { openArchiveStore } from '../../shell/downstream/archive/stores/open-store.ts';
 import { LOST_DEPLOYMENTS, timeText } from '../../shell/downstream/restore/source.ts';
@@ -143,7 +143,11 @@ async function cancelPromotion(archive: string): Promise<void> {
     for (const timeline of await listTimelines(store)) {
       const promotion = await getPromotion(store, timeline);
       if (promotion?.state !== 'requested') continue;
-      await putPromotion(store, timeline, { ...promotion, state: 'canceled' });
+      const { state, successor } = await decidePromotion(store, timeline, { ...promotion, state: 'canceled' });
+      if (state === 'promoted')
+        throw new Error(
+          `it is too late, because timeline ${successor} has replaced the cluster: start its standby again. If that is gone, use 'millrace restore'`,
+        );
       isCanceled = true;
     }
     print(isCanceled ? 'done: the cluster takes commands again' : 'nothing to do: no planned promotion is under way');

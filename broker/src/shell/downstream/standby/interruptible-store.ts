@@ -25,6 +25,7 @@ export class InterruptibleStore implements ArchiveStore {
   }
 
   put: ArchiveStore['put'] = (key, content) => this.#call(() => this.#store.put(key, content));
+  create: ArchiveStore['create'] = (key, content) => this.#call(() => this.#store.create(key, content));
   get: ArchiveStore['get'] = (key) => this.#call(() => this.#store.get(key));
   folders: ArchiveStore['folders'] = (folder) => this.#call(() => this.#store.folders(folder));
   delete: ArchiveStore['delete'] = (keys) => this.#call(() => this.#store.delete(keys));

@@ -4,7 +4,7 @@ import { timeline as timelineValue } from '../../../core/protocol/values/timelin
 import type { LocalReplica, LocalReplicas } from '../../cluster/replicas/local-replicas.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Cancel, Timers } from '../../platform/timers.ts';
-import { getPromotion, type Promotion, putPromotion } from '../archive/format/promotions.ts';
+import { decideCut, getPromotion, type Promotion, putPromotion } from '../archive/format/promotions.ts';
 import { pauseAfter } from '../archive/pace.ts';
 import type { Archiver } from '../archive/writing/archiver.ts';
 import type { Promoted } from './standby-parts.ts';
@@ -15,7 +15,7 @@ const QUICK_LOOK_MS = 100;
 /** The longest pause in an idle cluster, for a broker that leads and for another one. Their first record ends it. In milliseconds. */
 const IDLE_LOOK_MS = 10_000;
 const IDLE_FOLLOWER_LOOK_MS = 30_000;
-/** Looks after each start in which a promoted broker checks its claim. The store has no conditional write, so a rival can overwrite it. */
+/** Looks after each start in which a promoted broker checks its claim. Without conditional writes, a rival can overwrite it. */
 const CLAIMS_MAX = 600;
 
 /** Where a promoted broker comes from. */
@@ -92,9 +92,9 @@ export class PromotionWatch {
   /** Two standbys may have been promoted. The one whose cut the archive keeps is the cluster, and the other gets its own fence. */
   async #claim({ formerTimeline, promotion }: PromotedFrom): Promise<Promotion | undefined> {
     const { store } = this.#parts.archiver;
-    const found = await getPromotion(store, formerTimeline);
-    if (found?.cutPositions === undefined) await putPromotion(store, formerTimeline, promotion);
-    else if (found.successor !== promotion.successor) {
+    const last = await getPromotion(store, formerTimeline);
+    const found = last?.cutPositions === undefined ? await decideCut(store, formerTimeline, promotion) : last;
+    if (found.successor !== promotion.successor) {
       const fence = { ...promotion, isPlanned: false, successor: found.successor };
       // It tells the other brokers and the standbys of this timeline. This broker must stop without it, too.
       await putPromotion(store, promotion.successor, fence).catch(() => undefined);

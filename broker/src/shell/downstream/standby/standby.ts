@@ -4,7 +4,7 @@ import { PROMOTION_LEVEL } from '../../../core/protocol/values/timeline.ts';
 import { isRestorable } from '../archive/catalogue.ts';
 import { readDispute } from '../archive/format/disputes.ts';
 import { getMark } from '../archive/format/marks.ts';
-import { getPromotion, type Promotion, putPromotion } from '../archive/format/promotions.ts';
+import { decidePromotion, getPromotion, type Promotion, putPromotion } from '../archive/format/promotions.ts';
 import { RestoreError, timeText } from '../restore/source.ts';
 import { ClusterCopy } from './cluster-copy.ts';
 import { FollowPace } from './follow-pace.ts';
@@ -25,6 +25,7 @@ const DISPUTE_LOOK_MS = 10_000;
 
 const NO_COPY =
   "the standby has no consistent copy yet: wait until it follows. If the cluster is lost, use 'millrace restore' without --follow, which can begin at older bases";
+const OVERTAKEN = 'the promotion was canceled, or another standby is being promoted: check both sites, and repeat the command';
 
 /** `planned` waits for the cluster's last records, `forced` takes what the archive has, and `as-is` what the standby has. */
 export const PROMOTION_MODES = ['planned', 'forced', 'as-is'] as const;
@@ -159,22 +160,26 @@ export class Standby {
       this.#compare(copy);
       return false;
     }
-    const last = await getPromotion(this.#archive, timeline);
-    if (last?.state === 'promoted') return last.successor === successor ? this.#takeOver(copy, last) : this.#giveWay(copy, last, mode);
-    const isOwn = last?.successor === successor;
+    let last = await getPromotion(this.#archive, timeline);
     // This standby was killed during a planned promotion, or could not call it off.
-    if (last?.state === 'requested' && isOwn) await putPromotion(this.#archive, timeline, { ...last, state: 'canceled' });
+    if (last?.state === 'requested' && last.successor === successor)
+      last = await decidePromotion(this.#archive, timeline, { ...last, state: 'canceled' });
+    if (last?.state === 'promoted') return this.#obey(copy, last, mode);
     await this.#lookForDispute(timeline, order);
     if (mode === undefined) return this.#round(copy);
     this.#checkUndisputed(order);
-    if (last?.state === 'requested' && !isOwn)
+    if (last?.state === 'requested')
       throw new RestoreError("another standby is being promoted. If it is gone, run 'millrace admin promote --cancel ARCHIVE' first");
     await this.#catchUp(copy);
     const attempt = { attempt: (last?.attempt ?? 0) + 1, isPlanned: mode === 'planned', successor };
     if (attempt.isPlanned) await this.#quiesce(copy, { ...attempt, state: 'requested' });
-    else await this.#expect(timeline, last && isOwn ? { ...last, state: 'canceled' } : last);
-    await putPromotion(this.#archive, timeline, { ...attempt, state: 'promoted' });
-    return this.#takeOver(copy, { ...attempt, state: 'promoted' });
+    const outcome = await decidePromotion(this.#archive, timeline, { ...attempt, state: 'promoted' });
+    if (outcome.state !== 'promoted') throw new RestoreError(OVERTAKEN);
+    return this.#obey(copy, outcome, mode);
+  }
+
+  #obey(copy: ClusterCopy, fence: Promotion, mode: PromotionMode | undefined): Promise<Promoted | true> {
+    return fence.successor === copy.record.successor ? this.#takeOver(copy, fence) : this.#giveWay(copy, fence, mode);
   }
 
   #promoteAsIs(copy: ClusterCopy, order: Partial<Order>): Promise<Promoted> {
@@ -231,7 +236,7 @@ export class Standby {
     while (!copy.every((state) => state.timeline.isAt({ attempt: request.attempt, intake: 'CLOSED' }))) {
       if (clock.monotonicMs() > endMs || this.#isClosed) {
         await this.#expect(timeline, request);
-        await putPromotion(this.#archive, timeline, { ...request, state: 'canceled' });
+        if ((await decidePromotion(this.#archive, timeline, { ...request, state: 'canceled' })).state === 'promoted') return;
         throw new RestoreError(
           `the cluster has not archived its last records within ${QUIESCE_MS_MAX / 1000} s, so the promotion is called off: check it with 'millrace status'. If its site is lost, add --force`,
         );
@@ -261,7 +266,10 @@ export class Standby {
     const replaced = `another standby was promoted, or a restored cluster was resumed, on timeline ${timeline}`;
     // The last mark of a lost cluster may be older than its first base.
     const hasBase = mark !== undefined && ((mark.restorableMs ?? 0) > 0 || (await isRestorable(this.#archive, timeline)));
-    if (!hasBase) throw new RestoreError(`${replaced}: this one follows it when the archive has its first base`);
+    if (!hasBase)
+      throw new RestoreError(
+        `${replaced}: this one follows it when the archive has its first base. If that site is gone, use 'millrace restore' without --follow`,
+      );
     // Also for a command, because repeats of it would leave no step without one.
     await copy.follow(timeline);
     [this.#dispute, this.#disputeLookAtMs] = ['', 0];
@@ -270,10 +278,10 @@ export class Standby {
     return true;
   }
 
-  async #expect(timeline: string, expected: Promotion | undefined): Promise<void> {
+  async #expect(timeline: string, expected: Promotion): Promise<void> {
     const found = await getPromotion(this.#archive, timeline);
-    if (found?.successor !== expected?.successor || found?.attempt !== expected?.attempt || found?.state !== expected?.state)
-      throw new RestoreError('the promotion was canceled, or another standby is being promoted: check both sites, and repeat the command');
+    if (found?.successor !== expected.successor || found.attempt !== expected.attempt || found.state !== expected.state)
+      throw new RestoreError(OVERTAKEN);
   }
 
   #note(problem: string): void {

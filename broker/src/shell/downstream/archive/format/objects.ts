@@ -84,8 +84,21 @@ export async function getCompressed(store: ArchiveStore, key: string, expected?:
 }
 
 export function putDocument(store: ArchiveStore, key: string, content: object): Promise<void> {
+  return store.put(key, documentBytes(key, content));
+}
+
+/** Writes a document unless there is one. Resolves with the one that the store has afterwards. */
+export async function createDocument<Content extends object>(store: ArchiveStore, key: string, content: Content): Promise<Content> {
+  await store.create(key, documentBytes(key, content));
+  const found = await getDocument<Content>(store, key);
+  if (found === undefined)
+    throw new ArchiveError(`the archive ${store.location} lacks ${key} after its write: use a store that shows a write at once`);
+  return found;
+}
+
+function documentBytes(key: string, content: object): Buffer {
   const document = { format: ARCHIVE_FORMAT, ...content };
-  return store.put(key, Buffer.from(`${JSON.stringify({ ...document, checksum: checksumOf(key, JSON.stringify(document)) })}\n`));
+  return Buffer.from(`${JSON.stringify({ ...document, checksum: checksumOf(key, JSON.stringify(document)) })}\n`);
 }
 
 /** Resolves with undefined if there is none. Rejects if it is damaged. */

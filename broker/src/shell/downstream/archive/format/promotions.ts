@@ -2,9 +2,12 @@
  * What a standby tells the cluster that it follows. Both reach the archive, so they need no connection to each other. A
  * restored cluster writes the same fence at its resume. The retention leaves these documents alone, because a former site may
  * return at any time.
+ *
+ * A promotion is replaced as it goes on, so rivals could overwrite it. They first create a claim, which is written only once, and
+ * then all write what it says. Readers need no claims, and earlier releases neither write nor read them.
  */
 import type { ArchiveStore } from '../stores/archive-store.ts';
-import { getDocument, putDocument } from './objects.ts';
+import { createDocument, getDocument, putDocument } from './objects.ts';
 
 /** The last attempt to replace a timeline. */
 export interface Promotion {
@@ -26,6 +29,37 @@ export function getPromotion(store: ArchiveStore, timeline: string): Promise<Pro
 
 export function putPromotion(store: ArchiveStore, timeline: string, promotion: Promotion): Promise<void> {
   return putDocument(store, keyOf(timeline), promotion);
+}
+
+/**
+ * Ends an attempt as `promoted` or `canceled`, unless a rival has ended it. Resolves with the outcome that counts. The loser writes it,
+ * too, because the winner may be gone. A wish with a cut also claims that.
+ */
+export async function decidePromotion(store: ArchiveStore, timeline: string, wish: Promotion): Promise<Promotion> {
+  const { cutPositions, ...fence } = wish;
+  const claimed = await createDocument<Promotion>(store, claimKey(timeline, wish.attempt), fence);
+  const found = await getPromotion(store, timeline);
+  // An earlier release, or a standby that was promoted as it is, has not claimed the attempt.
+  const outcome = found?.state === 'promoted' ? found : claimed;
+  if (outcome.state === 'promoted' && outcome.successor === wish.successor && cutPositions !== undefined)
+    return decideCut(store, timeline, wish);
+  const isOutdated = claimed.state === 'canceled' && (found?.attempt ?? 0) > claimed.attempt;
+  if (outcome === claimed && !isOutdated) await putPromotion(store, timeline, claimed);
+  return outcome;
+}
+
+/**
+ * Records the cut of a successor that is ready to run, unless a rival has been faster. Resolves with the promotion that counts.
+ * It overrides a fence without a cut: that standby has not served anybody yet, while one that was promoted without the archive may have.
+ */
+export async function decideCut(store: ArchiveStore, timeline: string, wish: Promotion): Promise<Promotion> {
+  const outcome = await createDocument(store, claimKey(timeline, 'cut'), wish);
+  await putPromotion(store, timeline, outcome);
+  return outcome;
+}
+
+function claimKey(timeline: string, subject: number | 'cut'): string {
+  return `claims/${timeline}/${subject}.json`;
 }
 
 function keyOf(timeline: string): string {

@@ -4,6 +4,7 @@
  *
  *     archive.json, archive-copy.json
  *     promotions/TIMELINE.json
+ *     claims/TIMELINE/ATTEMPT.json, cut.json
  *     disputes/TIMELINE/ID-POSITION-TIME.json
  *     timelines/TIMELINE/partitions/ID/manifests/BASE.json
  *                                     /retention.json

@@ -24,6 +24,11 @@ export interface ArchiveStore {
   readonly isMetered?: boolean | undefined;
   /** Creates or replaces an object, and resolves when it is durable. Readers see all of it or nothing. */
   put(key: string, content: Uint8Array): Promise<void>;
+  /**
+   * Like {@link put}, but leaves an object that exists as it is. Read it to learn whose it is. Of simultaneous calls only one has an
+   * effect, unless the store lacks conditional writes or hard links.
+   */
+  create(key: string, content: Uint8Array): Promise<void>;
   /** Resolves with undefined if there is no such object. */
   get(key: string): Promise<Uint8Array | undefined>;
   /** Lists the objects at any depth below `folder`, which ends with `/`, by key. `after`: only greater keys. */

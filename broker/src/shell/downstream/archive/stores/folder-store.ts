@@ -1,7 +1,7 @@
 /** An archive in a folder, usually on another disk or on a network file system. */
 import { randomUUID } from 'node:crypto';
 import type { Dirent } from 'node:fs';
-import { mkdir, open, readdir, readFile, rename, rm, rmdir, stat } from 'node:fs/promises';
+import { link, mkdir, open, readdir, readFile, rename, rm, rmdir, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { diskErrorCode } from '../../../platform/disk.ts';
 import { ArchiveError, type ArchiveStore, type StoredObject } from './archive-store.ts';
@@ -10,6 +10,9 @@ import { ArchiveError, type ArchiveStore, type StoredObject } from './archive-st
 const UNFINISHED = 'unfinished';
 /** An older file in {@link UNFINISHED} was left by a crash. In milliseconds. */
 const UNFINISHED_MS_MAX = 3_600_000;
+
+/** How file systems without hard links refuse one. */
+const NO_LINKS: readonly string[] = ['EPERM', 'ENOTSUP', 'ENOSYS', 'EISDIR'];
 
 const CURES: Readonly<Record<string, string>> = {
   ENOSPC: 'free some space on its disk',
@@ -30,14 +33,22 @@ export class FolderStore implements ArchiveStore {
   }
 
   put(key: string, content: Uint8Array): Promise<void> {
+    return this.#write(key, content, rename);
+  }
+
+  create(key: string, content: Uint8Array): Promise<void> {
+    return this.#write(key, content, moveUnlessTaken);
+  }
+
+  #write(key: string, content: Uint8Array, move: (from: string, to: string) => Promise<void>): Promise<void> {
     return this.#inTurn(`write ${key}`, async () => {
       const [path, part] = [join(this.location, key), join(this.location, UNFINISHED, randomUUID())];
       try {
         if (!this.#isPrepared) await this.#prepare();
         await writeDurably(part, content);
-        await rename(part, path).catch(async () => {
+        await move(part, path).catch(async () => {
           await makeFolder(dirname(path));
-          await rename(part, path);
+          await move(part, path);
         });
         await syncFolder(dirname(path));
       } catch (error) {
@@ -139,6 +150,18 @@ async function unlessMissing<T>(read: Promise<T>): Promise<T | undefined> {
     if (diskErrorCode(error) === 'ENOENT') return undefined;
     throw error;
   }
+}
+
+/** A link fails if its name is taken, also over NFS. Unlike a file that is opened with O_EXCL, it never shows a part of the content. */
+async function moveUnlessTaken(from: string, to: string): Promise<void> {
+  try {
+    await link(from, to);
+  } catch (error) {
+    const code = diskErrorCode(error);
+    if (code !== 'EEXIST' && !NO_LINKS.includes(code)) throw error;
+    if (code !== 'EEXIST' && (await unlessMissing(stat(to))) === undefined) return rename(from, to);
+  }
+  await rm(from, { force: true });
 }
 
 async function writeDurably(path: string, content: Uint8Array): Promise<void> {

@@ -64,6 +64,21 @@ export function isThrottled(error: unknown): boolean {
   return statusOf(error) === 429 || /^(SlowDown|OperationAborted)/.test((error as SdkError).name);
 }
 
+/** The answer to `If-None-Match: *` if the object exists. */
+export function isTaken(error: unknown): boolean {
+  return statusOf(error) === 412;
+}
+
+/** Another request for the key has come between the condition and the write. Amazon says to repeat it. */
+export function isContended(error: unknown): boolean {
+  return (error as SdkError).name === 'ConditionalRequestConflict';
+}
+
+/** Stores differ in how they refuse a header. An error with another cause comes again without it. */
+export function mayBeUnsupported(error: unknown): boolean {
+  return statusOf(error) === 501 || (statusOf(error) === 400 && (error as SdkError).name !== 'RequestTimeout');
+}
+
 /** Stores refuse old keys with many codes, but with few statuses. */
 export function mayBeCredentials(error: unknown): boolean {
   return [400, 401, 403].includes(statusOf(error)) || (error as SdkError).name === 'CredentialsProviderError';

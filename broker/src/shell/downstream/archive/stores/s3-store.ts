@@ -15,7 +15,16 @@ import {
 } from '@aws-sdk/client-s3';
 import { ArchiveError, type ArchiveStore, type StoredObject } from './archive-store.ts';
 import type { S3Address } from './s3-address.ts';
-import { explained, isDeletedAlready, isMissing, isThrottled, mayBeCredentials } from './s3-errors.ts';
+import {
+  explained,
+  isContended,
+  isDeletedAlready,
+  isMissing,
+  isTaken,
+  isThrottled,
+  mayBeCredentials,
+  mayBeUnsupported,
+} from './s3-errors.ts';
 import { bucketWarnings } from './s3-settings.ts';
 
 /** Limits of the wait for a connection, for the next bytes, and for a whole call with its retries. In milliseconds. */
@@ -77,22 +86,39 @@ export class S3Store implements ArchiveStore {
   }
 
   put(key: string, content: Uint8Array): Promise<void> {
-    return this.#call(`write ${key}`, async (client, options) => {
+    return this.#call(`write ${key}`, this.#upload(key, content));
+  }
+
+  /** https://docs.aws.amazon.com/AmazonS3/latest/userguide/conditional-writes.html */
+  async create(key: string, content: Uint8Array): Promise<void> {
+    // For stores that ignore or refuse the condition.
+    if ((await this.get(key)) !== undefined) return;
+    const conditional = this.#upload(key, content, { IfNoneMatch: '*' });
+    await this.#call(`write ${key}`, (client, options) =>
+      conditional(client, options).catch(async (error: unknown) => {
+        if (mayBeUnsupported(error)) await this.#upload(key, content)(client, options);
+        else if (!isTaken(error)) throw error;
+      }),
+    );
+  }
+
+  #upload(key: string, content: Uint8Array, condition?: { readonly IfNoneMatch: '*' }): Call<void> {
+    return async (client, options) => {
       // Node has no MD5 in FIPS mode.
       const sum = this.#sendsMd5 && !getFips() ? { ContentMD5: createHash('md5').update(content).digest('base64') } : {};
       for (let tries = 1; ; tries++) {
         try {
-          const written = await client.send(new PutObjectCommand({ ...this.#object(key), ...sum, Body: content }), options);
+          const written = await client.send(new PutObjectCommand({ ...this.#object(key), ...sum, ...condition, Body: content }), options);
           return void this.#checkSettings(written);
         } catch (error) {
-          if (!isThrottled(error) || tries === THROTTLED_TRIES_MAX) throw error;
+          if (!(isThrottled(error) || isContended(error)) || tries === THROTTLED_TRIES_MAX) throw error;
         }
         await wait(THROTTLED_PAUSE_MS, undefined, { signal: options.abortSignal });
         // All leaders write the same owner into a new archive.
         const found = await this.get(key).catch(() => undefined);
-        if (found !== undefined && Buffer.compare(found, content) === 0) return;
+        if (found !== undefined && (condition !== undefined || Buffer.compare(found, content) === 0)) return;
       }
-    });
+    };
   }
 
   get(key: string): Promise<Uint8Array | undefined> {

@@ -18,6 +18,17 @@ test.each(Object.entries(storeCases))('%s', async (_, run) => {
   await expect(run(new SimArchiveStore())).resolves.toBeUndefined();
 });
 
+test('all who create an object in one folder at once read the same, and leave no other file', async () => {
+  const folder = newFolder();
+  const create = async (_: unknown, index: number): Promise<string> => {
+    const store = new FolderStore(folder);
+    await store.create('a/b', Buffer.from(`${index}`));
+    return Buffer.from((await store.get('a/b')) ?? []).toString();
+  };
+  expect([...new Set(await Promise.all(Array.from({ length: 8 }, create)))]).toEqual([expect.stringMatching(/^\d$/)]);
+  expect(readdirSync(join(folder, 'unfinished'))).toEqual([]);
+});
+
 test('a folder that is removed while in use is written again, and deletions leave no empty folders', async () => {
   const store = new FolderStore(newFolder());
   await store.put('a/b/c', Buffer.from('x'));

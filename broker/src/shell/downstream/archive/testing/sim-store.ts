@@ -28,6 +28,10 @@ export class SimArchiveStore implements ArchiveStore {
     await this.#call('put', key, () => this.objects.set(key, Uint8Array.from(content)));
   }
 
+  async create(key: string, content: Uint8Array): Promise<void> {
+    await this.#call('put', key, () => this.objects.has(key) || this.objects.set(key, Uint8Array.from(content)));
+  }
+
   get(key: string): Promise<Uint8Array | undefined> {
     return this.#call('get', key, () => this.objects.get(key));
   }

@@ -20,6 +20,10 @@ export const storeCases: Readonly<Record<string, (store: ArchiveStore) => Promis
     assert.equal(await store.get('a/b'), undefined);
     assert.deepEqual(await keysOf(store, 'a/'), []);
   },
+  async 'an object is created only if there is none'(store) {
+    for (const content of ['first', 'second']) await store.create('a/b', Buffer.from(content));
+    assert.equal(Buffer.from((await store.get('a/b')) ?? []).toString(), 'first');
+  },
   async 'a listing is sorted, has all depths, and can begin behind a key'(store) {
     const keys = ['p/1/01/01-a', 'p/1/01/02-a', 'p/1/02/03-a', 'p/1/03/04-a'];
     for (const key of [...keys.toReversed(), 'p/10/x']) await store.put(key, Buffer.from(key));

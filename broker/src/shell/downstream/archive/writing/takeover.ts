@@ -6,7 +6,7 @@
 import { sleep } from '../../../platform/timers.ts';
 import { listChunks } from '../format/log-chunks.ts';
 import { getMark } from '../format/marks.ts';
-import { getPromotion, putPromotion } from '../format/promotions.ts';
+import { decidePromotion, getPromotion, type Promotion, putPromotion } from '../format/promotions.ts';
 import { claimArchive, listPartitions } from '../format/timelines.ts';
 import { IDLE_MARK_MS } from '../pace.ts';
 import { successorsOf, unreplacedTimelines } from '../succession.ts';
@@ -55,11 +55,28 @@ export class Takeover {
     const [successor] = await successorsOf(store, own);
     if (successor !== undefined) return `timeline ${successor} has replaced this cluster: use that one, or restore again`;
     for (const timeline of first.ends.keys()) {
-      const attempt = ((await getPromotion(store, timeline))?.attempt ?? 0) + 1;
-      await putPromotion(store, timeline, { state: 'promoted', attempt, isPlanned: false, successor: own, cutPositions: [] });
+      const outcome = await this.#replace(timeline, own);
+      if (outcome.state !== 'promoted') return `a promotion of timeline ${timeline} was called off at the same time: resume again`;
+      if (outcome.successor !== own)
+        return `timeline ${outcome.successor} has replaced ${timeline} first, by a promotion or another resume: use that one, and stop this cluster. If that one is gone, resume again`;
       log.info({ timeline }, 'this cluster has replaced another timeline of the archive');
     }
     return undefined;
+  }
+
+  async #replace(timeline: string, own: string): Promise<Promotion> {
+    const { store } = this.#parts;
+    const last = await getPromotion(store, timeline);
+    // An attempt that is under way must not be won by its standby, too.
+    const attempt = (last?.attempt ?? 0) + (last?.state === 'requested' ? 0 : 1);
+    const wish = { state: 'promoted', attempt, isPlanned: false, successor: own, cutPositions: [] } as const;
+    if (last?.state !== 'promoted') return decidePromotion(store, timeline, wish);
+    const successors = await successorsOf(store, timeline);
+    if (successors.includes(own)) return wish;
+    if (!successors.includes(timeline)) return last;
+    // Timelines that have replaced each other have no successor that could run.
+    await putPromotion(store, timeline, wish);
+    return wish;
   }
 
   async #look(own: string): Promise<Sighting> {
