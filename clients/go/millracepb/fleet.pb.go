@@ -1073,7 +1073,9 @@ func (x *FoundFleetRequest) GetClusters() []*ClusterSpec {
 type FoundFleetResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The list afterwards.
-	List          *ClusterList `protobuf:"bytes,1,opt,name=list,proto3" json:"list,omitempty"`
+	List *ClusterList `protobuf:"bytes,1,opt,name=list,proto3" json:"list,omitempty"`
+	// What a foreign cluster cannot do, in sentences for the operator. Absent without a risk, and from earlier releases.
+	Warning       *string `protobuf:"bytes,2,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1113,6 +1115,13 @@ func (x *FoundFleetResponse) GetList() *ClusterList {
 		return x.List
 	}
 	return nil
+}
+
+func (x *FoundFleetResponse) GetWarning() string {
+	if x != nil && x.Warning != nil {
+		return *x.Warning
+	}
+	return ""
 }
 
 // Request of AddCluster.
@@ -1167,7 +1176,9 @@ type AddClusterResponse struct {
 	// The list afterwards.
 	List *ClusterList `protobuf:"bytes,1,opt,name=list,proto3" json:"list,omitempty"`
 	// The id of the cluster.
-	ClusterId     int32 `protobuf:"varint,2,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	ClusterId int32 `protobuf:"varint,2,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	// What a foreign cluster cannot do, in sentences for the operator. Absent without a risk, and from earlier releases.
+	Warning       *string `protobuf:"bytes,3,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1214,6 +1225,13 @@ func (x *AddClusterResponse) GetClusterId() int32 {
 		return x.ClusterId
 	}
 	return 0
+}
+
+func (x *AddClusterResponse) GetWarning() string {
+	if x != nil && x.Warning != nil {
+		return *x.Warning
+	}
+	return ""
 }
 
 // Request of SetClusterWeight.
@@ -1275,7 +1293,9 @@ func (x *SetClusterWeightRequest) GetWeight() int32 {
 type SetClusterWeightResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The list afterwards.
-	List          *ClusterList `protobuf:"bytes,1,opt,name=list,proto3" json:"list,omitempty"`
+	List *ClusterList `protobuf:"bytes,1,opt,name=list,proto3" json:"list,omitempty"`
+	// What a cluster with the weight 0 still gets, in sentences for the operator. Absent without a risk, and from earlier releases.
+	Warning       *string `protobuf:"bytes,2,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1315,6 +1335,13 @@ func (x *SetClusterWeightResponse) GetList() *ClusterList {
 		return x.List
 	}
 	return nil
+}
+
+func (x *SetClusterWeightResponse) GetWarning() string {
+	if x != nil && x.Warning != nil {
+		return *x.Warning
+	}
+	return ""
 }
 
 // Request of DrainCluster.
@@ -1652,7 +1679,9 @@ func (x *DeclareClusterLostRequest) GetClusterId() int32 {
 type DeclareClusterLostResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The list afterwards.
-	List          *ClusterList `protobuf:"bytes,1,opt,name=list,proto3" json:"list,omitempty"`
+	List *ClusterList `protobuf:"bytes,1,opt,name=list,proto3" json:"list,omitempty"`
+	// What the change can lose or repeat, in sentences for the operator. Absent without a risk, and from earlier releases.
+	Warning       *string `protobuf:"bytes,2,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1692,6 +1721,13 @@ func (x *DeclareClusterLostResponse) GetList() *ClusterList {
 		return x.List
 	}
 	return nil
+}
+
+func (x *DeclareClusterLostResponse) GetWarning() string {
+	if x != nil && x.Warning != nil {
+		return *x.Warning
+	}
+	return ""
 }
 
 // Request of ForceHome.
@@ -1754,7 +1790,9 @@ func (x *ForceHomeRequest) GetAlone() bool {
 type ForceHomeResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The list afterwards.
-	List          *ClusterList `protobuf:"bytes,1,opt,name=list,proto3" json:"list,omitempty"`
+	List *ClusterList `protobuf:"bytes,1,opt,name=list,proto3" json:"list,omitempty"`
+	// What the change can lose or repeat, in sentences for the operator. Absent without a risk, and from earlier releases.
+	Warning       *string `protobuf:"bytes,2,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1794,6 +1832,13 @@ func (x *ForceHomeResponse) GetList() *ClusterList {
 		return x.List
 	}
 	return nil
+}
+
+func (x *ForceHomeResponse) GetWarning() string {
+	if x != nil && x.Warning != nil {
+		return *x.Warning
+	}
+	return ""
 }
 
 var File_millrace_v1_fleet_proto protoreflect.FileDescriptor
@@ -1892,21 +1937,30 @@ const file_millrace_v1_fleet_proto_rawDesc = "" +
 	"\n" +
 	"from_proxy\x18\x04 \x01(\bR\tfromProxy\"I\n" +
 	"\x11FoundFleetRequest\x124\n" +
-	"\bclusters\x18\x01 \x03(\v2\x18.millrace.v1.ClusterSpecR\bclusters\"B\n" +
+	"\bclusters\x18\x01 \x03(\v2\x18.millrace.v1.ClusterSpecR\bclusters\"m\n" +
 	"\x12FoundFleetResponse\x12,\n" +
-	"\x04list\x18\x01 \x01(\v2\x18.millrace.v1.ClusterListR\x04list\"G\n" +
+	"\x04list\x18\x01 \x01(\v2\x18.millrace.v1.ClusterListR\x04list\x12\x1d\n" +
+	"\awarning\x18\x02 \x01(\tH\x00R\awarning\x88\x01\x01B\n" +
+	"\n" +
+	"\b_warning\"G\n" +
 	"\x11AddClusterRequest\x122\n" +
-	"\acluster\x18\x01 \x01(\v2\x18.millrace.v1.ClusterSpecR\acluster\"a\n" +
+	"\acluster\x18\x01 \x01(\v2\x18.millrace.v1.ClusterSpecR\acluster\"\x8c\x01\n" +
 	"\x12AddClusterResponse\x12,\n" +
 	"\x04list\x18\x01 \x01(\v2\x18.millrace.v1.ClusterListR\x04list\x12\x1d\n" +
 	"\n" +
-	"cluster_id\x18\x02 \x01(\x05R\tclusterId\"P\n" +
+	"cluster_id\x18\x02 \x01(\x05R\tclusterId\x12\x1d\n" +
+	"\awarning\x18\x03 \x01(\tH\x00R\awarning\x88\x01\x01B\n" +
+	"\n" +
+	"\b_warning\"P\n" +
 	"\x17SetClusterWeightRequest\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\x05R\tclusterId\x12\x16\n" +
-	"\x06weight\x18\x02 \x01(\x05R\x06weight\"H\n" +
+	"\x06weight\x18\x02 \x01(\x05R\x06weight\"s\n" +
 	"\x18SetClusterWeightResponse\x12,\n" +
-	"\x04list\x18\x01 \x01(\v2\x18.millrace.v1.ClusterListR\x04list\"4\n" +
+	"\x04list\x18\x01 \x01(\v2\x18.millrace.v1.ClusterListR\x04list\x12\x1d\n" +
+	"\awarning\x18\x02 \x01(\tH\x00R\awarning\x88\x01\x01B\n" +
+	"\n" +
+	"\b_warning\"4\n" +
 	"\x13DrainClusterRequest\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\x05R\tclusterId\"D\n" +
@@ -1925,16 +1979,22 @@ const file_millrace_v1_fleet_proto_rawDesc = "" +
 	"\x04list\x18\x01 \x01(\v2\x18.millrace.v1.ClusterListR\x04list\":\n" +
 	"\x19DeclareClusterLostRequest\x12\x1d\n" +
 	"\n" +
-	"cluster_id\x18\x01 \x01(\x05R\tclusterId\"J\n" +
+	"cluster_id\x18\x01 \x01(\x05R\tclusterId\"u\n" +
 	"\x1aDeclareClusterLostResponse\x12,\n" +
-	"\x04list\x18\x01 \x01(\v2\x18.millrace.v1.ClusterListR\x04list\"V\n" +
+	"\x04list\x18\x01 \x01(\v2\x18.millrace.v1.ClusterListR\x04list\x12\x1d\n" +
+	"\awarning\x18\x02 \x01(\tH\x00R\awarning\x88\x01\x01B\n" +
+	"\n" +
+	"\b_warning\"V\n" +
 	"\x10ForceHomeRequest\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\x05R\tclusterId\x12\x19\n" +
 	"\x05alone\x18\x02 \x01(\bH\x00R\x05alone\x88\x01\x01B\b\n" +
-	"\x06_alone\"A\n" +
+	"\x06_alone\"l\n" +
 	"\x11ForceHomeResponse\x12,\n" +
-	"\x04list\x18\x01 \x01(\v2\x18.millrace.v1.ClusterListR\x04list*\x96\x01\n" +
+	"\x04list\x18\x01 \x01(\v2\x18.millrace.v1.ClusterListR\x04list\x12\x1d\n" +
+	"\awarning\x18\x02 \x01(\tH\x00R\awarning\x88\x01\x01B\n" +
+	"\n" +
+	"\b_warning*\x96\x01\n" +
 	"\fClusterState\x12\x1d\n" +
 	"\x19CLUSTER_STATE_UNSPECIFIED\x10\x00\x12\x19\n" +
 	"\x15CLUSTER_STATE_JOINING\x10\x01\x12\x18\n" +
@@ -2051,7 +2111,12 @@ func file_millrace_v1_fleet_proto_init() {
 	file_millrace_v1_fleet_proto_msgTypes[5].OneofWrappers = []any{}
 	file_millrace_v1_fleet_proto_msgTypes[6].OneofWrappers = []any{}
 	file_millrace_v1_fleet_proto_msgTypes[7].OneofWrappers = []any{}
+	file_millrace_v1_fleet_proto_msgTypes[11].OneofWrappers = []any{}
+	file_millrace_v1_fleet_proto_msgTypes[13].OneofWrappers = []any{}
+	file_millrace_v1_fleet_proto_msgTypes[15].OneofWrappers = []any{}
+	file_millrace_v1_fleet_proto_msgTypes[23].OneofWrappers = []any{}
 	file_millrace_v1_fleet_proto_msgTypes[24].OneofWrappers = []any{}
+	file_millrace_v1_fleet_proto_msgTypes[25].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: registry.Types,

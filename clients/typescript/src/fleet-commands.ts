@@ -89,6 +89,12 @@ export interface ClusterRequest {
   readonly clusterId: number;
 }
 
+/** Options of a change that can lose or repeat work. */
+export interface RiskyChangeOptions extends CallOptions {
+  /** Is told of the risks after the change has succeeded, if it has any. Brokers log the same text; those of earlier releases send none. */
+  readonly onWarning?: ((warning: string) => void) | undefined;
+}
+
 /**
  * They work with a proxy, and with any broker of a fleet. Millrace only. Changes need the permission `administer` and the
  * home, and can be repeated. They reject with NOT_FOUND for a cluster that is not in the list, with FAILED_PRECONDITION
@@ -108,7 +114,7 @@ export interface FleetCommands {
    * @example
    * await client.foundFleet({ clusters: [{ addresses: ['north:26500'] }, { addresses: ['south:26500'] }] });
    */
-  foundFleet(request: { readonly clusters: readonly AddClusterRequest[] }, options?: CallOptions): Promise<void>;
+  foundFleet(request: { readonly clusters: readonly AddClusterRequest[] }, options?: RiskyChangeOptions): Promise<void>;
   /**
    * Adds a cluster, or replaces the addresses and the site of one in the list. It waits up to 10 s until the cluster has
    * all deployments; one that is still `joining` then becomes active by itself.
@@ -116,14 +122,14 @@ export interface FleetCommands {
    * @example
    * const { clusterId } = await client.addCluster({ addresses: ['new-0:26500', 'new-1:26500'], site: 'south' });
    */
-  addCluster(request: AddClusterRequest, options?: CallOptions): Promise<Pick<FleetCluster, 'clusterId' | 'state' | 'foreign'>>;
+  addCluster(request: AddClusterRequest, options?: RiskyChangeOptions): Promise<Pick<FleetCluster, 'clusterId' | 'state' | 'foreign'>>;
   /**
    * Changes the share of new instances that a cluster gets. With 0 it still gets those whose ids it owns.
    *
    * @example
    * await client.setClusterWeight({ clusterId: 1, weight: 300 });
    */
-  setClusterWeight(request: ClusterRequest & { readonly weight: number }, options?: CallOptions): Promise<void>;
+  setClusterWeight(request: ClusterRequest & { readonly weight: number }, options?: RiskyChangeOptions): Promise<void>;
   /**
    * Stops new instances in a cluster. Running ones go on; `listClusters` says what is left.
    *
@@ -149,9 +155,9 @@ export interface FleetCommands {
    * Stops waiting for a cluster. The request, business and message ids that it holds can then be used a second time.
    *
    * @example
-   * await client.declareClusterLost({ clusterId: 1 });
+   * await client.declareClusterLost({ clusterId: 1 }, { onWarning: console.warn });
    */
-  declareClusterLost(request: ClusterRequest, options?: CallOptions): Promise<void>;
+  declareClusterLost(request: ClusterRequest, options?: RiskyChangeOptions): Promise<void>;
   /**
    * Makes a cluster the home while the present one does not answer. Deployments that the new home lacks are deleted
    * everywhere, and version numbers skip 1,000. With `alone`, sent to the cluster itself, a removed cluster or a restored
@@ -160,12 +166,12 @@ export interface FleetCommands {
    * @example
    * await client.forceHome({ clusterId: 1 });
    */
-  forceHome(request: ClusterRequest & { readonly alone?: boolean | undefined }, options?: CallOptions): Promise<void>;
+  forceHome(request: ClusterRequest & { readonly alone?: boolean | undefined }, options?: RiskyChangeOptions): Promise<void>;
 }
 
 export function createFleetCommands(transport: Transport): FleetCommands {
   const change =
-    (method: 'drainCluster' | 'activateCluster' | 'declareClusterLost') =>
+    (method: 'drainCluster' | 'activateCluster') =>
     async ({ clusterId }: ClusterRequest, options?: CallOptions): Promise<void> => {
       await transport.unary(FleetService[method], { clusterId: checkedId(clusterId) }, CHANGE, options);
     };
@@ -176,27 +182,35 @@ export function createFleetCommands(transport: Transport): FleetCommands {
     },
     async foundFleet({ clusters }, options) {
       if (!Array.isArray(clusters)) throw invalidArgument('Expected clusters to be a list');
-      await transport.unary(FleetService.foundFleet, { clusters: clusters.map(specToWire) }, CHANGE, options);
+      warn(await transport.unary(FleetService.foundFleet, { clusters: clusters.map(specToWire) }, CHANGE, options), options);
     },
     async addCluster(request, options) {
-      const { list, clusterId } = await transport.unary(FleetService.addCluster, { cluster: specToWire(request) }, CHANGE, options);
+      const answer = await transport.unary(FleetService.addCluster, { cluster: specToWire(request) }, CHANGE, options);
+      warn(answer, options);
+      const { list, clusterId } = answer;
       const entry = list?.clusters.find(({ id }) => id === clusterId);
       return { clusterId, state: entry === undefined ? 'joining' : stateOf(entry), foreign: entry?.foreign ?? false };
     },
     async setClusterWeight({ clusterId, weight }, options) {
       const request = { clusterId: checkedId(clusterId), weight: upTo(WEIGHT_MAX, 'weight', weight) };
-      await transport.unary(FleetService.setClusterWeight, request, CHANGE, options);
+      warn(await transport.unary(FleetService.setClusterWeight, request, CHANGE, options), options);
     },
     async removeCluster({ clusterId, confirmEmpty = false }, options) {
       await transport.unary(FleetService.removeCluster, { clusterId: checkedId(clusterId), confirmEmpty }, CHANGE, options);
     },
     drainCluster: change('drainCluster'),
     activateCluster: change('activateCluster'),
-    declareClusterLost: change('declareClusterLost'),
+    async declareClusterLost({ clusterId }, options) {
+      warn(await transport.unary(FleetService.declareClusterLost, { clusterId: checkedId(clusterId) }, CHANGE, options), options);
+    },
     async forceHome({ clusterId, alone }, options) {
-      await transport.unary(FleetService.forceHome, { clusterId: checkedId(clusterId), alone }, CHANGE, options);
+      warn(await transport.unary(FleetService.forceHome, { clusterId: checkedId(clusterId), alone }, CHANGE, options), options);
     },
   };
+}
+
+function warn({ warning }: { readonly warning?: string | undefined }, options: RiskyChangeOptions | undefined): void {
+  if (warning !== undefined) options?.onWarning?.(warning);
 }
 
 function upTo(max: number, name: string, value: number): number {

@@ -10,7 +10,15 @@ export type { AwaitStep, Command, CommandName, CommandOf, CommandSettings } from
 export { type Duration, parseDuration } from './duration.ts';
 export { type ErrorCode, type ErrorDetails, MillraceError } from './errors.ts';
 export { failureBackoff } from './failure-backoff.ts';
-export type { AddClusterRequest, ClusterRequest, FleetCluster, FleetClusterReport, FleetCommands, FleetState } from './fleet-commands.ts';
+export type {
+  AddClusterRequest,
+  ClusterRequest,
+  FleetCluster,
+  FleetClusterReport,
+  FleetCommands,
+  FleetState,
+  RiskyChangeOptions,
+} from './fleet-commands.ts';
 export type { InstanceCommands, MigrateInstanceRequest, SetVariablesRequest } from './instance-commands.ts';
 export type { AwaitResultRequest, CompletedInstance, CreatedInstance, CreateInstanceRequest } from './instance-creation.ts';
 export type { ModifyInstanceRequest, ModifyVariables } from './instance-modification.ts';

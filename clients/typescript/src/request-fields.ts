@@ -217,13 +217,16 @@ export function withCheckedRequests(commands: Commands): Commands {
   return { ...commands, ...Object.fromEntries(checked) };
 }
 
+const RISKY_CHANGES: ReadonlySet<string> = new Set(['foundFleet', 'addCluster', 'setClusterWeight', 'declareClusterLost', 'forceHome']);
+
 function requestChecks(): Readonly<Record<string, Check>> {
   const checks = Object.entries(REQUEST_FIELDS).map(([name, fields]): [string, Check] => {
     const check = requestCheck(name, fields);
     const mayBeLeftOut = REQUEST_OPTIONAL.has(name);
+    const known = RISKY_CHANGES.has(name) ? { ...CALL_OPTION_NAMES, onWarning: true } : CALL_OPTION_NAMES;
     return [
       name,
-      (request, options) => (mayBeLeftOut && request === undefined ? undefined : check(request)) ?? optionsProblem(name, options),
+      (request, options) => (mayBeLeftOut && request === undefined ? undefined : check(request)) ?? optionsProblem(name, options, known),
     ];
   });
   return Object.fromEntries(checks);

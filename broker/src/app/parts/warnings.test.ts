@@ -28,7 +28,7 @@ test.each([
   expect(warnings.filter((text) => text.includes('zone'))).toEqual(expected);
 });
 
-test('a risky change of the list is logged, and a REST caller gets the warning', { timeout }, async () => {
+test('a risky change of the list is logged, and its caller gets the warning', { timeout }, async () => {
   const { warnings, log } = logged();
   const [home, other] = await Promise.all(
     ['0', '1'].map((clusterId) => {
@@ -48,9 +48,14 @@ test('a risky change of the list is logged, and a REST caller gets the warning',
   expect(await post('1/weight', { weight: 5 })).toEqual([204, null]);
   expect(await post('1/weight', { weight: 0 })).toEqual([204, expect.stringContaining('still gets')]);
   expect(await post('9/loss', {})).toEqual([404, null]);
+  const received: string[] = [];
+  const options = { onWarning: (warning: string) => void received.push(warning) };
+  for (const weight of [5, 0]) await client.setClusterWeight({ clusterId: 1, weight }, options);
+  expect(received.splice(0)).toEqual([expect.stringContaining('still gets')]);
   expect(warnings.join()).not.toContain('declared lost');
   await other.stop();
-  await client.declareClusterLost({ clusterId: 1 });
+  await client.declareClusterLost({ clusterId: 1 }, options);
+  expect(received).toEqual(warnings.filter((text) => text.startsWith('Cluster 1 is declared lost')));
   expect(warnings).toContainEqual(expect.stringMatching(/^Cluster 1 is declared lost.*second instance/));
   expect(await post('1/loss', {})).toEqual([204, expect.stringContaining('second instance')]);
 });

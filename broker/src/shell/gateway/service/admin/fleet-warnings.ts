@@ -35,22 +35,20 @@ export const fleetWarnings = {
         ],
 };
 
-/** The same service, which writes these warnings to the log. */
+/** The same service, which writes these warnings to the log and adds them to its responses. */
 export function withWarnings(service: FleetService, log: Logger): FleetService {
   const warning =
     <Request, Requester, Response extends ListAfterwards>(
       change: (request: Request, requester: Requester) => Promise<Response | Refusal>,
       warningsOf: (request: Request, response: Response) => readonly string[],
     ) =>
-    (request: Request, requester: Requester): Promise<Response | Refusal> => {
-      const answer = change(request, requester);
-      const warn = (response: Response | Refusal): void => {
-        const text = isProblem(response) ? '' : warningsOf(request, response).join(' ');
-        if (text !== '') log.warn({}, text);
-      };
-      // The caller gets the rejection.
-      answer.then(warn, () => undefined);
-      return answer;
+    async (request: Request, requester: Requester): Promise<Response | Refusal> => {
+      const response = await change(request, requester);
+      if (isProblem(response)) return response;
+      const text = warningsOf(request, response).join(' ');
+      if (text === '') return response;
+      log.warn({}, text);
+      return { ...response, warning: text };
     };
   return {
     ...service,

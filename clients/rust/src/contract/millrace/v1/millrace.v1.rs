@@ -1299,6 +1299,9 @@ pub struct FoundFleetResponse {
     /// The list afterwards.
     #[prost(message, optional, tag="1")]
     pub list: ::core::option::Option<ClusterList>,
+    /// What a foreign cluster cannot do, in sentences for the operator. Absent without a risk, and from earlier releases.
+    #[prost(string, optional, tag="2")]
+    pub warning: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// Request of AddCluster.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -1316,6 +1319,9 @@ pub struct AddClusterResponse {
     /// The id of the cluster.
     #[prost(int32, tag="2")]
     pub cluster_id: i32,
+    /// What a foreign cluster cannot do, in sentences for the operator. Absent without a risk, and from earlier releases.
+    #[prost(string, optional, tag="3")]
+    pub warning: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// Request of SetClusterWeight.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -1333,6 +1339,9 @@ pub struct SetClusterWeightResponse {
     /// The list afterwards.
     #[prost(message, optional, tag="1")]
     pub list: ::core::option::Option<ClusterList>,
+    /// What a cluster with the weight 0 still gets, in sentences for the operator. Absent without a risk, and from earlier releases.
+    #[prost(string, optional, tag="2")]
+    pub warning: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// Request of DrainCluster.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -1392,6 +1401,9 @@ pub struct DeclareClusterLostResponse {
     /// The list afterwards.
     #[prost(message, optional, tag="1")]
     pub list: ::core::option::Option<ClusterList>,
+    /// What the change can lose or repeat, in sentences for the operator. Absent without a risk, and from earlier releases.
+    #[prost(string, optional, tag="2")]
+    pub warning: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// Request of ForceHome.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -1410,6 +1422,9 @@ pub struct ForceHomeResponse {
     /// The list afterwards.
     #[prost(message, optional, tag="1")]
     pub list: ::core::option::Option<ClusterList>,
+    /// What the change can lose or repeat, in sentences for the operator. Absent without a risk, and from earlier releases.
+    #[prost(string, optional, tag="2")]
+    pub warning: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// What a cluster does for its fleet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]

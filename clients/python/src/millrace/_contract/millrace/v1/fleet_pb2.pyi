@@ -192,10 +192,12 @@ class FoundFleetRequest(_message.Message):
     def __init__(self, clusters: _Optional[_Iterable[_Union[ClusterSpec, _Mapping]]] = ...) -> None: ...
 
 class FoundFleetResponse(_message.Message):
-    __slots__ = ("list",)
+    __slots__ = ("list", "warning")
     LIST_FIELD_NUMBER: _ClassVar[int]
+    WARNING_FIELD_NUMBER: _ClassVar[int]
     list: ClusterList
-    def __init__(self, list: _Optional[_Union[ClusterList, _Mapping]] = ...) -> None: ...
+    warning: str
+    def __init__(self, list: _Optional[_Union[ClusterList, _Mapping]] = ..., warning: _Optional[str] = ...) -> None: ...
 
 class AddClusterRequest(_message.Message):
     __slots__ = ("cluster",)
@@ -204,12 +206,14 @@ class AddClusterRequest(_message.Message):
     def __init__(self, cluster: _Optional[_Union[ClusterSpec, _Mapping]] = ...) -> None: ...
 
 class AddClusterResponse(_message.Message):
-    __slots__ = ("list", "cluster_id")
+    __slots__ = ("list", "cluster_id", "warning")
     LIST_FIELD_NUMBER: _ClassVar[int]
     CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
+    WARNING_FIELD_NUMBER: _ClassVar[int]
     list: ClusterList
     cluster_id: int
-    def __init__(self, list: _Optional[_Union[ClusterList, _Mapping]] = ..., cluster_id: _Optional[int] = ...) -> None: ...
+    warning: str
+    def __init__(self, list: _Optional[_Union[ClusterList, _Mapping]] = ..., cluster_id: _Optional[int] = ..., warning: _Optional[str] = ...) -> None: ...
 
 class SetClusterWeightRequest(_message.Message):
     __slots__ = ("cluster_id", "weight")
@@ -220,10 +224,12 @@ class SetClusterWeightRequest(_message.Message):
     def __init__(self, cluster_id: _Optional[int] = ..., weight: _Optional[int] = ...) -> None: ...
 
 class SetClusterWeightResponse(_message.Message):
-    __slots__ = ("list",)
+    __slots__ = ("list", "warning")
     LIST_FIELD_NUMBER: _ClassVar[int]
+    WARNING_FIELD_NUMBER: _ClassVar[int]
     list: ClusterList
-    def __init__(self, list: _Optional[_Union[ClusterList, _Mapping]] = ...) -> None: ...
+    warning: str
+    def __init__(self, list: _Optional[_Union[ClusterList, _Mapping]] = ..., warning: _Optional[str] = ...) -> None: ...
 
 class DrainClusterRequest(_message.Message):
     __slots__ = ("cluster_id",)
@@ -270,10 +276,12 @@ class DeclareClusterLostRequest(_message.Message):
     def __init__(self, cluster_id: _Optional[int] = ...) -> None: ...
 
 class DeclareClusterLostResponse(_message.Message):
-    __slots__ = ("list",)
+    __slots__ = ("list", "warning")
     LIST_FIELD_NUMBER: _ClassVar[int]
+    WARNING_FIELD_NUMBER: _ClassVar[int]
     list: ClusterList
-    def __init__(self, list: _Optional[_Union[ClusterList, _Mapping]] = ...) -> None: ...
+    warning: str
+    def __init__(self, list: _Optional[_Union[ClusterList, _Mapping]] = ..., warning: _Optional[str] = ...) -> None: ...
 
 class ForceHomeRequest(_message.Message):
     __slots__ = ("cluster_id", "alone")
@@ -284,7 +292,9 @@ class ForceHomeRequest(_message.Message):
     def __init__(self, cluster_id: _Optional[int] = ..., alone: bool = ...) -> None: ...
 
 class ForceHomeResponse(_message.Message):
-    __slots__ = ("list",)
+    __slots__ = ("list", "warning")
     LIST_FIELD_NUMBER: _ClassVar[int]
+    WARNING_FIELD_NUMBER: _ClassVar[int]
     list: ClusterList
-    def __init__(self, list: _Optional[_Union[ClusterList, _Mapping]] = ...) -> None: ...
+    warning: str
+    def __init__(self, list: _Optional[_Union[ClusterList, _Mapping]] = ..., warning: _Optional[str] = ...) -> None: ...
