@@ -35,6 +35,7 @@ type LaterField =
   | 'releasedMoves'
   | 'keptZone'
   | 'endedPairings'
+  | 'hasHeldOffer'
   | 'keepsReceived'
   | 'pairedAtMs';
 

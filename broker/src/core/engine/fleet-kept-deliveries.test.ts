@@ -1,5 +1,6 @@
 /** Tests what becomes of signals, and of messages without a time to live, when their cluster is busy, declared lost or rolled back. */
 import { expect, test } from 'vitest';
+import { partitionOfMessage } from '../protocol/partition-of-message.ts';
 import { ownerOf } from '../protocol/text-owner.ts';
 import { REOPENING_UNREPORTED_MS } from './lifecycle/claims.ts';
 import { KEPT_SIGNALS_MAX } from './lifecycle/fleet-deliveries.ts';
@@ -147,6 +148,53 @@ test.each([
   expect([takenIn(fleet, 1), fleet.engine(0).state.messageSubscriptions.offeredAbroad]).toEqual([taken, 0]);
   fleet.checkReplay();
 });
+
+/** Adds partitions to cluster 0, so that the correlation key goes to another one. */
+function movesKey(fleet: EngineFleet): void {
+  const partitionCount = [2, 3, 4, 5].find((count) => partitionOfMessage('k', count) > 1) ?? 1;
+  fleet.submit(0, 'PARTITION_ADDITION', 'ADD', { partitionCount });
+  fleet.pass(40);
+}
+
+const offersOf = (fleet: EngineFleet) => [...fleet.engines.values()].map(({ state }) => state.messageSubscriptions.offeredAbroad);
+
+test.each([
+  { isBackedUp: true, taken: [1] },
+  { isBackedUp: false, taken: [] },
+])('an offer for a rolled-back cluster follows its key to an added partition: instance backed up $isBackedUp', ({ isBackedUp, taken }) => {
+  const fleet = twoClusters();
+  if (isBackedUp) create(fleet, 1, 'message-catch');
+  const rollBack = fleet.backUp(1);
+  if (!isBackedUp) create(fleet, 1, 'message-catch');
+  fleet.network = UNANSWERED;
+  publish(fleet, 'paid', 1);
+  movesKey(fleet);
+  rollBack();
+  fleet.pass(40);
+  expect(fleet.events('ROUTING', 'COMPLETED')).toHaveLength(1);
+  mend(fleet, () => undefined);
+  fleet.pass(RESUBSCRIBE_MS_MAX / 1_000);
+  expect([takenIn(fleet, 1), Math.max(...offersOf(fleet))]).toEqual([taken, 0]);
+  fleet.checkReplay();
+});
+
+test.each([0, 3_600_000].flatMap((timeToLive) => [true, false].map((wasTaken) => ({ timeToLive, wasTaken }))))(
+  'an offer for a lost cluster follows its key to an added partition, and counts once: %o',
+  ({ timeToLive, wasTaken }) => {
+    const fleet = twoClusters();
+    create(fleet, 1, 'message-catch');
+    if (wasTaken) fleet.network = UNANSWERED;
+    else fleet.cut.add(1);
+    publish(fleet, 'paid', 1, timeToLive);
+    lose(fleet);
+    movesKey(fleet);
+    expect(fleet.events('ROUTING', 'COMPLETED')).toHaveLength(1);
+    create(fleet, 0, 'message-catch');
+    mend(fleet);
+    expect([takenIn(fleet, 0), takenIn(fleet, 1)]).toEqual([[], [1]]);
+    fleet.checkReplay();
+  },
+);
 
 test('just after a rollback, a message of a proxy that could miss its instance is refused', () => {
   const fleet = twoClusters();

@@ -81,14 +81,14 @@ function heldForMoved(p: Processing, request: Value<'MESSAGE_SUBSCRIPTION'>): re
 }
 
 /**
- * Takes the place of a repeat. A held offer delays a drain or a change of the routing while its message lives and its cluster is lost.
- * When the cluster is back, a drain also waits for an offer whose message the new subscription would not find in the buffer.
+ * Takes the place of a repeat. A held offer delays a drain while its message lives and its cluster is lost. When the cluster is back,
+ * a drain waits for an offer whose message the new subscription would not find in the buffer. One that is on its way to another
+ * partition is not released, because its message may be there already.
  */
 export function reviewHeldOffer(p: Processing, key: number, row: MessageSubscriptionRow): void {
   const isBack = pairingWith(p, clusterOfKey(row.value.subscriptionKey)) > 0;
-  const isDecided = decides(p, row.value.correlationKey);
-  const mayDelay = isBack ? isDecided && !outlivesPromotion(p, row) : timeLeftOf(p, row) > 0;
+  const mayDelay = isBack ? !outlivesPromotion(p, row) : timeLeftOf(p, row) > 0;
   if (!holdsOffer(p, row)) dropSubscription(p, key, row);
-  else if (!mayDelay && (isDraining(p) || !isDecided)) releaseSubscription(p, key, row);
+  else if (!mayDelay && isDraining(p) && decides(p, row.value.correlationKey)) releaseSubscription(p, key, row);
   else p.emit('MESSAGE_SUBSCRIPTION', 'CORRELATING', key, row.value);
 }

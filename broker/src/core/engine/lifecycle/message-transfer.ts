@@ -3,7 +3,7 @@
  * keys that have left it to the partitions that they belong to now.
  *
  * 1. The partition offers no further messages for these keys, and waits until all earlier offers are answered.
- *    Then nothing changes the rows any more, except that messages expire.
+ *    Then nothing changes the rows any more, except that messages expire. Offers that are held for another cluster move along.
  * 2. It sends them in slices. The next one follows when all receivers have acknowledged the last one. So a slice
  *    is a part of the state and need not be stored again.
  * 3. At the end it tells all partitions that they have everything. Then they decide about the keys.
@@ -14,7 +14,9 @@ import { partitionOfMessage } from '../../protocol/partition-of-message.ts';
 import { type Value, valueTypes } from '../../protocol/value-types.ts';
 import type { Processing } from '../processing.ts';
 import { PIECES } from '../state/counter-pieces.ts';
+import type { MessageSubscriptionRow } from '../state/message-subscriptions.ts';
 import { type Place, STAGES } from '../state/message-transfers.ts';
+import { holdsOffer, isHeld } from './held-offers.ts';
 import { offerBuffered } from './messages.ts';
 import { isPairingOver } from './pairing.ts';
 import { askedBefore, completeRouting, partitionOf } from './routing.ts';
@@ -67,16 +69,21 @@ export function takeSlice(p: Processing, { partitionId, partitionCount, number, 
   const highest = known === undefined ? keyOffset + lastKey : -1;
   p.emit('MESSAGE_TRANSFER', 'TAKEN', highest, { partitionId, partitionCount, number, lastKey, isLast });
   for (const { key, value } of content.messages) p.emitWhole('MESSAGE', 'PUBLISHED', keyOffset + key, value);
-  for (const { key, value } of content.subscriptions) {
-    if (isPairingOver(p, value.subscriptionKey, value.pairing)) continue;
-    p.emitWhole('MESSAGE_SUBSCRIPTION', 'CREATED', keyOffset + key, value);
-    offerBuffered(p, keyOffset + key);
+  for (const { key, value, hasHeldOffer } of content.subscriptions) {
+    if (!hasHeldOffer && isPairingOver(p, value.subscriptionKey, value.pairing)) continue;
+    p.emitWhole('MESSAGE_SUBSCRIPTION', 'CREATED', keyOffset + key, { ...value, variables: '{}' });
+    if (hasHeldOffer) p.emit('MESSAGE_SUBSCRIPTION', 'CORRELATING', keyOffset + key, { ...value, messageKey: keyOffset + value.messageKey });
+    else offerBuffered(p, keyOffset + key);
   }
   for (const { key, value } of content.locks) {
     // The state has the locks of its own instances anyway.
     if (partitionOfKey(value.processInstanceKey) !== p.config.partition) p.emitWhole('MESSAGE_START_LOCK', 'TAKEN', keyOffset + key, value);
   }
   if (isLast) completeRouting(p);
+}
+
+function movesWithOffer(p: Processing, row: MessageSubscriptionRow): boolean {
+  return isHeld(p, row) && holdsOffer(p, row);
 }
 
 /** Whether offers of messages are not answered yet whose correlation keys have left. Old ones are repeated. */
@@ -86,7 +93,7 @@ function awaitsAnswers(p: Processing): boolean {
     .keys()
     .flatMap((key) => {
       const row = messageSubscriptions.get(key);
-      return row === undefined || !hasLeft(p, row.value.correlationKey) ? [] : [{ key, row }];
+      return row === undefined || !hasLeft(p, row.value.correlationKey) || movesWithOffer(p, row) ? [] : [{ key, row }];
     })
     .sort((one, other) => one.key - other.key);
   for (const { key, row } of offered.slice(0, OFFERS_REPEATED_MAX))
@@ -149,14 +156,15 @@ type Writable<T> = { [K in keyof T]: T[K] extends readonly (infer E)[] ? E[] : T
 /** Adds the row at a place to what a partition gets. */
 function add(p: Processing, { table, key }: Place, to: number, { messages, subscriptions, locks }: Writable<Content>): void {
   const message = table === STAGES.messages ? p.state.messages.get(key) : undefined;
-  const subscription = table === STAGES.subscriptions ? p.state.messageSubscriptions.get(key)?.value : undefined;
+  const row = table === STAGES.subscriptions ? p.state.messageSubscriptions.get(key) : undefined;
   if (message !== undefined)
     // Messages of earlier versions lack members.
     messages.push({ key, value: valueTypes.MESSAGE.codec.complete({ ...message.value, processIds: message.processIds, requestId: '' }) });
-  if (subscription !== undefined) {
-    const askedPartitionId = askedBefore(p, subscription, to);
-    const firstUnacknowledged = Math.max(0, subscription.firstUnacknowledged);
-    subscriptions.push({ key, value: { ...subscription, variables: '{}', askedPartitionId, firstUnacknowledged } });
+  if (row !== undefined) {
+    const hasHeldOffer = movesWithOffer(p, row);
+    // What a pairing that is over has acknowledged says nothing about the next one.
+    const rest = hasHeldOffer ? { firstUnacknowledged: -1 } : { variables: '{}', firstUnacknowledged: Math.max(0, row.value.firstUnacknowledged) };
+    subscriptions.push({ key, value: { ...row.value, askedPartitionId: askedBefore(p, row.value, to), ...rest }, hasHeldOffer });
   }
   if (table === STAGES.locks) locks.push({ key, value: lockAt(p, key) });
 }
@@ -214,5 +222,7 @@ function correlationKeyAt(p: Processing, { table, key }: Place): string {
 }
 
 function lengthAt(p: Processing, { table, key }: Place): number {
+  const row = table === STAGES.subscriptions ? p.state.messageSubscriptions.get(key) : undefined;
+  if (row?.state === 'CORRELATING') return row.value.variables.length;
   return table === STAGES.messages ? (p.state.messages.get(key)?.value.variables.length ?? 0) : 0;
 }

@@ -193,7 +193,7 @@ export const messageTransfer = valueType({
     lastKey: int(),
     isLast: flag(),
     messages: list(shape({ key: int(), value: message.codec })),
-    subscriptions: list(shape({ key: int(), value: messageSubscription.codec })),
+    subscriptions: list(shape({ key: int(), value: messageSubscription.codec, hasHeldOffer: since(3, flag()) })),
     locks: list(shape({ key: int(), value: messageStartLock.codec })),
   },
 });
