@@ -13,10 +13,10 @@ import { SimSite } from './sim-site.ts';
 
 const WAIT_MS_MAX = 60_000;
 
-async function followedCluster(knobs: Partial<Knobs> = {}, seed = 1) {
+async function followedCluster(knobs: Partial<Knobs> = {}, seed = 1, clusterId = 0) {
   const random = createSeededRandom(seed);
   const fleet = new SimFleet(random, { ...drawKnobs(random), clusters: 1, proxies: 0, twoPartitionShare: 1, syncMsMax: 10, ...knobs });
-  const [cluster, archive] = [fleet.clusters[0] as SimCluster, new Map<string, Uint8Array>()];
+  const [cluster, archive] = [fleet.clusters[clusterId] as SimCluster, new Map<string, Uint8Array>()];
   const first = new SimSite(cluster.brokers[0] as SimProcess, archive, 'broker');
   const second = new SimSite(fleet.newBroker(cluster, 'standby'), archive, 'standby');
   const until = async (isDone: () => boolean): Promise<void> => {
@@ -106,6 +106,18 @@ async function followedFleet() {
   };
   return { ...followed, answerOf, listed };
 }
+
+test.each([0, 1])('cluster %i is lost as soon as its fleet is founded, and its standby takes its place', async (clusterId) => {
+  const knobs = { clusters: 2, founders: 2, proxies: 1, isReplicated: false, mistakes: [] };
+  const { fleet, first, second, until } = await followedCluster(knobs, 1, clusterId);
+  for (const process of fleet.processes) if (process.state === 'dead') process.start();
+  const [other] = fleet.cluster(1 - clusterId).brokers;
+  const entries = () => other?.leaders[0]?.state().fleet.list?.clusters ?? [];
+  await until(() => entries().filter(({ state }) => state === 'active').length === 2);
+  first.process.kill();
+  void second.standby?.promote('forced');
+  await until(() => entries()[clusterId]?.addresses[0] === second.process.address && entries()[clusterId]?.state === 'active');
+});
 
 test('a proxy learns the address of a promoted home from a cluster that was declared lost', async () => {
   const { fleet, scheduler, first, second, answerOf, listed } = await followedFleet();

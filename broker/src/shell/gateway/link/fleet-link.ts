@@ -61,14 +61,14 @@ export class FleetLink {
   constructor({ clusterId, member, platform, dataDir, log, openChannel, advertiseHost, options, barrier }: FleetLinkParts) {
     const { replicas, requests } = member;
     this.#member = member;
-    this.own = new OwnCluster(clusterId, member, platform.timers);
+    this.#output = barrier && new OutputCommit(barrier, platform, log);
+    this.own = new OwnCluster(clusterId, member, platform.timers, this.#output);
     const clusters = new Clusters(this.own, openChannel, () => this.#asSender(platform.random));
     this.#clusters = clusters;
     this.senders = new SenderCheck(clusters, platform.clock, async () => (await this.#known())?.list);
     requests.answer('linkProcess', async () => ({ processId: this.#processId ?? '' }));
     this.moved = new MovedCommands(clusters, async () => (await this.#known())?.list);
     this.service = new BrokerFleet(clusters, platform);
-    this.#output = barrier && new OutputCommit(barrier, platform, log);
     this.#keeper = new FleetKeeper({
       clusters,
       platform,

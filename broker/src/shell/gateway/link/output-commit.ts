@@ -7,7 +7,7 @@ import type { Problem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Platform } from '../../platform/platform.ts';
-import type { Cancel } from '../../platform/timers.ts';
+import { type Cancel, sleep, until } from '../../platform/timers.ts';
 
 /** Commands that wait for the next barrier. Further ones are dropped, and their partitions repeat them. */
 const WAITING_MAX = 50_000;
@@ -15,6 +15,8 @@ const WAITING_MAX = 50_000;
 export const BARRIER_PAUSE_MS = 250;
 /** When the archive has failed for so long, acknowledgements pass, so that its outage does not stop the fleet. Milliseconds. */
 export const OUTAGE_MS_MAX = 60_000;
+/** Longest wait of a cluster that joins a fleet, in milliseconds. The home gives the whole call 5 s. */
+const JOIN_MS_MAX = 3_000;
 
 /** Barriers that have failed in a row, by the monotonic clock. */
 interface Outage {
@@ -49,6 +51,21 @@ export class OutputCommit {
     this.#isWanted = true;
     this.#hasMove ||= isMove;
     this.#start();
+  }
+
+  /** Resolves when the archive has that the cluster has joined, or the time is over. A standby that lacked it would never look for its fleet. */
+  async archiveJoin(): Promise<void> {
+    const { timers } = this.#platform;
+    let failure: Problem | undefined = { problem: 'it has not answered in time' };
+    let isOver = false;
+    const repeat = async (): Promise<void> => {
+      while (!isOver && (failure = await this.#barrier()) !== undefined) await sleep(timers, BARRIER_PAUSE_MS);
+    };
+    void repeat();
+    await until(timers, () => failure === undefined, JOIN_MS_MAX);
+    isOver = true;
+    if (failure !== undefined)
+      this.#log.warn({}, `the archive lacks that this cluster has joined a fleet, so until it works, a standby or a backup is in none: ${failure.problem}`);
   }
 
   close(): void {

@@ -17,6 +17,7 @@ import { type Located, locateInCluster } from '../service/moved-keys.ts';
 import { type Refusal, recordOrRefusal, refuse } from '../service/refusal.ts';
 import { answersOf, scatter } from '../service/scatter.ts';
 import { asksForMuch, type LeaderReport, newestOf } from './member-cluster.ts';
+import type { OutputCommit } from './output-commit.ts';
 import { highestOf } from './utilization.ts';
 
 /** A leader that is slower is left out of a report, so that the cluster does not seem silent. Milliseconds. */
@@ -32,11 +33,14 @@ export class OwnCluster implements MemberCluster {
   readonly id: number;
   readonly #member: Member;
   readonly #timers: Timers;
+  readonly #output: OutputCommit | undefined;
 
-  constructor(id: number, member: Member, timers: Timers) {
+  /** `output` is undefined without an archive. */
+  constructor(id: number, member: Member, timers: Timers, output: OutputCommit | undefined) {
     this.id = id;
     this.#member = member;
     this.#timers = timers;
+    this.#output = output;
   }
 
   /** The gateway of this member. */
@@ -88,7 +92,13 @@ export class OwnCluster implements MemberCluster {
     };
   }
 
-  submit(command: AnyCommand): Promise<Fleet | Refusal> {
+  async submit(command: AnyCommand): Promise<Fleet | Refusal> {
+    const answer = await this.#submit(command);
+    if (command.valueType === 'FLEET' && command.intent === 'JOIN' && !isProblem(answer)) await this.#output?.archiveJoin();
+    return answer;
+  }
+
+  #submit(command: AnyCommand): Promise<Fleet | Refusal> {
     const partition = this.#member.usable.all[0];
     if (partition?.id !== 1) return Promise.resolve(refuse(status.UNAVAILABLE, 'partition 1 is not open yet'));
     return new Promise((resolve) => {

@@ -31,7 +31,8 @@ export async function rejoin(clusters: Clusters, state: State, addresses: readon
   const place = { list, cluster: { ...entry, identity: known.identity, timeline, addresses }, timeline: completeSince };
   if (home === entry && completeSince > entry.timeline) {
     // The former home may have decided more than its standby knows, so the cluster with the newest deployments is forced.
-    const others = list.clusters.filter((one) => one !== entry && isLinked(one));
+    // A cluster without an identity may have joined meanwhile.
+    const others = list.clusters.filter((one) => one !== entry && !one.isForeign && one.state !== 'lost');
     if (others.length > 0 && others.every((one) => isProblem(survey.identified(one))))
       return { problem: `it was the home, and no other cluster answers. If they are lost, run 'millrace clusters force-home ${own.id}'` };
     const members = survey
