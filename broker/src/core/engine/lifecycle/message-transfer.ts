@@ -72,7 +72,8 @@ export function takeSlice(p: Processing, { partitionId, partitionCount, number, 
   for (const { key, value, hasHeldOffer } of content.subscriptions) {
     if (!hasHeldOffer && isPairingOver(p, value.subscriptionKey, value.pairing)) continue;
     p.emitWhole('MESSAGE_SUBSCRIPTION', 'CREATED', keyOffset + key, { ...value, variables: '{}' });
-    if (hasHeldOffer) p.emit('MESSAGE_SUBSCRIPTION', 'CORRELATING', keyOffset + key, { ...value, messageKey: keyOffset + value.messageKey });
+    if (hasHeldOffer)
+      p.emit('MESSAGE_SUBSCRIPTION', 'CORRELATING', keyOffset + key, { ...value, messageKey: keyOffset + value.messageKey });
     else offerBuffered(p, keyOffset + key);
   }
   for (const { key, value } of content.locks) {
@@ -163,7 +164,9 @@ function add(p: Processing, { table, key }: Place, to: number, { messages, subsc
   if (row !== undefined) {
     const hasHeldOffer = movesWithOffer(p, row);
     // What a pairing that is over has acknowledged says nothing about the next one.
-    const rest = hasHeldOffer ? { firstUnacknowledged: -1 } : { variables: '{}', firstUnacknowledged: Math.max(0, row.value.firstUnacknowledged) };
+    const rest = hasHeldOffer
+      ? { firstUnacknowledged: -1 }
+      : { variables: '{}', firstUnacknowledged: Math.max(0, row.value.firstUnacknowledged) };
     subscriptions.push({ key, value: { ...row.value, askedPartitionId: askedBefore(p, row.value, to), ...rest }, hasHeldOffer });
   }
   if (table === STAGES.locks) locks.push({ key, value: lockAt(p, key) });

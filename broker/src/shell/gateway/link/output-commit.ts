@@ -65,7 +65,10 @@ export class OutputCommit {
     await until(timers, () => failure === undefined, JOIN_MS_MAX);
     isOver = true;
     if (failure !== undefined)
-      this.#log.warn({}, `the archive lacks that this cluster has joined a fleet, so until it works, a standby or a backup is in none: ${failure.problem}`);
+      this.#log.warn(
+        {},
+        `the archive lacks that this cluster has joined a fleet, so until it works, a standby or a backup is in none: ${failure.problem}`,
+      );
   }
 
   close(): void {
