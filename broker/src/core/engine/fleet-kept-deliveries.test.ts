@@ -1,5 +1,6 @@
 /** Tests what becomes of signals, and of messages without a time to live, when their cluster is busy, declared lost or rolled back. */
 import { expect, test } from 'vitest';
+import { wireKey } from '../protocol/key.ts';
 import { partitionOfMessage } from '../protocol/partition-of-message.ts';
 import { ownerOf } from '../protocol/text-owner.ts';
 import { REOPENING_UNREPORTED_MS } from './lifecycle/claims.ts';
@@ -195,6 +196,23 @@ test.each([0, 3_600_000].flatMap((timeToLive) => [true, false].map((wasTaken) =>
     fleet.checkReplay();
   },
 );
+
+test('an instance that has left a lost cluster gets a held offer from the added partition, and not from the former one, too', () => {
+  const fleet = twoClusters();
+  create(fleet, 1, 'message-catch');
+  fleet.cut.add(1);
+  publish(fleet, 'paid', 1);
+  lose(fleet);
+  const [held] = fleet.events('MESSAGE_SUBSCRIPTION', 'CORRELATING');
+  fleet.network = ({ valueType, intent }) => (valueType === 'MESSAGE_TRANSFER' && intent === 'ACKNOWLEDGE' ? [] : [0]);
+  movesKey(fleet);
+  const former = { formerKey: held?.value.subscriptionKey ?? -1n, formerElementKey: held?.value.elementInstanceKey ?? -1n };
+  const arrived = { subscriptionKey: wireKey(1, 9_001), elementInstanceKey: wireKey(1, 9_000), pairing: 0, firstUnacknowledged: 0 };
+  fleet.submit(0, 'MESSAGE_SUBSCRIPTION', 'CREATE', { ...held?.value, ...former, ...arrived });
+  fleet.network = ALL_ARRIVE;
+  fleet.pass(40);
+  expect([fleet.events('MESSAGE_SUBSCRIPTION', 'CORRELATED').length, Math.max(...offersOf(fleet))]).toEqual([1, 0]);
+});
 
 test('just after a rollback, a message of a proxy that could miss its instance is refused', () => {
   const fleet = twoClusters();

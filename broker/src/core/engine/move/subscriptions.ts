@@ -9,7 +9,7 @@ import type { RecordOf } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import type { InstanceRows } from '../../protocol/values/instance-rows.ts';
 import { clusterIdOf } from '../fleet/membership.ts';
-import { pairingWith, partitionIn } from '../lifecycle/pairing.ts';
+import { isPairingOver, pairingWith, partitionIn } from '../lifecycle/pairing.ts';
 import { decides, partitionOf } from '../lifecycle/routing.ts';
 import { openMissingCopy } from '../lifecycle/subscription-copies.ts';
 import { firstCreating, sendSubscription, subscriptionRequest } from '../lifecycle/subscription-kinds.ts';
@@ -85,8 +85,10 @@ export function readdress(p: Processing, request: Value<'MESSAGE_SUBSCRIPTION'>)
   if (subscriptionKey < 0n) return false;
   const key = p.state.messageSubscriptions.keyOf({ subscriptionKey, elementInstanceKey, messageName }) ?? -1;
   const row = p.state.messageSubscriptions.get(key);
-  // After a change of the routing, a row without an offer may be on its way to another partition.
-  if (row === undefined || (row.state !== 'CORRELATING' && !decides(p, request.correlationKey))) return false;
+  if (row === undefined) return false;
+  // After a change of the routing, a row without an offer, or with a held one, may be on its way to another partition.
+  const awaitsAnswer = row.state === 'CORRELATING' && !isPairingOver(p, row.value.subscriptionKey, row.value.pairing);
+  if (!awaitsAnswer && !decides(p, request.correlationKey)) return false;
   const { messageKey, variables, offer, revision, bpmnProcessId } = row.value;
   const value = { ...request, messageKey, variables, offer, revision, bpmnProcessId };
   const newKey = p.nextKey();
