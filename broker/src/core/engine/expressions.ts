@@ -3,6 +3,7 @@
  * results into the types that the engine needs.
  */
 
+import { Envelope } from '../feel/envelope.ts';
 import type { Evaluation, Expression, FeelClock, Scope } from '../feel/expression.ts';
 import { toJson } from '../feel/json.ts';
 import { asInteger, asNumberText, type FeelValue, feelTypeName, isList } from '../feel/value.ts';
@@ -26,7 +27,7 @@ export function scopeOf(p: Processing, scopeKey: number, extra?: ReadonlyMap<str
       const first = extra?.get(name);
       if (first !== undefined) return first;
       const row = visibleRow(p, scopeKey, name);
-      return row === undefined ? undefined : parsedValueOf(row, p.command);
+      return row === undefined ? undefined : parsedValueOf(row, p.command, p.state.partition.level);
     },
   };
 }
@@ -65,6 +66,8 @@ export function wrongType(
   expected: string,
   outcome: { readonly value: FeelValue; readonly warnings: readonly string[] },
 ): Failure {
+  if (outcome.value instanceof Envelope)
+    return failure('EXTRACT_VALUE_ERROR', `Expected to evaluate the expression '${text}', but it failed: ${outcome.value.problem}`);
   const because = outcome.warnings.length === 0 ? '' : ` The evaluation reported the following warnings:\n${outcome.warnings.join('\n')}`;
   return failure(
     'EXTRACT_VALUE_ERROR',
@@ -122,6 +125,7 @@ export function listOf(p: Processing, expression: Expression, scope: Scope, cloc
 
 /** The last list of an expression in a scope, and the variables that it was computed from. */
 interface CachedList {
+  readonly level: number;
   readonly rows: readonly (VariableRow | undefined)[];
   readonly list: readonly FeelValue[];
 }
@@ -139,7 +143,8 @@ export function cachedListOf(p: Processing, expression: Expression, scopeKey: nu
   const kept = cachedLists.get(expression) ?? new Map<number, CachedList>();
   const rows = [...expression.names].map((name) => visibleRow(p, scopeKey, name));
   const known = kept.get(scopeKey);
-  if (known?.rows.every((row, index) => row === rows[index]) === true) return known.list;
+  const { level } = p.state.partition;
+  if (known?.level === level && known.rows.every((row, index) => row === rows[index])) return known.list;
   let isFixed = true;
   const clock = new Proxy(clockOf(p), {
     get(target, member) {
@@ -151,7 +156,7 @@ export function cachedListOf(p: Processing, expression: Expression, scopeKey: nu
   kept.delete(scopeKey);
   const [first] = kept.keys();
   if (first !== undefined && kept.size >= KEPT_LISTS_MAX) kept.delete(first);
-  if (isFixed && !isProblem(list)) kept.set(scopeKey, { rows, list });
+  if (isFixed && !isProblem(list)) kept.set(scopeKey, { level, rows, list });
   cachedLists.set(expression, kept);
   return list;
 }

@@ -2,7 +2,8 @@
  * The values of variables for expressions. A parsed value takes several times the memory of its text, and most are read in one
  * step only. So it stays with its row only from the second step that reads it.
  */
-import { fromJson } from '../feel/json.ts';
+import { ENVELOPE_MEMBER } from '../feel/envelope.ts';
+import { ENVELOPE_LEVEL, fromVariable } from '../feel/json.ts';
 import type { FeelValue } from '../feel/value.ts';
 import type { VariableRow } from './state/variables.ts';
 
@@ -14,14 +15,15 @@ const kept = new WeakMap<VariableRow, FeelValue | undefined>();
 let last: { readonly step: object; readonly values: Map<VariableRow, FeelValue> } | undefined;
 
 /** Within one step, a long value is always the same object, whatever this replica has read before. `step`: its command. */
-export function parsedValueOf(row: VariableRow, step: object): FeelValue {
-  if (row.value.length < KEPT_LENGTH_MIN) return fromJson(row.value);
+export function parsedValueOf(row: VariableRow, step: object, level: number): FeelValue {
+  if (row.value.length < KEPT_LENGTH_MIN) return fromVariable(row.value, level);
   if (last?.step !== step) last = { step, values: new Map() };
   let value = last.values.get(row) ?? kept.get(row);
   if (value === undefined) {
-    value = fromJson(row.value);
+    value = fromVariable(row.value, level);
     last.values.set(row, value);
-    kept.set(row, kept.has(row) ? value : undefined);
+    // What the next level reads in another way must not depend on what this replica has kept.
+    if (level >= ENVELOPE_LEVEL || !row.value.includes(ENVELOPE_MEMBER)) kept.set(row, kept.has(row) ? value : undefined);
   }
   return value;
 }

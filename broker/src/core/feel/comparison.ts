@@ -1,5 +1,7 @@
 /** Compares values. The result is `undefined` where FEEL defines none. */
+
 import { durationNanos } from './duration.ts';
+import { expectReadable } from './envelope.ts';
 import { MEMBER_LEVELS } from './levels.ts';
 import { compareNumbers } from './number.ts';
 import type { Budget } from './run.ts';
@@ -23,6 +25,8 @@ export function sameValues(a: FeelValue, b: FeelValue, budget: Budget): boolean 
 }
 
 function equalObjects(a: FeelValue, b: FeelValue, budget: Budget): boolean | undefined {
+  expectReadable(a);
+  expectReadable(b);
   if (isNumber(a)) return isNumber(b) ? compareNumbers(a, b) === 0 : undefined;
   if (isList(a)) return isList(b) ? budget.nested(MEMBER_LEVELS, () => equalLists(a, b, budget)) : undefined;
   if (isContext(a)) return isContext(b) ? budget.nested(MEMBER_LEVELS, () => equalContexts(a, b, budget)) : undefined;

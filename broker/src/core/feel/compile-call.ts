@@ -3,6 +3,7 @@
 import type { Builtin } from './builtins/builtin.ts';
 import { findByNames, findByPosition } from './builtins/registry.ts';
 import { INPUT_NAME } from './compile-test.ts';
+import { expectReadableArguments } from './envelope.ts';
 import { CALL_LEVELS, levelsOf } from './levels.ts';
 import type { Arguments, Node } from './node.ts';
 import { type Code, type CompilePart, type Env, type Run, TableEnv } from './run.ts';
@@ -81,6 +82,7 @@ function callBuiltin(builtin: Builtin, codes: readonly Code[]): Code {
     const { run } = env;
     run.step();
     const values = codes.map((code) => code(env));
+    expectReadableArguments(builtin.name, values);
     const result = builtin.invoke(values, run);
     return result === undefined ? illegalArguments(run, builtin.name, values) : result;
   };

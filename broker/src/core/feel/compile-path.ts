@@ -1,5 +1,6 @@
 /** Turns paths and filters into code. */
 
+import { Envelope } from './envelope.ts';
 import { MEMBER_LEVELS } from './levels.ts';
 import type { Node } from './node.ts';
 import { type FeelNumber, toIndex } from './number.ts';
@@ -30,7 +31,8 @@ function entryAt(run: Run, context: FeelContext, name: string): FeelValue {
     const names = [...context.names()].slice(0, 20).map((key) => `'${key}'`);
     return run.warn('NO_CONTEXT_ENTRY_FOUND', `No context entry found with key '${name}'. Available keys: ${names.join(', ')}`);
   }
-  if (kindOf(value) === 'unreadable') run.fail(`Expected entry '${name}' to fit into 64 bits, but it does not`);
+  if (kindOf(value) === 'unreadable' && !(value instanceof Envelope))
+    run.fail(`Expected entry '${name}' to fit into 64 bits, but it does not`);
   return value;
 }
 

@@ -1,8 +1,10 @@
 /** Compiles a parsed expression into closures. The evaluation does not read the syntax tree. */
+
 import { compileCall, compileFunction, compileInvoke, compileMethod } from './compile-call.ts';
 import { compileFor, compileQuantified } from './compile-loop.ts';
 import { compileFilter, compilePath } from './compile-path.ts';
 import { compileIn, compileInputTests, INPUT_NAME } from './compile-test.ts';
+import { Envelope } from './envelope.ts';
 import { declaredNames } from './names.ts';
 import type { ComparisonOperator, Entry, Node, RangeNode } from './node.ts';
 import { calculate, compare, expectBoolean, negate } from './operation.ts';
@@ -92,7 +94,8 @@ function compileName(name: string): Code {
     const value = env.find(name);
     if (value === undefined && name === INPUT_NAME) return env.run.fail("Expected an input value for '?', but there is none");
     if (value === undefined) return env.run.warn('NO_VARIABLE_FOUND', `No variable found with name '${name}'`);
-    if (kindOf(value) === 'unreadable') env.run.fail(`Expected variable '${name}' to fit into 64 bits, but it does not`);
+    if (kindOf(value) === 'unreadable' && !(value instanceof Envelope))
+      env.run.fail(`Expected variable '${name}' to fit into 64 bits, but it does not`);
     return value;
   };
 }

@@ -2,8 +2,10 @@
  * Reads JSON texts as values and writes values as JSON. Numbers keep all their digits, and entries
  * their order. Values that JSON does not have are written as Zeebe 8.6 writes them.
  */
+
 import { formatDay } from './calendar.ts';
 import { formatDaysDurationJson, formatMonthsDurationJson } from './duration.ts';
+import { ENVELOPE_MEMBER, Envelope, envelopeFields } from './envelope.ts';
 import { JSON_DEPTH_MAX } from './limits.ts';
 import { type FeelNumber, isWhole, numberFromBigint, numberFromDouble, toBigint, toDouble } from './number.ts';
 import { formatDateTimeJson, formatTimeJson } from './temporal.ts';
@@ -23,9 +25,17 @@ export function fromJson(jsonText: string): FeelValue {
   return value === undefined ? null : value;
 }
 
+/** From this feature level on, an envelope is no context. */
+export const ENVELOPE_LEVEL = 3;
+
+/** Like {@link fromJson}, for the value of a variable at a feature level. */
+export function fromVariable(jsonText: string, level: number): FeelValue {
+  return parseJson(jsonText, level >= ENVELOPE_LEVEL && jsonText.includes(ENVELOPE_MEMBER)) ?? null;
+}
+
 /** The value of a JSON text, or undefined if it is not valid JSON. */
-export function parseJson(jsonText: string): FeelValue | undefined {
-  const reader = new Reader(jsonText, numberFromJson);
+export function parseJson(jsonText: string, hasEnvelopes = false): FeelValue | undefined {
+  const reader = new Reader(jsonText, numberFromJson, hasEnvelopes);
   const value = reader.value(0);
   if (value === undefined) return undefined;
   reader.blanks();
@@ -79,11 +89,13 @@ class Reader {
   readonly #numberOf: (text: string) => FeelValue;
   /** Whether each string ends at the next quote, and stands for itself. */
   readonly #isPlain: boolean;
+  readonly #hasEnvelopes: boolean;
   /** The names of the last small object of each depth. */
   readonly #lastNames: (readonly string[] | undefined)[] = [];
   position = 0;
 
-  constructor(text: string, numberOf: (text: string) => FeelValue) {
+  constructor(text: string, numberOf: (text: string) => FeelValue, hasEnvelopes = false) {
+    this.#hasEnvelopes = hasEnvelopes;
     this.#text = text;
     this.#isPlain = !ESCAPE_OR_CONTROL.test(text);
     this.#numberOf = numberOf;
@@ -100,7 +112,8 @@ class Reader {
     this.blanks();
     switch (this.#text.charAt(this.position)) {
       case '{':
-        return depth >= JSON_DEPTH_MAX ? undefined : this.#object(depth + 1);
+        if (depth >= JSON_DEPTH_MAX) return undefined;
+        return this.#hasEnvelopes ? this.#objectOrEnvelope(depth + 1) : this.#object(depth + 1);
       case '[':
         return depth >= JSON_DEPTH_MAX ? undefined : this.#array(depth + 1);
       case '"':
@@ -185,6 +198,13 @@ class Reader {
       if (this.#take(']')) return items;
       if (!this.#take(',')) return undefined;
     }
+  }
+
+  #objectOrEnvelope(depth: number): FeelValue | undefined {
+    const start = this.position;
+    const value = this.#object(depth);
+    const fields = envelopeFields(value ?? null);
+    return fields === undefined ? value : new Envelope(this.#text.slice(start, this.position), fields);
   }
 
   #object(depth: number): FeelValue | undefined {

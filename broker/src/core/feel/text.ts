@@ -1,6 +1,8 @@
 /** Writes values as text: for the function `string` and for warnings. */
+
 import { formatDay } from './calendar.ts';
 import { formatDaysDuration, formatMonthsDuration } from './duration.ts';
+import { expectReadable } from './envelope.ts';
 import { STRING_LENGTH_MAX, WARNING_VALUE_LENGTH_MAX } from './limits.ts';
 import { formatNumber } from './number.ts';
 import { formatDateTime, formatTime } from './temporal.ts';
@@ -93,6 +95,8 @@ function singleText(value: FeelValue): string {
     case 'function':
       return `function(${value.parameters.join(', ')})`;
     case 'unreadable':
+      // Each operator that has no result for its operands comes here for its warning.
+      expectReadable(value);
       return value.json;
     default:
       return '';

@@ -1,4 +1,5 @@
 /** Checks the types of values. DMN 1.5, 10.3.2.9. */
+import { expectReadable } from './envelope.ts';
 import { MEMBER_LEVELS } from './levels.ts';
 import type { Node } from './node.ts';
 import type { Budget, Code } from './run.ts';
@@ -31,6 +32,7 @@ function resolved(type: FeelType, types: NamedTypes): FeelType {
 function isOfType(value: FeelValue, wanted: FeelType, types: NamedTypes, budget: Budget): boolean {
   if (value === null) return false;
   const type = resolved(wanted, types);
+  if (type.kind !== 'named' || type.name !== 'Any') expectReadable(value);
   /** Inside of a value, null fits every type, but a missing entry fits none. */
   const isMember = (member: FeelValue | undefined, of: FeelType): boolean =>
     member !== undefined && (member === null || isOfType(member, of, types, budget));

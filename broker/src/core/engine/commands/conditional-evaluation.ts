@@ -3,7 +3,7 @@
  * conditional start event is true for the given variables.
  */
 
-import { fromJson } from '../../feel/json.ts';
+import { fromVariable } from '../../feel/json.ts';
 import { verdict } from '../../protocol/claim.ts';
 import { documentEntries } from '../../protocol/document.ts';
 import { wireKey } from '../../protocol/key.ts';
@@ -38,7 +38,9 @@ function evaluate(p: Processing, command: RecordOf<'CONDITIONAL_EVALUATION'>): R
     return rejection('NOT_FOUND', `Expected to find process definition with key '${name}', but none found`, DEFINITION_NOT_FOUND);
   }
   const key = p.nextKey();
-  const values = new Map([...documentEntries(variables)].map(([name, value]) => [name, fromJson(value)] as const));
+  const values = new Map(
+    [...documentEntries(variables)].map(([name, value]) => [name, fromVariable(value, p.state.partition.level)] as const),
+  );
   const startedProcessInstances: { processDefinitionKey: number; processInstanceKey: number }[] = [];
   for (const subscription of processDefinitionKey < 0 ? subscriptions.startsOf(tenantId) : subscriptions.ofProcess(processDefinitionKey)) {
     const value = subscriptions.get(subscription)?.value;

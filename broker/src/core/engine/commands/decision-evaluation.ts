@@ -4,7 +4,7 @@
  */
 
 import type { Scope } from '../../feel/expression.ts';
-import { fromJson } from '../../feel/json.ts';
+import { fromVariable } from '../../feel/json.ts';
 import { documentEntries } from '../../protocol/document.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { DEFINITION_NOT_FOUND } from '../../protocol/reasons.ts';
@@ -29,19 +29,19 @@ function evaluate(p: Processing, command: RecordOf<'DECISION_EVALUATION'>): Reje
       DEFINITION_NOT_FOUND,
     );
   }
-  const event = recordEvaluation(p, row, scopeOf(variables), {});
+  const event = recordEvaluation(p, row, scopeOf(variables, p.state.partition.level), {});
   // The record holds JSON. The client gets an empty text if there is no output.
   const decisionOutput = event.value.failedDecisionId === '' ? event.value.decisionOutput : '';
   p.answer({ ...event, value: { ...event.value, decisionOutput } });
   return undefined;
 }
 
-function scopeOf(variables: string): Scope {
+function scopeOf(variables: string, level: number): Scope {
   const entries = documentEntries(variables);
   return {
     lookup(name) {
       const json = entries.get(name);
-      return json === undefined ? undefined : fromJson(json);
+      return json === undefined ? undefined : fromVariable(json, level);
     },
   };
 }

@@ -2,6 +2,7 @@
  * Input and output mappings. They are evaluated in order, and each one sees the results of those
  * before it.
  */
+import { Envelope } from '../../feel/envelope.ts';
 import { jsonLength, toJson } from '../../feel/json.ts';
 import { JSON_LENGTH_MAX } from '../../feel/limits.ts';
 import { contextOf, entriesOf, type FeelValue, isContext } from '../../feel/value.ts';
@@ -79,11 +80,25 @@ function evaluateMappings(
     if (isProblem(outcome)) return failure('IO_MAPPING_ERROR', outcome.problem);
     const [name, ...path] = mapping.target;
     if (name === undefined) continue;
-    values.set(name, path.length === 0 ? outcome.value : nested(values.get(name) ?? existing(name), path, outcome.value));
+    const base = path.length === 0 ? undefined : (values.get(name) ?? existing(name));
+    const envelope = envelopeAround(base, path);
+    if (envelope !== undefined)
+      return failure('IO_MAPPING_ERROR', `The target '${mapping.target.join('.')}' cannot be set: ${envelope.problem}`);
+    values.set(name, nested(base, path, outcome.value));
   }
   return fit(values)
     ? { values }
     : failure('IO_MAPPING_ERROR', `Expected targets of at most ${JSON_LENGTH_MAX} characters together, but they have more`);
+}
+
+/** The envelope that a target with dots would write into. */
+function envelopeAround(base: FeelValue | undefined, path: readonly string[]): Envelope | undefined {
+  let value = base;
+  for (const name of path) {
+    if (value instanceof Envelope) return value;
+    value = value !== undefined && isContext(value) ? value.get(name) : undefined;
+  }
+  return undefined;
 }
 
 /** A name means the variable of the process, also if an earlier input has that name. */

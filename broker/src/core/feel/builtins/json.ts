@@ -1,4 +1,5 @@
 /** Built-in functions that read and write JSON. They are newer than Zeebe 8.6. */
+import { expectReadable } from '../envelope.ts';
 import { firstJsonValue, jsonLength, type Single, singleToJson, toJson } from '../json.ts';
 import { STRING_LENGTH_MAX } from '../limits.ts';
 import { formatNumber } from '../number.ts';
@@ -15,6 +16,7 @@ const fromText: BuiltinBody = ([text], run) => {
 
 /** Other than in a stored variable, a number keeps all its digits and a time its seconds. */
 function exactText(value: Single): string {
+  expectReadable(value);
   if (isNumber(value)) return formatNumber(value);
   if (value.kind === 'time') return `"${formatTimeIso(value)}"`;
   if (value.kind === 'date-time') return `"${formatDateTimeIso(value)}"`;
