@@ -4,12 +4,14 @@
  */
 import { chineseCauses } from './chinese-causes.ts';
 import { chineseMoves } from './chinese-moves.ts';
+import { chineseVariables } from './chinese-variables.ts';
 import { chineseWorkers } from './chinese-workers.ts';
 
 export const chinese = {
   ...chineseWorkers,
   ...chineseCauses,
   ...chineseMoves,
+  ...chineseVariables,
   'Retry {n} incidents: {where}': '重试 {n} 个异常：{where}',
   continued: '已继续',
   'Cancel {n} instances': '取消 {n} 个实例',
@@ -91,7 +93,6 @@ export const chinese = {
   'paused or stopped': '暂停或停止',
   Resume: '继续',
   Complete: '完成',
-  'Variables as JSON: they become variables of the instance': 'JSON 变量：将成为实例的变量',
   'the broker is not responding': 'Broker 没有响应',
   healthy: '正常',
   unhealthy: '异常',
@@ -164,9 +165,7 @@ export const chinese = {
   'The instance ends where it is, with everything that it called. This cannot be undone.':
     '实例在当前位置结束，它调用的一切也随之结束。无法撤销。',
   'Cancel instance': '取消实例',
-  'Add a variable': '添加变量',
   Name: '名称',
-  'Value as JSON': 'JSON 值',
   Save: '保存',
   'Move {instance} to another element': '将 {instance} 移到其他节点',
   'The element ends as if it were cancelled. Its outgoing flows are not taken; the other element begins at once.':
@@ -188,12 +187,8 @@ export const chinese = {
   'Change {name}': '更改 {name}',
   'Running steps see the new value when they read it next. Jobs that a worker already has keep the old one.':
     '运行中的节点下次读取时得到新值。Worker 已取走的作业保留旧值。',
-  'It has no variables.': '没有变量。',
-  Value: '值',
   Action: '操作',
-  'only in {element}': '仅在 {element}',
   'Edit…': '编辑…',
-  'Add a variable…': '添加变量…',
   'It has no jobs.': '没有作业。',
   'Job type': '作业类型',
   Limits: '限额',
@@ -236,7 +231,6 @@ export const chinese = {
   'It has called no other instance.': '没有调用其他实例。',
   'Called by': '调用者',
   Data: '数据',
-  Variables: '变量',
   Called: '被调用',
   Records: '记录',
   'There is no instance {key}.': '没有实例 {key}。',
@@ -283,7 +277,6 @@ export const chinese = {
   'Latest instances': '最近的实例',
   'Start {process} v{version}': '启动 {process} v{version}',
   'Business id, such as an order number (optional)': '业务编号，例如订单号（可选）',
-  'Variables as JSON': 'JSON 变量',
   Start: '启动',
   'Publish a message': '发布消息',
   'The instance that waits for this message gets it, or a new instance begins. If none waits, the message waits for an hour.':
@@ -342,7 +335,6 @@ export const chinese = {
   '{n} stopped at {element} from {first} to {last}.': '{first} 至 {last} 有 {n} 个停在 {element}。',
   'This step works again since {time}.': '该节点自 {time} 起恢复正常。',
   'The job gets {n} retries.': '作业获得 {n} 次新的尝试。',
-  'The step is retried with the current variables.': '用当前变量重试该节点。',
   'It is waiting for a user.': '需要人处理。',
   'It is waiting for a user: {people}.': '需要人处理：{people}。',
   'Publish {name}': '发布 {name}',
@@ -369,7 +361,6 @@ export const chinese = {
   retried: '重试',
   moved: '移动',
   started: '启动',
-  'changed variables': '更改变量',
   'published a message': '发布消息',
   'assigned a task': '分配任务',
   'completed a task': '完成任务',
@@ -383,13 +374,10 @@ export const chinese = {
   What: '操作',
   'It will be noted that {name} did this.': '将记录此操作由 {name} 执行。',
   'Your name, so that others see who did this': '你的姓名，便于他人了解是谁操作的',
-  'Set a variable of {n} instances': '设置 {n} 个实例的变量',
-  'A variable with this name is replaced; otherwise it is added.': '同名变量会被替换，否则会添加。',
   'Set it in all {n}': '在全部 {n} 个中设置',
   'Move {n} instances to another element': '将 {n} 个实例移到其他节点',
   'Move all {n}': '移动全部 {n} 个',
   'None of them is running.': '其中没有运行中的实例。',
-  'Set a variable…': '设置变量…',
   'Set {name} in {n} instances': '在 {n} 个实例中设置 {name}',
   set: '已设置',
   'Move {n} instances': '移动 {n} 个实例',

@@ -1,5 +1,7 @@
 /** The tables of one instance: what happened, variables and jobs. */
+
 import { Fragment, type JSX } from 'preact';
+import { type EnvelopeSummary, withEnvelopeLabels } from '../../../broker/src/summaries/envelopes.ts';
 import { setVariable } from '../actions.ts';
 import { link } from '../address.ts';
 import { type Item, search } from '../api.ts';
@@ -12,6 +14,14 @@ import { useAnswer } from '../use-answer.ts';
 import { clock, duration, t } from '../words.ts';
 import type { Details } from './instance.tsx';
 import { askForVariable } from './instance-actions.tsx';
+
+const ENVELOPE_LABELS: Readonly<Record<EnvelopeSummary['form'], Text>> = {
+  sealed: 'sealed for {subject}',
+  stored: 'stored, {bytes} bytes',
+  'sealed and stored': 'sealed for {subject} and stored, {bytes} bytes',
+  binary: 'binary',
+  cut: 'sealed or binary',
+};
 
 interface Props {
   readonly details: Details;
@@ -171,7 +181,7 @@ export function Variables({ details: { instance, variables, elements } }: Props)
                 </td>
                 <td>
                   <pre tabIndex={variable.value.length > SCROLLS_FROM_LENGTH ? 0 : undefined}>
-                    {variable.value}
+                    {withEnvelopeLabels(variable.value, ({ form, ...facts }) => t(ENVELOPE_LABELS[form], facts))}
                     {variable.isTruncated ? '…' : ''}
                   </pre>
                 </td>

@@ -3,6 +3,7 @@
 import type { Client, ElementInstance, Incident, JobFailures, JobState, ProcessInstance, Variable } from '@millrace/client';
 import { clusterOfKey, PARTITIONS_PER_CLUSTER, partitionOfKey } from '../../core/protocol/key.ts';
 import { saysLostLease } from '../../core/protocol/legacy-texts.ts';
+import { type EnvelopeSummary, withEnvelopeLabels } from '../../summaries/envelopes.ts';
 import { keyOf } from '../arguments.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
 import { print, printResult, printTable } from '../output.ts';
@@ -199,12 +200,17 @@ function printRepaired(incidents: readonly Incident[], elements: readonly Elemen
   print('');
 }
 
+function labelOf({ form, subject, bytes }: EnvelopeSummary): string {
+  if (form === 'binary' || form === 'cut') return form === 'cut' ? 'sealed or binary' : form;
+  return `${form.replace('sealed', () => `sealed for ${subject}`)}${form === 'sealed' ? '' : `, ${bytes} bytes`}`;
+}
+
 function printVariables(variables: readonly Variable[], isAll: boolean): void {
   if (variables.length === 0) return print('no variables');
   const shown = isAll ? variables : variables.slice(0, VARIABLES_SHOWN);
   printTable(
     ['VARIABLE', 'VALUE'],
-    shown.map(({ name, value, isTruncated }) => [name, isTruncated === true ? `${value}…` : value]),
+    shown.map(({ name, value, isTruncated }) => [name, withEnvelopeLabels(value, labelOf) + (isTruncated === true ? '…' : '')]),
     { isCompact: true },
   );
   if (shown.length < variables.length) print(`${variables.length - shown.length} more: --variables`);

@@ -1,0 +1,24 @@
+/** Shows the envelopes of the codec (docs/reference/codec-format.md) as what they stand for. */
+
+/** `cut`: the text ends before it says more. */
+export interface EnvelopeSummary {
+  readonly form: 'sealed' | 'stored' | 'sealed and stored' | 'binary' | 'cut';
+  /** As JSON text. */
+  readonly subject: string;
+  readonly bytes: number;
+}
+
+const STRING = String.raw`"[^"\\]*(?:\\.[^"\\]*)*"`;
+const ENVELOPE = new RegExp(String.raw`\{\s*"millrace:codec"\s*:\s*\{((?:${STRING}|[^"{}])*)(?:(\}\s*\})|"[^"]*$|$)`, 'g');
+const SUBJECT = new RegExp(String.raw`"subject"\s*:\s*(${STRING})`);
+
+/** Replaces each envelope in a JSON text, or in its beginning, by `<label>`. */
+export function withEnvelopeLabels(json: string, label: (envelope: EnvelopeSummary) => string): string {
+  return json.replace(ENVELOPE, (_all, fields: string, end: string | undefined) => {
+    const [subject = '', size] = [SUBJECT.exec(fields)?.[1], /"size"\s*:\s*(\d+)/.exec(fields)?.[1]];
+    const sealed = size === undefined ? 'sealed' : 'sealed and stored';
+    const inline = end === undefined ? 'cut' : 'binary';
+    const plain = size === undefined ? inline : 'stored';
+    return `<${label({ form: subject === '' ? plain : sealed, subject, bytes: Number(size ?? 0) })}>`;
+  });
+}

@@ -1,0 +1,22 @@
+/** The Chinese texts of variables. */
+export const chineseVariables = {
+  'sealed for {subject}': '已为 {subject} 加密',
+  'stored, {bytes} bytes': '已外部存储，{bytes} 字节',
+  'sealed for {subject} and stored, {bytes} bytes': '已为 {subject} 加密并外部存储，{bytes} 字节',
+  binary: '二进制',
+  'sealed or binary': '已加密或二进制',
+  'Variables as JSON: they become variables of the instance': 'JSON 变量：将成为实例的变量',
+  'Add a variable': '添加变量',
+  'Value as JSON': 'JSON 值',
+  'It has no variables.': '没有变量。',
+  Value: '值',
+  'only in {element}': '仅在 {element}',
+  'Add a variable…': '添加变量…',
+  Variables: '变量',
+  'Variables as JSON': 'JSON 变量',
+  'The step is retried with the current variables.': '用当前变量重试该节点。',
+  'changed variables': '更改变量',
+  'Set a variable of {n} instances': '设置 {n} 个实例的变量',
+  'A variable with this name is replaced; otherwise it is added.': '同名变量会被替换，否则会添加。',
+  'Set a variable…': '设置变量…',
+} as const;
