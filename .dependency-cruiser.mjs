@@ -141,7 +141,7 @@ export default {
       comment: 'the broker starts without these packages; a command loads the one that it needs',
       severity: 'error',
       from: { path: '^broker/' },
-      to: { path: '^(agent|mcp|http-tasks)/', dynamic: false },
+      to: { path: '^(agent|codec|mcp|http-tasks)/', dynamic: false },
     },
     border('broker-knows-no-worker', 'the broker does not know who works for it', ['^broker/'], ['^(workers|test)/']),
     border(

@@ -5,7 +5,7 @@
 import { defineConfig } from 'vitest/config';
 import { simulatorOptions } from './scripts/simulator-options.mjs';
 
-const FOLDERS = '{proto,bpmn,broker,clients/typescript,workers,agent,conformance,http-tasks,mcp,test,examples}';
+const FOLDERS = '{proto,bpmn,broker,clients/typescript,workers,agent,codec,conformance,http-tasks,mcp,test,examples}';
 const generated = ['**/node_modules/**', '**/dist/**'];
 
 /** Simulations, fault runs, installations, and the suites that repeat all scenarios or wait in real time. */
@@ -26,7 +26,7 @@ const long = [
 const units = [
   '{bpmn,broker/src/core}/**/*.test.ts',
   'broker/src/shell/{cluster,gateway,partition/{replica,store},downstream/{archive,read-model,restore},api}/**/*.test.ts',
-  'http-tasks/src/**/*.test.ts',
+  '{codec,http-tasks}/src/**/*.test.ts',
   // Those that are left out replace modules, the environment or the clock, or count the memory or the handles of their process.
   'clients/typescript/src/**/!(finished-calls|freed-requests|gateway-list|proxy|rest-calls|stream-watch).test.ts',
   'workers/src/**/!(day|errors|handler-context|sigterm|test-broker|timing).test.ts',

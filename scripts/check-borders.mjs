@@ -12,6 +12,7 @@ const folders = [
   'clients/typescript/src',
   'workers/src',
   'agent/src',
+  'codec/src',
   'conformance/src',
   'http-tasks/src',
   'mcp/src',

@@ -13,7 +13,7 @@ import { setUp } from './set-up.mjs';
  * Unpacked size each may have, in kilobytes. Comments are in it, source maps too: they are what
  * people read in an editor.
  */
-const kilobytesMax = { proto: 3_250, bpmn: 600, 'clients/typescript': 1_600, workers: 2_050, agent: 600 };
+const kilobytesMax = { proto: 3_250, bpmn: 600, 'clients/typescript': 1_600, workers: 2_050, agent: 600, codec: 280 };
 /**
  * Everything an installation brings along, in kilobytes as npm leaves it on disk, and the files its
  * import loads. Time is told but not judged: it is the machine's.
@@ -56,6 +56,7 @@ async function checkCommonJs() {
     '@millrace/agent/testing',
     '@millrace/bpmn',
     '@millrace/client',
+    '@millrace/codec',
     '@millrace/worker',
     '@millrace/worker/rx',
     '@millrace/worker/testing',

@@ -10,7 +10,18 @@ import { clearStamp, isFresh, leaveStamp, listFiles } from './freshness.mjs';
 import { root } from './run.mjs';
 
 /** Folders of all packages that people install, each after those it depends on. */
-export const publicPackages = ['proto', 'bpmn', 'clients/typescript', 'workers', 'agent', 'broker', 'conformance', 'http-tasks', 'mcp'];
+export const publicPackages = [
+  'proto',
+  'bpmn',
+  'clients/typescript',
+  'workers',
+  'agent',
+  'codec',
+  'broker',
+  'conformance',
+  'http-tasks',
+  'mcp',
+];
 
 /** What the tools of Go, Python, Java and Rust leave in their folders, and what a project does not need of an SDK. */
 const NOT_OF_SDK =

@@ -1,4 +1,5 @@
 /** What interceptors and operators share of the model of an attempt: docs/reference/worker-protocol.md, "Attempts". */
+import type { JobCodec } from '@millrace/client';
 import type { JobContext, ProgressReport } from './context.ts';
 import type { LeaseLost } from './errors.ts';
 import { GatewayError } from './gateway.ts';
@@ -24,6 +25,10 @@ export interface AttemptScope {
   readonly isDraining: boolean;
   /** The only call of the handler that may use steps. */
   latestRun: HandlerRun | undefined;
+  /** Set before any interceptor of the user runs. */
+  codec?: JobCodec | undefined;
+  /** Resolves when the codec has read the journal that the job came with; with an outcome if it could not. */
+  readJournal?(): Promise<Outcome | undefined>;
   /** Returns the same journal each time. */
   openJournal(): Journal;
   /** Absent where no broker takes the progress. */

@@ -53,7 +53,7 @@ function layerOf(interceptor: AnyInterceptor, outside: readonly AnyInterceptor[]
         return (last = await next(job, inner, scope));
       }
       const again = scope.readAgain(copy);
-      return (last = (copy ? undefined : await refusalOf(again, conversions)) ?? (await next(again, inner, scope)));
+      return (last = (copy ? undefined : await refusalOf(again, conversions, scope)) ?? (await next(again, inner, scope)));
     };
     try {
       const result: unknown = await (isBuiltIn ? wrap(job, ctx, callNext, scope) : wrap(job, ctx, callNext));
@@ -69,9 +69,9 @@ function layerOf(interceptor: AnyInterceptor, outside: readonly AnyInterceptor[]
 }
 
 /** Converts the variables of a further attempt as those of the first were. */
-async function refusalOf(job: Job, conversions: readonly Conversion[]): Promise<Outcome | undefined> {
+async function refusalOf(job: Job, conversions: readonly Conversion[], scope: AttemptScope): Promise<Outcome | undefined> {
   for (const convert of conversions) {
-    const refusal = await convert(job).catch(outcomeOfError);
+    const refusal = await convert(job, scope).catch(outcomeOfError);
     if (refusal) return refusal;
   }
   return undefined;

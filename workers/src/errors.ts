@@ -2,7 +2,7 @@
  * What a handler may throw to choose how its job ends. Any other error fails the job by the task's
  * policy.
  */
-import { checkNames, type NamesOf, stringifyJson } from '@millrace/client';
+import { checkNames, type JobCodec, type NamesOf, stringifyJson } from '@millrace/client';
 import type { Duration } from './duration.ts';
 
 /** What a BPMN error has besides its code and message. */
@@ -204,4 +204,10 @@ function textOf(value: unknown): string {
 
 function isNamed(thrown: unknown, name: string): thrown is Error {
   return isError(thrown) && thrown.name === name;
+}
+
+/** What a job fails with when its codec has thrown. Only a store that is unavailable is worth a retry. */
+export function codecFailure(codec: JobCodec, error: unknown): Error {
+  const isFinal = codec.isFinal(error) || (Object(error) as { readonly code?: unknown }).code === 'INVALID_ARGUMENT';
+  return isFinal ? new NonRetryable(messageOf(error), { cause: error }) : new Error(messageOf(error), { cause: error });
 }

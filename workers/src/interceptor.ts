@@ -88,7 +88,7 @@ export type BuiltIn<Adds extends object = object> = (
 ) => Promise<Outcome>;
 
 /** Changes the variables of a job for the layers inside. Resolves with an outcome when the job must not go on. */
-export type Conversion = (job: Job) => Promise<Outcome | undefined>;
+export type Conversion = (job: Job, scope?: AttemptScope) => Promise<Outcome | undefined>;
 
 const builtIns = new WeakMap<object, { readonly convert: Conversion | undefined }>();
 

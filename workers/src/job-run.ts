@@ -1,5 +1,5 @@
 /** One delivery of a job while its interceptors and its handler work: what its attempts start from, and what they save. */
-import { checkVariables, parseJson, stringifyJson } from '@millrace/client';
+import { checkVariables, type JobCodec, parseJson, stringifyJson } from '@millrace/client';
 import type { AttemptScope } from './attempt.ts';
 import type { Cluster } from './cluster.ts';
 import type { ProgressReport } from './context.ts';
@@ -10,7 +10,7 @@ import { copyOfJob } from './job-copy.ts';
 import { JobReporter, type LogLevel } from './job-reporter.ts';
 import type { Lease } from './lease.ts';
 import type { LogFields, Logger } from './log.ts';
-import { type Outcome, outcome } from './outcome.ts';
+import { type Outcome, outcome, outcomeOfError } from './outcome.ts';
 import { ProgressWriter } from './progress-writer.ts';
 import type { HandlerRun } from './steps/handler-run.ts';
 import { hasJournal, Journal } from './steps/journal.ts';
@@ -47,6 +47,7 @@ export class JobRun implements AttemptScope {
   latestRun: HandlerRun | undefined;
   /** Undefined until the handler uses a step. */
   journal: Journal | undefined;
+  codec: JobCodec | undefined;
 
   constructor(held: Subject, raw: RawJob, worker: Surroundings) {
     this.#held = held;
@@ -75,9 +76,19 @@ export class JobRun implements AttemptScope {
     const { timing, log, stop } = this.#worker;
     const { cluster, lease, headersJson } = this.#held;
     const flush = () => this.#flush();
-    this.journal ??= new Journal({ job: this.#raw, gateway: cluster.gateway, lease, timing, log, stop, flush }, headersJson);
+    this.journal ??= new Journal(
+      { job: this.#raw, gateway: cluster.gateway, lease, timing, log, stop, flush, codec: this.codec },
+      headersJson,
+    );
     if (this.#hasEnded) this.journal.close();
     return this.journal;
+  }
+
+  async readJournal(): Promise<Outcome | undefined> {
+    if (!hasJournal(this.#held.headersJson)) return undefined;
+    const journal = this.openJournal();
+    await journal.reading;
+    return journal.refusal && outcomeOfError(journal.refusal);
   }
 
   checkLease(): void {
@@ -98,17 +109,20 @@ export class JobRun implements AttemptScope {
     if (this.#hasEnded || this.journal?.isParked) return;
     const { log, stop } = this.#worker;
     const { cluster, lease } = this.#held;
+    const { codec } = this;
+    let packed = variables;
     try {
-      checkVariables(variables);
+      if (codec) packed = codec.pack(variables) as object;
+      checkVariables(packed);
     } catch (error) {
       // It is not thrown: a call from a timer of the handler would end the process.
       this.refusal ??= outcome.fail(`A checkpoint was refused: ${messageOf(error)}`, { retries: 0, cause: error });
       return;
     }
     // The values are those of this moment, in the form in which the broker would deliver them.
-    const saved = parseJson(stringifyJson(variables) ?? '{}') as object;
+    const saved = parseJson(stringifyJson(packed) ?? '{}') as object;
     this.#checkpoints = { ...this.#checkpoints, ...saved };
-    this.#writer ??= new ProgressWriter({ raw: this.#raw, gateway: cluster.gateway, lease, log, stop });
+    this.#writer ??= new ProgressWriter({ raw: this.#raw, gateway: cluster.gateway, lease, log, stop, codec });
     this.#writer.write(saved);
   }
 

@@ -1,5 +1,5 @@
 /** Every option of a worker, with its default. */
-import type { Client, ClientOptions, NamesOf } from '@millrace/client';
+import type { Client, ClientOptions, NamesOf, VariableCodec } from '@millrace/client';
 import type { ClusterRole } from './cluster.ts';
 import type { JobGateway } from './deprecated.ts';
 import type { Duration } from './duration.ts';
@@ -78,6 +78,8 @@ export interface WorkerOptions<U extends readonly AnyInterceptor[] = readonly An
   readonly logFailures?: boolean;
   /** Send what handlers write to `ctx.log`, from `info` on, to the broker, where `millrace show` prints it. Default true. */
   readonly sendLogs?: boolean;
+  /** Seals and offloads variables and the results of steps: `createCodec` of `@millrace/codec`. Default: that of its client. */
+  readonly codec?: VariableCodec | undefined;
   /** Look for credits that outlive their lease; default true unless NODE_ENV is `production`. */
   readonly leakDetection?: boolean;
   /** Time that running handlers get when the worker drains; default '10s'. */
@@ -112,6 +114,7 @@ export const workerOptionNames: NamesOf<WorkerOptions> = {
   log: true,
   logFailures: true,
   sendLogs: true,
+  codec: true,
   leakDetection: true,
   drainDeadline: true,
   timing: true,

@@ -1,4 +1,5 @@
 /** Writes the checkpoints of one job, one call at a time, so that an older one never overwrites a newer one. */
+import type { JobCodec } from '@millrace/client';
 import { messageOf } from './errors.ts';
 import { type JobGateway, type RawJob, statusOf } from './gateway.ts';
 import type { Lease } from './lease.ts';
@@ -12,6 +13,7 @@ export interface ProgressParts {
   readonly gateway: JobGateway;
   readonly lease: Lease;
   readonly log: Logger;
+  readonly codec?: JobCodec | undefined;
   /** Cancels the call that is under way. */
   readonly stop: AbortSignal;
 }
@@ -47,8 +49,9 @@ export class ProgressWriter {
     this.#writing = undefined;
   }
 
-  async #send(variables: object): Promise<void> {
-    const { raw, gateway, lease, stop } = this.#parts;
+  async #send(saved: object): Promise<void> {
+    const { raw, gateway, lease, stop, codec } = this.#parts;
+    const variables = codec ? await codec.encode(codec.unpack(saved) as object) : saved;
     const limits = { deadlineMs: PROGRESS_MS_MAX, signal: stop };
     // Another worker may have the job, and checkpoints of its own.
     if (lease.lost && lease.lost.why !== 'closing') return;
@@ -61,7 +64,7 @@ export class ProgressWriter {
       if (status === 'NOT_FOUND') {
         lease.refused(token);
         // A job that has come again meanwhile gets the checkpoint with its new token.
-        if (lease.token !== token) this.#waiting = { ...variables, ...this.#waiting };
+        if (lease.token !== token) this.#waiting = { ...saved, ...this.#waiting };
         return;
       }
     }

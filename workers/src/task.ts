@@ -1,5 +1,6 @@
 /** A task as the worker runs it: every option is read, every default filled in. */
-import { checkNames, type NamesOf, type Schema } from '@millrace/client';
+
+import { checkNames, type NamesOf, type Schema, type VariableCodec } from '@millrace/client';
 import { checkCount, checkNumber } from './check-number.ts';
 import { compose, type Work } from './compose.ts';
 import type { JobContext } from './context.ts';
@@ -8,6 +9,7 @@ import { demandLimitOf } from './deprecated.ts';
 import { type Duration, durationMs } from './duration.ts';
 import { type Handler, settle } from './handler.ts';
 import { type AnyInterceptor, precedesValidation, type TaskContext } from './interceptor.ts';
+import { codecInterceptor } from './interceptors/codec.ts';
 import { timeOut } from './interceptors/time-out.ts';
 import { validation } from './interceptors/validation.ts';
 import type { Job } from './job.ts';
@@ -94,6 +96,7 @@ export interface TaskDefaults {
   readonly sendsLogs: boolean;
   readonly tenants: readonly string[];
   readonly use: readonly AnyInterceptor[];
+  readonly codec?: VariableCodec | undefined;
 }
 
 /**
@@ -147,13 +150,15 @@ export function createTask(
 ): Task {
   if (type.trim() === '') throw new RangeError('Expected a job type, but got a blank one');
   checkValues(type, options);
-  const { timing } = defaults;
+  const { timing, codec } = defaults;
   const rate = options.rate === undefined ? undefined : readRate(options.rate);
   const host: TaskContext = { type, timing };
   const interceptors = [...defaults.use, ...(options.use ?? []), ...ownInterceptors(options, timing)];
   const demandLimits = interceptors.flatMap((interceptor) => demandLimitOf(interceptor, host) ?? []);
   const seesAll = [...defaults.use, ...(options.use ?? [])].some(precedesValidation);
   const isFetchInferred = options.fetch === undefined && !seesAll && dropsOtherVariables(options.input);
+  const fetch = options.fetch === 'from-schema' || isFetchInferred ? fieldsOf(options.input) : (options.fetch ?? []);
+  if (codec) interceptors.unshift(codecInterceptor(codec, options.fetch || options.input ? fetch : undefined));
   // The types were checked where the task was declared; from here on a handler is a function of a
   // job and a context.
   const run = handler as unknown as { (job: Job, ctx: JobContext): unknown; readonly [noStepsKey]?: StepMembers };
@@ -161,7 +166,7 @@ export function createTask(
     type,
     max: Math.max(1, Math.min(options.max ?? defaults.max, defaults.max)),
     ...leaseTermsOf(options, defaults),
-    fetch: options.fetch === 'from-schema' || isFetchInferred ? fieldsOf(options.input) : (options.fetch ?? []),
+    fetch: codec && fetch.length > 0 ? [...new Set([...fetch, ...codec.alsoFetched])] : fetch,
     isFetchInferred,
     weight: options.weight ?? 1,
     share: options.share ?? 1,

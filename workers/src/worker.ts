@@ -88,6 +88,7 @@ function builder<C extends object>(
     timing,
     max: options.max ?? workerDefaults.max,
     lease: options.lease ?? workerDefaults.lease,
+    codec: options.codec ?? [options, ...(options.clusters ?? [])].map((one) => (one.client ?? one.connect)?.codec).find(Boolean),
     sendsLogs: options.sendLogs !== false,
     maxLostLeases: options.maxLostLeases ?? workerDefaults.maxLostLeases,
     tenants: options.tenants ?? tenantsFromEnvironment(options.connect?.env ?? process.env),

@@ -1,4 +1,4 @@
-/** Loads the packages that implement `millrace mcp` and `millrace worker --http`. The broker does not depend on them. */
+/** Loads the packages that implement `millrace mcp`, `sweep` and `worker --http`. The broker does not depend on them. */
 import { brokerVersion } from '../shell/platform/version.ts';
 import { positiveNumber } from './arguments.ts';
 import { UsageError } from './exit.ts';
@@ -42,7 +42,7 @@ export async function runHttpWorker(type: string | undefined, flags: Flags): Pro
 }
 
 async function serve(name: string, member: string, settings: object): Promise<void> {
-  const run = (await load(name))[member];
+  const run = (await loadAddOn<Readonly<Record<string, Serve>>>(name))[member];
   if (run === undefined) throw new Error(`Expected ${name} to export ${member}, but it does not: install its version ${brokerVersion}`);
   const stop = new AbortController();
   void nextSignal().then(() => stop.abort());
@@ -53,9 +53,10 @@ async function serve(name: string, member: string, settings: object): Promise<vo
   }
 }
 
-async function load(name: string): Promise<Readonly<Record<string, Serve>>> {
+/** Imports a package or one of its entry points. The error says how to install it. */
+export async function loadAddOn<Exports>(name: string): Promise<Exports> {
   try {
-    return (await import(name)) as Record<string, Serve>;
+    return (await import(name)) as Exports;
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code !== 'ERR_MODULE_NOT_FOUND' || !message.includes(`'${name}'`)) throw error;

@@ -10,6 +10,7 @@ import { type BackupCommands, createBackupCommands } from './backup-commands.ts'
 import { withCallDefaults } from './call-defaults.ts';
 import { CallMetadata } from './call-metadata.ts';
 import { type ClusterCommands, createClusterCommands } from './cluster-commands.ts';
+import type { VariableCodec } from './codec.ts';
 import { Connections } from './connections.ts';
 import { type DeprecatedClientMembers, withDeprecatedMembers } from './deprecated.ts';
 import { type Duration, parseDuration } from './duration.ts';
@@ -72,6 +73,8 @@ export interface Client
   readonly addresses: readonly string[];
   /** Tenant of requests that name none; '' is the default tenant of the cluster. */
   readonly tenantId: string;
+  /** The option `codec`. A worker with this client uses it, too. */
+  readonly codec: VariableCodec | undefined;
   /** Start a job or a process at given times. Millrace only. */
   readonly schedules: Schedules;
   /**
@@ -180,7 +183,7 @@ export function createClient(options: ClientOptions = {}): Client {
     retry: retryPolicy(options.retry),
     deadlineMs,
   };
-  const shared = { addresses: gateways.map(({ target }) => target), close, [Symbol.asyncDispose]: () => close() };
+  const shared = { codec: options.codec, addresses: gateways.map(({ target }) => target), close, [Symbol.asyncDispose]: () => close() };
   return clientOver(transport, rest, shared);
 }
 
@@ -190,9 +193,9 @@ export function createClient(options: ClientOptions = {}): Client {
 function clientOver(
   transport: Transport,
   rest: RestSettings,
-  shared: Pick<Client, 'addresses' | 'close' | typeof Symbol.asyncDispose>,
+  shared: Pick<Client, 'codec' | 'addresses' | 'close' | typeof Symbol.asyncDispose>,
 ): Client {
-  return withDeprecatedMembers({
+  const client: Omit<Client, 'command'> = {
     ...shared,
     ...createQuestions(rest),
     ...createEnqueueCommands(transport),
@@ -219,7 +222,8 @@ function clientOver(
       checkNames('options of a call', defaults, CALL_OPTION_NAMES);
       return clientOver(withCallDefaults(transport, defaults), withQuestionDefaults(rest, defaults), shared);
     },
-  });
+  };
+  return withDeprecatedMembers(shared.codec?.wrapClient(client) ?? client);
 }
 
 const CLOSE_OPTION_NAMES: NamesOf<CloseOptions> = { grace: true };
@@ -231,6 +235,7 @@ const OPTION_NAMES: NamesOf<ClientOptions> = {
   tls: true,
   headers: true,
   interceptors: true,
+  codec: true,
   retry: true,
   deadline: true,
   connectTimeout: true,

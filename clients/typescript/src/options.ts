@@ -1,5 +1,7 @@
 /** The options of clients and calls, with their units and defaults. Types only. */
+
 import type { AuthOptions } from './auth.ts';
+import type { VariableCodec } from './codec.ts';
 import type { Duration } from './duration.ts';
 import type { Interceptor } from './interceptor.ts';
 import type { TlsOptions } from './tls.ts';
@@ -77,6 +79,8 @@ export interface ClientOptions {
   readonly headers?: Headers | undefined;
   /** Functions that wrap every command; the first is the outermost one. Default: none. */
   readonly interceptors?: readonly Interceptor[] | undefined;
+  /** Seals and offloads variables: `createCodec` of `@millrace/codec`. Default: none. */
+  readonly codec?: VariableCodec | undefined;
   /** How failed commands are repeated; false: never. Default: see RetryOptions. */
   readonly retry?: RetryOptions | false | undefined;
   /**

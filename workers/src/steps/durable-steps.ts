@@ -1,5 +1,5 @@
 /** The steps, sleeps, waits and calls of one run of a handler: their names, their tries, and the promises that the handler gets. */
-import { type JournalEntry, parseJson } from '@millrace/client';
+import { type JobCodec, type JournalEntry, parseJson } from '@millrace/client';
 import { BpmnError, failureOf, messageOf, NonRetryable } from '../errors.ts';
 import { type Outcome, outcome, outcomeOfError } from '../outcome.ts';
 import type { Timing } from '../timing.ts';
@@ -66,6 +66,7 @@ export class DurableSteps {
   readonly #replay: Replay;
   readonly #jobId: string;
   readonly #timing: Timing;
+  readonly #codec: JobCodec | undefined;
   readonly #counters = new Map<string, Counter>();
   /** Uses that the handler may not have awaited. */
   #unawaited: Use[] = [];
@@ -76,7 +77,8 @@ export class DurableSteps {
   /** The entries of the errors that the handler has got for those. */
   readonly #entriesByError = new Map<unknown, JournalEntry>();
 
-  constructor(replay: Replay, jobId: string, timing: Timing) {
+  constructor(replay: Replay, jobId: string, timing: Timing, codec?: JobCodec) {
+    this.#codec = codec;
     this.#replay = replay;
     this.#jobId = jobId;
     this.#timing = timing;
@@ -172,10 +174,15 @@ export class DurableSteps {
 
   /** Throws for an entry that has failed. */
   #resultOf(entry: JournalEntry): unknown {
-    if (!entry.failure) return entry.value === '' ? (entry.kind === 'call' ? {} : undefined) : parseJson(entry.value);
-    const error = errorOf(entry, entry.failure, this.#originals.has(entry) ? { cause: this.#originals.get(entry) } : {});
+    if (!entry.failure) return entry.value === '' ? (entry.kind === 'call' ? {} : undefined) : this.#valueOf(entry);
+    const variables = entry.value === '' ? undefined : (this.#valueOf(entry) as object);
+    const error = errorOf(entry.name, entry.failure, variables, this.#originals.has(entry) ? { cause: this.#originals.get(entry) } : {});
     this.#entriesByError.set(error, entry);
     throw error;
+  }
+
+  #valueOf({ value }: JournalEntry): unknown {
+    return this.#codec ? this.#codec.unpack(parseJson(value)) : parseJson(value);
   }
 
   /** What has to wait keeps the asynchronous context of the handler, such as its span. */
@@ -224,7 +231,9 @@ export class DurableSteps {
         try {
           const durationMs = Math.round(this.#timing.now() - beganAtMs);
           const failure = hasFailed ? journalFailureOf(result) : undefined;
-          const value = hasFailed ? variablesText(BpmnError.is(result) ? result.variables : undefined) : resultText(result);
+          const given = hasFailed ? (BpmnError.is(result) ? result.variables : undefined) : result;
+          const packed = this.#codec ? this.#codec.pack(given) : given;
+          const value = hasFailed ? variablesText(packed as object | undefined) : resultText(packed);
           const entry: StepEntry = { kind: 'step', name, occurrence, value, failure, durationMs };
           if (failure) this.#originals.set(entry, result);
           counter.askedPauseMs = failure && !isLast ? askedPauseMs(result) : 0;

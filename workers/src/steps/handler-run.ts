@@ -52,7 +52,8 @@ export class HandlerRun {
           sleep: (name, time) => this.#use()?.open('sleep', name, () => sleepOf(time)) ?? never(),
           waitFor: (name, options) => this.#use()?.open('wait', name, () => waitOf(name, options)) ?? never(),
           call: (name, target, variables) =>
-            this.#use()?.open('call', name, () => callOf(target, variables as object, job.tenantId)) ?? never(),
+            this.#use()?.open('call', name, () => callOf(target, (scope.codec?.pack(variables) ?? variables) as object, job.tenantId)) ??
+            never(),
         };
     this.#earlier = scope.latestRun;
     scope.latestRun = this;
@@ -131,7 +132,7 @@ export class HandlerRun {
       return undefined;
     }
     this.#replay = new Replay(scope.openJournal(), scope, peekSignal(this.#ctx), (end) => this.onEnd(end));
-    return (this.#steps = new DurableSteps(this.#replay, this.#job.id ?? this.#job.key, scope.timing));
+    return (this.#steps = new DurableSteps(this.#replay, this.#job.id ?? this.#job.key, scope.timing, scope.codec));
   }
 }
 

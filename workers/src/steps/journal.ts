@@ -1,5 +1,6 @@
 /** The journal of one job in hand: the entries that have settled, and the writes that add more. All attempts of a delivery share it. */
 import {
+  type JobCodec,
   type JournalEntry,
   type NewJournalEntry,
   parseJson,
@@ -9,7 +10,7 @@ import {
 } from '@millrace/client';
 import { backoffMs } from '../backoff.ts';
 import { classifyError } from '../error-class.ts';
-import { messageOf, NonRetryable } from '../errors.ts';
+import { codecFailure, messageOf, NonRetryable } from '../errors.ts';
 import { asGatewayError, type JobGateway, type RawJob } from '../gateway.ts';
 import type { Lease } from '../lease.ts';
 import type { Logger } from '../log.ts';
@@ -45,6 +46,7 @@ export interface JournalParts {
   readonly lease: Pick<Lease, 'token' | 'lost' | 'deadline' | 'refused' | 'expire' | 'stop'>;
   readonly timing: Timing;
   readonly log: Logger;
+  readonly codec?: JobCodec | undefined;
   /** Aborted when no call is repeated any more. */
   readonly stop: AbortSignal;
   /** Returns a promise while checkpoints, progress or log lines are being written. */
@@ -69,6 +71,8 @@ export class Journal {
   nextDueAtMs = Number.POSITIVE_INFINITY;
   /** The write under way. It never rejects. */
   writing: Promise<void> | undefined;
+  /** Resolves when the codec has read the entries of the last delivery. It never rejects. */
+  reading: Promise<void> | undefined;
   /** Why no step can be written; the job gets an incident. */
   refusal: Error | undefined;
   /** A run has given the job back, because a replay would go another way than it has. */
@@ -106,7 +110,8 @@ export class Journal {
       const header = (parseJson(headersJson) as Readonly<Record<string, string | undefined>>)[JOURNAL_HEADER];
       const { settled, parkDelayMs } = readJournal(header ?? '');
       this.parkDelayMs = Math.max(this.parkDelayMs, parkDelayMs);
-      for (const entry of settled) this.#add(entry);
+      if (this.#parts.codec) this.reading = this.#decodeAndAdd(settled, this.#parts.codec).then(() => this.onChange());
+      else for (const entry of settled) this.#add(entry);
     } catch (error) {
       this.refusal ??= new NonRetryable(`Expected a journal in the header ${JOURNAL_HEADER}, but it cannot be read: ${messageOf(error)}`);
     }
@@ -153,10 +158,31 @@ export class Journal {
     if (!this.#positions.has(id)) this.#positions.set(id, this.settled.push(entry) - 1);
   }
 
-  async #write(entries: readonly NewJournalEntry[], park: boolean): Promise<void> {
-    const { job, lease, timing } = this.#parts;
+  /** A handler must find its values ready: a wait between two entries would change the winner of a race. Never rejects. */
+  async #decodeAndAdd(entries: readonly JournalEntry[], codec: JobCodec): Promise<void> {
+    try {
+      const decoded: JournalEntry[] = [];
+      for (const entry of entries) if (!this.#positions.has(idOf(entry))) decoded.push(await codec.decodeEntry(entry));
+      for (const entry of decoded) this.#add(entry);
+    } catch (error) {
+      this.refusal ??= codecFailure(codec, error);
+    }
+  }
+
+  async #encode(entries: readonly NewJournalEntry[], codec: JobCodec): Promise<NewJournalEntry[] | undefined> {
+    try {
+      return await Promise.all(entries.map((entry) => codec.encodeEntry(entry)));
+    } catch (error) {
+      return void (this.refusal ??= codecFailure(codec, error));
+    }
+  }
+
+  async #write(plain: readonly NewJournalEntry[], park: boolean): Promise<void> {
+    const { job, lease, timing, codec } = this.#parts;
     // Entries that a duplicate brings meanwhile were not known when the handler decided to park.
     const known = this.settled.length;
+    const entries = codec ? await this.#encode(plain, codec) : plain;
+    if (entries === undefined) return;
     // A parked job takes no checkpoints.
     if (park) await this.#parts.flush();
     for (let tries = 0; !this.isClosed; tries += 1) {
@@ -165,7 +191,10 @@ export class Journal {
       const leaseToken = lease.token ?? '';
       const request = { jobKey: job.key, leaseToken, known, entries, park };
       try {
-        return this.#accept(await this.#call(request, Math.min(WRITE_MS_MAX, lease.deadline() - timing.now())), leaseToken);
+        const written = await this.#call(request, Math.min(WRITE_MS_MAX, lease.deadline() - timing.now()));
+        if (!codec) return this.#accept(written, leaseToken);
+        if (written.settled.length > 0) await this.#decodeAndAdd(written.settled, codec);
+        return this.#accept({ ...written, settled: [] }, leaseToken);
       } catch (error) {
         const errorClass = classOf(error);
         if (this.isClosed) return;

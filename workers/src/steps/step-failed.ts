@@ -1,5 +1,5 @@
 /** The failures of steps and calls: how the journal keeps them, and what a handler gets for them. */
-import { type JournalEntry, type JournalFailure, parseJson } from '@millrace/client';
+import type { JournalFailure } from '@millrace/client';
 import { BpmnError, isError, messageOf, NonRetryable, shortened } from '../errors.ts';
 
 /**
@@ -58,7 +58,7 @@ export function endsTries({ type }: JournalFailure): boolean {
 }
 
 /** What the handler gets for an entry that has failed. */
-export function errorOf({ name, value }: JournalEntry, failure: JournalFailure, options: ErrorOptions = {}): Error {
+export function errorOf(name: string, failure: JournalFailure, variables: object | undefined, options: ErrorOptions): Error {
   if (failure.type !== 'BpmnError') return new StepFailed(name, failure, options);
-  return new BpmnError(failure.code, failure.message, value === '' ? options : { ...options, variables: parseJson(value) as object });
+  return new BpmnError(failure.code, failure.message, variables === undefined ? options : { ...options, variables });
 }

@@ -68,6 +68,8 @@ test('queries and retry cover both clusters, without a warning', async () => {
   for (const key of instances)
     expect([listed, await millrace('show', key)]).toEqual([expect.stringContaining(key), expect.stringMatching(/^0 .*no stock/s)]);
   expect(listed).not.toContain('Warning');
+  const withoutObjects = fileURLToPath(new URL('.', import.meta.url));
+  expect(await millrace('sweep', withoutObjects, '--older-than', '30d', '--dry-run')).toMatch(/^0 Would delete 0 objects/);
   for (const key of jobs) expect(await millrace('trace-job', key)).toMatch(/^0 TIME.*no stock/s);
   expect([await millrace('jobs'), await millrace('tasks')]).toEqual([expect.stringMatching(/^0 .*work/s), expect.stringMatching(/^0 /)]);
   const retried = millrace('retry', '--process', 'child', '--yes');

@@ -6,6 +6,7 @@ import { enqueueCommands } from '../enqueue-commands.ts';
 import { limitCommands } from '../limit-commands.ts';
 import { scheduleCommands } from '../schedule-commands.ts';
 import { suspensionCommands } from '../suspension-commands.ts';
+import { sweepCommand } from '../sweep-command.ts';
 import { incidentsCommand } from './incidents.ts';
 import { instancesCommand } from './instances.ts';
 import { warnOfLeaderless } from './leaderless.ts';
@@ -26,6 +27,7 @@ export const questionCommands: readonly ClientCommand[] = [
   ...enqueueCommands,
   ...limitCommands,
   ...scheduleCommands,
+  sweepCommand,
 ].map(withWarning);
 
 function withWarning(command: ClientCommand): ClientCommand {

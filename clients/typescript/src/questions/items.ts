@@ -254,3 +254,18 @@ export interface ProcessDefinition {
   readonly hasStartForm: boolean;
   readonly tenantId: string;
 }
+
+/** A message that was published. */
+export interface PublishedMessage {
+  readonly messageKey: Key;
+  readonly name: string;
+  readonly correlationKey: string;
+  readonly messageId: string | null;
+  /** BUFFERED: it waits for a subscription until `deadline`. */
+  readonly state: 'BUFFERED' | 'EXPIRED';
+  /** JSON text. */
+  readonly variables: string;
+  readonly publicationTime: string;
+  readonly deadline: string;
+  readonly tenantId: string;
+}

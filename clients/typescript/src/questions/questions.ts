@@ -15,6 +15,7 @@ import type {
   MessageSubscription,
   ProcessDefinition,
   ProcessInstance,
+  PublishedMessage,
   SequenceFlow,
   Timer,
   UserTask,
@@ -81,6 +82,8 @@ export interface Questions {
   readonly messageSubscriptions: Searchable<MessageSubscription>;
   /** Elements that wait for a time. Millrace only: other gateways reject this and the next five with NOT_FOUND. */
   readonly timers: Searchable<Timer>;
+  /** Published messages. Millrace only. */
+  readonly messages: Searchable<PublishedMessage>;
   /** The way that instances took through their diagram. */
   readonly sequenceFlows: Searchable<SequenceFlow>;
   /** How often jobs have failed, and at which workers. */
@@ -149,6 +152,7 @@ export function createQuestions(settings: RestSettings): Questions {
     jobs: searchable('jobs'),
     messageSubscriptions: searchable('message-subscriptions'),
     timers: own('timers'),
+    messages: own('messages'),
     sequenceFlows: own('sequenceFlows'),
     jobFailures: own('jobs'),
     jobProgress: own('jobProgress'),

@@ -1,0 +1,101 @@
+/** Opens the envelopes in one set of values. See "Reading" in docs/reference/codec-format.md. */
+import { parseJson } from '@millrace/client';
+import { Contents } from './contents.ts';
+import { type Fields, fieldsOf, MEMBER, type Members, malformed, unescaped } from './envelope.ts';
+import { ofVariable } from './errors.ts';
+import { standInFor } from './reference.ts';
+import type { Settings } from './settings.ts';
+import type { Subjects } from './subjects.ts';
+
+/** What becomes of an envelope with an object. */
+type References = 'load' | 'stand-in' | 'refuse';
+
+/** An envelope, and where its value goes. */
+interface Place {
+  readonly fields: Fields;
+  /** Of the nearest member. */
+  readonly name: string;
+  put(value: unknown): void;
+}
+
+export class Reader {
+  readonly #settings: Settings;
+  readonly #subjects: Subjects;
+  readonly #contents: Contents;
+
+  constructor(settings: Settings, subjects: Subjects) {
+    this.#settings = settings;
+    this.#subjects = subjects;
+    this.#contents = new Contents(settings);
+  }
+
+  async variables(variables: object, references: References): Promise<Record<string, unknown>> {
+    const read: [string, unknown][] = [];
+    for (const [name, value] of Object.entries(variables))
+      read.push([unescaped(name), await ofVariable(name, () => this.value(value, name, references))]);
+    return Object.fromEntries(read);
+  }
+
+  async value(value: unknown, name: string, references: References): Promise<unknown> {
+    const { root, places } = copyWithPlaces(value, name);
+    for (const place of places) {
+      const { fields } = place;
+      if (fields.subject !== undefined) this.#subjects.arrived(place.name, fields.subject);
+      if (fields.object !== undefined && references === 'refuse') throw malformed('its content has a reference');
+      const isLeft = fields.object !== undefined && references === 'stand-in';
+      place.put(isLeft ? this.#standIn(place) : await this.#open(place));
+    }
+    return root.value;
+  }
+
+  /** Undoes `pack` and JSON. There is nothing sealed in such a value, so it needs no store. */
+  unpack(packed: unknown): unknown {
+    const { root, places } = copyWithPlaces(packed, '');
+    for (const place of places)
+      place.put(place.fields.data === undefined ? this.#standIn(place) : Buffer.from(place.fields.data, 'base64'));
+    return root.value;
+  }
+
+  #standIn(place: Place): unknown {
+    // Another reader asks for the key again, which may be deleted by then.
+    const load = () => ofVariable(place.name, () => new Reader(this.#settings, this.#subjects).#open(place));
+    return standInFor({ fields: place.fields, load }, place.name);
+  }
+
+  async #open({ fields, name }: Place): Promise<unknown> {
+    const payload = await this.#contents.read(fields);
+    return fields.type === 'bytes' ? payload : this.value(jsonOf(payload), name, 'refuse');
+  }
+}
+
+function jsonOf(payload: Buffer): unknown {
+  try {
+    return parseJson(payload.toString());
+  } catch {
+    // The parser's message would quote the value.
+    throw malformed('its content is no JSON');
+  }
+}
+
+/** Copies a value of JSON with its names unescaped, and lists its envelopes. */
+function copyWithPlaces(given: unknown, ownName: string): { root: { value: unknown }; places: readonly Place[] } {
+  const places: Place[] = [];
+  const root = { value: given };
+  const visit = (holder: object, key: string | number, value: unknown, name: string): void => {
+    if (typeof value !== 'object' || value === null) return;
+    // A member named `__proto__` exists already, so this sets no prototype.
+    const put = (part: unknown): void => void Reflect.set(holder, key, part);
+    if (Object.hasOwn(value, MEMBER)) return void places.push({ fields: fieldsOf(value as Members), name, put });
+    if (Array.isArray(value)) {
+      const items = [...(value as unknown[])];
+      put(items);
+      for (const [index, item] of items.entries()) visit(items, index, item, name);
+      return;
+    }
+    const members = Object.fromEntries(Object.entries(value).map(([member, part]) => [unescaped(member), part]));
+    put(members);
+    for (const [member, part] of Object.entries(members)) visit(members, member, part, member);
+  };
+  visit(root, 'value', given, ownName);
+  return { root, places };
+}

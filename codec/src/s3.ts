@@ -1,0 +1,66 @@
+/**
+ * An object store in Amazon S3 or a compatible service. It needs the package `@aws-sdk/client-s3`.
+ *
+ * @packageDocumentation
+ */
+import {
+  DeleteObjectCommand,
+  GetObjectCommand,
+  PutObjectCommand,
+  paginateListObjectsV2,
+  S3Client,
+  type S3ClientConfig,
+} from '@aws-sdk/client-s3';
+import { checkNames } from '@millrace/client';
+import { checkedObjectId, OBJECT_ID } from './envelope.ts';
+import type { SweepableStore } from './stores.ts';
+
+/** Limits of the wait for a connection, for the next bytes, and for a whole call with its retries. In milliseconds. */
+const CONNECT_MS_MAX = 5_000;
+const SILENCE_MS_MAX = 20_000;
+const CALL_MS_MAX = 600_000;
+
+/** Options of `s3Store`. */
+export interface S3StoreOptions {
+  readonly bucket: string;
+  /** Begins the key of each object, such as `claims/`. Default: none. */
+  readonly prefix?: string | undefined;
+  /** Settings of the AWS SDK, such as `region`, `endpoint` and `credentials`. Default: what the SDK finds in its usual places. */
+  readonly config?: S3ClientConfig | undefined;
+}
+
+/** Keeps objects in a bucket. Without the permission `s3:ListBucket`, S3 reports a missing object as a denied access. */
+export function s3Store(options: S3StoreOptions): SweepableStore {
+  checkNames('options of s3Store', options, { bucket: true, prefix: true, config: true });
+  const { bucket, prefix = '', config = {} } = options;
+  if (!bucket) throw new TypeError('Expected the name of a bucket, but got none');
+  const client = new S3Client({
+    forcePathStyle: config.endpoint !== undefined,
+    // The envelope has a digest, and many compatible services refuse the SDK's own.
+    requestChecksumCalculation: 'WHEN_REQUIRED',
+    responseChecksumValidation: 'WHEN_REQUIRED',
+    requestHandler: { connectionTimeout: CONNECT_MS_MAX, socketTimeout: SILENCE_MS_MAX },
+    ...config,
+  });
+  const objectOf = (id: string) => ({ Bucket: bucket, Key: prefix + checkedObjectId(id) });
+  const limit = () => ({ abortSignal: AbortSignal.timeout(CALL_MS_MAX) });
+  return {
+    put: async (id, content) => void (await client.send(new PutObjectCommand({ ...objectOf(id), Body: content }), limit())),
+    async get(id) {
+      try {
+        return await (await client.send(new GetObjectCommand(objectOf(id)), limit())).Body?.transformToByteArray();
+      } catch (error) {
+        if ((error as Error).name === 'NoSuchKey') return undefined;
+        throw error;
+      }
+    },
+    async *list() {
+      for await (const { Contents = [] } of paginateListObjectsV2({ client }, { Bucket: bucket, Prefix: prefix }))
+        for (const { Key = '', Size = 0, LastModified } of Contents) {
+          const id = Key.slice(prefix.length);
+          if (OBJECT_ID.test(id) && LastModified !== undefined) yield { id, bytes: Size, writtenAtMs: LastModified.getTime() };
+        }
+    },
+    delete: async (id) => void (await client.send(new DeleteObjectCommand(objectOf(id)), limit())),
+  };
+}

@@ -1,0 +1,71 @@
+/** The options of a codec, and their checks. */
+import { checkNames } from '@millrace/client';
+import type { KeyStore, ObjectStore } from './stores.ts';
+
+/** Which variables are moved to an object store. */
+export interface OffloadOptions {
+  readonly store: ObjectStore;
+  /** A variable with more bytes, as JSON or binary, is stored. Default: 262,144. */
+  readonly above?: number | undefined;
+}
+
+/** Which values are sealed, and with whose key. */
+export interface EncryptOptions {
+  readonly keys: KeyStore;
+  /** Names of the variables to seal. Members of these names are sealed at any depth. */
+  readonly variables: readonly string[];
+  /** Name of the variable that says whose data it is, such as `customerId`. Its value, a text or a whole number, stays readable. */
+  readonly subject: string;
+}
+
+/** Options of `createCodec`. Without any, the codec only carries binary values. */
+export interface CodecOptions {
+  readonly offload?: OffloadOptions | undefined;
+  readonly encrypt?: EncryptOptions | undefined;
+}
+
+export interface Settings {
+  readonly store: ObjectStore | undefined;
+  /** Infinite without a store. */
+  readonly inlineBytesMax: number;
+  readonly keys: KeyStore | undefined;
+  readonly sealedNames: ReadonlySet<string>;
+  readonly subjectName: string | undefined;
+}
+
+const INLINE_BYTES_DEFAULT = 256 * 1024;
+
+export function settingsOf(options: CodecOptions): Settings {
+  checkNames('options of createCodec', options, { offload: true, encrypt: true });
+  const { offload, encrypt } = options;
+  if (offload !== undefined) checkOffload(offload);
+  if (encrypt !== undefined) checkEncrypt(encrypt);
+  return {
+    store: offload?.store,
+    inlineBytesMax: offload === undefined ? Number.POSITIVE_INFINITY : (offload.above ?? INLINE_BYTES_DEFAULT),
+    keys: encrypt?.keys,
+    sealedNames: new Set(encrypt?.variables),
+    subjectName: encrypt?.subject,
+  };
+}
+
+function checkOffload(offload: OffloadOptions): void {
+  checkNames('options of offload', offload, { store: true, above: true });
+  const { store, above = 0 } = offload;
+  if (typeof store?.put !== 'function') throw new TypeError("Expected an object store in offload.store, such as folderStore('objects')");
+  if (!Number.isSafeInteger(above) || above < 0) throw new RangeError(`Expected a number of bytes in offload.above, but got ${above}`);
+}
+
+function checkEncrypt(encrypt: EncryptOptions): void {
+  checkNames('options of encrypt', encrypt, { keys: true, variables: true, subject: true });
+  const { keys, variables, subject } = encrypt;
+  if (typeof keys?.current !== 'function') throw new TypeError("Expected a key store in encrypt.keys, such as folderKeys('keys')");
+  if (typeof subject !== 'string' || subject === '') throw new TypeError('Expected the name of a variable in encrypt.subject');
+  const names: unknown = variables;
+  if (!Array.isArray(names) || names.some((name) => typeof name !== 'string'))
+    throw new TypeError('Expected a list of names in encrypt.variables');
+  // A path or a pattern would match nothing, and the value would be written in the clear.
+  const path = variables.find((name) => /[.*]/.test(name));
+  if (path !== undefined) throw new RangeError(`Expected plain names in encrypt.variables, but got '${path}'. A name counts at any depth`);
+  if (variables.includes(subject)) throw new RangeError(`The subject '${subject}' cannot be sealed: it names the key. Use an id for it`);
+}

@@ -1,0 +1,48 @@
+/** Where objects and keys are kept. Types only. */
+
+/** Keeps large values. An id has 32 hexadecimal digits, and is never used twice. */
+export interface ObjectStore {
+  /** Resolves when the object is durable. */
+  put(id: string, content: Uint8Array): Promise<void>;
+  /** Resolves with undefined if there is no such object. */
+  get(id: string): Promise<Uint8Array | undefined>;
+}
+
+/** An object store that `sweep` can clean. */
+export interface SweepableStore extends ObjectStore {
+  /** Lists the objects of the codec, and nothing else that lies in the same place. */
+  list(): AsyncIterable<ListedObject>;
+  /** Does nothing if there is no such object. */
+  delete(id: string): Promise<void>;
+}
+
+/** An object of a store. */
+export interface ListedObject {
+  readonly id: string;
+  readonly bytes: number;
+  /** Milliseconds since 1970. */
+  readonly writtenAtMs: number;
+}
+
+/** An AES-256 key, and the id by which sealed values name it. */
+export interface SubjectKey {
+  /** 1 to 64 letters, digits, dots, hyphens and underscores. It is written beside each value. */
+  readonly id: string;
+  /** 32 random bytes. */
+  readonly key: Uint8Array;
+}
+
+/**
+ * Keeps the keys of subjects. After `delete`, the other methods reject with a `CodecError` of the failure `key-deleted`. A subject
+ * and an id can come from any variable, so do not put them into a path or a query as they are.
+ */
+export interface KeyStore {
+  /** The newest key. It creates the first one; callers that race get the same. */
+  current(subject: string): Promise<SubjectKey>;
+  /** Resolves with undefined if there is no such key. */
+  get(subject: string, id: string): Promise<Uint8Array | undefined>;
+  /** Adds a key, which becomes the current one. Earlier keys still open their values. */
+  rotate(subject: string): Promise<SubjectKey>;
+  /** Destroys all keys of the subject for good, and resolves with their number. It is safe to repeat. */
+  delete(subject: string): Promise<number>;
+}
