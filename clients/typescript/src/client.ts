@@ -34,6 +34,7 @@ import { createLimitCommands, type LimitCommands } from './limit-commands.ts';
 import { createMessageCommands, type MessageCommands } from './message-commands.ts';
 import type { CallOptions, ClientOptions, CloseOptions } from './options.ts';
 import { createPartitionCommands, type PartitionCommands } from './partition-commands.ts';
+import { type Erasure, type ErasureRequest, erase } from './questions/erasure.ts';
 import { createQuestions, type Questions } from './questions/questions.ts';
 import { RestAddress } from './questions/rest-address.ts';
 import { type RestSettings, withQuestionDefaults } from './questions/rest-calls.ts';
@@ -77,6 +78,15 @@ export interface Client
   readonly codec: VariableCodec | undefined;
   /** Start a job or a process at given times. Millrace only. */
   readonly schedules: Schedules;
+  /**
+   * Cancels and deletes the instances, messages and schedules that have a value in a variable, and waits until no file of the history
+   * has their bytes. Look at `uncovered` and `sharedInstanceKeys` in the result. After a failure, repeat it. Millrace only, from feature
+   * level 3. INVALID_ARGUMENT if several tenants have the value; FAILED_PRECONDITION if an instance does not end.
+   *
+   * @example
+   * const { instances, uncovered } = await client.erase({ variable: 'customerId', value: 17 });
+   */
+  erase(request: ErasureRequest): Promise<Erasure>;
   /**
    * Returns a client with defaults for the options of its calls. It shares the connections of this one,
    * so closing either closes both. A deadline applies to long polls and awaited results, too, but not to streams
@@ -216,6 +226,7 @@ function clientOver(
     }),
     tenantId: transport.tenantId,
     schedules: createSchedules(transport),
+    erase: async (request) => await erase({ ...request, tenantId: request.tenantId ?? transport.tenantId }, rest),
     // Only workers open job streams, so other programs do not load their code.
     openJobStream: async (options) => (await import('./job-stream.ts')).openJobStream(transport, options ?? {}),
     with(defaults) {

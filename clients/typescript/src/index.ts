@@ -100,6 +100,7 @@ export type { CallOptions, ClientOptions, CloseOptions, Headers, RetryOptions } 
 export type { PartitionCommands, PartitionRemoval, RemovePartitionsRequest } from './partition-commands.ts';
 export type { PositionToken, Written } from './position-token.ts';
 export type { BatchOperation, BatchOperationItem, BatchOperations, BatchRequest } from './questions/batch-operations.ts';
+export type { Erasure, ErasureRequest } from './questions/erasure.ts';
 export type {
   ElementInstance,
   Incident,

@@ -99,6 +99,7 @@ test.each<readonly [string, RegExp]>([
   ['limit absent --concurrency 2', /^0 /],
   ['limits', /^0 .*absent/s],
   ['workers', /^0 /],
+  ['erase --variable customerId=absent', /^0 Erased nothing/],
   ['broadcast-signal closing', /^0 /],
   ['activate-jobs absent --request-timeout 1ms', /^0 /],
   ...['cancel-process-instance', 'resolve-incident', 'complete-job', 'complete-user-task'].map(

@@ -3,6 +3,7 @@
 import type { ClientCommand } from '../client-command.ts';
 import { moveCommand } from '../clusters/move-command.ts';
 import { enqueueCommands } from '../enqueue-commands.ts';
+import { eraseCommand } from '../erase-command.ts';
 import { limitCommands } from '../limit-commands.ts';
 import { scheduleCommands } from '../schedule-commands.ts';
 import { suspensionCommands } from '../suspension-commands.ts';
@@ -22,6 +23,7 @@ export const questionCommands: readonly ClientCommand[] = [
   workersCommand,
   ...workCommands,
   retryCommand,
+  eraseCommand,
   moveCommand,
   ...suspensionCommands,
   ...enqueueCommands,

@@ -118,7 +118,7 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
     ADVANCED: (state, { key, value }) => state.batchOperations.advance(key, value.items),
     STATE_CHANGED: (state, { key, value }) => state.batchOperations.changeState(key, value.state),
   },
-  HISTORY_DELETION: { DELETED: noStateChange },
+  HISTORY_DELETION: { DELETED: noStateChange, ERASED: noStateChange },
   PARTITION_ADDITION: {
     ADDING: (state, { key, value }) => state.partition.putAddition({ value, distributionKey: key, isComplete: false }),
     ANNOUNCED(state, record) {

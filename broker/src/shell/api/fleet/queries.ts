@@ -10,6 +10,7 @@ import {
 } from '../../../gen/proto/millrace/fleet/v1/queries.ts';
 import { toJson } from '../../downstream/read-model/remote-queries.ts';
 import { deleteProcessInstance } from '../../gateway/service/commands/delete-history.ts';
+import { erasureDenial } from '../../gateway/service/erasure/erase.ts';
 import type { GatewayContext } from '../../gateway/service/gateway-context.ts';
 import { operations } from '../../gateway/service/operations.ts';
 import { answerProxy } from '../../gateway/service/proxied/questions.ts';
@@ -54,6 +55,14 @@ export function addFleetQueries(server: ServiceHost, context: GatewayContext): v
         ? written
         : { position: { partitionId: written.partitionNumber, position: BigInt(written.position) } };
     }),
+    eraseHistory: unaryHandler(async ({ actor, ...step }, { caller }) => {
+      const requester = { caller, actor: actor === '' ? undefined : actor };
+      const positions = erasureDenial(requester) ?? (await context.repairs.eraseHistory(step, requester));
+      return isProblem<Refusal>(positions) ? positions : { positions: [...positions] };
+    }),
+    inspectErasure: unaryHandler(
+      async ({ awaited }, requester) => erasureDenial(requester) ?? (await context.repairs.inspectErasure(awaited, requester)),
+    ),
     readInstanceRecords: (call) =>
       void sendJson(call, (signal) => recordsForProxy(call.request.processInstanceKey, context, { caller: callerOf(call) }, signal)),
   });

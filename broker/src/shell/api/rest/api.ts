@@ -8,6 +8,7 @@ import { clusterOperations } from './operations/cluster.ts';
 import { deploymentOperations } from './operations/deployments.ts';
 import { elementCommands } from './operations/element-commands.ts';
 import { enqueueOperations } from './operations/enqueued-jobs.ts';
+import { erasureOperations } from './operations/erasure.ts';
 import { evaluations } from './operations/evaluation.ts';
 import { fleetOperations } from './operations/fleet.ts';
 import { instanceDeletion } from './operations/instance-deletion.ts';
@@ -49,6 +50,7 @@ export const apis: Readonly<Record<string, readonly Operation[]>> = {
     ...scheduleOperations,
     ...workerOperations,
     ...ownBatchOperations,
+    ...erasureOperations,
     ...fleetOperations,
     openApiOperation(() => apis['/millrace/v1'] ?? [], OWN_API),
   ],

@@ -39,5 +39,11 @@ export interface ExporterView {
   readonly reason: string;
   readonly failingMs: number;
   readonly deadLetters: number;
-  readonly partitions: readonly { readonly partitionId: number; readonly position: number; readonly behindRecords: number }[];
+  readonly partitions: readonly {
+    readonly partitionId: number;
+    readonly position: number;
+    readonly behindRecords: number;
+    readonly erasureProblem?: string | undefined;
+  }[];
+  readonly isSharedHistory?: boolean;
 }

@@ -36,6 +36,8 @@ export interface ExporterStatus extends Failure {
   /** Records that were written to the dead-letter file, since the start of the broker. */
   readonly deadLetters: number;
   readonly partitions: readonly FeedStatus[];
+  /** Only of a history in PostgreSQL, which all brokers share. */
+  readonly isSharedHistory?: boolean;
 }
 
 /** What the exporters need of the broker. */
@@ -222,7 +224,9 @@ export class ExporterThread {
     const { failure } = this.#troubles;
     const state = this.#isPaused ? 'paused' : failure.reason !== '' ? 'failing' : this.#state === 'running' ? 'running' : 'starting';
     const partitions = [...this.#feeds.values()].map((feed) => feed.status());
-    return { name: this.name, state, ...failure, deadLetters: this.#deadLetters, partitions };
+    const { module, isForAllReplicas } = this.settings.spec;
+    const sharing = module === READ_MODEL && !isForAllReplicas && { isSharedHistory: true };
+    return { name: this.name, state, ...failure, deadLetters: this.#deadLetters, partitions, ...sharing };
   }
 
   /** Ends the current export and the thread. */

@@ -89,6 +89,8 @@ interface TargetHistory {
    * everything. The broker shows it to operators, if the exporter knows it.
    */
   readonly completeSinceMs?: number;
+  /** Only of the broker's own history: why its files still have erased data. */
+  readonly erasureProblem?: string | undefined;
 }
 
 /** How far a target is that can tell its log from others. */

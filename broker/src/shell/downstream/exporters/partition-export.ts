@@ -172,6 +172,7 @@ export class PartitionExport {
       position: this.#position,
       durablePosition: result.durablePosition ?? this.#position,
       completeSinceMs: result.completeSinceMs,
+      erasureProblem: result.erasureProblem,
       bytes: packed.reduce((sum, { bytes }) => sum + bytes.length, 0),
     });
     if (this.#ownsRecords) free(packed);

@@ -70,6 +70,7 @@ export interface FeedStatus {
   readonly missedRecords: number;
   /** See `ExportResult`. Undefined: the exporter does not say it. */
   readonly completeSinceMs: number | undefined;
+  readonly erasureProblem?: string | undefined;
 }
 
 /** The feed of one partition to one exporter. */
@@ -89,6 +90,7 @@ export class PartitionFeed {
   #durablePosition = 0;
   #missedRecords = 0;
   #completeSinceMs: number | undefined;
+  #erasureProblem: string | undefined;
   #isOpen = false;
   #sentBytes = 0;
   /** Records on their way, and when they were sent. */
@@ -147,6 +149,7 @@ export class PartitionFeed {
       behindMs: sinceMs === undefined || behindRecords === 0 ? 0 : Math.round(clock.monotonicMs() - sinceMs),
       missedRecords: this.#missedRecords,
       completeSinceMs: this.#completeSinceMs,
+      erasureProblem: this.#erasureProblem,
     };
   }
 
@@ -169,6 +172,7 @@ export class PartitionFeed {
   /** The exporter is ready for records. */
   opened(target: Extract<FromExport, { kind: 'opened' }>): void {
     this.#completeSinceMs = target.completeSinceMs;
+    this.#erasureProblem = target.erasureProblem;
     this.#workingSinceMs = undefined;
     const { signal } = this.#stopped;
     void this.#runWith(target, signal).catch((error: unknown) => {
@@ -176,10 +180,11 @@ export class PartitionFeed {
     });
   }
 
-  exported({ position, durablePosition, completeSinceMs, bytes }: Extract<FromExport, { kind: 'exported' }>): void {
+  exported({ position, durablePosition, completeSinceMs, erasureProblem, bytes }: Extract<FromExport, { kind: 'exported' }>): void {
     this.#position = Math.max(this.#position, position);
     this.#durablePosition = Math.max(this.#durablePosition, durablePosition);
     this.#completeSinceMs = completeSinceMs;
+    this.#erasureProblem = erasureProblem;
     this.#sentBytes -= bytes;
     while (this.#sent[0] !== undefined && this.#sent[0].position <= position) this.#sent.shift();
     this.#workingSinceMs = this.#sent.length === 0 ? undefined : this.#parts.clock.monotonicMs();

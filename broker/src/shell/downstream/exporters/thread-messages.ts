@@ -37,6 +37,7 @@ export type FromExport = { readonly partitionId: number } & (
       readonly position: number | undefined;
       readonly knownRecord: KnownRecord | undefined;
       readonly completeSinceMs: number | undefined;
+      readonly erasureProblem?: string | undefined;
     }
   /** See `TargetChanged`. The thread exports no more of the partition. */
   | { readonly kind: 'changed'; readonly reason: string }
@@ -46,6 +47,7 @@ export type FromExport = { readonly partitionId: number } & (
       readonly position: number;
       readonly durablePosition: number;
       readonly completeSinceMs: number | undefined;
+      readonly erasureProblem?: string | undefined;
       readonly bytes: number;
     }
   /** A call has failed. After a pause the thread says `calling`, and tries again. */

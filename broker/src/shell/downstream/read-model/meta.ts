@@ -1,5 +1,5 @@
 /** What the read model remembers about itself: the table `meta`. */
-import { put, query, type Statement, type Statements } from './statements.ts';
+import { change, put, query, type Statement, type Statements } from './statements.ts';
 
 /** The last record that is in the database. */
 export const POSITION = 'position';
@@ -17,6 +17,8 @@ export const HAS_LONG_VALUES = 'has-long-values';
 export const HAS_JOB_PROGRESS = 'has-job-progress';
 /** There from the upgrade that adds the table `journal_entry`. */
 export const HAS_JOURNALS = 'has-journals';
+/** There from an erasure until the history is in a new file. PostgreSQL keeps it. */
+export const NEEDS_REWRITE = 'needs-rewrite';
 
 /** Returns everything that is remembered, by name. `locking`: see `Dialect`. */
 export function* remembered(locking = ''): Statements<ReadonlyMap<string, string>> {
@@ -33,4 +35,8 @@ export function* readNumber(name: string): Statements<number | undefined> {
 /** Returns the statement that remembers a value. */
 export function remember(name: string, value: number | string): Statement {
   return put('meta', ['name'], { name, value: String(value) });
+}
+
+export function* forget(name: string): Statements<void> {
+  yield change('DELETE FROM meta WHERE name = ?', [name]);
 }

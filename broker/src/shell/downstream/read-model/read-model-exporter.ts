@@ -6,6 +6,7 @@ import { readPostgresAddress } from '../exporters/postgres/address.ts';
 import { TargetChanged, TargetRefused } from '../exporters/target-changed.ts';
 import { emptyDatabase, setDatabaseAside } from './copy/database-files.ts';
 import { openHistoryFile, setAsideIfDamaged } from './copy/history-file.ts';
+import { rewriteHistory } from './copy/rewrite.ts';
 import { ReadModelWriter } from './read-model-writer.ts';
 import type { Retention } from './retention.ts';
 import { RetentionSchedule } from './retention-schedule.ts';
@@ -27,6 +28,12 @@ export function createExporter(context: ExporterContext): Exporter {
   if (isProblem(address)) throw new Error(`--read-model cannot be used: ${address.problem}`);
   const writers = new Map<number, ReadModelWriter>();
   const deleting = keepDeleting(writers, retention, context);
+  const erasureProblems = new Map<number, string | undefined>();
+  /** The position of an erasure is reported only after this, so it tells that the files are clean. */
+  const historyOf = async (writer: ReadModelWriter, partitionId: number) => {
+    if (writer.needsRewrite) erasureProblems.set(partitionId, await rewriteHistory(writer, { folder, partitionId, log }));
+    return { completeSinceMs: writer.completeSinceMs, erasureProblem: erasureProblems.get(partitionId) };
+  };
   let checkpointMs = 0;
   return {
     batch: { bytes: BATCH_BYTES, delayMs: DELAY_MS },
@@ -37,7 +44,7 @@ export function createExporter(context: ExporterContext): Exporter {
       writers.set(partitionId, writer);
       // A file in the data folder belongs to its log.
       const knownRecord = url === undefined ? undefined : writer.knownRecord;
-      return { position: writer.position, knownRecord, completeSinceMs: writer.completeSinceMs };
+      return { position: writer.position, knownRecord, ...(await historyOf(writer, partitionId)) };
     },
     async export(batch) {
       const writer = writers.get(batch.partition.partitionId);
@@ -57,7 +64,7 @@ export function createExporter(context: ExporterContext): Exporter {
         checkpointMs = nowMs;
         for (const one of writers.values()) await one.checkpoint();
       }
-      return { durablePosition: writer.durablePosition, completeSinceMs: writer.completeSinceMs };
+      return { ...(await historyOf(writer, batch.partition.partitionId)), durablePosition: writer.durablePosition };
     },
     // A file loses nothing while its broker runs.
     ...(url !== undefined && { hasLostRecords: async ({ partitionId }) => (await writers.get(partitionId)?.hasLostRecords()) === true }),

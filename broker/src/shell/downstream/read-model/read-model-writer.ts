@@ -4,7 +4,7 @@ import { firstOf, type PackedRecords } from '../../partition/replica/records/pac
 import { systemPlatform } from '../../platform/platform.ts';
 import type { KnownRecord } from '../exporters/exporter.ts';
 import { TargetChanged } from '../exporters/target-changed.ts';
-import { COMPLETE_SINCE, HAS_LONG_VALUES, POSITION, remember, remembered } from './meta.ts';
+import { COMPLETE_SINCE, forget, HAS_LONG_VALUES, NEEDS_REWRITE, POSITION, remember, remembered } from './meta.ts';
 import { project } from './projection/all-projections.ts';
 import { Tables } from './projection/tables.ts';
 import { deleteSlice, type Retention } from './retention.ts';
@@ -36,7 +36,7 @@ export interface Batch {
 
 /** The writer of one partition. When another one opens the same database, this one must not write any more. */
 export class ReadModelWriter {
-  readonly database: Database;
+  #database: Database;
   readonly #tables: Tables;
   readonly #upgrades: readonly SchemaUpgrade[];
   readonly #name = Buffer.from(systemPlatform.random.bytes(NAME_BYTES)).toString('hex');
@@ -61,9 +61,18 @@ export class ReadModelWriter {
   }
 
   private constructor(database: Database, partition: number, upgrades: readonly SchemaUpgrade[]) {
-    this.database = database;
+    this.#database = database;
     this.#upgrades = upgrades;
     this.#tables = new Tables(partition);
+  }
+
+  get database(): Database {
+    return this.#database;
+  }
+
+  /** Whether the last batch has asked for a new file; before the first one, whether a former writer has left that undone. */
+  get needsRewrite(): boolean {
+    return this.#tables.marks.has(NEEDS_REWRITE);
   }
 
   /** The last record that is in the database; 0 for an empty one. */
@@ -123,6 +132,15 @@ export class ReadModelWriter {
     return this.#durablePosition;
   }
 
+  /** Goes on in a rewritten copy of the database, which has everything up to {@link position}, and closes the former one. */
+  async continueIn(copy: Database): Promise<void> {
+    const former = this.#database;
+    this.#database = copy;
+    await former.close();
+    await copy.transaction(forget(NEEDS_REWRITE));
+    await this.checkpoint();
+  }
+
   async close(): Promise<void> {
     await this.checkpoint();
     await this.database.close();
@@ -143,6 +161,7 @@ export class ReadModelWriter {
     yield remember(PARTITION, partition);
     this.#position = Number(known.get(POSITION) ?? 0);
     this.#completeSinceMs = Number(known.get(COMPLETE_SINCE) ?? 0);
+    this.#tables.marks = new Set(known.keys());
     const record = known.get(RECORD);
     this.#knownRecord = record === undefined ? undefined : (JSON.parse(record) as KnownRecord);
     return true;
@@ -157,6 +176,8 @@ export class ReadModelWriter {
     yield remember(WRITER, this.#mark(this.#batches + 1));
     this.#completeSinceMs = Number(known.get(COMPLETE_SINCE) ?? 0);
     this.#tables.marks = new Set(known.keys());
+    // Only a further erasure tries again.
+    this.#tables.marks.delete(NEEDS_REWRITE);
     this.#tables.variables.sharesValues = known.has(HAS_LONG_VALUES);
     const isSnapshot = snapshot !== 'no';
     // A snapshot is a state, and has no term.

@@ -12,11 +12,11 @@ export function both<C extends CollectionName>(given: Filter<C> | undefined, fix
   return isShared ? ({ $and: [given, fixed] } as unknown as Filter<C>) : { ...given, ...fixed };
 }
 
-/** Returns the items of all pages of a search, at most `max`. */
+/** Returns the items of all pages of a search, at most `max`. `isWanted` tests what no filter can. */
 export async function allItems<C extends CollectionName>(
   readModel: ReadModel,
   collection: C,
-  search: Pick<Search<C>, 'filter' | 'sort' | 'fullValues'>,
+  { isWanted, ...search }: Pick<Search<C>, 'filter' | 'sort' | 'fullValues'> & { readonly isWanted?: (item: Item<C>) => boolean },
   max: number,
   options: QuestionOptions,
 ): Promise<readonly Item<C>[] | QuestionProblem> {
@@ -25,7 +25,7 @@ export async function allItems<C extends CollectionName>(
     const limit = Math.min(PAGE, max - found.length);
     const page = await readModel.search(collection, { ...search, page: { limit, after }, mayShorten: true }, options);
     if (isProblem<QuestionProblem>(page)) return page;
-    found.push(...page.items);
+    found.push(...(isWanted === undefined ? page.items : page.items.filter(isWanted)));
     if (found.length >= max || page.endCursor === null || (page.items.length < limit && !page.isShortened)) return found;
     after = page.endCursor;
   }

@@ -229,6 +229,8 @@ const rows = {
   cancelBatchOperation: { permission: ['operate'], routing: 'home', fleet: 'proxy', askedBy: 'client' },
   suspendBatchOperation: { permission: ['operate'], routing: 'home', fleet: 'proxy', askedBy: 'client' },
   resumeBatchOperation: { permission: ['operate'], routing: 'home', fleet: 'proxy', askedBy: 'client' },
+  erase: { permission: ['operate'], routing: 'all', fleet: 'proxy', askedBy: 'client' },
+  confirmErasure: { permission: ['operate'], routing: 'cluster', fleet: 'proxy', askedBy: 'client' },
   // The last step of a batch operation that empties a cluster.
   moveMessages: { permission: ['administer'], routing: 'all', fleet: 'none', askedBy: 'broker', endsWork: true },
 
@@ -300,6 +302,8 @@ const rows = {
   getProcessedPosition: { permission: ['forward'], routing: 'key', fleet: 'none', askedBy: 'fleet' },
   writeBatchOperation: { permission: ['forward'], routing: 'home', fleet: 'none', askedBy: 'fleet' },
   deleteHistory: { permission: ['forward'], routing: 'key', fleet: 'none', askedBy: 'fleet' },
+  eraseHistory: { permission: ['forward'], routing: 'key', fleet: 'none', askedBy: 'fleet', endsWork: true },
+  inspectErasure: { permission: ['forward'], routing: 'cluster', fleet: 'none', askedBy: 'fleet' },
   readInstanceRecords: { permission: ['forward'], routing: 'key', fleet: 'none', askedBy: 'fleet' },
 
   // Queries

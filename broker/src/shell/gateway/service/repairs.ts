@@ -16,6 +16,8 @@ import type { BatchPlan } from './batch-operations/item-commands.ts';
 import type { BatchItem } from './batch-operations/items.ts';
 import { type BatchHead, itemRecords, type WrittenBatch } from './batch-operations/start-batch.ts';
 import { type DeleteHistoryRequest, deleteHistory } from './commands/delete-history.ts';
+import { type ErasureView, inspectErasure } from './erasure/inspect-erasure.ts';
+import { type ErasureStep, writeErasure } from './erasure/write-erasure.ts';
 import type { GatewayContext } from './gateway-context.ts';
 import { latestPosition } from './latest-position.ts';
 import { type Locate, locateInCluster, locateInFleet } from './moved-keys.ts';
@@ -41,6 +43,9 @@ export interface Repairs {
   startBatch(head: BatchHead, plan: BatchPlan, items: readonly BatchItem[], requester: Requester): Promise<WrittenBatch | Refusal>;
   changeBatch(change: BatchChange, requester: Requester): Promise<WrittenBatch | Refusal>;
   deleteHistory(request: DeleteHistoryRequest, requester: Requester): Promise<WrittenCommand | Refusal>;
+  /** Resolves with the position of the last event of each partition that has written one. */
+  eraseHistory(step: ErasureStep, requester: Requester): Promise<readonly PositionToken[] | Refusal>;
+  inspectErasure(awaited: readonly PositionToken[], requester: Requester): Promise<ErasureView | Refusal>;
   recordsOf(instance: Item<'processInstances'>, requester: Requester, signal: AbortSignal): Promise<InstanceRecords | Refusal>;
   /** Sends records until the requested end. Resolves with a refusal if it stops earlier, unless the reader has gone. */
   follow(call: FollowCall, requester: Requester): Promise<Refusal | undefined>;
@@ -88,6 +93,8 @@ export function clusterRepairs(context: () => GatewayContext): Repairs {
       return writtenBatch(await changeBatchState(context(), key, to, actorName(requester)));
     },
     deleteHistory: (request, requester) => submitCommand(deleteHistory, request, context(), { actor: actorName(requester) }),
+    eraseHistory: (step, requester) => writeErasure(step, context(), actorName(requester)),
+    inspectErasure: (awaited) => inspectErasure(awaited, context()),
     recordsOf: (instance, _requester, signal) => recordsOfInstance(instance, context(), signal),
     follow: (call) => follow(call, context()),
   };

@@ -54,7 +54,10 @@ export class Archiver {
   }
 
   status(): readonly ArchiveStatus[] {
-    return [...this.#partitions.values()].map((partition) => partition.status());
+    const { keepLogMs, baseIntervalMs, keepBasesMs } = this.#parts.settings;
+    // The log is deleted only up to a base.
+    const keptMs = Math.max(keepLogMs + baseIntervalMs, keepBasesMs);
+    return [...this.#partitions.values()].map((partition) => ({ ...partition.status(), keptMs }));
   }
 
   lacksRecords(partitionId: number): boolean {

@@ -47,6 +47,8 @@ export interface ArchiveStatus {
   readonly gaps: number;
   /** Why nothing is archived at present; empty if all is well. */
   readonly problem: string;
+  /** The longest time for which the archive has a record, in milliseconds. Older builds do not say it. */
+  readonly keptMs?: number;
 }
 
 export interface TakenBase {

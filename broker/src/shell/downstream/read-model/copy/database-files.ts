@@ -31,6 +31,16 @@ export function unfinishedCopyPath(folder: string, partitionId: number): string 
   return join(folder, `partition-${partitionId}.part`);
 }
 
+/** Returns the path of a rewritten database that is not complete. */
+export function unfinishedRewritePath(folder: string, partitionId: number): string {
+  return join(folder, `partition-${partitionId}.rewrite`);
+}
+
+/** Deletes that file, with the journal that SQLite has while it writes it. */
+export function removeUnfinishedRewrite(folder: string, partitionId: number): void {
+  for (const ending of ['', '-journal']) rmSync(unfinishedRewritePath(folder, partitionId) + ending, { force: true });
+}
+
 /** The names of all databases of a partition, with their write-ahead logs. An operator's copies have other names. */
 function databaseFiles(folder: string, partitionId: number): readonly string[] {
   const pattern = new RegExp(`^partition-${partitionId}(\\.\\d+)?\\.sqlite(-wal|-shm)?$`);
@@ -42,10 +52,20 @@ export function removeOlderDatabases(folder: string, partitionId: number): void 
   const newest = fileName(partitionId, newestNumber(folder, partitionId));
   for (const name of databaseFiles(folder, partitionId)) if (!name.startsWith(newest)) rmSync(join(folder, name), { force: true });
   rmSync(unfinishedCopyPath(folder, partitionId), { force: true });
+  removeUnfinishedRewrite(folder, partitionId);
+}
+
+const ASIDE_REASONS = ['damaged', 'outdated'] as const;
+
+/** Returns the folders into which databases of a partition were set aside. */
+export function foldersSetAside(folder: string, partitionId: number): readonly string[] {
+  return ASIDE_REASONS.map((reason) => join(folder, reason))
+    .filter((parent) => existsSync(parent))
+    .flatMap((parent) => readdirSync(parent).flatMap((name) => (name.startsWith(`partition-${partitionId}-`) ? join(parent, name) : [])));
 }
 
 /** Moves the databases of a partition into a new folder, and returns that. An empty one takes their place. */
-export function setDatabaseAside(folder: string, partitionId: number, reason: 'damaged' | 'outdated'): string {
+export function setDatabaseAside(folder: string, partitionId: number, reason: (typeof ASIDE_REASONS)[number]): string {
   const names = databaseFiles(folder, partitionId);
   // Whoever still reads the old file learns from the name that there is a new one.
   const next = nextDatabasePath(folder, partitionId);

@@ -5,8 +5,6 @@ import { ERROR_TYPES } from '../../../../core/protocol/values/incident.ts';
 import { ELEMENT_TYPES } from '../../../../core/protocol/values/process-instance.ts';
 import { JOB_STATES } from '../collections.ts';
 import { errorPattern } from '../error-pattern.ts';
-import { releaseLongValues } from '../long-values.ts';
-import { tablesOfInstance } from '../schema.ts';
 import { change } from '../statements.ts';
 import { textHash } from '../text-hash.ts';
 import { instanceCreated } from './deeds.ts';
@@ -105,20 +103,6 @@ export const processInstanceCreations: Projection<'PROCESS_INSTANCE_CREATION'> =
     const { processInstanceKey, tags, businessId } = record.value;
     if (tags.length > 0 || businessId !== '')
       tables.creation(processInstanceKey, { tags: jsonOrNull(tags), business: textOrNull(businessId) });
-  },
-};
-
-/** A finished instance, and all that it called. */
-const FINISHED_TREE = `WITH RECURSIVE tree (key) AS (SELECT key FROM instance WHERE key = ?1 AND state != ${ACTIVE}
-  UNION ALL SELECT c.key FROM tree JOIN instance c ON c.parent = tree.key) SELECT key FROM tree`;
-
-export const historyDeletions: Projection<'HISTORY_DELETION'> = {
-  DELETED(tables, { value: { processInstanceKey } }) {
-    if (tables.variables.sharesValues)
-      tables.add(releaseLongValues({ text: `instance IN (${FINISHED_TREE})`, parameters: [processInstanceKey] }));
-    for (const table of tablesOfInstance(tables.marks))
-      tables.add(change(`DELETE FROM ${table} WHERE instance IN (${FINISHED_TREE})`, [processInstanceKey]));
-    tables.add(change(`DELETE FROM instance WHERE key IN (${FINISHED_TREE})`, [processInstanceKey]));
   },
 };
 

@@ -176,7 +176,7 @@ export class Tables {
   /** Instances that have ended since the last write. */
   #ended = new Set<number>();
   /** Changes of rows that are few. */
-  #added: Statement[] = [];
+  #added: (Statement | ((dialect: Dialect) => readonly Statement[]))[] = [];
   #addedFirst: Statement[] = [];
   /** Number of the partition in the upper bits of its keys. */
   readonly partition: number;
@@ -204,7 +204,7 @@ export class Tables {
     for (const buffer of this.#buffers) yield* buffer.write(dialect, isSnapshot);
     yield* this.moves.write(dialect, this.counts, this.marks);
     yield* this.counts.write(dialect);
-    yield* this.#added;
+    for (const added of this.#added) yield* typeof added === 'function' ? added(dialect) : [added];
     this.#added = [];
   }
 
@@ -236,6 +236,11 @@ export class Tables {
   /** Adds a statement that runs behind all other changes. */
   add(statement: Statement): void {
     this.#added.push(statement);
+  }
+
+  /** The same for statements whose SQL depends on the database. */
+  addFor(statements: (dialect: Dialect) => readonly Statement[]): void {
+    this.#added.push(statements);
   }
 
   /** Adds a statement that runs before all other changes. */

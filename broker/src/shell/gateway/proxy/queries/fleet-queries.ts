@@ -18,6 +18,7 @@ import { BatchAnswers } from './batch-answers.ts';
 import { ChangeNotices } from './change-notices.ts';
 import { ClusterAnswers } from './cluster-answers.ts';
 import { changeParts, startParts } from './fleet-batches.ts';
+import { fleetErasure } from './fleet-erasure.ts';
 import { FleetFollow } from './fleet-follow.ts';
 import { callForJson } from './pieces.ts';
 
@@ -44,6 +45,7 @@ export function fleetQueries(clusters: Clusters, context: FollowContext): { read
       const written = positionOf(await callCluster(cluster, RepairsService.deleteHistory, { ...request, actor }, caller));
       return isProblem<Refusal>(written) ? written : { partitionNumber: written.partitionId, position: Number(written.position) };
     },
+    ...fleetErasure(clusters),
     async recordsOf(instance, { caller }, signal) {
       const processInstanceKey = BigInt(instance.processInstanceKey);
       const cluster = await ofKey(processInstanceKey);

@@ -5,7 +5,7 @@ import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { Filter, QuestionOptions, QuestionProblem, ReadModel, Search } from '../../../downstream/read-model/questions.ts';
 import { allItems, both } from '../../../downstream/read-model/whole-searches.ts';
 
-/** Incidents are looked up by so many keys with one question. */
+/** Items are looked up by so many keys with one question. */
 const KEYS_PER_QUESTION = 5_000;
 
 /** One thing to act on. */
@@ -73,7 +73,8 @@ export async function chosenItems(
   return await openIncidents(readModel, filters, options);
 }
 
-function inPieces(keys: readonly string[]): readonly (readonly string[])[] {
+/** Cuts keys into those of one question. */
+export function inPieces(keys: readonly string[]): readonly (readonly string[])[] {
   return Array.from({ length: Math.ceil(keys.length / KEYS_PER_QUESTION) }, (_, index) =>
     keys.slice(index * KEYS_PER_QUESTION, (index + 1) * KEYS_PER_QUESTION),
   );

@@ -3,6 +3,7 @@
 import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
+import { historyDeletion } from '../../../../core/protocol/values/history-deletion.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
@@ -24,7 +25,7 @@ export const deleteHistory: CommandRpc<DeleteHistoryRequest, WrittenCommand> = {
   prepare({ processInstanceKey, operationReference }) {
     const operation = operationReferenceOf(operationReference);
     if (isProblem(operation)) return operation;
-    const value = { processInstanceKey: counterOfKey(processInstanceKey) };
+    const value = historyDeletion.codec.complete({ processInstanceKey: counterOfKey(processInstanceKey) });
     return { valueType: 'HISTORY_DELETION', intent: 'DELETE', key: -1, value, ...operation };
   },
   respond: (_record, partition, _context, _request, position) => ({ partitionNumber: partition.number, position }),

@@ -1,0 +1,118 @@
+/** `millrace erase`: removes the data of one customer, and says what still has copies. */
+import { userInfo } from 'node:os';
+import type { Duration, Erasure, ErasureRequest } from '@millrace/client';
+import type { ClientCommand, CommandCall } from './client-command.ts';
+import { isConfirmed } from './confirmation.ts';
+import { UsageError } from './exit.ts';
+import { isTerminal, print, printError, printResult, printTable } from './output.ts';
+import { count } from './questions/text.ts';
+
+/** Most keys and ids in one line. */
+const NAMES_SHOWN = 10;
+
+async function erase(call: CommandCall): Promise<boolean> {
+  const { client, options, json } = call;
+  const request = requestOf(call);
+  const isDryRun = options.isSet('dryRun');
+  if (!isDryRun && !json && !options.isSet('yes') && isTerminal() && process.stdin.isTTY) {
+    printMatches(await client.erase({ ...request, isDryRun: true }), 'To erase');
+    if (!(await isConfirmed('Erase this for good?', json))) {
+      print('Nothing was changed.');
+      return false;
+    }
+  }
+  const erasure = await client.erase({ ...request, isDryRun });
+  if (json) printResult(erasure, true);
+  else printReport(erasure, isDryRun);
+  return isDryRun || (erasure.uncovered.length === 0 && erasure.sharedInstanceKeys.length === 0);
+}
+
+function requestOf({ options }: CommandCall): ErasureRequest {
+  const [pair = '', ...more] = options.list('variable');
+  if (more.length > 0) throw new UsageError('--variable is given more than once: erase one value at a time');
+  const at = pair.indexOf('=');
+  if (at < 1 || at === pair.length - 1) throw new UsageError('missing: --variable NAME=VALUE, such as customerId=17');
+  return {
+    variable: pair.slice(0, at),
+    value: unquoted(pair.slice(at + 1)),
+    includesIds: options.isSet('includeIds'),
+    includesShared: options.isSet('includeShared'),
+    timeout: options.text('timeout') as Duration | undefined,
+    actor: userInfo().username,
+  };
+}
+
+/** `millrace instances` takes a string in JSON, so this does, too. A number stays text, which keeps all its digits. */
+function unquoted(value: string): string {
+  if (/^(true|false|null|undefined|\[.*\]|\{.*\})$/s.test(value))
+    throw new UsageError('the value does not identify a customer: use a number or a text, in double quotes if it looks like JSON');
+  try {
+    return value.startsWith('"') ? (JSON.parse(value) as string) : value;
+  } catch {
+    return value;
+  }
+}
+
+function printReport(erasure: Erasure, isDryRun: boolean): void {
+  const { uncovered, copies } = erasure;
+  printMatches(erasure, isDryRun ? 'Would erase' : 'Erased');
+  for (const sentence of uncovered) printError(`Not complete: ${sentence}`);
+  if (isDryRun) print('Nothing was changed.');
+  else if (uncovered.length > 0) printError('Repeat the command when that is resolved.');
+  else print(copies.hasPostgres ? 'The history has no rows of it.' : "No file of any broker's history has bytes of it.");
+  print(isDryRun ? 'These would keep copies:' : 'These still have copies:');
+  printTable(['WHERE', 'UNTIL'], copyRows(copies), { isCompact: true });
+}
+
+function printMatches({ instances, messages, schedules, sharedInstanceKeys: shared, sameIdCount }: Erasure, verb: string): void {
+  if (instances.length + messages.length + schedules.length === 0) print(`${verb} nothing: no instance, message or schedule matches.`);
+  else {
+    print(
+      `${verb} ${count(instances.length, 'instance')}, ${count(messages.length, 'message')} and ${count(schedules.length, 'schedule')}:`,
+    );
+    const kinds = [
+      ...instances.map(({ isRunning, processDefinitionId }) => `${isRunning ? 'running' : 'finished'} instance\n${processDefinitionId}`),
+      ...messages.map(({ isBuffered, name }) => `${isBuffered ? 'buffered' : 'past'} message\n${name}`),
+      ...schedules.map((id) => `schedule\n${id}`),
+    ];
+    const counts = new Map<string, number>();
+    for (const kind of kinds.sort()) counts.set(kind, (counts.get(kind) ?? 0) + 1);
+    const rows = [...counts].map(([kind, number]) => [String(number), ...kind.split(/\n(.*)/s, 2)]);
+    printTable(['COUNT', 'WHAT', 'NAME'], rows, { right: ['COUNT'], isCompact: true });
+  }
+  if (shared.length > 0) {
+    const keys = `${shared.slice(0, NAMES_SHOWN).join(', ')}${shared.length > NAMES_SHOWN ? ', ...' : ''}`;
+    printError(`Left out: ${count(shared.length, 'root instance')} in whose calls or scopes the variable has other values, too: ${keys}`);
+    printError('--include-shared erases them whole, with the data of the others.');
+  }
+  if (sameIdCount > 0)
+    printError(`Left out: ${sameIdCount} with the value only as business id or correlation key. --include-ids erases them, too.`);
+}
+
+function copyRows({ hasPostgres, hasArchive, archiveKeptMs, exporters }: Erasure['copies']): readonly (readonly string[])[] {
+  const archiveEnd =
+    archiveKeptMs === null
+      ? '--archive-keep-log and --archive-keep-bases have passed'
+      : `about ${new Date(Date.now() + archiveKeptMs).toISOString().slice(0, 16).replace('T', ' ')} UTC, if the cluster runs all that time`;
+  return [
+    ...(hasPostgres ? [['PostgreSQL', 'VACUUM FULL for the files of its tables; its WAL and backups until they are replaced']] : []),
+    ['log', 'new records overwrite it: about 256 MiB for each partition. There is no time limit'],
+    ['state store', 'new changes make it merge its files. There is no time limit'],
+    ...(hasArchive ? [['archive', archiveEnd]] : []),
+    ...exporters.map((name) => [`exporter ${name}`, 'you delete them at its target']),
+  ];
+}
+
+export const eraseCommand: ClientCommand = {
+  name: 'erase',
+  description: "cancel and delete a customer's instances, messages and schedules, and remove their bytes from the history",
+  options: [
+    ['--variable <pair...>', 'name=value, which identifies the customer; 17 and "17" match each other'],
+    ['--dry-run', 'only show what matches'],
+    ['--include-ids', 'also instances whose business id is the value, and messages whose correlation key is'],
+    ['--include-shared', 'also instances in whose calls or scopes the variable has other values, too'],
+    ['--timeout <duration>', 'longest wait until all brokers have rewritten their history; default 10m'],
+    ['--yes', 'do not ask at a terminal'],
+  ],
+  run: erase,
+};

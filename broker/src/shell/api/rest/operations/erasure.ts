@@ -1,0 +1,94 @@
+/** Erases the instances, messages and schedules of one customer, step by step. */
+import { status } from '../../../../core/protocol/status.ts';
+import { eraseStep, erasureDenial, type Findings, findErasable, isRunning } from '../../../gateway/service/erasure/erase.ts';
+import { subjectOf } from '../../../gateway/service/erasure/subject.ts';
+import { refuse } from '../../../gateway/service/refusal.ts';
+import { POSITION_HEADER } from '../../http/position-header.ts';
+import { accepted, invalidRequest, refusedRequest } from '../../http/problem-document.ts';
+import { positionsFrom } from '../connection-writes.ts';
+import { type Operation, readBody, requesterOf, writeJson } from '../operation.ts';
+import { anything, flag, integer, key, list, nullable, object, optional, text } from '../shape.ts';
+
+const stepBody = object({
+  variable: text,
+  value: anything,
+  tenantId: optional(text),
+  includesIds: optional(flag),
+  includesShared: optional(flag),
+  isDryRun: optional(flag),
+});
+
+const stepAnswer = object({
+  isDone: flag,
+  batchOperationKey: optional(key),
+  receipt: optional(text),
+  instances: list(object({ processInstanceKey: key, processDefinitionId: text, isRunning: flag })),
+  messages: list(object({ messageKey: key, name: text, isBuffered: flag })),
+  schedules: list(text),
+  sharedInstanceKeys: list(key),
+  sameIdCount: integer,
+  uncovered: list(text),
+  copies: object({ hasPostgres: flag, hasArchive: flag, archiveKeptMs: nullable(integer), exporters: list(text) }),
+});
+
+const confirmationBody = object({ receipt: text });
+
+function findingsOf({ instances, messages, schedules, sharedKeys, sameIdCount, uncovered, view }: Findings): object {
+  const { hasPostgres, archiveKeptMs, exporters } = view;
+  return {
+    instances: instances.map((one) => ({
+      processInstanceKey: one.processInstanceKey,
+      processDefinitionId: one.processDefinitionId,
+      isRunning: isRunning(one),
+    })),
+    messages: messages.map(({ messageKey, name, state }) => ({ messageKey, name, isBuffered: state === 'BUFFERED' })),
+    schedules: schedules.map(({ id }) => id),
+    sharedInstanceKeys: sharedKeys,
+    sameIdCount,
+    uncovered,
+    copies: { hasPostgres, hasArchive: archiveKeptMs !== 0n, archiveKeptMs: archiveKeptMs > 0n ? Number(archiveKeptMs) : null, exporters },
+  };
+}
+
+export const erasureOperations: readonly Operation[] = [
+  {
+    id: 'erase',
+    method: 'POST',
+    path: '/erasure',
+    summary: 'Takes the next step in erasing all that has a value in a variable. Repeat it until isDone. With isDryRun, it only searches.',
+    body: stepBody.schema,
+    answer: stepAnswer.schema,
+    run: async (request, bytes, { gateway, otherClusters }) => {
+      const { variable, value, tenantId, includesIds = false, includesShared = false, isDryRun = false } = readBody(stepBody, bytes);
+      const wanted = { subject: accepted(subjectOf(variable, value)), tenantId: tenantId || undefined, includesIds, includesShared };
+      if (((await otherClusters?.())?.size ?? 0) > 0)
+        throw refusedRequest(
+          refuse(status.FAILED_PRECONDITION, 'other clusters of the fleet may have the data, too: send this to a proxy'),
+        );
+      const requester = requesterOf(request);
+      const found = accepted(await findErasable(wanted, gateway, requester, request.signal));
+      if (isDryRun) return { body: writeJson({ isDone: false, ...findingsOf(found) }) };
+      const { isDone, batchOperationKey, positions } = accepted(await eraseStep(found, gateway, requester));
+      const written = positions.map(({ partitionId, position }) => `${partitionId}=${position}`).join(',');
+      return {
+        headers: written === '' ? {} : { [POSITION_HEADER]: written },
+        body: writeJson({ isDone, batchOperationKey, receipt: isDone ? written : undefined, ...findingsOf(found) }),
+      };
+    },
+  },
+  {
+    id: 'confirmErasure',
+    method: 'POST',
+    path: '/erasure/confirmation',
+    summary: 'Says which brokers still have erased data in the files of their history.',
+    body: confirmationBody.schema,
+    answer: object({ pending: list(text), problems: list(text) }).schema,
+    run: async (request, bytes, { gateway }) => {
+      const awaited = positionsFrom(readBody(confirmationBody, bytes).receipt);
+      if (awaited === undefined || awaited.length === 0) throw invalidRequest("'receipt' is not that of the last step of an erasure");
+      const requester = requesterOf(request);
+      const { pending, problems } = accepted(erasureDenial(requester) ?? (await gateway.repairs.inspectErasure(awaited, requester)));
+      return { body: writeJson({ pending, problems }) };
+    },
+  },
+];

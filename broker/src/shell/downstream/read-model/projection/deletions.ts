@@ -1,0 +1,52 @@
+/** Projects the deletion of an instance, and an erasure. */
+import { BATCH_OPERATION_TYPES } from '../../../../core/protocol/values/batch-operation.ts';
+import { INSTANCE_STATES } from '../collections.ts';
+import type { Dialect } from '../dialect.ts';
+import { releaseLongValues } from '../long-values.ts';
+import { HAS_SUSPENSIONS, NEEDS_REWRITE, remember } from '../meta.ts';
+import { tablesOfInstance } from '../schema.ts';
+import { change, type Statement } from '../statements.ts';
+import type { Projection } from './projection.ts';
+
+/** A finished instance, and all that it called. */
+const FINISHED_TREE = `WITH RECURSIVE tree (key) AS (SELECT key FROM instance WHERE key = ?1 AND state != ${INSTANCE_STATES.indexOf('ACTIVE')}
+  UNION ALL SELECT c.key FROM tree JOIN instance c ON c.parent = tree.key) SELECT key FROM tree`;
+
+/** Stands in for a text that an erasure has removed. */
+const ERASED = '(erased)';
+/** The last member of a plan that has it. */
+const VARIABLES = '"variables":';
+
+export const historyDeletions: Projection<'HISTORY_DELETION'> = {
+  DELETED(tables, { value: { processInstanceKey } }) {
+    if (tables.variables.sharesValues)
+      tables.add(releaseLongValues({ text: `instance IN (${FINISHED_TREE})`, parameters: [processInstanceKey] }));
+    for (const table of [...tablesOfInstance(tables.marks), ...(tables.marks.has(HAS_SUSPENSIONS) ? ['suspension'] : [])])
+      tables.add(change(`DELETE FROM ${table} WHERE instance IN (${FINISHED_TREE})`, [processInstanceKey]));
+    tables.add(change(`DELETE FROM instance WHERE key IN (${FINISHED_TREE})`, [processInstanceKey]));
+  },
+  ERASED(tables, { value: { erasedMessages, erasedRefusals, erasedItems, rewritesHistory } }) {
+    for (const key of erasedMessages) tables.messages.delete(key);
+    for (const position of erasedRefusals) tables.deeds.change(position, { refusal: ERASED });
+    if (erasedItems.length > 0) tables.addFor((dialect) => forgetItems(dialect, erasedItems));
+    if (!rewritesHistory) return;
+    tables.add(remember(NEEDS_REWRITE, 1));
+    tables.marks.add(NEEDS_REWRITE);
+  },
+};
+
+/** An operation that has set variables has them in its plan, and the error of an item can quote them. */
+function forgetItems({ items, indexOf }: Dialect, instanceKeys: readonly bigint[]): readonly Statement[] {
+  const keys = [JSON.stringify(instanceKeys.map(String))];
+  const isErased = `instance IN (SELECT m.value FROM ${items('?')})`;
+  const start = `${indexOf}(plan, '${VARIABLES}')`;
+  return [
+    change(
+      `UPDATE batch_operation SET plan = substr(plan, 1, ${start} - 1) || '${VARIABLES}"{}"}'
+        WHERE type = ${BATCH_OPERATION_TYPES.indexOf('ADD_VARIABLE')} AND ${start} > 0
+        AND key IN (SELECT operation FROM batch_item WHERE ${isErased})`,
+      keys,
+    ),
+    change(`UPDATE batch_item SET error = '${ERASED}' WHERE error IS NOT NULL AND ${isErased}`, keys),
+  ];
+}

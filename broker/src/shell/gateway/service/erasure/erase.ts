@@ -1,0 +1,119 @@
+/**
+ * One step of an erasure. Nothing remembers an erasure, because that would keep the value: each step searches again, and does
+ * what is due. So the caller repeats it, also after a crash. Instances go last, since messages are found through them.
+ */
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import type { Item } from '../../../downstream/read-model/collections.ts';
+import type { PositionToken, QuestionOptions, QuestionProblem } from '../../../downstream/read-model/questions.ts';
+import { startBatch } from '../batch-operations/start-batch.ts';
+import type { ServiceContext } from '../gateway-context.ts';
+import { operations } from '../operations.ts';
+import { NO_HISTORY, refusalOfQuery, scopeOf } from '../queries.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import { removeSchedule } from '../schedules/schedule-commands.ts';
+import { type Requester, submitCommand } from '../submit.ts';
+import { findMatches, type Matches, type Wanted } from './find-matches.ts';
+import { findSchedules, type ScheduleName } from './find-schedules.ts';
+import type { ErasureView } from './inspect-erasure.ts';
+
+/** Longest wait until a history that lags has all that the partitions have processed, ms. */
+const CATCH_UP_MS_MAX = 60_000;
+
+/** What matches before a step. */
+export interface Findings extends Matches {
+  readonly schedules: readonly ScheduleName[];
+  /** A sentence for each cluster behind a proxy that is foreign or lost. */
+  readonly uncovered: readonly string[];
+  readonly view: ErasureView;
+}
+
+/** What a step has done. */
+export interface ErasureProgress {
+  /** Whether nothing matched any more, and the histories were told to rewrite their files. */
+  readonly isDone: boolean;
+  /** The operation that cancels or deletes the instances. */
+  readonly batchOperationKey?: bigint;
+  readonly positions: readonly PositionToken[];
+}
+
+/** Says why a caller may not erase; undefined if they may. */
+export function erasureDenial({ caller }: Requester): Refusal | undefined {
+  const { refusal, limits, tenantIds } = caller?.grant(operations.erase) ?? {};
+  // It would seem complete, and leave the messages and the other processes.
+  if (refusal !== undefined || limits === undefined || tenantIds !== undefined) return refusal;
+  return refuse(status.PERMISSION_DENIED, 'an erasure is not about one process, and the rules of --access allow only some');
+}
+
+/** Searches a history that has everything up to now. */
+export async function findErasable(
+  wanted: Wanted,
+  context: ServiceContext,
+  requester: Requester,
+  signal: AbortSignal,
+): Promise<Findings | Refusal> {
+  const readModel = context.readModel?.();
+  if (readModel === undefined) return NO_HISTORY;
+  const view = erasureDenial(requester) ?? (await context.repairs.inspectErasure([], requester));
+  if (isProblem<Refusal>(view)) return view;
+  const missing = new Set<string>();
+  const onMissing: QuestionOptions['onMissing'] = (clusters) => {
+    for (const { reason } of clusters) missing.add(reason);
+  };
+  const scope = scopeOf(operations.erase, requester.caller);
+  const matches = await findMatches(readModel, wanted, { ...scope, after: view.processed, timeoutMs: CATCH_UP_MS_MAX, signal, onMissing });
+  if (isProblem<QuestionProblem>(matches)) return refusalOfQuery(matches);
+  const uncovered = [...missing];
+  const schedules = await findSchedules(wanted, uncovered, context, requester);
+  if (isProblem<Refusal>(schedules)) return schedules;
+  const tenants = new Set([...matches.instances, ...matches.messages, ...schedules].map(({ tenantId }) => tenantId));
+  if (tenants.size <= 1) return { ...matches, schedules, uncovered, view };
+  const names = [...tenants].sort().join(', ');
+  return refuse(
+    status.INVALID_ARGUMENT,
+    `the value occurs in the tenants ${names}, where it may mean different customers: name one tenant`,
+  );
+}
+
+/** Removes schedules and messages. Then it cancels the instances, or deletes them if none runs, or ends the erasure if none is left. */
+export async function eraseStep(found: Findings, context: ServiceContext, requester: Requester): Promise<ErasureProgress | Refusal> {
+  const { instances, messages, schedules } = found;
+  for (const name of schedules) {
+    const removed = await submitCommand(removeSchedule, name, context, requester);
+    if (isProblem<Refusal>(removed)) return removed;
+  }
+  // A schedule or a message may have started an instance since the search.
+  const isDone = instances.length + messages.length + schedules.length === 0;
+  // Before the cancellation, which would let a buffered message start the next instance.
+  const positions = await context.repairs.eraseHistory(
+    {
+      messageKeys: messages.map(({ messageKey }) => BigInt(messageKey)),
+      actionKeys: found.actionKeys.map(BigInt),
+      instanceKeys: instances.map(({ processInstanceKey }) => BigInt(processInstanceKey)),
+      rewritesHistory: isDone,
+    },
+    requester,
+  );
+  if (isProblem<Refusal>(positions)) return positions;
+  if (instances.length === 0) return { isDone, positions };
+  const running = instances.filter(isRunning);
+  const type = running.length > 0 ? 'CANCEL_PROCESS_INSTANCE' : 'DELETE_PROCESS_INSTANCE';
+  const items = topmost(running.length > 0 ? running : instances).map(({ processInstanceKey, processDefinitionId, tenantId }) => ({
+    itemKey: processInstanceKey,
+    processInstanceKey,
+    processDefinitionId,
+    tenantId,
+  }));
+  const batch = await startBatch({ type, plan: {} }, items, context, requester);
+  return isProblem<Refusal>(batch) ? batch : { isDone, ...batch };
+}
+
+export function isRunning({ state }: Item<'processInstances'>): boolean {
+  return state === 'ACTIVE' || state === 'SUSPENDED';
+}
+
+/** A cancellation and a deletion both take the called instances with them. */
+function topmost(instances: Matches['instances']): Matches['instances'] {
+  const keys = new Set(instances.map(({ processInstanceKey }) => processInstanceKey));
+  return instances.filter(({ parentProcessInstanceKey }) => !keys.has(parentProcessInstanceKey ?? ''));
+}

@@ -1,0 +1,44 @@
+/** Finds the schedules that give the subject's variable to their runs. */
+import { ListSchedulesRequest, type Schedule } from '@millrace/proto/v1/schedules';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import type { ServiceContext } from '../gateway-context.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import { listSchedules } from '../schedules/list-schedules.ts';
+import { getSchedule } from '../schedules/schedule-commands.ts';
+import { type Requester, submitCommand } from '../submit.ts';
+import type { Wanted } from './find-matches.ts';
+import { hasSubject } from './subject.ts';
+
+/** Schedules that are read at the same time. The list has no variables, so each one is asked for. */
+const PAGE_SIZE = 100;
+
+export type ScheduleName = Pick<Schedule, 'id' | 'tenantId'>;
+
+/** `knownGaps`: what the caller is told anyway, such as a lost cluster. Any other gap in the list is a refusal. */
+export async function findSchedules(
+  { subject, tenantId = '' }: Wanted,
+  knownGaps: readonly string[],
+  context: ServiceContext,
+  requester: Requester,
+): Promise<readonly ScheduleName[] | Refusal> {
+  const found: ScheduleName[] = [];
+  let pageToken = '';
+  do {
+    const page = await context.query(listSchedules, ListSchedulesRequest.create({ tenantId, pageSize: PAGE_SIZE, pageToken }), requester);
+    if (isProblem<Refusal>(page)) return page;
+    const gap = page.gaps.find((one) => !knownGaps.includes(one));
+    if (gap !== undefined) return refuse(status.UNAVAILABLE, `not all schedules can be read: ${gap}`);
+    const names = page.schedules.map((schedule) => ({ id: schedule.id, tenantId: schedule.tenantId }));
+    const answers = await Promise.all(
+      names.map(async (name) => ({ name, got: await submitCommand(getSchedule, name, context, requester) })),
+    );
+    for (const { name, got } of answers) {
+      if (!isProblem<Refusal>(got)) {
+        if (hasSubject(got.schedule?.settings?.variables ?? '', subject) === true) found.push(name);
+      } else if (got.code !== status.NOT_FOUND) return got;
+    }
+    pageToken = page.nextPageToken;
+  } while (pageToken !== '');
+  return found;
+}

@@ -1,0 +1,71 @@
+/** Asks the brokers of one cluster how far their histories are with an erasure, and what else has copies. */
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import type { InspectErasureResponse } from '../../../../gen/proto/millrace/fleet/v1/queries.ts';
+import { READ_MODEL } from '../../../downstream/exporters/exporter-spec.ts';
+import type { PositionToken } from '../../../downstream/read-model/questions.ts';
+import type { BrokerView, ExporterView, GatewayContext } from '../gateway-context.ts';
+import { latestPosition } from '../latest-position.ts';
+import { NO_HISTORY } from '../queries.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+
+export type ErasureView = InspectErasureResponse;
+
+/** The position of an erasure, by the id of its partition. */
+type Awaited = ReadonlyMap<number, number>;
+
+type Progress = Pick<ErasureView, 'pending' | 'problems'>;
+
+export async function inspectErasure(positions: readonly PositionToken[], context: GatewayContext): Promise<ErasureView | Refusal> {
+  if (context.readModel?.() === undefined) return NO_HISTORY;
+  const { all } = context.router;
+  const awaited: Awaited = new Map(
+    all.flatMap(({ id, number }) =>
+      positions.filter(({ partitionId }) => partitionId === number).map(({ position }) => [id, Number(position)]),
+    ),
+  );
+  const [processed, brokers, archive = []] = await Promise.all([
+    Promise.all(all.map(latestPosition)).catch((error: Error) => refuse(status.UNAVAILABLE, error.message)),
+    context.cluster.askBrokers(),
+    context.archive?.status(),
+  ]);
+  if (isProblem<Refusal>(processed)) return processed;
+  const exporters = brokers.flatMap((broker) => broker.exporters ?? []);
+  const hasPostgres = exporters.some(({ isSharedHistory }) => isSharedHistory === true);
+  const progress = hasPostgres ? [progressOfShared(exporters, awaited)] : brokers.map((broker) => progressOf(broker, awaited));
+  return {
+    processed,
+    pending: progress.flatMap(({ pending }) => pending),
+    problems: progress.flatMap(({ problems }) => problems),
+    hasPostgres,
+    archiveKeptMs: BigInt(archive.length === 0 ? 0 : Math.max(...archive.map(({ keptMs = -1 }) => keptMs))),
+    exporters: [...new Set(exporters.map(({ name }) => name))].filter((name) => name !== READ_MODEL),
+  };
+}
+
+/** Each replica has a file of its own. */
+function progressOf({ nodeId, alive, partitions, exporters }: BrokerView, awaited: Awaited): Progress {
+  const ids = partitions.map(({ id }) => id).filter((id) => awaited.has(id));
+  if (ids.length === 0) return { pending: [], problems: [] };
+  if (!alive) return { pending: [], problems: [`broker ${nodeId} is down, and erases its history when it is back`] };
+  const history = exporters?.find(({ name }) => name === READ_MODEL);
+  if (history === undefined) return { pending: [`broker ${nodeId} does not answer for its history`], problems: [] };
+  const reached = history.partitions.filter(({ partitionId, position }) => position >= (awaited.get(partitionId) ?? Infinity));
+  const late = ids.filter((id) => !reached.some(({ partitionId }) => partitionId === id));
+  if (late.length > 0 && history.state === 'paused')
+    return { pending: [], problems: [`the history of broker ${nodeId} is paused, and erases when it is resumed`] };
+  const cause = history.reason === '' ? '' : `: ${history.reason}`;
+  return {
+    pending: late.length === 0 ? [] : [`the history of broker ${nodeId} is not done with partition ${late.join(', ')}${cause}`],
+    problems: reached.flatMap(({ partitionId, erasureProblem: problem }) =>
+      problem === undefined ? [] : `the history of partition ${partitionId} on broker ${nodeId} still has erased data, because ${problem}`,
+    ),
+  };
+}
+
+/** Only the leader of a partition writes its history. */
+function progressOfShared(exporters: readonly ExporterView[], awaited: Awaited): Progress {
+  const feeds = exporters.flatMap(({ name, partitions }) => (name === READ_MODEL ? partitions : []));
+  const late = [...awaited].filter(([id, wanted]) => !feeds.some(({ partitionId, position }) => partitionId === id && position >= wanted));
+  return { pending: late.map(([id]) => `the history in PostgreSQL is not done with partition ${id}`), problems: [] };
+}

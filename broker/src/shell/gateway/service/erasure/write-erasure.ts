@@ -1,0 +1,67 @@
+/** Writes what an erasure has found into the logs of one cluster. */
+import { counterOfKey, partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import type { Value } from '../../../../core/protocol/value-types.ts';
+import { historyDeletion } from '../../../../core/protocol/values/history-deletion.ts';
+import type { PositionToken } from '../../../downstream/read-model/questions.ts';
+import type { CommandRpc } from '../command-rpc.ts';
+import type { GatewayContext } from '../gateway-context.ts';
+import { operations } from '../operations.ts';
+import { positionToken } from '../position-token.ts';
+import type { Refusal } from '../refusal.ts';
+import { submitCommand } from '../submit.ts';
+
+/** Keys of each kind that are written with one record. */
+const KEYS_PER_RECORD = 1_000;
+
+/** See `EraseHistoryRequest`. */
+export interface ErasureStep {
+  readonly messageKeys: readonly bigint[];
+  readonly actionKeys: readonly bigint[];
+  readonly instanceKeys: readonly bigint[];
+  readonly rewritesHistory: boolean;
+}
+
+const eraseHistory: CommandRpc<{ readonly partition: number; readonly members: Partial<Value<'HISTORY_DELETION'>> }, PositionToken> = {
+  name: 'EraseHistory',
+  operation: operations.eraseHistory,
+  keyOf: ({ partition }) => wireKey(partition, 1),
+  prepare: ({ members }) => ({ valueType: 'HISTORY_DELETION', intent: 'ERASE', key: -1, value: historyDeletion.codec.complete(members) }),
+  respond: (record, partition) => positionToken(partition, record.position),
+};
+
+/** The caller's permission is checked before. Resolves with the position of the last event of each partition that has written one. */
+export async function writeErasure(
+  step: ErasureStep,
+  context: GatewayContext,
+  actor: string | undefined,
+): Promise<readonly PositionToken[] | Refusal> {
+  const results = await Promise.all(context.router.all.map(({ number }) => writeAt(number, step, context, actor)));
+  return results.find((one) => isProblem<Refusal>(one)) ?? (results as (readonly PositionToken[])[]).flat();
+}
+
+async function writeAt(
+  partition: number,
+  { messageKeys, actionKeys, instanceKeys, rewritesHistory }: ErasureStep,
+  context: GatewayContext,
+  actor: string | undefined,
+): Promise<readonly PositionToken[] | Refusal> {
+  const own = (keys: readonly bigint[]): readonly number[] => keys.filter((key) => partitionOfKey(key) === partition).map(counterOfKey);
+  const [messages, refusals] = [own(messageKeys), own(actionKeys)];
+  const items = partition === context.router.deploymentNumber ? instanceKeys : [];
+  const count = Math.max(messages.length, refusals.length, items.length, rewritesHistory ? 1 : 0);
+  let last: readonly PositionToken[] = [];
+  for (let from = 0; from < count; from += KEYS_PER_RECORD) {
+    const until = from + KEYS_PER_RECORD;
+    const members = {
+      erasedMessages: messages.slice(from, until),
+      erasedRefusals: refusals.slice(from, until),
+      erasedItems: items.slice(from, until),
+      rewritesHistory: rewritesHistory && until >= count,
+    };
+    const written = await submitCommand(eraseHistory, { partition, members }, context, { actor });
+    if (isProblem<Refusal>(written)) return written;
+    last = [written];
+  }
+  return last;
+}

@@ -1,0 +1,140 @@
+/** Erases the data of one customer. The broker does one step with each call, and this repeats it. */
+import { setTimeout as wait } from 'node:timers/promises';
+import { type Duration, parseDuration } from '../duration.ts';
+import { MillraceError } from '../errors.ts';
+import type { Key, ProcessInstanceKey } from '../keys.ts';
+import { checkNames, type NamesOf } from '../known-names.ts';
+import type { BatchOperation } from './batch-operations.ts';
+import { askRest, type RestSettings } from './rest-calls.ts';
+
+/** Whose data to erase. */
+export interface ErasureRequest {
+  /** The variable that identifies a customer, in any scope of an instance. */
+  readonly variable: string;
+  /** Its present value. `17` and `'17'` match each other. */
+  readonly value: string | number;
+  /** Default: the tenant of the client; without one, the only tenant that has the value. */
+  readonly tenantId?: string | undefined;
+  /** Also instances whose business id is the value, and messages whose correlation key is. */
+  readonly includesIds?: boolean | undefined;
+  /** Also the instances of `sharedInstanceKeys`. */
+  readonly includesShared?: boolean | undefined;
+  /** Changes nothing, and returns what matches. */
+  readonly isDryRun?: boolean | undefined;
+  /** Longest wait until all brokers have rewritten their files. Default: 10m. */
+  readonly timeout?: Duration | undefined;
+  /** The person who asks, where the broker does not know. */
+  readonly actor?: string | undefined;
+}
+
+/** What an erasure has found, as it was before. */
+export interface Erasure {
+  /** With their callers and called instances, and their histories before a move. */
+  readonly instances: readonly {
+    readonly processInstanceKey: ProcessInstanceKey;
+    readonly processDefinitionId: string;
+    readonly isRunning: boolean;
+  }[];
+  readonly messages: readonly { readonly messageKey: Key; readonly name: string; readonly isBuffered: boolean }[];
+  /** Their ids. */
+  readonly schedules: readonly string[];
+  /** Root instances that stay, because they or their called instances have other values in the variable, too. */
+  readonly sharedInstanceKeys: readonly ProcessInstanceKey[];
+  /** Instances and messages that stay, and that `includesIds` would add. */
+  readonly sameIdCount: number;
+  /** A sentence for each history that may still have the data. Empty: the erasure is complete. */
+  readonly uncovered: readonly string[];
+  /** What keeps copies, besides log and state store. `archiveKeptMs`: for how long; null if that is not known. */
+  readonly copies: {
+    readonly hasPostgres: boolean;
+    readonly hasArchive: boolean;
+    readonly archiveKeptMs: number | null;
+    readonly exporters: readonly string[];
+  };
+}
+
+type Step = Erasure & { readonly batchOperationKey?: Key; readonly receipt?: string };
+
+const FIELDS: NamesOf<ErasureRequest> = {
+  variable: true,
+  value: true,
+  tenantId: true,
+  includesIds: true,
+  includesShared: true,
+  isDryRun: true,
+  timeout: true,
+  actor: true,
+};
+/** An erasure takes three, unless instances are slow to end or new ones come. */
+const STEPS_MAX = 12;
+/** Least deadline of a step, which waits for a history that lags and reads all schedules, ms. */
+const STEP_MS = 300_000;
+const POLL_MS = 200;
+
+export async function erase(request: ErasureRequest, settings: RestSettings): Promise<Erasure> {
+  checkNames('fields of erase', request, FIELDS);
+  const { timeout = '10m', actor, ...body } = request;
+  const timeoutMs = parseDuration(timeout);
+  const headers = actor === undefined ? {} : { 'millrace-actor': encodeURIComponent(actor) };
+  const slow = { ...settings, deadlineMs: Math.max(settings.deadlineMs, STEP_MS) };
+  let found: Erasure | undefined;
+  for (let steps = 1; ; steps++) {
+    const answer = await askRest({ method: 'POST', path: '/millrace/v1/erasure', body, headers }, slow);
+    const step = answer.body as Step;
+    found = joined(found ?? step, step);
+    if (body.isDryRun === true) return found;
+    if (step.receipt !== undefined)
+      return { ...found, uncovered: [...step.uncovered, ...(await confirm(step.receipt, timeoutMs, settings))] };
+    if (steps === STEPS_MAX) throw unfinished(step);
+    if (step.batchOperationKey !== undefined) await endOf(step.batchOperationKey, answer.headers.get('millrace-position') ?? '', slow);
+  }
+}
+
+function joined(earlier: Erasure, { sharedInstanceKeys, sameIdCount, uncovered, copies, ...step }: Step): Erasure {
+  const union = <T>(first: readonly T[], more: readonly T[], idOf: (item: T) => string): T[] => {
+    const known = new Set(first.map(idOf));
+    return [...first, ...more.filter((item) => !known.has(idOf(item)))];
+  };
+  return {
+    instances: union(earlier.instances, step.instances, (one) => one.processInstanceKey),
+    messages: union(earlier.messages, step.messages, (one) => one.messageKey),
+    schedules: union(earlier.schedules, step.schedules, String),
+    sharedInstanceKeys,
+    sameIdCount,
+    uncovered,
+    copies,
+  };
+}
+
+async function endOf(key: Key, position: string, settings: RestSettings): Promise<void> {
+  for (;;) {
+    const question = { method: 'GET', path: `/v2/batch-operations/${key}`, headers: { 'millrace-after': position } } as const;
+    const { state } = (await askRest(question, settings)).body as BatchOperation;
+    if (state === 'COMPLETED') return;
+    if (state === 'CANCELED' || state === 'SUSPENDED') throw failed(`somebody has stopped its batch operation ${key}`);
+    await pause(settings);
+  }
+}
+
+async function confirm(receipt: string, timeoutMs: number, settings: RestSettings): Promise<readonly string[]> {
+  for (const endMs = performance.now() + timeoutMs; ; await pause(settings)) {
+    const { body } = await askRest({ method: 'POST', path: '/millrace/v1/erasure/confirmation', body: { receipt } }, settings);
+    const { pending, problems } = body as Readonly<Record<'pending' | 'problems', readonly string[]>>;
+    if (pending.length === 0 || performance.now() >= endMs) return [...problems, ...pending];
+  }
+}
+
+/** The next request reports an abort. */
+function pause({ signal }: RestSettings): Promise<void> {
+  return wait(POLL_MS, undefined, signal === undefined ? {} : { signal }).catch(() => undefined);
+}
+
+function unfinished({ instances }: Step): MillraceError {
+  const running = instances.find(({ isRunning }) => isRunning);
+  const stuck = running && `instance ${running.processInstanceKey} still runs, perhaps because a listener waits for a worker, or `;
+  return failed(`${stuck ?? ''}a program keeps sending the value`);
+}
+
+function failed(cause: string): MillraceError {
+  return new MillraceError('FAILED_PRECONDITION', `The erasure is not complete: ${cause}. See to that, and repeat it`);
+}
