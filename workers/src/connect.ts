@@ -73,6 +73,7 @@ export function gatewayOf(client: Client): JobGateway {
         sendCommand: (jobKey, command) => stream.report(outcomeOf(jobKey, command)).then(nothing, rethrow),
         extendLease: (jobKey, leaseMs, leaseToken) =>
           stream.report({ kind: 'extend', jobKey, leaseToken, lease: leaseMs }).then(nothing, rethrow),
+        writeJournal: (request) => stream.writeJournal?.(request).catch(rethrow),
         end: () => stream.end(),
         cancel: () => stream.cancel(),
       };

@@ -170,6 +170,8 @@ export interface JobStream {
   /** Sends a command. Commands of the same moment are sent together. */
   sendCommand(jobKey: RawJob['key'], command: JobCommand): Promise<void>;
   extendLease(jobKey: RawJob['key'], leaseMs: number, leaseToken?: string): Promise<void>;
+  /** Gives undefined if the write needs a call of its own. */
+  writeJournal?(request: WriteJournalRequest): Promise<WrittenJournal | undefined> | undefined;
   /** Waits for the results under way, then ends. */
   end(): Promise<void>;
   cancel(): void;

@@ -5,6 +5,7 @@ import type { RawJob } from './gateway.ts';
 import { type JobReporter, withCopies } from './job-reporter.ts';
 import type { Lease } from './lease.ts';
 import { type Logger, withFields } from './log.ts';
+import type { Cancel } from './timing.ts';
 
 /** What a context tells of its job. */
 interface Subject {
@@ -79,6 +80,17 @@ function sourceOf(ctx: JobContext): LazyContext[typeof SOURCE] | undefined {
 export function peekSignal(ctx: JobContext): AbortSignal {
   const source = sourceOf(ctx);
   return source ? (source.signal ?? source.job.lease.signal) : ctx.signal;
+}
+
+/** Calls the listener with the reason when the signal of a context aborts, or at once if it has. */
+export function whenAborted(ctx: JobContext, listener: (reason: unknown) => void): Cancel {
+  const source = sourceOf(ctx);
+  if (source && !source.signal) return source.job.lease.whenLost(listener);
+  const signal = peekSignal(ctx);
+  const tell = (): void => listener(signal.reason);
+  if (signal.aborted) tell();
+  signal.addEventListener('abort', tell);
+  return () => signal.removeEventListener('abort', tell);
 }
 
 /** Like `{ ...ctx, ...more, signal }`, without reading `ctx.signal`. */

@@ -18,7 +18,7 @@ import type { Cancel, Timing } from './timing.ts';
 
 interface Subject {
   readonly task: { readonly fetch: readonly string[]; readonly sendsLogs: boolean };
-  readonly cluster: Pick<Cluster, 'id' | 'gateway'>;
+  readonly cluster: Pick<Cluster, 'id' | 'gateway' | 'channel'>;
   readonly lease: Lease;
   readonly headersJson: string;
 }
@@ -76,10 +76,8 @@ export class JobRun implements AttemptScope {
     const { timing, log, stop } = this.#worker;
     const { cluster, lease, headersJson } = this.#held;
     const flush = () => this.#flush();
-    this.journal ??= new Journal(
-      { job: this.#raw, gateway: cluster.gateway, lease, timing, log, stop, flush, codec: this.codec },
-      headersJson,
-    );
+    const { gateway, channel } = cluster;
+    this.journal ??= new Journal({ job: this.#raw, gateway, channel, lease, timing, log, stop, flush, codec: this.codec }, headersJson);
     if (this.#hasEnded) this.journal.close();
     return this.journal;
   }

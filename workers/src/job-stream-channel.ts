@@ -2,6 +2,7 @@
  * Our job stream to one cluster, kept open. After a fault the channel opens the stream again with
  * backoff and renews its subscriptions. It also carries commands while the stream is open.
  */
+import type { WriteJournalRequest, WrittenJournal } from '@millrace/client';
 import { type Backoff, createBackoff } from './backoff.ts';
 import type { ClusterHealth } from './cluster-health.ts';
 import {
@@ -121,6 +122,12 @@ export class JobStreamChannel {
     return new Promise((resolve, reject) =>
       this.#call((stream) => stream.extendLease(jobKey, leaseMs, leaseToken), limits, { resolve, reject }),
     );
+  }
+
+  /** Gives undefined if the write needs a call of its own. Rejects like `sendCommand`. */
+  writeJournal(request: WriteJournalRequest, limits: CallLimits): Promise<WrittenJournal | undefined> | undefined {
+    const written = this.#state === 'open' ? this.#stream?.writeJournal?.(request) : undefined;
+    return written && new Promise((resolve, reject) => this.#waits.add(written, limits, { resolve, reject }));
   }
 
   /** Calls the listener when the broker takes jobs away from this worker. */

@@ -2,6 +2,7 @@
  * Job streams that work like one. A broker limits the subscriptions on a stream, and a worker may
  * have more job types than that.
  */
+import type { WriteJournalRequest, WrittenJournal } from '@millrace/client';
 import {
   asGatewayError,
   type GatewayError,
@@ -71,6 +72,10 @@ export class JoinedJobStreams implements JobStream {
 
   extendLease(jobKey: RawJob['key'], leaseMs: number, leaseToken?: string): Promise<void> {
     return this.#first.extendLease(jobKey, leaseMs, leaseToken);
+  }
+
+  writeJournal(request: WriteJournalRequest): Promise<WrittenJournal | undefined> | undefined {
+    return this.#first.writeJournal?.(request);
   }
 
   async end(): Promise<void> {

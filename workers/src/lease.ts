@@ -45,6 +45,7 @@ export class Lease {
   #cancelTimer: Cancel | undefined;
   #controller: AbortController | undefined;
   #lost: LeaseLost | undefined;
+  #lossListeners: Set<(lost: LeaseLost) => void> | undefined;
   /** Names the latest activation of the job in commands; undefined when the broker gives no tokens. */
   token: string | undefined;
   /** Code of the user has read the signal, so what it returns after an abort may be unfinished. */
@@ -69,6 +70,13 @@ export class Lease {
   get signal(): AbortSignal {
     this.#controller ??= new AbortController();
     return this.#controller.signal;
+  }
+
+  /** Calls the listener when the signal aborts, or at once if it has. That costs a fraction of making the signal. */
+  whenLost(listener: (lost: LeaseLost) => void): Cancel {
+    if (this.#lost) listener(this.#lost);
+    const listeners = (this.#lossListeners ??= new Set()).add(listener);
+    return () => void listeners.delete(listener);
   }
 
   /** Why the handler was aborted; undefined while it was not. */
@@ -125,7 +133,9 @@ export class Lease {
     this.#lost = new LeaseLost(why, message);
     this.#controller ??= new AbortController();
     this.#context.onLost?.(this.#context.id ?? this.#jobKey, this);
+    const listeners = [...(this.#lossListeners ?? [])];
     this.#controller.abort(this.#lost);
+    for (const listener of listeners) listener(this.#lost);
   }
 
   /** Ends the renewals, because the handler has ended. */

@@ -7,8 +7,8 @@ import type { Cancel, Timing } from './timing.ts';
  * Is told once how a command has ended, and must not throw. Each promise in its place would live until the broker has answered,
  * and be copied by the garbage collections in between.
  */
-export interface Waiter {
-  resolve(): void;
+export interface Waiter<Result = void> {
+  resolve(result: Result): void;
   reject(error: unknown): void;
 }
 
@@ -43,7 +43,7 @@ class WaitGroup {
   readonly #id = ++lastGroup;
   readonly #cancelTimer: Cancel;
   /** Undefined for those that were told. */
-  readonly #waiters: (Waiter | undefined)[] = [];
+  readonly #waiters: (Waiter<unknown> | undefined)[] = [];
   #open = 0;
 
   constructor(limits: CallLimits, timing: Timing, nowMs: number) {
@@ -61,17 +61,17 @@ class WaitGroup {
     return !hasEnded && nowMs <= this.#joinableUntilMs && deadlineMs === this.#limits.deadlineMs && signal === this.#limits.signal;
   }
 
-  add(result: Promise<void>, waiter: Waiter): void {
+  add(result: Promise<unknown>, waiter: Waiter<unknown>): void {
     const index = this.#waiters.length;
     result.then(
-      () => this.#take(index)?.resolve(),
+      (value) => this.#take(index)?.resolve(value),
       (error: unknown) => this.#take(index)?.reject(asGatewayError(error)),
     );
     this.#waiters.push(waiter);
     this.#open++;
   }
 
-  #take(index: number): Waiter | undefined {
+  #take(index: number): Waiter<unknown> | undefined {
     const waiter = this.#waiters[index];
     this.#waiters[index] = undefined;
     if (waiter !== undefined && --this.#open === 0) this.#end();
@@ -102,7 +102,7 @@ export class ResultWaits {
    * Ends as `result` does, or with DEADLINE_EXCEEDED or CANCELLED when the time or the signal ends
    * the wait before. Rejects with a `GatewayError` only.
    */
-  add(result: Promise<void>, limits: CallLimits, waiter: Waiter): void {
+  add<Result>(result: Promise<Result>, limits: CallLimits, waiter: Waiter<Result>): void {
     const nowMs = this.#timing.now();
     if (this.#latest?.accepts(limits, nowMs) !== true) this.#latest = new WaitGroup(limits, this.#timing, nowMs);
     this.#latest.add(result, waiter);

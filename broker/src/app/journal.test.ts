@@ -5,8 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { status } from '@grpc/grpc-js';
 import { createClient } from '@millrace/client';
 import type { ActivatedJob } from '@millrace/proto/gateway';
+import type { Outcome } from '@millrace/proto/v1/job_stream';
 import { type DeepPartial, JournalService, JournalState, type NewEntry, WriteJournalRequest } from '@millrace/proto/v1/journal';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { Fleet } from '../../../test/cluster/fleet.ts';
@@ -95,6 +97,44 @@ test.each(['a broker', 'a proxy'])(
     ]);
   },
 );
+
+/** Sends writes of one job as one batch of a job stream. */
+async function streamed(worker: ProtocolWorker, job: ActivatedJob, ...kinds: DeepPartial<Outcome>[]) {
+  const stream = worker.jobStream();
+  stream.send({ outcomes: { outcomes: kinds.map((kind) => ({ jobKey: job.key, leaseToken: job.jobLeaseToken, ...kind })) } });
+  return (await vi.waitUntil(() => stream.messages[0]?.results, WAIT)).results;
+}
+
+test.each(['a broker', 'a proxy'])('through %s, the job stream writes journals, each with its own result', { timeout }, async (way) => {
+  const { worker, job } = await begin(way, `streamed-${way.slice(2)}`);
+  const of = (entry: DeepPartial<NewEntry>, known = 0) => ({ writeJournal: { known, entries: [{ name: 'n', occurrence: 1, ...entry }] } });
+  const [step, settled] = [of({ step: { value: '1' } }), [{ kind: 1, name: 'n', occurrence: 1, value: '1' }]];
+  const refused = [
+    of({ step: { value: '{' } }),
+    { ...step, leaseToken: 'other' },
+    { ...step, leaseToken: undefined },
+    { ...step, complete: {} },
+  ];
+  const lacking = of({ call: { jobType: `new-${way.slice(2)}` } });
+  const results = await streamed(worker, job, step, step, lacking, ...refused);
+  expect(results.map(({ code, journal }) => [status[code], journal?.settled])).toEqual([
+    ['OK', settled],
+    ['OK', settled],
+    ['OK', undefined],
+    ...['INVALID_ARGUMENT', 'NOT_FOUND', 'INVALID_ARGUMENT', 'INVALID_ARGUMENT'].map((code) => [code, undefined]),
+  ]);
+  const large = of({ name: 'large', step: { value: JSON.stringify('x'.repeat(400_000)) } }, 1);
+  const sleep = { writeJournal: { ...of({ sleep: { durationMs: 3_600_000n } }, 2).writeJournal, park: true } };
+  const read = { writeJournal: { known: 1 } };
+  await streamed(worker, job, large);
+  const bounded = await streamed(worker, job, read, read, read, sleep);
+  expect(bounded.map(({ code, journal }) => [code, journal?.settled.length, journal?.parked])).toEqual([
+    [0, 1, false],
+    [0, 1, false],
+    [0, undefined, undefined],
+    [0, 0, true],
+  ]);
+});
 
 test("'millrace show' says through a proxy what a parked job waits for, and prints the texts of its steps as text", {
   timeout,

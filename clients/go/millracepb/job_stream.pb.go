@@ -80,7 +80,7 @@ func (x JobsRevoked_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use JobsRevoked_Reason.Descriptor instead.
 func (JobsRevoked_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{20, 0}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{21, 0}
 }
 
 // A message from the worker.
@@ -811,7 +811,7 @@ type Outcome struct {
 	// Key of the job. NOT_FOUND when the job does not exist any more; FAILED_PRECONDITION when its
 	// state does not allow the outcome.
 	JobKey int64 `protobuf:"varint,1,opt,name=job_key,json=jobKey,proto3" json:"job_key,omitempty"`
-	// The kind of outcome. INVALID_ARGUMENT unless exactly one is set.
+	// The kind of outcome. INVALID_ARGUMENT unless exactly one of these and `write_journal` is set.
 	//
 	// Types that are valid to be assigned to Kind:
 	//
@@ -825,7 +825,10 @@ type Outcome struct {
 	OperationReference *uint64 `protobuf:"varint,7,opt,name=operation_reference,json=operationReference,proto3,oneof" json:"operation_reference,omitempty"`
 	// The `jobLeaseToken` of the job; see AttemptRules. Default: the outcome is for whichever attempt
 	// is under way.
-	LeaseToken    *string `protobuf:"bytes,8,opt,name=lease_token,json=leaseToken,proto3,oneof" json:"lease_token,omitempty"`
+	LeaseToken *string `protobuf:"bytes,8,opt,name=lease_token,json=leaseToken,proto3,oneof" json:"lease_token,omitempty"`
+	// In place of a kind: the handler goes on, and has new entries for the journal. Only after
+	// `takes_journals`.
+	WriteJournal  *WriteJournalOutcome `protobuf:"bytes,9,opt,name=write_journal,json=writeJournal,proto3,oneof" json:"write_journal,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -933,6 +936,13 @@ func (x *Outcome) GetLeaseToken() string {
 	return ""
 }
 
+func (x *Outcome) GetWriteJournal() *WriteJournalOutcome {
+	if x != nil {
+		return x.WriteJournal
+	}
+	return nil
+}
+
 type isOutcome_Kind interface {
 	isOutcome_Kind()
 }
@@ -972,6 +982,71 @@ func (*Outcome_GiveBack) isOutcome_Kind() {}
 
 func (*Outcome_ExtendLease) isOutcome_Kind() {}
 
+// Does what WriteJournal (journal.proto) does, with the key and the lease token of the outcome. It is
+// safe to repeat, and its records carry no operation reference.
+type WriteJournalOutcome struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As in WriteJournalRequest.
+	Known uint32 `protobuf:"varint,1,opt,name=known,proto3" json:"known,omitempty"`
+	// As in WriteJournalRequest.
+	Entries []*NewEntry `protobuf:"bytes,2,rep,name=entries,proto3" json:"entries,omitempty"`
+	// As in WriteJournalRequest.
+	Park          bool `protobuf:"varint,3,opt,name=park,proto3" json:"park,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WriteJournalOutcome) Reset() {
+	*x = WriteJournalOutcome{}
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WriteJournalOutcome) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WriteJournalOutcome) ProtoMessage() {}
+
+func (x *WriteJournalOutcome) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WriteJournalOutcome.ProtoReflect.Descriptor instead.
+func (*WriteJournalOutcome) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *WriteJournalOutcome) GetKnown() uint32 {
+	if x != nil {
+		return x.Known
+	}
+	return 0
+}
+
+func (x *WriteJournalOutcome) GetEntries() []*NewEntry {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
+func (x *WriteJournalOutcome) GetPark() bool {
+	if x != nil {
+		return x.Park
+	}
+	return false
+}
+
 // Completes the job.
 type CompleteOutcome struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -986,7 +1061,7 @@ type CompleteOutcome struct {
 
 func (x *CompleteOutcome) Reset() {
 	*x = CompleteOutcome{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[9]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -998,7 +1073,7 @@ func (x *CompleteOutcome) String() string {
 func (*CompleteOutcome) ProtoMessage() {}
 
 func (x *CompleteOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[9]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1011,7 +1086,7 @@ func (x *CompleteOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompleteOutcome.ProtoReflect.Descriptor instead.
 func (*CompleteOutcome) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{9}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *CompleteOutcome) GetVariables() string {
@@ -1048,7 +1123,7 @@ type FailOutcome struct {
 
 func (x *FailOutcome) Reset() {
 	*x = FailOutcome{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[10]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1060,7 +1135,7 @@ func (x *FailOutcome) String() string {
 func (*FailOutcome) ProtoMessage() {}
 
 func (x *FailOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[10]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1073,7 +1148,7 @@ func (x *FailOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailOutcome.ProtoReflect.Descriptor instead.
 func (*FailOutcome) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{10}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *FailOutcome) GetRetries() int32 {
@@ -1126,7 +1201,7 @@ type ThrowErrorOutcome struct {
 
 func (x *ThrowErrorOutcome) Reset() {
 	*x = ThrowErrorOutcome{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[11]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1138,7 +1213,7 @@ func (x *ThrowErrorOutcome) String() string {
 func (*ThrowErrorOutcome) ProtoMessage() {}
 
 func (x *ThrowErrorOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[11]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1151,7 +1226,7 @@ func (x *ThrowErrorOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ThrowErrorOutcome.ProtoReflect.Descriptor instead.
 func (*ThrowErrorOutcome) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{11}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ThrowErrorOutcome) GetCode() string {
@@ -1185,7 +1260,7 @@ type GiveBackOutcome struct {
 
 func (x *GiveBackOutcome) Reset() {
 	*x = GiveBackOutcome{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[12]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1197,7 +1272,7 @@ func (x *GiveBackOutcome) String() string {
 func (*GiveBackOutcome) ProtoMessage() {}
 
 func (x *GiveBackOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[12]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1210,7 +1285,7 @@ func (x *GiveBackOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GiveBackOutcome.ProtoReflect.Descriptor instead.
 func (*GiveBackOutcome) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{12}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{13}
 }
 
 // Extends the lease. FAILED_PRECONDITION when the job has none.
@@ -1224,7 +1299,7 @@ type ExtendLeaseOutcome struct {
 
 func (x *ExtendLeaseOutcome) Reset() {
 	*x = ExtendLeaseOutcome{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[13]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1236,7 +1311,7 @@ func (x *ExtendLeaseOutcome) String() string {
 func (*ExtendLeaseOutcome) ProtoMessage() {}
 
 func (x *ExtendLeaseOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[13]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1249,7 +1324,7 @@ func (x *ExtendLeaseOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendLeaseOutcome.ProtoReflect.Descriptor instead.
 func (*ExtendLeaseOutcome) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{13}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ExtendLeaseOutcome) GetLeaseMs() int64 {
@@ -1271,7 +1346,7 @@ type Unsubscribe struct {
 
 func (x *Unsubscribe) Reset() {
 	*x = Unsubscribe{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[14]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1283,7 +1358,7 @@ func (x *Unsubscribe) String() string {
 func (*Unsubscribe) ProtoMessage() {}
 
 func (x *Unsubscribe) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[14]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1296,7 +1371,7 @@ func (x *Unsubscribe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unsubscribe.ProtoReflect.Descriptor instead.
 func (*Unsubscribe) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{14}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Unsubscribe) GetSubscription() uint32 {
@@ -1323,14 +1398,16 @@ type Subscribed struct {
 	CreditsMax uint32 `protobuf:"varint,6,opt,name=credits_max,json=creditsMax,proto3" json:"credits_max,omitempty"`
 	// true: the subscription has joined the pool, which also keeps `credits_max` at most. Otherwise
 	// it has only credits of its own.
-	Pooled        *bool `protobuf:"varint,7,opt,name=pooled,proto3,oneof" json:"pooled,omitempty"`
+	Pooled *bool `protobuf:"varint,7,opt,name=pooled,proto3,oneof" json:"pooled,omitempty"`
+	// true: outcomes on this stream may have `write_journal`.
+	TakesJournals *bool `protobuf:"varint,8,opt,name=takes_journals,json=takesJournals,proto3,oneof" json:"takes_journals,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Subscribed) Reset() {
 	*x = Subscribed{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[15]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1342,7 +1419,7 @@ func (x *Subscribed) String() string {
 func (*Subscribed) ProtoMessage() {}
 
 func (x *Subscribed) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[15]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1355,7 +1432,7 @@ func (x *Subscribed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscribed.ProtoReflect.Descriptor instead.
 func (*Subscribed) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{15}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Subscribed) GetSubscription() uint32 {
@@ -1407,6 +1484,13 @@ func (x *Subscribed) GetPooled() bool {
 	return false
 }
 
+func (x *Subscribed) GetTakesJournals() bool {
+	if x != nil && x.TakesJournals != nil {
+		return *x.TakesJournals
+	}
+	return false
+}
+
 // Jobs for the worker, oldest first. Each has used one credit.
 type JobBatch struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1424,7 +1508,7 @@ type JobBatch struct {
 
 func (x *JobBatch) Reset() {
 	*x = JobBatch{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[16]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1436,7 +1520,7 @@ func (x *JobBatch) String() string {
 func (*JobBatch) ProtoMessage() {}
 
 func (x *JobBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[16]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1449,7 +1533,7 @@ func (x *JobBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobBatch.ProtoReflect.Descriptor instead.
 func (*JobBatch) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{16}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *JobBatch) GetSubscription() uint32 {
@@ -1495,7 +1579,7 @@ type ResultBatch struct {
 
 func (x *ResultBatch) Reset() {
 	*x = ResultBatch{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[17]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1507,7 +1591,7 @@ func (x *ResultBatch) String() string {
 func (*ResultBatch) ProtoMessage() {}
 
 func (x *ResultBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[17]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1520,7 +1604,7 @@ func (x *ResultBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultBatch.ProtoReflect.Descriptor instead.
 func (*ResultBatch) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{17}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ResultBatch) GetBatch() uint64 {
@@ -1561,13 +1645,16 @@ type OutcomeResult struct {
 	// The typed reason of the refusal: an encoded google.rpc.Status, as in the trailer
 	// `grpc-status-details-bin`. Its message may be empty. Absent if the code says all.
 	StatusDetails []byte `protobuf:"bytes,5,opt,name=status_details,json=statusDetails,proto3,oneof" json:"status_details,omitempty"`
+	// The answer to `write_journal`. If it is absent although the code is 0, repeat the write at once
+	// with WriteJournal: the answer is too large for a batch, or a call needs a deployment first.
+	Journal       *WriteJournalResponse `protobuf:"bytes,6,opt,name=journal,proto3,oneof" json:"journal,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OutcomeResult) Reset() {
 	*x = OutcomeResult{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[18]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1579,7 +1666,7 @@ func (x *OutcomeResult) String() string {
 func (*OutcomeResult) ProtoMessage() {}
 
 func (x *OutcomeResult) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[18]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1592,7 +1679,7 @@ func (x *OutcomeResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomeResult.ProtoReflect.Descriptor instead.
 func (*OutcomeResult) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{18}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *OutcomeResult) GetJobKey() int64 {
@@ -1630,6 +1717,13 @@ func (x *OutcomeResult) GetStatusDetails() []byte {
 	return nil
 }
 
+func (x *OutcomeResult) GetJournal() *WriteJournalResponse {
+	if x != nil {
+		return x.Journal
+	}
+	return nil
+}
+
 // Credits that the server gave back.
 type CreditReturned struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1643,7 +1737,7 @@ type CreditReturned struct {
 
 func (x *CreditReturned) Reset() {
 	*x = CreditReturned{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[19]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1655,7 +1749,7 @@ func (x *CreditReturned) String() string {
 func (*CreditReturned) ProtoMessage() {}
 
 func (x *CreditReturned) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[19]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1668,7 +1762,7 @@ func (x *CreditReturned) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreditReturned.ProtoReflect.Descriptor instead.
 func (*CreditReturned) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{19}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *CreditReturned) GetSubscription() uint32 {
@@ -1699,7 +1793,7 @@ type JobsRevoked struct {
 
 func (x *JobsRevoked) Reset() {
 	*x = JobsRevoked{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[20]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1711,7 +1805,7 @@ func (x *JobsRevoked) String() string {
 func (*JobsRevoked) ProtoMessage() {}
 
 func (x *JobsRevoked) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[20]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1724,7 +1818,7 @@ func (x *JobsRevoked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobsRevoked.ProtoReflect.Descriptor instead.
 func (*JobsRevoked) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{20}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *JobsRevoked) GetJobKeys() []int64 {
@@ -1755,7 +1849,7 @@ type DrainNotice struct {
 
 func (x *DrainNotice) Reset() {
 	*x = DrainNotice{}
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[21]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1767,7 +1861,7 @@ func (x *DrainNotice) String() string {
 func (*DrainNotice) ProtoMessage() {}
 
 func (x *DrainNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_job_stream_proto_msgTypes[21]
+	mi := &file_millrace_v1_job_stream_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1780,7 +1874,7 @@ func (x *DrainNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNotice.ProtoReflect.Descriptor instead.
 func (*DrainNotice) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{21}
+	return file_millrace_v1_job_stream_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DrainNotice) GetGraceMs() int64 {
@@ -1801,7 +1895,7 @@ var File_millrace_v1_job_stream_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_job_stream_proto_rawDesc = "" +
 	"\n" +
-	"\x1cmillrace/v1/job_stream.proto\x12\vmillrace.v1\x1a\x15gateway/gateway.proto\x1a\x1amillrace/v1/position.proto\"\xb3\x02\n" +
+	"\x1cmillrace/v1/job_stream.proto\x12\vmillrace.v1\x1a\x15gateway/gateway.proto\x1a\x19millrace/v1/journal.proto\x1a\x1amillrace/v1/position.proto\"\xb3\x02\n" +
 	"\vWorkRequest\x126\n" +
 	"\tsubscribe\x18\x01 \x01(\v2\x16.millrace.v1.SubscribeH\x00R\tsubscribe\x12-\n" +
 	"\x06credit\x18\x02 \x01(\v2\x13.millrace.v1.CreditH\x00R\x06credit\x12=\n" +
@@ -1849,7 +1943,7 @@ const file_millrace_v1_job_stream_proto_rawDesc = "" +
 	"\bsequence\x18\x02 \x01(\x04R\bsequence\"V\n" +
 	"\fOutcomeBatch\x12\x14\n" +
 	"\x05batch\x18\x01 \x01(\x04R\x05batch\x120\n" +
-	"\boutcomes\x18\x02 \x03(\v2\x14.millrace.v1.OutcomeR\boutcomes\"\xe0\x03\n" +
+	"\boutcomes\x18\x02 \x03(\v2\x14.millrace.v1.OutcomeR\boutcomes\"\xbe\x04\n" +
 	"\aOutcome\x12\x17\n" +
 	"\ajob_key\x18\x01 \x01(\x03R\x06jobKey\x12:\n" +
 	"\bcomplete\x18\x02 \x01(\v2\x1c.millrace.v1.CompleteOutcomeH\x00R\bcomplete\x12.\n" +
@@ -1860,10 +1954,16 @@ const file_millrace_v1_job_stream_proto_rawDesc = "" +
 	"\fextend_lease\x18\x06 \x01(\v2\x1f.millrace.v1.ExtendLeaseOutcomeH\x00R\vextendLease\x124\n" +
 	"\x13operation_reference\x18\a \x01(\x04H\x01R\x12operationReference\x88\x01\x01\x12$\n" +
 	"\vlease_token\x18\b \x01(\tH\x02R\n" +
-	"leaseToken\x88\x01\x01B\x06\n" +
+	"leaseToken\x88\x01\x01\x12J\n" +
+	"\rwrite_journal\x18\t \x01(\v2 .millrace.v1.WriteJournalOutcomeH\x03R\fwriteJournal\x88\x01\x01B\x06\n" +
 	"\x04kindB\x16\n" +
 	"\x14_operation_referenceB\x0e\n" +
-	"\f_lease_token\"t\n" +
+	"\f_lease_tokenB\x10\n" +
+	"\x0e_write_journal\"p\n" +
+	"\x13WriteJournalOutcome\x12\x14\n" +
+	"\x05known\x18\x01 \x01(\rR\x05known\x12/\n" +
+	"\aentries\x18\x02 \x03(\v2\x15.millrace.v1.NewEntryR\aentries\x12\x12\n" +
+	"\x04park\x18\x03 \x01(\bR\x04park\"t\n" +
 	"\x0fCompleteOutcome\x12\x1c\n" +
 	"\tvariables\x18\x01 \x01(\tR\tvariables\x128\n" +
 	"\x06result\x18\x02 \x01(\v2\x1b.gateway_protocol.JobResultH\x00R\x06result\x88\x01\x01B\t\n" +
@@ -1885,7 +1985,7 @@ const file_millrace_v1_job_stream_proto_rawDesc = "" +
 	"\x12ExtendLeaseOutcome\x12\x19\n" +
 	"\blease_ms\x18\x01 \x01(\x03R\aleaseMs\"1\n" +
 	"\vUnsubscribe\x12\"\n" +
-	"\fsubscription\x18\x01 \x01(\rR\fsubscription\"\xe5\x01\n" +
+	"\fsubscription\x18\x01 \x01(\rR\fsubscription\"\xa4\x02\n" +
 	"\n" +
 	"Subscribed\x12\"\n" +
 	"\fsubscription\x18\x01 \x01(\rR\fsubscription\x12\x16\n" +
@@ -1895,8 +1995,10 @@ const file_millrace_v1_job_stream_proto_rawDesc = "" +
 	"\x0eack_timeout_ms\x18\x05 \x01(\x03R\fackTimeoutMs\x12\x1f\n" +
 	"\vcredits_max\x18\x06 \x01(\rR\n" +
 	"creditsMax\x12\x1b\n" +
-	"\x06pooled\x18\a \x01(\bH\x00R\x06pooled\x88\x01\x01B\t\n" +
-	"\a_pooled\"\x98\x01\n" +
+	"\x06pooled\x18\a \x01(\bH\x00R\x06pooled\x88\x01\x01\x12*\n" +
+	"\x0etakes_journals\x18\b \x01(\bH\x01R\rtakesJournals\x88\x01\x01B\t\n" +
+	"\a_pooledB\x11\n" +
+	"\x0f_takes_journals\"\x98\x01\n" +
 	"\bJobBatch\x12\"\n" +
 	"\fsubscription\x18\x01 \x01(\rR\fsubscription\x12\x1a\n" +
 	"\bsequence\x18\x02 \x01(\x04R\bsequence\x122\n" +
@@ -1905,15 +2007,18 @@ const file_millrace_v1_job_stream_proto_rawDesc = "" +
 	"\vResultBatch\x12\x14\n" +
 	"\x05batch\x18\x01 \x01(\x04R\x05batch\x124\n" +
 	"\aresults\x18\x02 \x03(\v2\x1a.millrace.v1.OutcomeResultR\aresults\x128\n" +
-	"\tpositions\x18\x03 \x03(\v2\x1a.millrace.v1.PositionTokenR\tpositions\"\xb6\x01\n" +
+	"\tpositions\x18\x03 \x03(\v2\x1a.millrace.v1.PositionTokenR\tpositions\"\x84\x02\n" +
 	"\rOutcomeResult\x12\x17\n" +
 	"\ajob_key\x18\x01 \x01(\x03R\x06jobKey\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\x05R\x04code\x12\x18\n" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12\x1f\n" +
 	"\vdeadline_ms\x18\x04 \x01(\x03R\n" +
 	"deadlineMs\x12*\n" +
-	"\x0estatus_details\x18\x05 \x01(\fH\x00R\rstatusDetails\x88\x01\x01B\x11\n" +
-	"\x0f_status_details\"J\n" +
+	"\x0estatus_details\x18\x05 \x01(\fH\x00R\rstatusDetails\x88\x01\x01\x12@\n" +
+	"\ajournal\x18\x06 \x01(\v2!.millrace.v1.WriteJournalResponseH\x01R\ajournal\x88\x01\x01B\x11\n" +
+	"\x0f_status_detailsB\n" +
+	"\n" +
+	"\b_journal\"J\n" +
 	"\x0eCreditReturned\x12\"\n" +
 	"\fsubscription\x18\x01 \x01(\rR\fsubscription\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\rR\x05count\"\xcb\x01\n" +
@@ -1945,7 +2050,7 @@ func file_millrace_v1_job_stream_proto_rawDescGZIP() []byte {
 }
 
 var file_millrace_v1_job_stream_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_millrace_v1_job_stream_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
+var file_millrace_v1_job_stream_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_millrace_v1_job_stream_proto_goTypes = []any{
 	(JobsRevoked_Reason)(0),        // 0: millrace.v1.JobsRevoked.Reason
 	(*WorkRequest)(nil),            // 1: millrace.v1.WorkRequest
@@ -1957,57 +2062,63 @@ var file_millrace_v1_job_stream_proto_goTypes = []any{
 	(*DeliveryAck)(nil),            // 7: millrace.v1.DeliveryAck
 	(*OutcomeBatch)(nil),           // 8: millrace.v1.OutcomeBatch
 	(*Outcome)(nil),                // 9: millrace.v1.Outcome
-	(*CompleteOutcome)(nil),        // 10: millrace.v1.CompleteOutcome
-	(*FailOutcome)(nil),            // 11: millrace.v1.FailOutcome
-	(*ThrowErrorOutcome)(nil),      // 12: millrace.v1.ThrowErrorOutcome
-	(*GiveBackOutcome)(nil),        // 13: millrace.v1.GiveBackOutcome
-	(*ExtendLeaseOutcome)(nil),     // 14: millrace.v1.ExtendLeaseOutcome
-	(*Unsubscribe)(nil),            // 15: millrace.v1.Unsubscribe
-	(*Subscribed)(nil),             // 16: millrace.v1.Subscribed
-	(*JobBatch)(nil),               // 17: millrace.v1.JobBatch
-	(*ResultBatch)(nil),            // 18: millrace.v1.ResultBatch
-	(*OutcomeResult)(nil),          // 19: millrace.v1.OutcomeResult
-	(*CreditReturned)(nil),         // 20: millrace.v1.CreditReturned
-	(*JobsRevoked)(nil),            // 21: millrace.v1.JobsRevoked
-	(*DrainNotice)(nil),            // 22: millrace.v1.DrainNotice
-	(gatewaypb.TenantFilter)(0),    // 23: gateway_protocol.TenantFilter
-	(*gatewaypb.JobResult)(nil),    // 24: gateway_protocol.JobResult
-	(*gatewaypb.ActivatedJob)(nil), // 25: gateway_protocol.ActivatedJob
-	(*PositionToken)(nil),          // 26: millrace.v1.PositionToken
+	(*WriteJournalOutcome)(nil),    // 10: millrace.v1.WriteJournalOutcome
+	(*CompleteOutcome)(nil),        // 11: millrace.v1.CompleteOutcome
+	(*FailOutcome)(nil),            // 12: millrace.v1.FailOutcome
+	(*ThrowErrorOutcome)(nil),      // 13: millrace.v1.ThrowErrorOutcome
+	(*GiveBackOutcome)(nil),        // 14: millrace.v1.GiveBackOutcome
+	(*ExtendLeaseOutcome)(nil),     // 15: millrace.v1.ExtendLeaseOutcome
+	(*Unsubscribe)(nil),            // 16: millrace.v1.Unsubscribe
+	(*Subscribed)(nil),             // 17: millrace.v1.Subscribed
+	(*JobBatch)(nil),               // 18: millrace.v1.JobBatch
+	(*ResultBatch)(nil),            // 19: millrace.v1.ResultBatch
+	(*OutcomeResult)(nil),          // 20: millrace.v1.OutcomeResult
+	(*CreditReturned)(nil),         // 21: millrace.v1.CreditReturned
+	(*JobsRevoked)(nil),            // 22: millrace.v1.JobsRevoked
+	(*DrainNotice)(nil),            // 23: millrace.v1.DrainNotice
+	(gatewaypb.TenantFilter)(0),    // 24: gateway_protocol.TenantFilter
+	(*NewEntry)(nil),               // 25: millrace.v1.NewEntry
+	(*gatewaypb.JobResult)(nil),    // 26: gateway_protocol.JobResult
+	(*gatewaypb.ActivatedJob)(nil), // 27: gateway_protocol.ActivatedJob
+	(*PositionToken)(nil),          // 28: millrace.v1.PositionToken
+	(*WriteJournalResponse)(nil),   // 29: millrace.v1.WriteJournalResponse
 }
 var file_millrace_v1_job_stream_proto_depIdxs = []int32{
 	3,  // 0: millrace.v1.WorkRequest.subscribe:type_name -> millrace.v1.Subscribe
 	6,  // 1: millrace.v1.WorkRequest.credit:type_name -> millrace.v1.Credit
 	7,  // 2: millrace.v1.WorkRequest.delivery_ack:type_name -> millrace.v1.DeliveryAck
 	8,  // 3: millrace.v1.WorkRequest.outcomes:type_name -> millrace.v1.OutcomeBatch
-	15, // 4: millrace.v1.WorkRequest.unsubscribe:type_name -> millrace.v1.Unsubscribe
-	16, // 5: millrace.v1.WorkResponse.subscribed:type_name -> millrace.v1.Subscribed
-	17, // 6: millrace.v1.WorkResponse.jobs:type_name -> millrace.v1.JobBatch
-	18, // 7: millrace.v1.WorkResponse.results:type_name -> millrace.v1.ResultBatch
-	20, // 8: millrace.v1.WorkResponse.credit_returned:type_name -> millrace.v1.CreditReturned
-	21, // 9: millrace.v1.WorkResponse.revoked:type_name -> millrace.v1.JobsRevoked
-	22, // 10: millrace.v1.WorkResponse.drain:type_name -> millrace.v1.DrainNotice
-	23, // 11: millrace.v1.Subscribe.tenant_filter:type_name -> gateway_protocol.TenantFilter
+	16, // 4: millrace.v1.WorkRequest.unsubscribe:type_name -> millrace.v1.Unsubscribe
+	17, // 5: millrace.v1.WorkResponse.subscribed:type_name -> millrace.v1.Subscribed
+	18, // 6: millrace.v1.WorkResponse.jobs:type_name -> millrace.v1.JobBatch
+	19, // 7: millrace.v1.WorkResponse.results:type_name -> millrace.v1.ResultBatch
+	21, // 8: millrace.v1.WorkResponse.credit_returned:type_name -> millrace.v1.CreditReturned
+	22, // 9: millrace.v1.WorkResponse.revoked:type_name -> millrace.v1.JobsRevoked
+	23, // 10: millrace.v1.WorkResponse.drain:type_name -> millrace.v1.DrainNotice
+	24, // 11: millrace.v1.Subscribe.tenant_filter:type_name -> gateway_protocol.TenantFilter
 	5,  // 12: millrace.v1.Subscribe.pool:type_name -> millrace.v1.PoolMembership
 	4,  // 13: millrace.v1.Subscribe.attempts:type_name -> millrace.v1.AttemptRules
 	9,  // 14: millrace.v1.OutcomeBatch.outcomes:type_name -> millrace.v1.Outcome
-	10, // 15: millrace.v1.Outcome.complete:type_name -> millrace.v1.CompleteOutcome
-	11, // 16: millrace.v1.Outcome.fail:type_name -> millrace.v1.FailOutcome
-	12, // 17: millrace.v1.Outcome.throw_error:type_name -> millrace.v1.ThrowErrorOutcome
-	13, // 18: millrace.v1.Outcome.give_back:type_name -> millrace.v1.GiveBackOutcome
-	14, // 19: millrace.v1.Outcome.extend_lease:type_name -> millrace.v1.ExtendLeaseOutcome
-	24, // 20: millrace.v1.CompleteOutcome.result:type_name -> gateway_protocol.JobResult
-	25, // 21: millrace.v1.JobBatch.jobs:type_name -> gateway_protocol.ActivatedJob
-	19, // 22: millrace.v1.ResultBatch.results:type_name -> millrace.v1.OutcomeResult
-	26, // 23: millrace.v1.ResultBatch.positions:type_name -> millrace.v1.PositionToken
-	0,  // 24: millrace.v1.JobsRevoked.reason:type_name -> millrace.v1.JobsRevoked.Reason
-	1,  // 25: millrace.v1.JobStream.Work:input_type -> millrace.v1.WorkRequest
-	2,  // 26: millrace.v1.JobStream.Work:output_type -> millrace.v1.WorkResponse
-	26, // [26:27] is the sub-list for method output_type
-	25, // [25:26] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	11, // 15: millrace.v1.Outcome.complete:type_name -> millrace.v1.CompleteOutcome
+	12, // 16: millrace.v1.Outcome.fail:type_name -> millrace.v1.FailOutcome
+	13, // 17: millrace.v1.Outcome.throw_error:type_name -> millrace.v1.ThrowErrorOutcome
+	14, // 18: millrace.v1.Outcome.give_back:type_name -> millrace.v1.GiveBackOutcome
+	15, // 19: millrace.v1.Outcome.extend_lease:type_name -> millrace.v1.ExtendLeaseOutcome
+	10, // 20: millrace.v1.Outcome.write_journal:type_name -> millrace.v1.WriteJournalOutcome
+	25, // 21: millrace.v1.WriteJournalOutcome.entries:type_name -> millrace.v1.NewEntry
+	26, // 22: millrace.v1.CompleteOutcome.result:type_name -> gateway_protocol.JobResult
+	27, // 23: millrace.v1.JobBatch.jobs:type_name -> gateway_protocol.ActivatedJob
+	20, // 24: millrace.v1.ResultBatch.results:type_name -> millrace.v1.OutcomeResult
+	28, // 25: millrace.v1.ResultBatch.positions:type_name -> millrace.v1.PositionToken
+	29, // 26: millrace.v1.OutcomeResult.journal:type_name -> millrace.v1.WriteJournalResponse
+	0,  // 27: millrace.v1.JobsRevoked.reason:type_name -> millrace.v1.JobsRevoked.Reason
+	1,  // 28: millrace.v1.JobStream.Work:input_type -> millrace.v1.WorkRequest
+	2,  // 29: millrace.v1.JobStream.Work:output_type -> millrace.v1.WorkResponse
+	29, // [29:30] is the sub-list for method output_type
+	28, // [28:29] is the sub-list for method input_type
+	28, // [28:28] is the sub-list for extension type_name
+	28, // [28:28] is the sub-list for extension extendee
+	0,  // [0:28] is the sub-list for field type_name
 }
 
 func init() { file_millrace_v1_job_stream_proto_init() }
@@ -2015,6 +2126,7 @@ func file_millrace_v1_job_stream_proto_init() {
 	if File_millrace_v1_job_stream_proto != nil {
 		return
 	}
+	file_millrace_v1_journal_proto_init()
 	file_millrace_v1_position_proto_init()
 	file_millrace_v1_job_stream_proto_msgTypes[0].OneofWrappers = []any{
 		(*WorkRequest_Subscribe)(nil),
@@ -2039,10 +2151,10 @@ func file_millrace_v1_job_stream_proto_init() {
 		(*Outcome_GiveBack)(nil),
 		(*Outcome_ExtendLease)(nil),
 	}
-	file_millrace_v1_job_stream_proto_msgTypes[9].OneofWrappers = []any{}
 	file_millrace_v1_job_stream_proto_msgTypes[10].OneofWrappers = []any{}
-	file_millrace_v1_job_stream_proto_msgTypes[15].OneofWrappers = []any{}
-	file_millrace_v1_job_stream_proto_msgTypes[18].OneofWrappers = []any{}
+	file_millrace_v1_job_stream_proto_msgTypes[11].OneofWrappers = []any{}
+	file_millrace_v1_job_stream_proto_msgTypes[16].OneofWrappers = []any{}
+	file_millrace_v1_job_stream_proto_msgTypes[19].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: registry.Types,
@@ -2051,7 +2163,7 @@ func file_millrace_v1_job_stream_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_millrace_v1_job_stream_proto_rawDesc), len(file_millrace_v1_job_stream_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   22,
+			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -4,6 +4,7 @@ import type { MillraceError } from './errors.ts';
 import type { Job } from './job.ts';
 import type { JobResult } from './job-commands.ts';
 import type { JobRequest } from './job-sources.ts';
+import type { WriteJournalRequest, WrittenJournal } from './journal.ts';
 import type { JobKey, KeyInput } from './keys.ts';
 import type { PositionToken } from './position-token.ts';
 import type { Variables } from './variables.ts';
@@ -149,6 +150,11 @@ export interface JobStream {
    * FAILED_PRECONDITION and INVALID_ARGUMENT.
    */
   report(outcome: JobOutcome): Promise<OutcomeReceipt>;
+  /**
+   * Does what `client.writeJournal` does, in a batch with outcomes and other writes, and rejects like `report`. Resolves with
+   * undefined if the write needs a call of its own: then repeat it with `client.writeJournal`.
+   */
+  writeJournal?(request: WriteJournalRequest): Promise<WrittenJournal | undefined>;
   /** Reported outcomes without a result. */
   readonly pendingOutcomes: number;
   /**

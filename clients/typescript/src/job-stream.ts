@@ -32,9 +32,10 @@ import type {
   RevokeReason,
   SubscribeRequest,
 } from './job-stream-types.ts';
+import { journalFromWire, journalOutcome, type WriteJournalRequest, type WrittenJournal } from './journal.ts';
 import { keyFromWire } from './keys.ts';
 import { checkNames, type NamesOf } from './known-names.ts';
-import { bytesWhenLarge, OutcomeQueue } from './outcome-queue.ts';
+import { bytesWhenLarge, canShareBatch, OutcomeQueue } from './outcome-queue.ts';
 import { outcomeToWire } from './outcome-to-wire.ts';
 import { type PositionToken, tokensFromWire } from './position-token.ts';
 import { decodeReason } from './status-details.ts';
@@ -72,6 +73,9 @@ const SUBSCRIBE_FIELDS: NamesOf<SubscribeRequest> = {
 };
 const POOL_FIELDS: NamesOf<PoolMembership> = { share: true, priority: true, weight: true, limited: true };
 
+/** Of an outcome, or of the write of a journal. */
+type Result = OutcomeReceipt | WrittenJournal | undefined;
+
 /** Opens a job stream at one gateway. Rejects with UNAVAILABLE when no gateway is there. */
 export async function openJobStream(transport: Transport, options: JobStreamOptions): Promise<JobStream> {
   checkNames('options of openJobStream', options, OPTION_NAMES);
@@ -88,7 +92,7 @@ class GrpcJobStream implements JobStream {
   readonly #options: JobStreamOptions;
   readonly #tenantId: string;
   readonly #subscriptions = new Map<number, StreamSubscription>();
-  readonly #outcomes = new OutcomeQueue<OutcomeReceipt>((batch, outcomes) => {
+  readonly #outcomes = new OutcomeQueue<Result>((batch, outcomes) => {
     const hasRoom = this.#stream.write({ outcomes: { batch, outcomes } });
     if (!hasRoom) this.#stream.once('drain', () => this.#outcomes.resume());
     return hasRoom;
@@ -101,6 +105,7 @@ class GrpcJobStream implements JobStream {
   /** `end` or `cancel` was called. */
   #isEnding = false;
   #isClosed = false;
+  #takesJournals = false;
   #failure: MillraceError | undefined;
   #resolveClosed: (error: MillraceError | undefined) => void = () => {};
 
@@ -171,7 +176,19 @@ class GrpcJobStream implements JobStream {
       const bytes = bytesWhenLarge(message);
       if (bytes > GATEWAY_BYTES_MAX) return Promise.reject(tooLarge(this.address, bytes));
       if (outcome.kind === 'complete') this.#acks.completed(outcome.jobKey);
-      return this.#outcomes.add(message);
+      return this.#outcomes.add(message) as Promise<OutcomeReceipt>;
+    } catch (error) {
+      return Promise.reject(MillraceError.from(error));
+    }
+  }
+
+  writeJournal(request: WriteJournalRequest): Promise<WrittenJournal | undefined> {
+    if (!this.#takesJournals || this.#isClosed || this.#isEnding || request.resumeWithParkDelayMs) return Promise.resolve(undefined);
+    try {
+      const message = journalOutcome(request);
+      // A message that is too large would end the stream.
+      if (!canShareBatch(message)) return Promise.resolve(undefined);
+      return this.#outcomes.add(message) as Promise<WrittenJournal | undefined>;
     } catch (error) {
       return Promise.reject(MillraceError.from(error));
     }
@@ -216,7 +233,7 @@ class GrpcJobStream implements JobStream {
     if (jobs !== undefined) this.#onJobs(jobs);
     else if (results !== undefined) {
       const positions = tokensFromWire(results.positions);
-      this.#outcomes.settle(results.batch, (index) => receiptOf(this.address, results.results[index], positions));
+      this.#outcomes.settle(results.batch, (index, isJournal) => resultOf(this.address, results.results[index], positions, isJournal));
     } else if (subscribed !== undefined) this.#onSubscribed(subscribed);
     else if (creditReturned !== undefined) {
       const { subscription: number, count } = creditReturned;
@@ -227,6 +244,7 @@ class GrpcJobStream implements JobStream {
 
   #onSubscribed(message: Subscribed): void {
     const subscription = this.#subscriptions.get(message.subscription);
+    this.#takesJournals = message.takesJournals === true;
     if (subscription !== undefined && message.pooled === true) {
       this.#pool ??= new StreamPool(message.creditsMax, (request) => this.#send(request));
       subscription.pool = this.#pool;
@@ -286,12 +304,14 @@ function tooLarge(address: string, bytes: number): MillraceError {
 }
 
 /** What the gateway said to one outcome. */
-function receiptOf(
+function resultOf(
   address: string,
   result: OutcomeResult | undefined,
   positions: readonly PositionToken[],
-): OutcomeReceipt | MillraceError {
+  isJournal: boolean,
+): Result | MillraceError {
   if (result === undefined) return brokenStream(address, 'a result is missing');
+  if (result.code === 0 && isJournal) return result.journal && journalFromWire(result.journal);
   if (result.code === 0) return { deadline: result.deadlineMs === 0n ? undefined : Number(result.deadlineMs), positions };
   const code = codeOf(result.code);
   const retryable = code === 'RESOURCE_EXHAUSTED' || code === 'UNAVAILABLE' || code === 'DEADLINE_EXCEEDED';

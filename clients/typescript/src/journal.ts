@@ -1,6 +1,7 @@
 /** Reads and writes the journal of a job. */
 import { decodeMessage } from '@millrace/proto/fast-reader';
 import { encodeMessage } from '@millrace/proto/fast-writer';
+import type { Outcome } from '@millrace/proto/v1/job_stream';
 import {
   JournalService,
   JournalState,
@@ -84,7 +85,15 @@ const METHOD = {
 export async function writeJournal(transport: Transport, request: WriteJournalRequest, options?: CallOptions): Promise<WrittenJournal> {
   const { leaseToken, known = 0, entries = [], park = false, resumeWithParkDelayMs = 0 } = request;
   const message = { jobKey: keyToWire(request.jobKey), leaseToken, known, entries: entries.map(entryToWire), park, resumeWithParkDelayMs };
-  const { settled, parked, nextDueInMs } = await transport.unary(METHOD, message, { idempotent: true }, options);
+  return journalFromWire(await transport.unary(METHOD, message, { idempotent: true }, options));
+}
+
+/** Converts a write for the job stream. */
+export function journalOutcome({ jobKey, leaseToken, known = 0, entries = [], park = false }: WriteJournalRequest): Outcome {
+  return { jobKey: keyToWire(jobKey), leaseToken, writeJournal: { known, entries: entries.map(entryToWire), park } };
+}
+
+export function journalFromWire({ settled, parked, nextDueInMs }: WriteJournalResponse): WrittenJournal {
   return { settled: settled.map(entryFromWire), parked, nextDueInMs: nextDueInMs === undefined ? undefined : Number(nextDueInMs) };
 }
 

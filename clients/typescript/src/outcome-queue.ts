@@ -4,11 +4,13 @@
  */
 import { encodeMessage } from '@millrace/proto/fast-writer';
 import { type Outcome, WorkRequest } from '@millrace/proto/v1/job_stream';
+import type { NewEntry } from '@millrace/proto/v1/journal';
 import type { MillraceError } from './errors.ts';
 
 interface Waiter<R> {
   readonly resolve: (result: R) => void;
   readonly reject: (error: MillraceError) => void;
+  readonly isJournal: boolean;
 }
 
 interface QueuedOutcome<R> {
@@ -23,6 +25,8 @@ const BATCH_OUTCOMES_MAX = 1_000;
  * gateway.
  */
 const BATCH_CHARACTERS_MAX = 500_000;
+/** What an entry of a journal needs besides its texts, at most. */
+const ENTRY_CHARACTERS = 64;
 
 /** Its encoding is as long as that of any other number. */
 const BATCH_NUMBER_MAX = 2n ** 64n - 1n;
@@ -60,7 +64,7 @@ export class OutcomeQueue<R> {
    */
   add(outcome: Outcome): Promise<R> {
     return new Promise<R>((resolve, reject) => {
-      this.#queued.push({ outcome, waiter: { resolve, reject } });
+      this.#queued.push({ outcome, waiter: { resolve, reject, isJournal: outcome.writeJournal !== undefined } });
       this.#changePending(1);
       if (this.#isScheduled) return;
       this.#isScheduled = true;
@@ -71,13 +75,13 @@ export class OutcomeQueue<R> {
   }
 
   /** Gives the outcomes of a batch their results. `resultOf` takes the index in the batch. */
-  settle(batch: bigint, resultOf: (index: number) => R | MillraceError): void {
+  settle(batch: bigint, resultOf: (index: number, isJournal: boolean) => R | MillraceError): void {
     // The list is emptied, because a former table of the map keeps it alive until the next full garbage collection.
     const entries = this.#sent.get(batch)?.splice(0);
     if (entries === undefined) return;
     this.#sent.delete(batch);
-    entries.forEach(({ resolve, reject }, index) => {
-      const result = resultOf(index);
+    entries.forEach(({ resolve, reject, isJournal }, index) => {
+      const result = resultOf(index, isJournal);
       if (result instanceof Error) reject(result);
       else resolve(result);
     });
@@ -135,14 +139,26 @@ export class OutcomeQueue<R> {
   }
 }
 
-function charactersOf({ complete, fail, throwError }: Outcome): number {
+function charactersOf({ complete, fail, throwError, writeJournal }: Outcome): number {
+  if (writeJournal !== undefined) return writeJournal.entries.reduce(addEntry, 0);
   const failure = fail ?? throwError;
   const activated = complete?.result?.activateElements.reduce((sum, { variables }) => sum + variables.length, 0) ?? 0;
   return activated + (complete?.variables.length ?? 0) + (failure?.variables.length ?? 0) + (failure?.message.length ?? 0);
 }
 
+function addEntry(sum: number, { name, step, wait, call }: NewEntry): number {
+  const failure = step?.failure;
+  const texts = failure ? failure.type + failure.message + failure.code : wait ? wait.messageName + wait.correlationKey : '';
+  const ofCall = call ? call.variables.length + (call.jobType ?? call.processId ?? '').length : 0;
+  return sum + ENTRY_CHARACTERS + name.length + (step?.value.length ?? 0) + texts.length + ofCall;
+}
+
+export function canShareBatch(outcome: Outcome): boolean {
+  return charactersOf(outcome) <= BATCH_CHARACTERS_MAX;
+}
+
 /** The size of a batch with nothing but this outcome, in bytes; 0 if it can share a batch with others. */
 export function bytesWhenLarge(outcome: Outcome): number {
-  if (charactersOf(outcome) <= BATCH_CHARACTERS_MAX) return 0;
+  if (canShareBatch(outcome)) return 0;
   return encodeMessage(WorkRequest, { outcomes: { batch: BATCH_NUMBER_MAX, outcomes: [outcome] } }).length;
 }

@@ -11,6 +11,9 @@ export type Variables = Record<string, unknown>;
  * Writes variables as JSON text; '' for undefined, which means `{}`. Throws MillraceError
  * INVALID_ARGUMENT for everything that is no object with members: null, arrays, dates, maps, sets,
  * plain values, cycles. The same for a value at any depth that JSON would empty or alter.
+ *
+ * @example
+ * encodeVariables({ id: 12345678901234567890n }); // '{"id":12345678901234567890}'
  */
 export function encodeVariables(variables: object | undefined): string {
   if (variables === undefined) return '';

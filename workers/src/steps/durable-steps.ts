@@ -1,9 +1,9 @@
 /** The steps, sleeps, waits and calls of one run of a handler: their names, their tries, and the promises that the handler gets. */
-import { type JobCodec, type JournalEntry, parseJson } from '@millrace/client';
+import { encodeVariables, type JobCodec, type JournalEntry, parseJson } from '@millrace/client';
 import { BpmnError, failureOf, messageOf, NonRetryable } from '../errors.ts';
 import { type Outcome, outcome, outcomeOfError } from '../outcome.ts';
 import type { Timing } from '../timing.ts';
-import { askedPauseMs, checkName, type Opening, resultText, type Tries, triesOf, variablesText } from './entries.ts';
+import { askedPauseMs, checkName, type Opening, resultText, type Tries, triesOf } from './entries.ts';
 import { isInsideStep, runAsStep } from './inside-step.ts';
 import { idOf } from './journal.ts';
 import type { Replay, StepEntry } from './replay.ts';
@@ -233,7 +233,7 @@ export class DurableSteps {
           const failure = hasFailed ? journalFailureOf(result) : undefined;
           const given = hasFailed ? (BpmnError.is(result) ? result.variables : undefined) : result;
           const packed = this.#codec ? this.#codec.pack(given) : given;
-          const value = hasFailed ? variablesText(packed as object | undefined) : resultText(packed);
+          const value = hasFailed ? encodeVariables(packed as object | undefined) : resultText(packed);
           const entry: StepEntry = { kind: 'step', name, occurrence, value, failure, durationMs };
           if (failure) this.#originals.set(entry, result);
           counter.askedPauseMs = failure && !isLast ? askedPauseMs(result) : 0;

@@ -1,7 +1,7 @@
 /** Checks what a handler passes to its steps, and makes entries of it. Each function throws for what cannot be. */
 import {
   checkNames,
-  checkVariables,
+  encodeVariables,
   type JobDefinition,
   type JournalEntry,
   type NamesOf,
@@ -66,13 +66,9 @@ export function askedPauseMs(thrown: unknown): number {
 /** The JSON text of a result; empty for none. */
 export function resultText(result: unknown): string {
   if (typeof result === 'function') throw new TypeError('Expected a result that can be written as JSON, but got a function: call it');
-  if (typeof result === 'object' || typeof result === 'symbol') checkVariables({ result });
-  return stringifyJson(result) ?? '';
-}
-
-export function variablesText(variables: object | undefined): string {
-  if (variables !== undefined) checkVariables(variables);
-  return stringifyJson(variables) ?? '';
+  if (typeof result !== 'object' && typeof result !== 'symbol') return stringifyJson(result) ?? '';
+  // As a variable it is checked and written in one go.
+  return encodeVariables({ result }).slice('{"result":'.length, -1);
 }
 
 export function sleepOf(time: Duration | Date): Opening {
@@ -101,7 +97,7 @@ export function callOf(target: object, variables: object | undefined, tenantId: 
     throw new TypeError(`Expected a job's definition, { job: TYPE } or { process: ID }, but got ${shown(target)}`);
   checkNames('members of the target', target, { job: true, process: true });
   if (typeof given !== 'string') return callOf(given as object, variables, tenantId);
-  return { kind: 'call', ...(job === undefined ? { processId: given } : { jobType: given }), variables: variablesText(variables) };
+  return { kind: 'call', ...(job === undefined ? { processId: given } : { jobType: given }), variables: encodeVariables(variables) };
 }
 
 function isDefinition(target: unknown): target is JobDefinition<unknown, unknown, unknown> {
@@ -122,7 +118,7 @@ function callOfDefinition(
     throw new TypeError(`Expected a job of the caller's tenant '${tenantId}', but '${type}' is defined for '${defaults.tenantId}'`);
   checkNumber(`attempts of '${type}'`, attempts, 1);
   const [backoffFromMs, backoffToMs] = [backoff?.from, backoff?.to].map((time) => (time === undefined ? time : safe(durationMs(time))));
-  return { kind: 'call', jobType: type, variables: variablesText(variables), attempts, priority, backoffFromMs, backoffToMs };
+  return { kind: 'call', jobType: type, variables: encodeVariables(variables), attempts, priority, backoffFromMs, backoffToMs };
 }
 
 /** `dueAt - Date.now()` is negative in the replay that follows its sleep or wait. */

@@ -2,7 +2,6 @@
 import type { AttemptScope } from '../attempt.ts';
 import type { JobContext, Reports } from '../context.ts';
 import { NonRetryable } from '../errors.ts';
-import { peekSignal } from '../handler-context.ts';
 import type { Job } from '../job.ts';
 import { type Outcome, outcome, outcomeOfError, outcomeOfValue } from '../outcome.ts';
 import { DurableSteps } from './durable-steps.ts';
@@ -131,7 +130,7 @@ export class HandlerRun {
       this.onEnd(outcome.giveBack());
       return undefined;
     }
-    this.#replay = new Replay(scope.openJournal(), scope, peekSignal(this.#ctx), (end) => this.onEnd(end));
+    this.#replay = new Replay(scope.openJournal(), scope, this.#ctx, (end) => this.onEnd(end));
     return (this.#steps = new DurableSteps(this.#replay, this.#job.id ?? this.#job.key, scope.timing, scope.codec));
   }
 }

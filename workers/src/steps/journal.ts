@@ -12,6 +12,7 @@ import { backoffMs } from '../backoff.ts';
 import { classifyError } from '../error-class.ts';
 import { codecFailure, messageOf, NonRetryable } from '../errors.ts';
 import { asGatewayError, type JobGateway, type RawJob } from '../gateway.ts';
+import type { JobStreamChannel } from '../job-stream-channel.ts';
 import type { Lease } from '../lease.ts';
 import type { Logger } from '../log.ts';
 import { pause, type Timing } from '../timing.ts';
@@ -43,6 +44,7 @@ export function idOf({ kind, name, occurrence }: Pick<JournalEntry, 'kind' | 'na
 export interface JournalParts {
   readonly job: Pick<RawJob, 'key' | 'type'>;
   readonly gateway: Pick<JobGateway, 'writeJournal'>;
+  readonly channel?: Pick<JobStreamChannel, 'writeJournal'>;
   readonly lease: Pick<Lease, 'token' | 'lost' | 'deadline' | 'refused' | 'expire' | 'stop'>;
   readonly timing: Timing;
   readonly log: Logger;
@@ -178,7 +180,7 @@ export class Journal {
   }
 
   async #write(plain: readonly NewJournalEntry[], park: boolean): Promise<void> {
-    const { job, lease, timing, codec } = this.#parts;
+    const { job, lease, timing, codec, channel } = this.#parts;
     // Entries that a duplicate brings meanwhile were not known when the handler decided to park.
     const known = this.settled.length;
     const entries = codec ? await this.#encode(plain, codec) : plain;
@@ -186,12 +188,16 @@ export class Journal {
     // A parked job takes no checkpoints.
     if (park) await this.#parts.flush();
     for (let tries = 0; !this.isClosed; tries += 1) {
-      lease.expire(timing.now());
+      const nowMs = timing.now();
+      lease.expire(nowMs);
       if (lease.lost && lease.lost.why !== 'closing') return;
       const leaseToken = lease.token ?? '';
       const request = { jobKey: job.key, leaseToken, known, entries, park };
       try {
-        const written = await this.#call(request, Math.min(WRITE_MS_MAX, lease.deadline() - timing.now()));
+        const limitMs = Math.min(WRITE_MS_MAX, lease.deadline() - nowMs);
+        // A repeat is a call of its own: the stream may be the reason for it.
+        const streamed = tries === 0 ? channel?.writeJournal(request, { deadlineMs: Math.max(1, limitMs) }) : undefined;
+        const written = (streamed && (await streamed)) ?? (await this.#call(request, limitMs));
         if (!codec) return this.#accept(written, leaseToken);
         if (written.settled.length > 0) await this.#decodeAndAdd(written.settled, codec);
         return this.#accept({ ...written, settled: [] }, leaseToken);
@@ -221,7 +227,7 @@ export class Journal {
   #accept({ settled, parked, nextDueInMs }: WrittenJournal, leaseToken: string): void {
     const { lease, timing } = this.#parts;
     for (const entry of settled) this.#add(entry);
-    this.nextDueAtMs = timing.now() + (nextDueInMs ?? Number.POSITIVE_INFINITY);
+    this.nextDueAtMs = nextDueInMs === undefined ? Number.POSITIVE_INFINITY : timing.now() + nextDueInMs;
     // The job may have woken and come again before this answer.
     if (!parked || lease.token !== leaseToken) return;
     this.#parkedWith = leaseToken;

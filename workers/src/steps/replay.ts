@@ -4,6 +4,8 @@
  */
 import type { JournalEntry, NewJournalEntry } from '@millrace/client';
 import { type AttemptScope, isFinished } from '../attempt.ts';
+import type { JobContext } from '../context.ts';
+import { whenAborted } from '../handler-context.ts';
 import { type Outcome, outcome, outcomeOfError, parkedOutcome } from '../outcome.ts';
 import type { Cancel } from '../timing.ts';
 import { idOf, type Journal } from './journal.ts';
@@ -28,7 +30,9 @@ const isWait = ({ kind }: NewJournalEntry): boolean => kind === 'wait';
 export class Replay {
   readonly #journal: Journal;
   readonly #scope: AttemptScope;
-  readonly #signal: AbortSignal;
+  readonly #stopListening: Cancel;
+  /** Set when the signal of the attempt has aborted. */
+  #abort: { readonly reason: unknown } | undefined;
   readonly #onEnd: (end: Outcome) => void;
   /** Requests whose entries have not settled, by id. */
   readonly #waiting = new Map<string, Request>();
@@ -77,10 +81,9 @@ export class Replay {
   /** Counts the moments at which the handler was idle. */
   turn = 0;
 
-  constructor(journal: Journal, scope: AttemptScope, signal: AbortSignal, onEnd: (end: Outcome) => void) {
+  constructor(journal: Journal, scope: AttemptScope, ctx: JobContext, onEnd: (end: Outcome) => void) {
     this.#journal = journal;
     this.#scope = scope;
-    this.#signal = signal;
     this.#onEnd = onEnd;
     this.#seen = journal.settled.length;
     this.#replayedCount = journal.settled.length;
@@ -88,8 +91,7 @@ export class Replay {
     this.#blockedBy = journal.writing || journal.isParked ? 'earlier run' : undefined;
     this.#activeAtMs = scope.timing.now();
     journal.onChange = this.#onChange;
-    signal.addEventListener('abort', this.#onAbort);
-    if (signal.aborted) this.#onAbort();
+    this.#stopListening = whenAborted(ctx, this.#onAbort);
   }
 
   /** Aborts when the results of running steps are not wanted any more. */
@@ -180,17 +182,18 @@ export class Replay {
     this.#finish(outcome.giveBack());
   }
 
-  readonly #onAbort = (): void => {
+  readonly #onAbort = (reason: unknown): void => {
+    this.#abort = { reason };
     // A step that obeys its signal may return half of its work.
     this.dropRunningSteps();
-    this.#ending ??= outcomeOfError(this.#signal.reason);
+    this.#ending ??= outcomeOfError(reason);
     this.#schedule();
   };
 
   /** Their signal aborts, and their results are not written. */
   dropRunningSteps(): void {
     this.#keepsResults = false;
-    this.#controller?.abort(this.#signal.aborted ? this.#signal.reason : new Error('The result of this step is not needed any more'));
+    this.#controller?.abort(this.#abort ? this.#abort.reason : new Error('The result of this step is not needed any more'));
   }
 
   #noteActivity(): void {
@@ -336,7 +339,7 @@ export class Replay {
   }
 
   #write(park: boolean): void {
-    const withheldAt = this.#unsent.findIndex((entry) => this.#withheld.has(entry));
+    const withheldAt = this.#withheld.size === 0 ? -1 : this.#unsent.findIndex((entry) => this.#withheld.has(entry));
     const entries = this.#unsent.splice(0, withheldAt < 0 ? this.#unsent.length : withheldAt);
     this.#wroteAtMs = this.#scope.timing.now();
     this.#lastWriteHasWait = entries.some(isWait);
@@ -351,7 +354,7 @@ export class Replay {
     if (this.#unsent.length > 0) return this.#write(false);
     // After a signal the next attempt should not run beside code of this one. The worker limits that wait.
     const isInOwnCode = !this.#hasHandlerEnded && this.#waiting.size + this.#ready.length + this.#held.length === 0;
-    const mustWait = this.#signal.aborted ? this.running > 0 || isInOwnCode : this.running > 0 && this.#keepsResults;
+    const mustWait = this.#abort ? this.running > 0 || isInOwnCode : this.running > 0 && this.#keepsResults;
     if (!mustWait) this.#finish(ending);
   }
 
@@ -360,7 +363,7 @@ export class Replay {
     this.#hasEnded = true;
     this.#ending ??= end;
     this.#cancelTimer?.();
-    this.#signal.removeEventListener('abort', this.#onAbort);
+    this.#stopListening();
     this.#onEnd(end);
   }
 }

@@ -2,11 +2,12 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
-import { defineJob } from '@millrace/client';
+import { createClient, defineJob, type Interceptor } from '@millrace/client';
 import { expect, onTestFinished, test } from 'vitest';
 import { straightProcess } from '../../../test/bench/load/straight-process.ts';
 import { BpmnError } from '../errors.ts';
 import { createTestBroker } from '../testing/broker/test-broker.ts';
+import { worker } from '../worker.ts';
 import { StepFailed } from './step-failed.ts';
 
 // The first test loads the broker.
@@ -73,6 +74,29 @@ test('a wait gets the message without a time to live that a later step publishes
   const runs = await Promise.all(numbers.map((n) => broker.client.enqueue('ask', { n })));
   await broker.advance('2h');
   expect(await Promise.all(runs.map(({ key }) => broker.client.result(key)))).toEqual(numbers.map((n) => ({ reply: { n } })));
+});
+
+test('writes travel on the job stream, except for a large one and the first call of a job type', { timeout }, async () => {
+  const { broker } = await begin();
+  const alone: unknown[] = [];
+  const note: Interceptor = (call, next) => {
+    if (call.method === 'WriteJournal') alone.push((call.request as { entries: { name: string }[] }).entries[0]?.name);
+    return next(call);
+  };
+  const client = createClient({ address: broker.address, env: {}, interceptors: [note] });
+  const running = worker({ client })
+    .task('outer', async (_job, ctx) => {
+      const small = await ctx.step('small', () => ({ n: 1 }));
+      const large = await ctx.step('large', () => 'x'.repeat(600_000));
+      await ctx.call('first', { job: 'inner' });
+      await ctx.call('second', { job: 'inner' });
+      return { small, length: large.length };
+    })
+    .task('inner', () => ({}))
+    .run();
+  onTestFinished(() => running.drain().then(() => client.close()));
+  expect(await client.result((await client.enqueue('outer')).key)).toEqual({ small: { n: 1 }, length: 600_000 });
+  expect([...new Set(alone)]).toEqual(['large', 'first']);
 });
 
 const DOOMED_WORKER = `

@@ -1,10 +1,16 @@
 /** The broker's side of one job's journal, in memory. The test answers its waits and calls. */
-import { type JournalEntry, type NewJournalEntry, parseJson, type WriteJournalRequest, type WrittenJournal } from '@millrace/client';
+import {
+  encodeVariables,
+  type JournalEntry,
+  type NewJournalEntry,
+  parseJson,
+  type WriteJournalRequest,
+  type WrittenJournal,
+} from '@millrace/client';
 import { EntryKind, JournalState } from '@millrace/proto/v1/journal';
 import { BpmnError } from '../errors.ts';
 import { GatewayError } from '../gateway.ts';
 import type { Variables } from '../job.ts';
-import { variablesText } from '../steps/entries.ts';
 import { idOf, JOURNAL_HEADER } from '../steps/journal.ts';
 import { journalFailureOf } from '../steps/step-failed.ts';
 
@@ -129,9 +135,9 @@ export class MemoryJournal {
 
   #await(key: Key, answer: () => Promise<object | undefined>): void {
     const promised: Promise<void> = answer()
-      .then((variables) => variables && this.#settle(key, { value: variablesText(variables) }))
+      .then((variables) => variables && this.#settle(key, { value: encodeVariables(variables) }))
       .catch((error: unknown) => {
-        const value = BpmnError.is(error) ? variablesText(error.variables) : '';
+        const value = BpmnError.is(error) ? encodeVariables(error.variables) : '';
         this.#settle(key, { value, failure: journalFailureOf(error) });
       })
       .finally(() => this.promised.delete(promised));

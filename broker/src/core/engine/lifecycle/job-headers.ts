@@ -20,9 +20,19 @@ const HEADER_OVERHEAD_BYTES = 6;
 export function fencedHeaders(job: Job, settled: readonly Entry[]): Headers {
   let headers = job.customHeaders;
   if (job.attempt > 1) headers = { ...headers, [ATTEMPT_HEADER]: String(job.attempt) };
-  if (job.backoffFromMs > 0) headers = { ...headers, [BACKOFF_HEADER]: `${job.backoffFromMs}-${job.backoffToMs}` };
+  if (job.backoffFromMs > 0) headers = withBackoff(headers, job);
   if (settled.length > 0 || job.parkDelayMs > 0) headers = { ...headers, [JOURNAL_HEADER]: journalHeader(settled, job.parkDelayMs) };
   return headers;
+}
+
+/** Most enqueued jobs have no other header, and the backoff of the job before them. They share one object. */
+let lastBackoff: { readonly fromMs: number; readonly toMs: number; readonly headers: Headers } | undefined;
+
+function withBackoff(headers: Headers, { backoffFromMs: fromMs, backoffToMs: toMs }: Job): Headers {
+  if (lastBackoff?.fromMs !== fromMs || lastBackoff.toMs !== toMs)
+    lastBackoff = { fromMs, toMs, headers: { [BACKOFF_HEADER]: `${fromMs}-${toMs}` } };
+  for (const _ in headers) return { ...headers, ...lastBackoff.headers };
+  return lastBackoff.headers;
 }
 
 /** A model cannot set the broker's headers. With an id from the model, for example, all jobs of an element would count as one. */

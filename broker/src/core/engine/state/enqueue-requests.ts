@@ -35,9 +35,10 @@ export class EnqueueRequests {
     const before = this.table.get(name)?.keys;
     if (before === undefined) this.byAge.expireFew(atMs);
     const index = value.enqueued.requestPart - 1;
-    const keys = before ?? [];
-    const padded = index < keys.length ? keys : keys.concat(Array<number>(index + 1 - keys.length).fill(-1));
-    this.table.put(name, { atMs, keys: padded.with(index, value.processInstanceKey) });
+    const keys = before?.slice() ?? [];
+    while (keys.length < index) keys.push(-1);
+    keys[index] = value.processInstanceKey;
+    this.table.put(name, { atMs, keys });
   }
 }
 

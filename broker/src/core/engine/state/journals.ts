@@ -107,6 +107,7 @@ export class Journals {
     this.entries.watch((key, before, after) => {
       const { jobKey } = ((after ?? before) as EntryRow).value;
       let journal = this.#byJob.get(jobKey);
+      if (journal === undefined && after === undefined) return;
       if (journal === undefined) this.#byJob.set(jobKey, (journal = new Journal()));
       if (before !== undefined) journal.remove(key, before.value);
       if (after !== undefined) journal.add(key, after.value);
@@ -132,6 +133,9 @@ export class Journals {
 
   removeJob(jobKey: number): void {
     const journal = this.of(jobKey);
-    if (journal.size > 0) for (const key of journal.keys()) this.entries.delete(key);
+    if (journal.size === 0) return;
+    // Taking it apart entry by entry would cost as much as building it. An undo builds it anew.
+    this.#byJob.delete(jobKey);
+    for (const key of journal.keys()) this.entries.delete(key);
   }
 }

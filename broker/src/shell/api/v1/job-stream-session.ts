@@ -178,7 +178,7 @@ export class JobStreamSession implements SubscriptionStream {
   }
 
   #subscribed(subscription: number, active: boolean, refusal?: Refusal, pooled?: true, ackTimeoutMs = ackTimeoutOf()): void {
-    const answer = { subscription, active, pooled, code: refusal?.code ?? 0, message: refusal?.problem ?? '' };
+    const answer = { subscription, active, pooled, takesJournals: true, code: refusal?.code ?? 0, message: refusal?.problem ?? '' };
     this.send(jobStreamMessage({ subscribed: { ...answer, ackTimeoutMs: BigInt(ackTimeoutMs), creditsMax: CREDITS_MAX } }));
   }
 
@@ -292,7 +292,7 @@ export class JobStreamSession implements SubscriptionStream {
   }
 }
 
-/** A worker that gives a job back has no room, and one that extends a lease is not done. */
-function freesCredit({ giveBack, extendLease }: Outcome): boolean {
-  return giveBack === undefined && extendLease === undefined;
+/** A worker that gives a job back has no room, and one that extends a lease or writes a journal is not done. */
+function freesCredit({ giveBack, extendLease, writeJournal }: Outcome): boolean {
+  return giveBack === undefined && extendLease === undefined && writeJournal === undefined;
 }

@@ -117,8 +117,9 @@ function checkedEntry({ name, occurrence, step, sleep, wait, call }: proto.NewEn
   if (name === '' || (name.length > NAME_LENGTH_MAX && Array.from(name).length > NAME_LENGTH_MAX))
     return invalid(`its name must have 1 to ${NAME_LENGTH_MAX} characters`);
   if (occurrence < 1) return invalid('its occurrence counts from 1');
-  const given = [step && stepOf(step), sleep && sleepOf(sleep), wait && waitOf(wait, name), call && callOf(call)].filter(Boolean);
-  const members = (given.length === 1 ? given[0] : undefined) ?? invalid('it must be exactly one of step, sleep, wait and call');
+  const kinds = (step ? 1 : 0) + (sleep ? 1 : 0) + (wait ? 1 : 0) + (call ? 1 : 0);
+  const members = kinds === 1 && (step ? stepOf(step) : sleep ? sleepOf(sleep) : wait ? waitOf(wait, name) : call && callOf(call));
+  if (!members) return invalid('it must be exactly one of step, sleep, wait and call');
   if (isProblem(members)) return members;
   const entry: ReturnType<typeof newEntry.copy> = newEntry.complete(members);
   entry.name = name;

@@ -86,8 +86,12 @@ function writeJob(out: ByteWriter, { key, value }: ActivatedJob, origin: JobOrig
   writeText(out, LEASE_TOKEN[1], value.leaseToken);
 }
 
+/** The jobs of a batch often share their headers. */
+let lastHeaders = { headers: {}, text: '{}' };
+
 export function headersText(headers: Readonly<Record<string, string>>): string {
-  for (const _ in headers) return JSON.stringify(headers);
+  if (headers === lastHeaders.headers) return lastHeaders.text;
+  for (const _ in headers) return (lastHeaders = { headers, text: JSON.stringify(headers) }).text;
   return '{}';
 }
 

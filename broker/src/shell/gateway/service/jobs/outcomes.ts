@@ -1,6 +1,7 @@
 /** Submits the outcomes of jobs that a worker sends together. Each outcome gets its own result. */
 
 import type { Outcome, OutcomeBatch, OutcomeResult, ResultBatch } from '@millrace/proto/v1/job_stream';
+import type { WriteJournalResponse } from '@millrace/proto/v1/journal';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { ChangedLease, LeaseChange } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
@@ -11,6 +12,7 @@ import { completeJob } from '../commands/complete-job.ts';
 import { failJob } from '../commands/fail-job.ts';
 import { throwError } from '../commands/throw-error.ts';
 import { updateJobTimeout } from '../commands/update-job-timeout.ts';
+import { journalCommand } from '../commands/write-journal.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
@@ -21,12 +23,19 @@ import type { OfJob } from './job-command.ts';
 
 /** Most outcomes in one batch. */
 export const OUTCOMES_MAX = 1000;
+/** Characters of the journals in one batch of results, at most. A client reads no message above 16 MiB. */
+const JOURNAL_CHARACTERS_MAX = 1_000_000;
+/** What an entry needs in a message besides its texts, at most. */
+const ENTRY_CHARACTERS = 32;
 
 const EMPTY = refuse(status.INVALID_ARGUMENT, 'the outcome is empty: set one of its fields');
+const TWO_KINDS = refuse(status.INVALID_ARGUMENT, 'the outcome has a kind and a write of the journal: send them as two outcomes');
 
-/** Only an extended lease has a deadline. */
 interface Settled {
+  /** Of an extended lease. */
   readonly deadlineMs?: bigint;
+  /** Of a journal, unless one of its calls lacks a definition. */
+  readonly response?: WriteJournalResponse | undefined;
 }
 
 export const extendLease: CommandRpc<OfJob & { readonly timeout: bigint }, Settled> = {
@@ -49,14 +58,18 @@ export function settleOutcomes(
   done: (results: ResultBatch) => void,
 ): void {
   const commands = new CommandBatch<Settled>(outcomes.length, context, requester, (results, positions) =>
-    done({ batch, results: results.map((result, index) => resultOf(outcomes[index] as Outcome, result)), positions }),
+    done({ batch, results: resultsOf(outcomes, results), positions }),
   );
   for (const outcome of outcomes) addOutcome(commands, outcome);
 }
 
 function addOutcome(commands: CommandBatch<Settled>, outcome: Outcome): void {
   const { jobKey, leaseToken: jobLeaseToken, operationReference, complete, fail, throwError: error, extendLease: lease } = outcome;
-  if (complete !== undefined)
+  if (outcome.writeJournal !== undefined) {
+    const { known, entries, park } = outcome.writeJournal;
+    if (complete ?? fail ?? error ?? lease ?? outcome.giveBack) commands.addRefused(TWO_KINDS);
+    else commands.add(journalCommand, { jobKey, leaseToken: jobLeaseToken ?? '', known, entries, park, resumeWithParkDelayMs: 0 });
+  } else if (complete !== undefined)
     commands.add(completeJob, { jobKey, jobLeaseToken, operationReference, variables: complete.variables, result: complete.result });
   else if (fail !== undefined) {
     const { variables, retries, message: errorMessage, backoffMs: retryBackOff, stackTrace } = fail;
@@ -75,8 +88,29 @@ function addOutcome(commands: CommandBatch<Settled>, outcome: Outcome): void {
   else commands.addRefused(EMPTY);
 }
 
-function resultOf({ jobKey, giveBack }: Outcome, result: Settled | Refusal): OutcomeResult {
-  if (!isProblem<Refusal>(result)) return { jobKey, code: status.OK, message: '', deadlineMs: result.deadlineMs ?? 0n };
+function resultsOf(outcomes: readonly Outcome[], results: readonly (Settled | Refusal)[]): OutcomeResult[] {
+  let room = JOURNAL_CHARACTERS_MAX;
+  return results.map((result, index) => {
+    const outcome = outcomes[index] as Outcome;
+    if (isProblem<Refusal>(result)) return refusedResult(outcome, result);
+    const { response, deadlineMs = 0n } = result;
+    const characters = response === undefined ? 0 : charactersOf(response);
+    const fits = characters <= room;
+    if (fits) room -= characters;
+    return { jobKey: outcome.jobKey, code: status.OK, message: '', deadlineMs, journal: fits ? response : undefined };
+  });
+}
+
+function charactersOf({ settled }: WriteJournalResponse): number {
+  let characters = 0;
+  for (const { name, value, failure } of settled) {
+    characters += ENTRY_CHARACTERS + name.length + value.length;
+    if (failure !== undefined) characters += failure.type.length + failure.message.length + failure.code.length;
+  }
+  return characters;
+}
+
+function refusedResult({ jobKey, giveBack }: Outcome, result: Refusal): OutcomeResult {
   // The worker wants the job to be free, and it is.
   if (giveBack !== undefined && result.code === status.FAILED_PRECONDITION) return { jobKey, code: status.OK, message: '', deadlineMs: 0n };
   return { jobKey, code: result.code, message: result.problem, deadlineMs: 0n, ...itemDetails(result) };

@@ -1,4 +1,5 @@
 from millrace._contract.gateway import gateway_pb2 as _gateway_pb2
+from millrace._contract.millrace.v1 import journal_pb2 as _journal_pb2
 from millrace._contract.millrace.v1 import position_pb2 as _position_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
@@ -105,7 +106,7 @@ class OutcomeBatch(_message.Message):
     def __init__(self, batch: _Optional[int] = ..., outcomes: _Optional[_Iterable[_Union[Outcome, _Mapping]]] = ...) -> None: ...
 
 class Outcome(_message.Message):
-    __slots__ = ("job_key", "complete", "fail", "throw_error", "give_back", "extend_lease", "operation_reference", "lease_token")
+    __slots__ = ("job_key", "complete", "fail", "throw_error", "give_back", "extend_lease", "operation_reference", "lease_token", "write_journal")
     JOB_KEY_FIELD_NUMBER: _ClassVar[int]
     COMPLETE_FIELD_NUMBER: _ClassVar[int]
     FAIL_FIELD_NUMBER: _ClassVar[int]
@@ -114,6 +115,7 @@ class Outcome(_message.Message):
     EXTEND_LEASE_FIELD_NUMBER: _ClassVar[int]
     OPERATION_REFERENCE_FIELD_NUMBER: _ClassVar[int]
     LEASE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    WRITE_JOURNAL_FIELD_NUMBER: _ClassVar[int]
     job_key: int
     complete: CompleteOutcome
     fail: FailOutcome
@@ -122,7 +124,18 @@ class Outcome(_message.Message):
     extend_lease: ExtendLeaseOutcome
     operation_reference: int
     lease_token: str
-    def __init__(self, job_key: _Optional[int] = ..., complete: _Optional[_Union[CompleteOutcome, _Mapping]] = ..., fail: _Optional[_Union[FailOutcome, _Mapping]] = ..., throw_error: _Optional[_Union[ThrowErrorOutcome, _Mapping]] = ..., give_back: _Optional[_Union[GiveBackOutcome, _Mapping]] = ..., extend_lease: _Optional[_Union[ExtendLeaseOutcome, _Mapping]] = ..., operation_reference: _Optional[int] = ..., lease_token: _Optional[str] = ...) -> None: ...
+    write_journal: WriteJournalOutcome
+    def __init__(self, job_key: _Optional[int] = ..., complete: _Optional[_Union[CompleteOutcome, _Mapping]] = ..., fail: _Optional[_Union[FailOutcome, _Mapping]] = ..., throw_error: _Optional[_Union[ThrowErrorOutcome, _Mapping]] = ..., give_back: _Optional[_Union[GiveBackOutcome, _Mapping]] = ..., extend_lease: _Optional[_Union[ExtendLeaseOutcome, _Mapping]] = ..., operation_reference: _Optional[int] = ..., lease_token: _Optional[str] = ..., write_journal: _Optional[_Union[WriteJournalOutcome, _Mapping]] = ...) -> None: ...
+
+class WriteJournalOutcome(_message.Message):
+    __slots__ = ("known", "entries", "park")
+    KNOWN_FIELD_NUMBER: _ClassVar[int]
+    ENTRIES_FIELD_NUMBER: _ClassVar[int]
+    PARK_FIELD_NUMBER: _ClassVar[int]
+    known: int
+    entries: _containers.RepeatedCompositeFieldContainer[_journal_pb2.NewEntry]
+    park: bool
+    def __init__(self, known: _Optional[int] = ..., entries: _Optional[_Iterable[_Union[_journal_pb2.NewEntry, _Mapping]]] = ..., park: bool = ...) -> None: ...
 
 class CompleteOutcome(_message.Message):
     __slots__ = ("variables", "result")
@@ -173,7 +186,7 @@ class Unsubscribe(_message.Message):
     def __init__(self, subscription: _Optional[int] = ...) -> None: ...
 
 class Subscribed(_message.Message):
-    __slots__ = ("subscription", "active", "code", "message", "ack_timeout_ms", "credits_max", "pooled")
+    __slots__ = ("subscription", "active", "code", "message", "ack_timeout_ms", "credits_max", "pooled", "takes_journals")
     SUBSCRIPTION_FIELD_NUMBER: _ClassVar[int]
     ACTIVE_FIELD_NUMBER: _ClassVar[int]
     CODE_FIELD_NUMBER: _ClassVar[int]
@@ -181,6 +194,7 @@ class Subscribed(_message.Message):
     ACK_TIMEOUT_MS_FIELD_NUMBER: _ClassVar[int]
     CREDITS_MAX_FIELD_NUMBER: _ClassVar[int]
     POOLED_FIELD_NUMBER: _ClassVar[int]
+    TAKES_JOURNALS_FIELD_NUMBER: _ClassVar[int]
     subscription: int
     active: bool
     code: int
@@ -188,7 +202,8 @@ class Subscribed(_message.Message):
     ack_timeout_ms: int
     credits_max: int
     pooled: bool
-    def __init__(self, subscription: _Optional[int] = ..., active: bool = ..., code: _Optional[int] = ..., message: _Optional[str] = ..., ack_timeout_ms: _Optional[int] = ..., credits_max: _Optional[int] = ..., pooled: bool = ...) -> None: ...
+    takes_journals: bool
+    def __init__(self, subscription: _Optional[int] = ..., active: bool = ..., code: _Optional[int] = ..., message: _Optional[str] = ..., ack_timeout_ms: _Optional[int] = ..., credits_max: _Optional[int] = ..., pooled: bool = ..., takes_journals: bool = ...) -> None: ...
 
 class JobBatch(_message.Message):
     __slots__ = ("subscription", "sequence", "jobs", "waiting")
@@ -213,18 +228,20 @@ class ResultBatch(_message.Message):
     def __init__(self, batch: _Optional[int] = ..., results: _Optional[_Iterable[_Union[OutcomeResult, _Mapping]]] = ..., positions: _Optional[_Iterable[_Union[_position_pb2.PositionToken, _Mapping]]] = ...) -> None: ...
 
 class OutcomeResult(_message.Message):
-    __slots__ = ("job_key", "code", "message", "deadline_ms", "status_details")
+    __slots__ = ("job_key", "code", "message", "deadline_ms", "status_details", "journal")
     JOB_KEY_FIELD_NUMBER: _ClassVar[int]
     CODE_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_FIELD_NUMBER: _ClassVar[int]
     DEADLINE_MS_FIELD_NUMBER: _ClassVar[int]
     STATUS_DETAILS_FIELD_NUMBER: _ClassVar[int]
+    JOURNAL_FIELD_NUMBER: _ClassVar[int]
     job_key: int
     code: int
     message: str
     deadline_ms: int
     status_details: bytes
-    def __init__(self, job_key: _Optional[int] = ..., code: _Optional[int] = ..., message: _Optional[str] = ..., deadline_ms: _Optional[int] = ..., status_details: _Optional[bytes] = ...) -> None: ...
+    journal: _journal_pb2.WriteJournalResponse
+    def __init__(self, job_key: _Optional[int] = ..., code: _Optional[int] = ..., message: _Optional[str] = ..., deadline_ms: _Optional[int] = ..., status_details: _Optional[bytes] = ..., journal: _Optional[_Union[_journal_pb2.WriteJournalResponse, _Mapping]] = ...) -> None: ...
 
 class CreditReturned(_message.Message):
     __slots__ = ("subscription", "count")

@@ -31,6 +31,242 @@ pub struct HandOverJobRequest {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct HandOverJobResponse {
 }
+/// What a handler has done since its last call.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct WriteJournalRequest {
+    /// Key of the job.
+    #[prost(int64, tag="1")]
+    pub job_key: i64,
+    /// The `jobLeaseToken` of the job.
+    #[prost(string, tag="2")]
+    pub lease_token: ::prost::alloc::string::String,
+    /// The number of settled entries that the worker knows.
+    #[prost(uint32, tag="3")]
+    pub known: u32,
+    /// Steps that have ended, and sleeps, waits and calls that begin. They are added in this order.
+    #[prost(message, repeated, tag="4")]
+    pub entries: ::prost::alloc::vec::Vec<NewEntry>,
+    /// The handler can only go on when an open entry settles. Unless the answer has settled entries, the
+    /// lease ends, and the job is offered again when one settles. That uses no attempt.
+    #[prost(bool, tag="5")]
+    pub park: bool,
+    /// Above 0: the handler has gone on after its job was parked, so the job is offered again at once,
+    /// and `park_delay_ms` of its journal is raised to this value, ms. Up to one hour.
+    #[prost(uint32, tag="6")]
+    pub resume_with_park_delay_ms: u32,
+}
+/// The state of the journal after the call.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct WriteJournalResponse {
+    /// The settled entries after the first `known`, in order, including those of this call.
+    #[prost(message, repeated, tag="1")]
+    pub settled: ::prost::alloc::vec::Vec<JournalEntry>,
+    /// true: the job is parked, and the worker sends no outcome.
+    #[prost(bool, tag="2")]
+    pub parked: bool,
+    /// Time until the next open sleep or time-out is due, ms. Absent if there is none.
+    #[prost(int64, optional, tag="3")]
+    pub next_due_in_ms: ::core::option::Option<i64>,
+}
+/// The journal as a worker gets it with the job.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct JournalState {
+    /// In the order in which they have settled.
+    #[prost(message, repeated, tag="1")]
+    pub settled: ::prost::alloc::vec::Vec<JournalEntry>,
+    /// How long the handler must have been idle before the worker parks the job, ms. Default: 0.
+    #[prost(uint32, tag="2")]
+    pub park_delay_ms: u32,
+}
+/// A settled entry. Kind, name and occurrence identify it.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct JournalEntry {
+    /// What has made it.
+    #[prost(enumeration="EntryKind", tag="1")]
+    pub kind: i32,
+    /// The name that the handler gave.
+    #[prost(string, tag="2")]
+    pub name: ::prost::alloc::string::String,
+    /// Counts the uses of this kind and name by the handler, from 1.
+    #[prost(uint32, tag="3")]
+    pub occurrence: u32,
+    /// JSON text: the result of a step or a call, or the variables of a message. Empty for a step
+    /// without a result, a sleep, and a wait that has timed out.
+    #[prost(string, tag="4")]
+    pub value: ::prost::alloc::string::String,
+    /// Why it has failed. Absent if it has not. A wait fails only with `JournalFull`.
+    #[prost(message, optional, tag="5")]
+    pub failure: ::core::option::Option<EntryFailure>,
+}
+/// A failure, as a handler in any language sees it.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EntryFailure {
+    /// The name of the error's class. `BpmnError` for a BPMN error, whose variables are the value of
+    /// the entry; `Canceled` for a call whose instance was canceled; `JournalFull` for a message or a
+    /// result for which the journal has no room. Cut after 256 characters.
+    #[prost(string, tag="1")]
+    pub r#type: ::prost::alloc::string::String,
+    /// Text for people. Cut after 10,000 characters.
+    #[prost(string, tag="2")]
+    pub message: ::prost::alloc::string::String,
+    /// The code of the error. Default: none.
+    #[prost(string, tag="3")]
+    pub code: ::prost::alloc::string::String,
+}
+/// An entry to add.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct NewEntry {
+    /// 1 to 256 characters.
+    #[prost(string, tag="1")]
+    pub name: ::prost::alloc::string::String,
+    /// Counts the uses of this kind and name by the handler, from 1.
+    #[prost(uint32, tag="2")]
+    pub occurrence: u32,
+    /// INVALID_ARGUMENT unless exactly one is set.
+    #[prost(oneof="new_entry::Kind", tags="3, 4, 5, 6")]
+    pub kind: ::core::option::Option<new_entry::Kind>,
+}
+/// Nested message and enum types in `NewEntry`.
+pub mod new_entry {
+    /// INVALID_ARGUMENT unless exactly one is set.
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Kind {
+        /// It is settled at once.
+        #[prost(message, tag="3")]
+        Step(super::StepEntry),
+        /// It is open until its time is over.
+        #[prost(message, tag="4")]
+        Sleep(super::SleepEntry),
+        /// It is open until its message comes, or its time is over.
+        #[prost(message, tag="5")]
+        Wait(super::WaitEntry),
+        /// It is open until its instance has ended.
+        #[prost(message, tag="6")]
+        Call(super::CallEntry),
+    }
+}
+/// A step that has ended.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct StepEntry {
+    /// JSON text of its result. Default (empty): none.
+    #[prost(string, tag="1")]
+    pub value: ::prost::alloc::string::String,
+    /// Why it has failed. Default: it has not.
+    #[prost(message, optional, tag="2")]
+    pub failure: ::core::option::Option<EntryFailure>,
+    /// How long it ran, ms. Default: 0.
+    #[prost(int64, tag="3")]
+    pub duration_ms: i64,
+}
+/// A sleep, by the clock of the broker. One that is over already settles at once.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SleepEntry {
+    /// INVALID_ARGUMENT unless exactly one is set.
+    #[prost(oneof="sleep_entry::End", tags="1, 2")]
+    pub end: ::core::option::Option<sleep_entry::End>,
+}
+/// Nested message and enum types in `SleepEntry`.
+pub mod sleep_entry {
+    /// INVALID_ARGUMENT unless exactly one is set.
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum End {
+        /// Its length, ms.
+        #[prost(int64, tag="1")]
+        DurationMs(i64),
+        /// Its end, ms since the epoch.
+        #[prost(int64, tag="2")]
+        UntilMs(i64),
+    }
+}
+/// A wait for a message of the job's tenant.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct WaitEntry {
+    /// Name of the message. Default (empty): the name of the entry.
+    #[prost(string, tag="1")]
+    pub message_name: ::prost::alloc::string::String,
+    /// Correlation key of the message.
+    #[prost(string, tag="2")]
+    pub correlation_key: ::prost::alloc::string::String,
+    /// Longest wait, ms. Default: no limit.
+    #[prost(int64, optional, tag="3")]
+    pub timeout_ms: ::core::option::Option<i64>,
+}
+/// A call. Its instance is canceled when the calling job ends first.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CallEntry {
+    /// JSON text of an object. Default (empty): `{}`.
+    #[prost(string, tag="3")]
+    pub variables: ::prost::alloc::string::String,
+    /// Of a job: how often it is tried. Default (0): as for an enqueued job.
+    #[prost(int32, tag="4")]
+    pub attempts: i32,
+    /// Of a job: the wait after its first failure, ms. Default (0): as for an enqueued job.
+    #[prost(int64, tag="5")]
+    pub backoff_from_ms: i64,
+    /// Of a job: the longest wait after a failure, ms. Default (0): as for an enqueued job.
+    #[prost(int64, tag="6")]
+    pub backoff_to_ms: i64,
+    /// Of a job: higher ones are served first. Default: 0.
+    #[prost(int32, tag="7")]
+    pub priority: i32,
+    /// INVALID_ARGUMENT unless exactly one is set.
+    #[prost(oneof="call_entry::Target", tags="1, 2")]
+    pub target: ::core::option::Option<call_entry::Target>,
+}
+/// Nested message and enum types in `CallEntry`.
+pub mod call_entry {
+    /// INVALID_ARGUMENT unless exactly one is set.
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Target {
+        /// A job of this type is enqueued.
+        #[prost(string, tag="1")]
+        JobType(::prost::alloc::string::String),
+        /// The latest version of this process is started.
+        #[prost(string, tag="2")]
+        ProcessId(::prost::alloc::string::String),
+    }
+}
+/// What has made an entry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum EntryKind {
+    /// No kind.
+    Unspecified = 0,
+    /// Code that the worker has run.
+    Step = 1,
+    /// A sleep.
+    Sleep = 2,
+    /// A wait for a message.
+    Wait = 3,
+    /// A call of a job or a process.
+    Call = 4,
+}
+impl EntryKind {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "ENTRY_KIND_UNSPECIFIED",
+            Self::Step => "ENTRY_KIND_STEP",
+            Self::Sleep => "ENTRY_KIND_SLEEP",
+            Self::Wait => "ENTRY_KIND_WAIT",
+            Self::Call => "ENTRY_KIND_CALL",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "ENTRY_KIND_UNSPECIFIED" => Some(Self::Unspecified),
+            "ENTRY_KIND_STEP" => Some(Self::Step),
+            "ENTRY_KIND_SLEEP" => Some(Self::Sleep),
+            "ENTRY_KIND_WAIT" => Some(Self::Wait),
+            "ENTRY_KIND_CALL" => Some(Self::Call),
+            _ => None,
+        }
+    }
+}
 /// A position in the log of one partition. Positions of different partitions cannot be compared.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct PositionToken {
@@ -224,13 +460,17 @@ pub struct Outcome {
     /// is under way.
     #[prost(string, optional, tag="8")]
     pub lease_token: ::core::option::Option<::prost::alloc::string::String>,
-    /// The kind of outcome. INVALID_ARGUMENT unless exactly one is set.
+    /// In place of a kind: the handler goes on, and has new entries for the journal. Only after
+    /// `takes_journals`.
+    #[prost(message, optional, tag="9")]
+    pub write_journal: ::core::option::Option<WriteJournalOutcome>,
+    /// The kind of outcome. INVALID_ARGUMENT unless exactly one of these and `write_journal` is set.
     #[prost(oneof="outcome::Kind", tags="2, 3, 4, 5, 6")]
     pub kind: ::core::option::Option<outcome::Kind>,
 }
 /// Nested message and enum types in `Outcome`.
 pub mod outcome {
-    /// The kind of outcome. INVALID_ARGUMENT unless exactly one is set.
+    /// The kind of outcome. INVALID_ARGUMENT unless exactly one of these and `write_journal` is set.
     #[derive(Clone, PartialEq, ::prost::Oneof)]
     pub enum Kind {
         /// The job is completed.
@@ -249,6 +489,20 @@ pub mod outcome {
         #[prost(message, tag="6")]
         ExtendLease(super::ExtendLeaseOutcome),
     }
+}
+/// Does what WriteJournal (journal.proto) does, with the key and the lease token of the outcome. It is
+/// safe to repeat, and its records carry no operation reference.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct WriteJournalOutcome {
+    /// As in WriteJournalRequest.
+    #[prost(uint32, tag="1")]
+    pub known: u32,
+    /// As in WriteJournalRequest.
+    #[prost(message, repeated, tag="2")]
+    pub entries: ::prost::alloc::vec::Vec<NewEntry>,
+    /// As in WriteJournalRequest.
+    #[prost(bool, tag="3")]
+    pub park: bool,
 }
 /// Completes the job.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -339,6 +593,9 @@ pub struct Subscribed {
     /// it has only credits of its own.
     #[prost(bool, optional, tag="7")]
     pub pooled: ::core::option::Option<bool>,
+    /// true: outcomes on this stream may have `write_journal`.
+    #[prost(bool, optional, tag="8")]
+    pub takes_journals: ::core::option::Option<bool>,
 }
 /// Jobs for the worker, oldest first. Each has used one credit.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -370,7 +627,7 @@ pub struct ResultBatch {
     pub positions: ::prost::alloc::vec::Vec<PositionToken>,
 }
 /// The result of one outcome.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct OutcomeResult {
     /// Key of the job.
     #[prost(int64, tag="1")]
@@ -391,6 +648,10 @@ pub struct OutcomeResult {
     /// `grpc-status-details-bin`. Its message may be empty. Absent if the code says all.
     #[prost(bytes="vec", optional, tag="5")]
     pub status_details: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
+    /// The answer to `write_journal`. If it is absent although the code is 0, repeat the write at once
+    /// with WriteJournal: the answer is too large for a batch, or a call needs a deployment first.
+    #[prost(message, optional, tag="6")]
+    pub journal: ::core::option::Option<WriteJournalResponse>,
 }
 /// Credits that the server gave back.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
