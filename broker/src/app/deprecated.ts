@@ -19,6 +19,7 @@ export interface OwnPlatform extends OnlyRequired<Omit<Platform, 'random' | 'dis
 /** Fields that records have got after 4f4a237c. */
 type LaterField =
   | 'isInherited'
+  | 'onlyChanged'
   | 'enqueued'
   | 'entryKey'
   | 'journalCalls'

@@ -2929,7 +2929,10 @@ type DeployResourceRequest struct {
 	// At least one.
 	Resources []*Resource `protobuf:"bytes,1,rep,name=resources,proto3" json:"resources,omitempty"`
 	// Tenant of the deployed resources. Since 8.3.
-	TenantId      string `protobuf:"bytes,2,opt,name=tenantId,proto3" json:"tenantId,omitempty"`
+	TenantId string `protobuf:"bytes,2,opt,name=tenantId,proto3" json:"tenantId,omitempty"`
+	// Unchanged files keep their versions, unless a binding to the deployment ties them to a changed
+	// one. This field belongs to Millrace, and has no effect below feature level 3.
+	OnlyChanged   *bool `protobuf:"varint,1000,opt,name=onlyChanged,proto3,oneof" json:"onlyChanged,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2976,6 +2979,13 @@ func (x *DeployResourceRequest) GetTenantId() string {
 		return x.TenantId
 	}
 	return ""
+}
+
+func (x *DeployResourceRequest) GetOnlyChanged() bool {
+	if x != nil && x.OnlyChanged != nil {
+		return *x.OnlyChanged
+	}
+	return false
 }
 
 // A file.
@@ -5980,10 +5990,12 @@ const file_gateway_gateway_proto_rawDesc = "" +
 	"definition:\x02\x18\x01\"n\n" +
 	"\x15DeployProcessResponse\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12?\n" +
-	"\tprocesses\x18\x02 \x03(\v2!.gateway_protocol.ProcessMetadataR\tprocesses:\x02\x18\x01\"m\n" +
+	"\tprocesses\x18\x02 \x03(\v2!.gateway_protocol.ProcessMetadataR\tprocesses:\x02\x18\x01\"\xa5\x01\n" +
 	"\x15DeployResourceRequest\x128\n" +
 	"\tresources\x18\x01 \x03(\v2\x1a.gateway_protocol.ResourceR\tresources\x12\x1a\n" +
-	"\btenantId\x18\x02 \x01(\tR\btenantId\"8\n" +
+	"\btenantId\x18\x02 \x01(\tR\btenantId\x12&\n" +
+	"\vonlyChanged\x18\xe8\a \x01(\bH\x00R\vonlyChanged\x88\x01\x01B\x0e\n" +
+	"\f_onlyChanged\"8\n" +
 	"\bResource\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\acontent\x18\x02 \x01(\fR\acontent\"\xc8\x01\n" +
@@ -6439,6 +6451,7 @@ func file_gateway_gateway_proto_init() {
 	file_gateway_gateway_proto_msgTypes[17].OneofWrappers = []any{}
 	file_gateway_gateway_proto_msgTypes[19].OneofWrappers = []any{}
 	file_gateway_gateway_proto_msgTypes[26].OneofWrappers = []any{}
+	file_gateway_gateway_proto_msgTypes[32].OneofWrappers = []any{}
 	file_gateway_gateway_proto_msgTypes[36].OneofWrappers = []any{
 		(*Deployment_Process)(nil),
 		(*Deployment_Decision)(nil),

@@ -238,7 +238,7 @@ const OTHER_CHECKS: Readonly<Record<WithoutRequest, Check>> = {
   topology: (options) => optionsProblem('topology', options),
   resumeCluster: (options) => optionsProblem('resumeCluster', options),
   resetClock: (options) => optionsProblem('resetClock', options),
-  deploy: (_resources, options) => optionsProblem('deploy', options, { ...CALL_OPTION_NAMES, tenantId: true }),
+  deploy: (_resources, options) => optionsProblem('deploy', options, { ...CALL_OPTION_NAMES, tenantId: true, onlyChanged: true }),
   createInstances: (requests, options) => manyProblem(requests) ?? optionsProblem('createInstances', options),
 };
 

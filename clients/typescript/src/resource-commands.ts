@@ -121,13 +121,17 @@ export interface DecisionResult extends Written {
 export interface ResourceCommands {
   /**
    * Deploys resources together: all of them or none. INVALID_ARGUMENT when a file cannot be read or
-   * is invalid; the message names all problems.
+   * is invalid; the message names all problems. If one has changed, all get a new version; with `onlyChanged`, just that one
+   * and those that are bound to its deployment. Zeebe and clusters below feature level 3 ignore this option.
    *
    * @example
    * await client.deploy(['order.bpmn', 'price.dmn']);
    * await client.deploy({ name: 'order.bpmn', content: xml });
    */
-  deploy(resources: Deployable | readonly Deployable[], options?: CallOptions & { readonly tenantId?: string }): Promise<Deployed>;
+  deploy(
+    resources: Deployable | readonly Deployable[],
+    options?: CallOptions & { readonly tenantId?: string; readonly onlyChanged?: boolean },
+  ): Promise<Deployed>;
   /**
    * Deletes a process definition, a decision requirements graph or a form. NOT_FOUND when the key
    * is unknown.
@@ -159,7 +163,8 @@ export function createResourceCommands(transport: Transport): ResourceCommands {
       if (options !== undefined && typeof options !== 'object')
         throw invalidArgument(`Expected options after the files, but got ${JSON.stringify(options)}. ${listHint}`);
       const list: readonly Deployable[] = isList(resources) ? resources : [resources];
-      const message = { resources: await Promise.all(list.map(resourceToWire)), tenantId: options?.tenantId ?? transport.tenantId };
+      const tenantId = options?.tenantId ?? transport.tenantId;
+      const message = { resources: await Promise.all(list.map(resourceToWire)), tenantId, onlyChanged: options?.onlyChanged };
       return deployedFromWire(await write(transport, GatewayService.deployResource, message, { idempotent: true }, options));
     },
     async deleteResource({ resourceKey, operationReference, deleteHistory }, options) {

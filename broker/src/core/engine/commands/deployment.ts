@@ -5,9 +5,9 @@
 import { levelProblem } from '../../protocol/levels.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { needsSameDeployment } from '../deployment/binding.ts';
+import { boundGroups, needsSameDeployment } from '../deployment/binding.ts';
 import { modelFeatureAbove } from '../deployment/model-features.ts';
-import { type FoundResources, readResources } from '../deployment/read-resources.ts';
+import { type FoundResources, type Resource, readResources } from '../deployment/read-resources.ts';
 import { isSameGraph, newGraph, sameGraph } from '../deployment/store-decisions.ts';
 import { storeDeployment } from '../deployment/store-deployment.ts';
 import { isLatestVersion, latestVersion, newForm, newResource } from '../deployment/store-files.ts';
@@ -40,12 +40,14 @@ function deploy(p: Processing, command: Command): Rejection | undefined {
   const [ofJobs] = found.processes.flatMap((one) => jobDefinitionProblem(p, one, tenantId) ?? []);
   if (ofJobs !== undefined) return rejection('INVALID_STATE', ofJobs);
   const deploymentKey = p.nextKey();
-  const isNew = hasNews(p, found, tenantId);
-  const stored = isNew ? storeNew(p, found, tenantId, deploymentKey) : findSame(p, found, tenantId);
+  const changed = (command.value.onlyChanged ? boundGroups(found) : [found]).filter((group) => hasNews(p, group, tenantId));
+  const renewed = changed.flatMap(({ processes, graphs, forms, files }) => [...processes, ...graphs, ...forms, ...files]);
+  const isNew = changed.length > 0;
+  const stored = store(p, found, new Set(renewed.map(({ resource }) => resource)), tenantId, deploymentKey);
   const value = { ...command.value, ...stored, deploymentKey, warnings: found.warnings };
   const created = p.emit('DEPLOYMENT', 'CREATED', deploymentKey, isNew ? value : { ...value, resources: [] });
   if (isNew) {
-    distribute(p, 'DEPLOYMENT', 'DISTRIBUTE', deploymentKey, value);
+    distribute(p, 'DEPLOYMENT', 'DISTRIBUTE', deploymentKey, newVersionsOf(value));
     definitionsChanged(p);
   }
   answerWhenCopied(p, created);
@@ -64,10 +66,7 @@ type Stored = Pick<
   'processesMetadata' | 'decisionsMetadata' | 'decisionRequirementsMetadata' | 'formMetadata' | 'resourceMetadata'
 >;
 
-/**
- * Whether a deployment creates new versions. If one of its resources is new, all of them get a new
- * version.
- */
+/** Whether resources get new versions. If one of them is new, all of them do. */
 function hasNews(p: Processing, found: FoundResources, tenantId: string): boolean {
   const { processes, graphs, forms, files } = found;
   return (
@@ -79,27 +78,37 @@ function hasNews(p: Processing, found: FoundResources, tenantId: string): boolea
   );
 }
 
-function storeNew(p: Processing, { processes, graphs, forms, files }: FoundResources, tenantId: string, deploymentKey: number): Stored {
-  const decided = graphs.map((found) => newGraph(p, found, tenantId, deploymentKey));
-  const formMetadata = forms.map((found) => newForm(p, found, tenantId, deploymentKey));
-  const resourceMetadata = files.map((found) => newResource(p, found, tenantId, deploymentKey));
+/** Gives the definitions in the `renewed` files new versions, and finds the latest versions of the others. */
+function store(p: Processing, found: FoundResources, renewed: ReadonlySet<Resource>, tenantId: string, deploymentKey: number): Stored {
+  const isNew = ({ resource }: { readonly resource: Resource }): boolean => renewed.has(resource);
+  const graphs = found.graphs.map((one) => (isNew(one) ? newGraph(p, one, tenantId, deploymentKey) : sameGraph(p, one, tenantId)));
+  const formMetadata = found.forms.map((one) =>
+    isNew(one) ? newForm(p, one, tenantId, deploymentKey) : latestVersion(p.state.forms, one, tenantId),
+  );
+  const resourceMetadata = found.files.map((one) =>
+    isNew(one) ? newResource(p, one, tenantId, deploymentKey) : latestVersion(p.state.resources, one, tenantId),
+  );
   return {
-    processesMetadata: processes.map((found) => newProcess(p, found, tenantId, deploymentKey)),
-    decisionsMetadata: decided.flatMap(({ decisions }) => [...decisions]),
-    decisionRequirementsMetadata: decided.map(({ graph }) => graph),
+    processesMetadata: found.processes.map((one) =>
+      isNew(one) ? newProcess(p, one, tenantId, deploymentKey) : sameProcess(p, one, tenantId),
+    ),
+    decisionsMetadata: graphs.flatMap(({ decisions }) => [...decisions]),
+    decisionRequirementsMetadata: graphs.map(({ graph }) => graph),
     formMetadata,
     resourceMetadata,
   };
 }
 
-function findSame(p: Processing, { processes, graphs, forms, files }: FoundResources, tenantId: string): Stored {
-  const known = graphs.map((found) => sameGraph(p, found, tenantId));
+/** The other partitions store all that they are sent, so they get only the new versions. */
+function newVersionsOf(value: Deployment): Deployment {
+  const isNew = ({ isDuplicate }: { readonly isDuplicate: boolean }): boolean => !isDuplicate;
   return {
-    processesMetadata: processes.map((found) => sameProcess(p, found, tenantId)),
-    decisionsMetadata: known.flatMap(({ decisions }) => [...decisions]),
-    decisionRequirementsMetadata: known.map(({ graph }) => graph),
-    formMetadata: forms.map((found) => latestVersion(p.state.forms, found, tenantId)),
-    resourceMetadata: files.map((found) => latestVersion(p.state.resources, found, tenantId)),
+    ...value,
+    processesMetadata: value.processesMetadata.filter(isNew),
+    decisionsMetadata: value.decisionsMetadata.filter(isNew),
+    decisionRequirementsMetadata: value.decisionRequirementsMetadata.filter(isNew),
+    formMetadata: value.formMetadata.filter(isNew),
+    resourceMetadata: value.resourceMetadata.filter(isNew),
   };
 }
 

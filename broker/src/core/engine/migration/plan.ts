@@ -89,7 +89,8 @@ export function targetOf(plan: MigrationPlan, context: ElementContext): Executab
   return target;
 }
 
-function differenceOf(source: ExecutableElement, target: ExecutableElement): string | undefined {
+/** Why an active element cannot become another one of its type; undefined if it can. */
+export function differenceOf(source: ExecutableElement, target: ExecutableElement): string | undefined {
   if (source.loop?.sequential !== target.loop?.sequential) return 'with another kind of loop, or with none';
   if (source.userTask?.native !== target.userTask?.native) return 'with another implementation of the user task';
   if ((source.job === undefined) !== (target.job === undefined)) return 'that is done in another way: one by a job, one not';

@@ -1,6 +1,9 @@
 /** Records of what is deployed: deployments, processes, forms, other files, and their removal. */
-import { bytes, definitionKey, type Field, flag, int, list, shape, text } from '../field.ts';
+import { bytes, definitionKey, type Field, flag, int, list, shape, since, text } from '../field.ts';
 import { valueType } from '../value-type.ts';
+
+/** From this feature level on, a deployment can leave unchanged files at their versions. */
+export const ONLY_CHANGED_LEVEL = 3;
 
 /**
  * Describes one resource of a deployment. In JSON, Zeebe names `isDuplicate` `duplicate`; both names are written, because
@@ -73,7 +76,7 @@ const resourceMetadata = metadata({
 
 /**
  * DEPLOYMENT: a set of resources put into the cluster in one step. `warnings` is ours: what the
- * resources ask for and will not get.
+ * resources ask for and will not get. So is `onlyChanged`: unchanged files keep their versions.
  */
 export const deployment = valueType({
   number: 4,
@@ -89,6 +92,7 @@ export const deployment = valueType({
     deploymentKey: definitionKey(),
     resourceMetadata: list(resourceMetadata),
     warnings: list(shape({ resourceName: text(), elementId: text(), message: text() })),
+    onlyChanged: since(ONLY_CHANGED_LEVEL, flag()),
   },
 });
 

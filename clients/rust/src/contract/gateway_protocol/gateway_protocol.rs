@@ -656,6 +656,10 @@ pub struct DeployResourceRequest {
     /// Tenant of the deployed resources. Since 8.3.
     #[prost(string, tag="2")]
     pub tenant_id: ::prost::alloc::string::String,
+    /// Unchanged files keep their versions, unless a binding to the deployment ties them to a changed
+    /// one. This field belongs to Millrace, and has no effect below feature level 3.
+    #[prost(bool, optional, tag="1000")]
+    pub only_changed: ::core::option::Option<bool>,
 }
 /// A file.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

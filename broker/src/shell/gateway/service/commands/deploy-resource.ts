@@ -17,12 +17,13 @@ export const deployResource: CommandRpc<DeployResourceRequest, DeployResourceRes
   name: 'DeployResource',
   operation: operations.deployResource,
   codec: commandCodec(DeployResourceRequest, DeployResourceResponse, OF_DEPLOYMENT),
-  prepare: ({ resources, tenantId }, context) =>
+  prepare: ({ resources, tenantId, onlyChanged }, context) =>
     deploymentCommand(
       resources.map(({ name, content }) => ({ resourceName: name, resource: content })),
       tenantId,
       'DeployResource',
       context,
+      onlyChanged,
     ),
   respond(record, _partition, { router, log }) {
     const deployed = expectRecord(record, 'DEPLOYMENT');

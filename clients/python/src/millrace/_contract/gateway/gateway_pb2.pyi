@@ -493,12 +493,14 @@ class DeployProcessResponse(_message.Message):
     def __init__(self, key: _Optional[int] = ..., processes: _Optional[_Iterable[_Union[ProcessMetadata, _Mapping]]] = ...) -> None: ...
 
 class DeployResourceRequest(_message.Message):
-    __slots__ = ("resources", "tenantId")
+    __slots__ = ("resources", "tenantId", "onlyChanged")
     RESOURCES_FIELD_NUMBER: _ClassVar[int]
     TENANTID_FIELD_NUMBER: _ClassVar[int]
+    ONLYCHANGED_FIELD_NUMBER: _ClassVar[int]
     resources: _containers.RepeatedCompositeFieldContainer[Resource]
     tenantId: str
-    def __init__(self, resources: _Optional[_Iterable[_Union[Resource, _Mapping]]] = ..., tenantId: _Optional[str] = ...) -> None: ...
+    onlyChanged: bool
+    def __init__(self, resources: _Optional[_Iterable[_Union[Resource, _Mapping]]] = ..., tenantId: _Optional[str] = ..., onlyChanged: bool = ...) -> None: ...
 
 class Resource(_message.Message):
     __slots__ = ("name", "content")
