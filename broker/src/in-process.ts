@@ -2,6 +2,9 @@
  * A broker for test kits. It runs in the process of the test, keeps everything in memory and has a
  * clock that the test moves.
  */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { type Broker, startBrokerWith } from './app/broker.ts';
 import { resolveConfig } from './app/config/config.ts';
 import { loggedOutcomes } from './app/parts/logged-outcomes.ts';
@@ -64,6 +67,11 @@ export interface InProcessOptions {
    * Time zone, as IANA name. Default UTC, so that a test gives the same result on every machine.
    */
   readonly timeZone?: string;
+  /**
+   * Keeps a history for searches, in a temporary folder that `stop` removes. It has all that `read` has returned, however far
+   * the clock moves. Default false.
+   */
+  readonly history?: boolean;
 }
 
 /** Size of a segment of the log in memory, in bytes. */
@@ -72,19 +80,35 @@ const SEGMENT_BYTES = 1024 * 1024;
 const READ_RECORDS = 1_000;
 /** Longest wait for the events of answered commands, in milliseconds. A partition that has failed never commits them. */
 const COMMIT_MS_MAX = 1_000;
+/** Longest wait for the history, in milliseconds. The first one includes the start of its threads. */
+const HISTORY_MS_MAX = 60_000;
 
 /** Starts a broker on free ports of the loopback interface. Rejects with `StartError`. */
-export async function startInProcessBroker({ partitions = 1, timeZone = 'UTC' }: InProcessOptions = {}): Promise<InProcessBroker> {
+export async function startInProcessBroker(options: InProcessOptions = {}): Promise<InProcessBroker> {
+  if (options.history !== true) return await startInMemory(options, '/in-memory');
+  // SQLite cannot use the simulated disk.
+  const folder = mkdtempSync(join(tmpdir(), 'millrace-history-'));
+  const remove = (): void => rmSync(folder, { recursive: true, force: true });
+  try {
+    const broker = await startInMemory(options, folder);
+    return { ...broker, stop: () => broker.stop().finally(remove) };
+  } catch (error) {
+    remove();
+    throw error;
+  }
+}
+
+async function startInMemory({ partitions = 1, timeZone = 'UTC', history }: InProcessOptions, dataDir: string): Promise<InProcessBroker> {
   const config = resolveConfig({
     flags: {
-      dataDir: '/in-memory',
+      dataDir,
       port: '0',
       managementPort: '0',
       restPort: '0',
       partitions: String(partitions),
       clock: 'controlled',
       timeZone,
-      readModel: 'off',
+      ...(history === true ? { readModel: 'sqlite', keep: '36500d' } : { readModel: 'off' }),
     },
     environment: {},
     file: undefined,
@@ -145,6 +169,7 @@ function inProcess(broker: Broker, demands: Demands): InProcessBroker {
         await feed.reader.more(AbortSignal.timeout(COMMIT_MS_MAX));
         await readFeed(feed, lines);
       }
+      if (lines.length > 0) await untilInHistory(broker, feeds);
       return lines;
     },
     more: (signal) =>
@@ -167,11 +192,22 @@ function inProcess(broker: Broker, demands: Demands): InProcessBroker {
 
 /** The records of one partition. */
 interface Feed {
-  readonly partition: { readonly id: number };
+  readonly partition: { readonly id: number; readonly number: number };
   readonly reader: RecordReader;
   readonly origin: ReturnType<typeof recordOrigin>;
   /** Position of the last command that was read. */
   command: number;
+}
+
+/** Waits until the history, if there is one, has the records that were read. */
+async function untilInHistory({ readModel }: Broker, feeds: readonly Feed[]): Promise<void> {
+  if (readModel === undefined) return;
+  const after = feeds.map(({ partition, reader }) => ({
+    partitionId: partition.number,
+    position: BigInt(Math.max(0, reader.nextPosition - 1)),
+  }));
+  const answer = await readModel.search('processDefinitions', { page: { limit: 0 } }, { after, timeoutMs: HISTORY_MS_MAX });
+  if (isProblem(answer)) throw new Error(`Expected the history of the test broker to follow its log, but: ${answer.problem}`);
 }
 
 /** Adds the committed records that were not read yet. */

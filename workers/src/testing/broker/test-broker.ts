@@ -1,6 +1,6 @@
 /**
  * A broker inside a test: the real engine, a clock that the test moves, and all records at hand.
- * Nothing is stored on disk.
+ * Only a history is stored on disk.
  */
 import { type Client, createClient } from '@millrace/client';
 import { silentLogger } from '../../log.ts';
@@ -21,6 +21,8 @@ export interface TestBrokerOptions {
   readonly now?: Date | string | number;
   /** Partitions; default 1. */
   readonly partitions?: number;
+  /** Lets the searches of clients work. They see all that happened before the broker was last idle. Default false: it starts sooner. */
+  readonly history?: boolean;
   /** Longest wait for the broker to be idle wherever none is given; default '10s' of real time. */
   readonly timeout?: TestDuration;
 }
@@ -110,7 +112,7 @@ export async function createTestBroker(options: TestBrokerOptions = {}): Promise
   const time = new Date(options.now ?? Date.now());
   if (Number.isNaN(time.getTime())) throw new RangeError(`Expected a date such as '2026-01-01T00:00:00Z' as now, but got '${options.now}'`);
   const module = await loadBroker();
-  const engine = await module.startInProcessBroker({ partitions: options.partitions ?? 1 });
+  const engine = await module.startInProcessBroker({ partitions: options.partitions ?? 1, history: options.history === true });
   const client = createClient({ address: engine.address });
   const { timeMs } = await client.pinClock({ time });
   return new InProcessTestBroker({ module, engine, client, timeoutMs }, timeMs);

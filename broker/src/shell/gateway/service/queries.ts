@@ -14,7 +14,7 @@ const WAIT_MS = 10_000;
 
 export const NO_HISTORY = refuse(
   status.UNIMPLEMENTED,
-  'this broker keeps no history, which queries need: use one with --read-model sqlite',
+  'this broker keeps no history, which queries need: use one with --read-model sqlite, or in a test createTestBroker({ history: true })',
 );
 
 /** Returns the refusal for a query that the read model has not answered. */
