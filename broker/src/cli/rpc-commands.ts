@@ -1,10 +1,9 @@
 /** The commands that make one RPC each. They use the same client as applications. */
 
-import type { AwaitResultRequest, Client, CreateInstanceRequest, Deployed, Duration, Written } from '@millrace/client';
+import type { AwaitResultRequest, CreateInstanceRequest, Duration, Written } from '@millrace/client';
 import { jsonObject, keyOf, pair, positiveNumber, wholeNumber } from './arguments.ts';
-import { warnOfFiles } from './clusters/foreign-models.ts';
-import { deployableFiles } from './deployable-files.ts';
 import { UsageError } from './exit.ts';
+import { deploy } from './project/deploy-command.ts';
 import { keyOfInstance } from './questions/instances.ts';
 import { undeliveredRemark } from './questions/undelivered.ts';
 import type { CommandOptions, RpcCommand } from './rpc-command.ts';
@@ -146,25 +145,26 @@ const instanceCommands: readonly RpcCommand[] = [
   },
 ];
 
-async function deploy(client: Client, paths: readonly string[]): Promise<Deployed> {
-  const files = deployableFiles(paths);
-  const deployed = await client.deploy(files);
-  await warnOfFiles(client, files);
-  return deployed;
-}
+const DEPLOY_OPTIONS = [
+  ['--all', 'if one file has changed, give all a new version, as Zeebe does'],
+  ['--check', 'deploy nothing; fail if running instances need a job type, message, signal or called process that the files lack'],
+  ['--retired <names...>', 'with --check: those that your programs still serve'],
+] as const;
 
 const resourceCommands: readonly RpcCommand[] = [
   {
     name: 'deploy-resource',
     alias: 'deploy',
-    description: 'deploy processes, decisions and forms, all or none; takes files and folders',
+    description: 'deploy processes, decisions and forms, all or none; takes files, *.process.ts modules and folders',
     arguments: '<files...>',
+    options: DEPLOY_OPTIONS,
     run: deploy,
   },
   {
     name: 'deploy-process',
     description: 'deploy files; the older name of deploy-resource',
     arguments: '<files...>',
+    options: DEPLOY_OPTIONS,
     run: deploy,
   },
   {

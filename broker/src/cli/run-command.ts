@@ -51,7 +51,8 @@ async function run(request: CommandRequest, { addresses, ...clientOptions }: Cli
   );
 }
 
-function optionsOf({ options = {} }: CommandRequest): CommandOptions {
+function optionsOf({ options: given, json }: CommandRequest): CommandOptions {
+  const options: NonNullable<CommandRequest['options']> = { ...given, json };
   return {
     text(name) {
       const value = options[name];

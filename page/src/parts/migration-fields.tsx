@@ -1,6 +1,7 @@
 /** The fields of a migration: the other process definition, and what each element becomes there. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { equalElements } from '../../../broker/src/summaries/equal-elements.ts';
 import type { Migration } from '../actions.ts';
 import { type Item, search } from '../api.ts';
 import { type Elements, useElements } from '../elements.ts';
@@ -42,10 +43,10 @@ function Mapping({
   readonly target: Elements;
   readonly active: readonly string[];
 }): JSX.Element {
-  const others = [...source.values()].filter(({ id, type }) => !active.includes(id) && target.get(id)?.type === type);
+  const others = equalElements(source, target).filter((id) => !active.includes(id));
   return (
     <>
-      {others.map(({ id }) => (
+      {others.map((id) => (
         <input key={id} type="hidden" name={`${MAPPED}${id}`} value={id} />
       ))}
       {active.map((id) => {

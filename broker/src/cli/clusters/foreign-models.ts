@@ -1,7 +1,6 @@
 /** Names the models that go wrong while a foreign cluster is in the fleet. */
 import type { Client } from '@millrace/client';
 import type { ExecutableElement, ExecutableProcess } from '../../core/model/executable.ts';
-import { fileBytes } from '../arguments.ts';
 import { printError } from '../output.ts';
 import { firstPage } from '../questions/first-page.ts';
 
@@ -38,10 +37,10 @@ export function foreignWarnings(processes: readonly ExecutableProcess[], cluster
 }
 
 /** After a deployment of these files. It says nothing if the gateway knows no fleets, or the caller may not see the list. */
-export async function warnOfFiles(client: Client, files: readonly string[]): Promise<void> {
+export async function warnOfFiles(client: Client, files: readonly Uint8Array[]): Promise<void> {
   const fleet = await client.listClusters({ localOnly: true }).catch(() => undefined);
   const foreign = fleet?.clusters.filter((cluster) => cluster.foreign && cluster.state !== 'lost') ?? [];
-  for (const { clusterId } of foreign) await warn(files.map(fileBytes), clusterId);
+  for (const { clusterId } of foreign) await warn(files, clusterId);
 }
 
 /** Looks at the latest version of each process of the fleet. */

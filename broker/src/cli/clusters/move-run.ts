@@ -54,16 +54,21 @@ export function moveRequest(
   return { type: 'MOVE_PROCESS_INSTANCE', instances, plan, limit: Math.min(limit, BATCH_ITEMS_MAX), actor: userInfo().username };
 }
 
-/** Resolves when the operation has ended, has stalled for long, or `deadlineMs` (since 1970) has come. */
-export async function runMove(
+/** Starts a move, and watches it. */
+export async function runMove(call: CommandCall, request: BatchRequest, deadlineMs?: number): Promise<MoveOutcome> {
+  const { batchOperationKey, total } = await call.client.batchOperations.start(request);
+  if (!call.json && total > 0 && request.plan?.isDryRun !== true)
+    print(`Moving ${count(total, 'instance')}. It goes on without this command; to stop it: millrace move --stop ${batchOperationKey}`);
+  return await watchOperation(call, { batchOperationKey, total }, deadlineMs);
+}
+
+/** Resolves when an operation on instances has ended, has stalled for long, or `deadlineMs` (since 1970) has come. */
+export async function watchOperation(
   { client, json }: CommandCall,
-  request: BatchRequest,
+  { batchOperationKey, total }: { readonly batchOperationKey: Key; readonly total: number },
   deadlineMs = Number.POSITIVE_INFINITY,
 ): Promise<MoveOutcome> {
   const say = json ? (): void => undefined : print;
-  const { batchOperationKey, total } = await client.batchOperations.start(request);
-  if (total > 0 && request.plan?.isDryRun !== true)
-    say(`Moving ${count(total, 'instance')}. It goes on without this command; to stop it: millrace move --stop ${batchOperationKey}`);
   let outcome: MoveOutcome = { batchOperationKey, state: 'ACTIVE', moved: 0, ended: 0, pending: total, refused: [] };
   let [advancedAtMs, shownAtMs, shown] = [Date.now(), Date.now(), ''];
   while (Date.now() < Math.min(deadlineMs, advancedAtMs + STALLED_MS_MAX)) {

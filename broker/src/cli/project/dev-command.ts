@@ -1,6 +1,6 @@
 /** `millrace dev`: runs a broker, and deploys the models of a folder again at each change. */
-import { statSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { readFileSync, statSync } from 'node:fs';
+import { relative, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, createClient, type Deployed } from '@millrace/client';
 import { startBroker } from '../../app/broker.ts';
@@ -10,10 +10,13 @@ import { createLogger } from '../logger.ts';
 import { nextSignal } from '../next-signal.ts';
 import { printError } from '../output.ts';
 import { printableLines } from '../terminal.ts';
-import { type FolderState, lookAt, readResources } from './model-folder.ts';
+import { type FolderState, leftOut, lookAt, stampOf } from './model-folder.ts';
+import { loadModules } from './process-modules.ts';
 
 /** The folder is polled: file events get lost in containers and on network drives, and would need a watch on node_modules. */
 const LOOK_INTERVAL_MS = 250;
+/** Files and folders that one look may meet. */
+const ENTRIES_MAX = 20_000;
 
 /** Runs until SIGTERM or SIGINT, and resolves with the exit code. A refused deployment is printed, and the last good one stays. */
 export async function runDev(dir: string, flags: ConfigSources['flags']): Promise<number> {
@@ -21,8 +24,8 @@ export async function runDev(dir: string, flags: ConfigSources['flags']): Promis
   if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true)
     throw new UsageError(`Expected a folder with models, but ${dir} is none. \`millrace init ${dir}\` writes a project`);
   const config = configOf(flags);
-  const look = () => lookAt(folder, resolve(config.dataDir));
-  let state = look();
+  const look = () => lookAt(folder, ENTRIES_MAX, resolve(config.dataDir));
+  let stamp = stampOf(look());
   const stop = new AbortController();
   void nextSignal().then(async () => {
     stop.abort();
@@ -37,10 +40,10 @@ export async function runDev(dir: string, flags: ConfigSources['flags']): Promis
     const deployer = new Deployer(client, folder, stop.signal);
     while (!stop.signal.aborted) {
       await sleep(LOOK_INTERVAL_MS);
-      const before = state;
-      state = look();
+      const [before, state] = [stamp, look()];
+      stamp = stampOf(state);
       // An editor may be in the middle of saving.
-      if (state.stamp === before.stamp) await deployer.follow(state);
+      if (stamp === before) await deployer.follow(state, stamp);
     }
   } finally {
     await client.close();
@@ -73,15 +76,18 @@ class Deployer {
     this.#signal = signal;
   }
 
-  async follow(state: FolderState): Promise<void> {
-    if (state.stamp === this.#stamp) return;
-    this.#stamp = state.stamp;
+  async follow(state: FolderState, stamp: string): Promise<void> {
+    if (stamp === this.#stamp) return;
+    this.#stamp = stamp;
     try {
-      const resources = await readResources(this.#folder, state, this.#signal);
-      const report =
+      const files = state.models.map((path) => ({ name: relative(this.#folder, path).replaceAll('\\', '/'), content: readFileSync(path) }));
+      const resources = [...files, ...(await loadModules(state.modules, this.#signal))];
+      const outcome =
         resources.length === 0
           ? 'Nothing to deploy yet: no .bpmn, .dmn or .form file, and no *.process.ts module.'
-          : describe(await this.#client.deploy(resources, { signal: this.#signal }));
+          : describe(await this.#client.deploy(resources, { signal: this.#signal, onlyChanged: true }));
+      const warnings = [...state.problems, ...leftOut(state, resources, state.modules)].map((note) => `Warning: ${note}`);
+      const report = [outcome, ...warnings].join('\n');
       // A change of other code leaves every version as it is.
       if (report !== this.#report) print(report);
       this.#report = report;

@@ -1,106 +1,125 @@
-/** The models of a project folder: files as they are, and processes that modules define in code. */
-import { fork } from 'node:child_process';
-import { type Dirent, readdirSync, readFileSync, statSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { join, relative } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+/** The models of a folder, for `millrace dev` and `millrace deploy`: files, and modules that define processes in code. */
+import { type Dirent, existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { brokerVersion } from '../../shell/platform/version.ts';
 import { UsageError } from '../exit.ts';
+import type { Resource } from './process-modules.ts';
 
-/** Files and folders that one look at the folder may meet. It is looked at several times a second. */
-const ENTRIES_MAX = 20_000;
-/** How long the modules of a folder may take to load. */
-const LOAD_TIMEOUT_MS = 60_000;
-/** Folders of dependencies and build output. Those that begin with a dot are skipped, too. */
-const SKIPPED = new Set(['node_modules', 'sdk', 'vendor', 'venv', '__pycache__', 'target', 'build', 'dist']);
-const MODEL = /\.(bpmn|dmn|form)$/i;
+/** Hidden files, and what npm, Python and archivers keep. */
+const FOREIGN = /^(\..*|node_modules|__pycache__|__MACOSX)$/;
+/** They hold copies of the models. */
+const BUILD_OUTPUT = new Set(['target', 'build', 'dist']);
+/** These names can also be a team's own. Such a folder holds dependencies if it has one of these files. */
+const DEPENDENCY_MARKS = new Map([
+  ['vendor', ['modules.txt', 'autoload.php', 'bundle', '../Cargo.toml']],
+  ['venv', ['pyvenv.cfg']],
+  ['sdk', [`millrace-broker-${brokerVersion}.tgz`]],
+]);
+const MODEL = /\.(bpmn|dmn|form|rpa)$/i;
 const PROCESS_MODULE = /\.process\.[cm]?[jt]s$/;
-const CODE = /\.[cm]?[jt]s$/;
-
-export interface Resource {
-  readonly name: string;
-  readonly content: string | Uint8Array;
-}
+export const CODE = /\.[cm]?[jt]s$/;
+const TEST_CODE = /\.(test|spec|d)\.[cm]?[jt]s$/;
+/** Names that look like a model or a process module, but are none. */
+const NEAR_MISS = /\.(bpmn|dmn)\d*\.xml$|\.form\.json$|\.process\.[cm]?[jt]sx?$/i;
+const DEFINED_ID = /\bdefineProcess\s*(?:<[^(]{0,500}>)?\(\s*['"`]([^'"`$]+)['"`]/g;
+/** Most files that are named as left out. */
+const NAMED_MAX = 10;
 
 /** What a folder holds at one moment. */
 export interface FolderState {
   readonly models: readonly string[];
   readonly modules: readonly string[];
-  /** Differs after each change that can change a deployment. */
-  readonly stamp: string;
+  /** All other files. */
+  readonly others: readonly string[];
+  /** Folders of build output, which were not read. */
+  readonly built: readonly string[];
+  /** One sentence for each folder that cannot be read. */
+  readonly problems: readonly string[];
 }
 
-/** Looks at a folder, without `dataDir`. Throws UsageError when it is too large to watch. */
-export function lookAt(folder: string, dataDir: string): FolderState {
+/** Looks at a folder, without `dataDir`, and follows links. Throws UsageError when it has more than `entriesMax` files and folders. */
+export function lookAt(folder: string, entriesMax: number, dataDir?: string): FolderState {
   const files: string[] = [];
+  const built: string[] = [];
+  const problems: string[] = [];
   const folders = [folder];
+  const seen = new Set<string>();
   let entries = 0;
   for (const current of folders) {
-    for (const entry of entriesOf(current)) {
+    for (const entry of entriesOf(current, seen, problems)) {
       entries += 1;
-      if (entries > ENTRIES_MAX)
-        throw new UsageError(`Expected at most ${ENTRIES_MAX} files below ${folder}, but there are more. Name the folder of the models`);
+      if (entries > entriesMax)
+        throw new UsageError(`Expected at most ${entriesMax} files below ${folder}, but there are more. Name the folder of the models`);
       const path = join(current, entry.name);
-      if (entry.name.startsWith('.')) continue;
-      if (!entry.isDirectory()) files.push(path);
-      else if (!SKIPPED.has(entry.name) && path !== dataDir) folders.push(path);
+      if (FOREIGN.test(entry.name) || path === dataDir) continue;
+      if (!entry.isDirectory() && !(entry.isSymbolicLink() && isFolder(path))) files.push(path);
+      else if (BUILD_OUTPUT.has(entry.name)) built.push(path);
+      else if (!DEPENDENCY_MARKS.get(entry.name)?.some((mark) => existsSync(join(path, mark)))) folders.push(path);
     }
   }
-  const [models = [], modules = [], code = []] = [MODEL, PROCESS_MODULE, CODE].map((kind) =>
-    files.filter((path) => kind.test(path)).sort(),
-  );
-  // A module may import any other.
-  const stamps = [...models, ...(modules.length > 0 ? code : [])].map((path) => {
-    const stats = statSync(path, { throwIfNoEntry: false });
-    return `${path} ${stats?.size} ${stats?.ctimeMs}`;
-  });
-  return { models, modules, stamp: stamps.join('\n') };
+  files.sort();
+  return {
+    models: files.filter((path) => MODEL.test(path)),
+    modules: files.filter((path) => PROCESS_MODULE.test(path)),
+    others: files.filter((path) => !MODEL.test(path) && !PROCESS_MODULE.test(path)),
+    built,
+    problems,
+  };
 }
 
-/** A folder may vanish while it is read, or belong to somebody else. */
-function entriesOf(folder: string): readonly Dirent[] {
+/** Whether a path is a folder, or a link to one. */
+export function isFolder(path: string): boolean {
+  return existsSync(path) && statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
+}
+
+/** Links may lead to a folder twice, and a folder may vanish while it is read. */
+function entriesOf(folder: string, seen: Set<string>, problems: string[]): readonly Dirent[] {
   try {
+    const real = realpathSync.native(folder);
+    if (seen.has(real)) return [];
+    seen.add(real);
     return readdirSync(folder, { withFileTypes: true });
-  } catch {
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') problems.push(`${folder} cannot be read: ${(error as Error).message}`);
     return [];
   }
 }
 
-/** Reads what is to be deployed. Rejects when a file cannot be read or a module fails. */
-export async function readResources(folder: string, { models, modules }: FolderState, signal: AbortSignal): Promise<Resource[]> {
-  const files = models.map((path) => ({ name: relative(folder, path).replaceAll('\\', '/'), content: readFileSync(path) }));
-  return [...files, ...(modules.length === 0 ? [] : await loadModules(folder, modules, signal))];
+/** Differs after each change that can change a deployment. */
+export function stampOf({ models, modules, others }: FolderState): string {
+  // A module may import any other.
+  const stamps = [...models, ...modules, ...others.filter((path) => CODE.test(path) || NEAR_MISS.test(path))].map((path) => {
+    const stats = statSync(path, { throwIfNoEntry: false });
+    return `${path} ${stats?.size} ${stats?.ctimeMs}`;
+  });
+  return stamps.join('\n');
 }
 
-/** Runs the modules in a process of their own: Node never loads a changed module again, and a module may throw or exit. */
-function loadModules(folder: string, modules: readonly string[], signal: AbortSignal): Promise<Resource[]> {
-  const program = fileURLToPath(new URL('../../../dist/cli/project/module-worker.js', import.meta.url));
-  const child = fork(program, modules, {
-    execArgv: typeScriptLoader(folder, modules),
-    stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
-    timeout: LOAD_TIMEOUT_MS,
-    killSignal: 'SIGKILL',
-    signal,
+/** One sentence for each file that somebody may expect among the `deployed`, but that is not. */
+export function leftOut({ others, built }: FolderState, deployed: readonly Resource[], modules: readonly string[]): readonly string[] {
+  const stemOf = (path: string): string => basename(path).replace(CODE, '');
+  const known = new Set([...deployed.map(({ name }) => name), ...modules].map(stemOf));
+  const notes = others.flatMap((path) => {
+    if (NEAR_MISS.test(path)) return `${path} is left out. Rename it to end in .bpmn, .dmn, .form, .process.ts or .process.js`;
+    if (!CODE.test(path) || TEST_CODE.test(path) || !existsSync(path)) return [];
+    const ids = [...readFileSync(path, 'utf8').matchAll(DEFINED_ID)].map(([, id]) => id).filter((id) => !known.has(`${id}.bpmn`));
+    return ids.map((id) => `the process '${id}' of ${path} is left out. Export it from a module that ends in .process.ts or .process.js`);
   });
-  return new Promise((resolve, reject) => {
-    child.on('message', (answer: { resources?: Resource[]; problem?: string }) => {
-      if (answer.resources) resolve(answer.resources);
-      else if (answer.problem) reject(new Error(answer.problem));
-    });
-    child.on('error', reject);
-    child.on('close', () =>
-      reject(new Error(`Expected the process modules to load within ${LOAD_TIMEOUT_MS / 1_000} s, but they exited or hung`)),
-    );
-  });
+  for (const folder of built)
+    for (const path of modelsOfBuild(folder))
+      if (!known.has(stemOf(path)))
+        notes.push(`${path} is left out, because ${basename(folder)} is taken for build output. Name it to deploy it`);
+  return notes.length > NAMED_MAX ? [...notes.slice(0, NAMED_MAX), `${notes.length - NAMED_MAX} more are left out`] : notes;
 }
 
-function typeScriptLoader(folder: string, modules: readonly string[]): string[] {
-  if (!modules.some((path) => path.endsWith('ts'))) return [];
+/** Most files and folders of build output that are looked at. That of Rust has many more. */
+const BUILT_ENTRIES_MAX = 5_000;
+
+function modelsOfBuild(folder: string): readonly string[] {
   try {
-    return ['--import', pathToFileURL(createRequire(join(folder, 'package.json')).resolve('tsx')).href];
-  } catch (error) {
-    if ((process.features as { readonly typescript?: unknown }).typescript) return [];
-    throw new Error('Expected tsx or Node 22.18 to load TypeScript modules, but found neither. Run: npm install --save-dev tsx', {
-      cause: error,
-    });
+    const { models, modules } = lookAt(folder, BUILT_ENTRIES_MAX);
+    return [...models, ...modules];
+  } catch {
+    return [folder];
   }
 }

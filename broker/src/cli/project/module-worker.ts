@@ -1,6 +1,6 @@
 /** A program that imports the modules named by its arguments, and sends the processes that they export to its parent. */
 import { pathToFileURL } from 'node:url';
-import type { Resource } from './model-folder.ts';
+import type { Resource } from './process-modules.ts';
 
 /** What is used here of a definition of @millrace/bpmn. */
 interface Definition {

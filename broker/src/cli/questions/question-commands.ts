@@ -5,6 +5,7 @@ import { moveCommand } from '../clusters/move-command.ts';
 import { enqueueCommands } from '../enqueue-commands.ts';
 import { eraseCommand } from '../erase-command.ts';
 import { limitCommands } from '../limit-commands.ts';
+import { migrateCommand } from '../project/migrate-command.ts';
 import { scheduleCommands } from '../schedule-commands.ts';
 import { suspensionCommands } from '../suspension-commands.ts';
 import { sweepCommand } from '../sweep-command.ts';
@@ -24,6 +25,7 @@ export const questionCommands: readonly ClientCommand[] = [
   ...workCommands,
   retryCommand,
   eraseCommand,
+  migrateCommand,
   moveCommand,
   ...suspensionCommands,
   ...enqueueCommands,

@@ -1,0 +1,145 @@
+/** `millrace deploy`, its `--check`, and `millrace migrate`, on a real broker. */
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import { extended, file, flow, message, path, referring, serviceTask, tag, timer } from '../../core/model/testing/bpmn-xml.ts';
+import { startTestBroker } from '../questions/test-broker.suite.ts';
+import { type CommandRequest, runCommand } from '../run-command.ts';
+
+const { broker, client } = await startTestBroker();
+const top = mkdtempSync(join(tmpdir(), 'millrace-deploy-'));
+afterAll(() => rmSync(top, { recursive: true, force: true }));
+
+const BUILDER = new URL('../../../../bpmn/dist/index.js', import.meta.url).href;
+const POLL = { timeout: 30_000 };
+
+async function millrace(name: string, args: readonly string[], options: CommandRequest['options'] = {}): Promise<string> {
+  const { text, succeeded } = await runCommand({ name, arguments: args, options }, { addresses: [broker.gatewayAddress], env: {} });
+  return `${succeeded ? 'ok' : 'failed'}: ${text.replaceAll(top, '')}`;
+}
+
+function folderOf(name: string, files: Readonly<Record<string, string>>): string {
+  for (const [below, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(top, name, below)), { recursive: true });
+    writeFileSync(join(top, name, below), text);
+  }
+  return join(top, name);
+}
+
+/** A process whose tasks follow each other. */
+function chain(id: string, tasks: readonly string[], ...more: readonly string[]): string {
+  const elements = [
+    tag('bpmn:startEvent', { id: 'start' }),
+    ...tasks.map((task) => serviceTask(task)),
+    tag('bpmn:endEvent', { id: 'end' }),
+  ];
+  return file([...elements, path('start', ...tasks, 'end'), ...more], message('m', 'withdrawn', '="key"')).replace(
+    'id="process"',
+    `id="${id}"`,
+  );
+}
+
+/** Waits until the history has the version, which a new client would not wait for. */
+async function deployed(processId: string, content: string): Promise<void> {
+  await client.deploy({ name: `${processId}.bpmn`, content });
+  for await (const _ of client.processDefinitions.search({ filter: { processDefinitionId: processId } }));
+}
+
+async function complete(type: string): Promise<void> {
+  for await (const { key } of client.activateJobs({ type, lease: '1m', max: 1 })) await client.completeJob({ jobKey: key });
+}
+
+async function untilAt(elementId: string, instances: number): Promise<void> {
+  const count = async () =>
+    (
+      await client.elementInstances
+        .search({ filter: { elementId, state: 'ACTIVE' } })
+        .pages()
+        .next()
+    ).value.totalItems;
+  await expect.poll(count, POLL).toBe(instances);
+}
+
+test('deploy reads modules and links, names what it leaves out, and renews only what has changed', async () => {
+  const folder = folderOf('project', {
+    'order.process.mjs': `import { defineProcess } from '${BUILDER}'; export default defineProcess('order', {}, (f) => f.serviceTask('a'));`,
+    'misnamed.js': "export const lost = defineProcess('lost', {}, (flow) => flow);",
+    'vendor/onboarding.bpmn': chain('onboarding', ['a']),
+    'venv/pyvenv.cfg': '',
+    'venv/foreign.bpmn': 'no model',
+    'dist/order.process.js': 'throw new Error()',
+    'build/only-here.bpmn': chain('built', ['a']),
+    'old.bpmn20.xml': '',
+  });
+  symlinkSync(folderOf('elsewhere', { 'f.form': '{"id":"linked","components":[]}' }), join(folder, 'forms'), 'junction');
+  symlinkSync(folder, join(folder, 'circle'), 'junction');
+  const versions = (text: string): string =>
+    [...text.matchAll(/(?:processId|formId): (\w+).*?version: (\d)/gs)].map(([, id, n]) => `${id}${n}`).join();
+  const first = await millrace('deploy-resource', [folder, join(folder, 'vendor', 'onboarding.bpmn')]);
+  expect(versions(first), first).toBe('onboarding1,order1,linked1');
+  expect(first.match(/Warning: .*? is left out/g)).toEqual([
+    "Warning: the process 'lost' of /project/misnamed.js is left out",
+    'Warning: /project/old.bpmn20.xml is left out',
+    'Warning: /project/build/only-here.bpmn is left out',
+  ]);
+  rmSync(join(folder, 'order.process.mjs'));
+  folderOf('project', { 'vendor/onboarding.bpmn': chain('onboarding', ['b']) });
+  expect(versions(await millrace('deploy-resource', [folder]))).toBe('onboarding2,linked1');
+  folderOf('project', { 'vendor/onboarding.bpmn': chain('onboarding', ['c']) });
+  expect(versions(await millrace('deploy-resource', [folder], { all: true }))).toBe('onboarding3,linked2');
+});
+
+test('--check counts the instances that can still reach what is gone, and deploys nothing', async () => {
+  const late = [
+    tag('bpmn:boundaryEvent', { id: 'late', attachedToRef: 'pay' }, timer('timeDuration', 'P1D')),
+    serviceTask('remind'),
+    flow('late', 'remind'),
+  ];
+  const withdrawal = tag('bpmn:boundaryEvent', { id: 'withdrawal', attachedToRef: 'assess' }, referring('message', 'm'));
+  await deployed('claim', chain('claim', ['receive', 'assess', 'fax', 'pay'], ...late, withdrawal, flow('withdrawal', 'end')));
+  for (let made = 0; made < 3; made++) await client.createInstance({ processId: 'claim' });
+  for (const type of ['receive', 'receive', 'receive', 'assess', 'fax']) await complete(type);
+  await untilAt('pay', 1);
+  const folder = folderOf('claims', { 'claim.bpmn': chain('claim', ['assess', 'pay']) });
+  const refused = await millrace('deploy-resource', [folder], { check: true });
+  expect(refused).toMatch(/^failed: /);
+  expect(refused.match(/\d running.*?,/g)?.sort()).toEqual([
+    '2 running instances of claim v1 may still need the job type fax,',
+    '2 running instances of claim v1 may still need the message withdrawn,',
+    '3 running instances of claim v1 may still need the job type remind,',
+  ]);
+  expect(await millrace('deploy-resource', [folder], { check: true, retired: ['fax', 'remind'] })).toMatch(/^failed: /);
+  expect(await millrace('deploy-resource', [folder], { check: true, retired: ['fax,remind', 'withdrawn'] })).toMatch(
+    /^ok: .*nothing else/s,
+  );
+  expect((await client.createInstance({ processId: 'claim' })).version).toBe(1);
+  const broken = folderOf('broken', { 'claim.bpmn': '<definitions' });
+  expect(await millrace('deploy-resource', [broken], { check: true })).toMatch(/^failed: The broker would refuse/);
+});
+
+test('migrate maps equal ids and flows that wait at a join, and changes nothing while an element lacks a counterpart', async () => {
+  const model = (right: string, last: string): string => {
+    const gateways = ['split', 'join'].map((id) => tag('bpmn:parallelGateway', { id }));
+    const task = tag('bpmn:serviceTask', { id: right }, extended(tag('zeebe:taskDefinition', { type: 'right' })));
+    const flows = [path('start', 'split', 'left', 'join', last), path('split', right, 'join')];
+    return file([tag('bpmn:startEvent', { id: 'start' }), ...gateways, serviceTask('left'), task, serviceTask(last), ...flows]);
+  };
+  await deployed('process', model('right', 'old-last'));
+  const { processInstanceKey } = await client.createInstance({ processId: 'process' });
+  await complete('left');
+  await deployed('process', model('renamed', 'new-last'));
+  await untilAt('left', 0);
+  const options = { from: 1, to: 'latest' };
+  expect(await millrace('migrate', ['process'], options)).toMatch(/^failed: 1 running .*--mapping right=ELEMENT\nNothing was changed/s);
+  expect(await millrace('migrate', ['process'], { ...options, mapping: ['right=join'] })).toMatch(/^failed: .*of another type/s);
+  expect(await millrace('migrate', ['process'], { from: 7 })).toMatch("--from '7' is no version. The versions of process are: 1, 2");
+  const mapped = { ...options, mapping: ['right=renamed'] };
+  expect(await millrace('migrate', ['process'], { ...mapped, dryRun: true })).toMatch(
+    /^ok: 1 running instance of process v1 to migrate to v2/,
+  );
+  expect((await client.instances.get(processInstanceKey)).processDefinitionVersion).toBe(1);
+  expect(await millrace('migrate', ['process'], mapped)).toMatch(/^ok: .*1 instance migrated, 0 refused/s);
+  await complete('right');
+  await untilAt('new-last', 1);
+});
