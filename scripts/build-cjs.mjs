@@ -93,7 +93,7 @@ function hasSource(folder, file) {
 }
 
 /** The folder of the installed package that holds a file. Undefined for our own. */
-function packageOf(file = '') {
+export function packageOf(file = '') {
   const path = file.replaceAll('\\', '/');
   return path.slice(root.length).includes('/node_modules/') ? /^.*\/node_modules\/(@[^/]+\/)?[^/]+/.exec(path)?.[0] : undefined;
 }

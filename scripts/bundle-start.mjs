@@ -6,6 +6,7 @@ import { rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, relative } from 'node:path';
 import { rolldown } from 'rolldown';
+import { packageModules } from './bundle-packages.mjs';
 import { root } from './run.mjs';
 
 const dist = join(root, 'broker', 'dist');
@@ -65,6 +66,15 @@ const byRequire = {
   },
 };
 
+/** These are bundles of their own, and are loaded when they are needed. */
+const packagesApart = {
+  name: 'packages-apart',
+  resolveId(id, importer) {
+    const path = id.startsWith('.') && packageModules.find((one) => join(importer, '..', id) === join(dist, `${one}.js`));
+    return path ? { id: `../${path}.js`, external: true } : null;
+  },
+};
+
 /** Bundles one program with all that it imports. Programs that shared modules would consist of many small files. */
 async function bundleProgram(path, groups) {
   const bundle = await rolldown({
@@ -73,7 +83,7 @@ async function bundleProgram(path, groups) {
     external: (id) => /^[^./\0]/.test(id) && !/^[A-Z]:/.test(id) && !id.startsWith('@millrace/proto/') && !required.has(id),
     // The generated code also makes a client of each service. The broker needs none, and so it does not load grpc-js.
     treeshake: { manualPureFunctions: ['makeGenericClientConstructor'], moduleSideEffects: (id) => id !== '@grpc/grpc-js' },
-    plugins: [byRequire, ownPlace, asciiOnly],
+    plugins: [byRequire, packagesApart, ownPlace, asciiOnly],
   });
   await bundle.write({
     dir: target,

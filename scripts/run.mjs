@@ -1,9 +1,27 @@
 /** Runs other programs for the scripts of this folder, one at a time, and measures their time. */
 import { spawn } from 'node:child_process';
+import { appendFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 /** The top of the repository, without a slash at the end. */
 export const root = fileURLToPath(new URL('..', import.meta.url)).replace(/[\\/]$/, '');
+
+/**
+ * Whether npm builds this clone in its cache, to install it from a git URL. A pattern of `workspaces` in package.json matches
+ * the same place, and keeps npm from installing `tools` there.
+ */
+export const isInstallation = /[\\/]_cacache[\\/]tmp[\\/]/.test(root);
+
+/** Prints a line about the set-up. npm hides the output of an installation, so the line also goes straight to the terminal. */
+export function tell(line) {
+  console.log(line);
+  if (!isInstallation) return;
+  try {
+    appendFileSync('/dev/tty', `\r\x1b[Kmillrace: ${line}\n`, { flag: 'r+' });
+  } catch {
+    // There is none.
+  }
+}
 
 /** How often a silent program is reported as still running, in milliseconds. */
 const PROGRESS_INTERVAL_MS = 10_000;
@@ -104,9 +122,9 @@ export function run(command, options = {}) {
  * @returns {Promise<boolean>} whether it succeeded
  */
 export async function runStep(title, command, { cwd = root } = {}) {
-  console.log(`- ${title} ...`);
+  tell(`- ${title} ...`);
   const startedAtMs = Date.now();
-  const timer = setInterval(() => console.log(`  still ${title}, ${inWords(Date.now() - startedAtMs)}`), PROGRESS_INTERVAL_MS);
+  const timer = setInterval(() => tell(`  still ${title}, ${inWords(Date.now() - startedAtMs)}`), PROGRESS_INTERVAL_MS);
   const { code, output, durationMs } = await run(command, { cwd, isKilled: true });
   clearInterval(timer);
   if (code !== 0) {
@@ -114,7 +132,7 @@ export async function runStep(title, command, { cwd = root } = {}) {
     console.error(`  failed after ${inWords(durationMs)}: ${command.join(' ')}`);
     return false;
   }
-  console.log(`  done in ${inWords(durationMs)}`);
+  tell(`  done in ${inWords(durationMs)}`);
   return true;
 }
 

@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { join } from 'node:path';
 import { requireNode } from './check-node.mjs';
 import { clearStamp, fingerprint, isFresh, isInstalled, leaveStamp, listFiles } from './freshness.mjs';
-import { root, runStep } from './run.mjs';
+import { isInstallation, root, runStep } from './run.mjs';
 import { ship } from './shipped-files.mjs';
 
 /** How long one set-up waits for another in the same clone, in milliseconds. */
@@ -46,7 +46,7 @@ export async function setUp({ compile = true } = {}) {
  * package: none of ours may need one.
  */
 async function install() {
-  if (isInstalled()) return true;
+  if (isInstallation || isInstalled()) return true;
   // `npm ci` empties the upper folder only.
   for (const folder of compiledFolders) rmSync(join(root, folder, 'node_modules'), { recursive: true, force: true });
   const command = ['npm', 'ci', '--ignore-scripts', '--include=dev', '--no-audit', '--no-fund'];
@@ -81,14 +81,16 @@ async function build() {
   const outputs = compiledFolders.map((folder) => `${folder}/dist`);
   if (isFresh('build', inputs, outputs)) return true;
   clearStamp('build');
-  if (!(await runStep('compiling', ['node', 'node_modules/@typescript/native/bin/tsc', '-b']))) return false;
+  // A commit was checked before, and npm packs and unpacks each map.
+  const flags = isInstallation ? ['--noCheck', '--sourceMap', 'false', '--declarationMap', 'false'] : [];
+  if (!(await runStep('compiling', ['node', 'node_modules/@typescript/native/bin/tsc', '-b', ...flags]))) return false;
   leaveStamp('build', inputs);
   return true;
 }
 
 /** Bundles the modules of the program `millrace`, so that it starts sooner. */
 async function bundleStart() {
-  const inputs = ['.cache/build.stamp', 'scripts/bundle-start.mjs'];
+  const inputs = ['.cache/build.stamp', 'scripts/bundle-start.mjs', 'scripts/bundle-packages.mjs'];
   if (isFresh('start', inputs, ['broker/dist/start/program.js'])) return true;
   clearStamp('start');
   if (!(await runStep('bundling the program', ['node', 'scripts/bundle-start.mjs']))) return false;

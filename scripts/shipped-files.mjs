@@ -3,9 +3,10 @@
  * `millrace init` copies, and the package `millrace`, which holds all others for an installation from git.
  */
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { buildCjs, dualPackages } from './build-cjs.mjs';
+import { dirname, join, relative } from 'node:path';
+import { buildCjs, dualPackages, publicDeclarations } from './build-cjs.mjs';
 import { buildEsm, bundledPackages } from './build-esm.mjs';
+import { bundlePackage, packageModules } from './bundle-packages.mjs';
 import { clearStamp, isFresh, leaveStamp, listFiles } from './freshness.mjs';
 import { root } from './run.mjs';
 
@@ -55,9 +56,20 @@ export async function ship() {
     await buildCjs(folder);
     leaveStamp(name, inputs);
   }
+  await shipBundledPackages();
   shipStarters();
   shipSuite();
   return true;
+}
+
+/** The results are among the inputs, because the compiler may write its own output over them. */
+async function shipBundledPackages() {
+  const modules = packageModules.flatMap((path) => [`broker/src/${path}.ts`, `broker/dist/${path}.js`]);
+  const inputs = [...modules, 'package-lock.json', 'scripts/bundle-packages.mjs'];
+  if (isFresh('packages', inputs, [])) return;
+  clearStamp('packages');
+  for (const path of packageModules) await bundlePackage(path);
+  leaveStamp('packages', inputs);
 }
 
 /** Copies the templates and the SDKs of the other languages into the broker's package. */
@@ -78,9 +90,10 @@ function shipSuite() {
   for (const folder of publicPackages) {
     const { name, files: listed, exports } = manifestOf(folder);
     const tops = new Set(['package.json', 'README.md', 'LICENSE', ...listed.filter((one) => !one.startsWith('!'))]);
-    for (const path of [...tops].flatMap((top) => filesBelow(folder, top, NOT_OF_PACKAGE)))
-      files.set(`node_modules/${name}/${path}`, { from: `${folder}/${path}` });
-    for (const { subpath, isDual } of entryPointsOf(folder, exports)) {
+    const entryPoints = entryPointsOf(folder, exports);
+    const paths = [...tops].flatMap((top) => filesBelow(folder, top, NOT_OF_PACKAGE));
+    for (const path of neededOf(folder, paths, entryPoints)) files.set(`node_modules/${name}/${path}`, { from: `${folder}/${path}` });
+    for (const { subpath, isDual } of entryPoints) {
       const [entry, file] = [name + subpath, name.replace('@millrace/', '') + subpath];
       const text = `export * from '${entry}';\n`;
       files.set(`${file}.js`, { text }).set(`${file}.d.ts`, { text });
@@ -88,6 +101,22 @@ function shipSuite() {
     }
   }
   mirror('dist/suite', files);
+}
+
+/**
+ * Leaves out declarations that nobody can import, and the broker's sources and maps. npm's time goes with the number of files,
+ * and it packs or unpacks these three times on the way to a new project.
+ * @param {string} folder
+ * @param {string[]} paths from the folder
+ * @param {{ types: string }[]} entryPoints
+ */
+function neededOf(folder, paths, entryPoints) {
+  if (folder !== 'broker' && !bundledPackages.includes(folder)) return paths;
+  const inDist = (path) => relative('dist', path);
+  const entries = entryPoints.map(({ types }) => inDist(types).replace(/\.d\.ts$/, ''));
+  const reached = publicDeclarations(folder, entries, paths.map(inDist));
+  const isUnreached = (path) => /^dist\/(?!cjs\/).*\.d\.ts(\.map)?$/.test(path) && !reached.has(inDist(path).replace(/\.map$/, ''));
+  return paths.filter((path) => !isUnreached(path) && !(folder === 'broker' && /^src\/|^dist\/.*\.map$/.test(path)));
 }
 
 /**

@@ -2,7 +2,7 @@
  * `npm run try-init [-- LANGUAGE ... --from clone|packed|git]` writes a project with `millrace init` outside the clone, and runs the
  * install and test commands of its README. It needs the registries and the tool chain of each language. `git` installs the last commit.
  */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { lstatSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -13,6 +13,8 @@ import { setUp } from './set-up.mjs';
 
 /** For one installation, or one project. */
 const STEP_MAX_MS = 10 * 60_000;
+/** What a new TypeScript service may install in production. */
+const PRODUCTION_BYTES_MAX = 30_000_000;
 /** Loads the entry points of an installation from git, by `require` and by `import`. */
 const IMPORTS = `for (const name of ['client', 'worker', 'worker/rx', 'worker/testing', 'bpmn']) {
   for (const loaded of [require('millrace/' + name), import('millrace/' + name)])
@@ -31,7 +33,8 @@ for (const language of positionals.length > 0 ? positionals : ['typescript', 'py
   if (!(await step(`init ${language}`, ['node', millrace, 'init', `shop-${language}`, '--lang', language], folder))) continue;
   const project = join(folder, `shop-${language}`);
   const commands = /```sh\n([^`]*)```/.exec(readFileSync(join(project, 'README.md'), 'utf8'))[1];
-  await step(commands.trim().replaceAll('\n', '; '), ['sh', '-ec', commands], project);
+  const isGood = await step(commands.trim().replaceAll('\n', '; '), ['sh', '-ec', commands], project);
+  if (isGood && language === 'typescript') await tryProduction(project);
   rmSync(project, { recursive: true, force: true });
 }
 
@@ -44,6 +47,22 @@ async function install(from) {
   if (!(await step(`install from ${from}`, ['npm', 'install', '--no-audit', '--no-fund', ...sources], folder))) process.exit();
   if (from === 'git') await step('imports of millrace', ['node', '--input-type=commonjs', '--eval', IMPORTS], folder);
   return join(folder, 'node_modules', '.bin', 'millrace');
+}
+
+/**
+ * Installs a built project as its Dockerfile does, and loads its worker.
+ * @param {string} project
+ */
+async function tryProduction(project) {
+  const commands = `npm ci --omit=dev --ignore-scripts --prefer-offline --no-audit; node --eval "import('./dist/worker.js')"`;
+  if (!(await step('installation for production', ['sh', '-ec', commands], project))) return;
+  const paths = readdirSync(join(project, 'node_modules'), { recursive: true, encoding: 'utf8' });
+  const files = paths.map((path) => lstatSync(join(project, 'node_modules', path))).filter((stats) => stats.isFile());
+  const bytes = files.reduce((sum, { size }) => sum + size, 0);
+  const native = paths.filter((path) => /\.node$|(linux|darwin|win32)-(x64|arm64)[^/]*$/.test(path));
+  const isGood = bytes <= PRODUCTION_BYTES_MAX && native.length === 0;
+  console.log(`${isGood ? 'ok    ' : 'FAILED'} ${(bytes / 1e6).toFixed(1)} MB, native code: ${native.join(', ') || 'none'}`);
+  if (!isGood) process.exitCode = 1;
 }
 
 /** @returns {Promise<boolean>} whether it succeeded */

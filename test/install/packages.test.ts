@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, posix } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
 import { top } from '../house/source-file.ts';
@@ -10,7 +11,7 @@ import { top } from '../house/source-file.ts';
 const run = promisify(execFile);
 const manifestOf = (folder: string) => JSON.parse(readFileSync(join(top, folder, 'package.json'), 'utf8'));
 const root = manifestOf('.');
-const folders: string[] = root.workspaces.filter((folder: string) => !manifestOf(folder).private);
+const folders: string[] = root.workspaces.filter((folder: string) => !folder.startsWith('!') && !manifestOf(folder).private);
 
 /** The paths that each package would hold. */
 async function packed(...flags: string[]): Promise<string[][]> {
@@ -35,6 +36,19 @@ it('the package millrace depends on all that its packages need', () => {
   expect(root.dependencies, 'npm installs only the dependencies of the top package.json from git: list them there, too').toEqual(foreign);
 });
 
+it('npm leaves out the workspace tools only where it prepares an installation from git', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'millrace-cache-'));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const workspacesIn = async (place: string): Promise<string[]> => {
+    for (const path of ['package.json', 'tools/package.json', 'proto/package.json']) cpSync(join(top, path), join(folder, place, path));
+    return Object.keys(
+      JSON.parse((await run('npm', ['pkg', 'get', 'name', '--workspaces', '--json'], { cwd: join(folder, place) })).stdout),
+    );
+  };
+  expect(await workspacesIn('clone')).toEqual(['@millrace/proto', '@millrace/tools']);
+  expect(await workspacesIn('.npm/_cacache/tmp/git-clone1')).toEqual(['@millrace/proto']);
+});
+
 it('the package millrace has the command and the imports, outside the clone', async () => {
   const project = mkdtempSync(join(tmpdir(), 'millrace-install-'));
   onTestFinished(() => rmSync(project, { recursive: true, force: true }));
@@ -54,5 +68,20 @@ it('the package millrace has the command and the imports, outside the clone', as
       console.log(processes[0].processId, typeof client.createClient, typeof rx.fromStream);
     });`;
   expect((await run(process.execPath, ['--eval', program], { cwd: project })).stdout).toBe('p function function\n');
+  // Neither the AWS SDK nor the Kafka package is installed here.
+  const downstream = pathToFileURL(join(installed, 'dist/suite/node_modules/@millrace/broker/dist/shell/downstream')).href;
+  const bundles = `
+    const { compressionsAlgorithms: { snappy } } = await import('${downstream}/exporters/targets/kafka-package.js');
+    const { S3Client, ListObjectsV2Command } = await import('${downstream}/archive/stores/s3-package.js');
+    const answer = '<ListBucketResult><Contents><Key>base</Key></Contents></ListBucketResult>';
+    const server = (await import('node:http')).createServer((_, response) => response.end(answer));
+    await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
+    const credentials = { accessKeyId: 'a', secretAccessKey: 'b' };
+    const s3 = new S3Client({ endpoint: 'http://127.0.0.1:' + server.address().port, region: 'us-east-1', forcePathStyle: true, credentials });
+    const { Contents } = await s3.send(new ListObjectsV2Command({ Bucket: 'archive' }));
+    console.log(Contents[0].Key, String(snappy.decompressSync(snappy.compressSync(Buffer.from('records')))));
+    s3.destroy();
+    server.close();`;
+  expect((await run(process.execPath, ['--input-type=module', '--eval', bundles])).stdout).toBe('base records\n');
   expect((await run(process.execPath, [join(installed, root.bin.millrace), '--version'])).stdout).toBe(`${root.version}\n`);
 });

@@ -14,8 +14,7 @@ const folder = mkdtempSync(join(tmpdir(), 'millrace-project-'));
 const millrace = (...args: string[]) => promisify(execFile)(process.execPath, [program, ...args], { cwd: folder });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-// Packing the broker takes a minute on a busy machine.
-it('init writes a project that holds all it refers to', { timeout: 180_000 }, async () => {
+it('init writes a project that holds all it refers to', async () => {
   const { stdout } = await millrace('init', 'My Shop', '--lang', 'go');
   expect(stdout).toContain("cd 'My Shop'\n  npm install\n  go mod tidy");
   const project = join(folder, 'My Shop');
@@ -26,6 +25,8 @@ it('init writes a project that holds all it refers to', { timeout: 180_000 }, as
     'sdk/go/go.mod',
     'processes/order.bpmn',
     '.gitignore',
+    '.dockerignore',
+    'Dockerfile',
   ];
   expect(paths.filter((path) => !existsSync(join(project, path)))).toEqual([]);
 });

@@ -2,23 +2,19 @@
  * `millrace init`: writes a project from a template. Our packages are in no registry, so the project gets its own copy of
  * them in `sdk/`, taken from the installation that runs this command.
  */
-import { execFile } from 'node:child_process';
 import { chmodSync, cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
-import { promisify } from 'node:util';
+import { pathToFileURL } from 'node:url';
 import { brokerVersion } from '../../shell/platform/version.ts';
 import { UsageError } from '../exit.ts';
+import { addOnPackages, BROKER, packInto } from './packed-packages.ts';
 import type { Language } from './project-commands.ts';
 
-/** The folder of the package @millrace/broker. */
-const BROKER = fileURLToPath(new URL('../../../', import.meta.url));
-const PACK_TIMEOUT_MS = 5 * 60_000;
 /** A project in another language needs npm's packages only for the broker of its tests. */
 const FOR_BROKER = ['proto', 'client', 'broker'];
-const FOR_TYPESCRIPT = [...FOR_BROKER, 'bpmn', 'worker'];
+/** What a TypeScript service needs in production. */
+const FOR_WORKER = ['proto', 'client', 'bpmn', 'worker'];
 
 /** Writes the project, or nothing. Rejects with UsageError if it would overwrite a file. */
 export async function initProject(dir: string, language: Language): Promise<void> {
@@ -26,11 +22,14 @@ export async function initProject(dir: string, language: Language): Promise<void
   if (statSync(target, { throwIfNoEntry: false })?.isDirectory() === false)
     throw new UsageError(`Expected a folder for the project, but ${dir} is a file. Choose another name`);
   const isTypeScript = language === 'typescript';
-  const packages = isTypeScript ? FOR_TYPESCRIPT : FOR_BROKER;
+  const packages = isTypeScript ? [...new Set([...FOR_WORKER, ...FOR_BROKER, ...addOnPackages()])] : FOR_BROKER;
+  const listed = (names: readonly string[]): string =>
+    names.map((name) => `"@millrace/${name}": "file:sdk/millrace-${name}-${brokerVersion}.tgz"`).join(',\n    ');
   const values = {
     name: nameOf(target),
     version: brokerVersion,
-    packages: packages.map((name) => `"@millrace/${name}": "file:sdk/millrace-${name}-${brokerVersion}.tgz"`).join(',\n    '),
+    packages: listed(isTypeScript ? FOR_WORKER : FOR_BROKER),
+    broker: listed(['broker']),
   };
   const files = new Map([...(isTypeScript ? [] : rendered('shared', values)), ...rendered(language, values)]);
   const taken = [...files.keys(), 'sdk'].filter((path) => existsSync(join(target, path)));
@@ -40,9 +39,9 @@ export async function initProject(dir: string, language: Language): Promise<void
   // Packing is what may fail, so it happens aside.
   const packed = mkdtempSync(join(tmpdir(), 'millrace-init-'));
   try {
-    await pack(packages.map(packageFolder), packed);
+    await packInto(packed, packages);
     for (const [path, text] of files) write(join(target, path), text);
-    for (const name of readdirSync(packed)) if (name.endsWith('.tgz')) cpSync(join(packed, name), join(target, 'sdk', name));
+    for (const name of readdirSync(packed)) cpSync(join(packed, name), join(target, 'sdk', name));
   } finally {
     rmSync(packed, { recursive: true, force: true });
   }
@@ -71,37 +70,9 @@ function rendered(template: string, values: Readonly<Record<string, string>>): [
   return readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith('.tmpl'))
     .map((path) => [
-      path.slice(0, -'.tmpl'.length).replace(/^gitignore$/, '.gitignore'),
+      path.slice(0, -'.tmpl'.length).replace(/^(git|docker)ignore$/, '.$&'),
       readFileSync(join(folder, path), 'utf8').replace(/\{\{(\w+)\}\}/g, (all, key: string) => values[key] ?? all),
     ]);
-}
-
-function packageFolder(name: string): string {
-  if (name === 'broker') return BROKER;
-  try {
-    return dirname(createRequire(join(BROKER, 'package.json')).resolve(`@millrace/${name}/package.json`));
-  } catch (error) {
-    const cure = `Install millrace-${name}-${brokerVersion}.tgz from the same folder of packed packages`;
-    throw new Error(`Expected @millrace/${name} beside @millrace/broker, to copy it into the project, but it is missing. ${cure}`, {
-      cause: error,
-    });
-  }
-}
-
-async function pack(folders: readonly string[], destination: string): Promise<void> {
-  const { npm_execpath: npmPath = '' } = process.env;
-  // On Windows, `npm` is a batch file, which needs a shell.
-  const besideNode = join(dirname(process.execPath), 'node_modules', 'npm', 'bin', 'npm-cli.js');
-  const script = [npmPath, besideNode].find((path) => path.endsWith('npm-cli.js') && existsSync(path));
-  const args = ['pack', ...folders, '--ignore-scripts', '--loglevel=error', '--pack-destination', destination];
-  const options = { cwd: destination, timeout: PACK_TIMEOUT_MS };
-  try {
-    await promisify(execFile)(script ? process.execPath : 'npm', script ? [script, ...args] : args, options);
-  } catch (error) {
-    throw new Error(`Expected npm to pack the SDK for the project, but it failed. Is npm on the PATH?\n${(error as Error).message}`, {
-      cause: error,
-    });
-  }
 }
 
 /** Until `npm install` replaces it, this makes `npx millrace` run this installation and not ask the registry for that name. */

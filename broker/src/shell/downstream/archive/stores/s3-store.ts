@@ -1,18 +1,7 @@
 /** An archive in Amazon S3 or a compatible store. The AWS SDK finds the credentials in its usual places. */
 import { createHash, getFips } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
-import {
-  DeleteObjectCommand,
-  GetBucketLifecycleConfigurationCommand,
-  GetObjectCommand,
-  ListObjectsV2Command,
-  type ListObjectsV2CommandInput,
-  type ListObjectsV2CommandOutput,
-  PutObjectCommand,
-  type PutObjectOutput,
-  S3Client,
-  type S3ClientConfig,
-} from '@aws-sdk/client-s3';
+import type { ListObjectsV2CommandInput, ListObjectsV2CommandOutput, PutObjectOutput, S3ClientConfig } from '@aws-sdk/client-s3';
 import { ArchiveError, type ArchiveStore, type StoredObject } from './archive-store.ts';
 import type { S3Address } from './s3-address.ts';
 import {
@@ -25,6 +14,14 @@ import {
   mayBeCredentials,
   mayBeUnsupported,
 } from './s3-errors.ts';
+import {
+  DeleteObjectCommand,
+  GetBucketLifecycleConfigurationCommand,
+  GetObjectCommand,
+  ListObjectsV2Command,
+  PutObjectCommand,
+  S3Client,
+} from './s3-package.ts';
 import { bucketWarnings } from './s3-settings.ts';
 
 /** Limits of the wait for a connection, for the next bytes, and for a whole call with its retries. In milliseconds. */

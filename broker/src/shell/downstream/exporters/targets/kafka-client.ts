@@ -1,11 +1,12 @@
-/** The requests that the exporter sends to Kafka, each with a time limit. Only this file and `kafka-compression.ts` know the package. */
+/** The requests that the exporter sends to Kafka, each with a time limit. Only this file and `kafka-compression.ts` use the package. */
 import { isIP } from 'node:net';
-import { Admin, type Base, type BaseOptions, type ConnectionPool, Consumer, NetworkError, Producer } from '@platformatic/kafka';
+import type { Base, BaseOptions, ConnectionPool } from '@platformatic/kafka';
 import { systemPlatform } from '../../../platform/platform.ts';
 import type { Timers } from '../../../platform/timers.ts';
 import type { ExporterLog } from '../exporter.ts';
 import { completeCompressions } from './kafka-compression.ts';
 import { isKafkaError } from './kafka-errors.ts';
+import { Admin, Consumer, NetworkError, Producer } from './kafka-package.ts';
 import type { Compression, KafkaSettings } from './kafka-settings.ts';
 import type { KafkaClient, StoredMessage } from './kafka-topic.ts';
 

@@ -1,5 +1,5 @@
 /** Completes the compressions of the Kafka package. A topic may keep its messages in any of them, whatever was sent. */
-import { compressionsAlgorithms } from '@platformatic/kafka';
+import { compressionsAlgorithms } from './kafka-package.ts';
 
 /** Kafka itself writes Snappy as a stream of snappy-java: this mark, two versions, and blocks with their lengths. */
 const STREAM_MARK = Buffer.from('\x82SNAPPY\0', 'latin1');

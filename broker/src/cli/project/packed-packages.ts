@@ -1,0 +1,59 @@
+/** Packs the packages of this installation for a new project. `tar` does it, because `npm pack` is slow with many files. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createWriteStream, existsSync, readdirSync, realpathSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { basename, dirname, join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { fileURLToPath } from 'node:url';
+import { createGzip } from 'node:zlib';
+import { brokerVersion } from '../../shell/platform/version.ts';
+
+/** The folder of the package @millrace/broker. */
+export const BROKER = fileURLToPath(new URL('../../../', import.meta.url));
+/** In a clone, the build has put the files that are shipped here. */
+const OF_CLONE = join(BROKER, '..', 'dist', 'suite', 'node_modules', '@millrace');
+const PACK_TIMEOUT_MS = 5 * 60_000;
+
+/** The names of all our packages that a service may add later. */
+export function addOnPackages(): readonly string[] {
+  return readdirSync(dirname(packageFolder('client'))).filter((name) => /^[a-z]/.test(name) && name !== 'conformance');
+}
+
+/** Writes `millrace-NAME-VERSION.tgz` for each name. */
+export async function packInto(destination: string, names: readonly string[]): Promise<void> {
+  for (const name of names) await pack(packageFolder(name), join(destination, `millrace-${name}-${brokerVersion}.tgz`));
+}
+
+function packageFolder(name: string): string {
+  if (existsSync(OF_CLONE)) return join(OF_CLONE, name);
+  if (name === 'broker') return BROKER;
+  const places = createRequire(join(BROKER, 'package.json')).resolve.paths(`@millrace/${name}`) ?? [];
+  const found = places.map((place) => join(place, '@millrace', name)).find((folder) => existsSync(folder));
+  if (found !== undefined) return found;
+  const cure = `Install millrace-${name}-${brokerVersion}.tgz from the same folder of packed packages`;
+  throw new Error(`Expected @millrace/${name} beside @millrace/broker, to copy it into the project, but it is missing. ${cure}`);
+}
+
+async function pack(folder: string, file: string): Promise<void> {
+  const real = realpathSync(folder);
+  // npm drops the first part of each path, whatever it is.
+  const paths = readdirSync(real).flatMap((name) => (name === 'node_modules' ? [] : `${basename(real)}/${name}`));
+  // On macOS, tar would add a file with the attributes of each file.
+  const env = { ...process.env, COPYFILE_DISABLE: '1' };
+  const tar = spawn('tar', ['-cf', '-', ...paths], {
+    cwd: dirname(real),
+    env,
+    stdio: ['ignore', 'pipe', 'inherit'],
+    timeout: PACK_TIMEOUT_MS,
+  });
+  try {
+    const [[code, signal]] = await Promise.all([once(tar, 'close'), pipeline(tar.stdout, createGzip(), createWriteStream(file))]);
+    if (signal !== null) throw new Error(`it was stopped by ${signal}, or took more than ${PACK_TIMEOUT_MS / 60_000} minutes`);
+    if (code !== 0) throw new Error(`it ended with exit code ${code}`);
+  } catch (error) {
+    tar.kill();
+    const cause = (error as NodeJS.ErrnoException).code === 'ENOENT' ? 'it is not on the PATH. Install it' : (error as Error).message;
+    throw new Error(`Expected tar to pack ${real} for the project, but ${cause}`, { cause: error });
+  }
+}
