@@ -21,5 +21,12 @@ export type {
   TimerOptions,
   UserTaskOptions,
 } from './options.ts';
-export { defineProcess, type JobTypesOf, type ProcessDefinition, type Resource, type VariablesOf } from './process.ts';
+export {
+  defineProcess,
+  type JobTypesOf,
+  type ProcessDefinition,
+  type Resource,
+  type RetiredJobTypes,
+  type VariablesOf,
+} from './process.ts';
 export { type VariableTypes, variables } from './variables.ts';

@@ -32,15 +32,20 @@ export type VariablesOf<P> = P extends ProcessDefinition<infer V> ? V : never;
 
 type UsesOf<P> = P extends ProcessDefinition<unknown, infer J> ? Extract<J, JobUse> : never;
 
-/**
- * The job types of a process, or of a union of processes, for `worker<JobTypesOf<typeof order>>()`. `Retired` are job types that
- * only instances of older versions need. They need a handler too, whose variables are not known.
- */
-export type JobTypesOf<P, Retired extends string = never> = {
-  readonly [Type in UsesOf<P>['type'] | Retired]: Type extends UsesOf<P>['type']
-    ? { readonly [Part in 'headers' | 'inputs' | 'outputs']: OneOf<Extract<UsesOf<P>, { readonly type: Type }>[Part]> }
-    : { readonly headers: Readonly<Record<string, string>>; readonly inputs: object; readonly outputs: object };
+/** The job types of a process, or of a union of processes, for `worker<JobTypesOf<typeof order>>()`. */
+export type JobTypesOf<P> = {
+  readonly [Type in UsesOf<P>['type']]: {
+    readonly [Part in 'headers' | 'inputs' | 'outputs']: OneOf<Extract<UsesOf<P>, { readonly type: Type }>[Part]>;
+  };
 };
+
+/**
+ * Job types that only instances of older versions need: `worker<JobTypesOf<typeof order> & RetiredJobTypes<'fax'>>()`. Each needs
+ * a handler, whose variables are not known.
+ */
+export type RetiredJobTypes<Type extends string> = Readonly<
+  Record<Type, { readonly headers: Readonly<Record<string, string>>; readonly inputs: object; readonly outputs: object }>
+>;
 
 /**
  * Defines a process. It begins with the start event `start`, and a path without an end event gets one. Throws RangeError

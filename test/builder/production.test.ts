@@ -1,5 +1,5 @@
 /** What a team needs once a process has changed: handlers for old versions, and a history in its tests. */
-import { defineProcess, type JobTypesOf, variables } from '@millrace/bpmn';
+import { defineProcess, type JobTypesOf, type RetiredJobTypes, variables } from '@millrace/bpmn';
 import { createTestBroker } from '@millrace/worker/testing';
 import { expect, onTestFinished, test } from 'vitest';
 
@@ -13,7 +13,9 @@ test('a retired job type needs a handler, and the history has what happened unti
   await broker.client.deploy(await before.toResources());
   const { processInstanceKey } = await broker.client.createInstance({ processId: 'claim', variables: { total: 12 } });
   await broker.client.deploy(await claim.toResources());
-  const declared = broker.worker<JobTypesOf<typeof claim, 'fax'>>().task('pay', ({ variables: { total } }) => ({ paid: total + 1 }));
+  const declared = broker
+    .worker<JobTypesOf<typeof claim> & RetiredJobTypes<'fax'>>()
+    .task('pay', ({ variables: { total } }) => ({ paid: total + 1 }));
   // @ts-expect-error the retired type has no handler yet
   void (() => declared.run());
   const running = declared.task('fax', () => ({ faxed: true })).run();
