@@ -5,7 +5,7 @@ import type { ExecutableElement, ExecutableProcess } from '../../core/model/exec
 import { print, printError, printResult } from '../output.ts';
 import { count } from '../questions/text.ts';
 import type { CommandOptions } from '../rpc-command.ts';
-import { activeElements, countRunning, modelOf, type Running, versionsOf } from './deployed-versions.ts';
+import { activeElements, countRunning, modelOf, type Running, untilHistoryIsCurrent, versionsOf } from './deployed-versions.ts';
 import { type Need, needsOf, stillAhead } from './needs.ts';
 import type { Resource } from './process-modules.ts';
 
@@ -26,6 +26,7 @@ export async function checkDeployment(client: Client, files: readonly Resource[]
   for (const { resourceName, elementId, message } of found.warnings) printError(`Warning: ${resourceName}, ${elementId}: ${message}`);
   const retired = options.list('retired').flatMap((names) => [names, ...names.split(',')]);
   const processes = found.processes.map(({ process }) => process);
+  await untilHistoryIsCurrent(client);
   const lacks = (await findLacks(client, processes)).map((lack) => ({ ...lack, isRetired: retired.includes(lack.name) }));
   const json = options.isSet('json');
   if (!json) for (const lack of lacks) print(sentenceOf(lack));

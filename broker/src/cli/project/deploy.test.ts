@@ -40,10 +40,10 @@ function chain(id: string, tasks: readonly string[], ...more: readonly string[])
   );
 }
 
-/** Waits until the history has the version, which a new client would not wait for. */
+/** Resolves when the history has the version, and all before it. */
 async function deployed(processId: string, content: string): Promise<void> {
-  await client.deploy({ name: `${processId}.bpmn`, content });
-  for await (const _ of client.processDefinitions.search({ filter: { processDefinitionId: processId } }));
+  const { positions } = await client.deploy({ name: `${processId}.bpmn`, content });
+  await client.processDefinitions.search({ after: positions }).pages().next();
 }
 
 async function complete(type: string): Promise<void> {
@@ -129,7 +129,6 @@ test('migrate maps equal ids and flows that wait at a join, and changes nothing 
   const { processInstanceKey } = await client.createInstance({ processId: 'process' });
   await complete('left');
   await deployed('process', model('renamed', 'new-last'));
-  await untilAt('left', 0);
   const options = { from: 1, to: 'latest' };
   expect(await millrace('migrate', ['process'], options)).toMatch(/^failed: 1 running .*--mapping right=ELEMENT\nNothing was changed/s);
   expect(await millrace('migrate', ['process'], { ...options, mapping: ['right=join'] })).toMatch(/^failed: .*of another type/s);

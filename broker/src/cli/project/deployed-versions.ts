@@ -1,11 +1,31 @@
 /** Reads the versions of a process, their models and their running instances from the history. */
+import { setTimeout as wait } from 'node:timers/promises';
 import type { Client, ProcessDefinition } from '@millrace/client';
 import type { ExecutableProcess } from '../../core/model/executable.ts';
 import { firstPage } from '../questions/first-page.ts';
+import { span } from '../questions/text.ts';
 
 const PAGE_SIZE = 1_000;
 /** A client without a tenant deploys to this one, while its searches find all that it may read. */
 const DEFAULT_TENANT = '<default>';
+
+/** Longest wait for the history, and the time between two looks at it, ms. */
+const BEHIND_MS_MAX = 60_000;
+const LOOK_MS = 100;
+
+/** Waits until the history has all that happened before this call, such as a deployment by the command before. */
+export async function untilHistoryIsCurrent(client: Client): Promise<void> {
+  for (const startedAtMs = Date.now(); ; await wait(LOOK_MS)) {
+    const waitedMs = Date.now() - startedAtMs;
+    // A search for instances asks every partition.
+    const { behindMs = 0 } = await firstPage(client.instances.search({ filter: { processDefinitionId: '-' }, pageSize: 1 }));
+    if (behindMs <= waitedMs) return;
+    if (waitedMs > BEHIND_MS_MAX)
+      throw new Error(
+        `Expected a current history, but it is ${span(behindMs)} behind. Try again when \`millrace instances\` shows no delay`,
+      );
+  }
+}
 
 /** The versions in the tenant of the client, oldest first. */
 export async function versionsOf(client: Client, processDefinitionId: string): Promise<readonly ProcessDefinition[]> {

@@ -11,7 +11,7 @@ import { UsageError } from '../exit.ts';
 import { print, printResult } from '../output.ts';
 import { checkProcess } from '../questions/known-processes.ts';
 import { count } from '../questions/text.ts';
-import { activeElements, countRunning, modelOf, versionsOf } from './deployed-versions.ts';
+import { activeElements, countRunning, modelOf, untilHistoryIsCurrent, versionsOf } from './deployed-versions.ts';
 
 /** Most refused instances that are printed. */
 const REFUSED_SHOWN = 20;
@@ -21,6 +21,7 @@ type Mapping = ReadonlyMap<string, string>;
 
 async function migrate(call: CommandCall): Promise<boolean> {
   const { client, options, json } = call;
+  await untilHistoryIsCurrent(client);
   const [from, to] = await chosenVersions(call);
   const [source, target] = [await modelOf(client, from), await modelOf(client, to)];
   const mapping = mappingOf(source, target, options.list('mapping'));

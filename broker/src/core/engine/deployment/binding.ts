@@ -72,7 +72,7 @@ export function boundGroups(found: FoundResources): readonly FoundResources[] {
 
 type Part = 'processes' | 'graphs' | 'forms' | 'files';
 
-/** The references of an element that are bound to the deployment. */
+/** What an element binds to the deployment. */
 function boundOf({ calledElement: called, calledDecision: decision, userTask, job }: ExecutableElement): readonly Reference[] {
   const references: Reference[] = (job?.linkedResources ?? []).map(({ resourceId, binding }) => ({
     kind: 'file',
