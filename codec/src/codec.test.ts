@@ -58,7 +58,7 @@ test('a store that is not there is named', async () => {
 test('options by which a value would stay in the clear are refused', () => {
   const keys = folderKeys('keys');
   for (const variables of [['customer.iban'], ['id'], 'iban' as never])
-    expect(() => createCodec({ encrypt: { keys, variables, subject: 'id' } })).toThrow();
+    expect(() => createCodec({ encrypt: { keys, variables, subject: 'id' } })).toThrow(/encrypt.variables|cannot be sealed/);
   expect(() => createCodec({ encrpyt: {} } as never)).toThrow('encrpyt');
 });
 

@@ -43,7 +43,7 @@ test('a sealed file of 100 MB adds less than 10 KB to the log, and no file has a
   // Segments are made in advance, and filled with zeros.
   const logBytes = () =>
     [...filesIn(data)].reduce(
-      (sum, [path, bytes]) => sum + (/\.log$/.test(path) && !/state/.test(path) ? bytes.findLastIndex(Boolean) + 1 : 0),
+      (sum, [path, bytes]) => sum + (path.endsWith('.log') && !path.includes('state') ? bytes.findLastIndex(Boolean) + 1 : 0),
       0,
     );
   const before = logBytes();

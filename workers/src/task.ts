@@ -157,8 +157,8 @@ export function createTask(
   const demandLimits = interceptors.flatMap((interceptor) => demandLimitOf(interceptor, host) ?? []);
   const seesAll = [...defaults.use, ...(options.use ?? [])].some(precedesValidation);
   const isFetchInferred = options.fetch === undefined && !seesAll && dropsOtherVariables(options.input);
-  const fetch = options.fetch === 'from-schema' || isFetchInferred ? fieldsOf(options.input) : (options.fetch ?? []);
-  if (codec) interceptors.unshift(codecInterceptor(codec, options.fetch || options.input ? fetch : undefined));
+  const declared = declaredVariables(options, isFetchInferred);
+  if (codec) interceptors.unshift(codecInterceptor(codec, declared));
   // The types were checked where the task was declared; from here on a handler is a function of a
   // job and a context.
   const run = handler as unknown as { (job: Job, ctx: JobContext): unknown; readonly [noStepsKey]?: StepMembers };
@@ -166,7 +166,7 @@ export function createTask(
     type,
     max: Math.max(1, Math.min(options.max ?? defaults.max, defaults.max)),
     ...leaseTermsOf(options, defaults),
-    fetch: codec && fetch.length > 0 ? [...new Set([...fetch, ...codec.alsoFetched])] : fetch,
+    fetch: fetchOf(declared ?? [], codec),
     isFetchInferred,
     weight: options.weight ?? 1,
     share: options.share ?? 1,
@@ -181,6 +181,15 @@ export function createTask(
     work: compose(interceptors, (job, ctx) => settle(run(job, ctx), ctx), run[noStepsKey]),
     waiting,
   };
+}
+
+/** None means all. Undefined: the task does not say what it reads. */
+function declaredVariables({ fetch, input }: TaskOptions, isInferred: boolean): readonly string[] | undefined {
+  return fetch === 'from-schema' || isInferred ? fieldsOf(input) : (fetch ?? (input && []));
+}
+
+function fetchOf(declared: readonly string[], codec: VariableCodec | undefined): readonly string[] {
+  return codec && declared.length > 0 ? [...new Set([...declared, ...codec.alsoFetched])] : declared;
 }
 
 function leaseTermsOf(options: TaskOptions, defaults: TaskDefaults): Pick<Task, 'leaseMs' | 'renew' | 'lifetimeMsMax' | 'lostLeasesMax'> {
