@@ -68,7 +68,7 @@ export const plantedBugs: readonly PlantedPromotionBug[] = [
   },
   {
     name: 'nobody asks a promoted cluster about its ids while it joins again',
-    seed: 12,
+    seed: 20,
     breaks: /^text held twice/,
     occasion: 'isolated',
     knobs: BUSY,

@@ -75,6 +75,7 @@ export class SimArchive {
         for (const key of keys) if (BACKUP_KEY.test(key) && store().objects.has(key)) this.#checkDeletion(key, writer);
         return store().delete(keys);
       },
+      create: (key, content) => (writer.isAlive() ? store().create(key, content) : never),
       get: (key) => (writer.isAlive() ? store().get(key) : never),
       list: (folder, after) => store().list(folder, after),
       folders: (folder) => store().folders(folder),
