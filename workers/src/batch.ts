@@ -169,7 +169,7 @@ async function outcomesOf(
     const results = await handler(jobs, ctx);
     if (!results) return () => outcome.complete();
     const given = new Map(
-      batch.flatMap(({ job: { key } }) => (results.has(key) ? [[key, outcomeOfValue(results.get(key))] as const] : [])),
+      batch.flatMap(({ job }) => (results.has(job.key) ? [[job.key, outcomeOfValue(results.get(job.key), job)] as const] : [])),
     );
     return (key) => given.get(key) ?? outcome.fail(`The batch handler returned no outcome for job ${key}`);
   } catch (error) {

@@ -3,7 +3,7 @@
  * that a declaration connects to nothing.
  */
 
-import type { ElementInstanceKey, JobKey, Schema } from '@millrace/client';
+import { defineJob, type ElementInstanceKey, type JobKey, type Schema } from '@millrace/client';
 import { of } from 'rxjs';
 import { expect, expectTypeOf, test } from 'vitest';
 import type { JobContext } from './context.ts';
@@ -74,6 +74,11 @@ test('what cannot work does not compile, or throws where it is declared', () => 
   worker().use(audit);
   // @ts-expect-error a number is no set of variables
   worker().task('number', () => 7);
+  // @ts-expect-error the result of a job is an object
+  worker().task(defineJob('text'), async () => 'sent');
+  // @ts-expect-error an array would come back as { value }
+  defineJob<Order, readonly string[]>('list');
+  worker().task(defineJob<Order, Order>('order'), async () => ({ total: 1 }));
   expect(() => worker().run()).toThrow(RangeError);
   expect(() => worker().task(' ', () => ({}))).toThrow(RangeError);
   expect(() =>

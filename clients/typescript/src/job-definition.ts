@@ -117,17 +117,25 @@ export const JOB_DEFAULT_NAMES: NamesOf<JobDefaults> = {
 
 /**
  * Names a job type with the types of its input and result, and its defaults. It has no handler, so producers and workers can share
- * it. The result is an object, or nothing. Throws MillraceError INVALID_ARGUMENT for an unknown option.
+ * it. The result is an object other than an array, or nothing. Throws MillraceError INVALID_ARGUMENT for an unknown option.
  *
  * @example
  * const sendMail = defineJob<{ to: string }, { id: string }>('send-mail', { attempts: 8 });
  */
-export function defineJob<In = Variables, Out extends object | void = Variables, Given = In>(
+export function defineJob<
+  In = Variables,
+  Out extends (object & { readonly [Symbol.unscopables]?: 'no array' }) | void = Variables,
+  Given = In,
+>(
   type: string,
   options: JobDefaults & { readonly input: Schema<Given, In>; readonly output?: Schema<unknown, Out> | undefined },
 ): JobDefinition<In, Out, Given>;
 /** Without an input schema, a handler gets what JSON makes of the input: a `Date` is a string. */
-export function defineJob<In = Variables, Out extends object | void = Variables, Given = In>(
+export function defineJob<
+  In = Variables,
+  Out extends (object & { readonly [Symbol.unscopables]?: 'no array' }) | void = Variables,
+  Given = In,
+>(
   type: string,
   options?: JobDefaults & { readonly input?: undefined; readonly output?: Schema<unknown, Out> | undefined },
 ): JobDefinition<Jsonified<In>, Out, Given>;

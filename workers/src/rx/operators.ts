@@ -29,7 +29,7 @@ async function work<V, C extends object, O>(
   let ending: Outcome = outcome.giveBack();
   try {
     // A job that was lost while it waited for its turn may be with another worker.
-    if (!peekSignal(ctx).aborted) ending = outcomeOfValue(await settle(handler(job, ctx), ctx));
+    if (!peekSignal(ctx).aborted) ending = outcomeOfValue(await settle(handler(job, ctx), ctx), job);
   } catch (error) {
     ending = outcomeOfError(error);
   }

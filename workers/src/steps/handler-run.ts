@@ -104,7 +104,7 @@ export class HandlerRun {
 
   /** Returns the outcome, which is final unless the handler has used steps. */
   returned(value: unknown): Outcome {
-    const end = outcomeOfValue(value);
+    const end = outcomeOfValue(value, this.#job);
     return this.#ended(this.#steps?.outcomeOfReturn(end) ?? end);
   }
 
