@@ -39,6 +39,8 @@ type LaterField =
   | 'erasedRefusals'
   | 'erasedItems'
   | 'rewritesHistory'
+  | 'lostUntil'
+  | 'isShared'
   | 'endedPairings'
   | 'hasHeldOffer'
   | 'keepsReceived'

@@ -12,6 +12,7 @@ import { dropSubscription, isHeld, renewHeldOffer, reviewHeldOffer } from '../li
 import { offerBuffered, rejectOffer, sendOffer } from '../lifecycle/messages.ts';
 import { isOfPairing, isPairingOver } from '../lifecycle/pairing.ts';
 import { askedBefore, decides, forward, partitionOf } from '../lifecycle/routing.ts';
+import { shareMessage } from '../lifecycle/shared-messages.ts';
 import { firstCreating, migrateSubscription } from '../lifecycle/subscription-kinds.ts';
 import { readdress } from '../move/subscriptions.ts';
 import { type Processing, type Processors, partitionIdOf } from '../processing.ts';
@@ -26,6 +27,10 @@ export const messageSubscriptionCommands: Processors<'MESSAGE_SUBSCRIPTION'> = {
   DELETE: remove,
   MIGRATE: migrate,
   RETRY: retry,
+  SHARE(p, { value }) {
+    for (const key of shareMessage(p, value)) sendOffer(p, key);
+    return undefined;
+  },
 };
 
 /**

@@ -37,7 +37,8 @@ export const messageSubscriptionEvents: Appliers<'MESSAGE_SUBSCRIPTION'> = {
   },
   // The record has no key, as in Zeebe 8.6: the element and the message tell which one it is.
   REJECTED(state, { value }) {
-    state.messages.uncorrelate(value.messageKey, value.bpmnProcessId);
+    // A job that has taken it must not get it again.
+    if (!value.isShared) state.messages.uncorrelate(value.messageKey, value.bpmnProcessId);
     const key = state.messageSubscriptions.keyOf(value);
     const isOffered = key !== undefined && state.messageSubscriptions.get(key)?.value.messageKey === value.messageKey;
     if (isOffered) closeSubscription(state, key, value);

@@ -56,9 +56,9 @@ export function renewHeldOffer(p: Processing, newKey: number, request: Value<'ME
   for (const key of [...p.state.messageSubscriptions.offeredAbroadTo(request), ...heldForMoved(p, request)]) {
     const row = p.state.messageSubscriptions.get(key);
     if (row === undefined || row.value.pairing === request.pairing || row.value.correlationKey !== request.correlationKey) continue;
-    const { messageKey, variables } = row.value;
+    const { messageKey, variables, isShared } = row.value;
     dropSubscription(p, key, row);
-    p.emit('MESSAGE_SUBSCRIPTION', 'CORRELATING', newKey, { ...request, messageKey, variables, offer: request.offer + 1 });
+    p.emit('MESSAGE_SUBSCRIPTION', 'CORRELATING', newKey, { ...request, messageKey, variables, isShared, offer: request.offer + 1 });
     sendOffer(p, newKey);
     return true;
   }

@@ -14,19 +14,24 @@ import { keepsLock, mayBeLockedElsewhere, processesStartedBy, sharedList, starts
 import type { ElementContext } from './element-context.ts';
 import { dispatchMessage } from './fleet-deliveries.ts';
 import { decides, partitionOf } from './routing.ts';
+import { isShared, shareMessage } from './shared-messages.ts';
 import { startByMessage } from './start.ts';
 
 /**
- * Offers a message to one waiting element of each process, the oldest element first. Processes that
+ * Offers a message to one waiting element of each process, the oldest element first, and to all enqueued jobs. Processes that
  * have had the message are left out. Returns the keys of the subscriptions.
  */
 export function offerToSubscriptions(p: Processing, messageKey: number): readonly number[] {
   const message = p.state.messages.get(messageKey);
   if (message === undefined) return [];
-  const { tenantId, name, correlationKey } = message.value;
+  const { tenantId, name, correlationKey, variables } = message.value;
   const offered: number[] = [];
-  for (const { key, bpmnProcessId } of p.state.messageSubscriptions.firstFreeOfEach(tenantId, name, correlationKey))
-    if (!isSpentFor(message, bpmnProcessId) && offer(p, key, messageKey, message)) offered.push(key);
+  for (const { key, bpmnProcessId } of p.state.messageSubscriptions.firstFreeOfEach(tenantId, name, correlationKey)) {
+    const first = p.state.messageSubscriptions.get(key)?.value;
+    if (first === undefined || isSpentFor(message, bpmnProcessId)) continue;
+    if (isShared(p, first)) offered.push(...shareMessage(p, { ...first, messageKey, variables }));
+    else if (offer(p, key, messageKey, message)) offered.push(key);
+  }
   return offered;
 }
 

@@ -89,8 +89,8 @@ export function readdress(p: Processing, request: Value<'MESSAGE_SUBSCRIPTION'>)
   // After a change of the routing, a row without an offer, or with a held one, may be on its way to another partition.
   const awaitsAnswer = row.state === 'CORRELATING' && !isPairingOver(p, row.value.subscriptionKey, row.value.pairing);
   if (!awaitsAnswer && !decides(p, request.correlationKey)) return false;
-  const { messageKey, variables, offer, revision, bpmnProcessId } = row.value;
-  const value = { ...request, messageKey, variables, offer, revision, bpmnProcessId };
+  const { messageKey, variables, offer, revision, bpmnProcessId, isShared } = row.value;
+  const value = { ...request, messageKey, variables, offer, revision, bpmnProcessId, isShared };
   const newKey = p.nextKey();
   p.emitWhole('MESSAGE_SUBSCRIPTION', 'DELETED', key, { ...row.value, variables: '{}' });
   p.emitWhole('MESSAGE_SUBSCRIPTION', 'CREATED', newKey, value);

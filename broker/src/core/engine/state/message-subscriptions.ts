@@ -112,11 +112,17 @@ export class MessageSubscriptions {
 
   /**
    * The free subscription of a process that is first in line: the one with the lowest element
-   * instance key.
+   * instance key from `from` on.
    */
-  firstFree(tenantId: string, messageName: string, correlationKey: string, bpmnProcessId: string): number | undefined {
+  firstFree(
+    tenantId: string,
+    messageName: string,
+    correlationKey: string,
+    bpmnProcessId: string,
+    from = BEFORE_ALL_KEYS,
+  ): number | undefined {
     const group = groupName(tenantId, messageName, correlationKey);
-    const first = this.#free.of(group)[this.#free.placeOf(group, { bpmnProcessId, elementInstanceKey: BEFORE_ALL_KEYS, key: 0 })];
+    const first = this.#free.of(group)[this.#free.placeOf(group, { bpmnProcessId, elementInstanceKey: from, key: 0 })];
     return first?.bpmnProcessId === bpmnProcessId ? first.key : undefined;
   }
 }

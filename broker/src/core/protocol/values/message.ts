@@ -68,6 +68,7 @@ const formerAddress = { formerKey: since(2, remoteKey()), formerElementKey: sinc
  * it was offered; `revision`, how often the instance was migrated; and `askedPartitionId`, the partition
  * that the element asked first, if the correlation key belongs to another one since. `firstUnacknowledged`
  * is about that partition then. `pairing`: see LINKED_CLUSTER; 0 for an element of the same cluster.
+ * `isShared`: other jobs of the type get the offered message, too. SHARE offers it to those from `elementInstanceKey` on.
  */
 export const messageSubscription = valueType({
   number: 11,
@@ -84,7 +85,9 @@ export const messageSubscription = valueType({
     MIGRATE: 9,
     MIGRATED: 10,
     RETRY: 100,
+    SHARE: 101,
   },
+  intentLevels: { SHARE: 3 },
   fields: {
     processInstanceKey: remoteKey(),
     elementInstanceKey: remoteKey(),
@@ -102,6 +105,7 @@ export const messageSubscription = valueType({
     askedPartitionId: int(),
     pairing: since(2, int()),
     ...formerAddress,
+    isShared: since(3, flag()),
   },
 });
 
