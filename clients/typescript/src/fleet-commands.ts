@@ -244,6 +244,8 @@ function fleetFromWire({ list, reports, health, fromProxy }: ListClustersRespons
   const clusters = (list?.clusters ?? []).map((entry): FleetCluster => {
     const isOwn = ({ clusterId }: ClusterRequest): boolean => clusterId === entry.id;
     const [seen, report] = [health.find(isOwn), reports.find(isOwn)];
+    // That a cluster does not answer is said once.
+    const told = others.filter((problem) => isOwn(problem) && (seen?.reachable !== false || problem.reason === 'SCHEDULES_ABSENT'));
     return {
       clusterId: entry.id,
       addresses: entry.addresses,
@@ -252,10 +254,7 @@ function fleetFromWire({ list, reports, health, fromProxy }: ListClustersRespons
       state: stateOf(entry),
       foreign: entry.foreign,
       reachable: seen?.reachable,
-      problems:
-        seen?.reachable === false
-          ? [seen.problem]
-          : [...new Set([seen?.problem ?? '', ...others.filter(isOwn).map((problem) => problem.text)])].filter(Boolean),
+      problems: [...new Set([seen?.problem ?? '', ...told.map((problem) => problem.text)])].filter(Boolean),
       share: seen?.share,
       report: report && reportFromWire(report, reports),
     };

@@ -6,11 +6,15 @@ import { MessagesLeft, type MessagesReport } from '../messages-left.ts';
 import { type Arrival, arrivalsOf, releasedMovesOf } from '../move/released.ts';
 import type { EngineConfig } from '../processing.ts';
 import { instanceCount } from '../removal-report.ts';
+import { nameOfSchedule } from '../state/schedules.ts';
 import type { State } from '../state/state.ts';
 import { runningAmong, withinLimits } from './business-ids.ts';
 import { timelineOf } from './membership.ts';
 import { type StartEvent, startEventsOf } from './start-events.ts';
 import { startTimerKeys } from './succession.ts';
+
+/** Most schedules that a report names. Clusters ask each other every second. */
+export const SCHEDULE_NAMES_MAX = 20;
 
 /** See `Definition` in `link.proto`. */
 interface Definition {
@@ -49,6 +53,8 @@ export interface PartitionReport extends MessagesReport {
   readonly businessIds?: readonly string[];
   readonly releasedMoves?: readonly string[];
   readonly arrivals?: readonly Arrival[];
+  readonly scheduleCount?: number;
+  readonly scheduleNames?: readonly string[];
 }
 
 /** Each goes on with its search from one report to the next. */
@@ -79,9 +85,17 @@ export function partitionReport(state: State, config: EngineConfig, nowMs: numbe
       state,
       asked.withBusinessIds ? withinLimits(state.creations.businessNames()) : (asked.amongBusinessIds ?? []),
     ),
+    scheduleCount: state.schedules.size,
+    scheduleNames: firstScheduleNames(state),
     ...left,
     ...(asked.withKeys && { releasedMoves: releasedMovesOf(state, config), arrivals: arrivalsOf(state, config) }),
   };
+}
+
+function firstScheduleNames({ schedules }: State): readonly string[] {
+  const names: string[] = [];
+  for (const value of schedules.all()) if (names.push(nameOfSchedule(value)) === SCHEDULE_NAMES_MAX) break;
+  return names;
 }
 
 type Stored = Pick<Value<'PROCESS'>, 'tenantId' | 'checksum' | 'deploymentKey'>;

@@ -14,6 +14,7 @@ import type { Logger } from '../../platform/logger.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { until } from '../../platform/timers.ts';
 import type { Fleet, Inspection, LinkStatus } from '../service/cluster-link.ts';
+import { AbsentSchedules } from './absent-schedules.ts';
 import type { Clusters } from './clusters.ts';
 import { copyDefinitions } from './copy-definitions.ts';
 import { DoubledIds } from './doubled-ids.ts';
@@ -67,6 +68,7 @@ export class FleetKeeper {
   /** The list that each lost cluster has got from this leader, or is being sent. */
   readonly #toldLost = new Map<number, FleetList | 'sending'>();
   readonly #doubledIds: DoubledIds;
+  readonly #schedules: AbsentSchedules;
   #settingsProblem: SettingsProblem | undefined;
   #isDeciding = false;
   #isClosed = false;
@@ -74,6 +76,7 @@ export class FleetKeeper {
   constructor(parts: KeeperParts) {
     this.#parts = parts;
     this.#doubledIds = new DoubledIds(parts.clusters, parts.log);
+    this.#schedules = new AbsentSchedules(parts.log);
   }
 
   /** Must be called when the role of partition 1 or its knowledge of the fleet has changed. `isAwaited`: a deployment waits. */
@@ -99,7 +102,8 @@ export class FleetKeeper {
     const ownId = this.#parts.clusters.own.id;
     const found = [...this.#watches].flatMap(([clusterId, { problem: text }]) => (text === undefined ? [] : { clusterId, text }));
     const own = this.#watches.has(ownId) ? [this.#settingsProblem ?? [], this.#doubledIds.problems].flat() : [];
-    return [...found, ...own.map((problem) => ({ clusterId: ownId, ...problem }))];
+    const schedules = this.#schedules.problems((id) => this.#watches.get(id)?.seen === undefined);
+    return [...found, ...schedules, ...own.map((problem) => ({ clusterId: ownId, ...problem }))];
   }
 
   /** Why another cluster does not take this broker for its cluster. Undefined if none has said so. */
@@ -203,6 +207,7 @@ export class FleetKeeper {
     if (problem !== undefined) return { problem };
     Object.assign(watch, { seen, revision: Number(seen.report.revision) });
     if (entry.id === clusters.own.id) return undefined;
+    this.#schedules.note(entry.id, seen);
     // A new leader may lack commands that the one before it had taken.
     if (before?.leaders !== seen.leaders) clusters.own.repeatRequests();
     const failure = this.#isHome ? await this.#bringUp(entry, watch, seen, fleet) : undefined;
@@ -269,6 +274,7 @@ export class FleetKeeper {
     const fleet = this.#fleet;
     if (fleet === undefined) return;
     if (this.#isHome) for (const entry of fleet.list.clusters) void this.#tellLost(entry, fleet);
+    this.#schedules.review(fleet.list);
     this.#doubledIds.look(fleet.list, this.#seen);
     await this.#compareSettings();
   }

@@ -63,6 +63,7 @@ export function inspectionMessage({ addresses, owedClusters, heldHashes, keys, d
     releasedMoves: [...rest.releasedMoves],
     arrivals: [...rest.arrivals],
     businessIds: [...rest.businessIds],
+    scheduleNames: [...rest.scheduleNames],
     keys: keys.map(BigInt),
     definitions: definitions.map((definition) => ({ ...definition, key: BigInt(definition.key) })),
   };

@@ -2,7 +2,7 @@
 
 import type { ClusterReport } from '@millrace/proto/v1/fleet';
 import { withinLimits } from '../../../core/engine/fleet/business-ids.ts';
-import type { ReportDetails } from '../../../core/engine/fleet/report.ts';
+import { type ReportDetails, SCHEDULE_NAMES_MAX } from '../../../core/engine/fleet/report.ts';
 import { entryOf } from '../../../core/protocol/fleet-list.ts';
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
@@ -85,6 +85,8 @@ export class OwnCluster implements MemberCluster {
       releasedMoves: reports.flatMap(({ releasedMoves = [] }) => releasedMoves),
       arrivals: reports.flatMap(({ arrivals = [] }) => arrivals),
       businessIds: withinLimits(reports.flatMap(({ businessIds = [] }) => businessIds)),
+      scheduleCount: reports.reduce((total, { scheduleCount = 0 }) => total + scheduleCount, 0),
+      scheduleNames: reports.flatMap(({ scheduleNames = [] }) => scheduleNames).slice(0, SCHEDULE_NAMES_MAX),
       keys,
       definitions,
       digest,

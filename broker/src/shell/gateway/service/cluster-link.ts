@@ -55,6 +55,8 @@ export interface Inspection
   readonly arrivals: readonly Arrival[];
   readonly businessIds: readonly string[];
   readonly senderProblem?: string;
+  readonly scheduleCount: number;
+  readonly scheduleNames: readonly string[];
 }
 
 /** A cluster as the work on a fleet uses it, whether it is the own one or another. */

@@ -6,6 +6,7 @@ interface FleetCluster {
   readonly clusterId: number;
   readonly reachable: boolean | undefined;
   readonly foreign: boolean;
+  readonly problems: readonly string[];
   readonly report: { readonly level: number } | undefined;
 }
 
@@ -13,11 +14,12 @@ export const ZERO_WEIGHT = "it still gets the instances whose business or reques
 
 const bullet = (line: string): string => `- ${line}`;
 
-export function costOfLoss({ clusterId: id, reachable, foreign }: FleetCluster): readonly string[] {
+export function costOfLoss({ clusterId: id, reachable, foreign, problems }: FleetCluster): readonly string[] {
   const answers = reachable === true ? [`Cluster ${id} still answers. 'millrace clusters drain ${id}' retires it without any loss.`] : [];
   const standby = `If cluster ${id} has a standby, promote that instead with 'millrace admin promote --force'. That needs no 'lost', and keeps its ids.`;
   return [
     ...answers,
+    ...problems.map((problem) => `Cluster ${id}: ${problem}`),
     ...(foreign ? [] : [standby]),
     `If you declare cluster ${id} lost, you accept this:`,
     ...risksOfLoss(id, foreign).map(bullet),
@@ -32,7 +34,8 @@ export function risksOfLoss(id: number, isForeign: boolean): readonly string[] {
     'Its instances, and the messages that it has accepted, are out of reach. Searches leave it out.',
     'Messages that were offered to its instances are kept, and so are the newest 10,000 signals of each partition (from feature level 3).',
     'Later messages for its instances wait for it only within their time to live.',
-    'If it is only cut off, its instances, timers and workers go on there.',
+    'Its schedules are gone until you set them again. Setting all schedules is safe, because the others stay as they are.',
+    'If it is only cut off, its instances, timers, schedules and workers go on there, so a schedule that is set again starts twice.',
     `Instances that were moving to it stay frozen until you activate it, or run 'millrace clusters remove ${id}'.`,
   ];
 }
