@@ -6,6 +6,9 @@ import { print, printError } from './output.ts';
 const NO_ARCHIVE =
   'the brokers have no --archive, so no backups are taken, and nothing stops the brokers that this cluster replaces. Unless it is a rehearsal, restart them with it';
 
+export const LOST_TIMES =
+  "Schedules leave out their waiting times, and those of the lost time, which ends a minute after the archive does. 'millrace schedule backfill' starts them. If the former cluster ran longer, later times can start twice.";
+
 export const resumeCommand: ClientCommand = {
   name: 'resume',
   description: 'end the pause after a restore: timers fire and jobs are given out',
@@ -14,6 +17,9 @@ export const resumeCommand: ClientCommand = {
     const wasPaused = pausedIds(state).length > 0;
     await client.resumeCluster({ deadline: '1m' });
     print(wasPaused ? 'done: timers fire and jobs are given out' : 'nothing to do: the cluster is not paused');
+    // The caller may lack the permission to read, and the cluster the feature level.
+    const listed = wasPaused ? await client.schedules.list({ limit: 1 }).catch(() => undefined) : undefined;
+    if (listed !== undefined && listed.schedules.length > 0) printError(LOST_TIMES);
     const { archive = [] } = state;
     if (wasPaused && archive.length === 0) printError(`Warning: ${NO_ARCHIVE}, and repeat this command`);
     const fault = archive.find(({ problem }) => problem !== '');

@@ -10,6 +10,7 @@ import { isConfirmed } from '../confirmation.ts';
 import { UsageError } from '../exit.ts';
 import { callManagement, managementUrl } from '../management-call.ts';
 import { print, printError, printTable } from '../output.ts';
+import { LOST_TIMES } from '../restore-resume.ts';
 
 /** Longest waits for a status, for a promotion and for the start of the broker, and the time between two looks. In milliseconds. */
 const STATUS_MS_MAX = 15_000;
@@ -24,6 +25,7 @@ const COST_OF_FORCE = [
   '- If the cluster still runs, leave out --force: a planned promotion loses nothing.',
   '- Instances and messages of the lost time are gone. Its jobs run again, and so do those that are activated now.',
   `- ${LOST_DEPLOYMENTS}`,
+  `- ${LOST_TIMES}`,
   '- A site that reaches neither the archive nor its fleet goes on serving those who are cut off with it. That work is lost, too: stop it if you can.',
   "- The home of a fleet can undo suspensions and job limits that it has missed. To keep them, run 'millrace clusters force-home OTHER' first.",
 ];

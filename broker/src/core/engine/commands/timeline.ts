@@ -1,5 +1,6 @@
 /** Processors of TIMELINE: the causes of commands of other partitions, the end of the pause after a restore, and planned promotions. */
 import { rejection } from '../../protocol/record.ts';
+import { UNTIL_RESUME } from '../../protocol/values/timeline.ts';
 import type { Processors } from '../processing.ts';
 
 export const timelineCommands: Processors<'TIMELINE'> = {
@@ -17,7 +18,8 @@ export const timelineCommands: Processors<'TIMELINE'> = {
   RESUME(p, { value }) {
     // A repeat is no fault: the operator asks all partitions again if one could not be reached.
     if (p.state.timeline.isPaused) p.effects.push({ kind: 'resumed' });
-    p.answer(p.emitWhole('TIMELINE', 'RESUMED', -1, value));
+    const { lostUntil } = p.state.timeline;
+    p.answer(p.emitWhole('TIMELINE', 'RESUMED', -1, { ...value, lostUntil: lostUntil === UNTIL_RESUME ? p.nowMs : lostUntil }));
     return undefined;
   },
 };

@@ -182,7 +182,10 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
       if (value.promotion !== 'PLANNED' && state.partition.level >= LOSSES_LEVEL) state.timeline.noteLoss(key);
     },
     QUIESCED: (state, { value }) => state.timeline.quiesced(value),
-    RESUMED: (state) => state.timeline.resumed(),
+    RESUMED(state, { value }) {
+      state.timeline.resumed();
+      if (value.lostUntil > 0) state.schedules.noteLoss(value.lostUntil);
+    },
   },
   FLEET: fleetEvents,
   FLEET_COPY: {},

@@ -1,5 +1,5 @@
 /** Decides which times of a schedule start, wait or are skipped. */
-import { lastTimes, type Recurrence, recurrenceOf } from '../../model/time/recurrence.ts';
+import { firstTimes, lastTimes, type Recurrence, recurrenceOf } from '../../model/time/recurrence.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import type { AnyRecord } from '../../protocol/record.ts';
@@ -21,6 +21,8 @@ const LATE_MS = 60_000;
 /** How long missed times wait for a copy of their schedule, which may have started them. Milliseconds. */
 const COPY_WAIT_MS = 30_000;
 const STARTS_PER_STEP_MAX = 10;
+/** Most lost times that are counted as skipped. */
+const COUNTED_MAX = 100;
 /** Longest error of a run, in UTF-16 units. */
 export const ERROR_LENGTH_MAX = 500;
 
@@ -41,6 +43,7 @@ export class ScheduleDraft {
     this.next = isProblem(next) ? () => Number.POSITIVE_INFINITY : next;
     // The table of zones differs between versions of Node.
     if (isProblem(next)) this.notStarted(p.nowMs, next.problem);
+    if (this.progress.lostUntilMs > 0) this.#leaveOutLostTimes();
   }
 
   /** Undefined if the table has no such key. */
@@ -146,6 +149,23 @@ export class ScheduleDraft {
     if (jitterMs === 0) return timeMs;
     const share = (hashOf(`${timeMs} ${this.value.scheduleId} ${this.value.tenantId}`) >>> 0) / 2 ** 32;
     return timeMs + Math.floor(share * Math.min(jitterMs, this.next(timeMs) - timeMs));
+  }
+
+  /** The times do not count as started, so a backfill starts them. */
+  #leaveOutLostTimes(): void {
+    const { progress } = this;
+    const { nextMs, lostUntilMs, waiting, isPaused } = progress;
+    const passed = isPaused || nextMs < 0 ? [] : firstTimes(this.next, nextMs, lostUntilMs, COUNTED_MAX);
+    const times = [...waiting, ...passed];
+    Object.assign(progress, { lostUntilMs: 0, waiting: [], skipped: progress.skipped + times.length });
+    if (passed.length > 0) this.continueAfter(lostUntilMs);
+    if (times.length === 0 || progress.runKey >= 0) return;
+    const firstMs = Math.min(...times);
+    const span = [firstMs, lostUntilMs].map((ms) => new Date(ms).toISOString());
+    this.notStarted(
+      firstMs,
+      `its times may have started in the work that a restore has lost: to start them again, backfill ${span.join(' ')}`,
+    );
   }
 
   #passTimes(wasPaused: boolean): void {

@@ -28,8 +28,12 @@ export function startableOf(p: Processing, target: Target): ProcessRow | Rejecti
   const { suspensions } = p.state;
   const isSuspended =
     suspensions.ofProcess(tenantId, settings.processId) !== undefined || suspensions.hasJobType(tenantId, settings.jobType);
-  if (!isSuspended) return definitionOf(p, target);
-  return rejection('INVALID_STATE', `Expected to start '${settings.jobType || settings.processId}', but it is suspended: resume it`);
+  if (isSuspended)
+    return rejection('INVALID_STATE', `Expected to start '${settings.jobType || settings.processId}', but it is suspended: resume it`);
+  const row = definitionOf(p, target);
+  // Users do not deploy the process of a job type, which a forced home may have deleted.
+  const isGenerated = isProblem(row) && settings.jobType !== '' && row.reason === DEFINITION_NOT_FOUND;
+  return isGenerated ? { ...row, problem: `${row.problem}: set the schedule again, or enqueue a job of its type` } : row;
 }
 
 /** Returns the key of the instance, or why there is none. */

@@ -61,6 +61,15 @@ export class Schedules {
     return this.table.size === 0 ? undefined : this.#byRun.first(processInstanceKey);
   }
 
+  /** Marks those that were due until then or have waiting times, and makes them due. The mark travels in a move. */
+  noteLoss(lostUntilMs: number): void {
+    for (const [key, { value }] of [...this.table.entries()]) {
+      const { dueAtMs, waiting } = value.progress;
+      if (waiting.length > 0 || (dueAtMs >= 0 && dueAtMs <= lostUntilMs))
+        this.table.put(key, { value: { ...value, progress: { ...value.progress, lostUntilMs, dueAtMs: 0 } } });
+    }
+  }
+
   /** With the frozen ones, in any order. */
   *all(): Generator<ScheduleValue> {
     for (const [, { value }] of this.table.entries()) yield value;

@@ -2,7 +2,7 @@
 
 import type { Cause } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { INTAKES } from '../../protocol/values/timeline.ts';
+import { INTAKES, UNTIL_RESUME } from '../../protocol/values/timeline.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
@@ -15,6 +15,8 @@ interface TimelineRow {
   readonly restore?: LastRestore;
   readonly quiescence?: Quiescence;
   readonly losses?: Losses;
+  /** See `lostUntil` of TIMELINE. Only until the resume. */
+  readonly lostUntil?: number;
 }
 
 /** The restores and forced promotions of a partition. */
@@ -80,6 +82,10 @@ export class Timeline {
     return this.#row.losses;
   }
 
+  get lostUntil(): number {
+    return this.#row.lostUntil ?? 0;
+  }
+
   /** Whether the leader takes no commands, because a standby is about to replace the cluster. */
   get isQuiescent(): boolean {
     const { quiescence } = this.#row;
@@ -104,11 +110,14 @@ export class Timeline {
     this.#table.put(TIMELINE, { ...this.#row, causes: withCauses(this.causes, causes) });
   }
 
-  restored(position: number, { cutPosition, promotion }: Value<'TIMELINE'>): void {
+  restored(position: number, { cutPosition, promotion, ...value }: Value<'TIMELINE'>): void {
     const { causes, restore: before, losses } = this.#row;
+    // A cluster can be restored or promoted again before its resume.
+    const ends = [this.lostUntil, value.lostUntil];
+    const lostUntil = ends.includes(UNTIL_RESUME) ? UNTIL_RESUME : Math.max(...ends);
     const completeSince = promotion === 'PLANNED' ? (before?.completeSince ?? before?.position ?? 0) : position;
     const restore = { position, cutPosition, ...(promotion !== 'NONE' && { completeSince }) };
-    this.#table.put(TIMELINE, { causes, isPaused: true, restore, ...(losses && { losses }) });
+    this.#table.put(TIMELINE, { causes, isPaused: true, restore, ...(losses && { losses }), ...(lostUntil !== 0 && { lostUntil }) });
   }
 
   noteLoss(lastKey: number): void {
@@ -116,6 +125,7 @@ export class Timeline {
   }
 
   resumed(): void {
-    this.#table.put(TIMELINE, { ...this.#row, isPaused: false });
+    const { lostUntil: _, ...row } = this.#row;
+    this.#table.put(TIMELINE, { ...row, isPaused: false });
   }
 }

@@ -77,6 +77,8 @@ const progress = shape({
   moveAtMs: int(),
   moves: int(),
   blockedMoves: int(),
+  /** Not 0 after a restore: the waiting times, and those up to this one, may have started in the lost time. */
+  lostUntilMs: int(),
 });
 export interface ScheduleProgress extends FieldValue<typeof progress> {}
 export const scheduleProgress: Named<ScheduleProgress> = progress;

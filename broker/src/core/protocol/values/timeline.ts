@@ -8,6 +8,9 @@ export const PROMOTION_LEVEL = 2;
 /** From this feature level on, a restore or a forced promotion makes the next versions of definitions skip numbers. */
 export const LOSSES_LEVEL = 3;
 
+/** As `lostUntil`: the former timeline may go on until this one is resumed. */
+export const UNTIL_RESUME = -1;
+
 /** The phases of one attempt at a planned promotion, in their order. */
 export const INTAKES = ['CLOSING', 'CLOSED', 'OPEN'] as const;
 
@@ -18,7 +21,8 @@ export const INTAKES = ['CLOSING', 'CLOSED', 'OPEN'] as const;
  *   has caused one of them. A restore includes these commands only if it includes their causes.
  * - RESTORED is the first record after a restore, and pauses the partition until RESUMED. Its key is the last one that
  *   counts as used. What followed from commands behind `cutPosition` has not happened. `cutTime` is the time of the last
- *   command that has, in milliseconds since 1970. `promotion` says whether a standby has written it.
+ *   command that has, in milliseconds since 1970. `promotion` says whether a standby has written it. `lostUntil`: how long the
+ *   former timeline may have run; 0 if nothing is lost. RESUMED repeats it for the schedules.
  * - QUIESCE prepares the `attempt` at a planned promotion. From the `intake` CLOSING on, the leader takes no commands. CLOSED
  *   follows the last one, and OPEN calls the attempt off.
  */
@@ -34,5 +38,6 @@ export const timeline = valueType({
     promotion: since(PROMOTION_LEVEL, word(['NONE', 'PLANNED', 'FORCED'], 'NONE')),
     attempt: since(PROMOTION_LEVEL, int()),
     intake: since(PROMOTION_LEVEL, word(INTAKES, 'OPEN')),
+    lostUntil: since(LOSSES_LEVEL, int()),
   },
 });

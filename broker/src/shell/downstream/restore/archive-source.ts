@@ -96,6 +96,7 @@ export async function archiveSource(store: ArchiveStore, point: RestorePoint, da
     deletion: timeline.deletion,
     toMs,
     newestMs,
+    lastSeenMs: Math.max(...owned.map(newestOf)),
     earliestMs,
     keepsUnprocessed: false,
     warnings,

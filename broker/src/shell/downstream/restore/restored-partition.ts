@@ -5,7 +5,7 @@ import { partitionNumber } from '../../../core/protocol/key.ts';
 import type { AnyCommand, AnyRecord } from '../../../core/protocol/record.ts';
 import type { Value } from '../../../core/protocol/value-types.ts';
 import { job } from '../../../core/protocol/values/job.ts';
-import { PROMOTION_LEVEL, timeline } from '../../../core/protocol/values/timeline.ts';
+import { LOSSES_LEVEL, PROMOTION_LEVEL, timeline } from '../../../core/protocol/values/timeline.ts';
 import { EMPTY_CONFIGURATION } from '../../../core/raft/configuration.ts';
 import { openLog } from '../../partition/log/open-log.ts';
 import { RecordBatch } from '../../partition/replica/leader/record-batch.ts';
@@ -13,7 +13,8 @@ import { folderOf, type Origin, RaftFile } from '../../partition/replica/raft/ra
 import { engineConfigOf, type OpenStore } from '../../partition/replica/state/log-and-state.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { PartitionCut } from './cut.ts';
-import { type JumpTimes, jumpFrom } from './jump.ts';
+import { jumpFrom } from './jump.ts';
+import { type LostTime, lostUntilOf } from './lost-time.ts';
 import { orThrow, RestoredState } from './restored-state.ts';
 import type { Advance, RestoreSource } from './source.ts';
 
@@ -75,10 +76,7 @@ export function partitionCountOf({ partition }: State, { firstPartitionCount }: 
 }
 
 /** How a timeline begins. */
-export interface TimelineStart extends Cluster, JumpTimes, Pick<Value<'TIMELINE'>, 'promotion'> {
-  /** Whether it waits for `admin resume`. */
-  readonly staysPaused: boolean;
-}
+export interface TimelineStart extends Cluster, LostTime {}
 
 /** Brings a state to its cut, and writes the new log and the Raft file. After a crash, it can be repeated with the same arguments. */
 export async function beginTimeline(
@@ -95,7 +93,8 @@ export async function beginTimeline(
   const lastKey =
     restored.storedPosition === origin.index ? partition.lastKey : jumpFrom(partition.lastKey + lastPosition - cut.position, start);
   const promotion = partition.level >= PROMOTION_LEVEL ? start.promotion : 'NONE';
-  const event = restoredEvent({ cutPosition: cut.position, cutTime: cut.timeMs || start.nowMs, promotion }, origin, lastKey);
+  const lostUntil = partition.level >= LOSSES_LEVEL ? lostUntilOf(start) : 0;
+  const event = restoredEvent({ cutPosition: cut.position, cutTime: cut.timeMs || start.nowMs, promotion, lostUntil }, origin, lastKey);
   await restored.apply([event]);
   await restored.store(origin.index);
   // A timer that was due is triggered again after the pause.
@@ -117,7 +116,7 @@ function* firstCommands({ jobs }: State, { promotion, staysPaused }: TimelineSta
 
 /** The stored state has its effect. It is in the log for exporters, whose targets have records of the lost time. */
 function restoredEvent(
-  value: Pick<Value<'TIMELINE'>, 'cutPosition' | 'cutTime' | 'promotion'>,
+  value: Pick<Value<'TIMELINE'>, 'cutPosition' | 'cutTime' | 'promotion' | 'lostUntil'>,
   { index }: Origin,
   lastKey: number,
 ): AnyRecord {

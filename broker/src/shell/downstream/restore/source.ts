@@ -60,6 +60,8 @@ export interface RestoreSource {
   readonly toMs: number | undefined;
   /** The newest time that the source knows of, in milliseconds since 1970. */
   readonly newestMs: number;
+  /** The same among all timelines of the cluster, if the source knows others. */
+  readonly lastSeenMs?: number;
   /** The cut may go back so far, in milliseconds since 1970. An earlier one would lose more than the user expects. */
   readonly earliestMs: number;
   /** Whether the last commands, which have no events, are kept. A stopped broker leaves such commands to its next start. */
