@@ -101,6 +101,7 @@ const askIfLost: Ask = ({ clusterId: id, foreign }) =>
           t(
             'If it has a standby, promote that instead, which keeps its ids. If it is only cut off, its instances, timers and workers go on there. Instances that were moving to it stay frozen until you activate or remove it.',
           ),
+          t('Its schedules are gone until you set them again. If it is only cut off, it goes on starting them.'),
         ].join(' '),
     button: t('Accept this, and declare it lost'),
     run: () => change(`/${id}/loss`),
