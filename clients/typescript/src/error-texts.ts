@@ -57,6 +57,13 @@ export function explainMessageSize(details: string): string {
   return details;
 }
 
+/** Adds the cure if a gateway lacks the calls of jobs, steps or schedules; returns all other texts as they are. */
+export function explainMissingMethod(details: string): string {
+  return /method.*millrace\.v1\.(?:Jobs|Journal|Progress|Schedules)\//i.test(details)
+    ? `${details}. It needs Millrace at feature level 3: upgrade all brokers, gateways and proxies, then run 'millrace admin finalize'`
+    : details;
+}
+
 const TOO_LARGE = /larger than max|exceeds maximum|message (?:size|length)|refused for its size/i;
 const RETRY_AFTER = /retry after (\d{1,9}) ms/;
 

@@ -56,6 +56,13 @@ describe('MillraceError', () => {
     expect(answered(418, 2).message).toBe('UNKNOWN: Received HTTP status code 418');
   });
 
+  it('names the upgrade that a call of jobs or schedules needs, and no other call', () => {
+    const lacking = (path: string) =>
+      MillraceError.from(Object.assign(new Error(), { code: 12, details: `The server does not implement the method ${path}` })).message;
+    expect(lacking('/millrace.v1.Jobs/EnqueueJob')).toContain("run 'millrace admin finalize'");
+    expect(lacking('/millrace.v1.Partitions/RemovePartitions')).not.toContain('finalize');
+  });
+
   it('says what to do about a message that is too large, in each direction', () => {
     const refused = (details: string) => MillraceError.from(Object.assign(new Error(), { code: 8, details }));
     const request = refused('gRPC message exceeds maximum size 4194304: 5000024');

@@ -1,6 +1,6 @@
 /** The error class of the client, and what makes one out of other errors. */
 import { type Metadata, status } from '@grpc/grpc-js';
-import { explainHttpStatus, explainMessageSize, isNotSent, reasonOfText } from './error-texts.ts';
+import { explainHttpStatus, explainMessageSize, explainMissingMethod, isNotSent, reasonOfText } from './error-texts.ts';
 import { decodeReason, STATUS_DETAILS } from './status-details.ts';
 
 /**
@@ -185,7 +185,7 @@ function isStatus(value: unknown): value is Status {
 function fromStatus(thrown: Status, details: ErrorDetails): MillraceError {
   const http = explainHttpStatus(thrown.details, details.requestBytes);
   const code = http?.code ?? codeOf(thrown.code);
-  const reason = http?.reason ?? explainMessageSize(thrown.details);
+  const reason = http?.reason ?? explainMissingMethod(explainMessageSize(thrown.details));
   const typed = decodeReason(thrown.metadata?.get?.(STATUS_DETAILS)[0]);
   const known = { ...details, reason, ...typed, ...(isNotSent(thrown.details) && { notWritten: true }) };
   const error = new MillraceError(code, messageFor(code, reason, details), {
