@@ -58,6 +58,8 @@ class World {
   constructor(seed: number) {
     this.#random = createSeededRandom(seed);
     this.#program = drawProgram(this.#random);
+    for (const kind of ['loop', 'all', 'race', 'first', 'try'])
+      if (JSON.stringify(this.#program).includes(`"kind":"${kind}"`)) this.#count(`handlers with ${kind}`);
     this.#faultsLeft = this.#random.integer(FAULTS_MAX + 1);
     this.#clock = new Clock(this.#random);
     this.#fleet = new SimFleet(this.#clock);
