@@ -101,6 +101,24 @@ test('a pairing that the list of a forced home brings back stays ended until it 
   fleet.checkReplay();
 });
 
+test('a cluster with a pairing that has ended only there takes no instance, whose subscription it could never close', () => {
+  const fleet = new EngineFleet([1, 1, 1], ['message-catch']);
+  for (const id of [0, 1, 2]) fleet.submit(id, 'PARTITION', 'CONFIGURE', { level: 3 });
+  fleet.change({ 0: 'active', 1: 'active', 2: 'active' });
+  create(fleet, 1);
+  fleet.pass(3);
+  const forced = { ...fleet.list, epoch: 2, version: 1_000 };
+  fleet.change({ 2: 'lost' }, [1, 2]);
+  fleet.pass(3);
+  fleet.list = forced;
+  fleet.change({});
+  fleet.pass(3);
+  const [created] = fleet.events('PROCESS_MESSAGE_SUBSCRIPTION', 'CREATING');
+  fleet.submit(1, 'INSTANCE_MOVE', 'MOVE', { clusterId: 0 }, 1, created?.value.processInstanceKey);
+  fleet.pass(40);
+  expect(fleet.events('INSTANCE_MOVE', 'REFUSED').map(({ value }) => value.reason)).toEqual([expect.stringContaining('is changing')]);
+});
+
 test.each([
   { lacks: 1, outcome: /lacks deployments/ },
   { lacks: 0, outcome: /none found/ },

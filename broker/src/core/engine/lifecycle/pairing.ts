@@ -34,6 +34,12 @@ export function endedPairings(p: Processing, known: Value<'FLEET'>, next: FleetL
   return p.state.partition.level >= KEEPING_LEVEL && ended.some((pairing) => pairing > 0) ? { endedPairings: ended } : {};
 }
 
+/** Whether the list has a pairing that has ended here, and that the home has not renewed yet. */
+export function hasEndedPairing(p: Processing): boolean {
+  const { value } = p.state.fleet;
+  return value?.endedPairings.some((pairing, id) => pairing > 0 && pairing === pairingIn(value.list, clusterIdOf(p.config), id)) === true;
+}
+
 /** From this level, signals and offers outlast a pairing. Earlier builds would repeat them for ever. */
 export const KEEPING_LEVEL = 3;
 

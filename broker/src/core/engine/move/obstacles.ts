@@ -4,6 +4,7 @@ import { clusterOfKey, wireKey } from '../../protocol/key.ts';
 import type { InstanceRows } from '../../protocol/values/instance-rows.ts';
 import { scheduleText } from '../../protocol/values/schedule.ts';
 import { clusterIdOf, refuseCreate } from '../fleet/membership.ts';
+import { hasEndedPairing } from '../lifecycle/pairing.ts';
 import { decides } from '../lifecycle/routing.ts';
 import type { Processing } from '../processing.ts';
 import { needsRun } from '../schedules/moving.ts';
@@ -119,7 +120,7 @@ export function targetObstacle(p: Processing, move: Move): Obstacle | undefined 
   if (timeline.isPaused) return obstacle('NO_TARGET', `${here} is paused after a restore: run 'millrace admin resume' there`);
   if (p.config.partitionId > p.routing.partitionCount)
     return obstacle('NO_TARGET', `${here} is being added or removed: choose another one`);
-  if (needs.members !== membersOf(p) || linkedClusters.all.some(({ phase }) => phase === 'LEAVING'))
+  if (needs.members !== membersOf(p) || hasEndedPairing(p) || linkedClusters.all.some(({ phase }) => phase === 'LEAVING'))
     return busy('the list of clusters is changing');
   if (clusterOfKey(move.moveKey) !== clusterIdOf(p.config) && refuseCreate(p) !== undefined)
     return obstacle('NO_TARGET', `${here} takes no instances now: 'millrace clusters list' shows why`);
