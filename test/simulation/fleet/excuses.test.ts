@@ -1,10 +1,13 @@
 /** Each exemption of a fleet ends on both sides of its period. */
 import { expect, test } from 'vitest';
+import { wireKey } from '../../../broker/src/core/protocol/key.ts';
 import { emptyWorld } from '../world/empty-world.ts';
 import { FLEET_EXEMPTIONS } from '../world/exemptions.ts';
 import { instant } from '../world/world.ts';
 import { Excuses } from './excuses.ts';
 import type { Evidence } from './invariants.ts';
+import { isCompletedAtCopy } from './move-invariants.ts';
+import { MoveLog } from './move-log.ts';
 import { dyingPeriods, endOrphanedLeases } from './orphaned-leases.ts';
 import type { SimFleet } from './sim-fleet.ts';
 
@@ -43,6 +46,17 @@ test.each([
   let calls = 0;
   await endOrphanedLeases({ call: () => calls++ } as unknown as SimFleet, { logs, workers, excuses } as unknown as Evidence);
   expect(calls).toBe(ended);
+});
+
+test('a copy excuses only the job whose outcome it has taken', () => {
+  const excuses = new Excuses(emptyWorld());
+  excuses.periods = [{ kind: 'givenUp', fromMs: 1_000, untilMs: 2_000 }];
+  const all = [
+    { releasedMs: 1_500, completedJobs: [wireKey(1, 5)] },
+    { releasedMs: 2_500, completedJobs: [wireKey(1, 6)] },
+  ];
+  const evidence = { logs: { copies: { all }, moves: new MoveLog() }, excuses } as unknown as Evidence;
+  expect([5, 6, 7].map((counter) => isCompletedAtCopy(evidence, wireKey(1, counter)))).toEqual([true, false, false]);
 });
 
 test('a period excuses only the breaches that are named for it', () => {

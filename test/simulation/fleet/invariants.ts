@@ -11,7 +11,15 @@ import { instant } from '../world/world.ts';
 import type { Ask, Clients } from './clients.ts';
 import type { Instance } from './logs.ts';
 import { TICKS } from './models.ts';
-import { exposureOf, type MoveEvidence, mayCountAgain, mayMiss, moveViolation, unfinishedMove } from './move-invariants.ts';
+import {
+  exposureOf,
+  isCompletedAtCopy,
+  type MoveEvidence,
+  mayCountAgain,
+  mayMiss,
+  moveViolation,
+  unfinishedMove,
+} from './move-invariants.ts';
 import type { SimCluster } from './sim-fleet.ts';
 import { callOf } from './transit-log.ts';
 import type { Workers } from './workers.ts';
@@ -140,7 +148,9 @@ const versionsHaveOneMeaning: Check = ({ logs, clients, workers }) => {
 
 const answersAreRight: Check = (evidence) => {
   const { clients, workers, times, excuses } = evidence;
-  const twice = workers.completedTwice.filter((key) => !excuses.covers('jobTwice', `job ${key}`, times.of(`job ${key}`)));
+  const twice = workers.completedTwice
+    .filter((key) => !excuses.covers('jobTwice', `job ${key}`, times.of(`job ${key}`)))
+    .filter((key, index, all) => all.indexOf(key) < index || !isCompletedAtCopy(evidence, key));
   const [fault] = [...clients.faults, ...twice.map((key) => `job ${key} was completed twice`)];
   return fault && `wrong answer: ${fault}`;
 };

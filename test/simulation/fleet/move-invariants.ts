@@ -1,5 +1,6 @@
 /** The promises of moves, in the form of `invariants.ts`. */
 
+import { counterOfKey, partitionOfKey } from '../../../broker/src/core/protocol/key.ts';
 import type { Breach } from '../world/exemptions.ts';
 import { instant, type Span } from '../world/world.ts';
 import type { CallTimes } from './call-times.ts';
@@ -25,6 +26,13 @@ export function mayMiss(evidence: MoveEvidence, breach: Breach, call: string): b
   const isAtCopy = evidence.logs.copies.all.some(({ taken }) => taken.includes(call));
   const isUnwritten = breach === 'messageLost' && !evidence.logs.transits.isAccepted(call);
   return evidence.excuses.covers(isAtCopy ? 'secondCopy' : isUnwritten ? 'callLost' : breach, call, spans);
+}
+
+/** Whether the copy of a released move has taken the outcome of this very job, so that the original must run it again. */
+export function isCompletedAtCopy({ logs, excuses }: MoveEvidence, jobKey: bigint): boolean {
+  const firstOf = (key: bigint): bigint => logs.moves.firstKey(partitionOfKey(key), counterOfKey(key));
+  const copies = logs.copies.all.filter(({ completedJobs }) => completedJobs.some((key) => firstOf(key) === firstOf(jobKey)));
+  return copies.some(({ releasedMs }) => excuses.covers('outcomeAtCopy', `job ${firstOf(jobKey)}`, [instant(releasedMs)]));
 }
 
 /** Whether a message may count again after `firstMs`. Its later ways excuse nothing: they are the fault. */

@@ -4,6 +4,7 @@ import { clusterOfKey } from '../../../broker/src/core/protocol/key.ts';
 import { instant } from '../world/world.ts';
 import type { Period } from './excuses.ts';
 import type { Evidence } from './invariants.ts';
+import { isCompletedAtCopy } from './move-invariants.ts';
 import type { SimFleet } from './sim-fleet.ts';
 import type { SimProcess } from './sim-process.ts';
 
@@ -34,7 +35,8 @@ export function dyingPeriods({ id: clusterId, brokers }: { readonly id: number; 
 }
 
 /** Ends the leases of the jobs that an exemption covers. All others must end by themselves. */
-export async function endOrphanedLeases(fleet: SimFleet, { logs, workers, excuses }: Evidence): Promise<void> {
+export async function endOrphanedLeases(fleet: SimFleet, evidence: Evidence): Promise<void> {
+  const { logs, workers, excuses } = evidence;
   for (const { job, endedMs } of logs.instances.values()) {
     if (job?.leasedMs === undefined || endedMs !== undefined) continue;
     const { key, leasedMs } = job;
@@ -49,6 +51,7 @@ export async function endOrphanedLeases(fleet: SimFleet, { logs, workers, excuse
     const isOrphaned =
       (!isReceived && excuses.covers('jobNotSent', call, [instant(leasedMs)], clusterOfKey(key))) ||
       (!workers.completed.has(key) && excuses.covers('keyNotFound', call, reported)) ||
+      (reported.length > 0 && isCompletedAtCopy(evidence, key)) ||
       (isLeasedLater && excuses.covers('outcomeLost', call, reported)) ||
       (logs.moves.frozenJobs.has(key) && excuses.covers('movingLease', call, [held]));
     if (isOrphaned) await fleet.call(GatewayService.updateJobTimeout, { jobKey: key, timeout: 1n });

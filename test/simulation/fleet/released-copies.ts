@@ -10,6 +10,8 @@ export interface Copy {
   endedMs?: number;
   /** The calls whose messages it has taken. */
   readonly taken: string[];
+  /** The jobs of the original whose outcome it has taken, by their keys at the source. */
+  readonly completedJobs: bigint[];
 }
 
 export class ReleasedCopies {
@@ -18,6 +20,8 @@ export class ReleasedCopies {
   readonly #thawedMs = new Map<bigint, number>();
   /** By the keys of a copy, of the instances that it has called, and of their jobs. */
   readonly #parts = new Map<bigint, Copy>();
+  /** By the same keys: those at the source of the first released move. */
+  readonly #origins = new Map<bigint, bigint>();
 
   /** Must get each record before {@link absorbs} gets any that was read with it. */
   preview({ valueType, intent, value, timestampMs }: AnyRecord): void {
@@ -36,6 +40,8 @@ export class ReleasedCopies {
     this.#parts.set(wireKey(partition, Number(processInstanceKey)), copy);
     if (record.valueType === 'PROCESS_MESSAGE_SUBSCRIPTION' && record.intent === 'CORRELATED')
       copy.taken.push(callOf(record.value.variables));
+    const origin = this.#origins.get(wireKey(partition, Math.max(0, record.key)));
+    if (record.valueType === 'JOB' && record.intent === 'COMPLETED' && origin !== undefined) copy.completedJobs.push(origin);
     const isEnd = record.intent === 'ELEMENT_COMPLETED' || record.intent === 'ELEMENT_TERMINATED';
     if (isEnd && record.key === processInstanceKey && callerKey < 0) copy.endedMs = record.timestampMs;
     return true;
@@ -44,10 +50,17 @@ export class ReleasedCopies {
   /** A copy that moves on stays one, and its move is checked as any other. */
   #arrives(partition: number, { value }: RecordOf<'INSTANCE_MOVE'>): boolean {
     const releasedMs = this.#thawedMs.get(value.moveKey);
-    const fresh = releasedMs === undefined ? undefined : { key: wireKey(partition, value.processInstanceKey), releasedMs, taken: [] };
+    const fresh =
+      releasedMs === undefined
+        ? undefined
+        : { key: wireKey(partition, value.processInstanceKey), releasedMs, taken: [], completedJobs: [] };
     const copy = fresh ?? value.keys.map(({ otherKey }) => this.#parts.get(otherKey)).find((one) => one !== undefined);
     if (fresh !== undefined) this.all.push(fresh);
     if (copy !== undefined) for (const { key } of value.keys) this.#parts.set(wireKey(partition, key), copy);
+    for (const { key, otherKey } of value.keys) {
+      const origin = this.#origins.get(otherKey) ?? (fresh && otherKey);
+      if (origin !== undefined) this.#origins.set(wireKey(partition, key), origin);
+    }
     return fresh !== undefined;
   }
 }

@@ -44,6 +44,7 @@ export type Breach =
   | 'messageTwice'
   | 'jobTwice'
   | 'secondCopy'
+  | 'outcomeAtCopy'
   | 'timerTwice'
   | 'jobNotSent'
   | 'outcomeLost'
@@ -87,6 +88,7 @@ export const FLEET_EXEMPTIONS: readonly FleetExemption[] = [
   allow('messageTwice', 'givenUp', 'that it took without answering'),
   allow('messageDropped', 'givenUp', 'Messages for them, after their time to live'),
   allow('secondCopy', 'givenUp', 'That target returns after the release | Nothing | Its copies run there'),
+  allow('outcomeAtCopy', 'givenUp', 'If it takes the outcome of a job, the released instance runs that job again after its timeout'),
   allow('messageLost', 'removed', 'Its buffered messages, and those that were offered to it'),
   allow('keyNotFound', 'removed', 'Its instances, whose keys get `NOT_FOUND`'),
   allow('deploymentLost', 'uncopied', 'Deployments, suspensions and job limits that only it has'),
