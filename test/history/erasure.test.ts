@@ -1,8 +1,9 @@
 /** `millrace erase` against real brokers: what it removes, what it leaves, and which bytes their files have afterwards. */
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Client, createClient } from '@millrace/client';
+import { createCodec, folderKeys } from '@millrace/codec';
 import { worker } from '@millrace/worker';
 import { expect, onTestFinished, test } from 'vitest';
 import type { Broker } from '../../broker/src/app/broker.ts';
@@ -54,6 +55,13 @@ async function deploy(client: Client): Promise<void> {
 function historyBytes(dataDir: string): string {
   const entries = readdirSync(join(dataDir, 'exporters', 'read-model'), { recursive: true, withFileTypes: true });
   return entries.flatMap((entry) => (entry.isFile() ? readFileSync(join(entry.parentPath, entry.name), 'latin1') : [])).join('\n');
+}
+
+/** Files of a history that are deleted, and still on the disk because they are open. Only Linux tells. */
+function heldFiles(dataDir: string): readonly string[] {
+  const links = existsSync('/proc/self/fd') ? readdirSync('/proc/self/fd').map((name) => `/proc/self/fd/${name}`) : [];
+  const paths = links.filter((link) => existsSync(link)).map((link) => readlinkSync(link));
+  return paths.filter((path) => path.startsWith(join(dataDir, 'exporters')) && path.endsWith('(deleted)'));
 }
 
 const placesIn = (bytes: string, name: string): readonly string[] => PLACES.filter((place) => bytes.includes(`${name}-${place}`));
@@ -132,6 +140,7 @@ test('no file of the history has a byte of the customer, also after a restart an
     expect((await now.schedules.list()).schedules.map(({ id }) => id)).toEqual(['yearly-k']);
   };
   expect(files()).not.toContain('gone4711');
+  await expect.poll(() => heldFiles(cluster.dataDir(0)), PATIENT).toEqual([]);
   await expectOnlyOthers();
   await cluster.restartAll();
   await expectOnlyOthers();
@@ -183,6 +192,22 @@ test('what matches, what is left out, and an erasure that was interrupted', SLOW
   for (const value of [' ', true, {}])
     expect(await rest.call('/millrace/v1/erasure', { variable: 'id', value })).toMatchObject({ httpStatus: 400 });
   expect(await erase('id=*', '--dry-run')).toMatch(/^0 Would erase nothing/);
+});
+
+test("--keys makes the copies of one customer's sealed values unreadable", SLOW, async () => {
+  const [broker, folder] = [(await started({})).broker(0), temporaryFolder()];
+  const codec = createCodec({ encrypt: { variables: ['iban'], subject: 'id', keys: folderKeys(folder) } });
+  const erase = (...flags: string[]): Promise<string> => millraceAt(broker.gatewayAddress, 'erase', '--variable', 'id=17', ...flags);
+  const client = clientOf(broker, { codec });
+  await client.enqueue('mail', { id: 17, iban: 'DE17' });
+  const copyOf = async (id: number): Promise<object> => JSON.parse(JSON.stringify(await codec.encode({ id, iban: `DE${id}` }))) as object;
+  const [gone, kept] = [await copyOf(17), await copyOf(18)];
+  expect(await erase('--keys', join(folder, 'absent'))).toMatch(/^2 .*is not a folder/);
+  expect(await erase('--keys', folder, '--dry-run')).toMatch(/^0 Would erase 1 instance.*Would delete the customer's keys/s);
+  expect(await codec.decode(gone)).toMatchObject({ iban: 'DE17' });
+  expect(await erase('--keys', folder)).toMatch(/^0 Erased 1 instance.*Deleted 1 key/s);
+  await expect(codec.decode(gone)).rejects.toThrow('were deleted');
+  expect(await codec.decode(kept)).toMatchObject({ iban: 'DE18' });
 });
 
 test('a broker without a history refuses', async () => {

@@ -1,30 +1,59 @@
 /** `millrace erase`: removes the data of one customer, and says what still has copies. */
+import { statSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import type { Duration, Erasure, ErasureRequest } from '@millrace/client';
+import { loadAddOn } from './add-on.ts';
 import type { ClientCommand, CommandCall } from './client-command.ts';
 import { isConfirmed } from './confirmation.ts';
 import { UsageError } from './exit.ts';
 import { isTerminal, print, printError, printResult, printTable } from './output.ts';
+import { pathArgument } from './path-argument.ts';
 import { count } from './questions/text.ts';
 
 /** Most keys and ids in one line. */
 const NAMES_SHOWN = 10;
 
+/** What this command uses of `@millrace/codec`. */
+interface KeyStore {
+  delete(subject: string): Promise<number>;
+}
+
 async function erase(call: CommandCall): Promise<boolean> {
   const { client, options, json } = call;
   const request = requestOf(call);
   const isDryRun = options.isSet('dryRun');
+  const keys = await keyStoreOf(options.text('keys'));
   if (!isDryRun && !json && !options.isSet('yes') && isTerminal() && process.stdin.isTTY) {
     printMatches(await client.erase({ ...request, isDryRun: true }), 'To erase');
-    if (!(await isConfirmed('Erase this for good?', json))) {
+    if (!(await isConfirmed(`Erase this${keys === undefined ? '' : ", and the customer's keys,"} for good?`, json))) {
       print('Nothing was changed.');
       return false;
     }
   }
   const erasure = await client.erase({ ...request, isDryRun });
-  if (json) printResult(erasure, true);
-  else printReport(erasure, isDryRun);
+  // Only now has the broker accepted the caller and the value.
+  const deletedKeys = isDryRun ? undefined : await keys?.delete(String(request.value));
+  if (json) printResult({ ...erasure, deletedKeys }, true);
+  else {
+    printReport(erasure, isDryRun);
+    print(isDryRun && keys !== undefined ? "Would delete the customer's keys." : aboutKeys(deletedKeys));
+  }
   return isDryRun || (erasure.uncovered.length === 0 && erasure.sharedInstanceKeys.length === 0);
+}
+
+async function keyStoreOf(given: string | undefined): Promise<KeyStore | undefined> {
+  if (given === undefined) return undefined;
+  const folder = pathArgument(given);
+  if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true)
+    throw new UsageError(`--keys '${folder}' is not a folder: name the one that the codec's folderKeys uses`);
+  return (await loadAddOn<{ folderKeys(path: string): KeyStore }>('@millrace/codec')).folderKeys(folder);
+}
+
+function aboutKeys(deleted: number | undefined): string {
+  if (deleted === undefined) return 'If a codec has sealed the values, --keys FOLDER makes them unreadable in all copies at once.';
+  if (deleted === 0)
+    return 'The folder has no key of this customer: it was deleted before, or nothing was sealed with this folder and value.';
+  return `Deleted ${count(deleted, 'key')}: the sealed values cannot be read in any copy.`;
 }
 
 function requestOf({ options }: CommandCall): ErasureRequest {
@@ -109,6 +138,7 @@ export const eraseCommand: ClientCommand = {
   options: [
     ['--variable <pair...>', 'name=value, which identifies the customer; 17 and "17" match each other'],
     ['--dry-run', 'only show what matches'],
+    ['--keys <folder>', "also delete the customer's keys from this key store of the codec; needs the package @millrace/codec"],
     ['--include-ids', 'also instances whose business id is the value, and messages whose correlation key is'],
     ['--include-shared', 'also instances in whose calls or scopes the variable has other values, too'],
     ['--timeout <duration>', 'longest wait until all brokers have rewritten their history; default 10m'],

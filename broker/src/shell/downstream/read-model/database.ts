@@ -1,4 +1,7 @@
 /** A database of the read model on SQLite. Only this file knows the driver. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import Libsql from 'libsql';
 import { sqliteDialect } from './sqlite-dialect.ts';
 import { type Database, readable, type SqlRow, type SqlValue, type Statements } from './statements.ts';
@@ -29,6 +32,16 @@ process.once('exit', function releaseConnections() {
 function release(connection: Libsql.Database): void {
   connection.close();
   open.delete(connection);
+}
+
+/**
+ * Gives up the files of this thread's closed connections. libsql keeps them open until their statements are collected, and so long
+ * a deleted file keeps its space and its bytes on the disk.
+ */
+export async function releaseClosedFiles(): Promise<void> {
+  await nextTurn();
+  setFlagsFromString('--expose-gc');
+  (runInNewContext('gc') as () => void)();
 }
 
 /** Whether SQLite says that a file is damaged. One that is busy, full or cannot be read is not. */

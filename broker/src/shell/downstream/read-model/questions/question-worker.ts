@@ -2,8 +2,9 @@
 import { statSync } from 'node:fs';
 import { parentPort, workerData } from 'node:worker_threads';
 import { isProblem } from '../../../../core/protocol/problem.ts';
+import { systemPlatform } from '../../../platform/platform.ts';
 import { databasePath } from '../copy/database-files.ts';
-import { SqlDatabase } from '../database.ts';
+import { releaseClosedFiles, SqlDatabase } from '../database.ts';
 import type { QuestionProblem } from '../questions.ts';
 import type { Database } from '../statements.ts';
 import { PartitionQuestions } from './partition-questions.ts';
@@ -16,6 +17,8 @@ const { folder, url } = workerData as QuestionSettings;
 
 /** Connections to PostgreSQL. Further questions wait for one. */
 const CONNECTIONS_MAX = 4;
+/** Time between two looks for files that were replaced, in milliseconds. */
+const LOOK_MS = 2_000;
 
 /** A partition with its database. */
 interface Opened {
@@ -35,14 +38,33 @@ async function postgresOpener(address: string): Promise<(number: number) => Data
   return (number) => new PostgresDatabase(pool, schemaOf(number));
 }
 
+function fileAt(path: string): string | undefined {
+  const inode = statSync(path, { throwIfNoEntry: false, bigint: true })?.ino;
+  return inode === undefined ? undefined : `${inode} ${path}`;
+}
+
+function close(partitionId: number): void {
+  const known = partitions.get(partitionId);
+  partitions.delete(partitionId);
+  void known?.database.close().then(releaseClosedFiles);
+}
+
+/** A file that an erasure has replaced stays on the disk while it is open, and no further question may come. */
+function closeReplaced(): void {
+  try {
+    for (const [partitionId, { file }] of partitions) if (fileAt(databasePath(folder, partitionId)) !== file) close(partitionId);
+  } catch {
+    // The next question reports a folder that cannot be read.
+  }
+  systemPlatform.timers.schedule(LOOK_MS, closeReplaced);
+}
+
 function open(numbers: PartitionNumbers): Opened | undefined {
   const known = partitions.get(numbers.partitionId);
   const path = openPostgres === undefined ? databasePath(folder, numbers.partitionId) : undefined;
-  const inode = path === undefined ? undefined : statSync(path, { throwIfNoEntry: false, bigint: true })?.ino;
-  const file = inode === undefined ? undefined : `${inode} ${path}`;
+  const file = path === undefined ? undefined : fileAt(path);
   if ((known !== undefined && known.file === file) || (path !== undefined && file === undefined)) return known;
-  partitions.delete(numbers.partitionId);
-  void known?.database.close();
+  close(numbers.partitionId);
   const database = openPostgres?.(numbers.number) ?? new SqlDatabase(path ?? '');
   const opened = { file, database, questions: new PartitionQuestions(numbers, database.dialect) };
   partitions.set(numbers.partitionId, opened);
@@ -76,4 +98,5 @@ async function receive(asked: Asked): Promise<void> {
   }
 }
 
+if (url === undefined) closeReplaced();
 port.on('message', (asked: Asked | 'close') => (asked === 'close' ? process.exit() : void receive(asked)));
